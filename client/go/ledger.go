@@ -2,6 +2,7 @@ package catamaran
 
 import (
 	"cmp"
+	"context"
 	"log/slog"
 	"slices"
 	"sync"
@@ -24,6 +25,7 @@ const (
 //   - The caller gets no delivery of a stream that has ended. Those are returned, so that they keep their attempts.
 //   - A settlement is sent until it has an answer that a retry can't change, or the ledger has ended.
 //   - A stream's credit leaves out the unsettled deliveries of earlier streams, so MaxUnsettled holds across streams.
+//   - A stream names those of them whose locks aren't known to be lost, so that its broker renews the locks.
 type ledger struct {
 	options  *QueueConsumerOptions
 	sendable signal
@@ -76,9 +78,15 @@ func (l *ledger) open(func(error)) *v1.ReceiveRequest {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.credit = l.wantedCredit()
+	var held []*v1.ReceiveRequest_Held
+	for d := range l.inherited {
+		if d.lock.Err() == nil {
+			held = append(held, &v1.ReceiveRequest_Held{Receipt: d.receipt, HeldMs: time.Since(d.deliveredAt).Milliseconds()})
+		}
+	}
 	return &v1.ReceiveRequest{Kind: &v1.ReceiveRequest_Open_{Open: &v1.ReceiveRequest_Open{
 		Queue: l.options.Queue, Topics: l.options.Topics, Credit: &v1.ReceiveRequest_Credit{Records: toInt32(l.credit)},
-		ProcessingTimeoutMs: milliseconds(l.options.ProcessingTimeout),
+		ProcessingTimeoutMs: milliseconds(l.options.ProcessingTimeout), Resumes: true, Held: held,
 	}}}
 }
 
@@ -135,6 +143,8 @@ func (l *ledger) receive(response *v1.ReceiveResponse) (liveness, *Error) {
 		l.delivered(kind.Deliveries.GetDeliveries())
 	case *v1.ReceiveResponse_Settled_:
 		l.settled(kind.Settled)
+	case *v1.ReceiveResponse_Lost_:
+		l.lost(kind.Lost.GetReceipts())
 	}
 	progress := response.GetDeliveries() != nil || response.GetSettled() != nil
 	return liveness{interval: l.interval, intervals: queueSilentIntervalsMax, progress: progress}, nil
@@ -147,7 +157,7 @@ func (l *ledger) delivered(deliveries []*v1.Delivery) {
 	for _, d := range deliveries {
 		l.ready = append(l.ready, &QueueDelivery{
 			StoredRecord:  *storedRecord(d.GetTopic(), d.GetPartition(), d.GetRecord()),
-			DeliveryCount: int(d.GetDeliveryCount()), ledger: l, receipt: d.GetReceipt(),
+			DeliveryCount: int(d.GetDeliveryCount()), ledger: l, receipt: d.GetReceipt(), deliveredAt: time.Now(),
 		})
 	}
 	if l.draining {
@@ -181,6 +191,25 @@ func (l *ledger) settled(answer *v1.ReceiveResponse_Settled) {
 	}
 }
 
+func (l *ledger) lost(receipts []string) {
+	isLost := map[string]bool{}
+	for _, receipt := range receipts {
+		isLost[receipt] = true
+	}
+	for d := range l.taken {
+		if isLost[d.receipt] {
+			d.loseLock()
+		}
+	}
+	// The caller doesn't get a record whose lock is lost. Its settlement frees the credit.
+	l.ready = slices.DeleteFunc(l.ready, func(d *QueueDelivery) bool {
+		if isLost[d.receipt] {
+			l.add(d, &v1.Settlement{Outcome: v1.Settlement_OUTCOME_RETURN})
+		}
+		return isLost[d.receipt]
+	})
+}
+
 func (l *ledger) retry() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -191,6 +220,9 @@ func (l *ledger) retry() {
 func (l *ledger) fail(s *settlement, e *Error) {
 	s.err = e
 	close(s.done)
+	if e.Reason == ReasonLockLost && l.taken[s.delivery] {
+		s.delivery.loseLock()
+	}
 	if d := s.delivery; s.waiters == 0 && s.message.GetOutcome() != v1.Settlement_OUTCOME_RETURN {
 		slog.Warn("catamaran: a settlement has failed, so its record might be delivered again", "queue", l.options.Queue,
 			"topic", d.Topic, "partition", d.Partition, "offset", d.Offset, "reason", e.Reason, "cause", e.Message)
@@ -231,6 +263,9 @@ func (l *ledger) giveUp(cause string) (err error) {
 		}
 	}
 	l.unsent, l.paused = nil, nil
+	for d := range l.taken {
+		d.loseLock()
+	}
 	return err
 }
 
@@ -256,12 +291,13 @@ func (l *ledger) add(d *QueueDelivery, message *v1.Settlement) *settlement {
 
 // ---- the caller ----
 
-// take returns nothing if no delivery has arrived.
-func (l *ledger) take() (d *QueueDelivery, err error) {
+// take returns nothing if no delivery has arrived. The delivery's context has the values of ctx.
+func (l *ledger) take(ctx context.Context) (d *QueueDelivery, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failure == nil && len(l.ready) > 0 {
 		d, l.ready[0], l.ready = l.ready[0], nil, l.ready[1:]
+		d.lock, d.endLock = context.WithCancelCause(context.WithoutCancel(ctx))
 		l.taken[d] = true
 	}
 	if l.failure != nil || len(l.ready) > 0 {
@@ -322,6 +358,7 @@ func (l *ledger) close() bool {
 	}
 	l.closing, l.failure = true, ErrClosed
 	for d := range l.taken {
+		d.loseLock()
 		l.add(d, &v1.Settlement{
 			Outcome: v1.Settlement_OUTCOME_RELEASE, Reason: "The consumer was closed before it had settled the record.",
 		})

@@ -69,7 +69,7 @@ func NewQueueConsumer(options QueueConsumerOptions) (*QueueConsumer, error) {
 // called again. After an *Error, such as UNKNOWN_QUEUE, the consumer can't continue.
 func (c *QueueConsumer) Next(ctx context.Context) (*QueueDelivery, error) {
 	for ctx.Err() == nil {
-		if delivery, err := c.ledger.take(); delivery != nil || err != nil {
+		if delivery, err := c.ledger.take(ctx); delivery != nil || err != nil {
 			return delivery, err
 		}
 		select {
@@ -126,9 +126,21 @@ type QueueDelivery struct {
 	StoredRecord
 	DeliveryCount int // 1 at its first delivery.
 
-	ledger  *ledger
-	receipt string
-	last    *settlement // The one that ends it. Guarded by the ledger.
+	ledger      *ledger
+	receipt     string
+	deliveredAt time.Time
+	lock        context.Context // From when it's taken.
+	endLock     context.CancelCauseFunc
+	last        *settlement // The one that ends it. Guarded by the ledger.
+}
+
+// Context is canceled when the lock or the consumer ends before the delivery is settled. Its cause is then an *Error with
+// the reason LOCK_LOST. Another worker can get the record, so work on it should stop. Settle the delivery anyway: it counts
+// towards MaxUnsettled until then. The context has the values of the one that Next or Work got, but doesn't end with it.
+func (d *QueueDelivery) Context() context.Context { return d.lock }
+
+func (d *QueueDelivery) loseLock() {
+	d.endLock(newError(ReasonLockLost, "The record's lock is lost, so another worker can get the record.", nil))
 }
 
 // Accept finishes the record.
@@ -180,8 +192,12 @@ func (d *QueueDelivery) settle(ctx context.Context, message *v1.Settlement) erro
 	defer cancel()
 	select {
 	case <-s.done:
-		return s.err
 	case <-limited.Done():
+	}
+	select {
+	case <-s.done: // This comes first, since an answer with LOCK_LOST also cancels the delivery's context.
+		return s.err
+	default:
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()

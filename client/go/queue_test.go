@@ -34,8 +34,9 @@ type fakeQueue struct {
 
 type fakeReceive struct {
 	grpc.BidiStreamingServer[v1.ReceiveRequest, v1.ReceiveResponse]
-	t   *testing.T
-	end chan error
+	t    *testing.T
+	end  chan error
+	open *v1.ReceiveRequest_Open
 }
 
 func newFakeQueue(t *testing.T, maxUnsettled int) *fakeQueue {
@@ -46,7 +47,7 @@ func newFakeQueue(t *testing.T, maxUnsettled int) *fakeQueue {
 }
 
 func (q *fakeQueue) Receive(stream grpc.BidiStreamingServer[v1.ReceiveRequest, v1.ReceiveResponse]) error {
-	r := &fakeReceive{stream, q.t, make(chan error, 1)}
+	r := &fakeReceive{stream, q.t, make(chan error, 1), nil}
 	q.streams <- r
 	select {
 	case err := <-r.end:
@@ -71,8 +72,9 @@ func (q *fakeQueue) admit(credit int32, receipts ...string) *fakeReceive {
 	q.t.Helper()
 	select {
 	case r := <-q.streams:
-		if open := must(r.Recv()).GetOpen(); open.GetQueue() != "q" || open.GetCredit().GetRecords() != credit {
-			q.t.Fatalf("the consumer opens with %v, not with the credit %d", open, credit)
+		r.open = must(r.Recv()).GetOpen()
+		if r.open.GetQueue() != "q" || !r.open.GetResumes() || r.open.GetCredit().GetRecords() != credit {
+			q.t.Fatalf("the consumer opens with %v, not with the credit %d", r.open, credit)
 		}
 		r.alive(&v1.ReceiveResponse_Alive{IntervalMs: 3_600_000})
 		r.deliver(receipts...)
@@ -183,6 +185,39 @@ func TestANewStreamOfAQueueContinuesTheOldOne(t *testing.T) {
 	stream.wantCredit(3)
 	stream.answer(byReceipt{"held": accepted}, "")
 	wantResult(t, result(), nil)
+}
+
+func TestEachWayToLoseALockCancelsItsContext(t *testing.T) {
+	queue := newFakeQueue(t, 4)
+	consumer := queue.consumer()
+	stream := queue.admit(4, "told", "extended", "kept", "ready")
+	told, extended, kept := must(consumer.Next(testContext(t))), must(consumer.Next(testContext(t))), must(consumer.Next(testContext(t)))
+	wantLoss := func(d *QueueDelivery) {
+		t.Helper()
+		select {
+		case <-d.Context().Done():
+		case <-time.After(testTime):
+		}
+		wantFailure(t, context.Cause(d.Context()), ReasonLockLost, "")
+	}
+	_ = stream.Send(&v1.ReceiveResponse{Kind: &v1.ReceiveResponse_Lost_{Lost: &v1.ReceiveResponse_Lost{Receipts: []string{"told", "ready"}}}})
+	stream.answer(byReceipt{"ready": returned}, "")
+	wantLoss(told)
+	result := later(t, func(context.Context) error { return extended.Extend(extended.Context(), 0) })
+	stream.answer(byReceipt{"extended": v1.Settlement_OUTCOME_EXTEND}, ReasonLockLost)
+	wantFailure(t, result(), ReasonLockLost, "")
+	wantLoss(extended)
+
+	consumer.ledger.mu.Lock()
+	kept.deliveredAt = kept.deliveredAt.Add(-time.Hour)
+	consumer.ledger.mu.Unlock()
+	stream.end <- brokerError("SHUTTING_DOWN")
+	stream = queue.admit(1)
+	if held := stream.open.GetHeld(); len(held) != 1 || held[0].GetReceipt() != "kept" || held[0].GetHeldMs()/3_600_000 != 1 {
+		t.Fatalf("the new stream names %v", held)
+	}
+	stream.end <- brokerError(ReasonUnknownQueue)
+	wantLoss(kept)
 }
 
 func TestAQueueConsumerLeavesASilentBroker(t *testing.T) {

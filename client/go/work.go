@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
+	"runtime/debug"
 	"sync"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
@@ -16,7 +18,8 @@ type WorkOptions struct {
 	Concurrency int                  // How many calls of the handler run at once. 0: 1.
 }
 
-// QueueHandler does the job of one record. It can get a record more than once.
+// QueueHandler does the job of one record. It can get a record more than once. Its ctx is QueueDelivery.Context,
+// which is canceled when the record's lock is lost, and not when Work stops.
 type QueueHandler func(ctx context.Context, delivery *QueueDelivery) error
 
 type rejection string
@@ -27,11 +30,11 @@ func (r rejection) Error() string { return string(r) }
 func Reject(reason string) error { return rejection(reason) }
 
 // Work calls the handler for each record of a queue, and settles the record unless the handler has done that. Nil accepts
-// the record, and an error of Reject rejects it. Any other error is logged, and releases it. The error's text goes into
-// the dead letter. A lost lock is logged, too.
+// the record, and an error of Reject rejects it. Any other error or a panic is logged, and releases it. The error's text
+// goes into the dead letter. A lost lock is logged, too.
 //
-// Work ends when ctx is done, with the error of ctx, and after an error that no retry can fix. It first waits for the
-// running calls of the handler, which get ctx, and for the confirmations of their settlements.
+// Work ends when ctx is done, with the error of ctx, and after an error that no retry can fix. It first returns the records
+// that no handler has begun, and waits for the running calls of the handler and for the confirmations of their settlements.
 func Work(ctx context.Context, options WorkOptions, handler QueueHandler) error {
 	if err := checkCount("Concurrency", "concurrency", options.Concurrency); err != nil {
 		return err
@@ -59,10 +62,22 @@ func Work(ctx context.Context, options WorkOptions, handler QueueHandler) error 
 		running.Add(1)
 		go func() {
 			defer running.Done()
-			consumer.ledger.conclude(delivery, settlementFor(delivery, handler(ctx, delivery)))
-			<-slots
+			defer func() { <-slots }()
+			handle(delivery, handler)
 		}()
 	}
+}
+
+func handle(d *QueueDelivery, handler QueueHandler) {
+	err := errors.New("the handler called runtime.Goexit")
+	defer func() {
+		if value := recover(); value != nil {
+			err = fmt.Errorf("panic: %v", value)
+			slog.Error("catamaran: the handler has panicked", "queue", d.ledger.options.Queue, "panic", value, "stack", string(debug.Stack()))
+		}
+		d.ledger.conclude(d, settlementFor(d, err))
+	}()
+	err = handler(d.lock, d)
 }
 
 func settlementFor(d *QueueDelivery, err error) *v1.Settlement {

@@ -191,6 +191,12 @@ export class Consumer {
 export interface Delivery extends StoredRecord {
   /** 1 at the record's first delivery. A count can repeat after a broker has failed. */
   deliveryCount: number;
+  /**
+   * Is aborted when the lock or the consumer ends before the delivery is settled. Its reason is then a CatamaranError
+   * with LOCK_LOST. Another worker can get the record, so work on it should stop. Settle the delivery anyway: it counts
+   * towards `maxUnsettled` until then.
+   */
+  readonly signal: AbortSignal;
   /** Finishes the record. */
   accept(): Promise<void>;
   /**

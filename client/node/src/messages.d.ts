@@ -145,6 +145,7 @@ export interface ReceiveResponse {
   alive?: { interval_ms: number; delay: ErrorMessage | null };
   deliveries?: { deliveries: Delivery[] };
   settled?: Settled;
+  lost?: { receipts: string[] };
   deleted?: { topic: string; partition: number; before_offset: number; records: number };
 }
 

@@ -18,6 +18,20 @@ const REASON_LENGTH_MAX = 256; // the broker keeps so many bytes
 const QUEUE_SILENT_INTERVALS = 3; // fewer than on other streams, whose intervals are shorter
 const CLOSE_MS_MAX = 15_000;
 const CLOSED_REASON = 'The consumer was closed before it settled the record.';
+const LOCK_LOST_MESSAGE = "The record's lock is lost, so another worker can get the record.";
+
+/**
+ * @typedef {object} Held a delivery that the user has
+ * @property {string} receipt
+ * @property {number} deliveredAt
+ * @property {AbortController} lock
+ */
+
+/**
+ * The user's listeners run later, since they can call the consumer.
+ * @param {Held} held
+ */
+const loseLock = ({ lock }) => queueMicrotask(() => lock.abort(new CatamaranError('LOCK_LOST', LOCK_LOST_MESSAGE)));
 
 /** @type {(name: string, ms: number | undefined) => number | undefined} */
 const duration = (name, ms) => (ms === undefined ? ms : integer(name, ms, 0, DURATION_MS_MAX));
@@ -46,10 +60,14 @@ export class QueueConsumer {
   #warn;
   #ticker;
   #settlements = new Settlements();
-  /** @type {DeliveryMessage[]} */
+  /** @type {{ message: DeliveryMessage, deliveredAt: number }[]} */
   #inbox = [];
-  /** @type {Map<Delivery, string>} what the user has and hasn't settled, with the receipts */
+  /** @type {Map<Delivery, Held>} what the user has and hasn't settled */
   #inHand = new Map();
+  /** @type {Set<Delivery>} those of them that came on earlier streams, which the broker doesn't count */
+  #inherited = new Set();
+  #maxUnsettled;
+  #credit = 0; // of the current stream
   /** @type {Set<() => void>} each ends the wait of a `poll`, oldest first */
   #wakers = new Set();
   #aliveIntervalMs = 0; // 0: the current stream has had no response
@@ -72,16 +90,17 @@ export class QueueConsumer {
     this.#settings = {
       queue: text('queue', queue),
       topics: [options.topics ?? []].flat().map((topic) => text('topic', topic)),
-      credit: { records: integer('maxUnsettled', options.maxUnsettled ?? 1, 1, UNSETTLED_MAX) },
       processing_timeout_ms: duration('processingTimeoutMs', options.processingTimeoutMs),
+      resumes: true,
     };
+    this.#maxUnsettled = integer('maxUnsettled', options.maxUnsettled ?? 1, 1, UNSETTLED_MAX);
     const warn = warner(options.onWarning);
     this.#warn = (/** @type {string} */ cause, /** @type {string} */ what) => warn(cause, `Queue ${queue}: ${what}`);
     this.#brokers = new Brokers(bootstrap, options);
     /** @type {Link<typeof METHOD>} */
     const link = new Link(this.#brokers, METHOD, {
       isWanted: () => true,
-      open: () => ({ open: this.#settings }),
+      open: () => this.#open(),
       onResponse: (response) => this.#onResponse(response),
       onEnd: (failure, isLoginHopeless) => this.#onEnd(failure, isLoginHopeless),
       aliveIntervalMs: () => this.#aliveIntervalMs * QUEUE_SILENT_INTERVALS / SILENT_INTERVALS,
@@ -111,8 +130,8 @@ export class QueueConsumer {
     const deadline = timeoutMs === undefined ? Infinity : performance.now() + integer('timeoutMs', timeoutMs, 0);
     for (;;) {
       if (this.#error) throw this.#error;
-      const message = this.#inbox.shift();
-      if (message) return this.#toDelivery(message);
+      const next = this.#inbox.shift();
+      if (next) return this.#toDelivery(next.message, next.deliveredAt);
       if (this.#isDraining || !await this.#waitForNews(deadline)) return undefined;
     }
   }
@@ -120,7 +139,10 @@ export class QueueConsumer {
   close() {
     if (this.#closed) return this.#closed;
     this.#drain();
-    for (const receipt of this.#inHand.values()) this.#settlements.add({ receipt, outcome: RELEASE, reason: CLOSED_REASON });
+    for (const held of this.#inHand.values()) {
+      loseLock(held);
+      this.#settlements.add({ receipt: held.receipt, outcome: RELEASE, reason: CLOSED_REASON });
+    }
     this.#inHand.clear();
     this.#closed = new Promise((resolve) => {
       const timer = setTimeout(() => {
@@ -163,21 +185,38 @@ export class QueueConsumer {
     else this.#ticker.unref();
   }
 
-  /** @param {DeliveryMessage} message */
-  #toDelivery(message) {
+  /** The broker renews the locks that this names. Unconfirmed settlements need no renewal: they are sent next. */
+  #open() {
+    this.#credit = this.#wantedCredit();
+    const held = [...this.#inHand.values()].filter(({ lock }) => !lock.signal.aborted)
+      .map(({ receipt, deliveredAt }) => ({ receipt, held_ms: Math.round(performance.now() - deliveredAt) }));
+    return { open: { ...this.#settings, credit: { records: this.#credit }, held } };
+  }
+
+  #wantedCredit() {
+    return this.#isDraining ? 0 : this.#maxUnsettled - this.#inherited.size;
+  }
+
+  /**
+   * @param {DeliveryMessage} message
+   * @param {number} deliveredAt
+   */
+  #toDelivery(message, deliveredAt) {
     const { receipt } = message;
+    const lock = new AbortController();
     const settle = (/** @type {number} */ outcome, fields = {}) => this.#settle(delivery, { receipt, outcome, ...fields });
     /** @type {Delivery} */
     const delivery = {
       ...toStoredRecord(message, message.record),
       deliveryCount: message.delivery_count,
+      get signal() { return lock.signal; }, // Node creates it only on demand
       accept: () => settle(ACCEPT),
       release: ({ delayMs, reason = '' } = {}) => (
         settle(RELEASE, { duration_ms: duration('delayMs', delayMs), reason: shortened(reason) })),
       reject: (reason = '') => settle(REJECT, { reason: shortened(reason) }),
       extend: (durationMs) => settle(EXTEND, { duration_ms: duration('durationMs', durationMs) }),
     };
-    this.#inHand.set(delivery, receipt);
+    this.#inHand.set(delivery, { receipt, deliveredAt, lock });
     return delivery;
   }
 
@@ -186,11 +225,19 @@ export class QueueConsumer {
    * @param {Settlement} settlement
    */
   #settle(delivery, settlement) {
-    if (settlement.outcome !== EXTEND) this.#inHand.delete(delivery);
+    if (settlement.outcome !== EXTEND) {
+      this.#inHand.delete(delivery);
+      this.#inherited.delete(delivery);
+    }
     /** @type {Promise<void>} */
     const result = new Promise((resolve, reject) => {
       if (this.#error || this.#closed) throw this.#error ?? new Error('the consumer is closed');
-      this.#settlements.add(settlement, (error) => (error ? reject(error) : resolve()));
+      this.#settlements.add(settlement, (error) => {
+        const held = error?.reason === 'LOCK_LOST' && this.#inHand.get(delivery);
+        if (held) loseLock(held);
+        if (error) reject(error);
+        else resolve();
+      });
       if (!this.#isFlushDue) setImmediate(() => this.#flush());
       this.#isFlushDue = true;
     });
@@ -204,21 +251,28 @@ export class QueueConsumer {
   #drain = () => {
     if (this.#isDraining) return;
     this.#isDraining = true;
-    this.#settings.credit = { records: 0 };
-    this.#link.stream?.write(encode(METHOD, { credit: this.#settings.credit }));
     this.#returnInbox();
     this.#flush();
     this.#wake();
   };
 
-  #returnInbox() {
-    for (const { receipt } of this.#inbox.splice(0)) this.#settlements.add({ receipt, outcome: RETURN });
+  /** @param {Set<string>} [receipts] absent: all */
+  #returnInbox(receipts) {
+    for (const one of this.#inbox.splice(0)) {
+      const { receipt } = one.message;
+      if (receipts && !receipts.has(receipt)) this.#inbox.push(one);
+      else this.#settlements.add({ receipt, outcome: RETURN });
+    }
   }
 
-  /** Sends the settlements that wait, and continues closing. */
+  /** Sends the credit and the settlements that wait, and continues closing. */
   #flush() {
     const { stream } = this.#link;
     this.#isFlushDue = false;
+    if (stream && this.#credit !== this.#wantedCredit()) {
+      this.#credit = this.#wantedCredit();
+      stream.write(encode(METHOD, { credit: { records: this.#credit } }));
+    }
     for (let message; stream && (message = this.#settlements.nextMessage());) stream.write(encode(METHOD, message));
     this.#holdProcess();
     if (!this.#closed || !this.#settlements.isEmpty) return;
@@ -233,7 +287,7 @@ export class QueueConsumer {
   }
 
   /** @param {ReceiveResponse} response */
-  #onResponse({ alive, deliveries, settled, deleted }) {
+  #onResponse({ alive, deliveries, settled, deleted, lost }) {
     if (alive) this.#aliveIntervalMs = alive.interval_ms;
     if (alive?.delay) {
       this.#warn(`delay ${alive.delay.reason}`, `some partitions deliver nothing at present. Cause: ${alive.delay.message}`);
@@ -244,8 +298,14 @@ export class QueueConsumer {
         `up to ${deleted.records} records of ${name} before offset ${deleted.before_offset} were deleted unfinished.`);
     }
     if (settled) this.#settlements.onSettled(settled);
+    if (lost) {
+      const receipts = new Set(lost.receipts);
+      for (const held of this.#inHand.values()) if (receipts.has(held.receipt)) loseLock(held);
+      this.#returnInbox(receipts); // that frees their credit
+    }
     if (deliveries && !this.#closed) { // the half-close returns those that arrive while the consumer closes
-      this.#inbox.push(...deliveries.deliveries);
+      const deliveredAt = performance.now();
+      for (const message of deliveries.deliveries) this.#inbox.push({ message, deliveredAt });
       if (this.#isDraining) this.#returnInbox();
       this.#wake(this.#inbox.length);
     }
@@ -268,6 +328,7 @@ export class QueueConsumer {
       this.#warn('outage', `can't receive records, and will retry. Cause: ${failure.message}`);
     }
     this.#aliveIntervalMs = 0;
+    this.#inherited = new Set(this.#inHand.keys());
     this.#returnInbox(); // nothing renews their locks any more
     this.#settlements.onEnd(failure);
     this.#flush();
@@ -279,6 +340,7 @@ export class QueueConsumer {
     this.#link.close();
     this.#brokers.close();
     this.#settlements.abandon(this.#error);
+    this.#inHand.forEach(loseLock);
     this.#wake();
     this.#onStopped?.();
   }

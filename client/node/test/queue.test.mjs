@@ -19,7 +19,9 @@ const settled = ({ settle }, ...reasons) => ({
 /** Waits for a Receive. Each value that it delivers is also its receipt. */
 async function acceptWorker(broker, credit) {
   const stream = await broker.accept();
-  assert.equal((await stream.read()).open.credit.records ?? 0, credit);
+  const { open } = await stream.read();
+  assert.deepEqual([open.credit.records ?? 0, open.resumes], [credit, true]);
+  stream.held = open.held;
   stream.write({ alive: { interval_ms: 60_000 } });
   void stream.halfClosed.then(stream.end);
   stream.deliver = (...values) => stream.write({
@@ -131,6 +133,36 @@ describe('a queue consumer', { timeout: 120_000 }, () => {
     await (await acceptWorker(broker, 3)).confirm('a accept', 'b return');
     await accepted;
     assert.equal(await consumer.poll({ timeoutMs: 0 }), undefined);
+    await consumer.close();
+  });
+
+  it('names the locks that it has on the next stream, and tells of each way to lose one', async (test) => {
+    const { broker, consumer, stream } = await start(test);
+    let now = performance.now();
+    test.mock.method(performance, 'now', () => now);
+    stream.deliver('told', 'kept', 'ready');
+    const [told, kept] = [await consumer.poll(), await consumer.poll()];
+    assert.ok(told && kept);
+    stream.write({ lost: { receipts: ['told', 'ready'] } });
+    await stream.confirm('ready return');
+    assert.deepEqual([told.signal.reason.reason, kept.signal.aborted], ['LOCK_LOST', false]);
+    now += 2_000;
+    stream.fail('SHUTTING_DOWN');
+    const next = await acceptWorker(broker, 1);
+    assert.deepEqual(next.held, [{ receipt: 'kept', held_ms: '2000' }]);
+    const accepted = told.accept();
+    assert.equal((await next.read()).credit.records, 2);
+    await Promise.all([accepted, next.confirm('told accept')]);
+
+    const extended = kept.extend();
+    next.write({ settled: settled(await next.read(), 'LOCK_LOST') });
+    await assert.rejects(extended, { reason: 'LOCK_LOST' });
+    assert.ok(kept.signal.aborted);
+    next.deliver('last');
+    const last = await consumer.poll();
+    next.fail('UNKNOWN_QUEUE');
+    await assert.rejects(consumer.poll(), { reason: 'UNKNOWN_QUEUE' });
+    assert.ok(last?.signal.aborted);
     await consumer.close();
   });
 

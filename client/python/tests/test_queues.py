@@ -8,6 +8,7 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
+from unittest import mock
 
 import grpc
 from mock_broker import WAIT_SECONDS, MockBroker, Stream, fail
@@ -106,6 +107,34 @@ class QueueTest(unittest.TestCase):
         self.assertEqual(3, stream.receive().credit.records)
         self.assertEqual({"held": ACCEPT}, self.close(consumer, stream))
 
+    def test_a_new_stream_names_the_locks_that_are_not_lost(self) -> None:
+        now = 5.0
+        ledger = Ledger(_proto.ReceiveRequest.Open(credit=_proto.ReceiveRequest.Credit(records=3)), lambda: now)
+        ledger.on_deliveries(deliveries("lost", "kept", "ready").deliveries)
+        ledger.take()
+        ledger.take()
+        ledger.on_lost(Response.Lost(receipts=["lost"]))
+        ledger.on_end(None)
+        now = 7.5
+        request, _ = iter(ledger.next_request, None)
+        self.assertEqual((True, 1), (request.open.resumes, request.open.credit.records))
+        self.assertEqual([("kept", 2500)], [(one.receipt, one.held_ms) for one in request.open.held])
+
+    def test_tells_of_each_way_to_lose_a_lock(self) -> None:
+        with QueueConsumer(self.broker.address, "q", max_unsettled=4) as consumer:
+            stream = self.admit(4, "told", "extended", "kept", "ready")
+            told, extended, kept = next(consumer), next(consumer), next(consumer)
+            stream.send(Response(lost=Response.Lost(receipts=["told", "ready"])))
+            self.assertTrue(told.wait_for_lost_lock(WAIT_SECONDS))
+            self.assertEqual({"ready": RETURN}, answer(stream, stream.receive()))
+            self.assertIsNone(consumer.poll(0))
+            extension = self.background.submit(extended.extend)
+            answer(stream, stream.receive(), "LOCK_LOST")
+            self.assertIsInstance(extension.exception(WAIT_SECONDS), LockLostError)
+            self.assertEqual((True, False), (extended.is_lock_lost, kept.wait_for_lost_lock(0)))
+            stream.end("UNKNOWN_QUEUE")
+            self.assertTrue(kept.wait_for_lost_lock(WAIT_SECONDS))
+
     def test_leaves_a_silent_broker(self) -> None:
         consumer = QueueConsumer(self.broker.address, "q")
         self.admit(1, interval_ms=1)
@@ -167,14 +196,14 @@ class QueueTest(unittest.TestCase):
         self.close(consumer, stream)
 
     def test_settlements_share_messages_of_a_limited_size(self) -> None:
-        ledger = Ledger(_proto.ReceiveRequest.Open())
+        ledger = Ledger(_proto.ReceiveRequest.Open(), lambda: 0)
         ledger.on_deliveries(deliveries(*map(str, range(SETTLEMENTS_MAX + 1))).deliveries)
         ledger.drain()
         sizes = [len(request.settle.settlements) for request in iter(ledger.next_request, None)]
         self.assertEqual([0, SETTLEMENTS_MAX, 1], sizes)
 
     def test_a_repeated_extension_precedes_the_last_settlement(self) -> None:
-        ledger, held = Ledger(_proto.ReceiveRequest.Open()), Held(_proto.Delivery())
+        ledger, held = Ledger(_proto.ReceiveRequest.Open(), lambda: 0), Held(_proto.Delivery())
         ledger.settle(held, Outcomes(outcome=Outcomes.OUTCOME_EXTEND))
         _, request = iter(ledger.next_request, None)
         failure = _proto.SettleFailure(error=_proto.Error(reason="LEADER_UNKNOWN"))
@@ -204,6 +233,19 @@ class QueueTest(unittest.TestCase):
         can_end.set()
         self.assertEqual({"plain": ACCEPT, "own": RELEASE}, confirm_all(stream))
         ended.result(WAIT_SECONDS)
+
+    def test_a_worker_begins_nothing_that_arrives_after_its_stop(self) -> None:
+        worker = QueueWorker(self.broker.address, "q")
+        poll = QueueConsumer.poll
+
+        def stop_while_polling(consumer: QueueConsumer, _: float) -> QueueDelivery | None:
+            worker.stop()
+            return poll(consumer, WAIT_SECONDS)
+
+        with mock.patch.object(QueueConsumer, "poll", stop_while_polling):
+            ended = self.background.submit(worker.run, lambda _: None)
+            self.assertEqual({"late": RETURN}, confirm_all(self.admit(1, "late")))
+            ended.result(WAIT_SECONDS)
 
     def test_a_blocking_worker_accepts_nothing_for_a_coroutine(self) -> None:
         ended = self.background.submit(QueueWorker(self.broker.address, "q").run, lambda _: asyncio.sleep(0))

@@ -1,17 +1,19 @@
 """The deliveries and settlements of a consumer behind QueueService.Receive, across its streams.
 
-A core: no threads, clock or sockets. Its owner holds a lock, passes the events of the stream and the calls of the user,
-and sends what `next_request` returns.
+A core: no threads or sockets. Its owner holds a lock, passes the time, the events of the stream and the calls of the
+user, and sends what `next_request` returns.
 
 Invariants:
 1. The user gets no delivery of a stream that has ended. Those are returned, so that they keep their attempts.
 2. A settlement is sent until it has an answer that a retry can't change, or the ledger is over.
 3. A stream's credit leaves out the unsettled deliveries of earlier streams, so the user's limit holds across streams.
+4. A stream names those of them whose locks aren't known to be lost, so that its broker renews the locks.
 """
 
 from __future__ import annotations
 
 from collections import deque
+from collections.abc import Callable
 from dataclasses import dataclass
 
 from catamaran import _proto
@@ -28,7 +30,9 @@ class Held:
     """A delivery. `last` is the settlement that ends it."""
 
     message: _proto.Delivery
+    delivered_at: float = 0.0
     last: Settlement | None = None
+    is_lock_lost: bool = False  # before it was settled
 
     def __str__(self) -> str:
         return f"offset {self.message.record.offset} of {self.message.topic}-{self.message.partition}"
@@ -46,12 +50,13 @@ class Settlement:
 
 
 class Ledger:
-    def __init__(self, settings: Request.Open) -> None:
+    def __init__(self, settings: Request.Open, now: Callable[[], float]) -> None:
         self.error: CatamaranError | None = None  # it stays
         self.is_draining = False  # the user takes no more deliveries
         self.is_closing = False
         self.is_over = False  # no more streams
         self._settings = settings
+        self._now = now
         self._credit: int | None = None  # that this stream has. None: it isn't opened yet
         self._ready: deque[Held] = deque()
         self._taken: dict[Held, None] = {}  # and not settled, in their order
@@ -75,7 +80,11 @@ class Ledger:
             if not is_first:
                 return Request(credit=Request.Credit(records=credit))
             request = Request(open=self._settings)
-            request.open.credit.records = credit
+            request.open.credit.records, request.open.resumes = credit, True
+            for held in self._taken:
+                if not held.is_lock_lost:
+                    age = self._now() - held.delivered_at
+                    request.open.held.add(receipt=held.message.receipt, held_ms=round(age * 1000))
             return request
         if not self._unsent:
             return None
@@ -87,7 +96,7 @@ class Ledger:
 
     def on_deliveries(self, deliveries: _proto.ReceiveResponse.Deliveries) -> None:
         if not self.is_finished:  # else the half-close returns them
-            self._ready.extend(map(Held, deliveries.deliveries))
+            self._ready.extend(Held(one, self._now()) for one in deliveries.deliveries)
         if self.is_draining:
             self._return_ready()
 
@@ -99,6 +108,15 @@ class Ledger:
                 self._paused.append(settlement)
             else:
                 self._finish(settlement, error)
+
+    def on_lost(self, lost: _proto.ReceiveResponse.Lost) -> None:
+        receipts = set(lost.receipts)
+        for held in (*self._taken, *self._ready):
+            held.is_lock_lost |= held.message.receipt in receipts
+        for held in self._ready:
+            if held.is_lock_lost:  # the user doesn't get it, and its settlement frees the credit
+                self._add(held, Outcomes(outcome=Outcomes.OUTCOME_RETURN))
+        self._ready = deque(held for held in self._ready if not held.is_lock_lost)
 
     def retry(self) -> None:
         """Its owner calls this several times a second."""
@@ -117,6 +135,8 @@ class Ledger:
     def give_up(self, cause: str) -> None:
         self.is_over = True
         self._ready.clear()
+        for held in self._taken:
+            held.is_lock_lost = True
         error = make_error("OUTCOME_UNKNOWN", f"No broker confirmed the settlement. Cause: {cause}")
         for settlements in (self._unsent, self._paused, *self._sent.values()):
             for settlement in settlements:
@@ -124,6 +144,8 @@ class Ledger:
             settlements.clear()
 
     def _finish(self, settlement: Settlement, error: CatamaranError | None) -> None:
+        if error is not None and error.reason == "LOCK_LOST" and settlement.held in self._taken:
+            settlement.held.is_lock_lost = True
         settlement.error, settlement.is_done = error, True
         if error is not None and not settlement.is_awaited and settlement.message.outcome != Outcomes.OUTCOME_RETURN:
             logger.warning("Queue %s: %s might be delivered again: %s", self._settings.queue, settlement.held, error)
@@ -175,4 +197,5 @@ class Ledger:
         self.is_closing = True
         reason = "The consumer was closed before it had settled the record."
         for held in [] if self.is_over else list(self._taken):
+            held.is_lock_lost = True
             self._add(held, Outcomes(outcome=Outcomes.OUTCOME_RELEASE, reason=reason))

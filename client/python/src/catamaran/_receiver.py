@@ -19,11 +19,11 @@ SILENT_INTERVALS = 3  # fewer than on other streams, since they are longer
 
 
 class Receiver:
-    """Thread-safe. `changed` is notified when the user might get a delivery, a confirmation or an error."""
+    """Thread-safe. `changed` is notified when the user might get a delivery, a confirmation or bad news."""
 
     def __init__(self, brokers: Brokers, settings: _proto.ReceiveRequest.Open) -> None:
         self.changed = Signal()
-        self._core = Ledger(settings)
+        self._core = Ledger(settings, time.monotonic)
         self._brokers = brokers
         self._queue = settings.queue
         self._lock = threading.Condition()
@@ -111,11 +111,13 @@ class Receiver:
             text = "Queue %s: up to %d records of %s-%d below offset %d were deleted before they were finished."
             gone = response.deleted
             logger.warning(text, self._queue, gone.records, gone.topic, gone.partition, gone.before_offset)
-        elif kind in ("deliveries", "settled"):
+        elif kind in ("deliveries", "settled", "lost"):
             self._streams.on_progress()
             with self.locked() as core:
                 if kind == "settled":
                     core.on_settled(response.settled)
+                elif kind == "lost":
+                    core.on_lost(response.lost)
                 else:
                     core.on_deliveries(response.deliveries)
             self.changed.notify()

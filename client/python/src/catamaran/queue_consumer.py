@@ -57,6 +57,15 @@ class BaseQueueDelivery:
         fields = ", ".join(f"{name}={value!r}" for name, value in vars(self).items() if not name.startswith("_"))
         return f"QueueDelivery({fields})"
 
+    @property
+    def is_lock_lost(self) -> bool:
+        """Whether the lock has ended, or the consumer has, before the delivery was settled.
+
+        Another worker can get the record, so work on it should stop. Settle the delivery anyway: it counts towards
+        `max_unsettled` until then.
+        """
+        return self._held.is_lock_lost
+
     @contextlib.contextmanager
     def _settling(self, message: _proto.Settlement, wait: bool) -> Iterator[Settlement | None]:
         """Starts a settlement for the block to wait for, and raises its error afterwards."""
@@ -102,6 +111,10 @@ class QueueDelivery(BaseQueueDelivery):
     def extend(self, duration: float | None = None, *, wait: bool = True) -> None:
         """Keeps the lock for at least `duration` seconds from now on, by default for the queue's lock duration."""
         self._settle(to_settlement(Outcomes.OUTCOME_EXTEND, duration), wait)
+
+    def wait_for_lost_lock(self, timeout: float | None = None) -> bool:
+        """Waits at most `timeout` seconds for `is_lock_lost`, and returns it."""
+        return bool(self._receiver.changed.wait(lambda: self.is_lock_lost or None, timeout))
 
     def _settle(self, message: _proto.Settlement, wait: bool) -> None:
         with self._settling(message, wait) as settlement:

@@ -61,7 +61,10 @@ class BaseQueueWorker:
         self._is_stopped = False
 
     def stop(self) -> None:
-        """Makes `run` return after the running calls of the handler. Any thread or signal handler can call it."""
+        """Makes `run` return after the running calls of the handler. Any thread or signal handler can call it.
+
+        The records that no handler has begun go back to the queue, and keep their attempts.
+        """
         self._is_stopped = True
 
     @staticmethod
@@ -73,6 +76,16 @@ class BaseQueueWorker:
         finally:
             with consumer._receiver.locked() as core:
                 core.drain()
+
+    def _can_begin(self, delivery: BaseQueueDelivery) -> bool:
+        """Returns the record to the queue if `stop` was called during the wait for it."""
+        if not self._is_stopped:
+            return True
+        with delivery._receiver.locked() as core:
+            core.drain()
+            if not core.is_over:
+                core.settle(delivery._held, to_settlement(Outcomes.OUTCOME_RETURN))
+        return False
 
     def _conclude(self, delivery: BaseQueueDelivery, error: BaseException | None) -> None:
         """Settles a delivery after its handler, unless the handler has done that."""
@@ -111,7 +124,7 @@ class QueueWorker(BaseQueueWorker):
                 done, running = wait(running, TICK_SECONDS if is_busy else 0, FIRST_COMPLETED)
                 for call in done:
                     call.result()
-                if not is_busy and (delivery := consumer.poll(TICK_SECONDS)):
+                if not is_busy and (delivery := consumer.poll(TICK_SECONDS)) and self._can_begin(delivery):
                     running.add(pool.submit(self._handle, handler, delivery))
 
     def _handle(self, handler: Callable[[QueueDelivery], object], delivery: QueueDelivery) -> None:

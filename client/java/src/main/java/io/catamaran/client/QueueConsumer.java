@@ -11,15 +11,19 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /**
  * Takes the records of a queue one by one, at least once. Settle each {@link QueueDelivery}. Thread-safe.
  *
  * <p>A background thread continues at another broker if its broker fails, and sends unconfirmed settlements again.
+ * That broker renews the locks of the deliveries that {@code poll} has returned.
  */
 public final class QueueConsumer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
@@ -40,10 +44,12 @@ public final class QueueConsumer implements AutoCloseable {
   private final Loop loop = new Loop("catamaran-queue"); // its monitor guards everything below
   private final Link<ReceiveRequest, ReceiveResponse> link;
   private final Settlements settlements = new Settlements();
-  private final ArrayDeque<Delivery> inbox = new ArrayDeque<>();
-  private final Set<String> inHand = new LinkedHashSet<>(); // the receipts that the user has and hasn't settled
+  private final ArrayDeque<QueueDelivery> inbox = new ArrayDeque<>();
+  private final Map<String, QueueDelivery> inHand = new LinkedHashMap<>(); // taken and not settled, by receipt
+  private final Set<String> inherited = new HashSet<>(); // those of earlier streams, which the broker doesn't count
 
   private State state = State.OPEN;
+  private int sentCredit; // of the current stream
   private boolean isWoken;
   private boolean isFlushDue;
   private String delay = ""; // the reason in the last `alive`
@@ -61,7 +67,7 @@ public final class QueueConsumer implements AutoCloseable {
   QueueConsumer(Brokers brokers, String queue, QueueConsumerOptions options, int defaultCredit) {
     this.settings = ReceiveRequest.Open.newBuilder()
         .setQueue(queue).addAllTopics(options.topics).setProcessingTimeoutMs(options.processingTimeoutMs)
-        .setCredit(credit(options.maxUnsettled > 0 ? options.maxUnsettled : defaultCredit)).build();
+        .setCredit(credit(options.maxUnsettled > 0 ? options.maxUnsettled : defaultCredit)).setResumes(true).build();
     this.link = new Link<>("Queue " + queue, brokers, loop,
         (channel, responses) -> QueueServiceGrpc.newStub(channel).receive(responses), new Events());
     synchronized (loop) {
@@ -86,8 +92,9 @@ public final class QueueConsumer implements AutoCloseable {
         isWoken = false;
         return null;
       }
-      inHand.add(inbox.peekFirst().getReceipt());
-      return new QueueDelivery(this, inbox.removeFirst());
+      QueueDelivery delivery = inbox.removeFirst();
+      inHand.put(delivery.receipt, delivery);
+      return delivery;
     }
   }
 
@@ -109,7 +116,8 @@ public final class QueueConsumer implements AutoCloseable {
       requireNoCallback();
       if (state.compareTo(State.CLOSING) >= 0) return;
       drain();
-      for (String receipt : List.copyOf(inHand)) {
+      for (String receipt : List.copyOf(inHand.keySet())) {
+        loseLock(receipt);
         settle(settlement(receipt, Outcome.OUTCOME_RELEASE).setReason(CLOSED_REASON).build());
       }
       state = State.CLOSING;
@@ -129,8 +137,7 @@ public final class QueueConsumer implements AutoCloseable {
     synchronized (loop) {
       if (state != State.OPEN) return;
       state = State.DRAINING;
-      if (link.isOpen()) link.send(ReceiveRequest.newBuilder().setCredit(credit(0)).build());
-      returnInbox();
+      returnInbox(delivery -> true);
       flush();
       loop.notifyAll();
     }
@@ -140,26 +147,55 @@ public final class QueueConsumer implements AutoCloseable {
     synchronized (loop) {
       if (failure != null) return CompletableFuture.failedFuture(failure);
       requireUsable();
-      if (settlement.getOutcome() != Outcome.OUTCOME_EXTEND) inHand.remove(settlement.getReceipt());
+      if (settlement.getOutcome() != Outcome.OUTCOME_EXTEND) {
+        inHand.remove(settlement.getReceipt());
+        inherited.remove(settlement.getReceipt());
+      }
       if (!isFlushDue) loop.execute(this::flush);
       isFlushDue = true;
-      return settlements.add(settlement);
+      CompletableFuture<Void> result = settlements.add(settlement);
+      result.whenComplete((confirmed, error) -> {
+        if (!(error instanceof CatamaranException) || !((CatamaranException) error).reason().equals("LOCK_LOST")) return;
+        synchronized (loop) {
+          loseLock(settlement.getReceipt());
+        }
+      });
+      return result;
     }
   }
 
+  /** The broker renews the locks that this names. Unconfirmed settlements need no renewal: they are sent next. */
   private void open() {
-    ReceiveRequest.Open open = state == State.OPEN ? settings : settings.toBuilder().setCredit(credit(0)).build();
+    sentCredit = wantedCredit();
+    ReceiveRequest.Open.Builder open = settings.toBuilder().setCredit(credit(sentCredit));
+    for (QueueDelivery delivery : inHand.values()) {
+      if (!delivery.isLockLost()) open.addHeldBuilder().setReceipt(delivery.receipt).setHeldMs(delivery.ageMs());
+    }
     link.open(ReceiveRequest.newBuilder().setOpen(open).build());
   }
 
-  private void returnInbox() {
-    for (Delivery delivery : inbox) settlements.add(settlement(delivery.getReceipt(), Outcome.OUTCOME_RETURN).build());
-    inbox.clear();
+  private int wantedCredit() {
+    return state == State.OPEN ? settings.getCredit().getRecords() - inherited.size() : 0;
   }
 
-  /** Sends the settlements that wait, and continues closing. */
+  private void loseLock(String receipt) {
+    if (inHand.containsKey(receipt)) inHand.get(receipt).loseLock();
+  }
+
+  private void returnInbox(Predicate<QueueDelivery> which) {
+    for (QueueDelivery delivery : inbox) {
+      if (which.test(delivery)) settlements.add(settlement(delivery.receipt, Outcome.OUTCOME_RETURN).build());
+    }
+    inbox.removeIf(which);
+  }
+
+  /** Sends the credit and the settlements that wait, and continues closing. */
   private void flush() {
     isFlushDue = false;
+    if (link.isOpen() && sentCredit != wantedCredit()) {
+      sentCredit = wantedCredit();
+      link.send(ReceiveRequest.newBuilder().setCredit(credit(sentCredit)).build());
+    }
     for (ReceiveRequest next; link.isOpen() && (next = settlements.nextMessage()) != null;) link.send(next);
     if (state != State.CLOSING || !settlements.isEmpty()) return;
     if (link.isOpen()) {
@@ -178,6 +214,7 @@ public final class QueueConsumer implements AutoCloseable {
   private void stop() {
     state = State.CLOSED;
     link.cancel();
+    inHand.values().forEach(QueueDelivery::loseLock);
     settlements.abandon(failure);
     loop.stop();
   }
@@ -213,10 +250,18 @@ public final class QueueConsumer implements AutoCloseable {
       link.noteProgress();
       if (response.hasSettled()) settlements.onSettled(response.getSettled());
       if (response.hasDeleted()) onDeleted(response.getDeleted());
+      if (response.hasLost()) onLost(new HashSet<>(response.getLost().getReceiptsList()));
       // The half-close returns those that arrive while the consumer closes.
-      if (state != State.CLOSING) inbox.addAll(response.getDeliveries().getDeliveriesList());
-      if (state == State.DRAINING) returnInbox();
+      for (Delivery delivery : response.getDeliveries().getDeliveriesList()) {
+        if (state != State.CLOSING) inbox.add(new QueueDelivery(QueueConsumer.this, delivery));
+      }
+      if (state == State.DRAINING) returnInbox(delivery -> true);
       flush();
+    }
+
+    private void onLost(Set<String> receipts) {
+      receipts.forEach(QueueConsumer.this::loseLock);
+      returnInbox(delivery -> receipts.contains(delivery.receipt)); // that frees their credit
     }
 
     private void onAlive(ReceiveResponse.Alive alive) {
@@ -243,7 +288,8 @@ public final class QueueConsumer implements AutoCloseable {
         stop();
         return;
       }
-      returnInbox(); // nothing renews their locks any more
+      inherited.addAll(inHand.keySet());
+      returnInbox(delivery -> true); // nothing renews their locks any more
       settlements.onEnd(error);
       flush();
       if (state != State.CLOSED) link.moveOn(error);

@@ -4,6 +4,8 @@ import io.catamaran.v1.Settlement;
 import io.catamaran.v1.Settlement.Outcome;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A record of a queue that is locked for this consumer. Thread-safe.
@@ -16,8 +18,10 @@ public final class QueueDelivery extends ConsumerRecord {
   private static final Duration DURATION_MAX = Duration.ofHours(12);
   private static final int REASON_CHARS_MAX = 256; // the broker keeps so many bytes
 
+  final String receipt;
+  private final long deliveredAt = System.nanoTime();
+  private final CountDownLatch lock = new CountDownLatch(1); // 0: lost
   private final QueueConsumer consumer;
-  private final String receipt;
   private final int deliveryCount;
   private volatile boolean isSettled;
 
@@ -31,6 +35,19 @@ public final class QueueDelivery extends ConsumerRecord {
   /** 1 at the record's first delivery. A count can repeat after a broker has failed. */
   public int deliveryCount() {
     return deliveryCount;
+  }
+
+  /**
+   * Whether the lock has ended, or the consumer has, before the delivery was settled. Another worker can get the
+   * record, so work on it should stop. Settle the delivery anyway: it counts towards {@code maxUnsettled} until then.
+   */
+  public boolean isLockLost() {
+    return lock.getCount() == 0;
+  }
+
+  /** Waits at most so long for {@link #isLockLost}, and returns it. */
+  public boolean awaitLostLock(Duration timeout) throws InterruptedException {
+    return lock.await(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
   }
 
   /** Finishes the record. */
@@ -74,6 +91,14 @@ public final class QueueDelivery extends ConsumerRecord {
   /** Whether the user has accepted, released or rejected it, with or without success. */
   boolean isSettled() {
     return isSettled;
+  }
+
+  void loseLock() {
+    lock.countDown();
+  }
+
+  long ageMs() {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - deliveredAt);
   }
 
   static long toMillis(String name, Duration duration) {

@@ -13,8 +13,8 @@ public final class QueueWorker {
   @FunctionalInterface
   public interface Handler {
     /**
-     * A return accepts the record, a {@link RejectException} rejects it, and any other exception releases it. If the
-     * handler has settled the delivery itself, that counts instead.
+     * A return accepts the record, a {@link RejectException} rejects it, and any other exception or error releases it.
+     * If the handler has settled the delivery itself, that counts instead.
      */
     void handle(QueueDelivery delivery) throws Exception;
   }
@@ -73,7 +73,8 @@ public final class QueueWorker {
 
   /**
    * Ends the current {@code run} when the running handlers have returned and their records are settled, and any later
-   * one at once. Doesn't wait, and can be called on any thread.
+   * one at once. The records that no handler has begun go back to the queue, and keep their attempts. Doesn't wait, and
+   * can be called on any thread.
    */
   public void stop() {
     isStopped = true;
@@ -96,10 +97,10 @@ public final class QueueWorker {
   }
 
   private CompletableFuture<Void> handle(QueueDelivery delivery, Handler handler) {
-    Exception thrown = null;
+    Throwable thrown = null;
     try {
       handler.handle(delivery);
-    } catch (Exception e) {
+    } catch (Exception | Error e) {
       thrown = e;
     }
     boolean isRejected = thrown instanceof RejectException;

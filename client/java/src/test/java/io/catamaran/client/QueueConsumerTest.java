@@ -79,11 +79,12 @@ class QueueConsumerTest {
     return consumer;
   }
 
-  private void accept(int credit) throws InterruptedException {
+  private ReceiveRequest.Open accept(int credit) throws InterruptedException {
     stream = FakeBroker.take(broker.workers);
     ReceiveRequest.Open open = stream.next().getOpen();
-    assertTrue(open.hasCredit());
+    assertTrue(open.hasCredit() && open.getResumes());
     assertEquals(credit, open.getCredit().getRecords());
+    return open;
   }
 
   /** Each value is also its receipt. */
@@ -158,6 +159,38 @@ class QueueConsumerTest {
       confirm("a OUTCOME_ACCEPT", "b OUTCOME_RETURN");
       accepted.get();
       assertNull(consumer.poll(Duration.ZERO));
+    }
+  }
+
+  @Test
+  void namesItsLocksOnTheNextStreamAndTellsOfEachWayToLoseOne() throws Exception {
+    try (QueueConsumer consumer = open()) {
+      deliver("told", "kept", "ready");
+      QueueDelivery told = consumer.poll(LONG);
+      QueueDelivery kept = consumer.poll(LONG);
+      stream.answer(ReceiveResponse.newBuilder()
+          .setLost(ReceiveResponse.Lost.newBuilder().addReceipts("told").addReceipts("ready")).build());
+      confirm("ready OUTCOME_RETURN");
+      assertTrue(told.isLockLost());
+      assertFalse(kept.awaitLostLock(Duration.ofMillis(5)));
+      Future<Void> extended = kept.extend(); // its answer comes after that of the return
+      confirm("kept OUTCOME_EXTEND");
+      extended.get();
+      stream.breakConnection();
+      List<ReceiveRequest.Held> held = accept(1).getHeldList();
+      assertEquals(List.of("kept"), held.stream().map(ReceiveRequest.Held::getReceipt).collect(Collectors.toList()));
+      assertTrue(held.get(0).getHeldMs() >= 5);
+      told.accept();
+      assertEquals(2, stream.next().getCredit().getRecords());
+      confirm("told OUTCOME_ACCEPT");
+
+      kept.extend();
+      stream.answer(settled(stream.next(), "LOCK_LOST"));
+      assertTrue(kept.awaitLostLock(LONG));
+      deliver("last");
+      QueueDelivery last = consumer.poll(LONG);
+      stream.fail(Status.Code.NOT_FOUND, "UNKNOWN_QUEUE");
+      assertTrue(last.awaitLostLock(LONG));
     }
   }
 
