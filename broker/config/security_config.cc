@@ -71,13 +71,7 @@ std::string LoginKeyOf(const ListenerOptions& listener) {
 }
 
 absl::Status CheckListeners(const BrokerConfig& config) {
-  std::map<std::string, std::string> keys_by_address;
   for (const ListenerOptions& listener : AllListeners(config)) {
-    const auto [other, added] = keys_by_address.emplace(listener.listen, listener.key);
-    if (!added && !listener.listen.ends_with(":0")) {
-      return Contradiction(Cat("'", other->second, "' and '", listener.key,
-                               "' have the same address. Use different ports."));
-    }
     if (listener.tls != TlsMode::kOff && config.tls_certificate.empty()) {
       return Contradiction(Cat("'", TlsKeyOf(listener),
                                "' turns TLS on, but there is no certificate. Set 'tls.certificate' "

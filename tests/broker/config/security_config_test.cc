@@ -58,7 +58,7 @@ TEST(SecurityConfigTest, RefusesWhatCannotWorkAndSaysWhatToSet) {
   const std::string named = "[listeners.a]\nprotocol='grpc'\n";
   const std::pair<std::string, std::string> cases[] = {
       {named, "[listeners.a] needs"},
-      {named + "listen='127.0.0.1:7400'", "'listen.client' and 'listeners.a.listen' have the same"},
+      {named + "listen='127.0.0.1:7400'", "'listen.client' and 'listeners.a.listen' both have"},
       {named + "listen='a:1'\nadvertised='0.0.0.0:1'", "'listeners.a.advertised': it is a wild"},
       {named + "listen='a:1'\ntls='required'", "'listeners.a.tls' turns TLS on"},
       {named + "port=1", "The keys of [listeners.NAME] are"},
