@@ -3,7 +3,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include "base/net/accept.h"
+#include "base/net/descriptor.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 
@@ -12,13 +12,15 @@ namespace {
 
 TEST(ValidationAdvice, SaysThatTheRegistryDoesntAnswer) {
   // It has a port, and doesn't listen.
-  const Descriptor deaf(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const catamaran::Descriptor deaf(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   ASSERT_EQ(bind(deaf.get(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)), 0);
+  socklen_t length = sizeof(address);
+  ASSERT_EQ(getsockname(deaf.get(), reinterpret_cast<sockaddr*>(&address), &length), 0);
   GlobalOptions global;
-  global.brokers = {"127.0.0.1:" + std::to_string(LocalPortOf(deaf))};
+  global.brokers = {"127.0.0.1:" + std::to_string(ntohs(address.sin_port))};
   global.timeout = global.connect_timeout = std::chrono::milliseconds(100);
   client::TopicDescription topic;
   topic.name = "cars";
