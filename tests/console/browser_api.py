@@ -57,12 +57,12 @@ class Api:
         results = self.call("GroupService/CommitOffsets", group=group, offsets=commits)["results"]
         assert not any("error" in result for result in results), results
 
-    def reject(self, queue: str, records: int) -> None:
+    def reject(self, queue: str, records: int, reason: str = "") -> None:
         """Makes dead letters of the next records."""
         for _ in range(records):
             [delivery] = brokers.wait_for("a delivery", lambda: self.call(
                 "QueueService/Pull", queue=queue, max_wait_ms=1000)["deliveries"])
-            rejection = {"receipt": delivery["receipt"], "outcome": "OUTCOME_REJECT"}
+            rejection = {"receipt": delivery["receipt"], "outcome": "OUTCOME_REJECT", "reason": reason}
             assert not self.call("QueueService/Settle", queue=queue, settlements=[rejection])["failures"]
 
     def join(self, group: str, topic: str, member: str, **subscription: object) -> None:

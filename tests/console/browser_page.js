@@ -1,7 +1,7 @@
 // Runs in each page of browser.py. It finds elements as a user does: by their visible text or label.
 window.user = {
-  /** An open dialog makes the rest of the page inert. */
-  scope: () => document.querySelector("dialog[open]") ?? document.body,
+  /** The last dialog that was opened makes the rest of the page inert. */
+  scope: () => [...document.querySelectorAll("dialog[open]")].at(-1) ?? document.body,
 
   visible(selector) {
     return [...this.scope().querySelectorAll(selector)].filter((element) => element.checkVisibility());

@@ -32,9 +32,11 @@ def chromium():
 class ConsoleTest(unittest.TestCase):
     """The tests of a class share a cluster. Each has its own tab, topics and groups."""
 
+    SIZE = 3
+
     @classmethod
     def setUpClass(cls):
-        cls.cluster = cls.enterClassContext(brokers.Cluster(3, console=True, kafka=True, schemas=True))
+        cls.cluster = cls.enterClassContext(brokers.Cluster(cls.SIZE, console=True, kafka=True, schemas=True))
         cls.api = Api(cls.cluster.brokers[0].console)
 
     def setUp(self):
@@ -71,8 +73,8 @@ class Records(ConsoleTest):
         for field in ("key", "value", "headers"):
             self.assertEqual(by_command[field], by_form[field])
 
-        compact = '{"id":12345678901234567890123,"id":1.10,"none":[]}'
-        tab.see_column("Records", VALUE, [compact, compact, "hex 00 ff", "empty"])
+        typed = by_form["value"]
+        tab.see_column("Records", VALUE, [typed, typed, "hex 00 ff", "empty"])
         self.assertEqual(tab.evaluate("[...document.querySelectorAll('td.key')].map((cell) => cell.children.length)"),
                          [0, 0, 0, 1], "only the null key is a label")
         tab.click("0 / 3")
@@ -272,7 +274,8 @@ class Schemas(ConsoleTest):
         tab.see_column("Subjects", 0, names[:50])
 
     def test_shows_how_to_reach_the_registry(self):
-        self.tab.open("connect")
+        self.tab.open("")
+        self.tab.click("Client setup")
         self.tab.see(f"schema.registry.url=http://{self.cluster.brokers[0].schemas}")
 
     def test_compares_large_schemas(self):
@@ -298,7 +301,7 @@ class Administration(ConsoleTest):
         tab.fill("Value", "36h")
         self.run_shown_command("--dry-run")
         tab.click("Save")
-        tab.see("129600000", "1.5 d")
+        tab.see("129600000", "1 d 12 h")
         tab.click("Add partitions")
         tab.fill("New number of partitions", "3")
         self.run_shown_command("--dry-run")
@@ -504,9 +507,10 @@ class Appearance(ConsoleTest):
         for place, text, *dialogs in [
             ("overview", "billing"), ("topics", "Partitions", "Create topic"), ("topics/cars", "00 ff", "Produce"),
             ("topics/cars?record=0-0", "Leader epoch"), ("topics/cars/partitions", "cars-0"),
+            ("topics/cars/readers", "wash"), ("queues/wash/workers", "no workers"),
             ("topics/cars/settings?q=retention", "retention.ms"), ("groups", "Lag time"),
             ("groups/billing", "Committed", "Reset offsets"), ("groups/billing/members", "Last heartbeat"),
-            ("queues", "wash"), ("queues/wash", "dlq.wash", "Redrive", "Reset"),
+            ("queues", "wash", "Create queue"), ("queues/wash", "dlq.wash", "Redrive", "Reset"),
             ("transactions?finished=1", "import"), ("transactions/import", "Coordinator", "Delete"),
             ("brokers", "Free", "Rebalance"), ("brokers/1", "Can I restart"), ("security/users", "ada"),
             ("security/acls", "deny", "Add ACL"), ("security/quotas", "KiB/s"), ("security/budgets", "No budgets"),

@@ -62,7 +62,7 @@ export const SECTIONS: Section[] = [
   },
   { name: "security", title: "Security", needs: "DESCRIBE", page: (view) => <SecurityPage view={view} /> },
   { name: "settings", title: "Settings", needs: "DESCRIBE_CONFIGS", page: () => <ClusterSettingsPage /> },
-  { name: "connect", title: "Connect", page: () => <ConnectPage /> },
+  { name: "connect", title: "Client setup", page: () => <ConnectPage /> },
 ];
 
 export const sectionsFor = (rights: Rights) => SECTIONS.filter(({ needs }) => !needs || rights.canSee(needs));

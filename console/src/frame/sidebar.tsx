@@ -1,3 +1,4 @@
+import { useEffect, useRef } from "preact/hooks";
 import { useClusterRights } from "../api/rights";
 import { logOut, userOf, useSession } from "../api/session";
 import { link, useRoute } from "../lib/route";
@@ -16,6 +17,13 @@ export function Sidebar({ onLogIn }: { onLogIn: () => void }) {
   const user = userOf(session);
   const [current = "overview"] = useRoute().path;
   const { error, attempt } = useAttempt();
+  const sections = sectionsFor(useClusterRights());
+  const nav = useRef<HTMLElement>(null);
+  // On a narrow screen, the sections are one row that scrolls.
+  useEffect(() => {
+    const shown = nav.current?.querySelector<HTMLElement>("[aria-current]");
+    if (shown) nav.current?.scrollTo({ left: shown.offsetLeft - (innerWidth - shown.offsetWidth) / 2 });
+  }, [current, sections.length]);
   return (
     <aside class="sidebar" aria-label="Console">
       <a class="brand" href={link([])}>
@@ -23,8 +31,8 @@ export function Sidebar({ onLogIn }: { onLogIn: () => void }) {
         Catamaran
       </a>
       <PaletteButton />
-      <nav aria-label="Sections">
-        {sectionsFor(useClusterRights()).map(({ name, title }) => (
+      <nav ref={nav} aria-label="Sections">
+        {sections.map(({ name, title }) => (
           <a key={name} href={link([name])} aria-current={name === current ? "page" : undefined}>
             <Icon name={name} />
             {title}

@@ -6,11 +6,11 @@ const UNKNOWN = "–";
 const GROUPED = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 const COMPACT = new Intl.NumberFormat("en-US", { notation: "compact", maximumSignificantDigits: 3 });
 const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
+/** Each with the next smaller one. */
 const TIME_UNITS = [
-  ["d", 86_400_000],
-  ["h", 3_600_000],
-  ["min", 60_000],
-  ["s", 1000],
+  ["d", 86_400_000, "h", 3_600_000],
+  ["h", 3_600_000, "min", 60_000],
+  ["min", 60_000, "s", 1000],
 ] as const;
 
 function ifKnown(format: (value: number) => string): (quantity: Quantity) => string {
@@ -30,9 +30,13 @@ export const bytes = ifKnown((value) => {
   return `${rounded(value / 1024 ** power)} ${BYTE_UNITS[power]}`;
 });
 
+/** "1.5 s", "90 s", "18 min 45 s", "2 d 4 h", as the command line has them. */
 export const duration = ifKnown((ms) => {
-  const [unit, size] = TIME_UNITS.find(([, size]) => ms >= size) ?? ["ms", 1];
-  return `${rounded(ms / size)} ${unit}`;
+  if (ms < 1000) return `${rounded(ms)} ms`;
+  if (ms < 120_000) return `${rounded(ms / 1000)} s`;
+  const [unit, size, minor, minorSize] = TIME_UNITS.find(([, size]) => ms >= size) ?? TIME_UNITS[2];
+  const rest = Math.floor((ms % size) / minorSize);
+  return `${Math.floor(ms / size)} ${unit}${rest > 0 ? ` ${rest} ${minor}` : ""}`;
 });
 
 /** "1 topic", "12 topics". */

@@ -3,6 +3,8 @@
 export interface Token {
   kind: "name" | "string" | "number" | "literal" | "mark";
   text: string;
+  /** What the value means. It is shown beside the text, and isn't a part of it. */
+  note?: string;
 }
 
 const TOKEN =
@@ -28,6 +30,16 @@ export function tokenize(text: string, isCut: boolean): Token[] | undefined {
   if (!rest) return tokens;
   const isBrokenToken = isCut && /^(?:"(?:[^"\\]|\\.)*\\?|[\w.+-]{1,5})$/.test(rest);
   return isBrokenToken ? [...tokens, { kind: "string", text: rest }] : undefined;
+}
+
+/** Puts back the spaces that `text` has between its tokens. A gap with a line break becomes one space. */
+export function withSpaces(tokens: Token[], text: string): Token[] {
+  let end = 0;
+  return tokens.flatMap((token) => {
+    const gap = text.slice(end, text.indexOf(token.text, end));
+    end += gap.length + token.text.length;
+    return gap ? [{ kind: "mark", text: /[\r\n]/.test(gap) ? " " : gap }, token] : [token];
+  });
 }
 
 const opens = (token?: Token) => token?.text === "{" || token?.text === "[";
@@ -67,6 +79,6 @@ export function indent(tokens: Token[], width = 0): Token[] {
     } else if (text === ",") {
       text += newLine();
     }
-    return { kind: token.kind, text };
+    return { ...token, text };
   });
 }

@@ -1,4 +1,4 @@
-// Names of topics, schemas, groups and brokers, as every page shows them.
+// Names of topics, schemas, groups, queues and brokers, as every page shows them.
 import type { TopicPartitions } from "catamaran/v1";
 import { link } from "../lib/route";
 
@@ -15,6 +15,8 @@ export const SubjectLink = ({ name, version }: { name: string; version?: number 
 export const SchemaLink = ({ id }: { id: number }) => <a href={link(["schemas"], { id })}>Schema {id}</a>;
 
 export const GroupLink = ({ name }: { name: string }) => <a href={link(["groups", name])}>{name}</a>;
+
+export const QueueLink = ({ name }: { name: string }) => <a href={link(["queues", name])}>{name}</a>;
 
 export const BrokerLink = ({ id }: { id: number }) => <a href={link(["brokers", id])}>Broker {id}</a>;
 

@@ -1,16 +1,14 @@
 // Charts of what this page has polled. Older history is in Prometheus.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
-import { clockTime, type Quantity } from "../lib/format";
+import { clockTime, duration, type Quantity } from "../lib/format";
 import { useStore } from "../lib/store";
 import { isDark } from "./theme";
 
-const HEIGHT = 140;
-const SPAN_MIN_MS = 60_000;
+const HEIGHT = 36;
 const SPAN_MAX_MS = 600_000;
 /** After a longer pause, as in a hidden tab, the line is interrupted. */
 const GAP_MS = 15_000;
-const BINARY_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
 
 interface Sample {
   time: number;
@@ -26,7 +24,7 @@ function record(id: string, sample: Sample): Sample[] {
   const samples = (histories.get(id) ?? []).filter(({ time }) => time > sample.time - SPAN_MAX_MS);
   const last = samples.at(-1)?.time;
   if (last !== undefined && sample.time - last > GAP_MS) samples.push({ time: last + 1, values: [] });
-  if (last === undefined || sample.time > last) samples.push(sample);
+  if (last === undefined ? sample.values.some((value) => value !== null) : sample.time > last) samples.push(sample);
   histories.set(id, samples);
   return samples;
 }
@@ -39,22 +37,14 @@ interface ChartProps {
   /** The newest value of each line, by its name. At most two lines. */
   lines: Record<string, Quantity>;
   format: (value: Quantity) => string;
-  /** Whether the ticks are powers of two. */
-  isBytes?: boolean;
 }
 
-function spanOf(times: ArrayLike<number>): [number, number] {
-  const last = times[times.length - 1] ?? Date.now();
-  return [Math.min(times[0] ?? last, last - SPAN_MIN_MS), last];
-}
-
-function optionsFor(host: HTMLElement, { lines, format, isBytes }: ChartProps): uPlot.Options {
+function optionsFor(host: HTMLElement, { lines }: ChartProps): uPlot.Options {
   // A canvas needs plain colors, and only an element can resolve those of the theme.
   const color = (name: string) => {
     host.style.color = `var(--${name})`;
     return getComputedStyle(host).color;
   };
-  const axis = { stroke: color("muted"), font: `11px ${getComputedStyle(host).fontFamily}`, ticks: { show: false } };
   const series = Object.keys(lines).map((_, index) => {
     const stroke = color(`line-${index}`);
     return { stroke, fill: stroke.replace("rgb(", "rgba(").replace(")", ", 0.1)"), width: 2, points: { show: false } };
@@ -62,25 +52,16 @@ function optionsFor(host: HTMLElement, { lines, format, isBytes }: ChartProps): 
   return {
     width: host.clientWidth,
     height: HEIGHT,
-    padding: [8, 22, 0, 0],
+    padding: [2, 0, 2, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false } },
     ms: 1,
     series: [{}, ...series],
     scales: {
-      x: { range: ({ data }) => spanOf(data[0] ?? []) },
+      x: { range: ({ data }) => [data[0]?.[0] ?? 0, data[0]?.[data[0].length - 1] ?? 1] },
       y: { range: (_, __, highest) => [0, Math.max(highest * 1.15, 2)] },
     },
-    axes: [
-      { ...axis, size: 26, space: 80, grid: { show: false }, values: (_, ticks) => ticks.map(clockTime) },
-      {
-        ...axis,
-        size: isBytes ? 72 : 56,
-        grid: { stroke: color("border"), width: 1 },
-        values: (_, ticks) => ticks.map(format),
-        ...(isBytes && { incrs: BINARY_STEPS }),
-      },
-    ],
+    axes: [{ show: false }, { show: false }],
   };
 }
 
@@ -91,6 +72,10 @@ export function Chart(props: ChartProps) {
   const dark = useStore(isDark);
   const values = Object.values(props.lines).map((value) => (Number(value) >= 0 ? Number(value) : null));
   const samples = record(props.id, { time: Number(props.time), values });
+
+  const [first, second] = samples;
+  // A line needs two points, so the first value is drawn as a level.
+  const drawn = first && !second ? [{ ...first, time: first.time - 1 }, first] : samples;
 
   useLayoutEffect(() => {
     const element = host.current;
@@ -107,16 +92,19 @@ export function Chart(props: ChartProps) {
   }, [dark]);
 
   useEffect(() => {
-    const columns = values.map((_, line) => samples.map((sample) => sample.values[line] ?? null));
-    plot.current?.setData([samples.map(({ time }) => time), ...columns]);
+    const columns = values.map((_, line) => drawn.map((sample) => sample.values[line] ?? null));
+    plot.current?.setData([drawn.map(({ time }) => time), ...columns]);
   }, [props.time, dark]);
 
-  const pointed = samples[pointedAt ?? -1];
+  const pointed = drawn[pointedAt ?? -1];
+  const highest = Math.max(0, ...samples.flatMap((sample) => sample.values.map(Number)));
+  const spanMs = Math.round((Number(props.time) - (first?.time ?? 0)) / 1000) * 1000;
   return (
     <section class="card chart">
       <h2>
         {props.title}
         {pointed && ` at ${clockTime(pointed.time)}`}
+        <span>{first ? second && `up to ${props.format(highest)} in ${duration(spanMs)}` : "measuring…"}</span>
       </h2>
       <p class="legend">
         {Object.keys(props.lines).map((name, line) => (

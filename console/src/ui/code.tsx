@@ -10,7 +10,15 @@ const COLORED_TOKENS_MAX = 4000;
 export const colored = (tokens: Token[]) =>
   tokens.length > COLORED_TOKENS_MAX
     ? tokens.map(({ text }) => text).join("")
-    : tokens.map(({ kind, text }) => (kind === "mark" ? text : <span class={`json-${kind}`}>{text}</span>));
+    : tokens.map(({ kind, text, note }) =>
+        kind === "mark" ? (
+          text
+        ) : (
+          <span class={`json-${kind}`} data-note={note}>
+            {text}
+          </span>
+        ),
+      );
 
 interface CodeProps {
   /** The user chooses one by its name. Only the chosen one is computed. */

@@ -1,4 +1,4 @@
-import type { ComponentChildren } from "preact";
+import { type ComponentChildren, Fragment } from "preact";
 import { count } from "../lib/format";
 import { linkWith, setParams, useParam } from "../lib/route";
 import { Button } from "./button";
@@ -23,6 +23,8 @@ interface TableProps<Row> {
   id: (row: Row) => string | number;
   /** Shown instead of a table without rows. */
   empty?: ComponentChildren;
+  /** The heading of a row's part of the table. Rows of one part must be neighbors. */
+  part?: (row: Row) => string;
 }
 
 function Heading<Row>({ column: { title, style, order } }: { column: Column<Row> }) {
@@ -41,7 +43,7 @@ function Heading<Row>({ column: { title, style, order } }: { column: Column<Row>
   );
 }
 
-export function Table<Row>({ label, rows, columns, id, empty }: TableProps<Row>) {
+export function Table<Row>({ label, rows, columns, id, empty, part }: TableProps<Row>) {
   if (rows.length === 0 && empty) return <>{empty}</>;
   const shown = columns.filter((column) => column !== false);
   return (
@@ -55,14 +57,23 @@ export function Table<Row>({ label, rows, columns, id, empty }: TableProps<Row>)
           </tr>
         </thead>
         <tbody>
-          {rows.map((row) => (
-            <tr key={id(row)}>
-              {shown.map(({ title, style, cell }) => (
-                <td key={title} class={style}>
-                  {cell(row)}
-                </td>
-              ))}
-            </tr>
+          {rows.map((row, index) => (
+            <Fragment key={id(row)}>
+              {part && (index === 0 || part(rows[index - 1] as Row) !== part(row)) && (
+                <tr class="part">
+                  <th scope="rowgroup" colSpan={shown.length}>
+                    {part(row)}
+                  </th>
+                </tr>
+              )}
+              <tr>
+                {shown.map(({ title, style, cell }) => (
+                  <td key={title} class={style}>
+                    {cell(row)}
+                  </td>
+                ))}
+              </tr>
+            </Fragment>
           ))}
         </tbody>
       </table>

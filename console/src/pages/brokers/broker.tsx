@@ -58,22 +58,15 @@ function Status({
         of={{
           Leaders: count(description.leader_count),
           Replicas: replicasOf(description),
-          Size: bytes(load?.size_bytes),
+          "On disk": bytes(load?.size_bytes),
           "Free space": bytes(load?.free_bytes),
         }}
       />
       <RestartCheck id={id} />
       <Moves activity={activity} />
-      <div class="columns wide">
+      <div class="columns wide top">
         {activity && (
-          <Chart
-            id={`broker/${id}`}
-            title="Throughput"
-            time={activity.time_ms}
-            format={byteRate}
-            lines={lines}
-            isBytes
-          />
+          <Chart id={`broker/${id}`} title="Throughput" time={activity.time_ms} format={byteRate} lines={lines} />
         )}
         <Card title="Details">
           <Facts

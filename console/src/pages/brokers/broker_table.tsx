@@ -57,7 +57,7 @@ export function BrokerTable({ activity, isShort }: { activity?: GetActivityRespo
               style: "number minor",
               cell: (b) => byteRate(loadOf(b)?.fetched_bytes_per_second),
             },
-            { title: "Size", style: "number minor", cell: (each) => bytes(loadOf(each)?.size_bytes) },
+            { title: "On disk", style: "number minor", cell: (each) => bytes(loadOf(each)?.size_bytes) },
             !isShort && { title: "Free", style: "number minor", cell: (each) => bytes(loadOf(each)?.free_bytes) },
           ]}
         />

@@ -60,7 +60,7 @@ export function ConnectPage() {
   const session = useSession();
   const brokers = useCall("ClusterService/GetMetadata", {}, SELDOM).data?.brokers ?? [];
   return (
-    <Page title="Connect">
+    <Page title="Client setup">
       <p class="muted">
         One address is enough: a client learns the others from the cluster. The examples use the topic{" "}
         <code>hello</code>, so create it first.

@@ -1,12 +1,13 @@
 import { call, rpc } from "../../api/client";
 import { usePoll } from "../../api/poll";
 import { type Rights, useRights } from "../../api/rights";
-import { compact, count, duration, sum } from "../../lib/format";
+import { compact, count, sum } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Action } from "../../ui/action";
 import { Chart } from "../../ui/chart";
 import { DialogButton } from "../../ui/dialog";
-import { Card, Facts, Page, Views } from "../../ui/layout";
+import { Card, Facts, Figures, Page, Views } from "../../ui/layout";
+import { Age, Aged } from "../../ui/marks";
 import { Loaded, NotAllowed, Notice } from "../../ui/states";
 import { GroupSettings } from "../settings/scopes";
 import { Members, Offsets } from "./group_tables";
@@ -50,20 +51,22 @@ function Summary({ group, time }: { group: Group; time: number }) {
   const records = lags.includes(-1) ? undefined : sum(lags);
   const oldest = group.positions.reduce((highest, { lag_ms }) => Math.max(highest, Number(lag_ms)), 0);
   return (
-    <div class="columns uneven">
-      <Chart id={`group/${group.group}`} title="Lag" time={time} format={compact} lines={{ records }} />
-      <Card title="Group">
-        <Facts
-          of={{
-            "Lag time": duration(oldest),
-            Members: count(group.members.length),
-            Partitions: count(group.positions.length),
-            Coordinator: `Broker ${group.coordinator_broker_id}`,
-            Assignor: group.assignor,
-          }}
-        />
-      </Card>
-    </div>
+    <>
+      <Figures
+        of={{
+          Lag: <Aged ms={oldest}>{count(records)}</Aged>,
+          "Lag time": <Age ms={oldest} />,
+          Members: count(group.members.length),
+          Partitions: count(group.positions.length),
+        }}
+      />
+      <div class="columns">
+        <Card title="Group">
+          <Facts of={{ Coordinator: `Broker ${group.coordinator_broker_id}`, Assignor: group.assignor }} />
+        </Card>
+        <Chart id={`group/${group.group}`} title="Lag" time={time} format={compact} lines={{ records }} />
+      </div>
+    </>
   );
 }
 

@@ -1,6 +1,7 @@
 import { count, duration } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Card } from "../../ui/layout";
+import { Age, Aged } from "../../ui/marks";
 import { Empty } from "../../ui/states";
 import { PagedTable } from "../../ui/table";
 import { PartitionList } from "../links";
@@ -29,8 +30,12 @@ export function Offsets({ group }: { group: Group }) {
           { title: "Partition", cell: PartitionLink },
           { title: "Committed", style: "number minor", cell: ({ committed }) => count(committed?.offset) },
           { title: "End", style: "number minor", cell: (position) => count(position.log_end_offset) },
-          { title: "Lag", style: "number", cell: (position) => count(lagOf(position)) },
-          { title: "Lag time", style: "number", cell: (position) => duration(position.lag_ms) },
+          {
+            title: "Lag",
+            style: "number",
+            cell: (position) => <Aged ms={position.lag_ms}>{count(lagOf(position))}</Aged>,
+          },
+          { title: "Lag time", style: "number", cell: (position) => <Age ms={position.lag_ms} /> },
           group.members.length > 0 && {
             title: "Member",
             style: "minor",

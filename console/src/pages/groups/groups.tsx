@@ -1,9 +1,10 @@
 import type { GroupActivity, GroupState } from "catamaran/v1";
 import { useCall } from "../../api/poll";
-import { count, duration } from "../../lib/format";
+import { count } from "../../lib/format";
 import { Command } from "../../ui/command";
 import { Filter } from "../../ui/form";
 import { Badge, Card, Page, type Tone } from "../../ui/layout";
+import { Age, Aged } from "../../ui/marks";
 import { Empty, Loaded } from "../../ui/states";
 import { type Column, Pager, Table } from "../../ui/table";
 import { useActivityPage } from "../activity_page";
@@ -21,12 +22,16 @@ export function GroupBadge({ state }: { state: GroupState }) {
   return <Badge tone={tone}>{text}</Badge>;
 }
 
+export const LAG_COLUMNS: Column<GroupActivity>[] = [
+  { title: "Lag", style: "number", cell: (group) => <Aged ms={group.lag_ms}>{count(group.lag_records)}</Aged> },
+  { title: "Lag time", style: "number", cell: (group) => <Age ms={group.lag_ms} /> },
+];
+
 const COLUMNS: Column<GroupActivity>[] = [
   { title: "Group", order: "", cell: ({ group }) => <GroupLink name={group} /> },
   { title: "State", style: "minor", cell: ({ state }) => <GroupBadge state={state} /> },
   { title: "Members", style: "number minor", order: "size", cell: (group) => count(group.member_count) },
-  { title: "Lag", style: "number", order: "load", cell: (group) => count(group.lag_records) },
-  { title: "Lag time", style: "number", cell: (group) => duration(group.lag_ms) },
+  ...LAG_COLUMNS.map((column) => (column.title === "Lag" ? { ...column, order: "load" } : column)),
 ];
 
 export function GroupsPage() {

@@ -1,5 +1,12 @@
-import type { ClusterHealthStatus, HealthFinding, HealthSeverity, PartitionHealth } from "catamaran/v1";
-import { useCall } from "../../api/poll";
+import type {
+  ClusterHealthStatus,
+  GetClusterHealthResponse,
+  HealthFinding,
+  HealthFindingKind,
+  HealthSeverity,
+  PartitionHealth,
+} from "catamaran/v1";
+import type { Polled } from "../../api/poll";
 import { count, plural, sum } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Badge, type Tone } from "../../ui/layout";
@@ -18,6 +25,15 @@ const SEVERITIES: Record<HealthSeverity, [Tone, string]> = {
   HEALTH_SEVERITY_INFO: ["info", "info"],
   HEALTH_SEVERITY_WARNING: ["warning", "warning"],
   HEALTH_SEVERITY_CRITICAL: ["bad", "critical"],
+};
+
+const NEEDS_ATTENTION: [Tone, string] = ["warning", "The brokers are healthy, but work needs attention"];
+
+/** The section that shows more about a finding. */
+const SECTIONS: Partial<Record<HealthFindingKind, string>> = {
+  HEALTH_FINDING_KIND_QUEUE_HELD_UP: "queues",
+  HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS: "queues",
+  HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG: "transactions",
 };
 
 /** The broker's texts have commands in backticks. */
@@ -40,11 +56,14 @@ export const Affected = ({ brokers = [], partitions }: { brokers?: number[]; par
 
 function Finding({ finding }: { finding: HealthFinding }) {
   const [tone, severity] = SEVERITIES[finding.severity];
+  const section = SECTIONS[finding.kind];
   return (
     <li>
       <Badge tone={tone}>{severity}</Badge>
       <div>
-        <p>{finding.message}</p>
+        <p>
+          {finding.message} {section && <a href={link([section])}>Show {section}</a>}
+        </p>
         {finding.action && (
           <p class="muted">
             Next step: <WithCode text={finding.action} />
@@ -56,10 +75,19 @@ function Finding({ finding }: { finding: HealthFinding }) {
   );
 }
 
-export const Health = () => (
-  <Loaded from={useCall("ClusterService/GetClusterHealth", {})}>
+/** Findings about queues come some seconds late, so the page also says what it sees itself. */
+export const Health = ({
+  from,
+  hasTroubledQueue,
+}: {
+  from: Polled<GetClusterHealthResponse>;
+  hasTroubledQueue: boolean;
+}) => (
+  <Loaded from={from}>
     {({ status, findings, counts, controller_id }) => {
-      const [tone, title] = STATUSES[status];
+      const hasWarning = hasTroubledQueue || findings.some(({ severity }) => severity !== "HEALTH_SEVERITY_INFO");
+      const [tone, title] =
+        hasWarning && status === "CLUSTER_HEALTH_STATUS_HEALTHY" ? NEEDS_ATTENTION : STATUSES[status];
       const running = sum([counts?.brokers_running, counts?.brokers_draining]);
       return (
         <section class="card health">

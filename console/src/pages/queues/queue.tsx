@@ -6,12 +6,15 @@ import { compact, count, plural } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Chart } from "../../ui/chart";
 import { Card, Facts, Figures, Page, Views } from "../../ui/layout";
-import { Empty, Loaded, NotAllowed, Notice } from "../../ui/states";
+import { Failures } from "../../ui/marks";
+import { Loaded, NotAllowed, Notice } from "../../ui/states";
 import { PagedTable } from "../../ui/table";
 import { TopicLink } from "../links";
 import { GroupSettings } from "../settings/scopes";
+import { TransactionNames } from "../transactions/open_transactions";
 import { QueueActions } from "./queue_actions";
-import { COUNT_COLUMNS, oldestAge } from "./queues";
+import { COUNT_COLUMNS, oldestAge, workersOf } from "./queues";
+import { Workers } from "./workers";
 
 const Topics = ({ names }: { names: string[] }) => (
   <ul class="plain">
@@ -27,6 +30,11 @@ function Problems({ queue, partitions }: DescribeQueueResponse) {
   const stuck = partitions.find((each) => each.dead_letter_error)?.dead_letter_error;
   return (
     <>
+      {queue?.held_up && (
+        <Notice tone="warning" title="The queue is held up">
+          <p>{queue.held_up}</p>
+        </Notice>
+      )}
       {queue?.error && (
         <Notice tone="warning" title="The figures lack some partitions">
           <p>{queue.error.message}</p>
@@ -41,36 +49,50 @@ function Problems({ queue, partitions }: DescribeQueueResponse) {
   );
 }
 
-function Summary({
-  queue: { name, counts, topics, dead_letter_topic, error },
-  time,
-}: {
-  queue: QueueSummary;
-  time: number;
-}) {
+function Summary({ queue, partitions, time }: { queue: QueueSummary; partitions: QueuePartition[]; time: number }) {
+  const { name, counts, topics, dead_letter_topic, error } = queue;
   const waiting = error ? undefined : Number(counts?.waiting);
+  const producerIds = partitions.flatMap(({ open_transaction }) => open_transaction?.producer_id ?? []);
   return (
     <>
       <Figures
         of={{
-          Waiting: count(counts?.waiting),
+          Waiting: (
+            <>
+              {count(counts?.waiting)}
+              {Number(counts?.behind_transactions) > 0 && (
+                <small>{count(counts?.behind_transactions)} behind a transaction</small>
+              )}
+            </>
+          ),
           Locked: count(counts?.locked),
           Delayed: count(counts?.delayed),
-          Dead: count(counts?.dead),
+          Dead: <Failures of={counts?.dead} />,
           Oldest: oldestAge(counts),
+          Workers: count(workersOf(queue)),
         }}
       />
-      <div class="columns uneven">
-        <Chart id={`queue/${name}`} title="Waiting" time={time} format={compact} lines={{ records: waiting }} />
+      <div class="columns">
         <Card title="Queue">
           <Facts
             of={{
               Topics: <Topics names={topics} />,
               "Dead letters": dead_letter_topic ? <TopicLink name={dead_letter_topic} /> : "Dead records are dropped",
               "Deleted unfinished": Number(counts?.deleted) > 0 && `Up to ${plural(counts?.deleted, "record")}`,
+              "Waits for": producerIds.length > 0 && <TransactionNames producerIds={producerIds} />,
             }}
           />
         </Card>
+        <Card title="In the last minute">
+          <Facts
+            of={{
+              Accepted: count(counts?.accepted_last_minute),
+              Failed: <Failures of={counts?.failed_last_minute} tone="warning" />,
+              Died: <Failures of={counts?.died_last_minute} />,
+            }}
+          />
+        </Card>
+        <Chart id={`queue/${name}`} title="Waiting" time={time} format={compact} lines={{ records: waiting }} />
       </div>
     </>
   );
@@ -103,27 +125,6 @@ const Partitions = ({ partitions }: DescribeQueueResponse) => (
   </Card>
 );
 
-const Members = ({ members }: DescribeQueueResponse) => (
-  <Card>
-    <PagedTable
-      label="Members"
-      rows={members}
-      id={(member) => member.member_id}
-      empty={
-        <Empty icon="queues" title="The queue has no members">
-          <p>Only Kafka's clients are members. Other workers show in the number of locked records.</p>
-        </Empty>
-      }
-      columns={[
-        { title: "Member", cell: ({ member_id }) => <code>{member_id}</code> },
-        { title: "Client", style: "minor", cell: ({ client_id }) => <span class="clipped">{client_id}</span> },
-        { title: "Host", style: "minor", cell: ({ client_host }) => client_host },
-        { title: "Topics", cell: ({ topics }) => <Topics names={topics} /> },
-      ]}
-    />
-  </Card>
-);
-
 export function QueuePage({ name, view }: { name: string; view?: string }) {
   const rights = useRights("GROUP", name);
   const allowed = rights.data;
@@ -136,13 +137,13 @@ export function QueuePage({ name, view }: { name: string; view?: string }) {
   const content = (described: DescribeQueueResponse, time: number) => (
     <>
       <Problems {...described} />
-      {described.queue && <Summary queue={described.queue} time={time} />}
+      {described.queue && <Summary queue={described.queue} partitions={described.partitions} time={time} />}
       <Views
         path={["queues", name]}
-        current={view}
+        current={view === "members" ? "workers" : view}
         views={{
           Partitions: <Partitions {...described} />,
-          Members: <Members {...described} />,
+          Workers: <Workers {...described} />,
           Settings: allowed?.canSee("DESCRIBE_CONFIGS") && (
             <GroupSettings name={name} canChange={allowed.canChange("ALTER_CONFIGS")} isQueue />
           ),

@@ -82,7 +82,7 @@ function ResetQueue(queue: Queue) {
   );
 }
 
-function redriven({ records, failed }: RedriveQueueResponse): string {
+export function redriven({ records, failed }: RedriveQueueResponse): string {
   const text = `Redrove ${plural(records, "record")}`;
   const error = failed[0]?.error;
   if (!error) return `${text}.`;

@@ -1,31 +1,57 @@
 import type { QueueCounts, QueueSummary } from "catamaran/v1";
 import { useCall } from "../../api/poll";
+import { useRights } from "../../api/rights";
+import { useSession } from "../../api/session";
 import { count, duration, plural } from "../../lib/format";
-import { link, setParams, useParam } from "../../lib/route";
+import { setParams, useParam } from "../../lib/route";
 import { Button } from "../../ui/button";
 import { Command } from "../../ui/command";
+import { DialogButton } from "../../ui/dialog";
 import { Badge, Card, Page } from "../../ui/layout";
+import { Failures } from "../../ui/marks";
 import { Empty, Loaded } from "../../ui/states";
 import { type Column, PAGE_ROWS, Table } from "../../ui/table";
+import { QueueLink } from "../links";
+import { CreateQueue } from "./create_queue";
 
 /** A queue without unfinished records has no age. */
 export const oldestAge = (counts?: QueueCounts) => duration(Number(counts?.oldest_age_ms) || undefined);
+
+/** With Kafka's clients. Undefined if it isn't known. */
+export const workersOf = ({ worker_count, member_count }: QueueSummary) =>
+  worker_count === undefined ? undefined : worker_count + member_count;
+
+export const needsAttention = ({ held_up, counts }: QueueSummary) =>
+  held_up !== "" || Number(counts?.dead) > 0 || Number(counts?.dying) > 0;
 
 /** For the rows of queues and of their partitions. */
 export const COUNT_COLUMNS: Column<{ counts?: QueueCounts }>[] = [
   { title: "Waiting", style: "number", cell: ({ counts }) => count(counts?.waiting) },
   { title: "Locked", style: "number minor", cell: ({ counts }) => count(counts?.locked) },
   { title: "Delayed", style: "number minor", cell: ({ counts }) => count(counts?.delayed) },
-  { title: "Dead", style: "number", cell: ({ counts }) => count(counts?.dead) },
+  { title: "Dead", style: "number", cell: ({ counts }) => <Failures of={counts?.dead} /> },
   { title: "Oldest", style: "number", cell: ({ counts }) => oldestAge(counts) },
 ];
 
-const Name = ({ name, counts, error }: QueueSummary) => (
+export const QueueName = ({ name, counts, error, held_up }: QueueSummary) => (
   <>
-    <a href={link(["queues", name])}>{name}</a> {error && <Badge tone="warning">incomplete</Badge>}
+    <QueueLink name={name} /> {held_up && <Badge tone="warning">held up</Badge>}{" "}
+    {error && <Badge tone="warning">incomplete</Badge>}
     {Number(counts?.dying) > 0 && <small>{plural(counts?.dying, "unwritten dead letter")}</small>}
   </>
 );
+
+const COLUMNS: Column<QueueSummary>[] = [
+  { title: "Queue", cell: QueueName },
+  ...COUNT_COLUMNS,
+  { title: "Workers", style: "number minor", cell: (queue) => count(workersOf(queue)) },
+  { title: "Accepted/min", style: "number minor", cell: ({ counts }) => count(counts?.accepted_last_minute) },
+  {
+    title: "Failed/min",
+    style: "number minor",
+    cell: ({ counts }) => <Failures of={counts?.failed_last_minute} tone="warning" />,
+  },
+];
 
 const NoQueues = () => (
   <Empty icon="queues" title="No queues to show">
@@ -38,8 +64,17 @@ const NoQueues = () => (
 export function QueuesPage() {
   const page_token = useParam("page");
   const list = useCall("QueueService/ListQueues", { page_size: PAGE_ROWS, page_token });
+  // An ACL can allow only some names. The first one in the list stands for them.
+  const first = list.data?.queues[0]?.name;
+  const rights = useRights("GROUP", first).data;
+  const isReadOnly = useSession().read_only;
+  const create = (first ? rights?.canChange("ALTER_CONFIGS") : list.data && !isReadOnly) && (
+    <DialogButton kind="primary" icon="plus" text="Create queue">
+      <CreateQueue />
+    </DialogButton>
+  );
   return (
-    <Page title="Queues">
+    <Page title="Queues" actions={create}>
       <Card>
         <Loaded from={list}>
           {({ queues, next_page_token }) => (
@@ -48,7 +83,7 @@ export function QueuesPage() {
                 label="Queues"
                 rows={queues}
                 id={({ name }) => name}
-                columns={[{ title: "Queue", cell: Name }, ...COUNT_COLUMNS]}
+                columns={COLUMNS}
                 empty={<NoQueues />}
               />
               {(page_token || next_page_token) && (

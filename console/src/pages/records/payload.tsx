@@ -1,9 +1,11 @@
 // Shows a key or value: JSON in color, other text as it is, binary data as hex. Null and empty are labels.
 import type { ComponentChildren } from "preact";
 import type { Header, StoredRecord } from "../../api/records";
+import { type Choice, withTimes } from "../../lib/avro";
 import { fromBase64, hexDump, toHex } from "../../lib/hex";
-import { indent, tokenize } from "../../lib/json";
+import { indent, type Token, tokenize, withSpaces } from "../../lib/json";
 import { colored } from "../../ui/code";
+import { useAvroSchema } from "./avro_schemas";
 
 export interface Payload {
   data: string | Uint8Array | null;
@@ -12,6 +14,8 @@ export interface Payload {
   isCut: boolean;
   /** It's valid UTF-8, but probably binary, such as a small 64-bit number. */
   hasControls: boolean;
+  /** Only of decoded data. */
+  schemaId?: number;
 }
 
 /** A control character other than a tab or a line break. */
@@ -31,15 +35,27 @@ export const valueIn = (part: StoredRecord | Header) => payload(part.value, part
 export function decodedIn(record: StoredRecord, part: "key" | "value"): Payload | undefined {
   const json = record[`${part}_decoded`];
   if (json === undefined) return undefined;
-  return { ...payload(json, undefined, record[`${part}_decoded_bytes`]), hasControls: false };
+  return {
+    ...payload(json, undefined, record[`${part}_decoded_bytes`]),
+    hasControls: false,
+    schemaId: record[`${part}_schema_id`],
+  };
 }
 
 export const Absent = ({ data }: Pick<Payload, "data">) => (
   <span class="absent">{data === null ? "null" : "empty"}</span>
 );
 
-/** On one line. */
-export function Inline({ of: { data, size, isCut, hasControls } }: { of: Payload }) {
+/** Undefined for text that isn't JSON. With a schema, a single number is JSON, too. */
+function tokensOf(text: string, isCut: boolean, schema: Choice): Token[] | undefined {
+  const isNumber = schema.length > 0 && /^-?\d+$/.test(text);
+  const tokens = isNumber ? [{ kind: "number", text } as const] : tokenize(text, isCut);
+  return tokens && schema.length > 0 ? withTimes(tokens, schema) : tokens;
+}
+
+/** On one line, and with its own spaces, so that a search finds what it shows. */
+export function Inline({ of: { data, size, isCut, hasControls, schemaId } }: { of: Payload }) {
+  const schema = useAvroSchema(schemaId);
   if (data === null || size === 0) return <Absent data={data} />;
   const more = isCut && "…";
   if (typeof data !== "string" || hasControls) {
@@ -50,10 +66,10 @@ export function Inline({ of: { data, size, isCut, hasControls } }: { of: Payload
       </>
     );
   }
-  const tokens = tokenize(data, isCut);
+  const tokens = tokensOf(data, isCut, schema);
   return (
     <>
-      {tokens ? colored(tokens) : data}
+      {tokens ? colored(withSpaces(tokens, data)) : data.replace(/\r\n?|\n/g, "↵")}
       {more}
     </>
   );
@@ -62,10 +78,10 @@ export function Inline({ of: { data, size, isCut, hasControls } }: { of: Payload
 type Formats = Partial<Record<"JSON" | "Text" | "Hex", () => ComponentChildren>>;
 
 /** The ways to show the data at length, by their names. The first one is the best. */
-export function formatsOf({ data, isCut, hasControls }: Payload): Formats {
+export function formatsOf({ data, isCut, hasControls }: Payload, schema: Choice = []): Formats {
   if (typeof data !== "string") return data ? { Hex: () => hexDump(data) } : {};
   const [Text, Hex] = [() => data, () => hexDump(new TextEncoder().encode(data))];
   if (hasControls) return { Hex, Text };
-  const tokens = tokenize(data, isCut);
+  const tokens = tokensOf(data, isCut, schema);
   return { ...(tokens && { JSON: () => colored(indent(tokens)) }), Text, Hex };
 }

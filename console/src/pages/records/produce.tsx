@@ -3,8 +3,10 @@ import { type Header, type NewRecord, produce } from "../../api/records";
 import { HEX_PATTERN, hexToBase64 } from "../../lib/hex";
 import { flag } from "../../lib/shell";
 import { Action } from "../../ui/action";
+import { Button } from "../../ui/button";
 import { Command } from "../../ui/command";
 import { type Bound, Input, Select, TextArea, useForm } from "../../ui/form";
+import { sampleOf } from "../schemas/sample";
 import { SchemaText, useSchema } from "../schemas/schema";
 import type { TopicSubjects } from "../schemas/topic_subjects";
 
@@ -49,12 +51,15 @@ interface SchemaInputsProps {
   message: Bound<string>;
   /** The topic's subject for this part. */
   own?: SubjectSummary;
+  content: Bound<string>;
 }
 
 /** Chooses the schema with which the broker encodes a key or value. */
-function SchemaInputs({ part, subject, message, own }: SchemaInputsProps) {
+function SchemaInputs({ part, subject, message, own, content }: SchemaInputsProps) {
   const isOwn = subject.value === own?.latest?.subject;
-  const schema = useSchema(isOwn && { id: own.latest?.id }).data?.schema;
+  const found = useSchema(isOwn && { id: own.latest?.id }).data;
+  const insertSample = () =>
+    found && content.onChange(JSON.stringify(sampleOf(found, message.value) ?? null, null, part === "Value" ? 2 : 0));
   const hasMessages = !isOwn || own.format === "SCHEMA_FORMAT_PROTOBUF" || message.value !== "";
   return (
     <>
@@ -69,11 +74,14 @@ function SchemaInputs({ part, subject, message, own }: SchemaInputsProps) {
           <Input label={`${part} message`} placeholder="The first" hint="Only for Protobuf." {...message} />
         )}
       </div>
-      {schema && (
-        <details>
-          <summary>{part} schema</summary>
-          <SchemaText schema={schema} />
-        </details>
+      {found?.schema && (
+        <div class="beside">
+          <details>
+            <summary>{part} schema</summary>
+            <SchemaText schema={found.schema} />
+          </details>
+          <Button onClick={insertSample}>Insert a sample {part.toLowerCase()}</Button>
+        </div>
       )}
     </>
   );
@@ -119,7 +127,13 @@ export function Produce({ topic, subjects }: { topic: Topic; subjects: TopicSubj
         <Select label="Key as" options={KEY_ENCODINGS} {...bind("keyAs")} value={keyAs} />
       </div>
       {keyAs === "schema" && (
-        <SchemaInputs part="Key" subject={bind("keySubject")} message={bind("keyMessage")} own={subjects.key} />
+        <SchemaInputs
+          part="Key"
+          subject={bind("keySubject")}
+          message={bind("keyMessage")}
+          own={subjects.key}
+          content={bind("key")}
+        />
       )}
       <div class="fields uneven">
         {(valueAs === "text" || valueAs === "schema") && <TextArea label="Value" rows={5} {...bind("value")} />}
@@ -127,7 +141,13 @@ export function Produce({ topic, subjects }: { topic: Topic; subjects: TopicSubj
         <Select label="Value as" options={ENCODINGS} {...bind("valueAs")} value={valueAs} />
       </div>
       {valueAs === "schema" && (
-        <SchemaInputs part="Value" subject={bind("valueSubject")} message={bind("valueMessage")} own={subjects.value} />
+        <SchemaInputs
+          part="Value"
+          subject={bind("valueSubject")}
+          message={bind("valueMessage")}
+          own={subjects.value}
+          content={bind("value")}
+        />
       )}
       <div class="fields uneven">
         <TextArea label="Headers" rows={2} hint="One name=value per line." {...bind("headers")} />

@@ -24,6 +24,7 @@ function startOf(from: string): keyof typeof STARTS {
 export function QueryForm({ query, partitionCount }: { query: Query; partitionCount: number }) {
   const [draft, setDraft] = useState(query);
   const [start, setStart] = useState(startOf(query.from));
+  const [hasOptions, showOptions] = useState(false);
   useLayoutEffect(() => {
     setDraft(query);
     setStart(startOf(query.from));
@@ -43,7 +44,7 @@ export function QueryForm({ query, partitionCount }: { query: Query; partitionCo
   const editTime = (text: string) => text && edit({ from: `@${new Date(text).getTime()}` });
 
   return (
-    <form class="toolbar query" onSubmit={submitting(submit)}>
+    <form class={hasOptions ? "toolbar query" : "toolbar query folded"} onSubmit={submitting(submit)}>
       <Select label="From" options={STARTS} value={start} onChange={chooseStart} />
       {start === "offset" && (
         <Input label="Offset" type="number" min={0} required value={draft.from} onChange={(from) => edit({ from })} />
@@ -72,6 +73,10 @@ export function QueryForm({ query, partitionCount }: { query: Query; partitionCo
         value={draft.q}
         onChange={(q) => edit({ q })}
       />
+      {/* Only a narrow screen has this button. */}
+      <button type="button" class="button options" aria-expanded={hasOptions} onClick={() => showOptions(!hasOptions)}>
+        Options
+      </button>
       <Select label="Match" options={MATCHES} value={draft.by} onChange={(by) => edit({ by })} />
       {hasPlace(draft) && (
         <Select label="In" options={PLACES} value={draft.in} onChange={(place) => edit({ in: place })} />

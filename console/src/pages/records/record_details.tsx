@@ -10,6 +10,8 @@ import { Icon } from "../../ui/icon";
 import { Facts } from "../../ui/layout";
 import { Empty, Loaded } from "../../ui/states";
 import { SchemaLink } from "../links";
+import { DeadLetter, letterIn } from "../queues/dead_letter";
+import { useAvroSchema } from "./avro_schemas";
 import { Absent, decodedIn, formatsOf, Inline, keyOf, type Payload, valueIn } from "./payload";
 
 const SHOWN_BYTES = 64 * 1024;
@@ -25,7 +27,7 @@ interface PartProps {
 function Part({ title, stored, decoded, schemaId, misfit }: PartProps) {
   const { data, size } = stored;
   const isCut = stored.isCut || decoded?.isCut;
-  const formats = formatsOf(decoded ?? stored);
+  const formats = formatsOf(decoded ?? stored, useAvroSchema(decoded?.schemaId));
   const textOf = (view: string) => {
     const shown = decoded && view !== "Bytes" ? decoded.data : data;
     if (typeof shown !== "string") return shown ? toHex(shown) : "";
@@ -55,6 +57,7 @@ function Part({ title, stored, decoded, schemaId, misfit }: PartProps) {
 
 function Details({ topic, record, decode }: { topic: string; record: StoredRecord; decode: string }) {
   const { partition, offset, headers } = record;
+  const letter = letterIn(record);
   const range = { partition, from: offset, until: offset + 1, decode };
   const download = (text: string, format: string) => (
     <a class="button" href={recordsPath(topic, { ...range, format, download: "true" })} download>
@@ -64,6 +67,7 @@ function Details({ topic, record, decode }: { topic: string; record: StoredRecor
   );
   return (
     <>
+      {letter && <DeadLetter {...letter} />}
       <Facts of={{ Time: `${timestamp(record.timestamp_ms)} (${TIME_ZONE})`, "Leader epoch": record.leader_epoch }} />
       <Part
         title="Key"

@@ -2,6 +2,7 @@ import { useMemo } from "preact/hooks";
 import type { StoredRecord } from "../../api/records";
 import { bytes, TIME_ZONE, timestamp } from "../../lib/format";
 import { linkWith, navigate } from "../../lib/route";
+import { letterIn } from "../queues/dead_letter";
 import { decodedIn, Inline, keyOf, valueIn } from "./payload";
 import { idOf } from "./reader";
 
@@ -9,6 +10,7 @@ import { idOf } from "./reader";
 function Row({ record }: { record: StoredRecord }) {
   return useMemo(() => {
     const value = valueIn(record);
+    const letter = letterIn(record);
     const open = () => getSelection()?.isCollapsed !== false && navigate(linkWith({ record: idOf(record) }));
     return (
       <tr onClick={open}>
@@ -24,6 +26,7 @@ function Row({ record }: { record: StoredRecord }) {
         </td>
         <td class="data value">
           <Inline of={decodedIn(record, "value") ?? value} />
+          {letter && <small class="marked bad">{letter.reason}</small>}
         </td>
         <td class="number minor muted">{bytes(value.size)}</td>
       </tr>

@@ -4,10 +4,19 @@ import { useClusterRights } from "../../api/rights";
 import { Page } from "../../ui/layout";
 import { Settings } from "./settings";
 
+const TOPIC_PARTS = {
+  Retention: /^(cleanup\.policy|retention\.|segment\.(bytes|ms))/,
+  Durability: /^(durability|min\.insync\.|unclean\.|flush\.)/,
+  Records: /^(max\.message\.bytes|compression\.type|message\.timestamp\.(type|after|before))/,
+  Schemas: /^schema\./,
+  Compaction: /^(delete\.retention\.|min\.cleanable\.|(min|max)\.compaction\.)/,
+};
+
 export const TopicSettings = ({ name, canChange }: { name: string; canChange: boolean }) => (
   <Settings
     name={`topic/${name}`}
     origin="CONFIG_ORIGIN_TOPIC"
+    parts={TOPIC_PARTS}
     from={useCall("TopicService/GetTopic", { name }, SELDOM)}
     settings={({ topic }) => topic?.configs}
     update={(changes) => rpc("TopicService/UpdateTopicConfig", { name, ...changes })}

@@ -1,7 +1,8 @@
 import type { ConfigEntry, ConfigOrigin } from "catamaran/v1";
 import type { Post } from "../../api/client";
 import type { Polled } from "../../api/poll";
-import { unitOf, withoutUnit, withUnit } from "../../lib/units";
+import { setParams, useParam } from "../../lib/route";
+import { NO_LIMIT, noLimitOf, unitOf, withoutUnit, withUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter, Input, Select, useFilter, useForm } from "../../ui/form";
@@ -49,10 +50,13 @@ const CHOICES: [RegExp, Record<string, string>][] = [
   ],
 ];
 
+const isUnlimited = ({ name, value }: Setting) => value === noLimitOf(name);
+
 function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
   const { name } = setting;
-  const [{ text, isReset }, bind] = useForm({ text: setting.value, isReset: false });
+  const [{ text, isReset }, bind] = useForm({ text: isUnlimited(setting) ? NO_LIMIT : setting.value, isReset: false });
   const value = withoutUnit(name, text);
+  const hint = [unitOf(name)?.hint, noLimitOf(name) && `You can write "${NO_LIMIT}".`].join(" ").trim();
   const choices = CHOICES.find(([pattern]) => pattern.test(name))?.[1];
   return (
     <Action
@@ -64,7 +68,7 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
     >
       {setting.description && <p class="muted">{setting.description}</p>}
       {!isReset && choices && <Select<string> label="Value" options={choices} {...bind("text")} />}
-      {!isReset && !choices && <Input label="Value" hint={unitOf(name)?.hint} {...bind("text")} />}
+      {!isReset && !choices && <Input label="Value" hint={hint || undefined} {...bind("text")} />}
       {setting.origin === scope.origin && <Checkbox label="Reset to the default" {...bind("isReset")} />}
     </Action>
   );
@@ -78,33 +82,49 @@ const Name = ({ name, description, note }: Setting) => (
   </>
 );
 
-const Value = ({ name, value, origin }: Setting) => (
-  <>
-    {value ? (
-      <code>{value}</code>
-    ) : (
-      <span class="absent">{origin === "CONFIG_ORIGIN_UNSPECIFIED" ? "not known" : "empty"}</span>
-    )}
-    <small>{withUnit(name, value)}</small>
-  </>
-);
+function Value(setting: Setting) {
+  const { name, value, origin } = setting;
+  if (isUnlimited(setting)) return <span class="absent">{NO_LIMIT}</span>;
+  if (!value) return <span class="absent">{origin === "CONFIG_ORIGIN_UNSPECIFIED" ? "not known" : "empty"}</span>;
+  const readable = withUnit(name, value);
+  return (
+    <>
+      <code>{value}</code> {readable && <span class="muted">({readable})</span>}
+    </>
+  );
+}
+
+const OWN = "Set here";
+const OTHERS = "Others";
 
 interface SettingsProps<T> extends Scope {
   from: Polled<T>;
   settings: (answer: T) => Setting[] | undefined;
   canChange: boolean;
+  /** For a long list: the names under each heading. Other settings are shown only on request. */
+  parts?: Record<string, RegExp>;
 }
 
 /** The settings of a topic, group, broker or the cluster. Those that are set in this scope come first. */
-export function Settings<T>({ from, settings, canChange, ...scope }: SettingsProps<T>) {
+export function Settings<T>({ from, settings, canChange, parts, ...scope }: SettingsProps<T>) {
   const matches = useFilter();
   const isOwn = (setting: Setting) => setting.origin === scope.origin;
+  const showsAll = useParam("all") === "1";
+  const hidesOthers = useParam("q") === "" && !showsAll && parts !== undefined;
+  const headings = [OWN, ...Object.keys(parts ?? {}), OTHERS];
+  const partOf = (setting: Setting) =>
+    isOwn(setting) ? OWN : (headings.find((heading) => parts?.[heading]?.test(setting.name)) ?? OTHERS);
   const rows = (answer: T) =>
-    (settings(answer) ?? []).filter(({ name }) => matches(name)).sort((a, b) => +isOwn(b) - +isOwn(a));
+    (settings(answer) ?? [])
+      .filter((setting) => matches(setting.name) && !(hidesOthers && partOf(setting) === OTHERS))
+      .sort((a, b) => headings.indexOf(partOf(a)) - headings.indexOf(partOf(b)));
   return (
     <Card>
       <div class="toolbar">
         <Filter label="Filter settings" />
+        {parts && (
+          <Checkbox label="All settings" value={showsAll} onChange={(isOn) => setParams({ all: isOn ? 1 : "" })} />
+        )}
       </div>
       <Loaded from={from}>
         {(answer) => (
@@ -112,6 +132,7 @@ export function Settings<T>({ from, settings, canChange, ...scope }: SettingsPro
             label="Settings"
             rows={rows(answer)}
             id={({ name }) => name}
+            part={parts && partOf}
             empty={<p class="none">No setting has this name.</p>}
             columns={[
               { title: "Setting", cell: Name },

@@ -1,7 +1,7 @@
 import type { SubjectSummary, Topic } from "catamaran/v1";
 import { useCall } from "../../api/poll";
 import { type Rights, useRights } from "../../api/rights";
-import { bytes, count, rate } from "../../lib/format";
+import { bytes, compact, count } from "../../lib/format";
 import { link } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Figures, Page, Views } from "../../ui/layout";
@@ -11,7 +11,9 @@ import { Records } from "../records/records";
 import { type TopicSubjects, useTopicSubjects } from "../schemas/topic_subjects";
 import { FORMATS } from "../schemas/words";
 import { TopicSettings } from "../settings/scopes";
+import { HeldRecords } from "../transactions/open_transactions";
 import { Partitions } from "./partitions";
+import { Readers } from "./readers";
 import { AddPartitions, DeleteTopic } from "./topic_actions";
 import { TopicBadges } from "./topics";
 
@@ -58,8 +60,8 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
     <>
       <Figures
         of={{
-          Records: count(load?.record_count),
-          Rate: rate(load?.records_per_second),
+          Offsets: count(load?.record_count),
+          "Offsets/s": compact(load?.records_per_second),
           Size: bytes(load?.size_bytes),
           Partitions: count(topic.partitions.length),
           Replicas: count(topic.partitions[0]?.replicas.length),
@@ -67,6 +69,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
           "Value schema": schemaLink(subjects.value),
         }}
       />
+      <HeldRecords topic={topic} canRead={allowed.canSee("READ")} />
       <Views
         path={["topics", name]}
         current={view}
@@ -75,6 +78,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
             <Records topic={topic} canProduce={allowed.canChange("WRITE")} hasSchema={!!subjects.value} />
           ),
           Partitions: <Partitions topic={topic} />,
+          Readers: <Readers topic={name} />,
           Settings: allowed.canSee("DESCRIBE_CONFIGS") && (
             <TopicSettings name={name} canChange={allowed.canChange("ALTER_CONFIGS")} />
           ),

@@ -8,6 +8,7 @@ import { withoutUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
+import { ReaderTable, useReaders } from "./readers";
 
 const PARTITIONS_MAX = 10_000;
 const CLEANUP_POLICIES = {
@@ -73,7 +74,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
         <Input
           label="Retention"
           placeholder="Default"
-          hint="Such as 12h or 30d. -1: no limit."
+          hint="Such as 12h or 30d. Or: no limit."
           {...bind("retention")}
         />
         <Select label="Cleanup" options={CLEANUP_POLICIES} {...bind("cleanup")} />
@@ -108,16 +109,21 @@ export function AddPartitions({ topic: { name, partitions } }: { topic: Topic })
   );
 }
 
-export const DeleteTopic = ({ topic: { name, topic_id } }: { topic: Topic }) => (
-  <Action
-    title={`Delete ${name}`}
-    verb="Delete topic"
-    request={rpc("TopicService/DeleteTopic", { name, topic_id })}
-    words={["topic", "delete", name]}
-    confirm={name}
-    done={() => `Deleted topic ${name}.`}
-    next={link(["topics"])}
-  >
-    <p>This deletes the topic and all its records permanently.</p>
-  </Action>
-);
+export function DeleteTopic({ topic: { name, topic_id } }: { topic: Topic }) {
+  const readers = useReaders(name);
+  return (
+    <Action
+      title={`Delete ${name}`}
+      verb="Delete topic"
+      request={rpc("TopicService/DeleteTopic", { name, topic_id })}
+      words={["topic", "delete", name]}
+      confirm={name}
+      isBlocked={!readers.isCurrent}
+      done={() => `Deleted topic ${name}.`}
+      next={link(["topics"])}
+    >
+      <p>This deletes the topic and all its records permanently, also those that its readers haven't finished.</p>
+      <ReaderTable from={readers} />
+    </Action>
+  );
+}

@@ -2,7 +2,7 @@ import type { TopicActivity } from "catamaran/v1";
 import { useCall } from "../../api/poll";
 import { useClusterRights, useRights } from "../../api/rights";
 import { useSession } from "../../api/session";
-import { bytes, count, rate } from "../../lib/format";
+import { bytes, compact, count } from "../../lib/format";
 import { setParams, useParam } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter } from "../../ui/form";
@@ -37,9 +37,9 @@ const COLUMNS: Column<TopicActivity>[] = [
   },
   { title: "Partitions", style: "number minor", cell: (topic) => count(topic.partition_count) },
   { title: "Replicas", style: "number minor", cell: (topic) => topic.replication_factor },
-  { title: "Records", style: "number minor", cell: (topic) => count(topic.record_count) },
+  { title: "Offsets", style: "number minor", cell: (topic) => count(topic.record_count) },
   { title: "Size", style: "number", order: "size", cell: (topic) => bytes(topic.size_bytes) },
-  { title: "Rate", style: "number", order: "load", cell: (topic) => rate(topic.records_per_second) },
+  { title: "Offsets/s", style: "number", order: "load", cell: (topic) => compact(topic.records_per_second) },
 ];
 
 /** An ACL can allow only some names. The name in the filter, or else the first one in the list, stands for them. */

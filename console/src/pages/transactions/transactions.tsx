@@ -8,6 +8,7 @@ import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter, useFilter } from "../../ui/form";
 import { Badge, Card, Facts, Page } from "../../ui/layout";
+import { Age, toneOfAge } from "../../ui/marks";
 import { Empty, Loaded, NotAllowed, Notice } from "../../ui/states";
 import { type Column, PagedTable } from "../../ui/table";
 import { GroupLink, PartitionList } from "../links";
@@ -16,14 +17,16 @@ const isOpen = ({ state }: TransactionSummary) => state === "TRANSACTION_STATE_O
 const clientOf = ({ is_writer }: TransactionSummary) => (is_writer ? "Writer" : "Kafka producer");
 
 const State = (transaction: TransactionSummary) => (
-  <Badge tone={isOpen(transaction) ? "warning" : "neutral"}>{enumWords(transaction.state, "TRANSACTION_STATE_")}</Badge>
+  <Badge tone={toneOfAge(transaction.age_ms) ?? (isOpen(transaction) ? "info" : "neutral")}>
+    {enumWords(transaction.state, "TRANSACTION_STATE_")}
+  </Badge>
 );
 
 const COLUMNS: Column<TransactionSummary>[] = [
   { title: "Id", cell: ({ id }) => <a href={link(["transactions", id])}>{id}</a> },
   { title: "State", cell: State },
   { title: "Client", style: "minor", cell: clientOf },
-  { title: "Age", style: "number", cell: ({ age_ms }) => duration(age_ms) },
+  { title: "Age", style: "number", cell: ({ age_ms }) => <Age ms={age_ms} /> },
   { title: "Timeout", style: "number minor", cell: ({ timeout_ms }) => duration(timeout_ms) },
 ];
 
@@ -119,7 +122,7 @@ export function TransactionPage({ id }: { id: string }) {
               <Facts
                 of={{
                   Client: transaction && clientOf(transaction),
-                  Age: duration(transaction?.age_ms),
+                  Age: <Age ms={transaction?.age_ms} />,
                   Timeout: duration(transaction?.timeout_ms),
                   "Producer id": transaction?.producer?.producer_id,
                   Owner: transaction?.owner || undefined,

@@ -1,0 +1,63 @@
+import { rpc } from "../../api/client";
+import { useRights } from "../../api/rights";
+import { link } from "../../lib/route";
+import { flag } from "../../lib/shell";
+import { withoutUnit } from "../../lib/units";
+import { Action } from "../../ui/action";
+import { Checkbox, Input, Select, useForm } from "../../ui/form";
+import { Notice } from "../../ui/states";
+
+const STARTS = { "": "Oldest record", latest: "New records" };
+
+export function CreateQueue() {
+  const [form, bind] = useForm({
+    name: "",
+    topics: "",
+    attempts: "",
+    lock: "",
+    from: "" as keyof typeof STARTS,
+    isOrdered: false,
+  });
+  const { name, attempts, from, isOrdered } = form;
+  const topics = form.topics.split(/[\s,]+/).filter(Boolean);
+  const lock = withoutUnit("share.record.lock.duration.ms", form.lock);
+  const rights = useRights("GROUP", name);
+  const isAllowed = rights.isCurrent && rights.data?.canChange("ALTER_CONFIGS");
+  const settings = Object.entries({
+    "share.delivery.count.limit": attempts,
+    "share.record.lock.duration.ms": lock,
+    "share.auto.offset.reset": from,
+    "share.ordering": isOrdered ? "key" : "",
+  }).filter(([, value]) => value);
+
+  return (
+    <Action
+      title="Create a queue"
+      verb="Create"
+      request={rpc("QueueService/CreateQueue", { queue: name, topics, configs: Object.fromEntries(settings) })}
+      words={[
+        ["queue", "create", name || "NAME"],
+        (topics.length > 0 ? topics : ["TOPIC"]).map((topic) => ["--topic", topic]),
+        flag("--attempts", attempts),
+        flag("--lock", /^\d+$/.test(form.lock.trim()) ? `${lock}ms` : form.lock.replaceAll(" ", "")),
+        flag("--from", from),
+        isOrdered && "--order-by-key",
+      ]}
+      isBlocked={!isAllowed}
+      done={() => `Created queue ${name}.`}
+      next={link(["queues", name])}
+    >
+      <Input label="Name" required hint={`Dead letters go to the topic dlq.${name || "NAME"}.`} {...bind("name")} />
+      {!isAllowed && rights.isCurrent && (
+        <Notice tone="warning">No ACL allows you to create a queue with this name.</Notice>
+      )}
+      <Input label="Topics" required hint="Topics that exist, separated by commas." {...bind("topics")} />
+      <div class="fields">
+        <Input label="Attempts" type="number" min={1} placeholder="Default" {...bind("attempts")} />
+        <Input label="Lock duration" placeholder="Default" hint="Such as 30s or 5m." {...bind("lock")} />
+        <Select label="Start at" options={STARTS} {...bind("from")} />
+      </div>
+      <Checkbox label="Deliver the records of each key in order" {...bind("isOrdered")} />
+    </Action>
+  );
+}
