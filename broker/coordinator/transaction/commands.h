@@ -191,11 +191,15 @@ struct Inquiry {
   Participant participant;
 };
 
-// Replies with the indexes of the inquiries whose transactions will never get a marker from a
-// coordinator.
+struct InquiryAnswer {
+  // The indexes of the inquiries whose transactions will never get a marker from a coordinator.
+  std::vector<size_t> orphans;
+  std::vector<Duration> ages;  // of each inquiry's transaction, or 0. Empty from version 0.3.0
+};
+
 struct InquireCommand {
   std::vector<Inquiry> inquiries;
-  TransactionReply<std::vector<size_t>> reply;
+  TransactionReply<InquiryAnswer> reply;
 };
 
 using TransactionCommand =

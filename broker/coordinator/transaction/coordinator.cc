@@ -77,15 +77,29 @@ absl::Status TransactionCoordinator::Replay(std::string_view key,
   return absl::OkStatus();
 }
 
+// No broker's clock is confirmed in the first minutes after a restart, which is when coordinators
+// move. So the age that is shown uses any clock, unless the result shows that one is wrong.
+static MonotonicTime ShownStartOf(const Transaction& transaction, const Times& now) {
+  constexpr milliseconds kPlausibleAgeMax = std::chrono::hours(24);
+  const TimestampMs stamp = std::max(transaction.began_at, transaction.began_unconfirmed);
+  if (stamp <= TimestampMs(0) || stamp > now.wall) return now.mono;
+  const milliseconds age(now.wall - stamp);
+  return age > kPlausibleAgeMax ? now.mono : now.mono - age;
+}
+
 void TransactionCoordinator::FinishLoading(const metadata::ImageRef&, const Times& now) {
   now_ = now;
   loaded_ = now.mono;
   for (Id& id : ids_) {
     IdState& state = id.second;
-    for (Transaction& ending : state.ending) ending.began = ending.due = loaded_;
+    for (Transaction& ending : state.ending) {
+      ending.began = ending.due = loaded_;
+      ending.shown_from = ShownStartOf(ending, now);
+    }
     if (ProducerState* producer = state.producer()) producer->newest_connection = loaded_;
     if (state.open.has_value()) {
       state.open->began = loaded_;
+      state.open->shown_from = ShownStartOf(*state.open, now);
       state.open->due = loaded_ + state.producer()->timeout;
     }
     Account(id);
@@ -98,6 +112,7 @@ void TransactionCoordinator::DateLoadedTransactions() {
     if (transaction.began_at == kNoTimestamp) return;
     const int64_t age_ms = std::clamp<int64_t>(now_.wall - transaction.began_at, 0, INT32_MAX);
     transaction.began = std::min(transaction.began, now_.mono - milliseconds(age_ms));
+    transaction.shown_from = transaction.began;
   };
   for (const std::string& name : busy_) {
     IdState& state = ids_.at(name);

@@ -14,10 +14,13 @@ constexpr Duration kMarkerResultWait = kMarkerAttemptMax + std::chrono::seconds(
 
 void TransactionCoordinator::Open(Id& id, ProducerPair producer, TransactionNumber number,
                                   Duration timeout) {
+  const bool stamps = !now_.may_age && seams_.stores_unconfirmed_times();
   id.second.open = {.producer = producer,
                     .number = number,
                     .began_at = ConfirmedTime(),
+                    .began_unconfirmed = stamps ? now_.wall : TimestampMs(0),
                     .began = now_.mono,
+                    .shown_from = now_.mono,
                     .due = now_.mono + timeout};
 }
 
@@ -99,17 +102,20 @@ bool TransactionCoordinator::Decide(InquireCommand& command) {
     if (state.open.has_value()) unfinished.emplace(state.open->producer, &*state.open);
     for (const Transaction& ending : state.ending) unfinished.emplace(ending.producer, &ending);
   }
-  std::vector<size_t> orphans;
+  InquiryAnswer answer;
   for (size_t i = 0; i < command.inquiries.size(); ++i) {
     const Inquiry& inquiry = command.inquiries[i];
-    const auto [begin, end] = unfinished.equal_range(inquiry.producer);
-    const bool is_known = std::any_of(begin, end, [&](const auto& transaction) {
-      return transaction.second->participants.all.contains(inquiry.participant);
-    });
-    if (!is_known) orphans.push_back(i);
+    // The youngest that fits: an older one can have its marker without our knowing.
+    std::optional<Duration> age;
+    for (auto [it, end] = unfinished.equal_range(inquiry.producer); it != end; ++it) {
+      if (!it->second->participants.all.contains(inquiry.participant)) continue;
+      age = std::min(age.value_or(kForever), now_.mono - it->second->shown_from);
+    }
+    if (!age.has_value()) answer.orphans.push_back(i);
+    answer.ages.push_back(age.value_or(Duration(0)));
   }
-  needs_proof_ |= !orphans.empty();
-  return AnswerUnproved(command.reply, std::move(orphans));
+  needs_proof_ |= !answer.orphans.empty();
+  return AnswerUnproved(command.reply, std::move(answer));
 }
 
 }  // namespace catamaran::broker

@@ -27,7 +27,7 @@ TransactionDescription SummaryOfId(const std::string& name, const IdState& state
                                    MonotonicTime now) {
   TransactionDescription summary = {.id = name, .phase = PhaseOfId(state), .owner = state.owner};
   if (const auto unfinished = UnfinishedOf(state); !unfinished.empty()) {
-    summary.age = now - unfinished.front()->began;
+    summary.age = now - unfinished.front()->shown_from;
     summary.producer = unfinished.front()->producer;
   }
   if (const ProducerState* producer = state.producer()) {

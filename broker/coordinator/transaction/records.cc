@@ -25,6 +25,7 @@ void EncodeTransaction(const Transaction& transaction, IdMessage::Transaction* o
   out->set_began_at_ms(transaction.began_at.value());
   out->set_commits(transaction.commits);
   out->set_marker_epoch(transaction.marker_epoch.value());
+  out->set_began_unconfirmed_ms(transaction.began_unconfirmed.value());
 }
 
 std::optional<Transaction> ParseTransaction(const IdMessage::Transaction& message) {
@@ -39,7 +40,8 @@ std::optional<Transaction> ParseTransaction(const IdMessage::Transaction& messag
                      .participants = *std::move(participants),
                      .began_at = TimestampMs(message.began_at_ms()),
                      .commits = message.commits(),
-                     .marker_epoch = ProducerEpoch(static_cast<int16_t>(message.marker_epoch()))};
+                     .marker_epoch = ProducerEpoch(static_cast<int16_t>(message.marker_epoch())),
+                     .began_unconfirmed = TimestampMs(message.began_unconfirmed_ms())};
 }
 
 void EncodeProducer(const ProducerState& producer, const std::optional<Transaction>& open,

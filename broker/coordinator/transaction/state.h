@@ -20,10 +20,12 @@ struct Transaction {
   TimestampMs began_at = kNoTimestamp;  // only from a confirmed clock
   bool commits = false;                 // once it's decided
   ProducerEpoch marker_epoch{0};        // once it's decided
+  TimestampMs began_unconfirmed{0};     // instead of began_at, and only for `shown_from`; 0: none
 
   // Not stored.
   MonotonicTime began;
-  MonotonicTime due;  // open: its timeout. Decided: when its markers are sent (again)
+  MonotonicTime shown_from;  // its age for operators, which also trusts unconfirmed clocks
+  MonotonicTime due;         // open: its timeout. Decided: when its markers are sent (again)
 };
 
 // The state of a producer of Kafka's protocol.

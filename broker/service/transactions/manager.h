@@ -82,8 +82,7 @@ class TransactionManager : public std::enable_shared_from_this<TransactionManage
   // These methods send the calls of peer_calls.h to `broker`. If `broker` isn't remote, this broker
   // serves or rejects the call.
   void Permit(BrokerId broker, PermitCommand command, Reply<TransactionNumber> reply);
-  // Replies as InquireCommand.
-  void Inquire(BrokerId broker, Inquiries inquiries, Reply<std::vector<size_t>> reply);
+  void Inquire(BrokerId broker, Inquiries inquiries, Reply<InquiryAnswer> reply);
   void AbortProducer(BrokerId broker, ProducerPair producer, Reply<bool> reply);
   // Replies with the base offset of each batch, once everything is stored.
   void WritePart(BrokerId broker, TransactionPart part, Reply<std::vector<Offset>> reply);

@@ -81,7 +81,10 @@ constinit const decltype(kInquireCall) kInquireCall = {
       map(inquiries.coordinator, CATAMARAN_FIELD(coordinator));
       map(inquiries.all, CATAMARAN_FIELD(questions), MapInquiry);
     },
-    [](auto map, std::vector<size_t>& orphans) { map(orphans, CATAMARAN_FIELD(orphans)); }};
+    [](auto map, InquiryAnswer& answer) {
+      map(answer.orphans, CATAMARAN_FIELD(orphans));
+      map(answer.ages, CATAMARAN_FIELD(ages_ms));
+    }};
 
 constinit const decltype(kAbortProducerCall) kAbortProducerCall = {
     Method::kAbortProducer,

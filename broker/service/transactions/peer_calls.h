@@ -12,7 +12,7 @@ namespace catamaran::broker {
 extern const PeerCall<PermitCommand, internal::v1::PermitRequest, TransactionNumber,
                       internal::v1::PermitResponse>
     kPermitCall;
-extern const PeerCall<Inquiries, internal::v1::InquireRequest, std::vector<size_t>,
+extern const PeerCall<Inquiries, internal::v1::InquireRequest, InquiryAnswer,
                       internal::v1::InquireResponse>
     kInquireCall;
 extern const PeerCall<ProducerPair, internal::v1::AbortProducerRequest, bool,

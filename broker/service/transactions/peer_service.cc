@@ -43,11 +43,11 @@ void TransactionManager::Permit(BrokerId broker, PermitCommand command,
   coordinators_->Submit(std::move(id), std::move(command));
 }
 
-void TransactionManager::Inquire(BrokerId broker, Inquiries inquiries,
-                                 Reply<std::vector<size_t>> reply) {
+void TransactionManager::Inquire(BrokerId broker, Inquiries inquiries, Reply<InquiryAnswer> reply) {
   if (router().IsRemote(broker)) {
-    const auto fits = [count = inquiries.all.size()](const std::vector<size_t>& orphans) {
-      return absl::c_all_of(orphans, [count](size_t index) { return index < count; });
+    const auto fits = [count = inquiries.all.size()](const InquiryAnswer& answer) {
+      return answer.ages.size() <= count &&
+             absl::c_all_of(answer.orphans, [count](size_t index) { return index < count; });
     };
     kInquireCall.Send(router(), broker, std::move(inquiries), kTransactionWaitMax, fits,
                       std::move(reply));

@@ -30,10 +30,16 @@ struct TransactionListing {
   bool is_whole = true;  // false: some are still being loaded, or rights aren't known
 };
 
+// From this age on, the cluster's health reports an open transaction.
+inline constexpr Duration kLongTransactionAge = std::chrono::minutes(1);
+
 // The open transactions in this broker's partitions and groups, as of the last few seconds.
 struct OpenTransactionStats {
   int64_t open = 0;        // each counts once for each of its partitions and groups here
-  Duration oldest_age{0};  // since this broker first saw it
+  int64_t open_long = 0;   // those of them from kLongTransactionAge on
+  Duration oldest_age{0};  // as its coordinator says, or else since this broker first saw it
+  Participant oldest_at = {};
+  ProducerId oldest_producer = kNoProducerId;
 };
 
 // Thread-safe. Each method calls its reply exactly once, on any thread. Most begin with Authorize.

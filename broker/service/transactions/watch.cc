@@ -49,10 +49,10 @@ void TransactionWatch::OnSeen(const std::vector<Sighting>& open) {
   std::map<PartitionIndex, std::vector<Sighting>> lasting;
   {
     MutexLock lock(&mu_);
-    const std::map<Sighting, MonotonicTime> before = std::exchange(first_seen_, {});
+    const std::map<Sighting, MonotonicTime> before = std::exchange(open_since_, {});
     for (const Sighting& sighting : open) {
       const auto seen = before.find(sighting);
-      first_seen_[sighting] = seen == before.end() ? now : seen->second;
+      open_since_[sighting] = seen == before.end() ? now : seen->second;
       if (seen != before.end()) lasting[CoordinatorOf(sighting.producer.id)].push_back(sighting);
     }
   }
@@ -68,12 +68,23 @@ void TransactionWatch::Ask(PartitionIndex coordinator, std::vector<Sighting> ope
   Inquiries inquiries = {coordinator};
   for (const Sighting& one : open) inquiries.all.push_back({one.producer, one.participant});
   // After an error, the next round asks again.
-  auto abort = [self = shared_from_this(),
-                open = std::move(open)](const absl::StatusOr<std::vector<size_t>>& orphans) {
-    if (!orphans.ok() || self->stopped_) return;
-    for (const size_t index : *orphans) self->AbortOrphan(open[index]);
+  auto answered = [self = shared_from_this(),
+                   open = std::move(open)](const absl::StatusOr<InquiryAnswer>& answer) {
+    if (!answer.ok() || self->stopped_) return;
+    self->NoteAges(open, answer->ages);
+    for (const size_t index : answer->orphans) self->AbortOrphan(open[index]);
   };
-  manager_->Inquire(manager_->LeaderOf(coordinator), std::move(inquiries), std::move(abort));
+  manager_->Inquire(manager_->LeaderOf(coordinator), std::move(inquiries), std::move(answered));
+}
+
+void TransactionWatch::NoteAges(const std::vector<Sighting>& open,
+                                const std::vector<Duration>& ages) {
+  const MonotonicTime now = context_->clock->Now();
+  MutexLock lock(&mu_);
+  for (size_t i = 0; i < ages.size(); ++i) {
+    const auto since = open_since_.find(open[i]);
+    if (since != open_since_.end()) since->second = std::min(since->second, now - ages[i]);
+  }
 }
 
 // It might have got its marker since it was seen, and the producer's next one might be open. So the
@@ -100,9 +111,14 @@ void TransactionWatch::AbortOrphan(const Sighting& orphan) {
 OpenTransactionStats TransactionWatch::stats() const {
   const MonotonicTime now = context_->clock->Now();
   MutexLock lock(&mu_);
-  OpenTransactionStats stats = {.open = std::ssize(first_seen_)};
-  for (const auto& [sighting, seen] : first_seen_)
-    stats.oldest_age = std::max(stats.oldest_age, now - seen);
+  OpenTransactionStats stats = {.open = std::ssize(open_since_)};
+  for (const auto& [sighting, since] : open_since_) {
+    if (now - since >= kLongTransactionAge) ++stats.open_long;
+    if (now - since <= stats.oldest_age) continue;
+    stats.oldest_age = now - since;
+    stats.oldest_at = sighting.participant;
+    stats.oldest_producer = sighting.producer.id;
+  }
   return stats;
 }
 

@@ -44,13 +44,15 @@ class TransactionWatch : public std::enable_shared_from_this<TransactionWatch> {
   void Look();
   void OnSeen(const std::vector<Sighting>& open);
   void Ask(PartitionIndex coordinator, std::vector<Sighting> open);
+  void NoteAges(const std::vector<Sighting>& open, const std::vector<Duration>& ages);
   void AbortOrphan(const Sighting& orphan);
 
   const ServiceContext* const context_;
   const std::shared_ptr<TransactionManager> manager_;
   std::atomic<bool> stopped_{false};
   mutable Mutex mu_;
-  std::map<Sighting, MonotonicTime> first_seen_ ABSL_GUARDED_BY(mu_);  // as of the last round
+  // Those of the last round, with the earliest time at which each is known to have been open.
+  std::map<Sighting, MonotonicTime> open_since_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace catamaran::broker

@@ -212,7 +212,9 @@ TEST(PeerCallsTest, Inquire) {
     in.mutable_questions(0)->mutable_participant()->add_groups("second");
   });
 
-  EXPECT_EQ(Pinned(kInquireCall.map_answer, "orphans: [0, 1]"), (std::vector<size_t>{0, 1}));
+  const InquiryAnswer answer = Pinned(kInquireCall.map_answer, "orphans: [0, 1] ages_ms: 7");
+  EXPECT_EQ(answer.orphans, (std::vector<size_t>{0, 1}));
+  EXPECT_EQ(answer.ages, std::vector<Duration>{std::chrono::milliseconds(7)});
 }
 
 TEST(PeerCallsTest, AbortProducer) {

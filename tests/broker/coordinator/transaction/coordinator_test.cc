@@ -57,7 +57,7 @@ class TransactionCoreTest : public testing::Test, public TransactionRig {
     return Send<bool>(FinishWriteCommand{id, ticket, failure, state, "answer"});
   }
   auto Inquire(ProducerPair producer, const Participant& participant) {
-    return Send<std::vector<size_t>>(InquireCommand{{{producer, participant}}});
+    return Send<InquiryAnswer>(InquireCommand{{{producer, participant}}});
   }
   auto Describe(const std::string& id = "t") {
     return Send<TransactionDescription>(DescribeTransactionCommand{id});
@@ -224,6 +224,47 @@ TEST_F(TransactionCoreTest, FailoversDoNotExtendATimeout) {
   EXPECT_EQ(Phase(), TransactionPhase::kAborting);
 }
 
+TEST_F(TransactionCoreTest, TheAgeOutlastsAMoveWhileNoClockIsConfirmed) {
+  for (const bool began_confirmed : {true, false}) {
+    now.may_age = began_confirmed;
+    const ProducerPair producer = Open();
+    now.may_age = false;
+    Pass(7s);
+    Load();
+    Pass(1s);
+    EXPECT_EQ(Got(Describe()).age, 8s);
+    EXPECT_EQ(Got(Inquire(producer, kFirst)).ages, std::vector<Duration>{8s});
+    Got(End(producer, kCommit));
+    Load();
+    EXPECT_EQ(Got(Describe()).age, 8s);
+    MarkAll();
+  }
+}
+
+TEST_F(TransactionCoreTest, AnUnconfirmedClockShowsNoAbsurdAgeAndEndsNothing) {
+  now.may_age = false;
+  Open();
+  now.wall += 3'600'000;
+  now.may_age = true;
+  Load();
+  Pass(9s);
+  EXPECT_EQ(Phase(), TransactionPhase::kOpen);
+  for (const int64_t days : {10, -20}) {
+    now.wall += days * 86'400'000;
+    Load();
+    Pass(1s);
+    EXPECT_EQ(Got(Describe()).age, 1s);
+  }
+}
+
+TEST_F(TransactionCoreTest, AnUnconfirmedTimeWaitsForItsFeatureLevel) {
+  now.may_age = stores_unconfirmed_times = false;
+  Open();
+  Pass(7s);
+  Load();
+  EXPECT_EQ(Got(Describe()).age, 0s);
+}
+
 // KAFKA-8803
 TEST_F(TransactionCoreTest, AWrongClockNeitherStopsNorAbortsATransaction) {
   const ProducerPair producer = Open();
@@ -313,7 +354,7 @@ TEST_F(TransactionCoreTest, AFailedWriteIsAbortedAndLeavesNothing) {
   EXPECT_EQ(sent.at(0).order.marker.commits, kAbort);
   Mark(sent[0], /*succeeds=*/false);
   EXPECT_EQ(Said(Describe("w")), "UNKNOWN_TRANSACTION");
-  EXPECT_EQ(Got(Inquire(first.producer, kFirst)).size(), 1);
+  EXPECT_EQ(Got(Inquire(first.producer, kFirst)).orphans.size(), 1);
   EXPECT_NE(Ticket(1).producer.id, first.producer.id);
 }
 
@@ -339,13 +380,13 @@ TEST_F(TransactionCoreTest, WritersAndProducersCannotShareAName) {
 TEST_F(TransactionCoreTest, OnlyWhatWillGetNoMarkerIsAnOrphan) {
   const ProducerPair producer = Open();
   const WriteTicket ticket = Ticket(1);
-  EXPECT_TRUE(Got(Inquire(producer, kFirst)).empty());
-  EXPECT_TRUE(Got(Inquire(ticket.producer, kFirst)).empty());
-  EXPECT_FALSE(Got(Inquire(producer, kSecond)).empty());
+  EXPECT_TRUE(Got(Inquire(producer, kFirst)).orphans.empty());
+  EXPECT_TRUE(Got(Inquire(ticket.producer, kFirst)).orphans.empty());
+  EXPECT_FALSE(Got(Inquire(producer, kSecond)).orphans.empty());
   Got(End(producer, kCommit));
   Load();
-  EXPECT_TRUE(Got(Inquire(producer, kFirst)).empty());
-  EXPECT_FALSE(Got(Inquire(ticket.producer, kFirst)).empty());
+  EXPECT_TRUE(Got(Inquire(producer, kFirst)).orphans.empty());
+  EXPECT_FALSE(Got(Inquire(ticket.producer, kFirst)).orphans.empty());
 }
 
 TEST_F(TransactionCoreTest, AReplacedCoordinatorNamesNoOrphanAndRefusesNothing) {
