@@ -124,8 +124,11 @@ enum class HealthFindingKind : uint8_t {
   kDeadLettersStuck = 29,
   kSecurityOptional = 30,
   kBudgetReached = 31,
+  kQueueHeldUp = 32,
+  kQueueHasDeadRecords = 33,
+  kTransactionOpenLong = 34,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kBudgetReached;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kTransactionOpenLong;
 
 struct PartitionHealth {
   std::string topic;

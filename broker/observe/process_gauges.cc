@@ -79,8 +79,8 @@ void AddTransactionGauges(const Transactions* transactions, std::vector<SampledG
                      {}});
   gauges->push_back(
       {"transaction_oldest_open_seconds",
-       "Time for which this broker has seen the oldest open transaction of its partitions and "
-       "groups. 0 if none is open",
+       "Age of the oldest open transaction of this broker's partitions and groups. 0 if none is "
+       "open",
        [transactions] {
          return std::chrono::duration<double>(transactions->stats().oldest_age).count();
        },
@@ -354,12 +354,31 @@ static void AddQueueTables(const QueueWatch& watch, std::vector<MetricTable>* ta
       count(&QueueCounts::dying));
   add("queue_dead_records", "Records of a queue that have a dead letter and can be redriven",
       count(&QueueCounts::dead));
+  add("queue_behind_transactions_records",
+      "Waiting records of a queue that no worker can get until an open transaction ends",
+      count(&QueueCounts::behind_transactions));
+  add("queue_accepted_last_minute", "Records of a queue that were accepted in the last minute",
+      count(&QueueCounts::accepted_last_minute));
+  add("queue_failed_last_minute", "Attempts of a queue that failed in the last minute",
+      count(&QueueCounts::failed_last_minute));
+  add("queue_died_last_minute", "Records of a queue that died in the last minute",
+      count(&QueueCounts::died_last_minute));
+  add("queue_held_up", "1 while the work of a queue is held up for a cause that brokers know",
+      [](const Sample& queue) { return !queue.held_up.empty(); });
   add("queue_oldest_age_seconds",
       "Age in seconds of the oldest record of a queue that is waiting, locked or delayed",
       [](const Sample& queue) { return static_cast<double>(queue.counts.oldest_age_ms) / 1'000; });
   add("queue_counts_complete",
       "1 if the gauges of a queue cover all its partitions, 0 if a leader didn't answer",
       [](const Sample& queue) { return queue.is_whole; });
+  MetricTable workers{.name = "queue_workers",
+                      .help = "Workers of a queue, including Kafka's clients. Absent if not known",
+                      .series = {}};
+  for (const Sample& queue : samples) {
+    if (!queue.workers.has_value()) continue;
+    workers.series.push_back({{{"queue", queue.queue}}, static_cast<double>(*queue.workers)});
+  }
+  tables->push_back(std::move(workers));
 }
 
 std::vector<MetricTable> ProcessTables(const GaugeSources& sources) {

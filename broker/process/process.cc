@@ -52,6 +52,7 @@
 #include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
 #include "broker/service/admin/loss_findings.h"
+#include "broker/service/admin/work_findings.h"
 #include "metadata/image/budgets.h"
 #include "storage/data_directory.h"
 #include "storage/sync_service.h"
@@ -276,7 +277,9 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
   const metadata::ImageRef image = broker_->metadata().image();
   const BrokerId self = broker_->self();
   AddLosses(broker_->node().replicas().losses()->view(), *image, self, &trouble);
-  AddStuckDeadLetters(broker_->node().queue_watch().samples(), self, &trouble);
+  const std::vector<QueueWatch::Sample> queues = broker_->node().queue_watch().samples();
+  AddStuckDeadLetters(queues, self, &trouble);
+  AddWorkFindings(queues, broker_->node().context().transactions->stats(), *image, self, &trouble);
   AddCertificateFinding(StatesOf(security_.certificates()), SystemClock().WallNow(), self,
                         &trouble);
   AddPermissionsFinding(security_.options().permissions, image->security()->acls->size(), self,

@@ -114,7 +114,7 @@ DASHBOARDS = {
             "{{topic}}")]),
         ("Size of all replicas", "bytes", [(
             f"sum by (topic) (catamaran_partition_log_size_bytes{{{TOPIC}}})", "{{topic}}")]),
-        ("Stored records", "short", [(
+        ("Stored offsets", "short", [(
             f"sum by (topic) ((catamaran_partition_high_watermark{{{TOPIC}}}"
             f" - catamaran_partition_log_start_offset{{{TOPIC}}}) and catamaran_partition_is_leader{{{TOPIC}}} == 1)",
             "{{topic}}")]),
@@ -138,6 +138,12 @@ DASHBOARDS = {
         ("Age of the oldest unfinished record", "s", by_queue("oldest_age_seconds")),
         ("Dead records", "short", by_queue("dead_records")),
         ("Locked records", "short", by_queue("locked_records")),
+        ("Queues that are held up", "short", by_queue("held_up")),
+        ("Records behind open transactions", "short", by_queue("behind_transactions_records")),
+        ("Workers", "short", by_queue("workers")),
+        ("Accepted records in the last minute", "short", by_queue("accepted_last_minute")),
+        ("Failed attempts in the last minute", "short", by_queue("failed_last_minute")),
+        ("Records that died in the last minute", "short", by_queue("died_last_minute")),
         ("Outcomes of deliveries", "cps", [(f"sum({rate(f'queue_{end}_total')})", end.replace("_", " "))
                                            for end in ("accepted", "released", "locks_expired", "dead_letters")]),
         ("Time to store settlements", "s", quantiles("queue_store_duration")),

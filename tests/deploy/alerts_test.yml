@@ -427,6 +427,44 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranQueueFallsBehind", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", queue="mail"}'
             value: 1
+  - name: CatamaranQueueHeldUp
+    interval: 1m
+    input_series:
+      - series: 'catamaran_queue_held_up{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 1x20 0x20
+      - series: 'catamaran_queue_held_up{instance="a:7401", job="catamaran", queue="other"}'
+        values: 0x7 1x3 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranQueueHeldUp", alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranQueueHeldUp", alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranQueueHeldUp", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", queue="mail"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranQueueHeldUp", alertstate="firing"}
+        eval_time: 25m
+        exp_samples: []
+  - name: CatamaranQueueRecordsDied
+    interval: 1m
+    input_series:
+      - series: 'catamaran_queue_died_last_minute{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 0x9 1 0x30
+      - series: 'catamaran_queue_died_last_minute{instance="a:7401", job="catamaran", queue="other"}'
+        values: 0x40
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranQueueRecordsDied", alertstate="firing"}
+        eval_time: 9m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranQueueRecordsDied", alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranQueueRecordsDied", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", queue="mail"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranQueueRecordsDied", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
   - name: CatamaranDeadLettersStuck
     interval: 1m
     input_series:

@@ -299,8 +299,9 @@ Results JudgeHealth(const DoctorInputs& inputs) {
   Results results;
   for (const HealthFinding& finding : inputs.health) {
     if (finding.severity == HealthSeverity::kInfo || HasOwnCheck(finding.kind)) continue;
+    const auto judged = IsAboutApplications(finding.kind) ? Warned : Failed;
     results.push_back(
-        Failed(std::string(NameOfKind(finding.kind)), finding.message, finding.action));
+        judged(std::string(NameOfKind(finding.kind)), finding.message, finding.action));
   }
   return results;
 }
@@ -368,7 +369,10 @@ std::string_view NameOfKind(HealthKind kind) {
                                                 "listener_missing",
                                                 "dead_letters_stuck",
                                                 "security_optional",
-                                                "budget_reached"};
+                                                "budget_reached",
+                                                "queue_held_up",
+                                                "queue_has_dead_records",
+                                                "transaction_open_long"};
   const auto number = static_cast<size_t>(kind);
   return kNames[number < std::size(kNames) ? number : 0];
 }

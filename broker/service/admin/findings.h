@@ -48,7 +48,14 @@ enum class HealthKind : uint8_t {
   kDeadLettersStuck,
   kSecurityOptional,
   kBudgetReached,
+  kQueueHeldUp,
+  kQueueHasDeadRecords,
+  kTransactionOpenLong,
 };
+// Such findings leave the cluster's status as it is, since rolling restarts wait for that.
+constexpr bool IsAboutApplications(HealthKind kind) {
+  return kind >= HealthKind::kQueueHeldUp && kind <= HealthKind::kTransactionOpenLong;
+}
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 
 struct BrokerClock {

@@ -73,6 +73,8 @@ class TroubleGatherer {
 const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kRecordsUnreadable) return "Some records are damaged, and can't be read.";
   if (kind == HealthKind::kDeadLettersStuck) return "Some queues can't write their dead letters.";
+  if (kind == HealthKind::kQueueHeldUp) return "Some queues are held up.";
+  if (kind == HealthKind::kTransactionOpenLong) return "An open transaction holds up readers.";
   if (kind != HealthKind::kCommittedDataMissing) return nullptr;
   return "A broker has set aside committed data that the cluster lacks.";
 }

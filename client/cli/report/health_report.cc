@@ -198,6 +198,12 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "security_optional";
     case HealthFindingKind::kBudgetReached:
       return "budget_reached";
+    case HealthFindingKind::kQueueHeldUp:
+      return "queue_held_up";
+    case HealthFindingKind::kQueueHasDeadRecords:
+      return "queue_has_dead_records";
+    case HealthFindingKind::kTransactionOpenLong:
+      return "transaction_open_long";
   }
   return "unknown";
 }
@@ -217,8 +223,14 @@ std::string_view HealthStatusText(HealthStatus status) {
 }
 
 Report HealthShown(const HealthReport& health) {
+  // Only warnings about the work of applications leave a cluster healthy.
+  const bool needs_attention = health.status == HealthStatus::kHealthy &&
+                               !health.findings.empty() &&
+                               health.findings[0].severity >= HealthSeverity::kWarning;
   Report report = Itemize(
-      {Column("Health", "status", HealthStatusText(health.status)),
+      {Column("Health", "status", HealthStatusText(health.status))
+           .As(Cat(HealthStatusText(health.status),
+                   needs_attention ? ", but work needs attention" : "")),
        Field("findings", FindingsDocument(health)), Field("counts", CountsDocument(health.counts)),
        Column("Brokers", BrokersText(health.counts)),
        Column("Partitions", PartitionsText(health.counts)),

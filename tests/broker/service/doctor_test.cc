@@ -162,6 +162,8 @@ TEST_F(DoctorTest, FindingsOfHealthWithoutACheckOfTheirOwn) {
              {HealthKind::kUpgradeNotFinalized, HealthSeverity::kInfo, "No.", "Do."},
              {HealthKind::kClockContradicted, HealthSeverity::kWarning, "It is so.", "Do."}};
   EXPECT_THAT(Found("health"), ElementsAre("clock_contradicted: failure: It is so."));
+  health_ = {{HealthKind::kQueueHeldUp, HealthSeverity::kWarning, "It is so.", "Do."}};
+  EXPECT_THAT(Found("health"), ElementsAre("queue_held_up: warning: It is so."));
   for (int kind = 0; kind <= v1::HealthFindingKind_MAX; ++kind) {
     EXPECT_EQ("health_finding_kind_" + std::string(NameOfKind(static_cast<HealthKind>(kind))),
               absl::AsciiStrToLower(v1::HealthFindingKind_Name(kind)));

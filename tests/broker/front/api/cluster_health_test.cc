@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "broker/front/api/health_convert.h"
 #include "broker/service/admin/other_brokers.h"
+#include "broker/service/admin/work_findings.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/broker/image_fixture.h"
@@ -76,6 +77,33 @@ TEST_F(ClusterHealthTest, AllIsWell) {
   EXPECT_EQ(health.broker_id(), 1);
   EXPECT_EQ(health.revision(), image_->revision().value());
   EXPECT_EQ(health.cluster_id(), TestCluster().uuid.ToString());
+}
+
+TEST_F(ClusterHealthTest, WorkThatIsHeldUpIsAWarningThatLeavesTheStatus) {
+  Brokers(1);
+  std::vector<QueueWatch::Sample> queues(5);
+  for (size_t i = 0; i < queues.size(); ++i) queues[i].queue = Cat("q", i);
+  AddWorkFindings(queues, {.open = 1}, *image_, BrokerId(1), &storage_);
+  EXPECT_EQ(Assess().findings_size(), 0);
+
+  for (QueueWatch::Sample& queue : queues) queue.held_up = "Why.";
+  queues[4].counts.dead = 7;
+  const OpenTransactionStats open = {1, 1, std::chrono::seconds(1'000), std::string("bills"),
+                                     ProducerId(9)};
+  AddWorkFindings(queues, open, *image_, BrokerId(1), &storage_);
+  const v1::GetClusterHealthResponse health = Assess();
+  EXPECT_EQ(health.status(), v1::CLUSTER_HEALTH_STATUS_HEALTHY);
+  const v1::HealthFinding held = Find(health, v1::HEALTH_FINDING_KIND_QUEUE_HELD_UP);
+  EXPECT_EQ(held.severity(), v1::HEALTH_SEVERITY_WARNING);
+  EXPECT_EQ(held.count(), 5);
+  EXPECT_THAT(held.message(),
+              HasSubstr("'q2' is held up. Why. This also concerns 2 other queues."));
+  EXPECT_EQ(Find(health, v1::HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS).message(),
+            "Queue 'q4' has 7 dead records.");
+  EXPECT_THAT(Find(health, v1::HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG).message(),
+              HasSubstr("id 9, open for 16 minutes, holds up the offsets of group 'bills'."));
+  storage_.outdated.insert(BrokerId(1));
+  EXPECT_EQ(Assess().status(), v1::CLUSTER_HEALTH_STATUS_DEGRADED);
 }
 
 TEST_F(ClusterHealthTest, NoController) {

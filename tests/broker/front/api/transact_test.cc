@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/service/admin/work_findings.h"
 #include "google/protobuf/text_format.h"
 #include "tests/broker/sim_transactions.h"
 
@@ -168,6 +169,24 @@ TEST_F(TransactTest, TheInquiryLeavesALongTransactionAlone) {
   producers_.Write("p", "b");
   producers_.Commit("p");
   EXPECT_EQ(Read("t"), (Values{"a", "b"}));
+}
+
+TEST_F(TransactTest, ANewLeaderKnowsTheAgeOfATransactionAndReportsALongOne) {
+  const auto findings = [&] {
+    StorageTrouble trouble;
+    AddWorkFindings({}, broker_.node().context().transactions->stats(), *broker_.metadata().image(),
+                    SimBroker::kSelf, &trouble);
+    return trouble.losses[HealthKind::kTransactionOpenLong];
+  };
+  producers_.Write("p", "a");
+  Run(50);
+  EXPECT_TRUE(findings().empty());
+  broker_.Kill();
+  ASSERT_TRUE(broker_.Start().ok());
+  Run(20);
+  EXPECT_GE(broker_.node().context().transactions->stats().oldest_age, std::chrono::seconds(70));
+  EXPECT_THAT(findings()[SimBroker::kSelf].message,
+              testing::HasSubstr("open for 1 minute, holds up the readers of t-0."));
 }
 
 TEST_F(TransactTest, ABatchUnderAWritersProducerIdCannotReplaceItsRecord) {

@@ -1,0 +1,87 @@
+#include "broker/service/admin/work_findings.h"
+
+#include <string>
+#include <utility>
+
+#include "base/text.h"
+#include "broker/service/admin/partition_findings.h"
+
+namespace catamaran::broker {
+namespace {
+
+constexpr int64_t kQueuesNamedMax = 3;  // by each broker
+
+// `sentences_of` says what is wrong with a queue, or nothing.
+template <class SentencesOf>
+HealthFinding FindingOfQueues(const std::vector<QueueWatch::Sample>& queues,
+                              const SentencesOf& sentences_of, const char* action) {
+  HealthFinding finding = {.severity = HealthSeverity::kWarning, .action = action};
+  for (const QueueWatch::Sample& queue : queues) {
+    const std::string sentences = sentences_of(queue);
+    if (sentences.empty() || ++finding.count > kQueuesNamedMax) continue;
+    finding.message += Cat(finding.message.empty() ? "" : " ", sentences);
+  }
+  if (finding.count > kQueuesNamedMax) {
+    finding.message +=
+        Cat(" This also concerns ", Plural(finding.count - kQueuesNamedMax, "other queue"), ".");
+  }
+  return finding;
+}
+
+std::string HeldUpSentences(const QueueWatch::Sample& queue) {
+  if (queue.held_up.empty()) return "";
+  return Cat("Queue '", Shown(queue.queue), "' is held up. ", queue.held_up);
+}
+
+std::string DeadRecordsSentence(const QueueWatch::Sample& queue) {
+  if (queue.counts.dead == 0) return "";
+  return Cat("Queue '", Shown(queue.queue), "' has ", Plural(queue.counts.dead, "dead record"),
+             ".");
+}
+
+std::string WaitingParticipantText(const Participant& participant,
+                                   const metadata::MetadataImage& image) {
+  const auto* const partition = std::get_if<TopicPartitionId>(&participant);
+  if (partition == nullptr) {
+    return Cat("the offsets of group '", Shown(std::get<std::string>(participant)), "'");
+  }
+  const metadata::TopicRef topic = image.FindTopic(partition->topic);
+  if (topic == nullptr) return "the readers of a deleted topic";
+  return Cat("the readers of ", topic->name, "-", partition->partition.value());
+}
+
+HealthFinding FindingOfTransactions(const OpenTransactionStats& stats,
+                                    const metadata::MetadataImage& image) {
+  if (stats.open_long == 0) return {};
+  const int64_t minutes = stats.oldest_age / std::chrono::minutes(1);
+  return {.severity = HealthSeverity::kWarning,
+          .message = Cat("A transaction of producer id ", stats.oldest_producer.value(),
+                         ", open for ", Plural(minutes, "minute"), ", holds up ",
+                         WaitingParticipantText(stats.oldest_at, image), ".",
+                         stats.open_long > 1 ? " Other partitions or groups wait, too." : ""),
+          .action =
+              "'catamaran transaction list -o wide' shows its id and timeout. If its producer has "
+              "failed and won't resume it, end it with 'catamaran transaction abort ID'.",
+          .count = stats.open_long};
+}
+
+}  // namespace
+
+void AddWorkFindings(const std::vector<QueueWatch::Sample>& queues,
+                     const OpenTransactionStats& transactions, const metadata::MetadataImage& image,
+                     BrokerId self, StorageTrouble* trouble) {
+  const auto add = [&](HealthKind kind, HealthFinding finding) {
+    if (finding.count > 0) trouble->losses[kind][self] = std::move(finding);
+  };
+  add(HealthKind::kQueueHeldUp,
+      FindingOfQueues(queues, HeldUpSentences,
+                      "'catamaran queue list' shows all queues, and 'catamaran queue describe "
+                      "QUEUE' the workers and partitions of one."));
+  add(HealthKind::kQueueHasDeadRecords,
+      FindingOfQueues(queues, DeadRecordsSentence,
+                      "'catamaran queue describe QUEUE' names the topic with their dead letters. "
+                      "Fix the cause, and then run 'catamaran queue redrive QUEUE'."));
+  add(HealthKind::kTransactionOpenLong, FindingOfTransactions(transactions, image));
+}
+
+}  // namespace catamaran::broker
