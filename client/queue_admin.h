@@ -27,11 +27,15 @@ struct NewQueue {
 struct QueueCounts {
   int64_t waiting = 0;  // can include offsets without a record
   int64_t locked = 0;
-  int64_t delayed = 0;     // wait for the end of their backoff
-  int64_t dying = 0;       // are dead, and their dead letters aren't written yet
-  int64_t dead = 0;        // can be redriven
-  int64_t deleted = 0;     // before they were finished, since the last reset
-  Duration oldest_age{0};  // of the first record that is waiting, locked or delayed
+  int64_t delayed = 0;              // wait for the end of their backoff
+  int64_t dying = 0;                // are dead, and their dead letters aren't written yet
+  int64_t dead = 0;                 // can be redriven
+  int64_t deleted = 0;              // before they were finished, since the last reset
+  Duration oldest_age{0};           // of the first record that is waiting, locked or delayed
+  int64_t behind_transactions = 0;  // those of `waiting` that an open transaction holds back
+  int64_t accepted_last_minute = 0;
+  int64_t failed_last_minute = 0;  // attempts
+  int64_t died_last_minute = 0;
 };
 
 struct QueueSummary {
@@ -39,9 +43,11 @@ struct QueueSummary {
   std::vector<std::string> topics;
   int32_t member_count = 0;  // Kafka's clients; a QueueConsumer isn't a member
   QueueCounts counts;
-  absl::Status incomplete;        // why a partition is missing in the counts
-  std::string dead_letter_topic;  // empty: dead records are dropped
-  std::string owner = {};         // the principal whose budget it counts in; empty: none
+  absl::Status incomplete;                   // why a partition is missing in the counts
+  std::string dead_letter_topic;             // empty: dead records are dropped
+  std::string owner = {};                    // the principal whose budget it counts in; empty: none
+  std::optional<int32_t> worker_count = {};  // without Kafka's clients; nullopt: not known
+  std::string held_up = {};  // why its work is held up, and what to do; empty: no cause is known
 };
 
 struct QueuePartition {
@@ -51,6 +57,16 @@ struct QueuePartition {
   QueueCounts counts;
   absl::Status status;              // not OK: the values above aren't known
   absl::Status dead_letter_status;  // why dead letters can't be written at present
+  std::optional<OpenTransaction> open_transaction = {};  // of QueueCounts::behind_transactions
+};
+
+// A QueueConsumer, or another client of QueueService.
+struct QueueWorkerDescription {
+  std::string client_id;
+  std::string client_host;
+  BrokerId broker = kNoBroker;  // that serves it
+  bool pulls = false;           // it calls Pull, and has no stream
+  int32_t unsettled = 0;        // deliveries of its stream
 };
 
 struct QueueMember {
@@ -62,8 +78,9 @@ struct QueueMember {
 
 struct QueueDescription {
   QueueSummary queue;
-  std::vector<QueuePartition> partitions;  // sorted
-  std::vector<QueueMember> members;        // sorted
+  std::vector<QueuePartition> partitions;            // sorted
+  std::vector<QueueMember> members;                  // sorted
+  std::vector<QueueWorkerDescription> workers = {};  // sorted
 };
 
 // Chooses dead records. Each field needs the one before it.

@@ -225,17 +225,31 @@ void Groups::Leave(const CallContext& call, ClassicLeaveCommand command) {
   Submit(call, Operation::kRead, std::move(command));
 }
 
+static bool GroupReads(const Group& group, const metadata::TopicState& topic) {
+  const auto first = group.offsets.lower_bound({topic.id, PartitionIndex(0)});
+  if (first != group.offsets.end() && first->first.topic == topic.id) return true;
+  const auto subscribed = std::visit([](const auto& kind) { return kind.Topics(); }, group.kind);
+  return subscribed.has_value() && subscribed->contains(topic.name);
+}
+
 void Groups::List(const CallContext& call, std::string after, size_t count_max,
-                  absl::AnyInvocable<void(GroupListing)> reply) {
+                  absl::AnyInvocable<void(GroupListing)> reply, const std::string& topic) {
   if (!CheckAdmitted(*context_->authorizer, call.caller).ok()) return reply({.is_whole = false});
+  const metadata::TopicRef read = context_->metadata->image()->FindTopic(topic);
+  if (!topic.empty() &&
+      (read == nullptr ||
+       !context_->authorizer->May(call.caller, Operation::kDescribe, TopicNamed(topic)))) {
+    return reply({.is_whole = true});
+  }
   const auto groups = std::make_shared<std::vector<GroupSummary>>();
   coordinators_->Visit(
-      [groups, count_max, is_listed = ListedGroupsOf(*context_, call.caller),
+      [groups, count_max, read, is_listed = ListedGroupsOf(*context_, call.caller),
        after = std::move(after)](const GroupCoordinator& core) {
         size_t count = 0;
         for (auto it = core.groups().upper_bound(after);
              it != core.groups().end() && count < count_max; ++it) {
-          if (!is_listed(it->first)) continue;
+          if (!is_listed(it->first) || (read != nullptr && !GroupReads(it->second, *read)))
+            continue;
           groups->push_back(SummaryOf(it->second));
           ++count;
         }

@@ -64,9 +64,9 @@ class Groups {
   void Leave(const CallContext& call, ClassicLeaveCommand command);
   // The groups that are coordinated here and that the caller can describe: as in Kafka, all of them
   // if it can describe the cluster. From each coordinator partition, lists the first `count_max`
-  // whose names follow `after`.
+  // whose names follow `after`. `topic` is as in ListGroupsRequest.
   void List(const CallContext& call, std::string after, size_t count_max,
-            absl::AnyInvocable<void(GroupListing)> reply);
+            absl::AnyInvocable<void(GroupListing)> reply, const std::string& topic = "");
 
  private:
   template <class Command>

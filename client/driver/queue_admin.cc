@@ -25,7 +25,11 @@ QueueCounts QueueCountsOf(const v1::QueueCounts& counts) {
           counts.dying(),
           counts.dead(),
           counts.deleted(),
-          std::chrono::milliseconds(std::clamp<int64_t>(counts.oldest_age_ms(), 0, kAgeMsMax))};
+          std::chrono::milliseconds(std::clamp<int64_t>(counts.oldest_age_ms(), 0, kAgeMsMax)),
+          counts.behind_transactions(),
+          counts.accepted_last_minute(),
+          counts.failed_last_minute(),
+          counts.died_last_minute()};
 }
 
 QueueSummary QueueSummaryOf(const v1::QueueSummary& queue) {
@@ -35,17 +39,22 @@ QueueSummary QueueSummaryOf(const v1::QueueSummary& queue) {
           QueueCountsOf(queue.counts()),
           queue.has_error() ? rpc::FromProtoError(queue.error()) : absl::OkStatus(),
           queue.dead_letter_topic(),
-          queue.owner()};
+          queue.owner(),
+          queue.has_worker_count() ? std::optional(queue.worker_count()) : std::nullopt,
+          queue.held_up()};
 }
 
 QueuePartition QueuePartitionOf(const v1::QueuePartition& each) {
+  const OpenTransaction open = {ProducerId(each.open_transaction().producer_id()),
+                                Offset(each.open_transaction().first_offset())};
   return {{each.topic(), PartitionIndex(each.partition())},
           Offset(each.start_offset()),
           Offset(each.end_offset()),
           QueueCountsOf(each.counts()),
           each.has_error() ? rpc::FromProtoError(each.error()) : absl::OkStatus(),
           each.has_dead_letter_error() ? rpc::FromProtoError(each.dead_letter_error())
-                                       : absl::OkStatus()};
+                                       : absl::OkStatus(),
+          each.has_open_transaction() ? std::optional(open) : std::nullopt};
 }
 
 }  // namespace
@@ -89,6 +98,11 @@ absl::StatusOr<QueueDescription> QueueAdmin::DescribeQueue(const std::string& qu
                                    member.client_id(),
                                    member.client_host(),
                                    {member.topics().begin(), member.topics().end()}});
+  }
+  for (const v1::QueueWorker& worker : response.workers()) {
+    description.workers.push_back({worker.client_id(), worker.client_host(),
+                                   BrokerId(worker.broker_id()), worker.pulls(),
+                                   worker.unsettled()});
   }
   return description;
 }

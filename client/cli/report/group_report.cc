@@ -101,49 +101,6 @@ Row MemberRow(const GroupMember& member) {
           Field("last_heartbeat_ago_ms", InMilliseconds(member.last_heartbeat_ago))};
 }
 
-Value OpenTransactionOf(const GroupProgress& position, const TransactionsByProducer& known) {
-  const std::optional<client::OpenTransaction>& open = position.open_transaction;
-  if (!open.has_value()) return Value();
-  const auto it = known.find(open->producer_id);
-  return Members({{"producer_id", open->producer_id},
-                  {"first_offset", open->first_offset},
-                  {"id", it == known.end() ? Value() : it->second.id},
-                  {"age_ms", it == known.end() ? Value() : InMilliseconds(it->second.age)}});
-}
-
-// Two lines for each open transaction: where it holds back readers, and what to do.
-std::string OpenTransactionsText(const GroupDescription& group,
-                                 const TransactionsByProducer& known) {
-  std::map<ProducerId, std::vector<std::string>> places;
-  for (const GroupProgress& position : group.positions) {
-    const std::optional<client::OpenTransaction>& open = position.open_transaction;
-    if (!open.has_value()) continue;
-    places[open->producer_id].push_back(
-        Cat(NameOf(position.partition), " at offset ", open->first_offset.value()));
-  }
-  std::string text;
-  for (const auto& [producer_id, names] : places) {
-    const std::string effect = Cat(" holds back readers of ", Printable(Join(names, ", ")), ".\n");
-    const auto it = known.find(producer_id);
-    if (it == known.end()) {
-      text += Cat("A transaction of producer id ", producer_id.value(), effect,
-                  "  It ends at its timeout at the latest. catamaran transaction list -o wide "
-                  "shows its id, if its coordinator answers and you can describe the id.\n");
-      continue;
-    }
-    const client::TransactionSummary& transaction = it->second;
-    text += Cat("The transaction of ", Printable(transaction.id), ", begun ",
-                FormatDuration(transaction.age.value_or(Duration(0))), " ago,", effect);
-    text += transaction.state == client::TransactionState::kOpen
-                ? Cat("  It is aborted at its timeout of ", FormatDuration(transaction.timeout),
-                      ". If its producer has failed, end it now: catamaran transaction abort ",
-                      transaction.id.starts_with('-') ? "-- " : "", ShellWord(transaction.id), "\n")
-                : "  It is decided, and readers continue when its partitions have the result. If "
-                  "that takes long, see catamaran cluster health.\n";
-  }
-  return text;
-}
-
 Row PositionRow(const GroupDescription& group, const GroupProgress& position, TimestampMs now,
                 const TransactionsByProducer& transactions) {
   const auto& committed = position.committed;
@@ -166,7 +123,7 @@ Row PositionRow(const GroupDescription& group, const GroupProgress& position, Ti
           .As(reader == nullptr ? "" : ShortName(*reader)),
       Column("CAUSE", "lag_cause", LagCauseName(cause))
           .As(std::string(CauseText(cause, committed.has_value()))),
-      Field("open_transaction", OpenTransactionOf(position, transactions))};
+      Field("open_transaction", OpenTransactionDocument(position.open_transaction, transactions))};
 }
 
 std::string TotalLagText(const GroupDescription& group) {
@@ -208,7 +165,12 @@ Report DescribeGroup(const GroupDescription& group, TimestampMs now,
     report.wide += MissingTopicText(topic) + "\n";
   }
   if (!group.positions.empty()) report.Append(positions);
-  const std::string open = OpenTransactionsText(group, transactions);
+  HeldPartitions held;
+  for (const GroupProgress& position : group.positions) {
+    if (position.open_transaction.has_value())
+      held.emplace_back(NameOf(position.partition), *position.open_transaction);
+  }
+  const std::string open = OpenTransactionsText(held, transactions);
   if (!open.empty()) report.Append({.table = open});
   return report;
 }

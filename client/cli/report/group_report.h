@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "client/cli/report/report.h"
+#include "client/cli/report/transaction_report.h"
 #include "client/group.h"
-#include "client/transaction.h"
 
 namespace catamaran::cli {
 
@@ -47,8 +47,6 @@ struct GroupLag {
 GroupLag LagOfGroup(const client::GroupDescription& group);
 
 Report GroupListReport(const client::GroupList& list, const std::map<std::string, GroupLag>& lags);
-// The open transactions whose ids are known.
-using TransactionsByProducer = std::map<ProducerId, client::TransactionSummary>;
 Report GroupDescribeReport(const std::vector<client::GroupDescription>& groups, TimestampMs now,
                            const TransactionsByProducer& transactions = {});
 

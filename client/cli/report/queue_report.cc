@@ -26,17 +26,39 @@ Row WithCounts(Row row, const client::QueueCounts& counts, bool known) {
         Count("DELAYED", "delayed", counts.delayed), Count("DYING", "dying", counts.dying).Wide(),
         Count("DEAD", "dead", counts.dead), Count("DELETED", "deleted", counts.deleted).Wide(),
         Column("OLDEST", "oldest_age_ms", InMilliseconds(counts.oldest_age))
-            .As(has_oldest ? FormatDuration(counts.oldest_age) : "")}) {
+            .As(has_oldest ? FormatDuration(counts.oldest_age) : ""),
+        Count("BEHIND-TRANSACTION", "behind_transactions", counts.behind_transactions).Wide(),
+        Field("accepted_last_minute", counts.accepted_last_minute),
+        Field("failed_last_minute", counts.failed_last_minute),
+        Field("died_last_minute", counts.died_last_minute)}) {
     if (!known) cell.value = Value();
     row.push_back(known ? std::move(cell) : std::move(cell).As("?"));
   }
   return row;
 }
 
+// Including Kafka's clients.
+std::string WorkersText(const client::QueueSummary& queue) {
+  if (queue.worker_count.has_value())
+    return FormatCount(int64_t{*queue.worker_count} + queue.member_count);
+  return queue.member_count > 0 ? Cat(">=", FormatCount(queue.member_count)) : "?";
+}
+
+// Brokers of version 0.3.0 count neither workers nor outcomes.
+std::string OutcomesText(const client::QueueSummary& queue, int64_t count) {
+  return queue.worker_count.has_value() || count > 0 ? FormatCount(count) : "?";
+}
+
 Row QueueRow(const client::QueueSummary& queue) {
   Row row =
       WithCounts({Column("QUEUE", "queue", queue.name), Column("TOPICS", "topics", queue.topics)},
                  queue.counts, /*known=*/true);
+  const client::QueueCounts& counts = queue.counts;
+  row.push_back(Column("WORKERS", "worker_count", queue.worker_count).As(WorkersText(queue)));
+  row.push_back(Column("ACCEPTED/MIN", OutcomesText(queue, counts.accepted_last_minute)).Right());
+  row.push_back(Column("FAILED/MIN", OutcomesText(queue, counts.failed_last_minute)).Right());
+  row.push_back(Column("DIED/MIN", OutcomesText(queue, counts.died_last_minute)).Right().Wide());
+  row.push_back(Field("held_up", queue.held_up));
   row.push_back(Column("DEAD-LETTERS", "dead_letter_topic", queue.dead_letter_topic).Wide());
   row.push_back(Column("KAFKA-MEMBERS", "member_count", queue.member_count).Wide());
   row.push_back(Column("OWNER", "owner", queue.owner).Wide());
@@ -44,7 +66,8 @@ Row QueueRow(const client::QueueSummary& queue) {
   return row;
 }
 
-Row QueuePartitionRow(const client::QueuePartition& each) {
+Row QueuePartitionRow(const client::QueuePartition& each,
+                      const TransactionsByProducer& transactions) {
   const bool known = each.status.ok();
   return WithCounts(
       {Column("PARTITION", QueuePartitionName(each)), Field("topic", each.partition.topic),
@@ -52,7 +75,8 @@ Row QueuePartitionRow(const client::QueuePartition& each) {
        Column("START", "start_offset", known ? each.start_offset : Value()).Right(),
        Column("END", "end_offset", known ? each.end_offset : Value()).Right(),
        Field("error", QueueErrorOf(each.status)),
-       Field("dead_letter_error", QueueErrorOf(each.dead_letter_status))},
+       Field("dead_letter_error", QueueErrorOf(each.dead_letter_status)),
+       Field("open_transaction", OpenTransactionDocument(each.open_transaction, transactions))},
       each.counts, known);
 }
 
@@ -63,13 +87,32 @@ Row QueueMemberRow(const client::QueueMember& member) {
           Column("TOPICS", "topics", member.topics)};
 }
 
+Row QueueWorkerRow(const client::QueueWorkerDescription& worker) {
+  return {
+      Column("WORKER", "client_id", worker.client_id),
+      Column("HOST", "client_host", worker.client_host),
+      Column("BROKER", "broker_id", worker.broker),
+      Column("USES", "pulls", worker.pulls).As(worker.pulls ? "Pull" : "a stream"),
+      Column("UNSETTLED", "unsettled", worker.pulls ? Value() : Value(worker.unsettled)).Right()};
+}
+
 Report QueueOverview(const client::QueueSummary& queue) {
   const client::QueueCounts& counts = queue.counts;
+  const std::string behind =
+      counts.behind_transactions == 0
+          ? ""
+          : Cat(" (", FormatCount(counts.behind_transactions), " behind an open transaction)");
   const bool drops = queue.dead_letter_topic.empty();
   return Itemize(
       {Column("Queue", queue.name), Column("Topics", Join(queue.topics, ", ")),
-       Count("Waiting", "", counts.waiting), Count("Locked", "", counts.locked),
-       Count("Delayed", "", counts.delayed), Count("Dead", "", counts.dead),
+       Column("Held up", queue.held_up).If(!queue.held_up.empty()),
+       Column("Workers", WorkersText(queue)),
+       Column("Last minute", Cat(OutcomesText(queue, counts.accepted_last_minute), " accepted, ",
+                                 OutcomesText(queue, counts.failed_last_minute), " failed, ",
+                                 OutcomesText(queue, counts.died_last_minute), " died")),
+       Column("Waiting", Cat(FormatCount(counts.waiting), behind)),
+       Count("Locked", "", counts.locked), Count("Delayed", "", counts.delayed),
+       Count("Dead", "", counts.dead),
        Column("Dying", Cat(FormatCount(counts.dying), " without a dead letter yet"))
            .If(counts.dying > 0),
        Column("Deleted", Cat(FormatCount(counts.deleted), " before they were finished"))
@@ -105,20 +148,32 @@ Report QueueListReport(const std::vector<client::QueueSummary>& queues) {
 }
 
 Report QueueReport(const client::QueueDescription& description,
-                   std::vector<client::ConfigValue> settings) {
+                   std::vector<client::ConfigValue> settings,
+                   const TransactionsByProducer& transactions) {
   std::erase_if(settings, [](const auto& each) { return each.name.starts_with("consumer."); });
   const Report config = ConfigListReport({.group = description.queue.name}, {std::move(settings)});
-  const Report partitions = Tabulate(description.partitions, QueuePartitionRow);
+  const Report partitions = Tabulate(
+      description.partitions,
+      [&](const client::QueuePartition& each) { return QueuePartitionRow(each, transactions); });
+  const Report workers = Tabulate(description.workers, QueueWorkerRow);
   const Report members = Tabulate(description.members, QueueMemberRow);
-  const std::string problems = QueueProblems(description.partitions);
+  HeldPartitions held;
+  for (const client::QueuePartition& each : description.partitions) {
+    if (each.open_transaction.has_value())
+      held.emplace_back(QueuePartitionName(each), *each.open_transaction);
+  }
+  const std::string problems =
+      OpenTransactionsText(held, transactions) + QueueProblems(description.partitions);
 
   Report report = QueueOverview(description.queue);
   report.document = DocumentOf(QueueRow(description.queue));
   report.document.Add("partitions", partitions.document);
+  report.document.Add("workers", workers.document);
   report.document.Add("members", members.document);
   report.document.Add("settings", *config.document.Find("settings"));
   if (!description.partitions.empty()) report.Append(partitions);
   if (!problems.empty()) report.Append({.table = problems});
+  if (!description.workers.empty()) report.Append(workers);
   if (!description.members.empty()) report.Append(members);
   if (!config.names.empty()) report.Append(config);
   return report;

@@ -11,9 +11,8 @@ using client::TopicDescription;
 
 constexpr size_t kShortTopicIdCharacters = 8;
 
-Report PartitionsOf(const TopicWithOffsets& described) {
-  // Compaction removes records and leaves their offsets unused.
-  const char* counted = HasPolicy(described.topic, "compact") ? "OFFSETS" : "RECORDS";
+// Offsets aren't records: markers of transactions take some, and compaction leaves some unused.
+Report PartitionsOf(const TopicWithOffsets& described, const TransactionsByProducer& transactions) {
   return Tabulate(described.topic.partitions, [&](const client::PartitionDescription& partition) {
     const auto i = static_cast<size_t>(partition.partition.value());
     const bool known = i < described.bounds.size() && described.bounds[i].has_value();
@@ -21,6 +20,10 @@ Report PartitionsOf(const TopicWithOffsets& described) {
     const auto if_known = [known](auto number) {
       return known ? std::optional(number) : std::nullopt;
     };
+    const auto held = described.open_transactions.find(partition.partition);
+    const auto open =
+        held == described.open_transactions.end() ? std::nullopt : std::optional(held->second);
+    const int64_t behind = open.has_value() ? bounds.end - open->first_offset : 0;
     return Row{
         Column("PARTITION", "partition", partition.partition),
         Leader(partition.leader),
@@ -31,7 +34,10 @@ Report PartitionsOf(const TopicWithOffsets& described) {
         Field("target_replicas", partition.target_replicas).If(!partition.target_replicas.empty()),
         Column("START", known ? "log_start_offset" : "", if_known(bounds.start)),
         Column("END", known ? "high_watermark" : "", if_known(bounds.end)),
-        Column(counted, if_known(bounds.end - bounds.start))};
+        Column("OFFSETS", if_known(bounds.end - bounds.start)),
+        Column("BEHIND-TRANSACTION", if_known(behind)).If(!described.open_transactions.empty()),
+        Field("behind_transactions", behind).If(known),
+        Field("open_transaction", OpenTransactionDocument(open, transactions)).If(known)};
   });
 }
 
@@ -45,12 +51,26 @@ Report SettingsOf(const std::vector<client::ConfigValue>& configs) {
   });
 }
 
-Row TopicRow(const TopicWithOffsets& described) {
+Report ReadersReport(const TopicReaders& readers) {
+  return Tabulate(readers.all, [](const TopicReader& reader) {
+    return Row{Column("READ-BY", "name", reader.name),
+               Column("KIND", "kind", std::string(reader.is_queue ? "queue" : "group")),
+               Column("MEMBERS", "member_count", reader.members),
+               Column("UNFINISHED", "unfinished", reader.unfinished)};
+  });
+}
+
+void AddReaderFields(const TopicReaders& readers, Value* document) {
+  document->Add("readers", ReadersReport(readers).document);
+  document->Add("readers_are_complete", readers.is_complete);
+}
+
+Row TopicRow(const TopicWithOffsets& described, const TransactionsByProducer& transactions = {}) {
   const TopicDescription& topic = described.topic;
   const std::string id = topic.topic_id.uuid.ToString();
   return {Column("NAME", "name", topic.name),
           Field("topic_id", id),
-          Field("partitions", PartitionsOf(described).document),
+          Field("partitions", PartitionsOf(described, transactions).document),
           Column("PARTITIONS", std::ssize(topic.partitions)),
           Column("REPLICAS", ReplicationFactorOf(topic)),
           Field("configs", SettingsOf(topic.configs).document).If(!topic.configs.empty()),
@@ -60,32 +80,55 @@ Row TopicRow(const TopicWithOffsets& described) {
           Column("ID", id.substr(0, kShortTopicIdCharacters)).AsWide(id)};
 }
 
-// The bytes of the replicas on the brokers in `sizes`, and whether those are all replicas.
-std::pair<std::optional<int64_t>, bool> SizeOf(
-    const TopicDescription& topic, const std::map<BrokerId, client::ReplicaSizes>& sizes) {
-  std::optional<int64_t> bytes;
-  bool complete = true;
+// From the replicas on the brokers that have answered. nullopt: none has.
+struct TopicSize {
+  std::optional<int64_t> one_copy;  // the largest replica of each partition
+  std::optional<int64_t> on_disk;   // all replicas
+  bool has_all_partitions = true;
+  bool has_all_replicas = true;
+};
+
+TopicSize SizeOf(const TopicDescription& topic,
+                 const std::map<BrokerId, client::ReplicaSizes>& sizes) {
+  TopicSize total;
   for (const client::PartitionDescription& partition : topic.partitions) {
+    std::optional<int64_t> largest;
     for (BrokerId broker : partition.replicas) {
       const auto held = sizes.find(broker);
-      complete &= held != sizes.end();
+      total.has_all_replicas &= held != sizes.end();
       if (held == sizes.end()) continue;
       const auto size = held->second.find({topic.name, partition.partition});
-      bytes = bytes.value_or(0) + (size == held->second.end() ? 0 : size->second);
+      const int64_t bytes = size == held->second.end() ? 0 : size->second;
+      total.on_disk = total.on_disk.value_or(0) + bytes;
+      largest = std::max(largest.value_or(0), bytes);
     }
+    total.has_all_partitions &= largest.has_value();
+    if (largest.has_value()) total.one_copy = total.one_copy.value_or(0) + *largest;
   }
-  return {bytes, complete};
+  return total;
+}
+
+Cell AtLeast(Cell cell, bool is_exact) {
+  if (!is_exact && !cell.text.empty()) cell.text.insert(0, ">=");
+  return cell;
 }
 
 // Only the wide form has the settings that are defaults.
-Report DescribeTopic(const TopicWithOffsets& described) {
+Report DescribeTopic(const TopicWithOffsets& described,
+                     const TransactionsByProducer& transactions) {
   const TopicDescription& topic = described.topic;
   Report report =
       Itemize({Column("Topic", topic.name), Column("Id", topic.topic_id.uuid.ToString()),
                Column("Version", topic.version), Column("Partitions", std::ssize(topic.partitions)),
                Column("Replication", ReplicationFactorOf(topic))});
-  report.document = DocumentOf(TopicRow(described));
-  report.Append(PartitionsOf(described));
+  report.document = DocumentOf(TopicRow(described, transactions));
+  AddReaderFields(described.readers, &report.document);
+  report.Append(PartitionsOf(described, transactions));
+  HeldPartitions held;
+  for (const auto& [index, open] : described.open_transactions)
+    held.emplace_back(Cat(topic.name, "-", index.value()), open);
+  if (!held.empty()) report.Append({.table = OpenTransactionsText(held, transactions)});
+  if (!described.readers.all.empty()) report.Append(ReadersReport(described.readers));
   std::vector<client::ConfigValue> own = topic.configs;
   std::erase_if(own,
                 [](const auto& config) { return config.origin == client::ConfigOrigin::kDefault; });
@@ -96,6 +139,25 @@ Report DescribeTopic(const TopicWithOffsets& described) {
 }
 
 }  // namespace
+
+std::vector<std::string> ReaderSentences(const std::string& topic, const TopicReaders& readers) {
+  constexpr size_t kNamedMax = 10;
+  std::vector<std::string> sentences;
+  for (const TopicReader& reader : readers.all) {
+    if (sentences.size() == kNamedMax) {
+      const auto more = static_cast<int64_t>(readers.all.size() - kNamedMax);
+      sentences.push_back(Cat("catamaran topic describe shows ", Plural(more, "more reader"), "."));
+      break;
+    }
+    const std::string left = !reader.unfinished.has_value() ? "an unknown number of records"
+                             : *reader.unfinished == 0
+                                 ? "no records"
+                                 : Cat("up to ", Plural(*reader.unfinished, "record"));
+    sentences.push_back(Cat(reader.is_queue ? "Queue " : "Group ", Printable(reader.name),
+                            " reads ", topic, ", and has ", left, " left."));
+  }
+  return sentences;
+}
 
 bool HasPolicy(const TopicDescription& topic, std::string_view policy) {
   return std::any_of(topic.configs.begin(), topic.configs.end(), [&](const auto& config) {
@@ -134,20 +196,24 @@ int64_t ReplicationFactorOf(const TopicDescription& topic) {
 Report ListReport(const std::vector<TopicDescription>& topics,
                   const std::map<BrokerId, client::ReplicaSizes>& sizes) {
   Report report = Tabulate(topics, [&](const TopicDescription& topic) {
-    const auto [bytes, complete] = SizeOf(topic, sizes);
+    const TopicSize size = SizeOf(topic, sizes);
     Row row = TopicRow({topic});
-    row.push_back(Bytes("SIZE", "size_bytes", bytes));
-    if (bytes.has_value() && !complete) row.back().text.insert(0, ">=");
-    row.push_back(Field("size_is_complete", complete));
+    row.push_back(
+        AtLeast(Bytes("SIZE", "copy_size_bytes", size.one_copy), size.has_all_partitions));
+    row.push_back(
+        AtLeast(Bytes("ON-DISK", "size_bytes", size.on_disk), size.has_all_replicas).Wide());
+    row.push_back(Field("size_is_complete", size.has_all_replicas));
     return row;
   });
   if (topics.empty()) report.next = "catamaran topic create NAME --partitions 3";
   return Within("topics", std::move(report));
 }
 
-Report DescribeReport(const std::vector<TopicWithOffsets>& topics) {
+Report DescribeReport(const std::vector<TopicWithOffsets>& topics,
+                      const TransactionsByProducer& transactions) {
   std::vector<Report> reports;
-  for (const TopicWithOffsets& topic : topics) reports.push_back(DescribeTopic(topic));
+  for (const TopicWithOffsets& topic : topics)
+    reports.push_back(DescribeTopic(topic, transactions));
   return Within("topics", Concatenate(reports));
 }
 
@@ -165,6 +231,7 @@ Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::strin
   for (const TopicOutcome& outcome : outcomes) {
     Value document = Members({{"name", outcome.name}});
     if (outcome.topic.has_value()) document = DocumentOf(TopicRow({*outcome.topic}));
+    if (outcome.readers.has_value()) AddReaderFields(*outcome.readers, &document);
     document.Add("outcome", outcome.outcome);
     if (!outcome.status.ok()) {
       Failure failure = DescribeFailure(outcome.status);

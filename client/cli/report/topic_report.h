@@ -8,20 +8,38 @@
 #include "client/admin.h"
 #include "client/cli/record/offset_expression.h"
 #include "client/cli/report/report.h"
+#include "client/cli/report/transaction_report.h"
 
 namespace catamaran::cli {
+
+// A consumer group or a queue. nullopt: not known.
+struct TopicReader {
+  std::string name;
+  bool is_queue = false;
+  std::optional<int64_t> members = {};     // or workers
+  std::optional<int64_t> unfinished = {};  // offsets of this topic
+};
+struct TopicReaders {
+  std::vector<TopicReader> all;
+  bool is_complete = true;
+};
+// "Queue mails reads orders, and has up to 4,000 records left." for the first 10. Empty: none.
+std::vector<std::string> ReaderSentences(const std::string& topic, const TopicReaders& readers);
 
 // A topic, and the start and end offsets of its partitions if known. Empty: not requested.
 struct TopicWithOffsets {
   client::TopicDescription topic;
   std::vector<std::optional<PartitionBounds>> bounds;
+  std::map<PartitionIndex, client::OpenTransaction> open_transactions = {};  // within the bounds
+  TopicReaders readers = {};
 };
 
 Report ChangeReport(const client::TopicDescription& topic, const std::string& sentence);
-// A size counts all replicas. It is incomplete if one of their brokers is missing from `sizes`.
+// The size of all replicas is incomplete if one of their brokers is missing from `sizes`.
 Report ListReport(const std::vector<client::TopicDescription>& topics,
                   const std::map<BrokerId, client::ReplicaSizes>& sizes);
-Report DescribeReport(const std::vector<TopicWithOffsets>& topics);
+Report DescribeReport(const std::vector<TopicWithOffsets>& topics,
+                      const TransactionsByProducer& transactions);
 
 // The result for one of several topics.
 struct TopicOutcome {
@@ -30,6 +48,7 @@ struct TopicOutcome {
   std::string sentence;  // for people
   std::optional<client::TopicDescription> topic;
   absl::Status status;
+  std::optional<TopicReaders> readers = {};  // before a deletion
 };
 Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::string& next);
 

@@ -80,4 +80,45 @@ Report TransactionReport(const client::TransactionDescription& description) {
   return Itemize(row);
 }
 
+Value OpenTransactionDocument(const std::optional<client::OpenTransaction>& open,
+                              const TransactionsByProducer& known) {
+  if (!open.has_value()) return Value();
+  const auto it = known.find(open->producer_id);
+  return Members({{"producer_id", open->producer_id == kNoProducerId ? Value() : open->producer_id},
+                  {"first_offset", open->first_offset},
+                  {"id", it == known.end() ? Value() : it->second.id},
+                  {"age_ms", it == known.end() ? Value() : InMilliseconds(it->second.age)}});
+}
+
+std::string OpenTransactionsText(const HeldPartitions& held, const TransactionsByProducer& known) {
+  std::map<ProducerId, std::vector<std::string>> places;
+  for (const auto& [name, open] : held) {
+    places[open.producer_id].push_back(Cat(name, " at offset ", open.first_offset.value()));
+  }
+  std::string text;
+  for (const auto& [producer_id, names] : places) {
+    const std::string effect = Cat(" holds back readers of ", Printable(Join(names, ", ")), ".\n");
+    const auto it = known.find(producer_id);
+    if (it == known.end()) {
+      text += Cat("A transaction",
+                  producer_id == kNoProducerId ? std::string()
+                                               : Cat(" of producer id ", producer_id.value()),
+                  effect,
+                  "  It ends at its timeout at the latest. catamaran transaction list -o wide "
+                  "shows its id, if its coordinator answers and you can describe the id.\n");
+      continue;
+    }
+    const client::TransactionSummary& transaction = it->second;
+    text += Cat("The transaction of ", Printable(transaction.id), ", begun ",
+                FormatDuration(transaction.age.value_or(Duration(0))), " ago,", effect);
+    text += transaction.state == client::TransactionState::kOpen
+                ? Cat("  It is aborted at its timeout of ", FormatDuration(transaction.timeout),
+                      ". If its producer has failed, end it now: catamaran transaction abort ",
+                      transaction.id.starts_with('-') ? "-- " : "", ShellWord(transaction.id), "\n")
+                : "  It is decided, and readers continue when its partitions have the result. If "
+                  "that takes long, see catamaran cluster health.\n";
+  }
+  return text;
+}
+
 }  // namespace catamaran::cli

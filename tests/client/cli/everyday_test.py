@@ -111,6 +111,7 @@ class Everyday(unittest.TestCase):
         self.run_cli("produce sized", stdin="x" * 100_000)
         self.run_cli("group reset-offsets sizers -t sized --to-latest --yes")
         brokers.wait_for("the size", lambda: (self.listed("topic", "name", "sized")["size_bytes"] or 0) > 300_000)
+        self.assertAlmostEqual(self.listed("topic", "name", "sized")["copy_size_bytes"], 100_000, delta=10_000)
         largest = brokers.wait_for("sizes", lambda: self.ask("broker describe 2")["brokers"][0]["topic_sizes"])[0]
         self.assertEqual(largest["topic"], "sized")
         self.assertEqual(self.out("partition describe sized --under-replicated"), "No partition matches.\n")

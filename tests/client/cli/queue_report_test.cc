@@ -35,5 +35,31 @@ TEST(QueueReport, SaysWhatIsStuckOrUnknown) {
   EXPECT_TRUE(partitions[2].Find("waiting")->is_null());
 }
 
+TEST(QueueReport, ShowsWorkersOutcomesAndTheTransactionThatHoldsItUp) {
+  client::QueueDescription description = TroubledQueue();
+  EXPECT_THAT(QueueListReport({description.queue}).table,
+              testing::ContainsRegex(" s +\\? +\\? +\\?\n"));
+  client::QueueSummary& queue = description.queue;
+  queue.worker_count = 2;
+  queue.member_count = 1;
+  queue.held_up = "It waits.";
+  queue.counts.behind_transactions = 1'100;
+  queue.counts.accepted_last_minute = 60;
+  queue.counts.failed_last_minute = 7;
+  description.partitions[0].open_transaction = client::OpenTransaction{ProducerId(17), Offset(111)};
+  description.workers.push_back({"mailer", "10.0.0.7", BrokerId(2), false, 5});
+  TransactionsByProducer known;
+  known[ProducerId(17)] = {.id = "import", .age = std::chrono::minutes(16)};
+  EXPECT_THAT(QueueListReport({queue}).table, testing::ContainsRegex(" s +3 +60 +7\n"));
+  const Report report = QueueReport(description, {}, known);
+  for (const char* line :
+       {"Held up: +It waits.\n", "Workers: +3\n", "Last minute: +60 accepted, 7 failed, 0 died\n",
+        "Waiting: +1,200 \\(1,100 behind an open transaction\\)\n",
+        "mailer +10.0.0.7 +2 +a stream +5\n",
+        "of import, begun 16 min ago, holds back readers of orders-0 at offset 111.\n"}) {
+    EXPECT_THAT(report.table, testing::ContainsRegex(line));
+  }
+}
+
 }  // namespace
 }  // namespace catamaran::cli

@@ -89,6 +89,24 @@ class TransactionsTest(unittest.TestCase):
         self.assertEqual(self.cli("transaction", "list", "-o", "name").stdout, b"")
         self.assertEqual(self.cli("transaction", "list", "--all", "-o", "name").stdout, b"stuck\n")
 
+    def test_a_topic_and_its_queue_name_the_transaction_that_holds_them_back(self) -> None:
+        self.cli("topic", "create", "cars", "--partitions=1")
+        self.cli("queue", "create", "jobs", "--topic", "cars")
+        self.cli("produce", "cars", stdin=b"before\n")
+        open_transaction(self.broker, "stuck", "cars", "open")
+        self.cli("produce", "cars", stdin=b"behind\n")
+        for words in (("topic", "describe", "cars"), ("queue", "describe", "jobs")):
+            described = self.document(*words)
+            partition = described["topics"][0]["partitions"][0] if "topic" in words else described["partitions"][0]
+            self.assertEqual((partition["behind_transactions"], partition["open_transaction"]["id"]), (2, "stuck"))
+            self.assertIn(b"catamaran transaction abort stuck\n", self.cli(*words).stdout)
+        brokers.wait_for("the gauge", lambda: 'catamaran_queue_behind_transactions_records{queue="jobs"} 2'
+                         in self.broker.get("/metrics")[1])
+
+        self.cli("transaction", "abort", "stuck", "--yes")
+        brokers.wait_for("the marker", lambda: b"TRANSACTION" not in self.cli("topic", "describe", "cars").stdout)
+        self.assertRegex(self.cli("topic", "describe", "cars").stdout.decode(), r" OFFSETS\n.* 4\n")
+
     def test_a_group_that_lags_is_told_of_a_transaction_with_its_offsets(self) -> None:
         for topic in ("cars", "sales"):
             self.cli("topic", "create", topic, "--partitions=1")

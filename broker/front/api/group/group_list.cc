@@ -82,7 +82,8 @@ void ListGroupsHere(const ServiceContext* context, const CallContext& call,
                   page.mutable_incomplete());
         }
         reply(std::move(page));
-      });
+      },
+      request.topic());
 }
 
 }  // namespace

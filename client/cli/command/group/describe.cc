@@ -2,6 +2,7 @@
 #include <set>
 
 #include "client/cli/command/command.h"
+#include "client/cli/command/transaction/lookup.h"
 #include "client/cli/report/group_report.h"
 
 namespace catamaran::cli {
@@ -34,31 +35,22 @@ class GroupDescribe : public AdminCommand {
                                            : "The lag of some partitions isn't known";
       if (!done && Pause(deadline, progress)) continue;
       if (lag > 0) WarnOfHeldOffsets(groups);
-      return Show(GroupDescribeReport(groups, SystemClock().WallNow(), TryTransactions(groups)),
+      return Show(GroupDescribeReport(groups, SystemClock().WallNow(),
+                                      TryTransactions(global_, HoldingProducers(groups))),
                   done ? ExitCode::kOk : ExitCode::kDeadline);
     }
   }
 
-  // The report does without the ids that the user can't describe, or that aren't found in time.
-  TransactionsByProducer TryTransactions(const std::vector<client::GroupDescription>& groups) {
-    constexpr size_t kProducerIdsMax = 10'000;  // of ListTransactions
+  static std::set<ProducerId> HoldingProducers(
+      const std::vector<client::GroupDescription>& groups) {
     std::set<ProducerId> ids;
     for (const client::GroupDescription& group : groups) {
       for (const client::GroupProgress& position : group.positions) {
-        if (!position.open_transaction.has_value() || ids.size() == kProducerIdsMax) continue;
-        ids.insert(position.open_transaction->producer_id);
+        if (position.open_transaction.has_value())
+          ids.insert(position.open_transaction->producer_id);
       }
     }
-    if (ids.empty()) return {};
-    const auto admin = OpenImpatientAdmin(global_, std::chrono::seconds(3));
-    if (!admin.ok()) return {};
-    const auto list = (*admin)->ListTransactions({.producer_ids = {ids.begin(), ids.end()}});
-    if (!list.ok()) return {};
-    TransactionsByProducer found;
-    for (const client::TransactionSummary& each : list->transactions) {
-      if (each.producer.has_value()) found[each.producer->id] = each;
-    }
-    return found;
+    return ids;
   }
 
   // A member that gets a partition waits while a transaction has an offset of it.

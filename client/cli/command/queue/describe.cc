@@ -1,4 +1,5 @@
 #include "client/cli/command/queue/queue_command.h"
+#include "client/cli/command/transaction/lookup.h"
 #include "client/cli/report/queue_report.h"
 
 namespace catamaran::cli {
@@ -7,7 +8,7 @@ class QueueDescribe : public QueueCommand<> {
   void Define(Flags& flags) override {
     flags.Help(
         "Show the waiting, locked, delayed and dead records of a queue, the age of the oldest, its "
-        "settings, and why dead letters are stuck",
+        "workers and settings, and what holds it up",
         "  catamaran queue describe mails\n"
         "  catamaran queue describe mails -o json");
     DefineQueue(flags);
@@ -20,7 +21,12 @@ class QueueDescribe : public QueueCommand<> {
     if (!config.ok()) {
       console_->Warn(Printable(Cat("The settings can't be read: ", config.status().message())));
     }
-    Report report = QueueReport(description, config.value_or(client::ConfigDescription()).settings);
+    std::set<ProducerId> producers;
+    for (const client::QueuePartition& each : description.partitions) {
+      if (each.open_transaction.has_value()) producers.insert(each.open_transaction->producer_id);
+    }
+    Report report = QueueReport(description, config.value_or(client::ConfigDescription()).settings,
+                                TryTransactions(global_, producers));
     const client::QueueSummary& queue = description.queue;
     if (queue.counts.dead > 0 && !queue.dead_letter_topic.empty()) {
       report.next =

@@ -5,9 +5,11 @@ namespace catamaran::cli {
 
 class QueueList : public QueueCommand<> {
   void Define(Flags& flags) override {
-    flags.Help("List queues with their waiting, locked, delayed and dead records",
-               "  catamaran queue list\n"
-               "  catamaran queue list -o wide");
+    flags.Help(
+        "List queues with their waiting, locked, delayed and dead records, their workers, and the "
+        "outcomes of the last minute",
+        "  catamaran queue list\n"
+        "  catamaran queue list -o wide");
   }
 
   Outcome Run() override {
@@ -15,6 +17,13 @@ class QueueList : public QueueCommand<> {
     Show(QueueListReport(queues));
     for (const client::QueueSummary& queue : queues) {
       if (global_.output == OutputFormat::kName) break;
+      if (!queue.held_up.empty()) {
+        console_->Warn(Printable(Cat("Queue ", queue.name, " is held up. ", queue.held_up)));
+      } else if (queue.counts.behind_transactions > 0) {
+        console_->Note(Printable(
+            Cat("Queue ", queue.name, " has ", Plural(queue.counts.behind_transactions, "record"),
+                " behind an open transaction. 'catamaran queue describe' names it.")));
+      }
       if (queue.counts.dying > 0) {
         console_->Warn(Printable(Cat(
             "Queue ", queue.name, " has ", Plural(queue.counts.dying, "dead record"),

@@ -1,4 +1,5 @@
 #include "client/cli/command/command.h"
+#include "client/cli/command/topic/readers.h"
 #include "client/cli/report/topic_report.h"
 
 namespace catamaran::cli {
@@ -14,7 +15,7 @@ class TopicDelete : public AdminCommand {
     flags.DryRun(&dry_run_);
   }
 
-  // The topics are looked up first, so that the question can say how many records would be lost.
+  // The topics are looked up first, so that the question can say what would be lost, and for whom.
   Outcome Run() override {
     std::vector<TopicOutcome> outcomes;
     std::vector<std::string> losses;
@@ -25,12 +26,22 @@ class TopicDelete : public AdminCommand {
       losses.push_back(Cat(name, " (", Plural(std::ssize(topic->partitions), "partition"), ", ",
                            CountRecords(*topic), ")"));
     }
+    CATAMARAN_ASSIGN_OR_RETURN(ReaderSearch search, ReaderSearch::Open(global_, console_));
+    std::string readers;
+    for (TopicOutcome& outcome : outcomes) {
+      if (!outcome.topic.has_value()) continue;
+      outcome.readers = search.ReadersOf(outcome.name);
+      for (const std::string& sentence : ReaderSentences(outcome.name, *outcome.readers)) {
+        readers += sentence + " ";
+        if (yes_ && !dry_run_) console_->Note(sentence);
+      }
+    }
     if (!losses.empty()) {
       CATAMARAN_RETURN_IF_ERROR(
-          Confirm(Cat("Delete permanently: ", Join(losses, ", "), "?"), "deleted"));
+          Confirm(Cat(readers, "Delete permanently: ", Join(losses, ", "), "?"), "deleted"));
     }
     for (TopicOutcome& outcome : outcomes) {
-      if (outcome.topic.has_value()) outcome = Delete(*outcome.topic);
+      if (outcome.topic.has_value()) Delete(&outcome);
     }
     return ShowSeveral(OutcomeReport(outcomes, ""), outcomes.size(), FailuresOf(outcomes));
   }
@@ -59,14 +70,22 @@ class TopicDelete : public AdminCommand {
       if (!bounds.has_value()) return kUnknown;
       records += bounds->end - bounds->start;
     }
-    return Plural(records, "record");
+    return Cat(records > 0 ? "up to " : "", Plural(records, "record"));  // it counts offsets
   }
 
-  TopicOutcome Delete(const client::TopicDescription& topic) {
+  void Delete(TopicOutcome* outcome) {
+    const client::TopicDescription& topic = *outcome->topic;
     const absl::Status status = admin_->DeleteTopic(topic.name, topic.topic_id, dry_run_).status();
-    if (!status.ok() && !IsExcused(status)) return {topic.name, "failed", "", topic, status};
-    return {topic.name, dry_run_ ? "would_be_deleted" : "deleted",
-            Cat(dry_run_ ? "Would delete topic " : "Deleted topic ", topic.name, "."), topic};
+    if (!status.ok() && !IsExcused(status)) {
+      outcome->outcome = "failed";
+      outcome->status = status;
+      return;
+    }
+    outcome->outcome = dry_run_ ? "would_be_deleted" : "deleted";
+    outcome->sentence = Cat(dry_run_ ? "Would delete topic " : "Deleted topic ", topic.name, ".");
+    if (!dry_run_) return;
+    for (const std::string& sentence : ReaderSentences(topic.name, *outcome->readers))
+      outcome->sentence += "\n  " + sentence;
   }
 
   std::vector<std::string> topics_;

@@ -44,7 +44,7 @@ class TopicDeleteRecords : public AdminCommand {
         records > 0 && HasPolicy(topic, "compact") && !HasPolicy(topic, "delete");
     if (records > 0) {
       CATAMARAN_RETURN_IF_ERROR(
-          Confirm(Cat("Delete permanently: ", Plural(records, "record"), " of ", topic_,
+          Confirm(Cat("Delete permanently: up to ", Plural(records, "record"), " of ", topic_,
                       loses_values ? ", including the last values of their keys?" : "?"),
                   "deleted"));
     }

@@ -1,5 +1,7 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/settings.h"
+#include "client/cli/command/topic/readers.h"
+#include "client/cli/command/transaction/lookup.h"
 #include "client/cli/command/validation_advice.h"
 #include "client/cli/report/topic_report.h"
 
@@ -7,7 +9,7 @@ namespace catamaran::cli {
 
 class TopicDescribe : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("Show the partitions, offsets and settings of topics",
+    flags.Help("Show the partitions, offsets, readers, open transactions and settings of topics",
                "  catamaran topic describe cars\n"
                "  catamaran topic describe cars -o wide");
     flags.Topic(&topics_);
@@ -21,11 +23,20 @@ class TopicDescribe : public AdminCommand {
       if (topic.ok()) found.push_back({*topic, TryBounds(admin_.get(), *topic, console_)});
       if (!topic.ok()) failures.push_back(topic.status());
     }
+    CATAMARAN_ASSIGN_OR_RETURN(ReaderSearch search, ReaderSearch::Open(global_, console_));
+    std::set<ProducerId> producers;
+    for (TopicWithOffsets& each : found) {
+      if (global_.output == OutputFormat::kName) break;
+      each.open_transactions = search.OpenTransactionsOf(each);
+      for (const auto& held : each.open_transactions) producers.insert(held.second.producer_id);
+      each.readers = search.ReadersOf(each.topic.name);
+    }
     for (const TopicWithOffsets& each : found) {
       WarnOfSettings(admin_.get(), each.topic, console_);
       AdviseOnValidation(global_, each.topic, console_);
     }
-    return ShowSeveral(DescribeReport(found), topics_.size(), failures);
+    return ShowSeveral(DescribeReport(found, TryTransactions(global_, producers)), topics_.size(),
+                       failures);
   }
 
   std::vector<std::string> topics_;
