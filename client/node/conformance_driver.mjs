@@ -9,6 +9,7 @@ import {
 
 const SHOWN_BYTES_MAX = 1_000;
 const SLOW_MS = 3_000;
+const HOLD_MS = 20; // between two looks at whether a job can finish
 
 /** @typedef {string | null | undefined | { fill: string, bytes: number }} Given */
 /** @typedef {{ key: Given, value: Given, headers?: [string, Given][] }} GivenRecord */
@@ -25,7 +26,7 @@ const writers = {};
 const copiers = {};
 /** @type {Record<string, { consumer: QueueConsumer, taken: Delivery[] }>} */
 const workers = {};
-/** @type {Record<string, { stop: AbortController, ended: Promise<object> }>} */
+/** @type {Record<string, { stop: AbortController, finish(): void, notes: object, ended: Promise<object> }>} */
 const handlers = {};
 
 /** @type {(given: Given) => Data} */
@@ -206,13 +207,31 @@ const commands = {
     const stop = new AbortController();
     /** @type {object[]} */
     const records = [];
+    /** @type {object[]} */
+    const lost = [];
+    const finish = new AbortController();
     const ended = processQueue(client.bootstrap, queue, async (delivery) => {
       records.push(deliveryToJson(delivery));
       if (`${delivery.value}` === 'fail') throw new Error('the handler failed');
       if (`${delivery.value}` === 'reject') throw new RejectError('the handler rejected');
       if (`${delivery.value}` === 'slow') await sleep(SLOW_MS);
+      if (`${delivery.value}` === 'panic') throw new RangeError('the handler panicked');
+      while (`${delivery.value}`.startsWith('hold') && !finish.signal.aborted) {
+        await sleep(HOLD_MS, null, { signal: delivery.signal }).catch((error) => {
+          lost.push(deliveryToJson(delivery));
+          throw error;
+        });
+      }
     }, { ...client.options, concurrency, processingTimeoutMs, signal: stop.signal });
-    handlers[worker] = { stop, ended: ended.then(() => ({ records }), failure) };
+    handlers[worker] = {
+      stop, finish: () => finish.abort(), notes: { records, lost }, ended: ended.then(() => ({ records }), failure),
+    };
+  },
+
+  async watch_handler({ worker, stop, finish }) {
+    if (stop) handlers[worker].stop.abort();
+    if (finish) handlers[worker].finish();
+    return handlers[worker].notes;
   },
 
   stop_handler({ worker }) {

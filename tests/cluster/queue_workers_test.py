@@ -78,6 +78,26 @@ class Calls(unittest.TestCase):
         self.assertEqual(stale.error.reason, "LOCK_LOST")
         self.assertEqual(third.reason("Pull", queue="nothing"), "UNKNOWN_QUEUE")
 
+    def test_a_stream_resumes_locks_and_an_extension_outlasts_the_processing_timeout(self) -> None:
+        first, second = (self.enterContext(contextlib.closing(plain_client.Client(broker.client)))
+                         for broker in self.cluster.brokers[:2])
+        first.call("CreateTopic", name="films", partition_count=1)
+        first.call("CreateQueue", queue="films", topics=["films"], configs={"share.record.lock.duration.ms": "3000"})
+        first.call("Produce", topic="films", partition=0, records=[{"value": b"late"}, {"value": b"extended"}])
+        broken = first.open("Receive", open={"queue": "films", "credit": {"records": 2}, "resumes": True})
+        late, extended = (each.receipt for each in next(answers(broken)).deliveries.deliveries)
+        extension = {"receipt": extended, "outcome": "OUTCOME_EXTEND", "duration_ms": 600_000}
+        self.assertEqual(list(first.call("Settle", queue="films", settlements=[extension]).failures), [])
+        broken.answers.cancel()
+
+        held = [{"receipt": receipt, "held_ms": 300_000} for receipt in (late, extended)]
+        stream = second.open("Receive", open={"queue": "films", "credit": {}, "resumes": True, "held": held})
+        self.assertEqual(list(next(answers(stream)).lost.receipts), [late])
+        stream.send(settle={"settlements": [{"receipt": extended, "outcome": ACCEPT}]})
+        stream.close()
+        self.assertEqual([(last.WhichOneof("kind"), list(last.settled.failures)) for last in answers(stream)],
+                         [("settled", [])])
+
     def test_http_has_all_calls_but_the_stream(self) -> None:
         first, second, third = map(Web, self.cluster.brokers)
         create_queue(first, "jobs", {})

@@ -3,12 +3,14 @@
 
 #include <atomic>
 #include <deque>
+#include <exception>
 #include <fstream>
 #include <future>
 #include <iostream>
 #include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -138,7 +140,10 @@ Json ToJson(const QueueDelivery& delivery) {
 class Worker {
  public:
   explicit Worker(std::unique_ptr<QueueConsumer> consumer) : consumer_(std::move(consumer)) {}
-  ~Worker() { consumer_->Stop(); }
+  ~Worker() {
+    consumer_->Stop();
+    finishes_ = true;
+  }
 
   Json Take(const Json& command) {
     const MonotonicTime until =
@@ -176,6 +181,13 @@ class Worker {
     });
   }
 
+  Json Watch(const Json& command) {
+    if (command.value("stop", false)) consumer_->Stop();
+    if (command.value("finish", false)) finishes_ = true;
+    MutexLock lock(&mu_);
+    return {{"records", handled_}, {"lost", lost_}};
+  }
+
   Json StopHandler() {
     consumer_->Stop();
     const absl::Status end = end_.get_future().get();
@@ -185,18 +197,32 @@ class Worker {
 
  private:
   absl::Status Handle(const QueueDelivery& delivery) {
+    Note(delivery, /*is_lost=*/false);
+    if (delivery.value == "panic")
+      std::rethrow_exception(std::make_exception_ptr(std::runtime_error("the handler panicked")));
+    while (delivery.value.value_or("").starts_with("hold") && !finishes_) {
+      if (!delivery.WaitForLostLock(milliseconds(10))) continue;
+      Note(delivery, /*is_lost=*/true);
+      return absl::InternalError("the lock is lost");
+    }
     MutexLock lock(&mu_);
-    handled_.push_back(ToJson(delivery));
     if (delivery.value == "fail") return absl::InternalError("the handler failed");
     if (delivery.value == "reject") return Rejection("the handler rejected");
     if (delivery.value == "slow") CondVar().WaitFor(&mu_, std::chrono::seconds(3));
     return absl::OkStatus();
   }
 
+  void Note(const QueueDelivery& delivery, bool is_lost) {
+    MutexLock lock(&mu_);
+    (is_lost ? lost_ : handled_).push_back(ToJson(delivery));
+  }
+
   const std::unique_ptr<QueueConsumer> consumer_;
+  std::atomic<bool> finishes_ = false;
   std::vector<QueueDelivery> taken_;
   Mutex mu_;
   Json handled_ ABSL_GUARDED_BY(mu_) = Json::array();
+  Json lost_ ABSL_GUARDED_BY(mu_) = Json::array();
   std::promise<absl::Status> end_;
   const std::unique_ptr<Executor> thread_ = MakeThreadExecutor("worker", SystemClock());
 };
@@ -229,6 +255,7 @@ class QueueDriver {
     if (what == "take") return workers_.at(worker)->Take(command);
     if (what == "settle") return workers_.at(worker)->Settle(command);
     if (what == "close_queue") return workers_.at(worker)->Close();
+    if (what == "watch_handler") return workers_.at(worker)->Watch(command);
     if (what == "stop_handler") return workers_.at(worker)->StopHandler();
     return ToJson(MakeError(Reason::kInvalidArgument, "There is no command " + what));
   }

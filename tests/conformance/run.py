@@ -25,6 +25,7 @@ import brokers
 import exactly_once  # noqa: F401 (it adds its cases to DAYS)
 import namespaces
 import queues  # noqa: F401 (it adds its cases to DAYS)
+import workers  # noqa: F401 (it adds its cases to DAYS)
 from closed_cluster import ClosedCluster
 from cluster import LOOPBACK, Cluster
 from day import DAYS
@@ -32,7 +33,7 @@ from driver import Json, Library
 from script import Script
 
 HERE = pathlib.Path(__file__).resolve().parent
-FILES_OF_CASES = ("administration.py", "day.py", "exactly_once.py", "queues.py")
+FILES_OF_CASES = ("administration.py", "day.py", "exactly_once.py", "queues.py", "workers.py")
 TOLD_BYTES_MAX = 4000  # of what the drivers of a failed case wrote to their standard error
 
 

@@ -26,6 +26,7 @@ from catamaran import CatamaranError, Processed, Progress, Record, Reject, Secur
 
 Json = dict[str, Any]
 SHOWN_BYTES_MAX = 1_000
+HOLD_SECONDS = 0.02  # between two looks at whether a job can finish
 HANGS_SECONDS = 100  # for one command: then all threads print where they are
 
 
@@ -87,26 +88,55 @@ def delivered(delivery: Any) -> Json:
     return {**to_json(delivery), "delivery_count": delivery.delivery_count}
 
 
-def work(worker: Any, ended: Future[list[Json]]) -> None:
-    handled: list[Json] = []
+class Handler:
+    """A queue worker in the background."""
 
-    def begin(delivery: Any) -> float:
+    def __init__(self, worker: Any) -> None:
+        self.worker = worker
+        self.finishes = False
+        self.handled: list[Json] = []
+        self.lost: list[Json] = []
+        self.ended: Future[None] = Future()
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self) -> None:
+        try:
+            if isinstance(self.worker, catamaran.aio.QueueWorker):
+                asyncio.run(self.worker.run(self.handle_async))
+            else:
+                self.worker.run(self.handle)
+            self.ended.set_result(None)
+        except Exception as error:
+            self.ended.set_exception(error)
+
+    def handle(self, delivery: Any) -> None:
+        time.sleep(self.begin(delivery))
+        while self.holds(delivery):
+            delivery.wait_for_lost_lock(HOLD_SECONDS)
+
+    async def handle_async(self, delivery: Any) -> None:
+        await asyncio.sleep(self.begin(delivery))
+        while self.holds(delivery):
+            await delivery.wait_for_lost_lock(HOLD_SECONDS)
+
+    def begin(self, delivery: Any) -> float:
         """Returns how long the rest takes."""
-        handled.append(delivered(delivery))
+        self.handled.append(delivered(delivery))
         if delivery.value == b"fail":
             raise ValueError("the handler failed")
         if delivery.value == b"reject":
             raise Reject("the handler rejected")
+        if delivery.value == b"panic":
+            raise RecursionError("the handler panicked")
         return 3 if delivery.value == b"slow" else 0
 
-    try:
-        if isinstance(worker, catamaran.aio.QueueWorker):
-            asyncio.run(worker.run(lambda delivery: asyncio.sleep(begin(delivery))))
-        else:
-            worker.run(lambda delivery: time.sleep(begin(delivery)))
-        ended.set_result(handled)
-    except Exception as error:
-        ended.set_exception(error)
+    def holds(self, delivery: Any) -> bool:
+        if self.finishes or not delivery.value.startswith(b"hold"):
+            return False
+        if delivery.is_lock_lost:
+            self.lost.append(delivered(delivery))
+            raise ValueError("the lock is lost")
+        return True
 
 
 class Driver:
@@ -118,7 +148,7 @@ class Driver:
         self.writers: dict[str, Any] = {}
         self.copiers: dict[str, tuple[Any, Future[None]]] = {}
         self.workers: dict[str, tuple[Any, list[Any]]] = {}  # queue consumers, with their deliveries
-        self.handlers: dict[str, tuple[Any, Future[list[Json]]]] = {}
+        self.handlers: dict[str, Handler] = {}
 
     def wait(self, result: Any) -> Any:
         """What a call of either library returns."""
@@ -286,14 +316,21 @@ class Driver:
         return {}
 
     def start_handler(self, worker: str, **options: Any) -> Json:
-        self.handlers[worker] = self.library.QueueWorker(self.bootstrap, **self.queue_options(**options)), Future()
-        threading.Thread(target=work, args=self.handlers[worker], daemon=True).start()
+        self.handlers[worker] = Handler(self.library.QueueWorker(self.bootstrap, **self.queue_options(**options)))
         return {}
 
+    def watch_handler(self, worker: str, stop: bool = False, finish: bool = False) -> Json:
+        handler = self.handlers[worker]
+        if stop:
+            handler.worker.stop()
+        handler.finishes |= finish
+        return {"records": list(handler.handled), "lost": list(handler.lost)}
+
     def stop_handler(self, worker: str) -> Json:
-        running, ended = self.handlers.pop(worker)
-        running.stop()
-        return {"records": ended.result()}
+        handler = self.handlers.pop(worker)
+        handler.worker.stop()
+        handler.ended.result()
+        return {"records": handler.handled}
 
 
 def main() -> None:

@@ -152,7 +152,7 @@ type driver struct {
 	writers    map[string]*catamaran.Writer
 	copiers    map[string]func() error // Each stops its loop.
 	workers    map[string]*worker
-	handlers   map[string]func() (answer, error) // Each stops its handler.
+	handlers   map[string]*handler
 }
 
 type answer map[string]any
@@ -160,7 +160,7 @@ type answer map[string]any
 func main() {
 	d := driver{
 		readers: map[string]*catamaran.Consumer{}, writers: map[string]*catamaran.Writer{}, copiers: map[string]func() error{},
-		workers: map[string]*worker{}, handlers: map[string]func() (answer, error){},
+		workers: map[string]*worker{}, handlers: map[string]*handler{},
 	}
 	input := bufio.NewReader(os.Stdin)
 	output := json.NewEncoder(os.Stdout)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,6 +23,8 @@ type queueFields struct {
 	Outcome             string `json:"outcome"`
 	DurationMs          *int64 `json:"duration_ms"`
 	Reason              string `json:"reason"`
+	Stop                bool   `json:"stop"`
+	Finish              bool   `json:"finish"`
 }
 
 type worker struct {
@@ -71,8 +74,11 @@ func (d *driver) runQueues(ctx context.Context, c *command) (answer, error) {
 	case "start_handler":
 		d.handlers[c.Worker] = d.startHandler(ctx, c)
 		return answer{}, nil
+	case "watch_handler":
+		return d.handlers[c.Worker].watch(c), nil
 	case "stop_handler":
-		return d.handlers[c.Worker]()
+		err := d.handlers[c.Worker].end()
+		return answer{"records": d.handlers[c.Worker].watch(c)["records"]}, err
 	}
 	return nil, fmt.Errorf("%q isn't a command", c.Do)
 }
@@ -120,27 +126,61 @@ func settle(ctx context.Context, delivery *catamaran.QueueDelivery, c *command) 
 	return delivery.Release(ctx, c.Reason)
 }
 
-func (d *driver) startHandler(ctx context.Context, c *command) (stop func() (answer, error)) {
-	var mu sync.Mutex
-	handled := []delivered{}
-	handle := func(_ context.Context, delivery *catamaran.QueueDelivery) error {
-		mu.Lock()
-		handled = append(handled, delivered{fromStored(&delivery.StoredRecord), delivery.DeliveryCount})
-		mu.Unlock()
-		switch string(delivery.Value) {
-		case "fail":
-			return errors.New("the handler failed")
-		case "reject":
-			return catamaran.Reject("the handler rejected")
-		case "slow":
-			time.Sleep(3 * time.Second)
-		}
-		return nil
-	}
+// handler is a Work in the background.
+type handler struct {
+	stop, finish context.CancelFunc
+	finished     context.Context
+	end          func() error
+
+	mu            sync.Mutex
+	handled, lost []delivered
+}
+
+func (d *driver) startHandler(ctx context.Context, c *command) *handler {
+	h := &handler{}
+	h.finished, h.finish = context.WithCancel(ctx)
+	ctx, h.stop = context.WithCancel(ctx)
 	options := catamaran.WorkOptions{Consumer: d.queueOptions(c), Concurrency: c.Concurrency}
-	end := inBackground(ctx, func(ctx context.Context) error { return catamaran.Work(ctx, options, handle) })
-	return func() (answer, error) {
-		err := end()
-		return answer{"records": handled}, err
+	h.end = inBackground(ctx, func(ctx context.Context) error { return catamaran.Work(ctx, options, h.handle) })
+	return h
+}
+
+func (h *handler) handle(ctx context.Context, delivery *catamaran.QueueDelivery) error {
+	h.note(&h.handled, delivery)
+	switch value := string(delivery.Value); {
+	case value == "fail":
+		return errors.New("the handler failed")
+	case value == "reject":
+		return catamaran.Reject("the handler rejected")
+	case value == "panic":
+		panic("the handler panicked")
+	case value == "slow":
+		time.Sleep(3 * time.Second)
+	case strings.HasPrefix(value, "hold"):
+		select {
+		case <-h.finished.Done():
+		case <-ctx.Done():
+			h.note(&h.lost, delivery)
+			return context.Cause(ctx)
+		}
 	}
+	return nil
+}
+
+func (h *handler) note(list *[]delivered, delivery *catamaran.QueueDelivery) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	*list = append(*list, delivered{fromStored(&delivery.StoredRecord), delivery.DeliveryCount})
+}
+
+func (h *handler) watch(c *command) answer {
+	if c.Stop {
+		h.stop()
+	}
+	if c.Finish {
+		h.finish()
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return answer{"records": append([]delivered{}, h.handled...), "lost": append([]delivered{}, h.lost...)}
 }

@@ -22,6 +22,7 @@ import java.util.concurrent.FutureTask;
 /** The commands of {@link ConformanceDriver} for queues. */
 final class QueueDriver {
   private static final long SLOW_MS = 3_000;
+  private static final Duration HOLD = Duration.ofMillis(20); // between two looks at whether a job can finish
 
   private final String bootstrap;
   private final Security security;
@@ -29,6 +30,7 @@ final class QueueDriver {
   private final Map<String, QueueConsumer> consumers = new HashMap<>();
   private final Map<String, List<QueueDelivery>> taken = new HashMap<>();
   private final Map<String, QueueWorker> workers = new HashMap<>();
+  private final Map<String, Handler> handlers = new HashMap<>();
   private final Map<String, FutureTask<JsonArray>> runs = new HashMap<>(); // each returns what its handler got
 
   QueueDriver(String bootstrap, Security security, Admin admin) {
@@ -76,6 +78,11 @@ final class QueueDriver {
       case "start_handler":
         start(worker, new QueueWorker(bootstrap, queue, options(command)), command.get("concurrency").getAsInt());
         break;
+      case "watch_handler":
+        if (command.has("stop")) workers.get(worker).stop();
+        if (command.has("finish")) handlers.get(worker).finishes = true;
+        handlers.get(worker).show(answer);
+        break;
       case "stop_handler":
         workers.remove(worker).stop();
         answer.add("records", await(runs.remove(worker)));
@@ -87,6 +94,7 @@ final class QueueDriver {
 
   void close() {
     consumers.values().forEach(QueueConsumer::close);
+    handlers.values().forEach(handler -> handler.finishes = true);
     workers.values().forEach(QueueWorker::stop); // The process ends after their threads.
   }
 
@@ -131,20 +139,44 @@ final class QueueDriver {
   }
 
   private void start(String name, QueueWorker worker, int concurrency) {
-    JsonArray handled = new JsonArray();
+    Handler handler = new Handler();
+    handlers.put(name, handler);
     workers.put(name, worker);
     runs.put(name, new FutureTask<>(() -> {
-      worker.run(concurrency, delivery -> {
-        synchronized (handled) {
-          handled.add(json(delivery));
-        }
-        if ("fail".equals(delivery.valueText())) throw new IllegalStateException("the handler failed");
-        if ("reject".equals(delivery.valueText())) throw new RejectException("the handler rejected");
-        if ("slow".equals(delivery.valueText())) Thread.sleep(SLOW_MS);
-      });
-      return handled;
+      worker.run(concurrency, handler);
+      return handler.handled;
     }));
     new Thread(runs.get(name)).start();
+  }
+
+  private static final class Handler implements QueueWorker.Handler {
+    final JsonArray handled = new JsonArray();
+    final JsonArray lost = new JsonArray();
+    volatile boolean finishes;
+
+    @Override
+    public void handle(QueueDelivery delivery) throws InterruptedException {
+      note(handled, delivery);
+      String value = String.valueOf(delivery.valueText());
+      if (value.equals("fail")) throw new IllegalStateException("the handler failed");
+      if (value.equals("reject")) throw new RejectException("the handler rejected");
+      if (value.equals("panic")) throw new AssertionError("the handler panicked");
+      if (value.equals("slow")) Thread.sleep(SLOW_MS);
+      while (value.startsWith("hold") && !finishes) {
+        if (!delivery.awaitLostLock(HOLD)) continue;
+        note(lost, delivery);
+        throw new IllegalStateException("the lock is lost");
+      }
+    }
+
+    synchronized void note(JsonArray list, QueueDelivery delivery) {
+      list.add(json(delivery));
+    }
+
+    synchronized void show(JsonObject answer) {
+      answer.add("records", handled.deepCopy());
+      answer.add("lost", lost.deepCopy());
+    }
   }
 
   private static <T> T await(Future<T> result) throws InterruptedException {
