@@ -31,7 +31,7 @@ BELOW_SERVICES = [
 ARROWS = {
     "base": [],
     "base/batch": ["base"],
-    "schema": ["base"],
+    "schema": BASE,
     "raft/core": ["base"],
     "raft/store": ["raft/core", "base"],
     "raft/driver": ["raft/core", "raft/store", "base"],
@@ -82,7 +82,7 @@ ARROWS = {
         "broker/front/kafka/wire", "broker/config", "broker/runtime", *SERVICES,
         "broker/front", "broker/security", *REPLICA, *GROUPS, *METADATA, *BASE
     ],
-    "broker/front/http": ["broker/metrics", "broker/runtime", "broker/security", *BASE],
+    "broker/front/http": ["broker/methods", "broker/metrics", "broker/runtime", "broker/security", *BASE],
     "broker/front/web": [
         "broker/front", "broker/front/api", "broker/front/http", "broker/runtime", "broker/security", *SERVICES, *BASE
     ],
@@ -124,6 +124,7 @@ LIBRARIES = [
     (r"boost/", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["base"]),
+    (r"yaml\.h", ["client/cli"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
     (r"nlohmann/", ["broker", "broker/front/console", "broker/security", "client/cli", "client/examples", "schema"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [

@@ -1,6 +1,7 @@
 #include "broker/front/http/http_loop.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -29,6 +30,8 @@ namespace {
 
 // Of one connection in one turn of the loop.
 constexpr size_t kReadBytes = 16u << 10;
+// Between two looks at a client that has sent more while it waits for an answer.
+constexpr Duration kClientLookInterval = std::chrono::milliseconds(50);
 constexpr std::string_view kUnavailable = "503 Service Unavailable";
 
 bool HasPath(const HttpRoute& route, std::string_view path) {
@@ -70,7 +73,7 @@ HttpResponse AnswerWithoutRoute(const std::vector<HttpRoute>& routes, std::strin
 //   ChooseTls, [handshake], then for each request: Read, OnHead, Read, Dispatch, Answer, Write;
 //   at last Linger and Close.
 // A stream repeats AwaitPiece and Write instead. Discard runs beside these, to notice a client that
-// has left.
+// has left. WatchClient does that between Dispatch and Answer.
 class HttpLoopImpl final : public HttpLoop {
  public:
   HttpLoopImpl(Descriptor listener, HttpOptions options, std::vector<HttpRoute> routes);
@@ -118,6 +121,7 @@ class HttpLoopImpl final : public HttpLoop {
   void Parse(const ConnectionRef& connection, Next for_more);
   void OnHead(const ConnectionRef& connection);
   void Dispatch(const ConnectionRef& connection);
+  void WatchClient(uint64_t turn);
   void Answer(const ConnectionRef& connection, HttpResponse response);
   void Refuse(const ConnectionRef& connection, HttpResponse response);
   void Send(const ConnectionRef& connection, std::string bytes, Step then);
@@ -285,6 +289,7 @@ void HttpLoopImpl::OnHead(const ConnectionRef& connection) {
 
 void HttpLoopImpl::Dispatch(const ConnectionRef& connection) {
   SetDeadline(connection, options_.handler_timeout, [this, connection] {
+    connection->client.leaving->Cancel();
     Refuse(connection, {kUnavailable, "The request took too long. It might still take effect.\n"});
   });
   auto reply = [this, mailbox = mailbox_, turn = connection->turn](HttpResponse response) {
@@ -293,13 +298,32 @@ void HttpLoopImpl::Dispatch(const ConnectionRef& connection) {
       if (found != connections_.end()) Answer(ConnectionRef(found->second), std::move(answer));
     });
   };
+  connection->client.leaving = std::make_shared<CallCancellation>();
+  WatchClient(connection->turn);
   connection->route->handler(connection->client, connection->parser.Take(), std::move(reply));
+}
+
+// It reads nothing, so further requests stay in the socket. The connection stays open, since a
+// client that has only ended its sending still reads the answer.
+void HttpLoopImpl::WatchClient(uint64_t turn) {
+  const auto found = connections_.find(turn);
+  if (found == connections_.end()) return;
+  Connection& connection = *found->second;
+  pollfd state = {connection.channel.descriptor().get(), POLLIN | POLLRDHUP, 0};
+  if (poll(&state, 1, 0) <= 0) {
+    return connection.watch.async_wait(Socket::wait_read, [this, turn](asio::error_code error) {
+      if (!error) WatchClient(turn);
+    });
+  }
+  if (state.revents != POLLIN) return connection.client.leaving->Cancel();
+  loop_.PostAt(loop_.Now() + kClientLookInterval, [this, turn] { WatchClient(turn); });
 }
 
 // ---- an answer ----
 
 void HttpLoopImpl::Answer(const ConnectionRef& connection, HttpResponse response) {
   NextTurn(connection);  // so a late reply finds no connection
+  connection->client.leaving = nullptr;
   bodies_bytes_ -= std::exchange(connection->body_bytes, 0);
   response.headers.insert(response.headers.end(), options_.headers.begin(), options_.headers.end());
   if (response.stream != nullptr) {
@@ -400,6 +424,7 @@ void HttpLoopImpl::Close(const ConnectionRef& connection) {
   bodies_bytes_ -= std::exchange(connection->body_bytes, 0);
   connections_.erase(std::exchange(connection->turn, 0));
   if (const auto stream = std::exchange(connection->stream, nullptr)) stream->Cancel();
+  if (const auto leaving = std::exchange(connection->client.leaving, nullptr)) leaving->Cancel();
 }
 
 // ---- waiting ----

@@ -13,6 +13,7 @@
 #include "base/net/channel.h"
 #include "base/net/tls.h"
 #include "broker/front/http/http_message.h"
+#include "broker/methods/call.h"
 #include "broker/metrics/metrics.h"
 
 namespace catamaran::broker {
@@ -40,6 +41,11 @@ struct HttpClient {
   std::string address;  // as Caller::address
   bool encrypted = false;
   PeerCertificate certificate;
+  // Of one request, and can be null. It's canceled if the client closes the connection before the
+  // answer, also if only for sending.
+  std::shared_ptr<CallCancellation> leaving = nullptr;
+
+  bool has_left() const { return leaving != nullptr && leaving->cancelled(); }
 };
 
 // Call it once, on any thread. It does nothing if the connection or the server has ended.

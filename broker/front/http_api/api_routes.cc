@@ -75,11 +75,13 @@ void ServeMethod(Exchange exchange) {
   if (!request.ok()) return exchange.Fail(request.status());
   if (!HasUnaryHandler(info->method)) return ServeWatch(std::move(exchange), *request);
   const auto open = std::make_shared<Exchange>(std::move(exchange));
-  CallMethod(open->web, open->caller, info->method, *request,
-             [open, info](absl::StatusOr<AnyMessage> response) {
-               if (!response.ok()) return open->Fail(response.status());
-               open->reply(AnswerOfMethod(*open, *info, **response));
-             });
+  CallMethod(
+      open->web, open->caller, info->method, *request,
+      [open, info](absl::StatusOr<AnyMessage> response) {
+        if (!response.ok()) return open->Fail(response.status());
+        open->reply(AnswerOfMethod(*open, *info, **response));
+      },
+      open->client.leaving);
 }
 
 // Of /api/topics/NAME/records.

@@ -86,11 +86,13 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
         info_(InfoOf(method)),
         reply_(std::move(reply)) {}
 
-  void Start(const std::string& wire) {
+  void Start(const std::string& wire, std::shared_ptr<CallCancellation> leaving) {
     const GatewayRow& row = GatewayRowOf(info_.method);
     const AnyMessage request(row.request->New());
     if (const absl::Status taken = Take(row, wire, request.get()); !taken.ok()) return End(taken);
     waiting_ = WaitingReadIn(*web_->api, call_.caller, info_.method, *request);
+    if (info_.method == Method::kPull) queue_ = static_cast<v1::PullRequest&>(*request).queue();
+    if (waiting_.has_value() || queue_.has_value()) call_.cancellation = std::move(leaving);
     row.call(web_->handlers, call_, *request,
              [self = shared_from_this()](absl::StatusOr<AnyMessage> response) {
                self->web_->calls.Post([self, result = std::move(response)]() mutable {
@@ -130,15 +132,33 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
       answer_at_ =
           std::max(answer_at_, now + quotas_.ChargeAnswer(call_.caller, info_.method, bytes));
     }
-    if (answer_at_ <= now) return reply_(std::move(response));
+    if (answer_at_ <= now) return Answer(std::move(response));
     web_->calls.PostAt(answer_at_,
                        [self = shared_from_this(), result = std::move(response)]() mutable {
-                         self->reply_(std::move(result));
+                         self->Answer(std::move(result));
                        });
   }
 
+  void Answer(absl::StatusOr<AnyMessage> response) {
+    const bool has_left = call_.cancellation != nullptr && call_.cancellation->cancelled();
+    if (!has_left || !queue_.has_value() || !response.ok()) return reply_(std::move(response));
+    // No worker will see these records, so they must not cost an attempt.
+    v1::SettleRequest request;
+    request.set_queue(*queue_);
+    for (const v1::Delivery& delivery : static_cast<v1::PullResponse&>(**response).deliveries()) {
+      v1::Settlement* const settlement = request.add_settlements();
+      settlement->set_receipt(delivery.receipt());
+      settlement->set_outcome(v1::Settlement::OUTCOME_RETURN);
+    }
+    if (!request.settlements().empty()) {
+      web_->handlers.queues->Settle({.caller = call_.caller}, std::move(request),
+                                    [](const auto&) {});
+    }
+    reply_(MakeError(Reason::kCancelled, "The client closed the connection."));
+  }
+
   const WebRef web_;
-  const CallContext call_;
+  CallContext call_;
   const MethodInfo& info_;
   Reply<AnyMessage> reply_;
   const CallQuotas quotas_ = web_->quotas();
@@ -146,13 +166,15 @@ class GatewayCall : public std::enable_shared_from_this<GatewayCall> {
   MonotonicTime answer_at_ = start_;  // later because of a quota
   Admission::Ticket ticket_;
   std::optional<WaitingRead> waiting_;
+  std::optional<std::string> queue_;  // of a Pull
 };
 
 }  // namespace
 
 void CallMethod(const WebRef& web, const Caller& caller, Method method, const std::string& request,
-                Reply<AnyMessage> reply) {
-  std::make_shared<GatewayCall>(web, caller, method, std::move(reply))->Start(request);
+                Reply<AnyMessage> reply, std::shared_ptr<CallCancellation> leaving) {
+  std::make_shared<GatewayCall>(web, caller, method, std::move(reply))
+      ->Start(request, std::move(leaving));
 }
 
 const google::protobuf::Message* DefaultRequestOf(Method method) {

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "base/thread_executor.h"
 #include "broker/front/http/http_parser.h"
 #include "broker/runtime/latch.h"
@@ -16,6 +18,19 @@ constexpr size_t kLargestBodiesMax = 4;
 // Above the longest wait that a request can ask for, with the longest pause for a quota.
 constexpr Duration kWebHandlerTimeout =
     std::chrono::milliseconds(kProduceTimeoutMsMax) + 3 * kThrottleMax;
+
+// Some clients put a character set into Content-Encoding, or name a coding that they don't use.
+bool HasCompressedBody(const HttpRequest& request) {
+  const size_t first = request.body.find_first_not_of(" \t\r\n");
+  if (first == std::string::npos || request.body[first] == '{' || request.body[first] == '[') {
+    return false;
+  }
+  const std::string codings = absl::AsciiStrToLower(ToAbsl(request.header("content-encoding")));
+  for (const char* coding : {"gzip", "deflate", "br", "zstd", "compress"}) {
+    if (codings.find(coding) != codings.npos) return true;
+  }
+  return request.body.starts_with("\x1f\x8b");  // gzip without the header
+}
 
 }  // namespace
 
@@ -46,7 +61,13 @@ size_t WebServer::BodiesBytesMax() const {
 std::vector<HttpRoute> WebServer::MakeRoutes() {
   const auto receive = [this](const HttpClient& client, HttpRequest request, HttpReply reply) {
     Exchange exchange = {site_.web, client, std::move(request), std::move(reply)};
-    if (site_.screen(&exchange) && Admit(&exchange)) site_.serve(std::move(exchange));
+    if (!site_.screen(&exchange)) return;
+    if (HasCompressedBody(exchange.request)) {
+      return exchange.Fail(MakeError(Reason::kInvalidArgument,
+                                     "The body is compressed, which this port doesn't support. "
+                                     "Send it uncompressed, and without Content-Encoding."));
+    }
+    if (Admit(&exchange)) site_.serve(std::move(exchange));
   };
   std::vector<HttpRoute> routes;
   for (const WebSite::Route& route : site_.routes) {
