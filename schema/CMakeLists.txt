@@ -1,4 +1,5 @@
-catamaran_library(NAME catamaran_schema_base SOURCES json_text.cc COLD json_tree.cc wire.cc DEPS catamaran_base)
+catamaran_library(NAME catamaran_schema_base SOURCES json_text.cc record_filter.cc COLD json_tree.cc wire.cc
+                  DEPS catamaran_base re2)
 foreach(format avro json protobuf)
   add_subdirectory(${format})
 endforeach()

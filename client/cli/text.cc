@@ -205,27 +205,6 @@ std::optional<int64_t> ParseInt64(std::string_view text) {
   return value;
 }
 
-std::optional<Duration> ParseDuration(std::string_view text) {
-  size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
-  std::optional<int64_t> count = ParseInt64(text.substr(0, digits));
-  if (!count.has_value()) return std::nullopt;
-  struct Unit {
-    std::string_view name;
-    Duration duration;
-  };
-  constexpr Unit kUnits[] = {
-      {"", std::chrono::seconds(1)},        {"ns", Duration(1)},
-      {"us", std::chrono::microseconds(1)}, {"ms", std::chrono::milliseconds(1)},
-      {"s", std::chrono::seconds(1)},       {"m", std::chrono::minutes(1)},
-      {"h", std::chrono::hours(1)},         {"d", std::chrono::hours(24)}};
-  for (const Unit& unit : kUnits) {
-    if (unit.name != text.substr(digits)) continue;
-    if (*count > Duration::max() / unit.duration) return std::nullopt;
-    return unit.duration * *count;
-  }
-  return std::nullopt;
-}
-
 std::optional<int64_t> ParseByteSize(std::string_view text) {
   const size_t digits = std::min(text.find_first_not_of("0123456789"), text.size());
   const std::optional<int64_t> count = ParseInt64(text.substr(0, digits));
@@ -247,7 +226,16 @@ std::string FormatDuration(Duration duration) {
   if (ns < 1e3) return Format("%.0f ns", ns);
   if (ns < 1e6) return Cat(ThreeDigits(ns / 1e3), " us");
   if (ns < 1e9) return Cat(ThreeDigits(ns / 1e6), " ms");
-  return Cat(ThreeDigits(ns / 1e9), " s");
+  if (duration < std::chrono::minutes(2)) return Cat(ThreeDigits(ns / 1e9), " s");
+  const auto in_two_units = [](int64_t count, const char* unit, int64_t per_larger,
+                               const char* larger) {
+    const int64_t rest = count % per_larger;
+    return Cat(count / per_larger, larger, rest == 0 ? std::string() : Cat(" ", rest, unit));
+  };
+  const int64_t whole_seconds = duration / std::chrono::seconds(1);
+  if (duration < std::chrono::hours(1)) return in_two_units(whole_seconds, " s", 60, " min");
+  if (duration < std::chrono::hours(24)) return in_two_units(whole_seconds / 60, " min", 60, " h");
+  return in_two_units(whole_seconds / 3'600, " h", 24, " d");
 }
 
 std::string FormatBytes(double bytes) {

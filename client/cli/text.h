@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/offset_point.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -51,13 +52,8 @@ std::optional<std::string> FromBase64(std::string_view text);  // padding may be
 std::optional<std::string> Unescape(std::string_view text);
 
 std::optional<int64_t> ParseInt64(std::string_view text);
-// A whole number and a unit: "250ms", "3s", "5m", "2h", "7d"; a bare number is seconds.
-std::optional<Duration> ParseDuration(std::string_view text);
 // A whole number of bytes, alone or with KiB to TiB or k, m, g, t (1024-based), or kB to TB.
 std::optional<int64_t> ParseByteSize(std::string_view text);
-// RFC 3339 ("2026-11-21T13:00:00Z", "...+01:00", fractions allowed, "2026-11-21" is midnight UTC)
-// or milliseconds since 1970.
-std::optional<TimestampMs> ParseTimestamp(std::string_view text);
 // Checks a time that a person gave as a number, since it might be in seconds or microseconds, as in
 // other tools. Empty: `ms` is plausible as milliseconds since 1970 (the years 1973 to 2286).
 // Otherwise a text with its meaning and the number that was probably intended.
@@ -68,7 +64,7 @@ std::string DoubtOfTime(std::string_view text);
 std::string FormatTimestamp(TimestampMs time);  // "2026-11-21T13:00:00.000Z"; "-" for none
 // "3s ago", "5m ago", "in 2h"; the date beyond 30 days; "-" for none.
 std::string FormatRelativeTime(TimestampMs time, TimestampMs now);
-std::string FormatDuration(Duration duration);  // "1.24 ms", "13 s": three significant digits
+std::string FormatDuration(Duration duration);  // "1.24 ms", "13.0 s", "18 min 45 s", "2 d 4 h"
 std::string FormatBytes(double bytes);          // "512 B", "1.5 MiB"
 std::string FormatCount(int64_t count);         // "1,234,567"
 std::string FormatFixed(double value, int decimals);

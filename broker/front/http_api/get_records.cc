@@ -7,6 +7,8 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "base/backward_search.h"
 #include "base/error.h"
 #include "base/join.h"
 #include "base/text.h"
@@ -16,6 +18,7 @@
 #include "broker/routing/wire_error.h"
 #include "broker/service/access.h"
 #include "broker/service/consume/consume_fetch.h"
+#include "broker/service/record_walk.h"
 
 namespace catamaran::broker {
 namespace {
@@ -29,6 +32,12 @@ constexpr Duration kFollowIntervalPerPartition = std::chrono::milliseconds(2);
 constexpr Duration kPatienceAtFirst = std::chrono::seconds(5);
 constexpr Duration kPatienceLater = std::chrono::seconds(30);
 constexpr Duration kReadAgainAfter = std::chrono::milliseconds(200);
+// The reads that count the last records: a guess for each offset, and the maximum.
+constexpr int64_t kCountingBytesPerOffset = 4 << 10;
+constexpr int64_t kCountingBytesMax = 1 << 20;
+// So many open transactions are named, and listed in the header.
+constexpr size_t kNamedHoldsMax = 20;
+constexpr Duration kNamingTimeMax = std::chrono::seconds(2);
 
 using OffsetQueryOfList = v1::ListOffsetsRequest::OffsetQuery;
 
@@ -49,8 +58,24 @@ absl::StatusOr<std::vector<int64_t>> OffsetsIn(
   return offsets;
 }
 
+// "0@17=billing,2@5": partition, offset and the transactional id in percent-encoding.
+std::string HeaderOfHolds(const std::vector<ScanHold>& holds) {
+  std::string text;
+  for (size_t i = 0; i < std::min(holds.size(), kNamedHoldsMax); ++i) {
+    const std::string& id = holds[i].transactional_id;
+    text += Cat(i == 0 ? "" : ",", holds[i].partition, "@", holds[i].offset, id.empty() ? "" : "=");
+    for (const char c : id) {
+      const auto byte = static_cast<unsigned char>(c);
+      const bool is_plain = absl::ascii_isalnum(byte) || c == '-' || c == '.' || c == '_';
+      text += is_plain ? std::string(1, c) : Cat("%", absl::Hex(byte, absl::kZeroPad2));
+    }
+  }
+  return text;
+}
+
 // One step runs at a time, on the thread of WebContext::reads:
-//   FindBounds, Respond, then Continue with ScanNext, Fetch or Poll, until Send has the last piece.
+//   FindBounds, CountBack, FindHolder, NameHolders, Respond,
+//   then Continue with ScanNext, Fetch or Poll, until Send has the last piece.
 // It fetches only while the socket has room.
 class RecordStream final : public HttpStream, public std::enable_shared_from_this<RecordStream> {
  public:
@@ -82,6 +107,25 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     absl::StatusOr<ConsumeFetched> answer = ConsumeFetched();
   };
 
+  // Where a partition's last records begin.
+  struct Counting {
+    ScanBounds* bounds;
+    int64_t* found;
+    BackwardSearch search;
+    Offset next = search.until();
+  };
+
+  // Makes `then` run on this thread.
+  template <class Result, class Step>
+  Reply<Result> OnThisThread(Step then) {
+    return
+        [self = shared_from_this(), then = std::move(then)](absl::StatusOr<Result> result) mutable {
+          self->web_.reads.Post([self, step = std::move(then), got = std::move(result)]() mutable {
+            step(std::move(got));
+          });
+        };
+  }
+
   absl::StatusOr<std::vector<int32_t>> PartitionsOf(const CatalogTopic& topic) const {
     const auto count = static_cast<int32_t>(topic.topic->partitions.size());
     std::vector<int32_t> chosen = scan_.query().partitions;
@@ -104,10 +148,9 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
 
   // `then` runs on this thread.
   void ListOffsets(const std::vector<int32_t>& partitions, OffsetQueryOfList query,
-                   Reply<std::vector<int64_t>> then) {
+                   bool uncommitted, Reply<std::vector<int64_t>> then) {
     v1::ListOffsetsRequest request;
-    if (scan_.query().uncommitted)
-      request.set_isolation_level(v1::ISOLATION_LEVEL_READ_UNCOMMITTED);
+    if (uncommitted) request.set_isolation_level(v1::ISOLATION_LEVEL_READ_UNCOMMITTED);
     query.mutable_partition()->set_topic_id(topic_->topic->id.uuid.ToBytes());
     for (const int32_t partition : partitions) {
       query.mutable_partition()->set_partition(partition);
@@ -115,27 +158,24 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     }
     web_.handlers.batch->ListOffsets(
         {.caller = exchange_.caller}, std::move(request),
-        [self = shared_from_this(), then = std::move(then)](const auto& response) mutable {
-          self->web_.reads.Post(
-              [self, done = std::move(then), offsets = OffsetsIn(response)]() mutable {
-                done(std::move(offsets));
-              });
-        });
+        OnThisThread<v1::ListOffsetsResponse>(
+            [done = std::move(then)](const auto& response) mutable { done(OffsetsIn(response)); }));
   }
 
-  // Finds one member of all bounds in each step.
+  // Finds one member of all bounds in each step. In this order, the end is below the written one
+  // only because of an open transaction.
   void FindBounds(size_t step) {
-    static constexpr int64_t ScanBounds::*kFound[] = {&ScanBounds::log_start, &ScanBounds::log_end,
-                                                      &ScanBounds::at_from, &ScanBounds::at_until};
-    if (step == std::size(kFound)) return Respond();
+    static constexpr int64_t ScanBounds::*kFound[] = {&ScanBounds::log_start,
+                                                      &ScanBounds::written_end,
+                                                      &ScanBounds::log_end, &ScanBounds::at_from};
+    const QueryPoint& from = scan_.query().from;
+    const bool is_by_time = step == 3 && from.kind == QueryPoint::Kind::kTime;
+    if (step >= 3 && !is_by_time) return PlanCounting();
     OffsetQueryOfList query =
         QueryOfPosition(step == 0 ? v1::OFFSET_POSITION_EARLIEST : v1::OFFSET_POSITION_LATEST);
-    if (step >= 2) {
-      const QueryPoint& point = step == 2 ? scan_.query().from : scan_.query().until;
-      if (point.kind != QueryPoint::Kind::kTime) return FindBounds(step + 1);
-      query.set_timestamp_ms(point.values[0]);
-    }
-    ListOffsets(*PartitionsOf(*topic_), query, [this, step](const auto& offsets) {
+    if (is_by_time) query.set_timestamp_ms(from.values[0]);
+    const bool uncommitted = step == 1 || scan_.query().uncommitted;
+    ListOffsets(*PartitionsOf(*topic_), query, uncommitted, [this, step](const auto& offsets) {
       if (offsets.ok()) {
         for (size_t i = 0; i < bounds_.size(); ++i) bounds_[i].*kFound[step] = (*offsets)[i];
         return FindBounds(step + 1);
@@ -145,10 +185,130 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     });
   }
 
+  void PlanCounting() {
+    failing_since_.reset();
+    for (ScanBounds& bounds : bounds_) {
+      const auto plan = [&](const QueryPoint& point, int64_t* found) {
+        if (point.kind != QueryPoint::Kind::kLast) return;
+        const BackwardSearch search(Offset(bounds.log_start), Offset(bounds.log_end),
+                                    point.values[0]);
+        countings_.push_back({&bounds, found, search});
+      };
+      plan(scan_.query().from, &bounds.at_from);
+      plan(scan_.query().until, &bounds.at_until);
+    }
+    CountBack();
+  }
+
+  void CountBack() {
+    if (exchange_.client.has_left()) {
+      return exchange_.Fail(MakeError(Reason::kCancelled, "The client closed the connection."));
+    }
+    while (!countings_.empty() && countings_.back().next >= countings_.back().search.until()) {
+      Counting& ended = countings_.back();
+      const bool has_more = ended.search.NextWindow();
+      ended.next = ended.search.from();
+      *ended.found = ended.next.value();
+      if (!has_more) countings_.pop_back();
+    }
+    if (countings_.empty()) {
+      const absl::Status begun = scan_.Begin(bounds_);
+      return begun.ok() ? FindHolder(0) : exchange_.Fail(begun);
+    }
+    const Counting& counting = countings_.back();
+    const int64_t offsets = std::min(counting.search.until() - counting.next, kCountingBytesMax);
+    const RecordScan::Read read = {
+        .partition = PartitionIndex(counting.bounds->partition),
+        .offset = counting.next,
+        .bytes_max = std::min(offsets * kCountingBytesPerOffset, kCountingBytesMax)};
+    auto credit = web_.admission->AdmitAnswer(web_.SenderOf(exchange_.caller), read.bytes_max,
+                                              Work::kReading, {});
+    if (!credit.ok()) return OnCounted(credit.status());
+    fetching_ = *std::move(credit);
+    FetchOne(read, OnThisThread<ConsumeFetched>([this](const absl::StatusOr<ConsumeFetched>& got) {
+               OnCounted(got.ok() ? Count(got->batches) : got.status());
+             }));
+  }
+
+  absl::Status Count(const storage::ReadResult& batches) {
+    Counting& counting = countings_.back();
+    const MonotonicTime start = web_.Now();
+    const RecordLimits limits = {counting.next, INT32_MAX, 4 * kCountingBytesMax,
+                                 web_.api->limits.decompressed_bytes_max};
+    int64_t bytes = 0;
+    const auto visit = [&](const Record& record, LeaderEpoch) {
+      counting.search.Add(record.offset);
+      bytes += PayloadBytesOf(record);
+    };
+    CATAMARAN_ASSIGN_OR_RETURN(const WalkEnd end, WalkRecords(batches, limits, visit));
+    Charge(start, bytes);
+    if (end.offset <= counting.next) {
+      return MakeError(
+          Reason::kLeaderUnknown,
+          "A partition's new leader doesn't serve all records yet. Retry after a pause.");
+    }
+    counting.next = end.offset;
+    return absl::OkStatus();
+  }
+
+  void OnCounted(const absl::Status& status) {
+    fetching_ = nullptr;
+    Counting& counting = countings_.back();
+    if (const int64_t start = NumberIn(status, "log_start"); start > counting.next.value()) {
+      counting.next = Offset(start);  // those before it were deleted meanwhile
+      counting.bounds->log_start = std::min(start, counting.bounds->log_end);
+    } else if (!status.ok()) {
+      if (!CanRetry(status, kPatienceAtFirst)) return exchange_.Fail(status);
+      return After(kReadAgainAfter, [this] { CountBack(); });
+    }
+    failing_since_.reset();
+    After(resume_at_ - web_.Now(), [this] { CountBack(); });
+  }
+
+  // An error only leaves a transaction without its name.
+  void FindHolder(size_t index) {
+    if (index == std::min(scan_.holds().size(), kNamedHoldsMax)) return NameHolders();
+    if (index == 0) naming_ends_ = web_.Now() + kNamingTimeMax;
+    v1::FetchRequest request;
+    request.set_topic(topic_->topic->name);
+    request.set_partition(scan_.holds()[index].partition);
+    request.set_offset(scan_.holds()[index].offset);
+    request.set_max_records(1);
+    web_.handlers.fetch->Fetch({.deadline = naming_ends_, .caller = exchange_.caller},
+                               std::move(request),
+                               OnThisThread<v1::FetchResponse>([this, index](const auto& response) {
+                                 ScanHold& hold = scan_.holds()[index];
+                                 if (response.ok() && response->has_open_transaction() &&
+                                     response->open_transaction().first_offset() == hold.offset) {
+                                   hold.producer_id = response->open_transaction().producer_id();
+                                 }
+                                 FindHolder(index + 1);
+                               }));
+  }
+
+  void NameHolders() {
+    v1::ListTransactionsRequest request;
+    for (const ScanHold& hold : scan_.holds()) {
+      if (hold.producer_id >= 0) request.add_producer_ids(hold.producer_id);
+    }
+    if (request.producer_ids().empty()) return Respond();
+    web_.handlers.transactions->ListTransactions(
+        {.deadline = naming_ends_, .caller = exchange_.caller}, std::move(request),
+        OnThisThread<v1::ListTransactionsResponse>(
+            [this](absl::StatusOr<v1::ListTransactionsResponse> response) {
+              const auto list = std::move(response).value_or(v1::ListTransactionsResponse());
+              for (const v1::TransactionSummary& open : list.transactions()) {
+                for (ScanHold& hold : scan_.holds()) {
+                  if (hold.producer_id == open.producer().producer_id())
+                    hold.transactional_id = open.id();
+                }
+              }
+              Respond();
+            }));
+  }
+
   void Respond() {
     using enum RecordQuery::Format;
-    if (const absl::Status begun = scan_.Begin(bounds_); !begun.ok()) return exchange_.Fail(begun);
-    failing_since_.reset();
     const RecordQuery& query = scan_.query();
     HttpResponse response =
         StreamResponse(shared_from_this(), query.format == kEvents  ? kEventStreamType
@@ -162,6 +322,9 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
       response.headers.emplace_back(
           "Content-Disposition",
           Cat("attachment; filename=\"", topic_->topic->name, ".", ending, "\""));
+    }
+    if (!scan_.holds().empty()) {
+      response.headers.emplace_back("Catamaran-Open-Transactions", HeaderOfHolds(scan_.holds()));
     }
     std::exchange(exchange_.reply, nullptr)(std::move(response));
   }
@@ -201,19 +364,23 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
           });
         });
     for (size_t i = 0; i < reads.size(); ++i) {
-      FetchForConsume(web_.api, {.caller = exchange_.caller},
-                      {.topic = topic_->topic->name,
-                       .topic_id = topic_->topic->id,
-                       .partition = reads[i].partition,
-                       .offset = reads[i].offset,
-                       .last_read_epoch = reads[i].last_epoch,
-                       .read_committed = !scan_.query().uncommitted,
-                       .bytes_max = reads[i].bytes_max,
-                       .as_batches = true},
-                      [join, i](absl::StatusOr<ConsumeFetched> answer) {
-                        join->Add([&](auto& all) { all[i].answer = std::move(answer); });
-                      });
+      FetchOne(reads[i], [join, i](absl::StatusOr<ConsumeFetched> answer) {
+        join->Add([&](auto& all) { all[i].answer = std::move(answer); });
+      });
     }
+  }
+
+  void FetchOne(const RecordScan::Read& read, Reply<ConsumeFetched> reply) {
+    FetchForConsume(web_.api, {.caller = exchange_.caller},
+                    {.topic = topic_->topic->name,
+                     .topic_id = topic_->topic->id,
+                     .partition = read.partition,
+                     .offset = read.offset,
+                     .last_read_epoch = read.last_epoch,
+                     .read_committed = !scan_.query().uncommitted,
+                     .bytes_max = read.bytes_max,
+                     .as_batches = true},
+                    std::move(reply));
   }
 
   void ScanNext() {
@@ -232,13 +399,17 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     }
     if (failing_cursor_ == read.cursor) failing_cursor_.reset();
     if (!failing_cursor_.has_value()) failing_since_.reset();
-    // What a search looks at counts as read.
+    Charge(start, scan_.scanned_bytes() - scanned);
+    web_.reads.Post([self = shared_from_this()] { self->Continue(); });
+  }
+
+  // What a search looks at counts as read.
+  void Charge(MonotonicTime start, int64_t bytes) {
     const CallQuotas quotas = web_.quotas();
     quotas.ChargeTime(exchange_.caller, start);
-    const auto bytes = static_cast<size_t>(scan_.scanned_bytes() - scanned);
     resume_at_ = start + std::max(quotas.ChargeRequest(exchange_.caller, Method::kFetch, 0),
-                                  quotas.ChargeAnswer(exchange_.caller, Method::kFetch, bytes));
-    web_.reads.Post([self = shared_from_this()] { self->Continue(); });
+                                  quotas.ChargeAnswer(exchange_.caller, Method::kFetch,
+                                                      static_cast<size_t>(bytes)));
   }
 
   void Poll() {
@@ -250,12 +421,13 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     const auto partitions = topic.ok() ? PartitionsOf(**topic) : topic.status();
     if (!partitions.ok()) return OnFailure(partitions.status());
     poll_at_ = web_.Now() + kFollowInterval + std::ssize(*partitions) * kFollowIntervalPerPartition;
-    ListOffsets(*partitions, QueryOfPosition(v1::OFFSET_POSITION_LATEST), [this](const auto& ends) {
-      if (!ends.ok()) return OnFailure(ends.status());
-      failing_since_.reset();
-      scan_.OnEnds(*ends);
-      Continue();
-    });
+    ListOffsets(*partitions, QueryOfPosition(v1::OFFSET_POSITION_LATEST), scan_.query().uncommitted,
+                [this](const auto& ends) {
+                  if (!ends.ok()) return OnFailure(ends.status());
+                  failing_since_.reset();
+                  scan_.OnEnds(*ends);
+                  Continue();
+                });
   }
 
   bool CanRetry(const absl::Status& error, Duration patience) {
@@ -287,6 +459,8 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
   const StreamCredit credit_;
   const CatalogTopicRef topic_;
   std::vector<ScanBounds> bounds_;
+  std::vector<Counting> countings_;  // the last one is in progress
+  MonotonicTime naming_ends_;
   RecordScan scan_;
   std::atomic<bool> cancelled_{false};
   Take take_;

@@ -9,6 +9,7 @@
 #include "base/utf8.h"
 #include "broker/service/limits.h"
 #include "schema/json_text.h"
+#include "schema/record_fields.h"
 
 namespace catamaran::broker {
 namespace {
@@ -18,9 +19,10 @@ absl::Status BadRecord(const std::string& why) { return absl::InvalidArgumentErr
 
 // The part is "NAME" or "NAME_base64".
 absl::StatusOr<std::optional<std::string>> BytesOfPart(const JsonParts& part) {
-  if (part.value() == "null") return std::nullopt;
-  std::optional<std::string> text = JsonStringOf(part.value());
-  if (!part.name().ends_with("_base64")) return text.has_value() ? text : std::string(part.value());
+  if (part.value() == "null" || !part.name().ends_with("_base64")) {
+    return BytesOfRecordField(part.value());
+  }
+  const std::optional<std::string> text = JsonStringOf(part.value());
   if (std::string bytes; text.has_value() && absl::Base64Unescape(*text, &bytes)) return bytes;
   return BadRecord(Cat("has a \"", part.name(), "\" that isn't a valid base64 string"));
 }
@@ -69,13 +71,7 @@ absl::Status ReadPostedHeaders(std::string_view list, v1::Record* record, int64_
 absl::Status ReadPostedPart(const JsonParts& part, PostedRecord* posted, int64_t* headers) {
   const std::string& name = part.name();
   if (name == "headers") return ReadPostedHeaders(part.value(), &posted->record, headers);
-  // So that what was read can be stored again.
-  if (name == "topic" || name == "offset" || name == "leader_epoch") return absl::OkStatus();
-  for (const char* side : {"key", "value"}) {
-    if (name == Cat(side, "_schema_id") || name.starts_with(Cat(side, "_decode"))) {
-      return absl::OkStatus();
-    }
-  }
+  if (IsFieldOfRead(name)) return absl::OkStatus();
   if (name == "key_bytes" || name == "value_bytes") {
     return BadRecord("was shortened by the parameter `cut`. Read it again without that");
   }

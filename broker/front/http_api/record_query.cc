@@ -3,13 +3,12 @@
 #include <re2/re2.h>
 
 #include <algorithm>
-#include <cstring>
 #include <map>
 #include <set>
 #include <utility>
 
-#include "absl/time/time.h"
 #include "base/error.h"
+#include "base/offset_point.h"
 #include "base/text.h"
 #include "broker/front/http_api/answers.h"
 #include "broker/front/web/url_text.h"
@@ -49,32 +48,39 @@ bool ReadQueryPartitions(std::string_view text, std::vector<int32_t>* partitions
   return true;
 }
 
-std::optional<int64_t> ParseQueryTime(std::string text, TimestampMs now) {
-  if (absl::Duration ago; text.starts_with('-') && absl::ParseDuration(text.substr(1), &ago)) {
-    return now.value() - std::clamp<int64_t>(absl::ToInt64Milliseconds(ago), 0, now.value());
-  }
-  std::replace(text.begin(), text.end(), ' ', '+');  // of a time zone, if it wasn't encoded
-  if (absl::Time time; absl::ParseTime(absl::RFC3339_full, text, &time, nullptr)) {
-    return absl::ToUnixMillis(time);
-  }
-  return ParseNumber<int64_t>(text);
-}
-
-bool ReadQueryPoint(std::string_view text, TimestampMs now, QueryPoint* point) {
+bool ReadQueryPoint(std::string text, TimestampMs now, QueryPoint* point) {
   using enum QueryPoint::Kind;
-  if (text == "start" || text == "end") {
-    *point = {text == "start" ? kStart : kEnd};
-  } else if (text.starts_with('@')) {
-    *point = {kTime, {ParseQueryTime(std::string(text.substr(1)), now).value_or(-1)}};
-  } else if (text.starts_with('-')) {
-    *point = {kLast, {ParseNumber<int64_t>(text.substr(1)).value_or(-1)}};
-  } else {
-    *point = {text.find(',') == std::string_view::npos ? kOffset : kOffsets};
+  if (text.find(',') != text.npos) {
+    *point = {kOffsets};
     for (const std::string_view offset : Split(text, ',')) {
       point->values.push_back(ParseNumber<int64_t>(offset).value_or(-1));
     }
+    return *std::min_element(point->values.begin(), point->values.end()) >= 0;
   }
-  return std::all_of(point->values.begin(), point->values.end(), [](int64_t n) { return n >= 0; });
+  std::optional<OffsetPoint> one = ReadOffsetPoint(text, now);
+  if (const size_t space = text.rfind(' '); !one.has_value() && space != text.npos) {
+    text[space] = '+';  // of a time zone, if it wasn't encoded
+    one = ReadOffsetPoint(text, now);
+  }
+  if (!one.has_value()) return false;
+  switch (one->kind) {
+    case OffsetPoint::Kind::kStart:
+      *point = {kStart};
+      break;
+    case OffsetPoint::Kind::kEnd:
+      *point = {kEnd};
+      break;
+    case OffsetPoint::Kind::kOffset:
+      *point = {kOffset, {one->value}};
+      break;
+    case OffsetPoint::Kind::kLast:
+      *point = {kLast, {one->value}};
+      break;
+    case OffsetPoint::Kind::kTime:
+      *point = {kTime, {one->value}};
+      break;
+  }
+  return true;
 }
 
 bool ReadQueryFormat(std::string_view text, RecordQuery::Format* format) {
@@ -84,7 +90,7 @@ bool ReadQueryFormat(std::string_view text, RecordQuery::Format* format) {
   return found != std::end(kNames);
 }
 
-bool ReadQueryPlaces(std::string_view text, QueryFilter* filter) {
+bool ReadQueryPlaces(std::string_view text, RecordFilter* filter) {
   const std::vector<std::string_view> places = Split(text, ',');
   const auto has = [&](const char* place) {
     return std::count(places.begin(), places.end(), place) > 0;
@@ -95,7 +101,7 @@ bool ReadQueryPlaces(std::string_view text, QueryFilter* filter) {
   return filter->in_key + filter->in_value + filter->in_headers == std::ssize(places);
 }
 
-bool ReadQueryWhere(std::string_view text, QueryFilter* filter) {
+bool ReadQueryWhere(std::string_view text, RecordFilter* filter) {
   const size_t equals = text.find('=');
   if (equals == std::string_view::npos) return false;
   // Other comparisons and JSONPath would find nothing.
@@ -121,7 +127,7 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
   constexpr char kPoint[] =
       "Use start, end, an offset, one offset for each partition such as 120,55,0, -10 for the last "
       "ten, or a time such as @-1h or @2026-11-21T13:00:00Z";
-  QueryFilter& filter = query->filter;
+  RecordFilter& filter = query->filter;
   if (name == "from") return unless(ReadQueryPoint(text, now, &query->from), kPoint);
   if (name == "until") return unless(ReadQueryPoint(text, now, &query->until), kPoint);
   if (name == "follow") return unless(ReadQuerySwitch(text, &query->follow), kSwitch);
@@ -150,49 +156,24 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
   }
   if (name == "key") {
     filter.key = text;
+  } else if (name == "header") {
+    filter.headers = {text};
   } else if (name == "filter") {
     filter.text = text;
   } else if (name == "regex") {
-    filter.pattern = std::make_shared<const RE2>(text, RE2::Quiet);
-    if (!filter.pattern->ok())
-      return Cat("RE2 says: ", Shown(filter.pattern->error().substr(0, 200)));
+    const auto pattern = CompileRecordPattern(text);
+    if (!pattern.ok())
+      return Cat("RE2 says: ", Shown(FromAbsl(pattern.status().message()).substr(0, 200)));
+    filter.pattern = *pattern;
     return unless(filter.pattern->ProgramSize() <= kPatternProgramSizeMax, "Use a simpler pattern");
   } else {
     return "Use the parameters partition, from, until, follow, limit, filter, regex, in, key, "
-           "where, format, decode, uncommitted, scan_bytes, cut, newest and download";
+           "header, where, format, decode, uncommitted, scan_bytes, cut, newest and download";
   }
   return "";
 }
 
-template <class Test>
-bool OccursIn(const Record& record, const QueryFilter& filter, const Test& test) {
-  const auto in = [&test](std::optional<std::string_view> bytes) { return bytes && test(*bytes); };
-  return (filter.in_value && in(record.value)) || (filter.in_key && in(record.key)) ||
-         (filter.in_headers && std::any_of(record.headers.begin(), record.headers.end(),
-                                           [&](const RecordHeader& header) {
-                                             return in(header.key) || in(header.value);
-                                           }));
-}
-
 }  // namespace
-
-bool QueryFilter::Accepts(const Record& record) const {
-  const auto has_text = [this](std::string_view bytes) {
-    return bytes.size() >= text.size() &&
-           memmem(bytes.data(), bytes.size(), text.data(), text.size()) != nullptr;
-  };
-  const auto has_pattern = [this](std::string_view bytes) {
-    return RE2::PartialMatch({bytes.data(), bytes.size()}, *pattern);
-  };
-  if (key.has_value() && record.key != *key) return false;
-  if (!text.empty() && !OccursIn(record, *this, has_text)) return false;
-  if (pattern != nullptr && !OccursIn(record, *this, has_pattern)) return false;
-  if (path.empty()) return true;
-  std::optional<std::string_view> part = record.value;
-  for (const std::string& name : path) part = JsonPartOf(part.value_or(""), name);
-  return part.has_value() &&
-         (part->starts_with('"') ? JsonStringOf(*part) == wanted : *part == wanted);
-}
 
 absl::StatusOr<RecordQuery> ParseRecordQuery(const HttpRequest& request, TimestampMs now) {
   CATAMARAN_ASSIGN_OR_RETURN(auto parameters, ParseUrlQuery(request.query));

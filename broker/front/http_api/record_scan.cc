@@ -23,17 +23,16 @@ constexpr Duration kScanTurnTime = std::chrono::milliseconds(50);
 constexpr Duration kProgressInterval = std::chrono::milliseconds(200);
 
 int64_t OffsetOfPoint(const QueryPoint& point, size_t index, const ScanBounds& bounds,
-                      int64_t by_time) {
+                      int64_t found) {
   switch (point.kind) {
     case QueryPoint::Kind::kStart:
       return bounds.log_start;
     case QueryPoint::Kind::kEnd:
       return bounds.log_end;
     case QueryPoint::Kind::kLast:
-      return std::max(bounds.log_end - point.values[0], bounds.log_start);
     case QueryPoint::Kind::kTime:
-      return by_time < 0 ? bounds.log_end
-                         : std::min(std::max(by_time, bounds.log_start), bounds.log_end);
+      return found < 0 ? bounds.log_end
+                       : std::min(std::max(found, bounds.log_start), bounds.log_end);
     case QueryPoint::Kind::kOffset:
       return point.values[0];
     case QueryPoint::Kind::kOffsets:
@@ -59,18 +58,23 @@ absl::Status RecordScan::Begin(const std::vector<ScanBounds>& all) {
   }
   std::string ranges;
   for (const ScanBounds& bounds : all) {
-    const auto [partition, start, end, at_from, at_until] = bounds;
+    const auto [partition, start, end, at_from, at_until, written_end] = bounds;
     const size_t index = cursors_.size();
     const int64_t from = OffsetOfPoint(query_.from, index, bounds, at_from);
-    if (!has_events() && (from < start || from > end)) {
+    const int64_t last = std::max(end, written_end);
+    if (!has_events() && (from < start || from > last)) {
       return MakeError(
           Reason::kOffsetOutOfRange,
           Cat("Offset ", from, " isn't in ", topic_, "-", partition, ", which starts at ", start,
               " and ends at ", end, ". Use from=start, or choose a `partition`."),
           {{"log_start", Cat(start)}, {"log_end", Cat(end)}});
     }
-    Cursor& cursor = cursors_.emplace_back(Cursor{partition, std::min(from, end)});
-    cursor.until = std::min(OffsetOfPoint(query_.until, index, bounds, at_until), end);
+    Cursor& cursor = cursors_.emplace_back(Cursor{partition, std::min(from, last)});
+    const int64_t until = OffsetOfPoint(query_.until, index, bounds, at_until);
+    cursor.until = std::min(until, end);
+    const bool is_open_ended = query_.until.kind == QueryPoint::Kind::kEnd || ends_at_time();
+    if (end < written_end && (is_open_ended || until > end))
+      holds_.push_back({index, partition, end});
     SkipTo(start, &cursor);
     cursor.until = std::max(cursor.until, cursor.next);
     absl::StrAppend(&ranges, index == 0 ? "" : ",", "{\"partition\":", partition,
@@ -89,7 +93,7 @@ absl::Status RecordScan::Begin(const std::vector<ScanBounds>& all) {
 std::vector<RecordScan::Read> RecordScan::NextReads(size_t count_max) {
   const auto is_open = [](const Cursor& cursor) { return cursor.next < cursor.until; };
   const int64_t open = std::count_if(cursors_.begin(), cursors_.end(), is_open);
-  const bool takes_all = query_.filter.empty();
+  const bool takes_all = query_.filter.empty() && !ends_at_time();
   std::vector<Read> reads;
   for (size_t i = 0; i < cursors_.size() && reads.size() < count_max; ++i) {
     const size_t index = turn_++ % cursors_.size();
@@ -155,6 +159,8 @@ bool RecordScan::SkipsDeleted(const Read& read, const absl::Status& error) {
 void RecordScan::OnEnds(const std::vector<int64_t>& ends) {
   while (cursors_.size() < ends.size()) cursors_.push_back({static_cast<int32_t>(cursors_.size())});
   for (size_t i = 0; i < ends.size(); ++i) cursors_[i].until = std::max(ends[i], cursors_[i].next);
+  const auto has_ended = [&ends](const ScanHold& hold) { return ends[hold.cursor] > hold.offset; };
+  if (std::erase_if(holds_, has_ended) > 0) has_news_ = true;
   KeepNewest();
 }
 
@@ -189,17 +195,11 @@ std::string_view RecordScan::end_reason() const {
 // ---- the answer ----
 
 bool RecordScan::Accepts(const Record& record, const DecodedRecord& decoded) const {
-  if (!decoded.key && !decoded.value) return query_.filter.Accepts(record);
-  Record shown = record;
-  if (const std::string* json = JsonIn(decoded.key)) {
-    // People write a string without its quotes, and an object with spaces.
-    const std::optional<std::string>& wanted = query_.filter.key;
-    const bool is_wanted =
-        wanted && (JsonStringOf(*json) == *wanted || CompactJson(*wanted) == *json);
-    shown.key = is_wanted ? *wanted : *json;
-  }
+  if (ends_at_time() && record.timestamp.value() >= query_.until.values[0]) return false;
+  ShownRecord shown = {record.key, record.value, record.headers, JsonIn(decoded.key) != nullptr};
+  if (const std::string* json = JsonIn(decoded.key)) shown.key = *json;
   if (const std::string* json = JsonIn(decoded.value)) shown.value = *json;
-  return query_.filter.Accepts(shown);
+  return query_.filter.AcceptsShown(shown);
 }
 
 void RecordScan::Write(const Record& record, const DecodedRecord& decoded, PartitionIndex partition,
@@ -228,12 +228,21 @@ std::string RecordScan::Positions() const {
 
 void RecordScan::WriteProgress(std::string_view end_reason) {
   const std::string positions = Positions();
-  output_ +=
-      Cat("event: ", end_reason.empty() ? "progress" : "end", "\ndata: {",
-          end_reason.empty() ? "" : Cat("\"reason\":\"", end_reason, "\","),
-          "\"scanned_records\":", scanned_records_, ",\"scanned_bytes\":", scanned_bytes_,
-          ",\"matched\":", matched_, ",\"skipped\":", skipped_, ",\"remaining\":", Remaining(),
-          ",\"next\":\"", positions, "\"}\nid: ", positions, "\n\n");
+  std::string held;
+  for (const ScanHold& hold : holds_) {
+    absl::StrAppend(&held, held.empty() ? "" : ",", "{\"partition\":", hold.partition,
+                    ",\"offset\":", hold.offset);
+    if (!hold.transactional_id.empty()) {
+      AppendJsonString(&held.append(",\"transactional_id\":"), hold.transactional_id);
+    }
+    held += "}";
+  }
+  output_ += Cat("event: ", end_reason.empty() ? "progress" : "end", "\ndata: {",
+                 end_reason.empty() ? "" : Cat("\"reason\":\"", end_reason, "\","),
+                 "\"scanned_records\":", scanned_records_, ",\"scanned_bytes\":", scanned_bytes_,
+                 ",\"matched\":", matched_, ",\"skipped\":", skipped_,
+                 ",\"remaining\":", Remaining(), held.empty() ? "" : Cat(",\"held\":[", held, "]"),
+                 ",\"next\":\"", positions, "\"}\nid: ", positions, "\n\n");
   has_news_ = false;
 }
 

@@ -26,9 +26,19 @@ struct ScanBounds {
   int32_t partition = 0;
   int64_t log_start = 0;
   int64_t log_end = 0;
-  // The offsets of the query's points, if those are times. -1: no record is that late.
+  // The offsets of the query's points: of the last records, and of a time in `from`. -1: the end.
   int64_t at_from = -1;
   int64_t at_until = -1;
+  int64_t written_end = 0;  // above `log_end` only because of an open transaction
+};
+
+// An open transaction that hides records which the query asks for.
+struct ScanHold {
+  size_t cursor = 0;
+  int32_t partition = 0;
+  int64_t offset = 0;  // of its first record
+  int64_t producer_id = -1;
+  std::string transactional_id;  // empty: not known
 };
 
 class RecordScan {
@@ -50,6 +60,8 @@ class RecordScan {
 
   // Call it once, before the other methods. Fails with kInvalidArgument or kOffsetOutOfRange.
   absl::Status Begin(const std::vector<ScanBounds>& bounds);
+  // Begin finds them, and the caller can add the ids. OnEnds removes those that have ended.
+  std::vector<ScanHold>& holds() { return holds_; }
   // Returns reads of different partitions, which take turns. Returns none if all are at their ends.
   std::vector<Read> NextReads(size_t count_max);
   // Takes records from the answer to a read, until a limit is reached or some time has passed.
@@ -79,6 +91,8 @@ class RecordScan {
   };
 
   bool has_events() const { return query_.format == RecordQuery::Format::kEvents; }
+  // Records aren't necessarily in the order of their timestamps, so all must be checked.
+  bool ends_at_time() const { return query_.until.kind == QueryPoint::Kind::kTime; }
   int64_t Remaining() const;
   void KeepNewest();
   void SkipTo(int64_t offset, Cursor* cursor);
@@ -92,6 +106,7 @@ class RecordScan {
   const RecordQuery query_;
   const Clock* const clock_;
   std::vector<Cursor> cursors_;
+  std::vector<ScanHold> holds_;
   size_t turn_ = 0;  // in cursors_
   int64_t scanned_records_ = 0;
   int64_t scanned_bytes_ = 0;

@@ -2,11 +2,11 @@
 #include "client/cli/command/group_consume.h"
 #include "client/cli/command/last_records.h"
 #include "client/cli/command/template_flag.h"
-#include "client/cli/record/record_filter.h"
 #include "client/cli/record/record_printer.h"
 #include "client/cli/report/topic_report.h"
 #include "client/consumer.h"
 #include "schema/json_text.h"
+#include "schema/record_filter.h"
 
 namespace catamaran::cli {
 namespace {
@@ -15,6 +15,14 @@ namespace {
 constexpr Duration kTroubleNoteAfter = std::chrono::seconds(2);
 // Output is written in pieces of about this size, so that a signal doesn't have to wait for more.
 constexpr size_t kWriteBytes = 64u << 10;
+
+absl::StatusOr<std::shared_ptr<const re2::RE2>> CompilePattern(std::string_view pattern) {
+  auto compiled = CompileRecordPattern(pattern);
+  if (compiled.ok()) return compiled;
+  return MakeError(Reason::kInvalidArgument,
+                   Cat("\"", Printable(pattern),
+                       "\" isn't a valid regular expression: ", compiled.status().message(), "."));
+}
 
 }  // namespace
 
@@ -40,9 +48,11 @@ class Consume : public Command {
         "  catamaran consume cars --grep '(?i)error' -H source=gps --offset -1h:end");
     flags.Topic(&options_.topics);
     flags
-        .Plain("-g,--group", "GROUP", &options_.group,
-               "Read as a member of this consumer group: resume at its committed offsets, and "
-               "commit the offsets of printed records. A new group starts at --offset start or end")
+        .Plain(
+            "-g,--group", "GROUP", &options_.group,
+            "Read as a member of this consumer group: resume at its committed offsets, and "
+            "commit the offsets of printed records. A new group starts at --offset start or end. "
+            "--offset start:end stops when this member's partitions are read to their ends")
         .Completes(Names::kGroups);
     const auto parse = [now = flags.now(), rule = flags.AnyTime()](std::string_view word) {
       return ParseOffsetRange(word, now, rule());
@@ -96,10 +106,12 @@ class Consume : public Command {
     }
     const OffsetPoint::Kind from = options_.offsets.from.kind;
     const bool begins = from == OffsetPoint::Kind::kStart || from == OffsetPoint::Kind::kEnd;
-    if (begins && !bounded() && options_.partitions.empty()) return absl::OkStatus();
+    const bool ends = !bounded() || options_.offsets.until->kind == OffsetPoint::Kind::kEnd;
+    if (begins && ends && options_.partitions.empty()) return absl::OkStatus();
     return WrongUsage(
-        "--group can't be combined with --partition, and takes only --offset start or end: the "
-        "group assigns partitions, and resumes at its committed offsets. To change those, use "
+        "--group can't be combined with --partition, and takes only --offset start or end, "
+        "with or without :end: the group assigns partitions, and resumes at its committed offsets. "
+        "To change those, use "
         "catamaran group reset-offsets.");
   }
 
@@ -318,22 +330,32 @@ class Consume : public Command {
 
   bool IsWanted(const client::ConsumedRecord& record) const {
     if (ends_at_time() && record.timestamp.value() >= options_.offsets.until->value) return false;
+    return IsInRange(record.partition, record.offset);
+  }
+
+  bool IsInRange(PartitionIndex partition, Offset offset) const {
     if (!bounded()) return true;  // includes partitions that were added later
     auto reading = std::find_if(readings_.begin(), readings_.end(), [&](const Reading& candidate) {
-      return candidate.partition == record.partition;
+      return candidate.partition == partition;
     });
     if (reading == readings_.end()) return false;
-    return !reading->until.has_value() || record.offset < *reading->until;
+    return !reading->until.has_value() || offset < *reading->until;
   }
 
   absl::Status Print(const client::PolledRecords& records) {
-    for (const client::ReadGap& gap : records.gaps()) console_->Warn(DescribeGap(gap));
+    for (const client::ReadGap& gap : records.gaps()) {
+      const bool is_deletion = gap.cause == client::ReadGap::Cause::kDeleted;
+      if (is_deletion && !IsInRange(gap.partition.partition, gap.position)) continue;
+      console_->Warn(DescribeGap(gap));
+    }
     std::string out;
     for (const client::ConsumedRecord& record : records) {
       if (options_.num.has_value() && shown_ >= *options_.num) break;
       if (!IsWanted(record)) continue;
       const RecordView view = decoder_->Decode(record);
-      if (!filter_.Accepts(view)) continue;
+      const ShownRecord seen = {view.shown_key(), view.shown_value(), view.headers,
+                                view.decoded_key != nullptr};
+      if (!filter_.AcceptsShown(seen)) continue;
       PrintRecord(&out, options_.format, console_->format(), view);
       ++shown_;
       if (out.size() < kWriteBytes) continue;
@@ -421,7 +443,7 @@ class Consume : public Command {
   };
 
   ConsumeOptions options_;
-  RecordFilter filter_;
+  RecordFilter filter_ = {.in_header_names = false};
   bool raw_ = false;
   bool decodes_all_ = false;
   std::unique_ptr<client::SchemaRegistry> registry_;

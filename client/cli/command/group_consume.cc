@@ -1,6 +1,7 @@
 #include "client/cli/command/group_consume.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -81,7 +82,9 @@ class GroupConsumeRun {
   using Partitions = std::vector<client::TopicPartition>;
 
   client::GroupConsumerOptions MakeOptions();
-  // Reads until --num, a signal, the exit of the output's reader, or an error.
+  // For --offset A:end. A partition ends where it did at this member's first answer for it.
+  absl::StatusOr<bool> HasReadToEnds();
+  // Reads until --num, the ends, a signal, the exit of the output's reader, or an error.
   absl::Status ReadAll();
   void Print(const client::PolledRecords& records);
   // The records from `begin` to `end` are in the output.
@@ -111,6 +114,8 @@ class GroupConsumeRun {
   bool closing_ = false;
   std::vector<std::string> missing_topics_;  // already reported
   MonotonicTime commit_at_;
+  std::map<std::pair<std::string, PartitionIndex>, Offset> ends_;
+  MonotonicTime stalled_since_ = kNever;             // it has no partitions, or can't read
   std::unique_ptr<client::GroupConsumer> consumer_;  // its listeners use all members above
 };
 
@@ -257,6 +262,37 @@ void GroupConsumeRun::OnRevoked(const Partitions& partitions) {
   if (!stored.ok()) console_->ShowFailure(stored);
 }
 
+absl::StatusOr<bool> GroupConsumeRun::HasReadToEnds() {
+  const std::vector<client::PartitionProgress> all = consumer_->ProgressOfAll();
+  bool has_read = !all.empty();
+  for (const client::PartitionProgress& each : all) {
+    const bool is_committed = command_.isolation == client::IsolationLevel::kReadCommitted;
+    const Offset end = is_committed ? each.last_stable_offset : each.high_watermark;
+    if (!each.position.has_value() || end < Offset(0)) {
+      has_read = false;
+      continue;
+    }
+    const auto [known, is_new] =
+        ends_.try_emplace({each.partition.topic, each.partition.partition}, end);
+    if (is_new && end < each.high_watermark) {
+      console_->Warn(Cat("Reading ends before an open transaction: ", NamesOf({each.partition}),
+                         " at offset ", end.value(), ". catamaran transaction list shows it."));
+    }
+    has_read = has_read && *each.position >= std::min(known->second, end);
+  }
+  const absl::Status trouble = consumer_->trouble();
+  const MonotonicTime now = SystemClock().Now();
+  stalled_since_ = all.empty() || !trouble.ok() ? std::min(stalled_since_, now) : kNever;
+  if (has_read || stalled_since_ == kNever || now - stalled_since_ <= global_.timeout) {
+    return has_read;
+  }
+  CATAMARAN_RETURN_IF_ERROR(trouble);
+  return MakeFailure(absl::StatusCode::kDeadlineExceeded, "NO_PARTITIONS",
+                     Cat("Group ", command_.group, " assigned no partition to this member within ",
+                         FormatDuration(global_.timeout), "."),
+                     "catamaran group describe shows the other members. --timeout waits longer.");
+}
+
 absl::Status GroupConsumeRun::ReadAll() {
   while (!Interrupted() && (!command_.num.has_value() || shown_ < *command_.num)) {
     const int64_t left = command_.num.value_or(INT64_MAX) - shown_;
@@ -268,6 +304,9 @@ absl::Status GroupConsumeRun::ReadAll() {
     CommitSometimes();
     WarnOfMissingTopics();
     notes_.Look(consumer_->trouble());
+    if (!command_.offsets.until.has_value()) continue;
+    CATAMARAN_ASSIGN_OR_RETURN(const bool is_done, HasReadToEnds());
+    if (is_done) break;
   }
   return absl::OkStatus();
 }
@@ -287,9 +326,10 @@ absl::StatusOr<ExitCode> GroupConsumeRun::Run() {
   SetInterruptMode(InterruptMode::kFinish);  // the member must leave the group
   CATAMARAN_ASSIGN_OR_RETURN(
       consumer_, client::GroupConsumer::Create(MakeClientOptions(global_), MakeOptions()));
-  if (!command_.num.has_value()) {
-    console_->Note(Cat("Reading as member ", consumer_->member_id(), " of group ", command_.group,
-                       ". Ctrl-C stops. (--num N stops after N records.)"));
+  if (!command_.num.has_value() && !command_.offsets.until.has_value()) {
+    console_->Note(Cat(
+        "Reading as member ", consumer_->member_id(), " of group ", command_.group,
+        ". Ctrl-C stops. (--offset start:end stops at the current end, --num N after N records.)"));
   }
   console_->WriteOut(RecordHeadings(command_.format, console_->format()));
   const absl::Status read = ReadAll();

@@ -1,5 +1,4 @@
-// Finds where the last records of partitions begin. Subtracting from the end isn't enough, since
-// markers, aborted records and compaction leave offsets without a record.
+// Runs a BackwardSearch in each partition.
 #pragma once
 
 #include <cstdint>

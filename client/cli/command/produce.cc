@@ -46,8 +46,8 @@ class Produce : public SendingCommand {
     Flag json = flags.Switch(
         "--json", &json_,
         "Read JSON objects, as consume -o json prints them, or an array of them. "
-        "With a schema, \"value\" can be an object, and \"value_decoded\" is used if it is there. "
-        "The same applies to keys");
+        "A \"value\" that is neither a string nor null is stored as it is written. With a schema, "
+        "it is encoded, and \"value_decoded\" is used if it is there. The same applies to keys");
     const Flag separator = flags.Parsed(
         "--key-separator", "TEXT", &reader_.key_separator, ParseSeparator,
         "Separator between the key and the value of a line. Default: lines have no key",

@@ -10,34 +10,6 @@ namespace {
 
 using Kind = OffsetPoint::Kind;
 
-std::optional<OffsetPoint> ParseTimePoint(std::string_view text, TimestampMs now) {
-  if (text.size() > 1 && text[0] == '-') {
-    std::optional<Duration> ago = ParseDuration(text.substr(1));
-    if (!ago.has_value()) return std::nullopt;
-    int64_t ago_ms = *ago / std::chrono::milliseconds(1);
-    return OffsetPoint{Kind::kTime, std::max<int64_t>(0, now.value() - ago_ms)};
-  }
-  std::optional<TimestampMs> time = ParseTimestamp(text);
-  if (!time.has_value()) return std::nullopt;
-  return OffsetPoint{Kind::kTime, time->value()};
-}
-
-std::optional<OffsetPoint> TryParsePoint(std::string_view text, TimestampMs now) {
-  if (text == "start") return OffsetPoint{Kind::kStart, 0};
-  if (text == "end") return OffsetPoint{Kind::kEnd, 0};
-  if (!text.empty() && text[0] == '@') return ParseTimePoint(text.substr(1), now);
-  // Only a plain number needs the "@" to be a time.
-  if (!ParseInt64(text).has_value()) return ParseTimePoint(text, now);
-  if (text.size() > 1 && text[0] == '-') {
-    std::optional<int64_t> count = ParseInt64(text.substr(1));
-    if (!count.has_value() || *count < 0) return std::nullopt;
-    return OffsetPoint{Kind::kLast, *count};
-  }
-  std::optional<int64_t> offset = ParseInt64(text);
-  if (!offset.has_value()) return std::nullopt;
-  return OffsetPoint{Kind::kOffset, *offset};
-}
-
 // Rejects a date and time without a time zone, since the user might mean any.
 absl::Status CheckZone(std::string_view time) {
   if (ParseTimestamp(time).has_value() || !ParseTimestamp(Cat(time, "Z")).has_value()) {
@@ -55,7 +27,7 @@ absl::Status NotUnderstood(std::string_view text, std::string_view forms) {
                    Cat("\"", Printable(text), "\" isn't a valid offset: use ", forms, "."));
 }
 
-// `text` as typed. If TryParsePoint has accepted it as a time, the part after the "@".
+// `text` as typed. If ReadOffsetPoint has accepted it as a time, the part after the "@".
 absl::Status CheckTime(std::string_view text, TimeRule rule) {
   const std::string doubt = rule == TimeRule::kPlausible ? DoubtOfTime(text) : "";
   if (doubt.empty()) return absl::OkStatus();
@@ -105,7 +77,7 @@ absl::StatusOr<TimestampMs> ParseTime(std::string_view text, TimeRule rule) {
 }
 
 absl::StatusOr<TimestampMs> ParseTimeOrAgo(std::string_view text, TimestampMs now, TimeRule rule) {
-  const std::optional<OffsetPoint> point = TryParsePoint(text, now);
+  const std::optional<OffsetPoint> point = ReadOffsetPoint(text, now);
   const std::string_view time = text.substr(text.starts_with('@') ? 1 : 0);
   const bool is_date = !time.starts_with('-') && (ParseTimestamp(time) || !CheckZone(time).ok());
   if (is_date) return ParseTime(time, rule);
@@ -119,7 +91,7 @@ absl::StatusOr<TimestampMs> ParseTimeOrAgo(std::string_view text, TimestampMs no
 
 absl::StatusOr<OffsetPoint> ParseOffsetPoint(std::string_view text, TimestampMs now,
                                              TimeRule rule) {
-  std::optional<OffsetPoint> point = TryParsePoint(text, now);
+  std::optional<OffsetPoint> point = ReadOffsetPoint(text, now);
   if (!point.has_value()) return NotUnderstood(text, kPointForms);
   CATAMARAN_RETURN_IF_ERROR(CheckTimeOf(text, rule));
   return *point;
@@ -127,7 +99,7 @@ absl::StatusOr<OffsetPoint> ParseOffsetPoint(std::string_view text, TimestampMs 
 
 absl::StatusOr<OffsetRange> ParseOffsetRange(std::string_view text, TimestampMs now,
                                              TimeRule rule) {
-  if (std::optional<OffsetPoint> point = TryParsePoint(text, now); point.has_value()) {
+  if (std::optional<OffsetPoint> point = ReadOffsetPoint(text, now); point.has_value()) {
     CATAMARAN_RETURN_IF_ERROR(CheckTimeOf(text, rule));
     return OffsetRange{*point, std::nullopt};
   }
@@ -136,11 +108,11 @@ absl::StatusOr<OffsetRange> ParseOffsetRange(std::string_view text, TimestampMs 
   for (size_t at = text.find(':'); at != text.npos; at = text.find(':', at + 1)) {
     std::string_view left = text.substr(0, at);
     std::string_view right = text.substr(at + 1);
-    std::optional<OffsetPoint> from = TryParsePoint(left.empty() ? "start" : left, now);
+    std::optional<OffsetPoint> from = ReadOffsetPoint(left.empty() ? "start" : left, now);
     if (!from.has_value()) continue;
     std::optional<OffsetPoint> until;
     if (!right.empty()) {
-      until = TryParsePoint(right, now);
+      until = ReadOffsetPoint(right, now);
       if (!until.has_value()) continue;
     }
     CATAMARAN_RETURN_IF_ERROR(CheckTimeOf(left, rule));

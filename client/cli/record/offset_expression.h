@@ -9,21 +9,9 @@
 
 #include "absl/status/statusor.h"
 #include "base/ids.h"
+#include "base/offset_point.h"
 
 namespace catamaran::cli {
-
-struct OffsetPoint {
-  enum class Kind : uint8_t {
-    kStart,   // the first offset that can be read
-    kEnd,     // the end of the log as it is when the command starts
-    kOffset,  // `value`
-    kLast,    // `value` offsets before the end, or the start when there are fewer
-    kTime,    // the first record at or after `value` milliseconds since 1970, or the end
-  };
-  Kind kind = Kind::kStart;
-  int64_t value = 0;
-  bool operator==(const OffsetPoint&) const = default;
-};
 
 struct OffsetRange {
   OffsetPoint from;

@@ -3,6 +3,7 @@
 #include "client/cli/report/document.h"
 #include "client/cli/text.h"
 #include "schema/json_text.h"
+#include "schema/record_fields.h"
 
 namespace catamaran::cli {
 namespace {
@@ -26,7 +27,7 @@ const std::vector<std::string>& HeaderFieldNames() {
 bool KnowsMembers(const Value::Object& object, const std::vector<std::string>& fields,
                   std::string_view subject, std::string* why) {
   for (const auto& [name, value] : object) {
-    bool known = false;
+    bool known = &fields == &FieldNames() && IsFieldOfRead(name);
     for (const std::string& field : fields) known |= field == name;
     if (known) continue;
     std::optional<std::string> nearest = Nearest(name, fields);
@@ -37,16 +38,17 @@ bool KnowsMembers(const Value::Object& object, const std::vector<std::string>& f
   return true;
 }
 
-// "name" or "name_base64" of `object`. An absent one is null.
-bool ReadBytesMember(const Value& object, std::string_view name, InputRecord* record,
-                     std::optional<std::string_view>* bytes, std::string* why) {
+// "name" or "name_base64" of `object`. An absent one is null. `json` is the text of `object`.
+bool ReadBytesMember(std::string_view json, const Value& object, std::string_view name,
+                     InputRecord* record, std::optional<std::string_view>* bytes,
+                     std::string* why) {
   const Value* plain = object.Find(name);
   const Value* encoded = object.Find(Cat(name, "_base64"));
   if (plain != nullptr && encoded != nullptr) {
     *why = Cat("it has both \"", name, "\" and \"", name, "_base64\"");
     return false;
   }
-  if (encoded != nullptr) {
+  if (encoded != nullptr && !encoded->is_null()) {
     std::optional<std::string> decoded;
     if (encoded->string() != nullptr) decoded = FromBase64(*encoded->string());
     if (!decoded.has_value()) {
@@ -58,11 +60,9 @@ bool ReadBytesMember(const Value& object, std::string_view name, InputRecord* re
   }
   if (plain == nullptr || plain->is_null()) return true;
   const std::string* string = plain->string();
-  if (string == nullptr) {
-    *why = Cat("\"", name, "\" must be a string or null (jq's tojson makes a string of any JSON)");
-    return false;
-  }
-  *bytes = record->Keep(*string);
+  *bytes = record->Keep(string != nullptr
+                            ? *string
+                            : BytesOfRecordField(JsonPartOf(json, name).value_or("")).value_or(""));
   return true;
 }
 
@@ -92,15 +92,16 @@ bool AddHeader(std::string_view key, std::optional<std::string_view> value, Inpu
   return true;
 }
 
-bool ReadHeaderObject(const Value& header, InputRecord* record, std::string* why) {
+bool ReadHeaderObject(std::string_view json, const Value& header, InputRecord* record,
+                      std::string* why) {
   std::optional<std::string_view> key, value;
   if (header.object() == nullptr) {
     *why = "a header must be an object with \"key\" and \"value\"";
     return false;
   }
   if (!KnowsMembers(*header.object(), HeaderFieldNames(), "a header", why) ||
-      !ReadBytesMember(header, "key", record, &key, why) ||
-      !ReadBytesMember(header, "value", record, &value, why)) {
+      !ReadBytesMember(json, header, "key", record, &key, why) ||
+      !ReadBytesMember(json, header, "value", record, &value, why)) {
     return false;
   }
   if (!key.has_value()) {
@@ -110,10 +111,13 @@ bool ReadHeaderObject(const Value& header, InputRecord* record, std::string* why
   return AddHeader(*key, value, record, why);
 }
 
-bool ReadHeadersMember(const Value& headers, InputRecord* record, std::string* why) {
+bool ReadHeadersMember(std::string_view json, const Value& headers, InputRecord* record,
+                       std::string* why) {
   if (const Value::Array* array = headers.array()) {
+    JsonParts element(TakeJsonValue(&json));
     for (const Value& header : *array) {
-      if (!ReadHeaderObject(header, record, why)) return false;
+      element.Next();
+      if (!ReadHeaderObject(element.value(), header, record, why)) return false;
     }
     return true;
   }
@@ -156,7 +160,7 @@ bool IsPlausibleIn(const Value& record, int64_t time, std::string* why) {
 
 bool ReadJsonHeaders(std::string_view json, InputRecord* record, std::string* why) {
   std::optional<Value> value = ReadJson(json, why);
-  return value.has_value() && ReadHeadersMember(*value, record, why);
+  return value.has_value() && ReadHeadersMember(json, *value, record, why);
 }
 
 bool ReadJsonRecord(std::string_view json, const RecordReaderOptions& options, InputRecord* record,
@@ -168,10 +172,11 @@ bool ReadJsonRecord(std::string_view json, const RecordReaderOptions& options, I
     *why = "it isn't a JSON object";
     return false;
   }
+  json = TakeJsonValue(&json);  // without the spaces before it
   const auto read_side = [&](std::string_view side, bool encodes,
                              std::optional<std::string_view>* bytes) {
     return (encodes && TakeJsonMember(json, *value, side, record, bytes)) ||
-           ReadBytesMember(*value, side, record, bytes, why);
+           ReadBytesMember(json, *value, side, record, bytes, why);
   };
   std::optional<int64_t> partition, time;
   if (!KnowsMembers(*object, FieldNames(), "it", why) ||
@@ -189,7 +194,8 @@ bool ReadJsonRecord(std::string_view json, const RecordReaderOptions& options, I
     record->timestamp = TimestampMs(*time);
   }
   const Value* headers = value->Find("headers");
-  return headers == nullptr || ReadHeadersMember(*headers, record, why);
+  return headers == nullptr ||
+         ReadHeadersMember(JsonPartOf(json, "headers").value_or(""), *headers, record, why);
 }
 
 }  // namespace catamaran::cli

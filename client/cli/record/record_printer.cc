@@ -35,8 +35,9 @@ std::string DescribeGap(const client::ReadGap& gap) {
   const std::string_view were = gap.records == 1 ? " was" : " were";
   switch (gap.cause) {
     case client::ReadGap::Cause::kDeleted:
-      return Cat(partition, Plural(gap.records, "record"), were, " deleted before they were read.",
-                 resumes);
+      // It counts offsets, and some of them might have been markers.
+      return Cat(partition, "up to ", Plural(gap.records, "record"), were,
+                 " deleted before they were read.", resumes);
     case client::ReadGap::Cause::kLost:
       return Cat(partition, "the partition lacks ", Plural(gap.records, "record"),
                  " before the offset that was to be read next. Either records that were read "

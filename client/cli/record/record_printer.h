@@ -17,7 +17,7 @@ void PrintRecord(std::string* out, const std::optional<RecordTemplate>& format, 
 // The line above the records of -o wide. Empty for other formats.
 std::string_view RecordHeadings(const std::optional<RecordTemplate>& format, OutputFormat output);
 
-// "cars-0: 12 records were deleted before they were read. Reading resumes at offset 40."
+// "cars-0: up to 12 records were deleted before they were read. Reading resumes at offset 40."
 std::string DescribeGap(const client::ReadGap& gap);
 
 }  // namespace catamaran::cli

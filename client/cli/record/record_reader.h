@@ -116,7 +116,7 @@ class RecordReader {
   int64_t frame_line_ = 1;  // that the last frame begins in
 };
 
-// A JSON object as a record: "key", "value" (a string or null) or "key_base64", "value_base64";
+// A JSON object as a record: "key", "value" (see record_fields.h) or "key_base64", "value_base64";
 // "headers" (an array of {"key","value"}, where again "_base64" may stand behind a name);
 // "partition" (0 and up); "timestamp_ms" (-1: none). "topic", "offset", "leader_epoch" and the
 // fields of schemas are ignored, so that the output of `consume` can be produced again. With

@@ -211,6 +211,16 @@ class RecordTest(WithBroker):
             refused = self.run_cli("produce", "single", "--value-file", unreadable, "-o", "json", code=2)
             self.assertEqual(brokers.error_of(refused)["reason"], "FILE_NOT_READABLE")
 
+    def test_a_member_of_a_group_can_stop_at_the_end(self):
+        topic = self.topic("to-the-end", 3)
+        for records in (b"", b"a\nb\n", b"c\n", b""):
+            if records:
+                self.run_cli("produce", topic, "--partition", "1", stdin=records)
+            self.assertEqual(self.consume(topic, "--group", "ending"), records)
+        self.run_cli("consume", topic, "--group", "ending", "--offset", "start:5", code=2)
+        waiting = self.run_cli("consume", "absent", "--group", "ending", "--offset", ":end", "--timeout", "1s", code=7)
+        self.assertIn(b"assigned no partition", waiting.stderr)
+
     def test_offsets(self):
         self.topic("offsets")
         for second in range(10):
@@ -291,12 +301,12 @@ class RecordTest(WithBroker):
         last = summary["stopped_after_line"]
         self.assertEqual((summary["records"], summary["first_failed_record"]), (last - 1, 2))
         self.assertIn(f"Stopped reading the input after line {last}: nothing after it was stored.", stderr.decode())
-        bad = self.run_cli("produce", "stop", "--json", "-o", "json", stdin=b'{"value":"a"}\n{"value":7}\n', code=8)
+        bad = self.run_cli("produce", "stop", "--json", "-o", "json", stdin=b'{"value":"a"}\n{"value_base64":7}\n', code=8)
         self.assertEqual(json.loads(bad.stdout)["stopped_after_line"], 1)
 
     def test_bad_input_is_the_callers_mistake(self):
         self.topic("bad-input")
-        for words, text, line in ((["--json"], b"\n{\"value\":7}\n", "2"), (["--json"], b"{\n", "1"),
+        for words, text, line in ((["--json"], b"\n{\"valeu\":7}\n", "2"), (["--json"], b"{\n", "1"),
                                   (["--json"], b'{"partition":-1}\n', "1"), (["-f", "%k|%v\\n"], b"none\n", "1"),
                                   (["--key-separator", ":"], b"none\n", "1")):
             error = brokers.error_of(self.run_cli("produce", "bad-input", *words, "-o", "json", stdin=text, code=2))
@@ -376,7 +386,7 @@ class RecordTest(WithBroker):
             while number == last + 1:
                 last, number = number, int(reader.stdout.readline().split()[0])
             self.assertEqual(number, count - 10)
-            self.assertIn(f"gap-0: {number - last - 1:,} records were deleted before they were read. "
+            self.assertIn(f"gap-0: up to {number - last - 1:,} records were deleted before they were read. "
                           f"Reading resumes at offset {number}.", reader.stderr.readline().decode())
 
     def test_one_signal_ends_a_command_whose_output_nobody_takes(self):

@@ -93,9 +93,10 @@ TEST(Gaps, SayHowMuchIsMissingAndWhereReadingResumes) {
                       .position = Offset(9'954),
                       .resumes_at = Offset(70'000),
                       .records = 60'046};
-  EXPECT_EQ(DescribeGap(gap),
-            "cars-2: 60,046 records were deleted before they were read. Reading resumes at offset "
-            "70000.");
+  EXPECT_EQ(
+      DescribeGap(gap),
+      "cars-2: up to 60,046 records were deleted before they were read. Reading resumes at offset "
+      "70000.");
   gap.cause = client::ReadGap::Cause::kLost;
   EXPECT_NE(DescribeGap(gap).find("lacks 60,046 records before the offset"), std::string::npos);
   gap.cause = client::ReadGap::Cause::kTombstones;

@@ -9,6 +9,7 @@ import itertools
 import json
 import pathlib
 import re
+import socket
 import sys
 import unittest
 
@@ -51,7 +52,7 @@ class Api(unittest.TestCase):
                 self.assertIn(f"{method}Request: no_such_field", refusal.json()["message"])
                 self.assertEqual(self.web.ask(path).status, 405)
                 with self.web.open(path, {}) as response:  # the handler answers
-                    self.assertIn(response.status, (200, 400, 404))
+                    self.assertIn(response.status, (403,) if method == "ExportPasswordHashes" else (200, 400, 404))
                     if kind == "Watch":
                         self.assertEqual(len(next(events(response))["data"]["snapshot"]["brokers"]), 3)
                     else:
@@ -91,6 +92,81 @@ class Api(unittest.TestCase):
         self.web.call("TopicService/DeleteRecords", topic=topic, before_offset=7)
         self.assertEqual(self.web.ask(f"/api/topics/{topic}/records?from=1").refusal(), (400, "OFFSET_OUT_OF_RANGE"))
         self.assertEqual(self.web.ask(f"/api/topics/{topic}/records?format=value").body, b"7\n8\n")
+
+    def transact(self, topic, sequence, *values):
+        records = [{"topic": topic, "record": {"value": base64.b64encode(each.encode()).decode()}} for each in values]
+        answer = self.web.call("TransactionService/Transact", writer=topic, sequence=sequence, records=records)
+        return int(answer["partitions"][0]["last_offset"])
+
+    def assert_agree(self, topic, expected, query, *words):
+        self.assertEqual(self.web.values(topic, query), expected, query)
+        self.assertEqual(self.cluster.run("consume", topic, *words).splitlines(), expected, words)
+
+    def test_the_last_records_are_counted_without_markers(self):
+        topic = self.create(1)
+        for sequence in range(1, 6):
+            self.transact(topic, sequence, str(sequence))
+        brokers.wait_for("the last marker", lambda: len(self.web.values(topic)) == 5)
+        for start, end, values in (("-1", "end", "5"), ("-3", "-1", "34"), ("-9", "-4", "1"), ("-0", "end", "")):
+            self.assert_agree(topic, list(values), f"from={start}&until={end}", "--offset", f"{start}:{end}")
+
+    def test_a_deleted_marker_is_not_called_a_record(self):
+        topic = self.create(1)
+        self.transact(topic, 1, "v")
+        brokers.wait_for("the marker", lambda: self.web.values(topic))
+        self.web.call("TopicService/DeleteRecords", topic=topic, before_offset=2)
+        with self.assertRaisesRegex(AssertionError, "The offsets 1 to 1 were deleted"):
+            self.cluster.run("consume", topic, "--offset", "1:end")
+
+    def test_times_and_filters_agree_with_the_command_line(self):
+        topic = self.create(1)
+        values = ['{"id": 17}', '{"id":18}', '{"id": 19}']
+        self.web.post(topic, *({"value": value, "timestamp_ms": 1_700_000_000_000 + late,
+                                "headers": [{"key": "late", "value": str(late)}]}
+                               for value, late in zip(values, (0, 9000, 1000), strict=True)))
+        for start, end, chosen in (("2023-11-14", "2023-11-14T22:13:25Z", [0, 2]), ("-36500d", "@-1h30m", [0, 1, 2]),
+                                   ("@-7d", "end", [])):
+            self.assert_agree(topic, [values[i] for i in chosen], f"from={start}&until={end}",
+                              "--offset", f"{start}:{end}")
+        self.assert_agree(topic, values[:1], 'regex="id":17', "--offset", ":end", "--grep", '"id":17')
+        self.assert_agree(topic, values[1:2], "header=late=9000", "--offset", ":end", "--header", "late=9000")
+
+    def test_a_file_is_stored_as_the_command_line_stores_it(self):
+        topic = self.create(1)
+        line = ' {"key": 7, "value": {"a": 1.50}, "value_decode_error": "x", "headers": [{"key": "h", "value": [1]}]}'
+        self.web.ask(f"/api/topics/{topic}/records", line.encode())
+        self.cluster.run("produce", topic, "--json", stdin=line)
+        self.assertEqual([(each["key"], each["value"], each["headers"]) for each in self.cluster.records(topic)],
+                         [("7", '{"a": 1.50}', [{"key": "h", "value": "[1]"}])] * 2)
+
+    def test_a_compressed_body_is_called_so(self):
+        for headers in ({"Content-Encoding": "gzip"}, {}):
+            answer = self.web.ask("/api/topics/none/records", gzip.compress(b'{"value": 1}'), headers)
+            self.assertIn("The body is compressed", answer.json()["message"])
+
+    def test_records_can_be_deleted_as_soon_as_their_commit_is_acknowledged(self):
+        topic = self.create(1)
+        for sequence in range(1, 21):
+            end = self.transact(topic, sequence, "v") + 1
+            answer = self.web.call("TopicService/DeleteRecords", topic=topic, before_offset=end if sequence % 2 else -1)
+            self.assertGreaterEqual(int(answer["log_start_offset"]), end)
+
+    def test_a_client_that_leaves_ends_its_wait(self):
+        topic = self.create(1)
+        self.cluster.run("queue", "create", topic, "--topic", topic, "--attempts", 1)
+        calls = {"QueueService/Pull": {"queue": topic}, "ConsumerService/Fetch": {"topic": topic}}
+        for broker, (method, fields), more in itertools.product(self.cluster.brokers, calls.items(), ("", "GET /")):
+            body = json.dumps({**fields, "max_wait_ms": 60_000})
+            with self.subTest(broker=broker.node, method=method, more=more), broker.connect("console") as line:
+                line.settimeout(20)
+                line.sendall(f"POST /api/catamaran.v1.{method} HTTP/1.1\r\nHost: localhost\r\nContent-Type: "
+                             f"application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+                Web(broker).call(method, **fields, max_wait_ms=100)  # meanwhile, the first call begins to wait
+                line.sendall(more.encode())
+                line.shutdown(socket.SHUT_WR)
+                self.assertTrue(line.recv(100).startswith(b"HTTP/1.1 "))
+        self.web.post(topic, {"value": "pay"})
+        self.assertEqual(len(self.web.call("QueueService/Pull", queue=topic, max_wait_ms=20_000)["deliveries"]), 1)
 
     def test_a_file_is_stored_in_order_in_several_batches(self):
         topic = self.create(**{"max.message.bytes": "2000"})
