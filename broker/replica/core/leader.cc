@@ -11,6 +11,10 @@
 namespace catamaran::broker {
 namespace {
 
+// A commit is acknowledged before its markers are written, so a transaction that looks open might
+// have ended for its producer. A deletion waits this long for the marker.
+constexpr Duration kMarkerPatience = std::chrono::seconds(2);
+
 absl::Status BlockedByTransaction(const ReplicaState& replica, Offset before) {
   const storage::StableEnd stable = replica.log->LastStable(replica.high_watermark);
   return MakeError(
@@ -51,6 +55,7 @@ void Leader::Advance() {
   }
   produces_.Advance();
   if (!replica_.serving()) return;
+  if (!held_deletions_.empty()) ReleaseDeletions();
   if (!deletions_.empty()) AnswerDeletions();
   if (std::exchange(reconsider_, false)) ProposeInSync();
   CopyMore();
@@ -118,6 +123,7 @@ void Leader::OnMaintenanceDone(JobKind kind, const absl::Status& status, Offset 
 void Leader::StopServing(const absl::Status& reason) {
   while (!followers_.empty()) EndCopying(followers_.back().to);
   produces_.RefuseQueued(reason);
+  for (auto& held : std::exchange(held_deletions_, {})) replica_.Refuse(held.command, reason);
   GiveUpDeletions();
 }
 
@@ -138,7 +144,8 @@ bool Leader::is_idle() const {
   const auto started = std::count_if(followers_.begin(), followers_.end(),
                                      [](const Copying& copying) { return copying.started; });
   return static_cast<size_t>(started) + 1 == replica_.partition.replicas.size() &&
-         in_sync_.unresolved().empty() && wanted_log_start_ <= log_.log_start();
+         in_sync_.unresolved().empty() && held_deletions_.empty() &&
+         wanted_log_start_ <= log_.log_start();
 }
 
 void Leader::CheckInvariants() const {
@@ -154,6 +161,33 @@ void Leader::CheckInvariants() const {
 // ---- deleting records ----
 
 void Leader::DeleteRecords(DeleteRecordsCommand command) {
+  const Offset before = command.before.value_or(replica_.high_watermark);
+  // The offset of a marker that isn't committed yet can be the end, too.
+  const bool lacks_marker = before > replica_.last_stable() &&
+                            replica_.last_stable() < replica_.high_watermark &&
+                            before <= log_.end();
+  if (!lacks_marker || !log_.health().ok() || held_deletions_.size() >= kWaitingDeletionsMax) {
+    return StartDeletion(std::move(command));
+  }
+  const MonotonicTime now = replica_.now.mono;
+  const MonotonicTime until =
+      now + std::min<Duration>(kMarkerPatience, (command.deadline - now) / 2);
+  replica_.WakeBy(until);
+  held_deletions_.push_back({std::move(command), before, until});
+}
+
+void Leader::ReleaseDeletions() {
+  for (HeldDeletion& held : std::exchange(held_deletions_, {})) {
+    if (held.stable_end <= replica_.last_stable() || held.until <= replica_.now.mono) {
+      StartDeletion(std::move(held.command));
+    } else {
+      replica_.WakeBy(held.until);
+      held_deletions_.push_back(std::move(held));
+    }
+  }
+}
+
+void Leader::StartDeletion(DeleteRecordsCommand command) {
   const Offset before = command.before.value_or(replica_.last_stable());
   absl::Status status = log_.health();
   if (!status.ok() && OthersMayLead(replica_.partition)) {

@@ -93,6 +93,8 @@ class Leader {
   // In leader.cc.
   void RaiseHighWatermark();
   void ProposeInSync();
+  void ReleaseDeletions();
+  void StartDeletion(DeleteRecordsCommand command);
   void AnswerDeletions();
   void ExpireDeletions();
   void GiveUpDeletions();
@@ -139,6 +141,12 @@ class Leader {
   // followers might have received it.
   Offset wanted_log_start_;
   std::vector<DeleteRecordsCommand> deletions_;  // wait for the log start to reach them
+  struct HeldDeletion {
+    DeleteRecordsCommand command;
+    Offset stable_end;  // the last stable offset that it waits for
+    MonotonicTime until;
+  };
+  std::vector<HeldDeletion> held_deletions_;  // wait for markers
 };
 
 }  // namespace catamaran::broker

@@ -92,8 +92,8 @@ absl::Status Readers::WhyNotReadable(Offset offset, const absl::Status& why) con
   }
   return MakeError(
       Reason::kOffsetOutOfRange,
-      absl::StrCat("The records from offset ", offset.value(), " to ", bounds.log_start.value() - 1,
-                   " were deleted. Resume at offset ", start, "."),
+      absl::StrCat("The offsets ", offset.value(), " to ", bounds.log_start.value() - 1,
+                   " were deleted, with any records that they had. Resume at offset ", start, "."),
       std::move(metadata));
 }
 
