@@ -32,6 +32,11 @@ class RemoteCalls {
   //   have carried out the request.
   virtual CancelCall Call(BrokerId broker, Method method, const Caller& caller, std::string request,
                           MonotonicTime deadline, Done reply) = 0;
+
+  // Takes room for the `bytes` of several calls of kWritePart, which Call never rejects for lack of
+  // it. So either all parts of a transaction are sent, or none. Only their replies can keep the
+  // credit. kOverloaded.
+  virtual absl::StatusOr<StreamCredit> ReserveParts(int64_t /*bytes*/) { return StreamCredit(); }
 };
 
 }  // namespace catamaran::broker

@@ -110,6 +110,11 @@ class Router {
   // Runs `retry` after kRouteAgainAfter.
   void RetrySoon(Task retry) const;
 
+  // As in RemoteCalls, for calls to brokers that are IsRemote.
+  absl::StatusOr<StreamCredit> ReserveParts(int64_t bytes) const {
+    return options_.calls->ReserveParts(bytes);
+  }
+
   // One attempt at a broker that IsRemote. Errors: those of RemoteCalls::Call.
   template <class Response, class Request>
   CancelCall Call(BrokerId broker, Method method, const Caller& caller, const Request& request,

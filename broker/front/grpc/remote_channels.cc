@@ -193,7 +193,32 @@ absl::StatusOr<std::shared_ptr<RemoteChannels::Connection>> RemoteChannels::Conn
   return chosen;
 }
 
-absl::Status RemoteChannels::Admit(BrokerId broker, const std::string& address, OneCall* call) {
+absl::Status RemoteChannels::CheckRoom(int64_t bytes, int share) const {
+  if (calls_.size() >= static_cast<size_t>(share) * options_.calls_max ||
+      (bytes_ > 0 && bytes_ + bytes > share * options_.inflight_bytes_max)) {
+    return MakeError(
+        Reason::kOverloaded,
+        "This broker has too many requests to other brokers in progress. The request was rejected. "
+        "Retry after a short pause, or send it to the partition's leader.",
+        {{"calls", absl::StrCat(calls_.size())}, {"bytes", absl::StrCat(bytes_)}});
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<StreamCredit> RemoteChannels::ReserveParts(int64_t bytes) {
+  {
+    MutexLock lock(&mu_);
+    CATAMARAN_RETURN_IF_ERROR(CheckRoom(bytes, /*share=*/1));
+    bytes_ += bytes;
+  }
+  return StreamCredit(nullptr, [this, bytes](const void*) {
+    MutexLock lock(&mu_);
+    bytes_ -= bytes;
+  });
+}
+
+absl::Status RemoteChannels::Admit(BrokerId broker, const std::string& address, bool has_room,
+                                   OneCall* call) {
   if (shutting_down_) {
     return MakeError(Reason::kShuttingDown,
                      "The broker is stopping. Send the request to another broker.");
@@ -201,14 +226,7 @@ absl::Status RemoteChannels::Admit(BrokerId broker, const std::string& address, 
   if (address.empty()) return Unreached(broker, "its address isn't known");
   // Transactions must end even if clients have used up the limits.
   const int share = call->is_for_client ? 1 : 2;
-  if (calls_.size() >= share * options_.calls_max ||
-      (bytes_ > 0 && bytes_ + call->bytes > share * options_.inflight_bytes_max)) {
-    return MakeError(
-        Reason::kOverloaded,
-        "This broker has too many requests to other brokers in progress. The request was rejected. "
-        "Retry after a short pause, or send it to the partition's leader.",
-        {{"calls", absl::StrCat(calls_.size())}, {"bytes", absl::StrCat(bytes_)}});
-  }
+  if (!has_room) CATAMARAN_RETURN_IF_ERROR(CheckRoom(call->bytes, share));
   CATAMARAN_ASSIGN_OR_RETURN(call->connection, ConnectionTo(broker, address));
   ++call->connection->calls;
   bytes_ += call->bytes;
@@ -221,12 +239,13 @@ RemoteCalls::CancelCall RemoteChannels::Call(BrokerId broker, Method method, con
   auto call = std::make_shared<OneCall>();
   call->broker = broker;
   call->is_for_client = InfoOf(method).is_public() || InfoOf(method).work() != Work::kControl;
-  call->bytes = static_cast<int64_t>(request.size());
+  const bool has_room = method == Method::kWritePart;  // see ReserveParts
+  call->bytes = has_room ? 0 : static_cast<int64_t>(request.size());
   const std::string address = options_.address_of(broker);
   absl::Status admitted;
   {
     MutexLock lock(&mu_);
-    admitted = Admit(broker, address, call.get());
+    admitted = Admit(broker, address, has_room, call.get());
     if (admitted.ok()) calls_.emplace(call.get(), call);
   }
   if (!admitted.ok()) {

@@ -39,6 +39,7 @@ class RemoteChannels final : public RemoteCalls {
 
   CancelCall Call(BrokerId broker, Method method, const Caller& caller, std::string request,
                   MonotonicTime deadline, Done reply) override;
+  absl::StatusOr<StreamCredit> ReserveParts(int64_t bytes) override;
 
   // Cancels the calls in flight to a broker that has failed. If it hangs, nothing else would end
   // them before their deadlines.
@@ -50,7 +51,8 @@ class RemoteChannels final : public RemoteCalls {
  private:
   struct Connection;
   struct OneCall;
-  absl::Status Admit(BrokerId broker, const std::string& address, OneCall* call)
+  absl::Status CheckRoom(int64_t bytes, int share) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status Admit(BrokerId broker, const std::string& address, bool has_room, OneCall* call)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::StatusOr<std::shared_ptr<Connection>> ConnectionTo(BrokerId broker,
                                                            const std::string& address)

@@ -43,6 +43,9 @@ std::shared_ptr<TransactionManager> TransactionManager::Create(TransactionManage
     return context->producer_ids->NextAtHand(kTransactionPartitions,
                                              PartitionForKey(id, kTransactionPartitions).value());
   };
+  seams.stores_unconfirmed_times = [context] {
+    return context->metadata->image()->feature_level() >= metadata::kFeatureLevelOfLastingLocks;
+  };
   // The coordinators must not own the manager, which owns them.
   seams.deliver = [weak = std::weak_ptr(manager)](const std::string& id, const MarkerOrder& order) {
     const auto self = weak.lock();
@@ -143,12 +146,23 @@ void TransactionManager::WritePartsWith(BrokerId group_coordinator, TransactionP
   if (shares.contains(kNoBroker)) {
     return reply(MakeError(Reason::kLeaderUnknown, "One of the partitions has no leader."));
   }
+  // So would they if only some parts found room on their way to other brokers.
+  std::optional<int64_t> remote_bytes;
+  for (const auto& [leader, share] : shares) {
+    if (!router().IsRemote(leader)) continue;
+    remote_bytes = remote_bytes.value_or(0);
+    for (const auto& batch : share.part.batches) *remote_bytes += std::ssize(batch.bytes);
+  }
+  const absl::StatusOr<StreamCredit> room =
+      remote_bytes.has_value() ? router().ReserveParts(*remote_bytes) : StreamCredit();
+  if (!room.ok()) return reply(room.status());
   using Offsets = absl::StatusOr<std::vector<Offset>>;
   const auto join =
       Join<Offsets>::Of(shares.size(), std::vector<Offset>(batches.size()), std::move(reply));
   for (auto& [leader, share] : shares) {
     WritePart(leader, std::move(share.part),
-              [join, indexes = std::move(share.indexes)](const Offsets& stored) {
+              [join, indexes = std::move(share.indexes),
+               credit = router().IsRemote(leader) ? *room : nullptr](const Offsets& stored) {
                 join->Add([&](Offsets& all) {
                   if (all.ok() && !stored.ok()) all = stored.status();
                   for (size_t i = 0; all.ok() && i < indexes.size(); ++i)

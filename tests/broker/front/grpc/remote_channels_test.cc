@@ -172,5 +172,21 @@ TEST(RemoteChannelsTest, RefusesPastItsBoundsAndWhenItStops) {
   EXPECT_EQ(ReasonOf(after.Wait().status()), Reason::kShuttingDown);
 }
 
+TEST(RemoteChannelsTest, ThePartsOfATransactionTakeTheirRoomTogether) {
+  OtherBroker other;
+  RemoteChannelsOptions options = At(other.address());
+  options.inflight_bytes_max = 1'000;
+  RemoteChannels channels(&SystemClock(), options);
+  absl::StatusOr<StreamCredit> room = channels.ReserveParts(1'000);
+  ASSERT_TRUE(room.ok());
+  EXPECT_EQ(ReasonOf(channels.ReserveParts(1).status()), Reason::kOverloaded);
+  Asked refused(channels, Silent());
+  EXPECT_EQ(ReasonOf(refused.Wait().status()), Reason::kOverloaded);
+  Asked part(channels, Silent(), std::chrono::seconds(30), Method::kWritePart);
+  EXPECT_NE(ReasonOf(part.Wait().status()), Reason::kOverloaded);
+  *room = nullptr;
+  EXPECT_TRUE(channels.ReserveParts(1'000).ok());
+}
+
 }  // namespace
 }  // namespace catamaran::broker
