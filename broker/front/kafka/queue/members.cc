@@ -18,6 +18,11 @@ absl::Status ValidateShareBeat(const ShareGroupHeartbeatRequest& request) {
   if (request.member_epoch < kLeaveEpoch) {
     return MakeError(Reason::kInvalidArgument, "The member epoch must be at least -1.");
   }
+  if (request.member_epoch == kJoinEpoch &&
+      (!request.subscribed_topic_names.has_value() || request.subscribed_topic_names->empty())) {
+    return MakeError(Reason::kInvalidArgument,
+                     "A member that joins (epoch 0) must subscribe to topics.");
+  }
   if (request.subscribed_topic_names.has_value() &&
       request.subscribed_topic_names->size() > kSubscribedTopicsMax) {
     return MakeError(Reason::kInvalidArgument,

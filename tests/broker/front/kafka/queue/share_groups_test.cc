@@ -85,6 +85,14 @@ TEST_F(KafkaShareGroupsTest, ShareGroupHeartbeatJoinsAssignsAndLeaves) {
   EXPECT_EQ(Leave().member_epoch, -1);
 }
 
+TEST_F(KafkaShareGroupsTest, AMemberJoinsAlthoughNoTopicCanHaveTheNameOfItsOnlyOne) {
+  const auto join = [&](std::vector<std::string> topics) {
+    return Ask(ShareGroupHeartbeatRequest{"q", "a", 0, {}, std::move(topics)}).error_code;
+  };
+  EXPECT_EQ(join({}), kInvalidRequest);
+  EXPECT_EQ(join({"my topic"}), kNone);
+}
+
 TEST_F(KafkaShareGroupsTest, ShareGroupDescribeShowsMembersOnce) {
   Join();
   const auto groups = Ask(ShareGroupDescribeRequest{{"q", "other", "q"}, true}).groups;
