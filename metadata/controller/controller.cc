@@ -155,7 +155,11 @@ void AddPartitions(TopicId topic, int32_t first, const std::vector<ReplicaList>&
         record->add_in_sync_replicas(broker.value());
       }
     }
-    record->set_leader(record->in_sync_replicas(0));
+    const auto& in_sync = record->in_sync_replicas();
+    const auto serving = std::find_if(in_sync.begin(), in_sync.end(), [&image](int32_t id) {
+      return !LacksCommonListener(image.brokers(), BrokerId(id));
+    });
+    record->set_leader(serving == in_sync.end() ? in_sync[0] : *serving);
   }
 }
 

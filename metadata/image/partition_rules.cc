@@ -47,11 +47,21 @@ bool IsQuick(const Electorate& electorate, BrokerId id) {
   return HasRoom(electorate, id) && !electorate.brokers.at(id).slow_disk;
 }
 
+bool ServesAll(const Electorate& electorate, BrokerId id) {
+  return HasRoom(electorate, id) && !LacksCommonListener(electorate.brokers, id);
+}
+
+bool ServesAllQuickly(const Electorate& electorate, BrokerId id) {
+  return IsQuick(electorate, id) && ServesAll(electorate, id);
+}
+
 // The first of `state`'s replicas that is in `among` and can serve. Prefers brokers that are
-// neither draining nor being decommissioned, and above all brokers without a full or slow disk.
+// neither draining nor being decommissioned, and above all brokers without a full or slow disk, and
+// with the usual listeners.
 BrokerId FirstOf(const BrokerList& among, const Electorate& electorate,
                  const PartitionState& state) {
-  for (const auto& may : {&IsQuick, &HasRoom, &IsStaying, &IsActive}) {
+  for (const auto& may :
+       {&ServesAllQuickly, &ServesAll, &IsQuick, &HasRoom, &IsStaying, &IsActive}) {
     for (BrokerId id : state.replicas) {
       if (Holds(among, id) && may(electorate, id)) return id;
     }
@@ -233,6 +243,20 @@ int32_t MinInSync(std::optional<int32_t> configured, size_t replicas) {
   return std::clamp<int32_t>(value, 1, std::max<int32_t>(1, static_cast<int32_t>(replicas)));
 }
 
+bool LacksCommonListener(const std::map<BrokerId, BrokerInfo>& brokers, BrokerId broker) {
+  const auto own = brokers.find(broker);
+  if (own == brokers.end()) return false;
+  std::map<std::string_view, size_t> others;  // how many have each listener that it lacks
+  for (const auto& [id, other] : brokers) {
+    for (const auto& [name, address] : other.endpoints) {
+      const bool is_for_clients = name.starts_with("kafka") || name.starts_with("client/");
+      if (!is_for_clients || own->second.endpoints.contains(name)) continue;
+      if (2 * ++others[name] > brokers.size()) return true;
+    }
+  }
+  return false;
+}
+
 void DemoteReplica(BrokerId broker, DemotionCause why, int32_t min_in_sync, PartitionState& state) {
   const bool was_in_sync = Holds(state.in_sync_replicas, broker);
   const bool was_eligible = Holds(state.eligible_leader_replicas, broker);
@@ -264,9 +288,11 @@ void DemoteReplica(BrokerId broker, DemotionCause why, int32_t min_in_sync, Part
 Election Elect(const Electorate& electorate, PartitionState& state) {
   const bool may_stay =
       Holds(state.in_sync_replicas, state.leader) && IsActive(electorate, state.leader);
-  if (may_stay && IsStaying(electorate, state.leader)) return Election::kUnchanged;
+  const bool stays = may_stay && IsStaying(electorate, state.leader);
+  if (stays && !LacksCommonListener(electorate.brokers, state.leader)) return Election::kUnchanged;
 
   BrokerId leader = FirstOf(state.in_sync_replicas, electorate, state);
+  if (stays && !ServesAll(electorate, leader)) return Election::kUnchanged;
   Election outcome = Election::kChanged;
   if (leader != kNoBroker && may_stay && !IsStaying(electorate, leader)) {
     return Election::kUnchanged;  // all replicas that could lead are on draining brokers
@@ -308,7 +334,13 @@ void StepDown(const LogEnd& log, PartitionState& state) {
 
 bool ElectPreferred(const Electorate& electorate, PartitionState& state) {
   if (state.replicas.empty()) return false;
-  const BrokerId preferred = state.replicas.front();
+  BrokerId preferred = state.replicas.front();
+  if (LacksCommonListener(electorate.brokers, state.leader)) {
+    const BrokerId better = FirstOf(state.in_sync_replicas, electorate, state);
+    if (ServesAllQuickly(electorate, better)) preferred = better;
+  } else if (preferred == state.leader || LacksCommonListener(electorate.brokers, preferred)) {
+    return false;
+  }
   if (preferred == state.leader || !Holds(state.in_sync_replicas, preferred) ||
       !IsQuick(electorate, preferred)) {
     return false;

@@ -82,6 +82,10 @@ int32_t MinInSync(std::optional<int32_t> configured, size_t replicas);
 // The number of settled replicas of the partition that has the fewest.
 size_t FewestReplicas(const TopicState& topic);
 
+// Whether `broker` lacks a listener for clients that more than half of all brokers have. Clients of
+// that listener can't use the partitions that it leads.
+bool LacksCommonListener(const std::map<BrokerId, BrokerInfo>& brokers, BrokerId broker);
+
 // Removes `broker` from the sets as the table above says. It might still be the leader: call
 // Elect() next.
 void DemoteReplica(BrokerId broker, DemotionCause why, int32_t min_in_sync, PartitionState& state);
@@ -91,8 +95,8 @@ void DemoteReplica(BrokerId broker, DemotionCause why, int32_t min_in_sync, Part
 // are none, but all last-known ones are back and have reported their log ends, it elects the
 // longest log. With `unclean`, it then elects any running replica, if possible the longest.
 // Otherwise, the partition has no leader. A draining broker is elected only if no other broker can
-// lead, and one with a slow disk only if all others drain. Raises the leader epoch if the leader
-// changes.
+// lead, and one with a slow disk only if all others drain. One that LacksCommonListener leads only
+// if all others drain or have a full disk. Raises the leader epoch if the leader changes.
 Election Elect(const Electorate& electorate, PartitionState& state);
 
 // Reports the log end of a replica while the partition has no leader. Call Elect() next.
@@ -106,8 +110,8 @@ void ReportBounds(const LogMark& committed, Offset log_start, PartitionState& st
 // compared. Call Elect() next.
 void StepDown(const LogEnd& log, PartitionState& state);
 
-// Makes the first replica the leader if it's in sync, serves and has no slow or full disk. Returns
-// true if that changed the leader.
+// Makes the first replica the leader if it's in sync, serves and has no slow or full disk. A broker
+// that LacksCommonListener gives way to one that doesn't. Returns true if the leader changed.
 bool ElectPreferred(const Electorate& electorate, PartitionState& state);
 
 // If the leader's disk is slow, or the leader isn't in sync, elects the first in-sync replica with

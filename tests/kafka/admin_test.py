@@ -3,6 +3,8 @@
 
 import concurrent.futures
 import contextlib
+import json
+import urllib.request
 
 import confluent_kafka
 import kafka
@@ -272,6 +274,48 @@ class MissingBrokerTest(AdminTest):
         self.assertEqual(self.partitions()[0]["error_code"], KafkaError.LEADER_NOT_AVAILABLE)
         with self.assertRaisesRegex(AssertionError, "Broker 3 has no listener for Kafka"):
             harness.run(harness.options.build / "client/cli/catamaran", "-b", broker.client, "cluster", "health")
+
+
+class WithoutListenerTest(AdminTest):
+
+    def test_a_broker_without_the_listener_leads_nothing_that_others_can(self):
+        self.cluster.brokers[2].stop()
+        self.cluster.brokers[2].start("--listen.kafka=")
+        self.cluster.run("broker", "check-restart", 3, "--after", "--wait")
+        self.cluster.run("topic", "create", self.topic, "--partitions", 6, "--replication-factor", 3)
+        self.cluster.run("partition", "elect-leaders")
+        described = self.cluster.ask("topic", "describe", self.topic)["topics"][0]["partitions"]
+        self.assertEqual({each["leader"] for each in described}, {1, 2})
+
+
+class OpenTransactionTest(AdminTest):
+
+    def test_a_read_over_http_names_the_transaction_that_it_stops_at(self):
+        broker = self.cluster.brokers[0]
+        broker.stop()
+        broker.console = broker.reserve_address()
+        broker.start()
+        self.create(replica_assignment=[[2]])
+        self.cluster.run("produce", self.topic, "--value", "before")
+        producer = confluent_kafka.Producer({"bootstrap.servers": self.cluster.bootstrap, "log_level": 0,
+                                             "transactional.id": "bill, ing"})
+        producer.init_transactions()
+        producer.begin_transaction()
+        producer.produce(self.topic, b"inside")
+        producer.flush()
+
+        def read(query):
+            url = f"http://{broker.console}/api/topics/{self.topic}/records?{query}"
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as answer:
+                return answer.headers["Catamaran-Open-Transactions"], answer.read().decode()
+
+        self.assertEqual(read("format=value&from=-1"), ("0@1=bill%2c%20ing", "before\n"))
+        end = json.loads(read("format=events")[1].rpartition("data: ")[2].splitlines()[0])
+        self.assertEqual(end["held"], [{"partition": 0, "offset": 1, "transactional_id": "bill, ing"}])
+        self.assertEqual(read("format=value&until=1"), (None, "before\n"))
+        self.assertEqual(read("format=value&uncommitted"), (None, "before\ninside\n"))
+        producer.commit_transaction()
+        harness.eventually(lambda: read("format=value"), (None, "before\ninside\n"))
 
 
 class NoControllerTest(AdminTest):

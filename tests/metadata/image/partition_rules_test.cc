@@ -381,5 +381,39 @@ TEST_F(RulesTest, NothingAcknowledgedIsLostWithoutAWordOverRandomHistories) {
   EXPECT_GT(told, 100);
 }
 
+TEST_F(RulesTest, ABrokerWithoutACommonListenerLeadsOnlyIfNoOtherCan) {
+  for (const char* listener : {"kafka", "kafka/outside", "client/outside"}) {
+    SCOPED_TRACE(listener);
+    brokers_ = {};
+    state_ = {};
+    Make(3, 1);
+    brokers_[BrokerId(3)].endpoints[listener] = "h:3";
+    EXPECT_EQ(Elect(), Election::kUnchanged) << "most brokers lack it";
+    brokers_[BrokerId(2)].endpoints[listener] = "h:2";
+    PartitionState rebalanced = state_;
+    EXPECT_TRUE(ElectPreferred({brokers_}, rebalanced));
+    EXPECT_EQ(rebalanced.leader, BrokerId(2));
+    EXPECT_EQ(Elect(), Election::kChanged);
+    EXPECT_EQ(state_.leader, BrokerId(2));
+    EXPECT_FALSE(ElectPreferred({brokers_}, state_));
+    Fence(2);
+    EXPECT_EQ(state_.leader, BrokerId(3));
+    Fence(3);
+    EXPECT_EQ(state_.leader, BrokerId(1));
+    EXPECT_EQ(Elect(), Election::kUnchanged);
+    EXPECT_FALSE(ElectPreferred({brokers_}, state_));
+  }
+}
+
+TEST_F(RulesTest, ADrainOrAFullDiskWeighsMoreThanAListener) {
+  Make(3, 1);
+  for (const int32_t id : {1, 2}) brokers_[BrokerId(id)].endpoints["kafka"] = "h:1";
+  brokers_[BrokerId(1)].draining = true;
+  brokers_[BrokerId(2)].full_disk = true;
+  Elect();
+  EXPECT_EQ(state_.leader, BrokerId(3));
+  EXPECT_EQ(Elect(), Election::kUnchanged);
+}
+
 }  // namespace
 }  // namespace catamaran::metadata
