@@ -29,8 +29,7 @@ absl::Status Refuse(Reason reason, std::string_view sentence, ErrorMetadata meta
 absl::Status RefuseRecord(Reason reason, int32_t index, const std::string& what) {
   return MakeError(
       reason,
-      absl::StrCat("Record ", index, " of the batch ", what,
-                   ". The whole batch was rejected. Fix the record and send the batch again."),
+      absl::StrCat("Record ", index, " of the batch ", what, ". Fix the record and send it again."),
       {{"record_index", absl::StrCat(index)}});
 }
 

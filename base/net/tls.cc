@@ -96,8 +96,19 @@ absl::Status UseKey(SSL_CTX* native, const std::string& pem) {
   const bool used = key != nullptr &&
                     X509_check_private_key(SSL_CTX_get0_certificate(native), key.get()) == 1 &&
                     SSL_CTX_use_PrivateKey(native, key.get()) == 1;
+  STACK_OF(X509)* others = nullptr;
+  SSL_CTX_get0_chain_certs(native, &others);
+  bool fits_later = false;
+  for (int i = 0; key != nullptr && !used && i < sk_X509_num(others); ++i) {
+    fits_later = fits_later || X509_check_private_key(sk_X509_value(others, i), key.get()) == 1;
+  }
   ERR_clear_error();
   if (key == nullptr) return Unusable("The key is damaged, has a passphrase or isn't PEM.");
+  if (fits_later) {
+    return Unusable(
+        "The certificates are in the wrong order. Put the certificate of the key first, and then "
+        "its issuers.");
+  }
   return used ? absl::OkStatus() : Unusable("The key doesn't belong to the certificate.");
 }
 

@@ -1,9 +1,11 @@
 #include "broker/observe/deletion_log.h"
 
+#include <atomic>
 #include <cstdio>
 #include <ctime>
 #include <span>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "broker/runtime/logging.h"
 
@@ -47,6 +49,13 @@ std::string DateText(TimestampMs when) {
   return std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%SZ", &parts) == 0 ? "" : text;
 }
 
+bool IsFirstOfMinute() {
+  static std::atomic<MonotonicTime> quiet_until{MonotonicTime()};  // the log is the process's, too
+  const MonotonicTime now = SystemClock().Now();
+  MonotonicTime until = quiet_until.load();
+  return now >= until && quiet_until.compare_exchange_strong(until, now + std::chrono::minutes(1));
+}
+
 }  // namespace
 
 DeletionReasonText ExplainDeletion(const storage::DeletedSegment& segment, bool leads) {
@@ -72,10 +81,15 @@ void LogDeletion(const std::string& partition, const storage::DeletedSegment& se
   const DeletionReasonText reason = ExplainDeletion(segment, leads);
   const std::string first = Cat(segment.first.value());
   const std::string last = Cat(segment.last.value());
-  // Each line is much smaller than the deleted segment, so the log output can't fill the disk.
-  LogEach(LogLevel::kInfo, "segment_deleted",
+  // Each line is much smaller than the deleted segment, so the log output can't fill the disk. But
+  // Kafka Streams deletes the few records that it has processed, several times a second.
+  const bool is_asked = segment.reason == storage::DeletionReason::kLogStart;
+  const bool is_routine = is_asked && (!leads || !IsFirstOfMinute());
+  LogEach(is_routine ? LogLevel::kDebug : LogLevel::kInfo, "segment_deleted",
           Cat("Deleted the records of ", partition, " from offset ", first, " to ", last, ": ",
-              reason.text, "."),
+              reason.text,
+              is_asked && !is_routine ? ". Further such lines within a minute have the level debug."
+                                      : "."),
           {{"partition", partition},
            {"first_offset", first},
            {"last_offset", last},

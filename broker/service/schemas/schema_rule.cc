@@ -46,7 +46,7 @@ absl::Status SchemaRule::Refuse(int32_t index, const Side& side, const std::stri
   metadata.emplace_back(kSideKey, side.name);
   return MakeError(Reason::kInvalidRecord,
                    Cat("Record ", index, " has a ", side.name, " ", what, " Topic '", topic_,
-                       "' has schema.validation.", side.name, ", so the whole batch was rejected."),
+                       "' has schema.validation.", side.name, ", so the record was rejected."),
                    std::move(metadata));
 }
 

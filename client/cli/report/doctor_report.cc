@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_replace.h"
 #include "client/cli/report/document.h"
 #include "client/cli/text.h"
 
@@ -13,8 +14,17 @@ int64_t CountOf(const std::vector<Finding>& findings, Level level) {
                        [level](const Finding& finding) { return finding.level == level; });
 }
 
-std::string TitleOf(const Finding& finding) {
-  return finding.subject.empty() ? finding.check : Cat(finding.check, ", ", finding.subject);
+// One cause, such as a refused certificate, can fail the same check for each broker.
+std::string FoundOnce(const Finding& finding, const std::vector<Finding>& findings) {
+  if (finding.level == Level::kOk || finding.subject.empty()) return finding.found;
+  for (const Finding& earlier : findings) {
+    if (earlier.check != finding.check || earlier.subject.empty()) continue;
+    if (earlier.subject == finding.subject) break;
+    if (absl::StrReplaceAll(earlier.found, {{earlier.subject, finding.subject}}) == finding.found) {
+      return Cat("the same as for ", earlier.subject);
+    }
+  }
+  return finding.found;
 }
 
 std::string Summary(const std::vector<Finding>& findings) {
@@ -28,10 +38,16 @@ std::string Summary(const std::vector<Finding>& findings) {
 std::string Advice(const std::vector<Finding>& findings) {
   std::string text;
   for (Level level : {Level::kFailure, Level::kWarning}) {
-    for (const Finding& finding : findings) {
-      if (finding.level != level) continue;
-      text += Cat(LevelName(level), ": ", Printable(TitleOf(finding)), "\n  ",
-                  Printable(finding.advice), "\n");
+    for (auto first = findings.begin(); first != findings.end(); ++first) {
+      const auto is_alike = [&](const Finding& other) {
+        return other.level == level && other.check == first->check && other.advice == first->advice;
+      };
+      if (std::find_if(findings.begin(), findings.end(), is_alike) != first) continue;
+      std::string title = first->check;
+      for (const Finding& each : findings) {
+        if (is_alike(each) && !each.subject.empty()) title += Cat(", ", each.subject);
+      }
+      text += Cat(LevelName(level), ": ", Printable(title), "\n  ", Printable(first->advice), "\n");
     }
   }
   return text.empty() ? "" : Cat(text, "\n");
@@ -44,11 +60,14 @@ bool IsHealthy(const std::vector<Finding>& findings) {
 }
 
 Report DoctorReport(const std::vector<Finding>& findings) {
-  Report report = Tabulate(findings, [](const Finding& finding) {
-    return Row{
-        Column("LEVEL", LevelName(finding.level)),     Column("CHECK", "check", finding.check),
-        Column("SUBJECT", "subject", finding.subject), Field("level", LevelName(finding.level)),
-        Column("FOUND", "found", finding.found),       Field("advice", finding.advice)};
+  Report report = Tabulate(findings, [&findings](const Finding& finding) {
+    return Row{Column("LEVEL", LevelName(finding.level)),
+               Column("CHECK", "check", finding.check),
+               Column("SUBJECT", "subject", finding.subject),
+               Field("level", LevelName(finding.level)),
+               Column("FOUND", FoundOnce(finding, findings)),
+               Field("found", finding.found),
+               Field("advice", finding.advice)};
   });
   report.names.clear();
   for (const Finding& finding : findings) {

@@ -46,6 +46,7 @@ TEST(TlsContextTest, SaysWhatIsWrong) {
   EXPECT_THAT(WhyUnusable({certificate, key, ca + half}), HasSubstr("CA certificate is damaged"));
   EXPECT_THAT(WhyUnusable({certificate, certificate, ca}), HasSubstr("The key is damaged"));
   EXPECT_THAT(WhyUnusable({certificate, authority.Issue().key, ca}), HasSubstr("doesn't belong"));
+  EXPECT_THAT(WhyUnusable({ca + certificate, key, ca}), HasSubstr("wrong order"));
   EXPECT_THAT(WhyUnusable(authority.Issue({.valid_until = hours(-1)})),
               HasSubstr("\"CN=test\" expired at 2"));
   EXPECT_THAT(WhyUnusable(authority.Issue({.valid_from = hours(1)})),

@@ -53,14 +53,28 @@ TEST(DeletionLogTest, EachSegmentHasItsLineHoweverManyThereAre) {
   constexpr int kSegments = 5 * kLogLinesPerSecondMax;
   for (int i = 0; i < kSegments; ++i) {
     DeletedSegment segment;
+    segment.reason = DeletionReason::kSize;
     segment.first = segment.last = Offset(i);
     LogDeletion("orders-0", segment, /*leads=*/false);
   }
   StopLogging();
   const std::string lines = testing::internal::GetCapturedStderr();
   EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), kSegments);
-  EXPECT_NE(lines.find("partition=orders-0 first_offset=999 last_offset=999 reason=leader"),
-            std::string::npos);
+  EXPECT_NE(
+      lines.find("partition=orders-0 first_offset=999 last_offset=999 reason=retention.bytes"),
+      std::string::npos);
+}
+
+TEST(DeletionLogTest, PurgesShareOneLine) {
+  InitLogging(LogLevel::kInfo, LogFormat::kText, 1);
+  testing::internal::CaptureStderr();
+  DeletedSegment segment;
+  segment.reason = DeletionReason::kLogStart;
+  for (int i = 0; i < 30; ++i) LogDeletion("app-repartition-0", segment, /*leads=*/i % 3 == 2);
+  StopLogging();
+  const std::string lines = testing::internal::GetCapturedStderr();
+  EXPECT_EQ(std::count(lines.begin(), lines.end(), '\n'), 1);
+  EXPECT_NE(lines.find("reason=delete-records"), std::string::npos);
 }
 
 }  // namespace

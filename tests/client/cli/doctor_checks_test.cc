@@ -308,5 +308,20 @@ TEST(DoctorReportTest, AWarningIsHealthyAFailureIsNot) {
   EXPECT_EQ(*checks[0].Find("level")->string(), "ok");
 }
 
+TEST(DoctorReportTest, OneCauseIsToldOnce) {
+  DoctorFacts facts = Healthy();
+  facts.cluster->bootstrap.assign(3, {});
+  int port = 0;
+  for (AddressFacts& each : facts.cluster->bootstrap) {
+    each.address = Cat("h:", ++port);
+    each.answer.trouble = Cat("TLS with ", each.address, " failed");
+    each.answer.advice = "Set the CA.";
+  }
+  const std::string table = DoctorReport(Examine(facts)).table;
+  EXPECT_EQ(table.find("TLS with"), table.rfind("TLS with"));
+  EXPECT_EQ(table.find("Set the CA."), table.rfind("Set the CA."));
+  EXPECT_THAT(table, HasSubstr("failure: bootstrap, h:1, h:2, h:3\n  Set the CA."));
+}
+
 }  // namespace
 }  // namespace catamaran::cli
