@@ -136,7 +136,7 @@ class Logins(unittest.TestCase):
         self.log_in(tab, "ada")
         tab.see_column("Busiest topics", 0, ["cars"])
         self.assertEqual(tab.evaluate("user.visible('aside nav a').map((link) => link.innerText)"),
-                         ["Overview", "Topics", "Schemas", "Groups", "Queues", "Transactions", "Connect"])
+                         ["Overview", "Topics", "Schemas", "Groups", "Queues", "Transactions", "Client setup"])
         tab.click("cars")
         tab.see("one of the cars")
         for hidden in ("Produce", "Delete", "Add partitions", "Settings"):

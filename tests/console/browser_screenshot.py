@@ -35,9 +35,10 @@ def main() -> None:
         with Tab(chromium, f"http://{api.address}") as tab:
             tab.open("topics/orders")
             tab.see("live")
-            for number in range(502_500, 504_000):
+            for number in range(502_500, 502_900):
                 api.produce("orders", order(number))
-            tab.see('"order": 503999')
+                if number % 50 == 49:  # so that the page skips none
+                    tab.see(f'"order": {number}')
             tab.screenshot(ROOT / "docs/console.png")
 
 

@@ -114,6 +114,8 @@ class Work(ConsoleTest):
         tab.press("Escape")
         tab.click("billing")
         self.see_marked("bad", "4")
+        tab.open("queues/receipts")
+        tab.see("The queue is held up")
 
     def test_the_overview_counts_internal_partitions_and_has_small_charts(self):
         tab = self.tab
