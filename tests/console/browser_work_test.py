@@ -116,6 +116,10 @@ class Work(ConsoleTest):
         self.see_marked("bad", "4")
         tab.open("queues/receipts")
         tab.see("The queue is held up")
+        tab.click("dlq.receipts")
+        tab.see("Add partitions")  # the page before also has a button that deletes
+        tab.click("Delete")
+        tab.see("This topic has the dead letters of 1 queue: receipts.")
 
     def test_the_overview_counts_internal_partitions_and_has_small_charts(self):
         tab = self.tab
