@@ -301,7 +301,8 @@ class RecordTest(WithBroker):
         last = summary["stopped_after_line"]
         self.assertEqual((summary["records"], summary["first_failed_record"]), (last - 1, 2))
         self.assertIn(f"Stopped reading the input after line {last}: nothing after it was stored.", stderr.decode())
-        bad = self.run_cli("produce", "stop", "--json", "-o", "json", stdin=b'{"value":"a"}\n{"value_base64":7}\n', code=8)
+        bad = self.run_cli("produce", "stop", "--json", "-o", "json",
+                           stdin=b'{"value":"a"}\n{"value_base64":7}\n', code=8)
         self.assertEqual(json.loads(bad.stdout)["stopped_after_line"], 1)
 
     def test_bad_input_is_the_callers_mistake(self):
