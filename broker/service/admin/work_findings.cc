@@ -1,5 +1,6 @@
 #include "broker/service/admin/work_findings.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -11,10 +12,13 @@ namespace {
 
 constexpr int64_t kQueuesNamedMax = 3;  // by each broker
 
-// `sentences_of` says what is wrong with a queue, or nothing.
+// `sentences_of` says what is wrong with a queue, or nothing. The highest `weight` comes first.
 template <class SentencesOf>
-HealthFinding FindingOfQueues(const std::vector<QueueWatch::Sample>& queues,
+HealthFinding FindingOfQueues(std::vector<QueueWatch::Sample> queues, int64_t QueueCounts::*weight,
                               const SentencesOf& sentences_of, const char* action) {
+  std::stable_sort(queues.begin(), queues.end(), [weight](const auto& a, const auto& b) {
+    return a.counts.*weight > b.counts.*weight;
+  });
   HealthFinding finding = {.severity = HealthSeverity::kWarning, .action = action};
   for (const QueueWatch::Sample& queue : queues) {
     const std::string sentences = sentences_of(queue);
@@ -74,11 +78,11 @@ void AddWorkFindings(const std::vector<QueueWatch::Sample>& queues,
     if (finding.count > 0) trouble->losses[kind][self] = std::move(finding);
   };
   add(HealthKind::kQueueHeldUp,
-      FindingOfQueues(queues, HeldUpSentences,
+      FindingOfQueues(queues, &QueueCounts::waiting, HeldUpSentences,
                       "'catamaran queue list' shows all queues, and 'catamaran queue describe "
                       "QUEUE' the workers and partitions of one."));
   add(HealthKind::kQueueHasDeadRecords,
-      FindingOfQueues(queues, DeadRecordsSentence,
+      FindingOfQueues(queues, &QueueCounts::dead, DeadRecordsSentence,
                       "'catamaran queue describe QUEUE' names the topic with their dead letters. "
                       "Fix the cause, and then run 'catamaran queue redrive QUEUE'."));
   add(HealthKind::kTransactionOpenLong, FindingOfTransactions(transactions, image));

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_replace.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -87,8 +88,11 @@ std::string PartitionsText(const ClusterCounts& counts) {
 std::string IdsText(const std::vector<BrokerId>& ids) { return ids.empty() ? "none" : TextOf(ids); }
 
 std::string FindingText(const HealthFinding& finding, bool wide) {
-  std::string text =
-      Cat("\n", SeverityText(finding.severity), ": ", Printable(finding.message), "\n");
+  const std::string start = Cat("\n", SeverityText(finding.severity), ": ");
+  // A line for each queue.
+  const std::string lines =
+      absl::StrReplaceAll(Printable(finding.message), {{". Queue '", Cat(".", start, "Queue '")}});
+  std::string text = Cat(start, lines, "\n");
   if (!finding.action.empty()) text += Cat("  ", Printable(finding.action), "\n");
   if (finding.partitions.empty()) return text;
   if (!wide)

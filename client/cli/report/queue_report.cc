@@ -106,6 +106,7 @@ Report QueueOverview(const client::QueueSummary& queue) {
   return Itemize(
       {Column("Queue", queue.name), Column("Topics", Join(queue.topics, ", ")),
        Column("Held up", queue.held_up).If(!queue.held_up.empty()),
+       Column("Incomplete", std::string(queue.incomplete.message())).If(!queue.incomplete.ok()),
        Column("Workers", WorkersText(queue)),
        Column("Last minute", Cat(OutcomesText(queue, counts.accepted_last_minute), " accepted, ",
                                  OutcomesText(queue, counts.failed_last_minute), " failed, ",

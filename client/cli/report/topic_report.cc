@@ -62,6 +62,7 @@ Report ReadersReport(const TopicReaders& readers) {
 
 void AddReaderFields(const TopicReaders& readers, Value* document) {
   document->Add("readers", ReadersReport(readers).document);
+  document->Add("dead_letters_of", readers.dead_letters_of);
   document->Add("readers_are_complete", readers.is_complete);
 }
 
@@ -129,6 +130,8 @@ Report DescribeTopic(const TopicWithOffsets& described,
     held.emplace_back(Cat(topic.name, "-", index.value()), open);
   if (!held.empty()) report.Append({.table = OpenTransactionsText(held, transactions)});
   if (!described.readers.all.empty()) report.Append(ReadersReport(described.readers));
+  if (const auto& queues = described.readers.dead_letters_of; !queues.empty())
+    report.Append({.table = Cat("Dead letters of: ", Printable(Join(queues, ", ")), "\n")});
   std::vector<client::ConfigValue> own = topic.configs;
   std::erase_if(own,
                 [](const auto& config) { return config.origin == client::ConfigOrigin::kDefault; });
@@ -155,6 +158,13 @@ std::vector<std::string> ReaderSentences(const std::string& topic, const TopicRe
                                  : Cat("up to ", Plural(*reader.unfinished, "record"));
     sentences.push_back(Cat(reader.is_queue ? "Queue " : "Group ", Printable(reader.name),
                             " reads ", topic, ", and has ", left, " left."));
+  }
+  if (!readers.dead_letters_of.empty()) {
+    const int64_t others = std::ssize(readers.dead_letters_of) - 1;
+    sentences.push_back(Cat(
+        "The dead letters of queue ", Printable(readers.dead_letters_of[0]),
+        others > 0 ? Cat(" and of ", Plural(others, "other queue")) : std::string(), " go to ",
+        topic, ". Without it, they can't be written, and work stops at 10,000 of a partition."));
   }
   return sentences;
 }

@@ -22,8 +22,10 @@ struct TopicReader {
 struct TopicReaders {
   std::vector<TopicReader> all;
   bool is_complete = true;
+  std::vector<std::string> dead_letters_of = {};  // the queues that write theirs to the topic
 };
-// "Queue mails reads orders, and has up to 4,000 records left." for the first 10. Empty: none.
+// "Queue mails reads orders, and has up to 4,000 records left." for the first 10, and one
+// sentence about dead letters.
 std::vector<std::string> ReaderSentences(const std::string& topic, const TopicReaders& readers);
 
 // A topic, and the start and end offsets of its partitions if known. Empty: not requested.

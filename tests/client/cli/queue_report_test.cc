@@ -53,7 +53,8 @@ TEST(QueueReport, ShowsWorkersOutcomesAndTheTransactionThatHoldsItUp) {
   EXPECT_THAT(QueueListReport({queue}).table, testing::ContainsRegex(" s +3 +60 +7\n"));
   const Report report = QueueReport(description, {}, known);
   for (const char* line :
-       {"Held up: +It waits.\n", "Workers: +3\n", "Last minute: +60 accepted, 7 failed, 0 died\n",
+       {"Held up: +It waits.\n", "Incomplete: +There is no leader.\n", "Workers: +3\n",
+        "Last minute: +60 accepted, 7 failed, 0 died\n",
         "Waiting: +1,200 \\(1,100 behind an open transaction\\)\n",
         "mailer +10.0.0.7 +2 +a stream +5\n",
         "of import, begun 16 min ago, holds back readers of orders-0 at offset 111.\n"}) {

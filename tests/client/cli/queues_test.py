@@ -7,11 +7,13 @@
 import json
 import os
 import pathlib
+import select
 import signal
 import subprocess
 import sys
 import tempfile
 import unittest
+import urllib.request
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
 import brokers
@@ -31,7 +33,7 @@ class Queues(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.broker = cls.enterClassContext(brokers.Broker())
+        cls.broker = cls.enterClassContext(brokers.Broker(console=True))
 
     def setUp(self):
         self.name = self.id().rsplit(".", 1)[1].replace("_", "-")
@@ -114,6 +116,47 @@ class Queues(unittest.TestCase):
         self.assertIn(f"catamaran queue describe {self.name}".encode(),
                       self.run_cli("group", "describe", self.name, code=3).stderr)
 
+    def test_a_topic_says_who_reads_it(self):
+        self.create("abc")
+        self.run_cli("consume", self.name, "--group", "auditors", "-n", "1")
+        self.run_cli("topic", "create", "unread")
+        read, unread = json.loads(self.run_cli("topic", "describe", self.name, "unread", "-o", "json").stdout)["topics"]
+        self.assertEqual([(each["kind"], each["name"], each["unfinished"]) for each in read["readers"]],
+                         [("queue", self.name, 3), ("group", "auditors", 2)])
+        self.assertEqual((unread["readers"], unread["readers_are_complete"]), ([], True))
+        for topic, groups in ((self.name, ["auditors"]), ("unread", []), ("absent", [])):  # the broker filters
+            request = urllib.request.Request(f"http://{self.broker.console}/api/catamaran.v1.GroupService/ListGroups",
+                                             json.dumps({"topic": topic}).encode(),
+                                             {"Content-Type": "application/json"})
+            with urllib.request.urlopen(request, timeout=30) as answer:
+                self.assertEqual([each["group"] for each in json.load(answer).get("groups", [])], groups)
+        self.assertRegex(self.run_cli("topic", "describe", self.name).stdout.decode(), r"\nauditors +group +0 +2\n")
+        self.assertIn(f"The dead letters of queue {self.name} go to dlq.{self.name}.",
+                      self.run_cli("topic", "delete", f"dlq.{self.name}", "--dry-run").stdout.decode())
+        for said in (self.run_cli("topic", "delete", self.name, "--dry-run").stdout,
+                     self.run_cli("topic", "delete", self.name, code=2).stderr,
+                     self.run_cli("topic", "delete", self.name, "--yes").stderr):
+            self.assertIn(f"Queue {self.name} reads {self.name}, and has up to 3 records left.", said.decode())
+            self.assertIn(f"Group auditors reads {self.name}, and has up to 2 records left.", said.decode())
+
+    def test_the_health_shows_dead_records_and_stays_healthy(self):
+        self.create("a", "--attempts", "1")
+        self.queue("receive", "-n", "1", "--", "false")
+        self.await_counts(dead=1)
+        self.assertEqual(self.json_of("describe")["died_last_minute"], 1)
+        self.run_cli("queue", "create", "zz-worse", "--topic", self.name, "--attempts", "1")
+        self.run_cli("produce", self.name, stdin=b"b\n" * 20)
+        self.run_cli("queue", "receive", "zz-worse", "-n", "21", "--", "false")
+        self.addCleanup(self.run_cli, "queue", "delete", "zz-worse", "--yes")
+        worse = b"\nwarning: Queue 'zz-worse' has 21 dead records."
+        brokers.wait_for("the finding", lambda: worse in self.run_cli("cluster", "health").stdout)
+        self.assertIn(worse + b"\nwarning: Queue '", self.run_cli("cluster", "health").stdout)  # the first line of two
+        self.assertIn(b"healthy, but work needs attention", self.run_cli("cluster", "health").stdout)
+        metrics = self.broker.get("/metrics")[1]
+        for gauge, value in (("died_last_minute", 21), ("held_up", 0)):
+            self.assertIn(f'catamaran_queue_{gauge}{{queue="zz-worse"}} {value}\n', metrics)
+        self.assertIn(f'catamaran_queue_workers{{queue="{self.name}"}} 0\n', metrics)
+
     def test_other_dead_letters(self):
         self.create(["bad"], "--no-dead-letters", "--attempts", "1")
         self.run_cli("topic", "create", "plain")
@@ -188,6 +231,17 @@ class Queues(unittest.TestCase):
         script.chmod(0o700)
         self.assertIn(b"can't be started", self.queue("receive", "--concurrency", "2", "--", script, code=1).stderr)
         self.assertEqual(self.attempts(2), [b"1", b"1"])
+
+    def test_a_lost_lock_is_a_warning_and_the_command_runs_on(self):
+        self.create("a", "--lock", "1s")
+        process = self.start("-n", "1", "--exec", "sh", "-c", "sleep 600 & echo $!; wait; echo finished")
+        pid = int(process.stdout.readline())
+        self.addCleanup(lambda: is_running(pid) and os.kill(pid, signal.SIGKILL))
+        self.queue("reset", "--to-latest", "--yes")
+        self.assertTrue(select.select([process.stderr], [], [], brokers.WAIT_SECONDS_MAX)[0])
+        self.assertRegex(process.stderr.readline(), rb"lock of offset 0 .* is lost.* keeps running")
+        os.kill(pid, signal.SIGTERM)
+        self.assertEqual((process.stdout.read(), process.wait(brokers.WAIT_SECONDS_MAX)), (b"finished\n", 0))
 
     def interrupt_two_commands(self):
         """Returns the process, and the pids of the commands' children."""

@@ -56,6 +56,7 @@ absl::Status ReaderSearch::AddQueues(const std::string& topic, TopicReaders* rea
   const absl::StatusOr<std::vector<client::QueueSummary>>& all = *all_queues_;
   if (!all.ok()) return MeansNoQueues(all.status()) ? absl::OkStatus() : all.status();
   for (const client::QueueSummary& queue : *all) {
+    if (queue.dead_letter_topic == topic) readers->dead_letters_of.push_back(queue.name);
     if (std::count(queue.topics.begin(), queue.topics.end(), topic) == 0) continue;
     TopicReader reader = {.name = queue.name, .is_queue = true};
     if (queue.worker_count.has_value())
