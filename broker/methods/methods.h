@@ -96,17 +96,21 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(ConfigService, GetBrokerConfig, Unary, configs, Together, kDescribeConfigs, kCluster)  \
   X(ConfigService, UpdateBrokerConfig, Unary, configs, Together, kAlterConfigs, kCluster)  \
   X(ConfigService, GetGroupConfig, Unary, configs, Together, kDescribeConfigs, kGroup)     \
+  X(ConfigService, ListConfigured, Unary, configs, Together, kDescribeConfigs, kGroup)     \
   X(ConfigService, UpdateGroupConfig, Unary, configs, Together, kAlterConfigs, kGroup)
 #define CATAMARAN_PARTITION_SERVICE(X)                                                   \
   X(PartitionService, ReassignPartitions, Unary, partitions, Together, kAlter, kCluster) \
   X(PartitionService, PlanRebalance, Unary, partitions, Together, kDescribe, kCluster)   \
   X(PartitionService, ListReplicaSizes, Unary, partitions, Together, kDescribe, kCluster)
-// Login needs no right, nor does CheckAccess about the caller itself.
+// Login needs no right, nor does CheckAccess about the caller itself. ExportPasswordHashes also
+// needs an administrator.
 #define CATAMARAN_SECURITY_SERVICE(X)                                                   \
   X(SecurityService, Login, Unary, security, Together, kDescribe, kCluster)             \
   X(SecurityService, ListUsers, Unary, security, Together, kDescribe, kCluster)         \
   X(SecurityService, UpdateUser, Unary, security, Together, kAlter, kCluster)           \
   X(SecurityService, DeleteUser, Unary, security, Together, kAlter, kCluster)           \
+  X(SecurityService, ExportPasswordHashes, Unary, security, Together, kAlter, kCluster) \
+  X(SecurityService, ImportPasswordHashes, Unary, security, Together, kAlter, kCluster) \
   X(SecurityService, ListAcls, Unary, security, Together, kDescribe, kCluster)          \
   X(SecurityService, CreateAcls, Unary, security, Together, kAlter, kCluster)           \
   X(SecurityService, DeleteAcls, Unary, security, Together, kAlter, kCluster)           \
@@ -161,7 +165,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(PeerService, StoreQueue, Unary, peers, Together, kAlter, kCluster)    \
   X(PeerService, AcquireRecords, Unary, peers, Together, kRead, kTopic)   \
   X(PeerService, SettleRecords, Unary, peers, Together, kAlter, kCluster) \
-  X(PeerService, InspectQueues, Unary, peers, Together, kAlter, kCluster)
+  X(PeerService, InspectQueues, Unary, peers, Together, kAlter, kCluster) \
+  X(PeerService, ListQueueWorkers, Unary, peers, Together, kAlter, kCluster)
 
 #define CATAMARAN_METHODS(X)       \
   CATAMARAN_PRODUCER_SERVICE(X)    \

@@ -192,6 +192,7 @@ AccessExplanation AclAuthorizer::Explain(const Caller& caller, Operation operati
   const std::string who = Shown(caller.principal);
   if (IsAmong(subject, admins_)) {
     explanation.text = Cat(who, " is an administrator, and can do everything.");
+    explanation.is_administrator = true;
     return explanation;
   }
   std::vector<const metadata::Acl*> deciding;

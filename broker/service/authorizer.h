@@ -35,6 +35,7 @@ struct AccessExplanation {
   bool enforced = false;
   std::string text;
   std::vector<metadata::Acl> acls;  // the ACLs that decide the result
+  bool is_administrator = false;
 };
 
 // Thread-safe. It's asked for every batch and every read, so it must be quick and never block.

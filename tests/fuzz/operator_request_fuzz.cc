@@ -110,6 +110,7 @@ class Fuzzed {
       &Fuzzed::Cluster<&ClusterApi::ElectLeaders>,
       &Fuzzed::Cluster<&ClusterApi::FinalizeUpgrade>,
       &Fuzzed::Cluster<&ClusterApi::DiagnoseCluster>,
+      &Fuzzed::Config<&ConfigApi::ListConfigured>,
   };
 
   SimBroker broker_{1};

@@ -185,6 +185,62 @@ void ChangeUserWithPassword(const ServiceContext& context, const Caller& caller,
   });
 }
 
+absl::StatusOr<std::vector<metadata::User>> ExportPasswordHashes(const ServiceContext& context,
+                                                                 const Caller& caller,
+                                                                 std::string_view after) {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto image, ImageFor(context, caller, Operation::kAlter));
+  absl::Status allowed;
+  if (!context.authorizer->Explain(caller, Operation::kAlter, kTheCluster).is_administrator) {
+    allowed = MakeError(Reason::kPermissionDenied,
+                        Cat(Shown(caller.principal),
+                            " isn't allowed to export the hashes of passwords. Log in as the first "
+                            "administrator, or as one of security.admins."));
+  }
+  const metadata::SecurityState::Users& all = *image->security()->users;
+  std::vector<metadata::User> users;
+  for (auto it = all.upper_bound(after);
+       allowed.ok() && it != all.end() && users.size() < kHashedUsersPerCallMax; ++it) {
+    if (!it->second.credentials.empty()) users.push_back(it->second);
+  }
+  if (Audit* const audit = context.security.audit) {
+    audit->Record(caller, {.action = "export_password_hashes",
+                           .resource = "user",
+                           .detail = Cat("users: ", users.size()),
+                           .outcome = allowed});
+  }
+  if (!allowed.ok()) return allowed;
+  return users;
+}
+
+void ImportPasswordHashes(const ServiceContext& context, const Caller& caller,
+                          const std::vector<metadata::User>& users,
+                          metadata::CommandOptions options, Reply<std::vector<std::string>> reply) {
+  const auto image = ImageFor(context, caller, Operation::kAlter);
+  if (!image.ok()) return reply(image.status());
+  const metadata::SecurityState::Users& stored = *(*image)->security()->users;
+  UpdateSecurityCommand command;
+  std::vector<std::string> changed;
+  for (const metadata::User& user : users) {
+    const auto before = stored.find(user.name);
+    if (before != stored.end() && before->second.credentials == user.credentials) continue;
+    changed.push_back(user.name);
+    // One change for each hash, since the last that is set becomes the newest.
+    const bool is_sha256 = user.newest_hash == ScramHash::kSha256;
+    for (ScramHash hash : {is_sha256 ? ScramHash::kSha512 : ScramHash::kSha256, user.newest_hash}) {
+      const auto credential = user.credentials.find(hash);
+      auto& set = command.users.emplace_back(metadata::UserChange{user.name}).credentials[hash];
+      if (credential != user.credentials.end()) set = credential->second;
+    }
+  }
+  if (changed.empty()) return reply(std::move(changed));
+  SubmitSecurity(context, caller, std::move(command), std::move(options),
+                 [names = std::move(changed),
+                  reply = std::move(reply)](const absl::StatusOr<SecurityAnswer>& answer) mutable {
+                   if (!answer.ok()) return reply(answer.status());
+                   reply(std::move(names));
+                 });
+}
+
 absl::StatusOr<std::vector<metadata::Acl>> ListAcls(const ServiceContext& context,
                                                     const Caller& caller,
                                                     const metadata::Acl& filter) {

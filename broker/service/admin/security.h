@@ -18,8 +18,9 @@ namespace catamaran::broker {
 
 inline constexpr size_t kPasswordBytesMin = 8;
 inline constexpr size_t kPasswordBytesMax = 1024;
+inline constexpr size_t kHashedUsersPerCallMax = 1'000;
 
-// UsersRef includes the users' keys, which must not appear in any answer.
+// UsersRef includes the users' keys, which only ExportPasswordHashes can put into an answer.
 using UsersRef = std::shared_ptr<const metadata::SecurityState::Users>;
 using QuotasRef = std::shared_ptr<const metadata::SecurityState::Quotas>;
 
@@ -37,6 +38,16 @@ void ChangeUsers(const ServiceContext& context, const Caller& caller,
 void ChangeUserWithPassword(const ServiceContext& context, const Caller& caller,
                             metadata::UserChange change, std::string password,
                             metadata::CommandOptions options, Reply<UsersRef> reply);
+// The users with a password whose names follow `after`, at most kHashedUsersPerCallMax. Only for
+// an administrator. Audited.
+absl::StatusOr<std::vector<metadata::User>> ExportPasswordHashes(const ServiceContext& context,
+                                                                 const Caller& caller,
+                                                                 std::string_view after);
+// Gives users these credentials and this newest hash. Needs Alter on the cluster. Replies with the
+// names of those that had others.
+void ImportPasswordHashes(const ServiceContext& context, const Caller& caller,
+                          const std::vector<metadata::User>& users,
+                          metadata::CommandOptions options, Reply<std::vector<std::string>> reply);
 
 // Sorted. Needs Describe on the cluster.
 absl::StatusOr<std::vector<metadata::Acl>> ListAcls(const ServiceContext& context,

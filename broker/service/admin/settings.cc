@@ -5,6 +5,8 @@
 #include "base/error.h"
 #include "broker/service/admin/brokers.h"
 #include "broker/service/admin/changes.h"
+#include "broker/service/rights.h"
+#include "broker/service/schemas/subject_rights.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/group_config.h"
 
@@ -54,6 +56,32 @@ void UpdateSettings(const ServiceContext& context, const Caller& caller,
         if (!answer.ok()) return reply(answer.status());
         reply(SettingsIn(context, scope, std::get<metadata::ConfigAnswer>(*answer).configs));
       });
+}
+
+absl::StatusOr<std::vector<ConfiguredName>> ListConfigured(const ServiceContext& context,
+                                                           const Caller& caller,
+                                                           const ConfiguredName& after,
+                                                           size_t count_max) {
+  const Authorizer& authorizer = *context.authorizer;
+  CATAMARAN_RETURN_IF_ERROR(CheckAdmitted(authorizer, caller));
+  const metadata::ImageRef image = context.metadata->image();
+  std::vector<ConfiguredName> names;
+  const auto& groups = image->configs().groups;
+  for (auto it = after.is_subject ? groups.end() : groups.upper_bound(after.name);
+       it != groups.end() && names.size() < count_max; ++it) {
+    if (authorizer.May(caller, Operation::kDescribeConfigs, GroupNamed(it->first))) {
+      names.push_back({false, it->first});
+    }
+  }
+  // The registry's own settings have the empty name, which no page begins with.
+  const auto& subjects = image->schemas().settings;
+  const std::string_view last = after.is_subject ? after.name : std::string_view();
+  for (auto it = subjects.upper_bound({last}); it != subjects.end() && names.size() < count_max;
+       ++it) {
+    const std::string& subject = it->first.subject;
+    if (MayReadSubject(authorizer, caller, subject)) names.push_back({true, subject});
+  }
+  return names;
 }
 
 std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& context,

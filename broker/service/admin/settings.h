@@ -34,6 +34,17 @@ void UpdateSettings(const ServiceContext& context, const Caller& caller,
                     metadata::UpdateConfigCommand command, metadata::CommandOptions options,
                     Reply<DescribedSettings> reply);
 
+// A group or a subject that has settings.
+struct ConfiguredName {
+  bool is_subject = false;
+  std::string name;
+};
+// Those after `after` whose settings the caller can read, at most `count_max`. Groups come first.
+absl::StatusOr<std::vector<ConfiguredName>> ListConfigured(const ServiceContext& context,
+                                                           const Caller& caller,
+                                                           const ConfiguredName& after,
+                                                           size_t count_max);
+
 // Returns the effective values and origins of the settings of a topic that was found for the
 // caller. Empty unless the caller can describe the topic's settings.
 std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& context,

@@ -100,6 +100,48 @@ TEST_F(SecurityServiceTest, AUserOutlastsARestartAndOnlyItsKeysAreStored) {
       "User:ANONYMOUS create_user user 'ada' (set SCRAM-SHA-256, set SCRAM-SHA-512, join ops): OK");
 }
 
+TEST_F(SecurityServiceTest, OnlyAnAdministratorExportsHashesAndEachAttemptIsAudited) {
+  Ask(api_.security, &SecurityApi::UpdateUser, "name: 'bob' password: 'correct horse'");
+  AllowAda("ALL", "CLUSTER", "");
+  audit_.lines.clear();
+  EXPECT_THAT(Ask(api_.security, &SecurityApi::ExportPasswordHashes, "", ada_),
+              HasSubstr("PERMISSION_DENIED"));
+  EXPECT_THAT(Ask(api_.security, &SecurityApi::ExportPasswordHashes, ""), HasSubstr("stored_key"));
+  EXPECT_THAT(audit_.lines, ElementsAre(testing::AllOf(HasSubstr("User:ada export_password_hashes"),
+                                                       Not(HasSubstr(": OK"))),
+                                        testing::EndsWith("(users: 1): OK")));
+}
+
+TEST_F(SecurityServiceTest, ImportedHashesReplaceAllOthersAndKeepTheirOrder) {
+  const auto hash = [](const char* mechanism, size_t bytes) {
+    const std::string key(bytes, 'k');
+    return Cat("hashes { mechanism: \"SCRAM-SHA-", mechanism, "\" iterations: 4096 salt: \"s\" ",
+               "stored_key: \"", key, "\" server_key: \"", key, "\" } ");
+  };
+  const auto bob = [](const std::string& hashes) {
+    return "users { name: \"bob\" " + hashes + "}";
+  };
+  const auto put = [&](const std::string& request) {
+    return Ask(api_.security, &SecurityApi::ImportPasswordHashes, request);
+  };
+  const auto version = [&] {
+    return broker_.metadata().image()->security()->users->at("bob").password_version;
+  };
+  for (const std::string& user : {bob(hash("256", 32) + hash("512", 64)), bob(hash("512", 64)),
+                                  bob(hash("512", 64) + hash("256", 32))}) {
+    EXPECT_EQ(put(user + " validate_only: true"), "changed: \"bob\"");
+    EXPECT_EQ(put(user), "changed: \"bob\"");
+    const MetadataRevision before = version();
+    EXPECT_EQ(put(user), "");
+    EXPECT_EQ(version(), before);
+    EXPECT_EQ(Ask(api_.security, &SecurityApi::ExportPasswordHashes, ""), user);
+  }
+  for (const std::string& invalid :
+       {std::string(), hash("1", 64), hash("256", 31), hash("256", 32) + hash("256", 32)}) {
+    EXPECT_THAT(put(bob(invalid)), HasSubstr("INVALID_ARGUMENT"));
+  }
+}
+
 TEST_F(SecurityServiceTest, AnAclAppliesWhenItsChangeIsAnswered) {
   const std::string question =
       "operation: ACL_OPERATION_DESCRIBE resource: ACL_RESOURCE_TOPIC name: 'cars'";

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "broker/front/api/handlers.h"
+#include "broker/front/api/pages.h"
 #include "broker/front/api/proto_convert.h"
 #include "broker/service/admin/settings.h"
 
@@ -80,6 +81,29 @@ void ConfigApi::GetGroupConfig(const CallContext& call, v1::GetGroupConfigReques
 void ConfigApi::UpdateGroupConfig(const CallContext& call, v1::UpdateGroupConfigRequest request,
                                   Reply<v1::UpdateGroupConfigResponse> reply) {
   EditSettings(*context_, call, {.group = request.group_id()}, request, std::move(reply));
+}
+
+void ConfigApi::ListConfigured(const CallContext& call, v1::ListConfiguredRequest request,
+                               Reply<v1::ListConfiguredResponse> reply) {
+  static constexpr size_t kNamesPerPage = 1'000;
+  // A token is 'g' or 's', and the last group or subject.
+  const std::string token = request.page_token().empty() ? "g" : request.page_token();
+  if (token[0] != 'g' && token[0] != 's') return reply(InvalidPageToken());
+  // It can pass over many names that the caller can't see.
+  context_->RunOnPool([context = context_, caller = call.caller,
+                       after = ConfiguredName{token[0] == 's', token.substr(1)},
+                       reply = std::move(reply)]() mutable {
+    const auto names = broker::ListConfigured(*context, caller, after, kNamesPerPage);
+    if (!names.ok()) return reply(names.status());
+    v1::ListConfiguredResponse response;
+    for (const ConfiguredName& each : *names) {
+      each.is_subject ? response.add_subjects(each.name) : response.add_groups(each.name);
+    }
+    if (names->size() == kNamesPerPage) {
+      response.set_next_page_token((names->back().is_subject ? 's' : 'g') + names->back().name);
+    }
+    reply(std::move(response));
+  });
 }
 
 }  // namespace catamaran::broker

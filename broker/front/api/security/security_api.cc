@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/api/handlers.h"
+#include "broker/front/api/pages.h"
 #include "broker/front/api/proto_convert.h"
 #include "broker/security/audit.h"
 #include "broker/security/authenticator.h"
@@ -64,6 +65,37 @@ void UserToProto(const metadata::User& user, v1::User* out) {
   for (const auto& [hash, credential] : user.credentials) {
     out->add_mechanisms(metadata::MechanismName(hash));
   }
+}
+
+void HashesToProto(const metadata::User& user, v1::UserPasswordHashes* out) {
+  out->set_name(user.name);
+  for (const bool is_newest : {false, true}) {
+    for (const auto& [hash, credential] : user.credentials) {
+      if ((hash == user.newest_hash) != is_newest) continue;
+      v1::PasswordHash* const each = out->add_hashes();
+      each->set_mechanism(metadata::MechanismName(hash));
+      each->set_iterations(credential.iterations);
+      each->set_salt(credential.salt);
+      each->set_stored_key(credential.stored_key);
+      each->set_server_key(credential.server_key);
+    }
+  }
+}
+
+absl::StatusOr<metadata::User> HashesFromProto(const v1::UserPasswordHashes& in) {
+  using metadata::ScramHash;
+  metadata::User user{.name = in.name()};
+  bool is_valid = !in.hashes().empty();
+  for (const v1::PasswordHash& each : in.hashes()) {
+    const bool is_sha256 = each.mechanism() == metadata::MechanismName(ScramHash::kSha256);
+    user.newest_hash = is_sha256 ? ScramHash::kSha256 : ScramHash::kSha512;
+    is_valid &= each.mechanism() == metadata::MechanismName(user.newest_hash) &&
+                !user.credentials.contains(user.newest_hash);
+    user.credentials[user.newest_hash] = {each.iterations(), each.salt(), each.stored_key(),
+                                          each.server_key()};
+  }
+  if (is_valid) return user;
+  return InvalidField("hashes", "must have one for SCRAM-SHA-256, one for SCRAM-SHA-512, or both.");
 }
 
 void QuotaToProto(const metadata::QuotaEntity& entity, const metadata::QuotaLimits& limits,
@@ -152,6 +184,44 @@ void SecurityApi::DeleteUser(const CallContext& call, v1::DeleteUserRequest requ
   ChangeUsers(*context_, call.caller, {change},
               {.request_id = request.request_id(), .caller_deadline = call.deadline},
               Translating<UsersRef>(std::move(reply), [](const UsersRef&, auto*) {}));
+}
+
+void SecurityApi::ExportPasswordHashes(const CallContext& call,
+                                       v1::ExportPasswordHashesRequest request,
+                                       Reply<v1::ExportPasswordHashesResponse> reply) {
+  const std::string& token = request.page_token();
+  if (!token.empty() && token[0] != 'a') return reply(InvalidPageToken());
+  const auto users =
+      broker::ExportPasswordHashes(*context_, call.caller, token.empty() ? token : token.substr(1));
+  if (!users.ok()) return reply(users.status());
+  v1::ExportPasswordHashesResponse response;
+  for (const metadata::User& user : *users) HashesToProto(user, response.add_users());
+  if (users->size() == kHashedUsersPerCallMax) {
+    response.set_next_page_token(PageTokenAfter(users->back().name));
+  }
+  reply(std::move(response));
+}
+
+void SecurityApi::ImportPasswordHashes(const CallContext& call,
+                                       v1::ImportPasswordHashesRequest request,
+                                       Reply<v1::ImportPasswordHashesResponse> reply) {
+  if (static_cast<size_t>(request.users_size()) > kHashedUsersPerCallMax) {
+    return reply(InvalidField("users", Cat("can have at most ", kHashedUsersPerCallMax, ".")));
+  }
+  std::vector<metadata::User> users;
+  for (const v1::UserPasswordHashes& each : request.users()) {
+    absl::StatusOr<metadata::User> user = HashesFromProto(each);
+    if (!user.ok()) return reply(user.status());
+    users.push_back(*std::move(user));
+  }
+  const auto fill = [](const std::vector<std::string>& names,
+                       v1::ImportPasswordHashesResponse* out) {
+    for (const std::string& name : names) out->add_changed(name);
+  };
+  broker::ImportPasswordHashes(
+      *context_, call.caller, users,
+      {.validate_only = request.validate_only(), .caller_deadline = call.deadline},
+      Translating<std::vector<std::string>>(std::move(reply), fill));
 }
 
 void SecurityApi::ListAcls(const CallContext& call, v1::ListAclsRequest request,

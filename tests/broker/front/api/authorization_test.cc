@@ -81,6 +81,7 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kGetBrokerConfig, "broker_id: 0"},
     {Method::kUpdateBrokerConfig, "broker_id: 0 set_configs { key: 'log.level' value: 'error' }"},
     {Method::kGetGroupConfig, "group_id: 'readers'"},
+    {Method::kListConfigured, ""},
     {Method::kUpdateGroupConfig,
      "group_id: 'readers' remove_configs: 'consumer.session.timeout.ms'"},
     {Method::kReassignPartitions, "assignments { topic: 'cars' replicas: 0 }"},
@@ -90,6 +91,8 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kListUsers, ""},
     {Method::kUpdateUser, "name: 'bob' add_groups: 'ops'"},
     {Method::kDeleteUser, "name: 'bob'"},
+    {Method::kExportPasswordHashes, ""},
+    {Method::kImportPasswordHashes, "users { name: 'bob' hashes { mechanism: 'SCRAM-SHA-256' } }"},
     {Method::kListAcls, ""},
     {Method::kCreateAcls,
      "acls { resource: ACL_RESOURCE_CLUSTER principal: 'User:bob' operation: ACL_OPERATION_ALL }"},
@@ -126,14 +129,16 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kAcquireRecords, "queue: 'readers' holder: 1 places { topic_id: $ID } records_max: 1"},
     {Method::kSettleRecords,
      "queue: 'readers' ranges { place { topic_id: $ID } end: 1 holder: 1 verdict: 1 }"},
+    {Method::kListQueueWorkers, "queues: 'readers'"},
     {Method::kInspectQueues, "inspections { queue: 'readers' place { topic_id: $ID } }"},
 };
 
 // They leave out what is denied.
-const std::set<Method> kListingMethods = {
-    Method::kListGroups,    Method::kListTopics,       Method::kGetMetadata,
-    Method::kWatchMetadata, Method::kListTransactions, Method::kGetActivity,
-    Method::kListSubjects,  Method::kListSchemas,      Method::kListQueues};
+const std::set<Method> kListingMethods = {Method::kListGroups,       Method::kListTopics,
+                                          Method::kGetMetadata,      Method::kWatchMetadata,
+                                          Method::kListTransactions, Method::kGetActivity,
+                                          Method::kListSubjects,     Method::kListSchemas,
+                                          Method::kListQueues,       Method::kListConfigured};
 // They need no right.
 const std::set<Method> kOpenMethods = {Method::kGetClusterInfo, Method::kLogin};
 
@@ -159,6 +164,9 @@ class AuthorizationTest : public testing::Test {
     ASSERT_FALSE(
         IsDenial(Ask(Method::kCommitOffsets, "group: 'readers' offsets { topic: 'cars' }")));
     Ask(Method::kRegisterSchema, "subject: 'cars-value' schema { text: '\"int\"' }");
+    Ask(Method::kUpdateSchemaSettings, "subject: 'cars-value' set { lenient: true }");
+    Ask(Method::kUpdateGroupConfig,
+        "group_id: 'readers' set_configs { key: 'consumer.session.timeout.ms' value: '50000' }");
   }
 
   void CreateWriter() {
@@ -554,7 +562,8 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
   if (info.resource == Resource::kGroup) Allow(AclOperation::kRead, AclResource::kTopic, "cars");
   if (info.method == Method::kCreateQueue) Allow(AclOperation::kRead, resource, name);
   const std::string answer = Ask(info.method, kValidRequests.at(info.method));
-  EXPECT_EQ(IsDenial(answer) || IsUnknownId(answer), !info.is_public()) << answer;
+  const bool needs_more = !info.is_public() || info.method == Method::kExportPasswordHashes;
+  EXPECT_EQ(IsDenial(answer) || IsUnknownId(answer), needs_more) << answer;
   if (kListingMethods.contains(info.method)) {
     EXPECT_THAT(answer, testing::HasSubstr(name));
   }
