@@ -17,7 +17,7 @@ readonly BUILD_PACKAGES=(
   ca-certificates ccache cmake dpkg-dev esbuild g++ help2man mold ninja-build pkg-config python3
   libabsl-dev libgrpc++-dev libprotobuf-dev libprotoc-dev libre2-dev protobuf-compiler protobuf-compiler-grpc
   libbz2-dev liblz4-dev libsnappy-dev libzstd-dev zlib1g-dev
-  libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev nlohmann-json3-dev
+  libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev libyaml-dev nlohmann-json3-dev
   libboost1.81-dev libcjose-dev libcurl4-openssl-dev libjansson-dev
   libasio-dev libcpp-httplib-dev libjemalloc-dev librocksdb-dev libssl-dev prometheus-cpp-dev
 )

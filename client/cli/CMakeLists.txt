@@ -3,7 +3,7 @@ catamaran_library(
   NAME catamaran_cli_text
   SOURCES record/deliveries.cc record/input_notes.cc record/json_splitter.cc record/latency.cc
           record/offset_expression.cc record/printed_positions.cc record/record_json.cc record/record_printer.cc
-          record/record_decoder.cc record/record_filter.cc record/record_reader.cc record/record_template.cc
+          record/record_decoder.cc record/record_reader.cc record/record_template.cc
           report/json_reader.cc standard_output.cc text.cc time_text.cc
   COLD report/broker_report.cc report/config_report.cc report/doctor_report.cc report/document.cc report/group_report.cc
        report/health_report.cc report/partition_report.cc report/quorum_report.cc report/report.cc
@@ -17,6 +17,13 @@ catamaran_library(
   DEPS catamaran_base catamaran_schema re2 OpenSSL::SSL)
 # toml++ takes long to compile.
 set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+catamaran_library(
+  NAME catamaran_cli_cluster_file
+  COLD cluster_file/calls.cc cluster_file/execute.cc cluster_file/parse.cc cluster_file/plan.cc
+       cluster_file/plan_readers.cc cluster_file/plan_schemas.cc cluster_file/plan_security.cc
+       cluster_file/plan_topics.cc cluster_file/snapshot.cc cluster_file/write.cc cluster_file/yaml_tree.cc
+  DEPS catamaran_cli_text catamaran_client yaml
+  GRPC)
 catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
@@ -35,6 +42,7 @@ catamaran_library(
        command/quorum/remove.cc command/quorum/status.cc command/quorum/transfer.cc command/session.cc
        command/settings.cc command/topic/add_partitions.cc command/topic/alter.cc command/topic/create.cc
        command/topic/delete.cc command/topic/delete_records.cc command/topic/describe.cc command/topic/list.cc
+       command/topic/readers.cc command/transaction/lookup.cc
        command/validation_advice.cc command/version.cc dev/dev_start.cc doctor/facts.cc
        command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
        command/context/delete.cc command/context/list.cc command/context/set.cc command/context/use.cc
@@ -47,7 +55,8 @@ catamaran_library(
        command/queue/alter.cc command/queue/create.cc command/queue/delete.cc command/queue/describe.cc
        command/queue/list.cc command/queue/queue_command.cc command/queue/receive.cc command/queue/redrive.cc
        command/queue/reset.cc command/reset_command.cc
-  DEPS catamaran_cli_text catamaran_client)
+       command/cluster/apply.cc command/cluster/export.cc
+  DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_compile_definitions(catamaran_cli_commands_cold PRIVATE CATAMARAN_VERSION="${PROJECT_VERSION}")

@@ -62,6 +62,8 @@ const std::vector<CommandEntry> kCommands = {
     {"cluster info", New<class ClusterInfo>},
     {"cluster doctor", New<class ClusterDoctor>},
     {"cluster health", New<class ClusterHealth>},
+    {"cluster export", New<class ClusterExport>},
+    {"cluster apply", New<class ClusterApply>},
     {"cluster finalize-upgrade", New<class ClusterFinalizeUpgrade>},
     {"completion", New<class Completion>},
     {"version", New<class Version>},

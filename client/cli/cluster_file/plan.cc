@@ -1,0 +1,52 @@
+#include "client/cli/cluster_file/plan.h"
+
+#include <algorithm>
+
+#include "client/cli/text.h"
+
+namespace catamaran::cli::cluster_file {
+
+std::string Change::What() const { return name.empty() ? kind : Cat(kind, " ", Printable(name)); }
+
+void Plan::AddDeletion(Step step) {
+  if (deletes) return steps.push_back(std::move(step));
+  kept.insert(kept.end(), step.changes.begin(), step.changes.end());
+}
+
+Edit EditOf(const Settings& now, const Settings& wanted) {
+  const auto shown = [](const std::string& value) { return value.empty() ? "\"\"" : value; };
+  Edit edit{.change = {.set = wanted}};
+  for (const auto& [name, value] : wanted) {
+    const std::string* const before = Lookup(now, name);
+    if (before != nullptr && *before == value) continue;
+    edit.details.push_back(Cat(name, ": ", before ? shown(*before) + " -> " : "", shown(value)));
+  }
+  for (const auto& [name, value] : now) {
+    if (wanted.contains(name)) continue;
+    edit.change.remove.push_back(name);
+    edit.details.push_back(Cat(name, ": ", shown(value), " -> default"));
+  }
+  return edit;
+}
+
+Edit EditOfCluster(const Model& file, const Snapshot& now, bool deletes) {
+  Settings before = now.model.settings->settings;
+  const Settings& wanted = file.settings->settings;
+  std::erase_if(before, [&](const auto& each) { return !deletes && !wanted.contains(each.first); });
+  return EditOf(before, wanted);
+}
+
+Plan MakePlan(const Model& file, const Snapshot& now, bool deletes) {
+  Plan plan{.deletes = deletes};
+  PlanSettingsAndTopics(file, now, &plan);
+  if (file.schemas) PlanSchemas(*file.schemas, *now.model.schemas, &plan);
+  PlanQueuesAndGroups(file, now, &plan);
+  if (file.offsets) PlanOffsets(file, now, &plan);
+  PlanSecurity(file, now, &plan);
+  std::stable_sort(plan.steps.begin(), plan.steps.end(), [](const Step& a, const Step& b) {
+    return std::tie(a.stage, a.round) < std::tie(b.stage, b.round);
+  });
+  return plan;
+}
+
+}  // namespace catamaran::cli::cluster_file

@@ -1,0 +1,164 @@
+// The plan for queues, the settings of groups, and offsets.
+#include <algorithm>
+
+#include "client/cli/cluster_file/plan.h"
+#include "client/cli/cluster_file/refusal.h"
+
+namespace catamaran::cli::cluster_file {
+namespace {
+
+// After the plan. 0: there is no such topic.
+int32_t PartitionsAfter(const Model& file, const Snapshot& now, const std::string& name) {
+  const Topic* const wanted = file.topics ? Lookup(*file.topics, name) : nullptr;
+  const Topic* const topic = Lookup(*now.model.topics, name);
+  return std::max(wanted ? std::max(wanted->partitions, 1) : 0, topic ? topic->partitions : 0);
+}
+
+void PlanQueue(const std::string& name, const Queue& wanted, const Model& file, const Snapshot& now,
+               Plan* plan) {
+  const Queue* const queue = Lookup(*now.model.queues, name);
+  const Scope* const group = Lookup(*now.model.groups, name);
+  // A new queue inherits what was set for its name.
+  Settings before = queue ? queue->settings : group ? group->settings : Settings();
+  std::erase_if(before, [&](const auto& each) {
+    return !IsOfQueues(each.first) || each.first == kQueueTopics ||
+           (IsSetAtCreation(each.first) && !wanted.settings.contains(each.first));
+  });
+  const Edit edit = EditOf(before, wanted.settings);
+  SetQueue action{{name, wanted.topics, wanted.settings}, queue == nullptr, edit.change.remove};
+  Change change{queue ? Change::Verb::kChange : Change::Verb::kCreate, "queue", name, edit.details};
+  std::vector<std::string>& topics = action.queue.topics;
+  const std::vector<std::string> had = queue ? queue->topics : std::vector<std::string>();
+  for (const std::string& topic : had) {
+    if (IsIn(wanted.topics, topic)) continue;
+    // The queue would forget which of the topic's records are finished.
+    (plan->deletes ? action.forgotten : topics).push_back(topic);
+    if (plan->deletes) continue;
+    plan->kept.push_back({Change::Verb::kDelete, "topic", Cat(topic, " in queue ", name)});
+  }
+  if (!std::is_permutation(had.begin(), had.end(), topics.begin(), topics.end())) {
+    change.details.insert(change.details.begin(),
+                          Cat("topics: ", queue ? Join(had, ",") + " -> " : "", Join(topics, ",")));
+  }
+  if (change.details.empty()) return;
+  std::vector<std::string> needed;
+  for (const std::string& topic : topics) {
+    if (!IsIn(had, topic)) needed.push_back(topic);
+  }
+  // The cluster creates that of a new queue.
+  const std::string* const letters = Lookup(wanted.settings, kDeadLetterTopic);
+  if (queue && letters && !letters->empty() && *letters != before[kDeadLetterTopic]) {
+    needed.push_back(*letters);
+  }
+  for (const std::string& topic : needed) {
+    if (PartitionsAfter(file, now, topic) > 0) continue;
+    plan->refusals.push_back(
+        Impossible(wanted.place.line, Cat("Queue ", Printable(name), " needs topic ", Quoted(topic),
+                                          ", which is neither in the file nor in the cluster.")));
+  }
+  std::erase_if(action.forgotten, [&](const auto& topic) { return !now.topics.contains(topic); });
+  plan->steps.push_back({Stage::kQueues, std::move(action), {std::move(change)}, wanted.place});
+}
+
+void PlanGroups(const Model& file, const Snapshot& now, Plan* plan) {
+  const auto is_queue = [&](const std::string& name) {
+    return now.model.queues->contains(name) || (file.queues && file.queues->contains(name));
+  };
+  const auto step = [&](const std::string& name, Change::Verb verb, const Scope& wanted) {
+    const Scope* const group = Lookup(*now.model.groups, name);
+    Settings before = group ? group->settings : Settings();
+    std::erase_if(before, [&](const auto& one) { return is_queue(name) && IsOfQueues(one.first); });
+    const Edit edit = EditOf(before, wanted.settings);
+    return Step{Stage::kGroups,
+                SetSettings{SetSettings::Of::kGroup, name, kNoBroker, edit.change},
+                {{verb, "settings of group", name, edit.details}},
+                wanted.place};
+  };
+  for (const auto& [name, wanted] : *file.groups) {
+    for (const auto& [setting, line] : wanted.place.settings) {
+      if (!is_queue(name) || !IsOfQueues(setting)) continue;
+      plan->refusals.push_back(Impossible(
+          line, Cat(Quoted(name), " is a queue. Move this setting to the section queues.")));
+    }
+    Step change = step(name, Change::Verb::kChange, wanted);
+    if (!change.changes[0].details.empty()) plan->steps.push_back(std::move(change));
+  }
+  for (const auto& [name, group] : *now.model.groups) {
+    if (file.groups->contains(name)) continue;
+    Step deletion = step(name, Change::Verb::kDelete, {});
+    if (!deletion.changes[0].details.empty()) plan->AddDeletion(std::move(deletion));
+  }
+}
+
+// nullopt: it's refused.
+std::optional<Offset> CheckedOffset(const Reader& reader, const client::TopicPartition& partition,
+                                    const Position& wanted, const Model& file, const Snapshot& now,
+                                    Plan* plan) {
+  const std::string name = Cat(Printable(partition.topic), "-", partition.partition.value());
+  if (partition.partition.value() >= PartitionsAfter(file, now, partition.topic)) {
+    plan->refusals.push_back(Impossible(
+        wanted.line, Cat("Partition ", name, " is neither in the file nor in the cluster.")));
+    return std::nullopt;
+  }
+  const Bounds* const known = Lookup(now.bounds, partition);
+  const Bounds bounds = known != nullptr ? *known : Bounds();
+  if (wanted.offset > bounds.end) {
+    plan->refusals.push_back(
+        Impossible(wanted.line,
+                   Cat("Offset ", wanted.offset.value(), " is past the end of ", name,
+                       ", which is ", bounds.end.value(), "."),
+                   "Apply the file without --offsets, restore the records, and then apply the "
+                   "offsets. Records that were written again can have other offsets: see "
+                   "docs/operations/backup.md."));
+    return std::nullopt;
+  }
+  return reader.is_queue ? std::max(wanted.offset, bounds.start) : wanted.offset;
+}
+
+}  // namespace
+
+void PlanQueuesAndGroups(const Model& file, const Snapshot& now, Plan* plan) {
+  if (file.groups) PlanGroups(file, now, plan);
+  if (!file.queues) return;
+  for (const auto& [name, wanted] : *file.queues) PlanQueue(name, wanted, file, now, plan);
+  for (const auto& [name, queue] : *now.model.queues) {
+    if (file.queues->contains(name)) continue;
+    plan->AddDeletion(
+        {Stage::kDeleteQueues, DeleteQueue{name}, {{Change::Verb::kDelete, "queue", name}}});
+  }
+}
+
+void PlanOffsets(const Model& file, const Snapshot& now, Plan* plan) {
+  for (const auto& [reader, positions] : *file.offsets) {
+    const Positions* const stored = Lookup(*now.model.offsets, reader);
+    const Place place{positions.begin()->second.line};
+    const bool is_in_file = file.queues && file.queues->contains(reader.name);
+    const bool goes = file.queues && plan->deletes && !is_in_file;
+    if (reader.is_queue && !is_in_file && (stored == nullptr || goes)) {
+      plan->refusals.push_back(
+          Impossible(place.line, Cat("There would be no queue ", Quoted(reader.name), ".")));
+      continue;
+    }
+    SetOffsets action{reader};
+    Change change{Change::Verb::kChange, reader.is_queue ? "offsets of queue" : "offsets of group",
+                  reader.name};
+    for (const auto& [partition, wanted] : positions) {
+      const Position* const before = stored ? Lookup(*stored, partition) : nullptr;
+      const auto is_stored = [before, &metadata = wanted.metadata](Offset offset) {
+        return before != nullptr && before->offset == offset && before->metadata == metadata;
+      };
+      if (is_stored(wanted.offset)) continue;
+      const auto offset = CheckedOffset(reader, partition, wanted, file, now, plan);
+      if (!offset.has_value() || is_stored(*offset)) continue;
+      action.positions[partition] = {*offset, wanted.metadata};
+      change.details.push_back(Cat(partition.topic, "-", partition.partition.value(), ": ",
+                                   before ? Cat(before->offset.value(), " -> ") : "",
+                                   offset->value()));
+    }
+    if (action.positions.empty()) continue;
+    if (reader.is_queue && stored) change.details.push_back("forgets attempts and dead records");
+    plan->steps.push_back({Stage::kOffsets, std::move(action), {std::move(change)}, place});
+  }
+}
+
+}  // namespace catamaran::cli::cluster_file

@@ -1,0 +1,349 @@
+#!/usr/bin/env python3
+"""`catamaran cluster export` and `cluster apply` against real brokers.
+
+cluster_file_test.py --catamaran PATH --catamarand PATH [unittest arguments]
+"""
+
+import json
+import pathlib
+import subprocess
+import sys
+import unittest
+from typing import Any
+
+import yaml
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
+import certificates
+
+PASSWORD = "a password of the tests"
+MISREAD = ["off", "1e3", "null", "0x1F", "010", "1_000", "2026-01-01", "y", ".inf", "True"]
+ODD = [*MISREAD, "~", "a: b #c", "*x", "&x", "!x", "<<", "=", "1:30", "ü '\"\\\u2028\U0001f697"]
+PLATE = 'syntax = "proto3";\n\nmessage Plate {\n  string text = 1;\n}\n'
+CAR = 'syntax = "proto3";\nimport "plate.proto";\nmessage Car { Plate plate = 1; }\n'
+
+
+class Case(unittest.TestCase):
+    def setUp(self) -> None:
+        self.directory = self.enterContext(brokers.Workspace()).directory
+        self.flags: list[str] = []
+        self.start()
+
+    def start(self, *flags: str) -> None:
+        """Later commands go to this new cluster."""
+        self.broker = self.enterContext(brokers.Broker(*flags))
+
+    def cli(self, *words: object, stdin: str = "", code: int = 0) -> str:
+        """Standard output, and standard error in `said`."""
+        done = brokers.run(self.broker.client, *self.flags, *map(str, words), stdin=stdin.encode())
+        self.said = done.stderr.decode()
+        self.assertEqual(done.returncode, code, f"{words}: {done.stdout.decode()[-2000:]} {self.said}")
+        return done.stdout.decode()
+
+    def do(self, *lines: str) -> None:
+        for line in lines:
+            self.cli(*line.split())
+
+    def export(self, *flags: str, code: int = 0) -> Any:
+        return yaml.safe_load(self.cli("cluster", "export", *flags, code=code))
+
+    def apply(self, file: Any, *flags: str, code: int = 0) -> list[str]:
+        """The changes that were made."""
+        text = file if isinstance(file, str) else yaml.safe_dump(file)
+        out = self.cli("cluster", "apply", "-", "--yes", "-o", "json", *flags, stdin=text, code=code)
+        changes = json.loads(out)["changes"] if out else []
+        return [f"{each['action']} {each['kind']} {each['name']}".strip() for each in changes if each["done"]]
+
+    def converges(self, file: Any, *flags: str) -> list[str]:
+        changes = self.apply(file, *flags)
+        self.assertEqual(self.apply(file, *flags), [])
+        return changes
+
+    def refuses(self, file: Any, why: str, *flags: str, code: int) -> None:
+        before = self.export("--offsets")
+        self.apply(file, *flags, code=code)
+        errors = [json.loads(line).get("error") for line in self.said.splitlines() if line.startswith("{")]
+        self.assertIn(why, " ".join(error["message"] for error in errors if error))
+        self.assertEqual(self.export("--offsets"), before)
+
+    def register(self, subject: str, text: str, *flags: str, kind: str = "avro") -> None:
+        self.cli("schema", "register", subject, "-", "--format", kind, *flags, stdin=text)
+
+    def restores(self) -> Any:
+        """Into a new cluster. Returns the file."""
+        text = self.cli("cluster", "export")
+        self.assertEqual(yaml.safe_load(text), json.loads(self.cli("cluster", "export", "-o", "json")))
+        self.assertEqual(self.apply(text, "--delete"), [])
+        self.start()
+        self.converges(text, "--delete")
+        self.assertEqual(self.cli("cluster", "export"), text)
+        return yaml.safe_load(text)
+
+
+class OpenClusterTest(Case):
+    def test_names_that_yaml_would_misread(self) -> None:
+        for name in MISREAD:
+            self.do(f"topic create {name}", f"queue create {name} -t {name} --no-dead-letters")
+        values = ODD[:-1]  # those in ASCII
+        for number, value in enumerate(values):
+            self.cli("topic", "create", f"t{number}", "-c", f"message.format.version={value}")
+        for name in ODD:
+            self.cli("user", "create", name, "--group", name, "--new-password-file", "-", stdin=PASSWORD)
+            self.cli("config", "set", f"group/{name}", "consumer.session.timeout.ms=50000")
+            self.register(name, '"int"')
+        self.do("acl allow off --producer-of null", "quota set --for-user 1e3 request_percentage=12.5",
+                f"config set group/{'g' * 1024} consumer.session.timeout.ms=50000")
+        file = self.restores()
+        self.assertEqual({name: queue["topics"] for name, queue in file["queues"].items()},
+                         {name: [name] for name in MISREAD})
+        self.assertEqual(file["users"], {name: {"groups": [name], "has_password": True} for name in ODD})
+        self.assertEqual(set(file["schemas"]["subjects"]), set(ODD))
+        self.assertEqual(set(file["groups"]), {*ODD, "g" * 1024})
+        self.assertEqual([file["topics"][f"t{n}"]["settings"]["message.format.version"] for n in range(len(values))],
+                         values)
+        self.assertEqual({(acl["principal"], acl["name"]) for acl in file["acls"]}, {("User:off", "null")})
+        self.assertEqual(file["quotas"], [{"user": "1e3", "request_percentage": 12.5}])
+        self.assertEqual(self.converges("topics:\n  no:\n  1e4:\n"), ["create topic 1e4", "create topic no"])
+
+    def test_schemas_keep_their_ids_and_settings_their_effect(self) -> None:
+        self.register("plate", PLATE, kind="protobuf")
+        self.register("cars-value", CAR, "--reference", "plate.proto=plate", kind="protobuf")
+        self.register("again", '"int"')
+        self.do("schema delete again --yes")
+        self.register("again", '"int"')
+        self.register("spaces", '{"type": "string"} \r\n\n', kind="json")
+        self.register("gone", '"long"')
+        self.do("schema delete gone --yes", "schema delete gone --permanent --yes",
+                "schema settings plate --mode READONLY", "schema settings unused --compatibility FULL",
+                "schema settings --mode READONLY_OVERRIDE",
+                "topic create cars -p 3 -c schema.validation.value=full", "queue create jobs -t cars --attempts 2",
+                "config set cluster topic.durability=async", "config set broker/1 log.level=warning",
+                "quota set --for-user * producer_byte_rate=1MB")
+        file = self.restores()
+        self.assertEqual(file["schemas"]["subjects"]["unused"], {"settings": {"compatibility": "FULL"}})
+        self.assertEqual(self.cli("config", "get", "topic/cars", "durability"), "sync\n")
+        self.cli("produce", "cars", "--value-schema-id", 2, stdin='{"plate": {"text": "A"}}')
+        self.do("schema settings --mode READWRITE")
+        self.register("new", '"float"')
+        self.assertEqual(self.export()["schemas"]["subjects"]["new"]["versions"][0]["id"], 6)
+        file["schemas"]["subjects"]["again"]["versions"][1]["text"] = '"long"'
+        self.refuses(file, "The id 3 belongs to another schema", code=4)
+        self.assertIn("delete version 1 of plate", self.converges("schemas: {}", "--delete"))
+
+    def test_errors_name_their_line_and_change_nothing(self) -> None:
+        self.do("topic create cars -p 2")
+        schema = "schemas:\n  subjects:\n    s:\n      versions:\n        - {version: 1, id: 1, format: AVRO, text: "
+        for text, why, code in [
+                ("topic: {}", 'Line 1: "topic" isn\'t a valid key here. Did you mean topics?', 2),
+                ("topics:\n  a:\n    partitons: 1", 'Line 3: "partitons"', 2),
+                ("topics:\n  a:\n  a:", 'Line 3: The key "a" is already in line 2', 2),
+                ("topics:\n  a:\n    partitions: many", 'Line 3: "many" isn\'t a valid value', 2),
+                ("topics: [a]", 'Line 1: "topics" must have keys', 2),
+                ("topics:\n", 'Line 1: "topics" has no value', 2),
+                ("topics:\n  a: &x {}\n  b: *x", "Line 3: Aliases", 2),
+                ("topics:\n\ta:", "Line 2: This isn't valid YAML", 2),
+                ("topics: {}\n---\nacls: []", "Line 2: A second document", 2),
+                ("acls: " + "[" * 100_000, "Line 1: A file can have 16 levels", 2),
+                ("", "The file is empty", 2),
+                ("format: 2\nnew: 1", "Line 1: This version reads only format 1", 2),
+                ("acls:\n  - {principal: ada, operation: read, resource: cluster}", 'Line 2: "ada"', 2),
+                ("topics:\n  a:\n  b:\n    settings:\n      retention.sm: 1", "Line 5: topic b", 2),
+                ("topics:\n  a:\nsettings:\n  log.level: loud", "Line 4: settings", 2),
+                ("queues:\n  q:\n    topics: [cars]\n    settings:\n      share.order: key", "Line 5: queue q", 2),
+                ("topics:\n  a:\n" + schema + "nothing}", "Line 7: schema", 2),
+                ("topics:\n  a:\n  cars:\n    partitions: 1", "Line 3: Topic cars has 2 partitions", 4),
+                ("topics:\n  a:\n  cars:\n    replication_factor: 3", "Line 3: Topic cars has the replication", 4),
+                ("topics:\n  a:\n  b:\n    replication_factor: 3", "Line 3: topic b", 1),
+                ("topics:\n  a:\nqueues:\n  q:\n    topics: [b]", 'Line 4: Queue q needs topic "b"', 4)]:
+            with self.subTest(why):
+                self.refuses(text, why, code=code)
+        self.cli("cluster", "apply", "/dev/zero", code=2)
+        self.assertIn("134217728", self.said.replace(",", ""))
+        self.assertEqual(self.converges("\ufefftopics:\r\n  a:\r\n    partitions: 2\r\n"), ["create topic a"])
+
+    def test_it_asks_and_deletes_only_with_a_flag(self) -> None:
+        self.do("topic create cars", "topic create old", "queue create jobs -t cars", "acl allow ada --producer-of x")
+        file = self.directory / "file.yaml"
+        file.write_text("topics:\n  cars: {partitions: 2}\n")
+        self.assertIn("~ topic cars (partitions: 1 -> 2", self.cli("cluster", "apply", file, code=2))
+        self.assertIn("--yes", self.said)
+        self.assertIn("- topic old", self.cli("cluster", "apply", file, "--delete", "--dry-run"))
+        self.assertEqual(self.converges(file.read_text()), ["change topic cars"])
+        self.assertIn("kept without --delete: topic old.", self.said)
+        self.assertEqual(self.converges(file.read_text(), "--delete"), ["delete topic old"])
+        self.assertNotEqual(self.export()["acls"], [])
+        self.assertEqual(self.converges("topics: {}\nqueues: {}", "--delete"),
+                         ["delete queue jobs", "delete topic cars", "delete topic dlq.jobs"])
+
+    def test_a_queue_with_defaults_and_other_topics(self) -> None:
+        file = {"topics": {"a": {}, "b": {}}, "queues": {"q": {"topics": ["a"]}}}
+        self.converges(file, "--delete")
+        self.cli("produce", "a", stdin="job")
+        self.do("queue receive q --num 1")
+        file["queues"] = {"q": {"topics": ["b"]}}
+        for flags, topics in ([], ["a", "b"]), (["--delete"], ["b"]):
+            self.assertEqual(self.converges(file, *flags), ["change queue q"])
+            self.assertEqual(sorted(each["topic"] for each in self.export("--offsets")["offsets"]), topics)
+
+    def test_a_change_that_deletes_records_needs_a_flag(self) -> None:
+        def file(own: dict[str, str], cluster: dict[str, str] | None = None) -> Any:
+            return {"topics": {"cars": {"settings": own}}, "settings": cluster or {}}
+
+        month = {"retention.ms": "30d"}
+        self.converges(file(month))
+        for own in ({"retention.ms": "29d"}, {}, month | {"retention.bytes": "1GB"},
+                    month | {"cleanup.policy": "compact"}):
+            self.refuses(file(own), "can delete records", code=4)
+        self.refuses({"settings": {"topic.retention.bytes": "1GB"}}, "can delete records", code=4)
+        # At no moment does the topic have the shorter one.
+        self.assertEqual(self.converges(file({}, {"topic.retention.ms": "-1"})),
+                         ["change settings", "change topic cars"])
+        self.assertEqual(self.converges(file({"retention.ms": "-1"}, {"topic.retention.ms": "1h"})),
+                         ["change topic cars", "change settings"])
+        self.assertEqual(self.converges(file(month), "--delete-records"), ["change topic cars"])
+        self.assertEqual(self.converges(file(month), "--delete"), ["change settings"])
+
+    def test_offsets(self) -> None:
+        self.do("topic create cars", "queue create jobs -t cars")
+        self.cli("produce", "cars", stdin="1\n2\n3\n")
+        self.do("queue reset jobs --to-offset 2 --yes", "group reset-offsets billing --topic cars --to-offset 3 --yes")
+        self.assertNotIn("offsets", self.export())
+        file = self.export("--offsets")
+        self.start()
+        self.refuses(file, "Offset 3 is past the end of cars-0, which is 0", "--offsets", code=4)
+        self.assertNotIn("change offsets of queue jobs", self.apply(file))
+        self.assertIn("without --offsets", self.said)
+        self.cli("produce", "cars", stdin="1\n2\n3\n")
+        self.assertEqual(len(self.converges(file, "--offsets")), 2)
+        self.assertEqual(self.export("--offsets"), file)
+        self.assertEqual(self.cli("queue", "receive", "jobs", "--num", 1), "3\n")
+        for kind, name, words, why in (("group", "billing", "consume cars --group billing", "has members"),
+                                       ("queue", "jobs", "queue receive jobs", "has workers")):
+            with subprocess.Popen([brokers.CATAMARAN, "-q", *words.split()], stdout=subprocess.PIPE,
+                                  env=brokers.environment(self.broker.client)) as reader:
+                try:
+                    assert reader.stdout
+                    self.cli("produce", "cars", stdin="more")
+                    reader.stdout.readline()
+                    self.apply({"offsets": [{kind: name, "topic": "cars", "partition": 0, "offset": 0}]},
+                               "--offsets", code=4)
+                    self.assertIn(why, self.said)
+                finally:
+                    reader.kill()
+
+    def test_it_stops_at_a_failure_says_what_was_done_and_resumes(self) -> None:
+        queue = {"topics": ["cars"], "settings": {"errors.deadletterqueue.topic.name": "letters"}}
+        file: Any = {"topics": {"cars": {}, "letters": {}}, "quotas": [{"user": "ada", "producer_byte_rate": "1MB"}],
+                     "queues": {"q": queue}}
+        self.assertEqual(self.apply(file, code=8), ["create topic cars", "create topic letters"])
+        self.assertIn("doesn't take dead letters", self.said)
+        file["topics"]["letters"] = {"settings": {"errors.deadletterqueue.group.enable": True}}
+        self.assertEqual(self.converges(file), ["change topic letters", "create queue q", "create quota {user: ada}"])
+
+    def test_more_names_than_a_page_has(self) -> None:
+        names = [f"n{number}" for number in range(1001)]
+        hashes = [{"mechanism": "SCRAM-SHA-256", "iterations": 4096, "salt": "cw==", "stored_key": "A" * 43 + "=",
+                   "server_key": "A" * 43 + "="}]
+        file = {"groups": {name: {"settings": {"consumer.session.timeout.ms": 50000}} for name in names},
+                "schemas": {"subjects": {name: {"settings": {"normalize": True}} for name in names}},
+                "users": {name: {"has_password": True, "password_hashes": hashes} for name in names},
+                "acls": [{"principal": f"User:{name}", "effect": "allow", "operation": "describe",
+                          "resource": "cluster"} for name in sorted(names)]}
+        self.start("--security.admins=User:ANONYMOUS")
+        self.apply(json.dumps(file), "--password-hashes")
+        path = self.directory / "all.json"
+        self.cli("cluster", "export", "--password-hashes", "--file", path, "-o", "json")
+        exported = json.loads(path.read_text())
+        self.assertEqual({section: exported[section] for section in file}, file)
+
+
+class ClosedClusterTest(Case):
+    def start(self, *flags: str) -> None:
+        self.authority = certificates.Authority(self.enterContext(brokers.Workspace()).directory)
+        (self.directory / "password").write_text(PASSWORD)
+        self.audit = self.enterContext(brokers.Workspace()).directory / "audit.log"
+        super().start(*self.authority.issue("broker", names=certificates.BROKER_NAMES).flags(), "--tls.client=required",
+                      "--security.login=required", "--security.permissions=enforce", f"--audit.file={self.audit}",
+                      f"--security.admin_password_file={self.directory}/password")
+        self.log_in("admin")
+
+    def log_in(self, user: str, file: str = "password") -> None:
+        self.flags = [f"--tls-ca={self.authority.certificate}", f"--user={user}",
+                      f"--password-file={self.directory / file}"]
+
+    def add_ada(self, *rights: tuple[str, str]) -> list[Any]:
+        self.do(f"user create ada --new-password-file {self.directory}/password")
+        acls = [{"principal": "User:ada", "operation": operation, "resource": resource}
+                | ({} if resource == "cluster" else {"name": "*"}) for operation, resource in rights]
+        self.apply({"acls": acls})
+        return acls
+
+    def test_hashes_of_passwords(self) -> None:
+        self.add_ada(("all", "cluster"))
+        path = self.directory / "cluster.yaml"
+        path.write_text("readable")
+        self.assertEqual(self.export()["users"], {"ada": {"has_password": True}})
+        self.cli("cluster", "export", "--password-hashes", code=2)
+        self.cli("cluster", "export", "--password-hashes", "--file", "/dev/stdout", code=2)
+        self.log_in("ada")
+        (self.directory / "token").write_text(self.cli("token"))
+        self.cli("cluster", "export", "--password-hashes", "--file", path, code=5)
+        self.assertEqual(path.read_text(), "readable")
+        self.log_in("admin")
+        self.cli("cluster", "export", "--password-hashes", "--file", path)
+        self.assertEqual(path.stat().st_mode & 0o777, 0o600)
+        brokers.wait_for("the audit log", lambda: [
+            (line["principal"], line["outcome"]) for line in brokers.json_lines(self.audit.read_text())
+            if line["action"] == "export_password_hashes"] == [("User:ada", "denied"), ("User:admin", "ok")])
+        keys = yaml.safe_load(path.read_text())["users"]["ada"]["password_hashes"][-1]
+        for key in ("stored_key", "server_key"):
+            (self.directory / "key").write_text(keys[key])
+            self.log_in("ada", "key")
+            self.cli("whoami", code=5)
+
+        self.start()
+        self.converges(path.read_text())
+        self.log_in("ada")
+        self.cli("whoami", code=5)
+        self.log_in("admin")
+        self.assertEqual(self.converges(path.read_text(), "--password-hashes"), ["change user ada"])
+        self.log_in("ada")
+        self.cli("whoami")
+        self.flags = [f"--tls-ca={self.authority.certificate}", f"--token-file={self.directory}/token"]
+        self.cli("whoami", code=5)
+
+    def test_an_export_that_might_lack_something_says_so(self) -> None:
+        self.do("topic create cars", "topic create secret")
+        acls = self.add_ada(("all", "cluster"), ("all", "topic"), ("all", "group"))
+        self.log_in("ada")
+        self.assertNotIn("incomplete", self.export())
+        denial = {"principal": "User:*", "effect": "deny", "operation": "describe-configs", "resource": "topic",
+                  "name": "secret"}
+        self.apply({"acls": [*acls, denial]})
+        file = self.export(code=8)
+        self.assertIn("Incomplete", self.said)
+        self.assertEqual(list(file["topics"]), ["cars"])
+        self.log_in("admin")
+        self.refuses(file, "what the export couldn't see", "--delete", code=2)
+        self.apply({"acls": acls[1:]}, "--delete")
+        self.log_in("ada")
+        file = self.export(code=8)
+        self.assertNotIn("users", file)
+        self.assertIn("User:ada isn't allowed to read the section users.", file["incomplete"])
+        self.assertEqual(self.converges("topics:\n  bikes:\n"), ["create topic bikes"])
+
+    def test_the_caller_isnt_locked_out_midway(self) -> None:
+        self.do("topic create old")
+        self.add_ada(("all", "cluster"), ("all", "topic"), ("all", "group"))
+        self.log_in("ada")
+        file = {"acls": [], "topics": {"new": {}}, "quotas": [{"user": "bob", "producer_byte_rate": 1}]}
+        self.refuses(file | {"users": {}}, "Several changes might end your own access", "--delete", code=4)
+        changes = self.apply(file | {"users": {"ada": {}, "bob": {"groups": ["ops"]}}}, "--delete")
+        self.assertEqual(len(changes), 7)
+        self.assertIn("resource: cluster", changes[-1])
+        self.cli("user", "list", code=5)
+
+
+if __name__ == "__main__":
+    brokers.main()
