@@ -111,6 +111,7 @@ catamaran_node_part(
   catamaran_service_admin COLD
   service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc service/admin/cluster_tally.cc
   service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc service/admin/loss_findings.cc
+  service/admin/work_findings.cc
   service/admin/other_brokers.cc service/admin/partition_findings.cc service/admin/partitions.cc
   service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc)
 catamaran_node_part(
@@ -123,7 +124,7 @@ catamaran_node_part(
   catamaran_queue_service HOT
   queue/service/acquirer.cc queue/service/leader_turns.cc queue/service/manager.cc queue/service/peer_calls.cc
   queue/service/pull.cc queue/service/queues.cc queue/service/receipt.cc queue/service/receive_session.cc
-  queue/service/routes.cc queue/service/settlements.cc)
+  queue/service/routes.cc queue/service/settlements.cc queue/service/worker_list.cc)
 catamaran_node_part(
   catamaran_queue_admin COLD
   queue/service/admin.cc queue/service/author.cc queue/service/creation.cc queue/service/inspection.cc

@@ -475,7 +475,8 @@ type TopicActivity struct {
 	// Offsets from the log start to the high watermark of each partition. With compaction or
 	// transactions, there are fewer records than that.
 	RecordCount int64 `protobuf:"varint,8,opt,name=record_count,json=recordCount,proto3" json:"record_count,omitempty"`
-	// The rate at which the high watermarks rise.
+	// The rate at which the high watermarks rise. It counts offsets, so also the markers of
+	// transactions, and aborted records.
 	RecordsPerSecond *float64 `protobuf:"fixed64,9,opt,name=records_per_second,json=recordsPerSecond,proto3,oneof" json:"records_per_second,omitempty"`
 	// Whether the cluster itself created and uses the topic.
 	Internal      bool `protobuf:"varint,10,opt,name=internal,proto3" json:"internal,omitempty"`

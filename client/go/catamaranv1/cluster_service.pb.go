@@ -86,7 +86,8 @@ type ClusterHealthStatus int32
 const (
 	// Not known.
 	ClusterHealthStatus_CLUSTER_HEALTH_STATUS_UNSPECIFIED ClusterHealthStatus = 0
-	// There are no problems, only findings for information, if any.
+	// The cluster has no problems. There can be findings for information, and warnings about the work
+	// of applications (HEALTH_FINDING_KIND_QUEUE_HELD_UP).
 	ClusterHealthStatus_CLUSTER_HEALTH_STATUS_HEALTHY ClusterHealthStatus = 1
 	// Everything works, but another failure might not be tolerated. The most severe finding is a
 	// warning.
@@ -273,6 +274,13 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_SECURITY_OPTIONAL HealthFindingKind = 30
 	// A principal has used up one of its budgets.
 	HealthFindingKind_HEALTH_FINDING_KIND_BUDGET_REACHED HealthFindingKind = 31
+	// Queues whose work is held up (QueueSummary.held_up). This and the next two kinds are about the
+	// work of applications: they are warnings, but don't change the cluster's status.
+	HealthFindingKind_HEALTH_FINDING_KIND_QUEUE_HELD_UP HealthFindingKind = 32
+	// Queues with dead records that can be redriven.
+	HealthFindingKind_HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS HealthFindingKind = 33
+	// Transactions that are open for more than a minute, and hold up readers.
+	HealthFindingKind_HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG HealthFindingKind = 34
 )
 
 // Enum value maps for HealthFindingKind.
@@ -310,6 +318,9 @@ var (
 		29: "HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK",
 		30: "HEALTH_FINDING_KIND_SECURITY_OPTIONAL",
 		31: "HEALTH_FINDING_KIND_BUDGET_REACHED",
+		32: "HEALTH_FINDING_KIND_QUEUE_HELD_UP",
+		33: "HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS",
+		34: "HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -344,6 +355,9 @@ var (
 		"HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK":          29,
 		"HEALTH_FINDING_KIND_SECURITY_OPTIONAL":           30,
 		"HEALTH_FINDING_KIND_BUDGET_REACHED":              31,
+		"HEALTH_FINDING_KIND_QUEUE_HELD_UP":               32,
+		"HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS":      33,
+		"HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG":       34,
 	}
 )
 
@@ -2759,8 +2773,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xf2\n" +
-	"\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xf8\v\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2794,7 +2807,10 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"$HEALTH_FINDING_KIND_LISTENER_MISSING\x10\x1c\x12*\n" +
 	"&HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK\x10\x1d\x12)\n" +
 	"%HEALTH_FINDING_KIND_SECURITY_OPTIONAL\x10\x1e\x12&\n" +
-	"\"HEALTH_FINDING_KIND_BUDGET_REACHED\x10\x1f*\xa3\x01\n" +
+	"\"HEALTH_FINDING_KIND_BUDGET_REACHED\x10\x1f\x12%\n" +
+	"!HEALTH_FINDING_KIND_QUEUE_HELD_UP\x10 \x12.\n" +
+	"*HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS\x10!\x12-\n" +
+	")HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG\x10\"*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -845,6 +845,116 @@ func (x *UpdateGroupConfigResponse) GetConfig() *ConfigDescription {
 	return nil
 }
 
+// One page of the names that have settings.
+type ListConfiguredRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the previous response.
+	PageToken     string `protobuf:"bytes,1,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListConfiguredRequest) Reset() {
+	*x = ListConfiguredRequest{}
+	mi := &file_catamaran_v1_config_service_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListConfiguredRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListConfiguredRequest) ProtoMessage() {}
+
+func (x *ListConfiguredRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_config_service_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListConfiguredRequest.ProtoReflect.Descriptor instead.
+func (*ListConfiguredRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_config_service_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ListConfiguredRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// At most 1,000 names. All groups come before the first subject.
+type ListConfiguredResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Consumer groups and queues, sorted.
+	Groups []string `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	// Subjects of the schema registry, sorted.
+	Subjects []string `protobuf:"bytes,2,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListConfiguredResponse) Reset() {
+	*x = ListConfiguredResponse{}
+	mi := &file_catamaran_v1_config_service_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListConfiguredResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListConfiguredResponse) ProtoMessage() {}
+
+func (x *ListConfiguredResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_config_service_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListConfiguredResponse.ProtoReflect.Descriptor instead.
+func (*ListConfiguredResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_config_service_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ListConfiguredResponse) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *ListConfiguredResponse) GetSubjects() []string {
+	if x != nil {
+		return x.Subjects
+	}
+	return nil
+}
+
+func (x *ListConfiguredResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
 var File_catamaran_v1_config_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_config_service_proto_rawDesc = "" +
@@ -918,14 +1028,22 @@ const file_catamaran_v1_config_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x13\n" +
 	"\x11_expected_version\"T\n" +
 	"\x19UpdateGroupConfigResponse\x127\n" +
-	"\x06config\x18\x01 \x01(\v2\x1f.catamaran.v1.ConfigDescriptionR\x06config2\xf9\x04\n" +
+	"\x06config\x18\x01 \x01(\v2\x1f.catamaran.v1.ConfigDescriptionR\x06config\"6\n" +
+	"\x15ListConfiguredRequest\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x01 \x01(\tR\tpageToken\"t\n" +
+	"\x16ListConfiguredResponse\x12\x16\n" +
+	"\x06groups\x18\x01 \x03(\tR\x06groups\x12\x1a\n" +
+	"\bsubjects\x18\x02 \x03(\tR\bsubjects\x12&\n" +
+	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken2\xdb\x05\n" +
 	"\rConfigService\x12f\n" +
 	"\x10GetClusterConfig\x12%.catamaran.v1.GetClusterConfigRequest\x1a&.catamaran.v1.GetClusterConfigResponse\"\x03\x90\x02\x01\x12j\n" +
 	"\x13UpdateClusterConfig\x12(.catamaran.v1.UpdateClusterConfigRequest\x1a).catamaran.v1.UpdateClusterConfigResponse\x12c\n" +
 	"\x0fGetBrokerConfig\x12$.catamaran.v1.GetBrokerConfigRequest\x1a%.catamaran.v1.GetBrokerConfigResponse\"\x03\x90\x02\x01\x12g\n" +
 	"\x12UpdateBrokerConfig\x12'.catamaran.v1.UpdateBrokerConfigRequest\x1a(.catamaran.v1.UpdateBrokerConfigResponse\x12`\n" +
 	"\x0eGetGroupConfig\x12#.catamaran.v1.GetGroupConfigRequest\x1a$.catamaran.v1.GetGroupConfigResponse\"\x03\x90\x02\x01\x12d\n" +
-	"\x11UpdateGroupConfig\x12&.catamaran.v1.UpdateGroupConfigRequest\x1a'.catamaran.v1.UpdateGroupConfigResponseBW\n" +
+	"\x11UpdateGroupConfig\x12&.catamaran.v1.UpdateGroupConfigRequest\x1a'.catamaran.v1.UpdateGroupConfigResponse\x12`\n" +
+	"\x0eListConfigured\x12#.catamaran.v1.ListConfiguredRequest\x1a$.catamaran.v1.ListConfiguredResponse\"\x03\x90\x02\x01BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (
@@ -940,7 +1058,7 @@ func file_catamaran_v1_config_service_proto_rawDescGZIP() []byte {
 	return file_catamaran_v1_config_service_proto_rawDescData
 }
 
-var file_catamaran_v1_config_service_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_catamaran_v1_config_service_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_catamaran_v1_config_service_proto_goTypes = []any{
 	(*ConfigSetting)(nil),               // 0: catamaran.v1.ConfigSetting
 	(*ConfigDescription)(nil),           // 1: catamaran.v1.ConfigDescription
@@ -956,22 +1074,24 @@ var file_catamaran_v1_config_service_proto_goTypes = []any{
 	(*GetGroupConfigResponse)(nil),      // 11: catamaran.v1.GetGroupConfigResponse
 	(*UpdateGroupConfigRequest)(nil),    // 12: catamaran.v1.UpdateGroupConfigRequest
 	(*UpdateGroupConfigResponse)(nil),   // 13: catamaran.v1.UpdateGroupConfigResponse
-	nil,                                 // 14: catamaran.v1.UpdateClusterConfigRequest.SetConfigsEntry
-	nil,                                 // 15: catamaran.v1.UpdateBrokerConfigRequest.SetConfigsEntry
-	nil,                                 // 16: catamaran.v1.UpdateGroupConfigRequest.SetConfigsEntry
-	(ConfigOrigin)(0),                   // 17: catamaran.v1.ConfigOrigin
+	(*ListConfiguredRequest)(nil),       // 14: catamaran.v1.ListConfiguredRequest
+	(*ListConfiguredResponse)(nil),      // 15: catamaran.v1.ListConfiguredResponse
+	nil,                                 // 16: catamaran.v1.UpdateClusterConfigRequest.SetConfigsEntry
+	nil,                                 // 17: catamaran.v1.UpdateBrokerConfigRequest.SetConfigsEntry
+	nil,                                 // 18: catamaran.v1.UpdateGroupConfigRequest.SetConfigsEntry
+	(ConfigOrigin)(0),                   // 19: catamaran.v1.ConfigOrigin
 }
 var file_catamaran_v1_config_service_proto_depIdxs = []int32{
-	17, // 0: catamaran.v1.ConfigSetting.origin:type_name -> catamaran.v1.ConfigOrigin
+	19, // 0: catamaran.v1.ConfigSetting.origin:type_name -> catamaran.v1.ConfigOrigin
 	0,  // 1: catamaran.v1.ConfigDescription.settings:type_name -> catamaran.v1.ConfigSetting
 	1,  // 2: catamaran.v1.GetClusterConfigResponse.config:type_name -> catamaran.v1.ConfigDescription
-	14, // 3: catamaran.v1.UpdateClusterConfigRequest.set_configs:type_name -> catamaran.v1.UpdateClusterConfigRequest.SetConfigsEntry
+	16, // 3: catamaran.v1.UpdateClusterConfigRequest.set_configs:type_name -> catamaran.v1.UpdateClusterConfigRequest.SetConfigsEntry
 	1,  // 4: catamaran.v1.UpdateClusterConfigResponse.config:type_name -> catamaran.v1.ConfigDescription
 	1,  // 5: catamaran.v1.GetBrokerConfigResponse.config:type_name -> catamaran.v1.ConfigDescription
-	15, // 6: catamaran.v1.UpdateBrokerConfigRequest.set_configs:type_name -> catamaran.v1.UpdateBrokerConfigRequest.SetConfigsEntry
+	17, // 6: catamaran.v1.UpdateBrokerConfigRequest.set_configs:type_name -> catamaran.v1.UpdateBrokerConfigRequest.SetConfigsEntry
 	1,  // 7: catamaran.v1.UpdateBrokerConfigResponse.config:type_name -> catamaran.v1.ConfigDescription
 	1,  // 8: catamaran.v1.GetGroupConfigResponse.config:type_name -> catamaran.v1.ConfigDescription
-	16, // 9: catamaran.v1.UpdateGroupConfigRequest.set_configs:type_name -> catamaran.v1.UpdateGroupConfigRequest.SetConfigsEntry
+	18, // 9: catamaran.v1.UpdateGroupConfigRequest.set_configs:type_name -> catamaran.v1.UpdateGroupConfigRequest.SetConfigsEntry
 	1,  // 10: catamaran.v1.UpdateGroupConfigResponse.config:type_name -> catamaran.v1.ConfigDescription
 	2,  // 11: catamaran.v1.ConfigService.GetClusterConfig:input_type -> catamaran.v1.GetClusterConfigRequest
 	4,  // 12: catamaran.v1.ConfigService.UpdateClusterConfig:input_type -> catamaran.v1.UpdateClusterConfigRequest
@@ -979,14 +1099,16 @@ var file_catamaran_v1_config_service_proto_depIdxs = []int32{
 	8,  // 14: catamaran.v1.ConfigService.UpdateBrokerConfig:input_type -> catamaran.v1.UpdateBrokerConfigRequest
 	10, // 15: catamaran.v1.ConfigService.GetGroupConfig:input_type -> catamaran.v1.GetGroupConfigRequest
 	12, // 16: catamaran.v1.ConfigService.UpdateGroupConfig:input_type -> catamaran.v1.UpdateGroupConfigRequest
-	3,  // 17: catamaran.v1.ConfigService.GetClusterConfig:output_type -> catamaran.v1.GetClusterConfigResponse
-	5,  // 18: catamaran.v1.ConfigService.UpdateClusterConfig:output_type -> catamaran.v1.UpdateClusterConfigResponse
-	7,  // 19: catamaran.v1.ConfigService.GetBrokerConfig:output_type -> catamaran.v1.GetBrokerConfigResponse
-	9,  // 20: catamaran.v1.ConfigService.UpdateBrokerConfig:output_type -> catamaran.v1.UpdateBrokerConfigResponse
-	11, // 21: catamaran.v1.ConfigService.GetGroupConfig:output_type -> catamaran.v1.GetGroupConfigResponse
-	13, // 22: catamaran.v1.ConfigService.UpdateGroupConfig:output_type -> catamaran.v1.UpdateGroupConfigResponse
-	17, // [17:23] is the sub-list for method output_type
-	11, // [11:17] is the sub-list for method input_type
+	14, // 17: catamaran.v1.ConfigService.ListConfigured:input_type -> catamaran.v1.ListConfiguredRequest
+	3,  // 18: catamaran.v1.ConfigService.GetClusterConfig:output_type -> catamaran.v1.GetClusterConfigResponse
+	5,  // 19: catamaran.v1.ConfigService.UpdateClusterConfig:output_type -> catamaran.v1.UpdateClusterConfigResponse
+	7,  // 20: catamaran.v1.ConfigService.GetBrokerConfig:output_type -> catamaran.v1.GetBrokerConfigResponse
+	9,  // 21: catamaran.v1.ConfigService.UpdateBrokerConfig:output_type -> catamaran.v1.UpdateBrokerConfigResponse
+	11, // 22: catamaran.v1.ConfigService.GetGroupConfig:output_type -> catamaran.v1.GetGroupConfigResponse
+	13, // 23: catamaran.v1.ConfigService.UpdateGroupConfig:output_type -> catamaran.v1.UpdateGroupConfigResponse
+	15, // 24: catamaran.v1.ConfigService.ListConfigured:output_type -> catamaran.v1.ListConfiguredResponse
+	18, // [18:25] is the sub-list for method output_type
+	11, // [11:18] is the sub-list for method input_type
 	11, // [11:11] is the sub-list for extension type_name
 	11, // [11:11] is the sub-list for extension extendee
 	0,  // [0:11] is the sub-list for field type_name
@@ -1010,7 +1132,7 @@ func file_catamaran_v1_config_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_config_service_proto_rawDesc), len(file_catamaran_v1_config_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,6 +27,7 @@ const (
 	ConfigService_UpdateBrokerConfig_FullMethodName  = "/catamaran.v1.ConfigService/UpdateBrokerConfig"
 	ConfigService_GetGroupConfig_FullMethodName      = "/catamaran.v1.ConfigService/GetGroupConfig"
 	ConfigService_UpdateGroupConfig_FullMethodName   = "/catamaran.v1.ConfigService/UpdateGroupConfig"
+	ConfigService_ListConfigured_FullMethodName      = "/catamaran.v1.ConfigService/ListConfigured"
 )
 
 // ConfigServiceClient is the client API for ConfigService service.
@@ -54,6 +55,9 @@ type ConfigServiceClient interface {
 	// Changes the settings of a consumer group. They stay when the group is deleted. If one change is
 	// invalid, nothing changes.
 	UpdateGroupConfig(ctx context.Context, in *UpdateGroupConfigRequest, opts ...grpc.CallOption) (*UpdateGroupConfigResponse, error)
+	// The groups and the subjects that have settings, also those that other lists leave out since
+	// they have no members, offsets or versions. Only those whose settings the caller can read.
+	ListConfigured(ctx context.Context, in *ListConfiguredRequest, opts ...grpc.CallOption) (*ListConfiguredResponse, error)
 }
 
 type configServiceClient struct {
@@ -124,6 +128,16 @@ func (c *configServiceClient) UpdateGroupConfig(ctx context.Context, in *UpdateG
 	return out, nil
 }
 
+func (c *configServiceClient) ListConfigured(ctx context.Context, in *ListConfiguredRequest, opts ...grpc.CallOption) (*ListConfiguredResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListConfiguredResponse)
+	err := c.cc.Invoke(ctx, ConfigService_ListConfigured_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ConfigServiceServer is the server API for ConfigService service.
 // All implementations must embed UnimplementedConfigServiceServer
 // for forward compatibility.
@@ -149,6 +163,9 @@ type ConfigServiceServer interface {
 	// Changes the settings of a consumer group. They stay when the group is deleted. If one change is
 	// invalid, nothing changes.
 	UpdateGroupConfig(context.Context, *UpdateGroupConfigRequest) (*UpdateGroupConfigResponse, error)
+	// The groups and the subjects that have settings, also those that other lists leave out since
+	// they have no members, offsets or versions. Only those whose settings the caller can read.
+	ListConfigured(context.Context, *ListConfiguredRequest) (*ListConfiguredResponse, error)
 	mustEmbedUnimplementedConfigServiceServer()
 }
 
@@ -176,6 +193,9 @@ func (UnimplementedConfigServiceServer) GetGroupConfig(context.Context, *GetGrou
 }
 func (UnimplementedConfigServiceServer) UpdateGroupConfig(context.Context, *UpdateGroupConfigRequest) (*UpdateGroupConfigResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method UpdateGroupConfig not implemented")
+}
+func (UnimplementedConfigServiceServer) ListConfigured(context.Context, *ListConfiguredRequest) (*ListConfiguredResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListConfigured not implemented")
 }
 func (UnimplementedConfigServiceServer) mustEmbedUnimplementedConfigServiceServer() {}
 func (UnimplementedConfigServiceServer) testEmbeddedByValue()                       {}
@@ -306,6 +326,24 @@ func _ConfigService_UpdateGroupConfig_Handler(srv interface{}, ctx context.Conte
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ConfigService_ListConfigured_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListConfiguredRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ConfigServiceServer).ListConfigured(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ConfigService_ListConfigured_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ConfigServiceServer).ListConfigured(ctx, req.(*ListConfiguredRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // ConfigService_ServiceDesc is the grpc.ServiceDesc for ConfigService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -336,6 +374,10 @@ var ConfigService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "UpdateGroupConfig",
 			Handler:    _ConfigService_UpdateGroupConfig_Handler,
+		},
+		{
+			MethodName: "ListConfigured",
+			Handler:    _ConfigService_ListConfigured_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

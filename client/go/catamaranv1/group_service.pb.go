@@ -1432,7 +1432,10 @@ type ListGroupsRequest struct {
 	// Maximum number of groups in the page. 0 or more than 1,000: 1,000.
 	PageSize int32 `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// next_page_token of the previous page. Empty: the first page.
-	PageToken     string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Only groups that subscribe to this topic or have committed offsets in it: none if the caller
+	// can't describe it. Empty: all groups. Brokers of version 0.3.0 list all their groups.
+	Topic         string `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1477,6 +1480,13 @@ func (x *ListGroupsRequest) GetPageSize() int32 {
 func (x *ListGroupsRequest) GetPageToken() string {
 	if x != nil {
 		return x.PageToken
+	}
+	return ""
+}
+
+func (x *ListGroupsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
 	}
 	return ""
 }
@@ -1834,9 +1844,13 @@ type ConsumeRequest_Open struct {
 	ResumeToken []byte `protobuf:"bytes,13,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`
 	// With resume_token: how far the consumer has processed its partitions, at most 10,000. These
 	// offsets are committed first, for the partitions that the member still has.
-	Processed     []*PartitionOffset `protobuf:"bytes,14,rep,name=processed,proto3" json:"processed,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Processed []*PartitionOffset `protobuf:"bytes,14,rep,name=processed,proto3" json:"processed,omitempty"`
+	// With `resumable`: if the broker sees that the stream was canceled or its connection closed,
+	// as when the client's process is killed, the member must resume within this many milliseconds.
+	// 1,000 up to the session timeout. 0: the session timeout. Older brokers ignore this field.
+	ResumeTimeoutMs int32 `protobuf:"varint,15,opt,name=resume_timeout_ms,json=resumeTimeoutMs,proto3" json:"resume_timeout_ms,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ConsumeRequest_Open) Reset() {
@@ -1965,6 +1979,13 @@ func (x *ConsumeRequest_Open) GetProcessed() []*PartitionOffset {
 		return x.Processed
 	}
 	return nil
+}
+
+func (x *ConsumeRequest_Open) GetResumeTimeoutMs() int32 {
+	if x != nil {
+		return x.ResumeTimeoutMs
+	}
+	return 0
 }
 
 // Shows that the client runs.
@@ -3291,7 +3312,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x03 \x03(\x05R\n" +
-	"partitions\"\xda\v\n" +
+	"partitions\"\x86\f\n" +
 	"\x0eConsumeRequest\x127\n" +
 	"\x04open\x18\x01 \x01(\v2!.catamaran.v1.ConsumeRequest.OpenH\x00R\x04open\x12=\n" +
 	"\x06credit\x18\x02 \x01(\v2#.catamaran.v1.ConsumeRequest.CreditH\x00R\x06credit\x12L\n" +
@@ -3299,7 +3320,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x06commit\x18\x04 \x01(\v2#.catamaran.v1.ConsumeRequest.CommitH\x00R\x06commit\x127\n" +
 	"\x04seek\x18\x05 \x01(\v2!.catamaran.v1.ConsumeRequest.SeekH\x00R\x04seek\x12:\n" +
 	"\x05pause\x18\x06 \x01(\v2\".catamaran.v1.ConsumeRequest.PauseH\x00R\x05pause\x12:\n" +
-	"\x05alive\x18\a \x01(\v2\".catamaran.v1.ConsumeRequest.AliveH\x00R\x05alive\x1a\xd2\x04\n" +
+	"\x05alive\x18\a \x01(\v2\".catamaran.v1.ConsumeRequest.AliveH\x00R\x05alive\x1a\xfe\x04\n" +
 	"\x04Open\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12#\n" +
@@ -3317,7 +3338,8 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"reportGaps\x12\x1c\n" +
 	"\tresumable\x18\f \x01(\bR\tresumable\x12!\n" +
 	"\fresume_token\x18\r \x01(\fR\vresumeToken\x12;\n" +
-	"\tprocessed\x18\x0e \x03(\v2\x1d.catamaran.v1.PartitionOffsetR\tprocessed\x1a\a\n" +
+	"\tprocessed\x18\x0e \x03(\v2\x1d.catamaran.v1.PartitionOffsetR\tprocessed\x12*\n" +
+	"\x11resume_timeout_ms\x18\x0f \x01(\x05R\x0fresumeTimeoutMs\x1a\a\n" +
 	"\x05Alive\x1a8\n" +
 	"\x06Credit\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x05R\arecords\x12\x14\n" +
@@ -3474,11 +3496,12 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\rfence_members\x18\x04 \x01(\bR\ffenceMembers\x12#\n" +
 	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"U\n" +
 	"\x14AlterOffsetsResponse\x12=\n" +
-	"\aresults\x18\x01 \x03(\v2#.catamaran.v1.PartitionOffsetResultR\aresults\"O\n" +
+	"\aresults\x18\x01 \x03(\v2#.catamaran.v1.PartitionOffsetResultR\aresults\"e\n" +
 	"\x11ListGroupsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\"\xf2\x02\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x14\n" +
+	"\x05topic\x18\x03 \x01(\tR\x05topic\"\xf2\x02\n" +
 	"\x12ListGroupsResponse\x12@\n" +
 	"\x06groups\x18\x01 \x03(\v2(.catamaran.v1.ListGroupsResponse.SummaryR\x06groups\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +

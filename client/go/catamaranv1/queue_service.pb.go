@@ -492,6 +492,7 @@ type ReceiveResponse struct {
 	//	*ReceiveResponse_Deliveries_
 	//	*ReceiveResponse_Settled_
 	//	*ReceiveResponse_Deleted
+	//	*ReceiveResponse_Lost_
 	Kind          isReceiveResponse_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -570,6 +571,15 @@ func (x *ReceiveResponse) GetDeleted() *DeletedRecords {
 	return nil
 }
 
+func (x *ReceiveResponse) GetLost() *ReceiveResponse_Lost {
+	if x != nil {
+		if x, ok := x.Kind.(*ReceiveResponse_Lost_); ok {
+			return x.Lost
+		}
+	}
+	return nil
+}
+
 type isReceiveResponse_Kind interface {
 	isReceiveResponse_Kind()
 }
@@ -594,6 +604,11 @@ type ReceiveResponse_Deleted struct {
 	Deleted *DeletedRecords `protobuf:"bytes,4,opt,name=deleted,proto3,oneof"`
 }
 
+type ReceiveResponse_Lost_ struct {
+	// Deliveries whose locks have ended. Only with Open.resumes.
+	Lost *ReceiveResponse_Lost `protobuf:"bytes,5,opt,name=lost,proto3,oneof"`
+}
+
 func (*ReceiveResponse_Alive_) isReceiveResponse_Kind() {}
 
 func (*ReceiveResponse_Deliveries_) isReceiveResponse_Kind() {}
@@ -601,6 +616,8 @@ func (*ReceiveResponse_Deliveries_) isReceiveResponse_Kind() {}
 func (*ReceiveResponse_Settled_) isReceiveResponse_Kind() {}
 
 func (*ReceiveResponse_Deleted) isReceiveResponse_Kind() {}
+
+func (*ReceiveResponse_Lost_) isReceiveResponse_Kind() {}
 
 // Asks for records.
 type PullRequest struct {
@@ -843,8 +860,8 @@ func (x *SettleResponse) GetFailures() []*SettleFailure {
 // The records of a queue, or of one of its partitions.
 type QueueCounts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Wait for a worker. Among those that the queue hasn't read yet, offsets without a record count,
-	// too.
+	// Wait for a worker, or for the end of a transaction. Among those that the queue hasn't read yet,
+	// offsets without a record count, too.
 	Waiting int64 `protobuf:"varint,1,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// Are with a worker.
 	Locked int64 `protobuf:"varint,2,opt,name=locked,proto3" json:"locked,omitempty"`
@@ -858,9 +875,17 @@ type QueueCounts struct {
 	Deleted int64 `protobuf:"varint,6,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	// Age of the first record that is waiting, locked or delayed, in milliseconds by its timestamp.
 	// For a queue, the highest of its partitions. 0 without such a record.
-	OldestAgeMs   int64 `protobuf:"varint,7,opt,name=oldest_age_ms,json=oldestAgeMs,proto3" json:"oldest_age_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	OldestAgeMs int64 `protobuf:"varint,7,opt,name=oldest_age_ms,json=oldestAgeMs,proto3" json:"oldest_age_ms,omitempty"`
+	// Those of `waiting` that no worker can get until an open transaction ends.
+	BehindTransactions int64 `protobuf:"varint,8,opt,name=behind_transactions,json=behindTransactions,proto3" json:"behind_transactions,omitempty"`
+	// Were accepted in the last minute. A partition's new leader begins this and the next two at 0.
+	AcceptedLastMinute int64 `protobuf:"varint,9,opt,name=accepted_last_minute,json=acceptedLastMinute,proto3" json:"accepted_last_minute,omitempty"`
+	// Attempts in the last minute that were released, or whose locks expired.
+	FailedLastMinute int64 `protobuf:"varint,10,opt,name=failed_last_minute,json=failedLastMinute,proto3" json:"failed_last_minute,omitempty"`
+	// Were rejected in the last minute, or failed their last attempt.
+	DiedLastMinute int64 `protobuf:"varint,11,opt,name=died_last_minute,json=diedLastMinute,proto3" json:"died_last_minute,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *QueueCounts) Reset() {
@@ -942,6 +967,34 @@ func (x *QueueCounts) GetOldestAgeMs() int64 {
 	return 0
 }
 
+func (x *QueueCounts) GetBehindTransactions() int64 {
+	if x != nil {
+		return x.BehindTransactions
+	}
+	return 0
+}
+
+func (x *QueueCounts) GetAcceptedLastMinute() int64 {
+	if x != nil {
+		return x.AcceptedLastMinute
+	}
+	return 0
+}
+
+func (x *QueueCounts) GetFailedLastMinute() int64 {
+	if x != nil {
+		return x.FailedLastMinute
+	}
+	return 0
+}
+
+func (x *QueueCounts) GetDiedLastMinute() int64 {
+	if x != nil {
+		return x.DiedLastMinute
+	}
+	return 0
+}
+
 // A queue in a list.
 type QueueSummary struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -958,7 +1011,12 @@ type QueueSummary struct {
 	// Empty: dead records are dropped.
 	DeadLetterTopic string `protobuf:"bytes,6,opt,name=dead_letter_topic,json=deadLetterTopic,proto3" json:"dead_letter_topic,omitempty"`
 	// The principal whose budget it counts in. Empty: none.
-	Owner         string `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`
+	Owner string `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Its workers that use this service (DescribeQueueResponse.workers). Add member_count for all.
+	// Absent: not known, since a broker didn't answer, or the feature level is below 14.
+	WorkerCount *int32 `protobuf:"varint,8,opt,name=worker_count,json=workerCount,proto3,oneof" json:"worker_count,omitempty"`
+	// Why its work is held up, and what to do, as sentences. Empty: no cause is known.
+	HeldUp        string `protobuf:"bytes,9,opt,name=held_up,json=heldUp,proto3" json:"held_up,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1042,6 +1100,20 @@ func (x *QueueSummary) GetOwner() string {
 	return ""
 }
 
+func (x *QueueSummary) GetWorkerCount() int32 {
+	if x != nil && x.WorkerCount != nil {
+		return *x.WorkerCount
+	}
+	return 0
+}
+
+func (x *QueueSummary) GetHeldUp() string {
+	if x != nil {
+		return x.HeldUp
+	}
+	return ""
+}
+
 // One partition of a queue.
 type QueuePartition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1059,6 +1131,8 @@ type QueuePartition struct {
 	Error *Error `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
 	// Why its dead letters can't be written at present.
 	DeadLetterError *Error `protobuf:"bytes,7,opt,name=dead_letter_error,json=deadLetterError,proto3" json:"dead_letter_error,omitempty"`
+	// The transaction that QueueCounts.behind_transactions wait for. Absent: none do.
+	OpenTransaction *OpenTransaction `protobuf:"bytes,8,opt,name=open_transaction,json=openTransaction,proto3" json:"open_transaction,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -1142,6 +1216,96 @@ func (x *QueuePartition) GetDeadLetterError() *Error {
 	return nil
 }
 
+func (x *QueuePartition) GetOpenTransaction() *OpenTransaction {
+	if x != nil {
+		return x.OpenTransaction
+	}
+	return nil
+}
+
+// A worker that uses this service: an open Receive, or a client that has called Pull in the last
+// minute or still waits in it.
+type QueueWorker struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// What the client calls itself.
+	ClientId string `protobuf:"bytes,1,opt,name=client_id,json=clientId,proto3" json:"client_id,omitempty"`
+	// Where it calls from.
+	ClientHost string `protobuf:"bytes,2,opt,name=client_host,json=clientHost,proto3" json:"client_host,omitempty"`
+	// The broker that serves it.
+	BrokerId int32 `protobuf:"varint,3,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	// True: it uses Pull. All such calls with the same client id and host are one worker.
+	Pulls bool `protobuf:"varint,4,opt,name=pulls,proto3" json:"pulls,omitempty"`
+	// The unsettled deliveries of its stream.
+	Unsettled     int32 `protobuf:"varint,5,opt,name=unsettled,proto3" json:"unsettled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueWorker) Reset() {
+	*x = QueueWorker{}
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueWorker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueWorker) ProtoMessage() {}
+
+func (x *QueueWorker) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueWorker.ProtoReflect.Descriptor instead.
+func (*QueueWorker) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *QueueWorker) GetClientId() string {
+	if x != nil {
+		return x.ClientId
+	}
+	return ""
+}
+
+func (x *QueueWorker) GetClientHost() string {
+	if x != nil {
+		return x.ClientHost
+	}
+	return ""
+}
+
+func (x *QueueWorker) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+func (x *QueueWorker) GetPulls() bool {
+	if x != nil {
+		return x.Pulls
+	}
+	return false
+}
+
+func (x *QueueWorker) GetUnsettled() int32 {
+	if x != nil {
+		return x.Unsettled
+	}
+	return 0
+}
+
 // One of Kafka's clients in a queue.
 type QueueMember struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1159,7 +1323,7 @@ type QueueMember struct {
 
 func (x *QueueMember) Reset() {
 	*x = QueueMember{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1171,7 +1335,7 @@ func (x *QueueMember) String() string {
 func (*QueueMember) ProtoMessage() {}
 
 func (x *QueueMember) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1184,7 +1348,7 @@ func (x *QueueMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueMember.ProtoReflect.Descriptor instead.
 func (*QueueMember) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{13}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *QueueMember) GetMemberId() string {
@@ -1234,7 +1398,7 @@ type CreateQueueRequest struct {
 
 func (x *CreateQueueRequest) Reset() {
 	*x = CreateQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1246,7 +1410,7 @@ func (x *CreateQueueRequest) String() string {
 func (*CreateQueueRequest) ProtoMessage() {}
 
 func (x *CreateQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1259,7 +1423,7 @@ func (x *CreateQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateQueueRequest.ProtoReflect.Descriptor instead.
 func (*CreateQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{14}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CreateQueueRequest) GetQueue() string {
@@ -1301,7 +1465,7 @@ type CreateQueueResponse struct {
 
 func (x *CreateQueueResponse) Reset() {
 	*x = CreateQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1313,7 +1477,7 @@ func (x *CreateQueueResponse) String() string {
 func (*CreateQueueResponse) ProtoMessage() {}
 
 func (x *CreateQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1326,7 +1490,7 @@ func (x *CreateQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateQueueResponse.ProtoReflect.Descriptor instead.
 func (*CreateQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{15}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CreateQueueResponse) GetConfigs() map[string]string {
@@ -1349,7 +1513,7 @@ type ListQueuesRequest struct {
 
 func (x *ListQueuesRequest) Reset() {
 	*x = ListQueuesRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1361,7 +1525,7 @@ func (x *ListQueuesRequest) String() string {
 func (*ListQueuesRequest) ProtoMessage() {}
 
 func (x *ListQueuesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1374,7 +1538,7 @@ func (x *ListQueuesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQueuesRequest.ProtoReflect.Descriptor instead.
 func (*ListQueuesRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{16}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListQueuesRequest) GetPageSize() int32 {
@@ -1404,7 +1568,7 @@ type ListQueuesResponse struct {
 
 func (x *ListQueuesResponse) Reset() {
 	*x = ListQueuesResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1416,7 +1580,7 @@ func (x *ListQueuesResponse) String() string {
 func (*ListQueuesResponse) ProtoMessage() {}
 
 func (x *ListQueuesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1429,7 +1593,7 @@ func (x *ListQueuesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQueuesResponse.ProtoReflect.Descriptor instead.
 func (*ListQueuesResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{17}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListQueuesResponse) GetQueues() []*QueueSummary {
@@ -1457,7 +1621,7 @@ type DescribeQueueRequest struct {
 
 func (x *DescribeQueueRequest) Reset() {
 	*x = DescribeQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1633,7 @@ func (x *DescribeQueueRequest) String() string {
 func (*DescribeQueueRequest) ProtoMessage() {}
 
 func (x *DescribeQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1646,7 @@ func (x *DescribeQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQueueRequest.ProtoReflect.Descriptor instead.
 func (*DescribeQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{18}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DescribeQueueRequest) GetQueue() string {
@@ -1500,14 +1664,16 @@ type DescribeQueueResponse struct {
 	// Sorted by topic and partition.
 	Partitions []*QueuePartition `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	// Sorted by id.
-	Members       []*QueueMember `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*QueueMember `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	// Sorted by host and client id. At most 1,000 of each broker.
+	Workers       []*QueueWorker `protobuf:"bytes,4,rep,name=workers,proto3" json:"workers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DescribeQueueResponse) Reset() {
 	*x = DescribeQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1519,7 +1685,7 @@ func (x *DescribeQueueResponse) String() string {
 func (*DescribeQueueResponse) ProtoMessage() {}
 
 func (x *DescribeQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1532,7 +1698,7 @@ func (x *DescribeQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQueueResponse.ProtoReflect.Descriptor instead.
 func (*DescribeQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{19}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DescribeQueueResponse) GetQueue() *QueueSummary {
@@ -1556,6 +1722,13 @@ func (x *DescribeQueueResponse) GetMembers() []*QueueMember {
 	return nil
 }
 
+func (x *DescribeQueueResponse) GetWorkers() []*QueueWorker {
+	if x != nil {
+		return x.Workers
+	}
+	return nil
+}
+
 // The queue to delete.
 type DeleteQueueRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1569,7 +1742,7 @@ type DeleteQueueRequest struct {
 
 func (x *DeleteQueueRequest) Reset() {
 	*x = DeleteQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1754,7 @@ func (x *DeleteQueueRequest) String() string {
 func (*DeleteQueueRequest) ProtoMessage() {}
 
 func (x *DeleteQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1767,7 @@ func (x *DeleteQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteQueueRequest.ProtoReflect.Descriptor instead.
 func (*DeleteQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{20}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeleteQueueRequest) GetQueue() string {
@@ -1620,7 +1793,7 @@ type DeleteQueueResponse struct {
 
 func (x *DeleteQueueResponse) Reset() {
 	*x = DeleteQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1632,7 +1805,7 @@ func (x *DeleteQueueResponse) String() string {
 func (*DeleteQueueResponse) ProtoMessage() {}
 
 func (x *DeleteQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1645,7 +1818,7 @@ func (x *DeleteQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteQueueResponse.ProtoReflect.Descriptor instead.
 func (*DeleteQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{21}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{22}
 }
 
 // Where a partition of a queue starts.
@@ -1664,7 +1837,7 @@ type QueueStart struct {
 
 func (x *QueueStart) Reset() {
 	*x = QueueStart{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1676,7 +1849,7 @@ func (x *QueueStart) String() string {
 func (*QueueStart) ProtoMessage() {}
 
 func (x *QueueStart) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1689,7 +1862,7 @@ func (x *QueueStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueStart.ProtoReflect.Descriptor instead.
 func (*QueueStart) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{22}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *QueueStart) GetTopic() string {
@@ -1728,7 +1901,7 @@ type ResetQueueRequest struct {
 
 func (x *ResetQueueRequest) Reset() {
 	*x = ResetQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1740,7 +1913,7 @@ func (x *ResetQueueRequest) String() string {
 func (*ResetQueueRequest) ProtoMessage() {}
 
 func (x *ResetQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1753,7 +1926,7 @@ func (x *ResetQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetQueueRequest.ProtoReflect.Descriptor instead.
 func (*ResetQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{23}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResetQueueRequest) GetQueue() string {
@@ -1786,7 +1959,7 @@ type ResetQueueResponse struct {
 
 func (x *ResetQueueResponse) Reset() {
 	*x = ResetQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1798,7 +1971,7 @@ func (x *ResetQueueResponse) String() string {
 func (*ResetQueueResponse) ProtoMessage() {}
 
 func (x *ResetQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1811,7 +1984,7 @@ func (x *ResetQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetQueueResponse.ProtoReflect.Descriptor instead.
 func (*ResetQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{24}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{25}
 }
 
 // Chooses dead records.
@@ -1833,7 +2006,7 @@ type RedriveQueueRequest struct {
 
 func (x *RedriveQueueRequest) Reset() {
 	*x = RedriveQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1845,7 +2018,7 @@ func (x *RedriveQueueRequest) String() string {
 func (*RedriveQueueRequest) ProtoMessage() {}
 
 func (x *RedriveQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1858,7 +2031,7 @@ func (x *RedriveQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveQueueRequest.ProtoReflect.Descriptor instead.
 func (*RedriveQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{25}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RedriveQueueRequest) GetQueue() string {
@@ -1909,7 +2082,7 @@ type RedriveQueueResponse struct {
 
 func (x *RedriveQueueResponse) Reset() {
 	*x = RedriveQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1921,7 +2094,7 @@ func (x *RedriveQueueResponse) String() string {
 func (*RedriveQueueResponse) ProtoMessage() {}
 
 func (x *RedriveQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1934,7 +2107,7 @@ func (x *RedriveQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveQueueResponse.ProtoReflect.Descriptor instead.
 func (*RedriveQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{26}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RedriveQueueResponse) GetRecords() int64 {
@@ -1962,13 +2135,20 @@ type ReceiveRequest_Open struct {
 	Credit *ReceiveRequest_Credit `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
 	// The broker renews a record's lock for so many milliseconds, at most 12 hours. 0: 5 minutes.
 	ProcessingTimeoutMs int64 `protobuf:"varint,4,opt,name=processing_timeout_ms,json=processingTimeoutMs,proto3" json:"processing_timeout_ms,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The worker opens another stream when this one breaks, and names its deliveries there. So from
+	// feature level 14 on, they stay locked for 5 s after a break. Only such a stream gets `lost`.
+	Resumes bool `protobuf:"varint,5,opt,name=resumes,proto3" json:"resumes,omitempty"`
+	// The unsettled deliveries of the worker's earlier streams, at most 10,000. The broker renews,
+	// returns and releases them like this stream's own, but they use no credit. Brokers of version
+	// 0.3.0 ignore them.
+	Held          []*ReceiveRequest_Held `protobuf:"bytes,6,rep,name=held,proto3" json:"held,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ReceiveRequest_Open) Reset() {
 	*x = ReceiveRequest_Open{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1980,7 +2160,7 @@ func (x *ReceiveRequest_Open) String() string {
 func (*ReceiveRequest_Open) ProtoMessage() {}
 
 func (x *ReceiveRequest_Open) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,6 +2204,75 @@ func (x *ReceiveRequest_Open) GetProcessingTimeoutMs() int64 {
 	return 0
 }
 
+func (x *ReceiveRequest_Open) GetResumes() bool {
+	if x != nil {
+		return x.Resumes
+	}
+	return false
+}
+
+func (x *ReceiveRequest_Open) GetHeld() []*ReceiveRequest_Held {
+	if x != nil {
+		return x.Held
+	}
+	return nil
+}
+
+// A delivery that the worker still has.
+type ReceiveRequest_Held struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Delivery.receipt.
+	Receipt string `protobuf:"bytes,1,opt,name=receipt,proto3" json:"receipt,omitempty"`
+	// Milliseconds since it was delivered. They count towards the processing timeout.
+	HeldMs        int64 `protobuf:"varint,2,opt,name=held_ms,json=heldMs,proto3" json:"held_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReceiveRequest_Held) Reset() {
+	*x = ReceiveRequest_Held{}
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReceiveRequest_Held) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReceiveRequest_Held) ProtoMessage() {}
+
+func (x *ReceiveRequest_Held) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReceiveRequest_Held.ProtoReflect.Descriptor instead.
+func (*ReceiveRequest_Held) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{4, 1}
+}
+
+func (x *ReceiveRequest_Held) GetReceipt() string {
+	if x != nil {
+		return x.Receipt
+	}
+	return ""
+}
+
+func (x *ReceiveRequest_Held) GetHeldMs() int64 {
+	if x != nil {
+		return x.HeldMs
+	}
+	return 0
+}
+
 // How many of the stream's deliveries can be unsettled. It replaces the previous credit.
 type ReceiveRequest_Credit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2035,7 +2284,7 @@ type ReceiveRequest_Credit struct {
 
 func (x *ReceiveRequest_Credit) Reset() {
 	*x = ReceiveRequest_Credit{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2047,7 +2296,7 @@ func (x *ReceiveRequest_Credit) String() string {
 func (*ReceiveRequest_Credit) ProtoMessage() {}
 
 func (x *ReceiveRequest_Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2060,7 +2309,7 @@ func (x *ReceiveRequest_Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveRequest_Credit.ProtoReflect.Descriptor instead.
 func (*ReceiveRequest_Credit) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{4, 1}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{4, 2}
 }
 
 func (x *ReceiveRequest_Credit) GetRecords() int32 {
@@ -2083,7 +2332,7 @@ type ReceiveRequest_Settle struct {
 
 func (x *ReceiveRequest_Settle) Reset() {
 	*x = ReceiveRequest_Settle{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2095,7 +2344,7 @@ func (x *ReceiveRequest_Settle) String() string {
 func (*ReceiveRequest_Settle) ProtoMessage() {}
 
 func (x *ReceiveRequest_Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2108,7 +2357,7 @@ func (x *ReceiveRequest_Settle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveRequest_Settle.ProtoReflect.Descriptor instead.
 func (*ReceiveRequest_Settle) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{4, 2}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{4, 3}
 }
 
 func (x *ReceiveRequest_Settle) GetSettleId() int64 {
@@ -2139,7 +2388,7 @@ type ReceiveResponse_Alive struct {
 
 func (x *ReceiveResponse_Alive) Reset() {
 	*x = ReceiveResponse_Alive{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2151,7 +2400,7 @@ func (x *ReceiveResponse_Alive) String() string {
 func (*ReceiveResponse_Alive) ProtoMessage() {}
 
 func (x *ReceiveResponse_Alive) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2441,7 @@ type ReceiveResponse_Deliveries struct {
 
 func (x *ReceiveResponse_Deliveries) Reset() {
 	*x = ReceiveResponse_Deliveries{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2204,7 +2453,7 @@ func (x *ReceiveResponse_Deliveries) String() string {
 func (*ReceiveResponse_Deliveries) ProtoMessage() {}
 
 func (x *ReceiveResponse_Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2227,6 +2476,53 @@ func (x *ReceiveResponse_Deliveries) GetDeliveries() []*Delivery {
 	return nil
 }
 
+// Another worker can get their records, so work on them should stop. A delivery is named once by
+// each stream, and uses its credit until it's settled, which gives LOCK_LOST.
+type ReceiveResponse_Lost struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Delivery.receipt of each. At least one.
+	Receipts      []string `protobuf:"bytes,1,rep,name=receipts,proto3" json:"receipts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReceiveResponse_Lost) Reset() {
+	*x = ReceiveResponse_Lost{}
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReceiveResponse_Lost) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReceiveResponse_Lost) ProtoMessage() {}
+
+func (x *ReceiveResponse_Lost) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReceiveResponse_Lost.ProtoReflect.Descriptor instead.
+func (*ReceiveResponse_Lost) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{5, 2}
+}
+
+func (x *ReceiveResponse_Lost) GetReceipts() []string {
+	if x != nil {
+		return x.Receipts
+	}
+	return nil
+}
+
 // All settlements are stored, except for the failures.
 type ReceiveResponse_Settled struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2240,7 +2536,7 @@ type ReceiveResponse_Settled struct {
 
 func (x *ReceiveResponse_Settled) Reset() {
 	*x = ReceiveResponse_Settled{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2252,7 +2548,7 @@ func (x *ReceiveResponse_Settled) String() string {
 func (*ReceiveResponse_Settled) ProtoMessage() {}
 
 func (x *ReceiveResponse_Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2265,7 +2561,7 @@ func (x *ReceiveResponse_Settled) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReceiveResponse_Settled.ProtoReflect.Descriptor instead.
 func (*ReceiveResponse_Settled) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{5, 2}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{5, 3}
 }
 
 func (x *ReceiveResponse_Settled) GetSettleId() int64 {
@@ -2315,29 +2611,35 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\f_duration_ms\"P\n" +
 	"\rSettleFailure\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x05R\x05index\x12)\n" +
-	"\x05error\x18\x02 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\xfe\x03\n" +
+	"\x05error\x18\x02 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\x8a\x05\n" +
 	"\x0eReceiveRequest\x127\n" +
 	"\x04open\x18\x01 \x01(\v2!.catamaran.v1.ReceiveRequest.OpenH\x00R\x04open\x12=\n" +
 	"\x06credit\x18\x02 \x01(\v2#.catamaran.v1.ReceiveRequest.CreditH\x00R\x06credit\x12=\n" +
-	"\x06settle\x18\x03 \x01(\v2#.catamaran.v1.ReceiveRequest.SettleH\x00R\x06settle\x1a\xa5\x01\n" +
+	"\x06settle\x18\x03 \x01(\v2#.catamaran.v1.ReceiveRequest.SettleH\x00R\x06settle\x1a\xf6\x01\n" +
 	"\x04Open\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12;\n" +
 	"\x06credit\x18\x03 \x01(\v2#.catamaran.v1.ReceiveRequest.CreditR\x06credit\x122\n" +
-	"\x15processing_timeout_ms\x18\x04 \x01(\x03R\x13processingTimeoutMs\x1a\"\n" +
+	"\x15processing_timeout_ms\x18\x04 \x01(\x03R\x13processingTimeoutMs\x12\x18\n" +
+	"\aresumes\x18\x05 \x01(\bR\aresumes\x125\n" +
+	"\x04held\x18\x06 \x03(\v2!.catamaran.v1.ReceiveRequest.HeldR\x04held\x1a9\n" +
+	"\x04Held\x12\x18\n" +
+	"\areceipt\x18\x01 \x01(\tR\areceipt\x12\x17\n" +
+	"\aheld_ms\x18\x02 \x01(\x03R\x06heldMs\x1a\"\n" +
 	"\x06Credit\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x05R\arecords\x1aa\n" +
 	"\x06Settle\x12\x1b\n" +
 	"\tsettle_id\x18\x01 \x01(\x03R\bsettleId\x12:\n" +
 	"\vsettlements\x18\x02 \x03(\v2\x18.catamaran.v1.SettlementR\vsettlementsB\x06\n" +
-	"\x04kind\"\x9b\x04\n" +
+	"\x04kind\"\xf9\x04\n" +
 	"\x0fReceiveResponse\x12;\n" +
 	"\x05alive\x18\x01 \x01(\v2#.catamaran.v1.ReceiveResponse.AliveH\x00R\x05alive\x12J\n" +
 	"\n" +
 	"deliveries\x18\x02 \x01(\v2(.catamaran.v1.ReceiveResponse.DeliveriesH\x00R\n" +
 	"deliveries\x12A\n" +
 	"\asettled\x18\x03 \x01(\v2%.catamaran.v1.ReceiveResponse.SettledH\x00R\asettled\x128\n" +
-	"\adeleted\x18\x04 \x01(\v2\x1c.catamaran.v1.DeletedRecordsH\x00R\adeleted\x1aS\n" +
+	"\adeleted\x18\x04 \x01(\v2\x1c.catamaran.v1.DeletedRecordsH\x00R\adeleted\x128\n" +
+	"\x04lost\x18\x05 \x01(\v2\".catamaran.v1.ReceiveResponse.LostH\x00R\x04lost\x1aS\n" +
 	"\x05Alive\x12\x1f\n" +
 	"\vinterval_ms\x18\x01 \x01(\x05R\n" +
 	"intervalMs\x12)\n" +
@@ -2346,7 +2648,9 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"Deliveries\x126\n" +
 	"\n" +
 	"deliveries\x18\x01 \x03(\v2\x16.catamaran.v1.DeliveryR\n" +
-	"deliveries\x1a_\n" +
+	"deliveries\x1a\"\n" +
+	"\x04Lost\x12\x1a\n" +
+	"\breceipts\x18\x01 \x03(\tR\breceipts\x1a_\n" +
 	"\aSettled\x12\x1b\n" +
 	"\tsettle_id\x18\x01 \x01(\x03R\bsettleId\x127\n" +
 	"\bfailures\x18\x02 \x03(\v2\x1b.catamaran.v1.SettleFailureR\bfailuresB\x06\n" +
@@ -2367,7 +2671,7 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12:\n" +
 	"\vsettlements\x18\x02 \x03(\v2\x18.catamaran.v1.SettlementR\vsettlements\"I\n" +
 	"\x0eSettleResponse\x127\n" +
-	"\bfailures\x18\x01 \x03(\v2\x1b.catamaran.v1.SettleFailureR\bfailures\"\xc1\x01\n" +
+	"\bfailures\x18\x01 \x03(\v2\x1b.catamaran.v1.SettleFailureR\bfailures\"\xfc\x02\n" +
 	"\vQueueCounts\x12\x18\n" +
 	"\awaiting\x18\x01 \x01(\x03R\awaiting\x12\x16\n" +
 	"\x06locked\x18\x02 \x01(\x03R\x06locked\x12\x18\n" +
@@ -2375,7 +2679,12 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x05dying\x18\x04 \x01(\x03R\x05dying\x12\x12\n" +
 	"\x04dead\x18\x05 \x01(\x03R\x04dead\x12\x18\n" +
 	"\adeleted\x18\x06 \x01(\x03R\adeleted\x12\"\n" +
-	"\roldest_age_ms\x18\a \x01(\x03R\voldestAgeMs\"\xfd\x01\n" +
+	"\roldest_age_ms\x18\a \x01(\x03R\voldestAgeMs\x12/\n" +
+	"\x13behind_transactions\x18\b \x01(\x03R\x12behindTransactions\x120\n" +
+	"\x14accepted_last_minute\x18\t \x01(\x03R\x12acceptedLastMinute\x12,\n" +
+	"\x12failed_last_minute\x18\n" +
+	" \x01(\x03R\x10failedLastMinute\x12(\n" +
+	"\x10died_last_minute\x18\v \x01(\x03R\x0ediedLastMinute\"\xcf\x02\n" +
 	"\fQueueSummary\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12!\n" +
@@ -2383,7 +2692,10 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x06counts\x18\x04 \x01(\v2\x19.catamaran.v1.QueueCountsR\x06counts\x12)\n" +
 	"\x05error\x18\x05 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\x12*\n" +
 	"\x11dead_letter_topic\x18\x06 \x01(\tR\x0fdeadLetterTopic\x12\x14\n" +
-	"\x05owner\x18\a \x01(\tR\x05owner\"\xa5\x02\n" +
+	"\x05owner\x18\a \x01(\tR\x05owner\x12&\n" +
+	"\fworker_count\x18\b \x01(\x05H\x00R\vworkerCount\x88\x01\x01\x12\x17\n" +
+	"\aheld_up\x18\t \x01(\tR\x06heldUpB\x0f\n" +
+	"\r_worker_count\"\xef\x02\n" +
 	"\x0eQueuePartition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12!\n" +
@@ -2392,7 +2704,15 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"end_offset\x18\x04 \x01(\x03R\tendOffset\x121\n" +
 	"\x06counts\x18\x05 \x01(\v2\x19.catamaran.v1.QueueCountsR\x06counts\x12)\n" +
 	"\x05error\x18\x06 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\x12?\n" +
-	"\x11dead_letter_error\x18\a \x01(\v2\x13.catamaran.v1.ErrorR\x0fdeadLetterError\"\x80\x01\n" +
+	"\x11dead_letter_error\x18\a \x01(\v2\x13.catamaran.v1.ErrorR\x0fdeadLetterError\x12H\n" +
+	"\x10open_transaction\x18\b \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransaction\"\x9c\x01\n" +
+	"\vQueueWorker\x12\x1b\n" +
+	"\tclient_id\x18\x01 \x01(\tR\bclientId\x12\x1f\n" +
+	"\vclient_host\x18\x02 \x01(\tR\n" +
+	"clientHost\x12\x1b\n" +
+	"\tbroker_id\x18\x03 \x01(\x05R\bbrokerId\x12\x14\n" +
+	"\x05pulls\x18\x04 \x01(\bR\x05pulls\x12\x1c\n" +
+	"\tunsettled\x18\x05 \x01(\x05R\tunsettled\"\x80\x01\n" +
 	"\vQueueMember\x12\x1b\n" +
 	"\tmember_id\x18\x01 \x01(\tR\bmemberId\x12\x1b\n" +
 	"\tclient_id\x18\x02 \x01(\tR\bclientId\x12\x1f\n" +
@@ -2420,13 +2740,14 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x06queues\x18\x01 \x03(\v2\x1a.catamaran.v1.QueueSummaryR\x06queues\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\",\n" +
 	"\x14DescribeQueueRequest\x12\x14\n" +
-	"\x05queue\x18\x01 \x01(\tR\x05queue\"\xbc\x01\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\"\xf1\x01\n" +
 	"\x15DescribeQueueResponse\x120\n" +
 	"\x05queue\x18\x01 \x01(\v2\x1a.catamaran.v1.QueueSummaryR\x05queue\x12<\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x1c.catamaran.v1.QueuePartitionR\n" +
 	"partitions\x123\n" +
-	"\amembers\x18\x03 \x03(\v2\x19.catamaran.v1.QueueMemberR\amembers\"O\n" +
+	"\amembers\x18\x03 \x03(\v2\x19.catamaran.v1.QueueMemberR\amembers\x123\n" +
+	"\aworkers\x18\x04 \x03(\v2\x19.catamaran.v1.QueueWorkerR\aworkers\"O\n" +
 	"\x12DeleteQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
@@ -2480,7 +2801,7 @@ func file_catamaran_v1_queue_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_queue_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_catamaran_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_catamaran_v1_queue_service_proto_goTypes = []any{
 	(Settlement_Outcome)(0),            // 0: catamaran.v1.Settlement.Outcome
 	(*Delivery)(nil),                   // 1: catamaran.v1.Delivery
@@ -2496,87 +2817,95 @@ var file_catamaran_v1_queue_service_proto_goTypes = []any{
 	(*QueueCounts)(nil),                // 11: catamaran.v1.QueueCounts
 	(*QueueSummary)(nil),               // 12: catamaran.v1.QueueSummary
 	(*QueuePartition)(nil),             // 13: catamaran.v1.QueuePartition
-	(*QueueMember)(nil),                // 14: catamaran.v1.QueueMember
-	(*CreateQueueRequest)(nil),         // 15: catamaran.v1.CreateQueueRequest
-	(*CreateQueueResponse)(nil),        // 16: catamaran.v1.CreateQueueResponse
-	(*ListQueuesRequest)(nil),          // 17: catamaran.v1.ListQueuesRequest
-	(*ListQueuesResponse)(nil),         // 18: catamaran.v1.ListQueuesResponse
-	(*DescribeQueueRequest)(nil),       // 19: catamaran.v1.DescribeQueueRequest
-	(*DescribeQueueResponse)(nil),      // 20: catamaran.v1.DescribeQueueResponse
-	(*DeleteQueueRequest)(nil),         // 21: catamaran.v1.DeleteQueueRequest
-	(*DeleteQueueResponse)(nil),        // 22: catamaran.v1.DeleteQueueResponse
-	(*QueueStart)(nil),                 // 23: catamaran.v1.QueueStart
-	(*ResetQueueRequest)(nil),          // 24: catamaran.v1.ResetQueueRequest
-	(*ResetQueueResponse)(nil),         // 25: catamaran.v1.ResetQueueResponse
-	(*RedriveQueueRequest)(nil),        // 26: catamaran.v1.RedriveQueueRequest
-	(*RedriveQueueResponse)(nil),       // 27: catamaran.v1.RedriveQueueResponse
-	(*ReceiveRequest_Open)(nil),        // 28: catamaran.v1.ReceiveRequest.Open
-	(*ReceiveRequest_Credit)(nil),      // 29: catamaran.v1.ReceiveRequest.Credit
-	(*ReceiveRequest_Settle)(nil),      // 30: catamaran.v1.ReceiveRequest.Settle
-	(*ReceiveResponse_Alive)(nil),      // 31: catamaran.v1.ReceiveResponse.Alive
-	(*ReceiveResponse_Deliveries)(nil), // 32: catamaran.v1.ReceiveResponse.Deliveries
-	(*ReceiveResponse_Settled)(nil),    // 33: catamaran.v1.ReceiveResponse.Settled
-	nil,                                // 34: catamaran.v1.CreateQueueRequest.ConfigsEntry
-	nil,                                // 35: catamaran.v1.CreateQueueResponse.ConfigsEntry
-	(*StoredRecord)(nil),               // 36: catamaran.v1.StoredRecord
-	(*Error)(nil),                      // 37: catamaran.v1.Error
+	(*QueueWorker)(nil),                // 14: catamaran.v1.QueueWorker
+	(*QueueMember)(nil),                // 15: catamaran.v1.QueueMember
+	(*CreateQueueRequest)(nil),         // 16: catamaran.v1.CreateQueueRequest
+	(*CreateQueueResponse)(nil),        // 17: catamaran.v1.CreateQueueResponse
+	(*ListQueuesRequest)(nil),          // 18: catamaran.v1.ListQueuesRequest
+	(*ListQueuesResponse)(nil),         // 19: catamaran.v1.ListQueuesResponse
+	(*DescribeQueueRequest)(nil),       // 20: catamaran.v1.DescribeQueueRequest
+	(*DescribeQueueResponse)(nil),      // 21: catamaran.v1.DescribeQueueResponse
+	(*DeleteQueueRequest)(nil),         // 22: catamaran.v1.DeleteQueueRequest
+	(*DeleteQueueResponse)(nil),        // 23: catamaran.v1.DeleteQueueResponse
+	(*QueueStart)(nil),                 // 24: catamaran.v1.QueueStart
+	(*ResetQueueRequest)(nil),          // 25: catamaran.v1.ResetQueueRequest
+	(*ResetQueueResponse)(nil),         // 26: catamaran.v1.ResetQueueResponse
+	(*RedriveQueueRequest)(nil),        // 27: catamaran.v1.RedriveQueueRequest
+	(*RedriveQueueResponse)(nil),       // 28: catamaran.v1.RedriveQueueResponse
+	(*ReceiveRequest_Open)(nil),        // 29: catamaran.v1.ReceiveRequest.Open
+	(*ReceiveRequest_Held)(nil),        // 30: catamaran.v1.ReceiveRequest.Held
+	(*ReceiveRequest_Credit)(nil),      // 31: catamaran.v1.ReceiveRequest.Credit
+	(*ReceiveRequest_Settle)(nil),      // 32: catamaran.v1.ReceiveRequest.Settle
+	(*ReceiveResponse_Alive)(nil),      // 33: catamaran.v1.ReceiveResponse.Alive
+	(*ReceiveResponse_Deliveries)(nil), // 34: catamaran.v1.ReceiveResponse.Deliveries
+	(*ReceiveResponse_Lost)(nil),       // 35: catamaran.v1.ReceiveResponse.Lost
+	(*ReceiveResponse_Settled)(nil),    // 36: catamaran.v1.ReceiveResponse.Settled
+	nil,                                // 37: catamaran.v1.CreateQueueRequest.ConfigsEntry
+	nil,                                // 38: catamaran.v1.CreateQueueResponse.ConfigsEntry
+	(*StoredRecord)(nil),               // 39: catamaran.v1.StoredRecord
+	(*Error)(nil),                      // 40: catamaran.v1.Error
+	(*OpenTransaction)(nil),            // 41: catamaran.v1.OpenTransaction
 }
 var file_catamaran_v1_queue_service_proto_depIdxs = []int32{
-	36, // 0: catamaran.v1.Delivery.record:type_name -> catamaran.v1.StoredRecord
+	39, // 0: catamaran.v1.Delivery.record:type_name -> catamaran.v1.StoredRecord
 	0,  // 1: catamaran.v1.Settlement.outcome:type_name -> catamaran.v1.Settlement.Outcome
-	37, // 2: catamaran.v1.SettleFailure.error:type_name -> catamaran.v1.Error
-	28, // 3: catamaran.v1.ReceiveRequest.open:type_name -> catamaran.v1.ReceiveRequest.Open
-	29, // 4: catamaran.v1.ReceiveRequest.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
-	30, // 5: catamaran.v1.ReceiveRequest.settle:type_name -> catamaran.v1.ReceiveRequest.Settle
-	31, // 6: catamaran.v1.ReceiveResponse.alive:type_name -> catamaran.v1.ReceiveResponse.Alive
-	32, // 7: catamaran.v1.ReceiveResponse.deliveries:type_name -> catamaran.v1.ReceiveResponse.Deliveries
-	33, // 8: catamaran.v1.ReceiveResponse.settled:type_name -> catamaran.v1.ReceiveResponse.Settled
+	40, // 2: catamaran.v1.SettleFailure.error:type_name -> catamaran.v1.Error
+	29, // 3: catamaran.v1.ReceiveRequest.open:type_name -> catamaran.v1.ReceiveRequest.Open
+	31, // 4: catamaran.v1.ReceiveRequest.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
+	32, // 5: catamaran.v1.ReceiveRequest.settle:type_name -> catamaran.v1.ReceiveRequest.Settle
+	33, // 6: catamaran.v1.ReceiveResponse.alive:type_name -> catamaran.v1.ReceiveResponse.Alive
+	34, // 7: catamaran.v1.ReceiveResponse.deliveries:type_name -> catamaran.v1.ReceiveResponse.Deliveries
+	36, // 8: catamaran.v1.ReceiveResponse.settled:type_name -> catamaran.v1.ReceiveResponse.Settled
 	2,  // 9: catamaran.v1.ReceiveResponse.deleted:type_name -> catamaran.v1.DeletedRecords
-	1,  // 10: catamaran.v1.PullResponse.deliveries:type_name -> catamaran.v1.Delivery
-	2,  // 11: catamaran.v1.PullResponse.deleted:type_name -> catamaran.v1.DeletedRecords
-	3,  // 12: catamaran.v1.SettleRequest.settlements:type_name -> catamaran.v1.Settlement
-	4,  // 13: catamaran.v1.SettleResponse.failures:type_name -> catamaran.v1.SettleFailure
-	11, // 14: catamaran.v1.QueueSummary.counts:type_name -> catamaran.v1.QueueCounts
-	37, // 15: catamaran.v1.QueueSummary.error:type_name -> catamaran.v1.Error
-	11, // 16: catamaran.v1.QueuePartition.counts:type_name -> catamaran.v1.QueueCounts
-	37, // 17: catamaran.v1.QueuePartition.error:type_name -> catamaran.v1.Error
-	37, // 18: catamaran.v1.QueuePartition.dead_letter_error:type_name -> catamaran.v1.Error
-	34, // 19: catamaran.v1.CreateQueueRequest.configs:type_name -> catamaran.v1.CreateQueueRequest.ConfigsEntry
-	35, // 20: catamaran.v1.CreateQueueResponse.configs:type_name -> catamaran.v1.CreateQueueResponse.ConfigsEntry
-	12, // 21: catamaran.v1.ListQueuesResponse.queues:type_name -> catamaran.v1.QueueSummary
-	12, // 22: catamaran.v1.DescribeQueueResponse.queue:type_name -> catamaran.v1.QueueSummary
-	13, // 23: catamaran.v1.DescribeQueueResponse.partitions:type_name -> catamaran.v1.QueuePartition
-	14, // 24: catamaran.v1.DescribeQueueResponse.members:type_name -> catamaran.v1.QueueMember
-	23, // 25: catamaran.v1.ResetQueueRequest.starts:type_name -> catamaran.v1.QueueStart
-	13, // 26: catamaran.v1.RedriveQueueResponse.failed:type_name -> catamaran.v1.QueuePartition
-	29, // 27: catamaran.v1.ReceiveRequest.Open.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
-	3,  // 28: catamaran.v1.ReceiveRequest.Settle.settlements:type_name -> catamaran.v1.Settlement
-	37, // 29: catamaran.v1.ReceiveResponse.Alive.delay:type_name -> catamaran.v1.Error
-	1,  // 30: catamaran.v1.ReceiveResponse.Deliveries.deliveries:type_name -> catamaran.v1.Delivery
-	4,  // 31: catamaran.v1.ReceiveResponse.Settled.failures:type_name -> catamaran.v1.SettleFailure
-	5,  // 32: catamaran.v1.QueueService.Receive:input_type -> catamaran.v1.ReceiveRequest
-	7,  // 33: catamaran.v1.QueueService.Pull:input_type -> catamaran.v1.PullRequest
-	9,  // 34: catamaran.v1.QueueService.Settle:input_type -> catamaran.v1.SettleRequest
-	15, // 35: catamaran.v1.QueueService.CreateQueue:input_type -> catamaran.v1.CreateQueueRequest
-	17, // 36: catamaran.v1.QueueService.ListQueues:input_type -> catamaran.v1.ListQueuesRequest
-	19, // 37: catamaran.v1.QueueService.DescribeQueue:input_type -> catamaran.v1.DescribeQueueRequest
-	21, // 38: catamaran.v1.QueueService.DeleteQueue:input_type -> catamaran.v1.DeleteQueueRequest
-	24, // 39: catamaran.v1.QueueService.ResetQueue:input_type -> catamaran.v1.ResetQueueRequest
-	26, // 40: catamaran.v1.QueueService.RedriveQueue:input_type -> catamaran.v1.RedriveQueueRequest
-	6,  // 41: catamaran.v1.QueueService.Receive:output_type -> catamaran.v1.ReceiveResponse
-	8,  // 42: catamaran.v1.QueueService.Pull:output_type -> catamaran.v1.PullResponse
-	10, // 43: catamaran.v1.QueueService.Settle:output_type -> catamaran.v1.SettleResponse
-	16, // 44: catamaran.v1.QueueService.CreateQueue:output_type -> catamaran.v1.CreateQueueResponse
-	18, // 45: catamaran.v1.QueueService.ListQueues:output_type -> catamaran.v1.ListQueuesResponse
-	20, // 46: catamaran.v1.QueueService.DescribeQueue:output_type -> catamaran.v1.DescribeQueueResponse
-	22, // 47: catamaran.v1.QueueService.DeleteQueue:output_type -> catamaran.v1.DeleteQueueResponse
-	25, // 48: catamaran.v1.QueueService.ResetQueue:output_type -> catamaran.v1.ResetQueueResponse
-	27, // 49: catamaran.v1.QueueService.RedriveQueue:output_type -> catamaran.v1.RedriveQueueResponse
-	41, // [41:50] is the sub-list for method output_type
-	32, // [32:41] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	35, // 10: catamaran.v1.ReceiveResponse.lost:type_name -> catamaran.v1.ReceiveResponse.Lost
+	1,  // 11: catamaran.v1.PullResponse.deliveries:type_name -> catamaran.v1.Delivery
+	2,  // 12: catamaran.v1.PullResponse.deleted:type_name -> catamaran.v1.DeletedRecords
+	3,  // 13: catamaran.v1.SettleRequest.settlements:type_name -> catamaran.v1.Settlement
+	4,  // 14: catamaran.v1.SettleResponse.failures:type_name -> catamaran.v1.SettleFailure
+	11, // 15: catamaran.v1.QueueSummary.counts:type_name -> catamaran.v1.QueueCounts
+	40, // 16: catamaran.v1.QueueSummary.error:type_name -> catamaran.v1.Error
+	11, // 17: catamaran.v1.QueuePartition.counts:type_name -> catamaran.v1.QueueCounts
+	40, // 18: catamaran.v1.QueuePartition.error:type_name -> catamaran.v1.Error
+	40, // 19: catamaran.v1.QueuePartition.dead_letter_error:type_name -> catamaran.v1.Error
+	41, // 20: catamaran.v1.QueuePartition.open_transaction:type_name -> catamaran.v1.OpenTransaction
+	37, // 21: catamaran.v1.CreateQueueRequest.configs:type_name -> catamaran.v1.CreateQueueRequest.ConfigsEntry
+	38, // 22: catamaran.v1.CreateQueueResponse.configs:type_name -> catamaran.v1.CreateQueueResponse.ConfigsEntry
+	12, // 23: catamaran.v1.ListQueuesResponse.queues:type_name -> catamaran.v1.QueueSummary
+	12, // 24: catamaran.v1.DescribeQueueResponse.queue:type_name -> catamaran.v1.QueueSummary
+	13, // 25: catamaran.v1.DescribeQueueResponse.partitions:type_name -> catamaran.v1.QueuePartition
+	15, // 26: catamaran.v1.DescribeQueueResponse.members:type_name -> catamaran.v1.QueueMember
+	14, // 27: catamaran.v1.DescribeQueueResponse.workers:type_name -> catamaran.v1.QueueWorker
+	24, // 28: catamaran.v1.ResetQueueRequest.starts:type_name -> catamaran.v1.QueueStart
+	13, // 29: catamaran.v1.RedriveQueueResponse.failed:type_name -> catamaran.v1.QueuePartition
+	31, // 30: catamaran.v1.ReceiveRequest.Open.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
+	30, // 31: catamaran.v1.ReceiveRequest.Open.held:type_name -> catamaran.v1.ReceiveRequest.Held
+	3,  // 32: catamaran.v1.ReceiveRequest.Settle.settlements:type_name -> catamaran.v1.Settlement
+	40, // 33: catamaran.v1.ReceiveResponse.Alive.delay:type_name -> catamaran.v1.Error
+	1,  // 34: catamaran.v1.ReceiveResponse.Deliveries.deliveries:type_name -> catamaran.v1.Delivery
+	4,  // 35: catamaran.v1.ReceiveResponse.Settled.failures:type_name -> catamaran.v1.SettleFailure
+	5,  // 36: catamaran.v1.QueueService.Receive:input_type -> catamaran.v1.ReceiveRequest
+	7,  // 37: catamaran.v1.QueueService.Pull:input_type -> catamaran.v1.PullRequest
+	9,  // 38: catamaran.v1.QueueService.Settle:input_type -> catamaran.v1.SettleRequest
+	16, // 39: catamaran.v1.QueueService.CreateQueue:input_type -> catamaran.v1.CreateQueueRequest
+	18, // 40: catamaran.v1.QueueService.ListQueues:input_type -> catamaran.v1.ListQueuesRequest
+	20, // 41: catamaran.v1.QueueService.DescribeQueue:input_type -> catamaran.v1.DescribeQueueRequest
+	22, // 42: catamaran.v1.QueueService.DeleteQueue:input_type -> catamaran.v1.DeleteQueueRequest
+	25, // 43: catamaran.v1.QueueService.ResetQueue:input_type -> catamaran.v1.ResetQueueRequest
+	27, // 44: catamaran.v1.QueueService.RedriveQueue:input_type -> catamaran.v1.RedriveQueueRequest
+	6,  // 45: catamaran.v1.QueueService.Receive:output_type -> catamaran.v1.ReceiveResponse
+	8,  // 46: catamaran.v1.QueueService.Pull:output_type -> catamaran.v1.PullResponse
+	10, // 47: catamaran.v1.QueueService.Settle:output_type -> catamaran.v1.SettleResponse
+	17, // 48: catamaran.v1.QueueService.CreateQueue:output_type -> catamaran.v1.CreateQueueResponse
+	19, // 49: catamaran.v1.QueueService.ListQueues:output_type -> catamaran.v1.ListQueuesResponse
+	21, // 50: catamaran.v1.QueueService.DescribeQueue:output_type -> catamaran.v1.DescribeQueueResponse
+	23, // 51: catamaran.v1.QueueService.DeleteQueue:output_type -> catamaran.v1.DeleteQueueResponse
+	26, // 52: catamaran.v1.QueueService.ResetQueue:output_type -> catamaran.v1.ResetQueueResponse
+	28, // 53: catamaran.v1.QueueService.RedriveQueue:output_type -> catamaran.v1.RedriveQueueResponse
+	45, // [45:54] is the sub-list for method output_type
+	36, // [36:45] is the sub-list for method input_type
+	36, // [36:36] is the sub-list for extension type_name
+	36, // [36:36] is the sub-list for extension extendee
+	0,  // [0:36] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_queue_service_proto_init() }
@@ -2597,8 +2926,10 @@ func file_catamaran_v1_queue_service_proto_init() {
 		(*ReceiveResponse_Deliveries_)(nil),
 		(*ReceiveResponse_Settled_)(nil),
 		(*ReceiveResponse_Deleted)(nil),
+		(*ReceiveResponse_Lost_)(nil),
 	}
-	file_catamaran_v1_queue_service_proto_msgTypes[25].OneofWrappers = []any{}
+	file_catamaran_v1_queue_service_proto_msgTypes[11].OneofWrappers = []any{}
+	file_catamaran_v1_queue_service_proto_msgTypes[26].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -2607,7 +2938,7 @@ func file_catamaran_v1_queue_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_queue_service_proto_rawDesc), len(file_catamaran_v1_queue_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   35,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

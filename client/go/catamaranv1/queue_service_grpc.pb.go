@@ -44,9 +44,9 @@ const (
 type QueueServiceClient interface {
 	// Works on a queue, using only this stream. The broker renews the locks of the records that it
 	// has sent. If the client half-closes, the broker answers its last settlements, returns the other
-	// records (OUTCOME_RETURN) and ends the stream. If the stream breaks, it releases them. If the
-	// broker ends it with an error that can be retried, they stay locked for one more lock duration,
-	// and their receipts are valid on any other stream.
+	// records (OUTCOME_RETURN) and ends the stream. If the stream breaks, it releases them, but see
+	// Open.resumes. If the broker ends it with an error that can be retried, they stay locked for one
+	// more lock duration, and their receipts are valid on any other stream.
 	Receive(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ReceiveRequest, ReceiveResponse], error)
 	// Locks and returns some records. Waits if there are none. Nobody renews these locks.
 	Pull(ctx context.Context, in *PullRequest, opts ...grpc.CallOption) (*PullResponse, error)
@@ -183,9 +183,9 @@ func (c *queueServiceClient) RedriveQueue(ctx context.Context, in *RedriveQueueR
 type QueueServiceServer interface {
 	// Works on a queue, using only this stream. The broker renews the locks of the records that it
 	// has sent. If the client half-closes, the broker answers its last settlements, returns the other
-	// records (OUTCOME_RETURN) and ends the stream. If the stream breaks, it releases them. If the
-	// broker ends it with an error that can be retried, they stay locked for one more lock duration,
-	// and their receipts are valid on any other stream.
+	// records (OUTCOME_RETURN) and ends the stream. If the stream breaks, it releases them, but see
+	// Open.resumes. If the broker ends it with an error that can be retried, they stay locked for one
+	// more lock duration, and their receipts are valid on any other stream.
 	Receive(grpc.BidiStreamingServer[ReceiveRequest, ReceiveResponse]) error
 	// Locks and returns some records. Waits if there are none. Nobody renews these locks.
 	Pull(context.Context, *PullRequest) (*PullResponse, error)

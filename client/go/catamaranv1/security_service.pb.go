@@ -823,6 +823,347 @@ func (*DeleteUserResponse) Descriptor() ([]byte, []int) {
 	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{8}
 }
 
+// What RFC 5802 lets a server keep of a password. It's no login, but it allows guessing the
+// password without asking the cluster.
+type PasswordHash struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "SCRAM-SHA-256" or "SCRAM-SHA-512".
+	Mechanism string `protobuf:"bytes,1,opt,name=mechanism,proto3" json:"mechanism,omitempty"`
+	// Of the key derivation.
+	Iterations int32 `protobuf:"varint,2,opt,name=iterations,proto3" json:"iterations,omitempty"`
+	// Of the key derivation.
+	Salt []byte `protobuf:"bytes,3,opt,name=salt,proto3" json:"salt,omitempty"`
+	// RFC 5802's StoredKey.
+	StoredKey []byte `protobuf:"bytes,4,opt,name=stored_key,json=storedKey,proto3" json:"stored_key,omitempty"`
+	// RFC 5802's ServerKey.
+	ServerKey     []byte `protobuf:"bytes,5,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PasswordHash) Reset() {
+	*x = PasswordHash{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PasswordHash) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PasswordHash) ProtoMessage() {}
+
+func (x *PasswordHash) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PasswordHash.ProtoReflect.Descriptor instead.
+func (*PasswordHash) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *PasswordHash) GetMechanism() string {
+	if x != nil {
+		return x.Mechanism
+	}
+	return ""
+}
+
+func (x *PasswordHash) GetIterations() int32 {
+	if x != nil {
+		return x.Iterations
+	}
+	return 0
+}
+
+func (x *PasswordHash) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
+	}
+	return nil
+}
+
+func (x *PasswordHash) GetStoredKey() []byte {
+	if x != nil {
+		return x.StoredKey
+	}
+	return nil
+}
+
+func (x *PasswordHash) GetServerKey() []byte {
+	if x != nil {
+		return x.ServerKey
+	}
+	return nil
+}
+
+// The password of a user.
+type UserPasswordHashes struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// See User.name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// At least one, and at most one of each mechanism. The last one checks a password that is sent as
+	// it is.
+	Hashes        []*PasswordHash `protobuf:"bytes,2,rep,name=hashes,proto3" json:"hashes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserPasswordHashes) Reset() {
+	*x = UserPasswordHashes{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserPasswordHashes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserPasswordHashes) ProtoMessage() {}
+
+func (x *UserPasswordHashes) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserPasswordHashes.ProtoReflect.Descriptor instead.
+func (*UserPasswordHashes) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *UserPasswordHashes) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UserPasswordHashes) GetHashes() []*PasswordHash {
+	if x != nil {
+		return x.Hashes
+	}
+	return nil
+}
+
+// One page of the users that have a password.
+type ExportPasswordHashesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From the previous response.
+	PageToken     string `protobuf:"bytes,1,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportPasswordHashesRequest) Reset() {
+	*x = ExportPasswordHashesRequest{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportPasswordHashesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportPasswordHashesRequest) ProtoMessage() {}
+
+func (x *ExportPasswordHashesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportPasswordHashesRequest.ProtoReflect.Descriptor instead.
+func (*ExportPasswordHashesRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ExportPasswordHashesRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+// A page of users.
+type ExportPasswordHashesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Sorted by name. At most 1,000.
+	Users []*UserPasswordHashes `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	// Empty on the last page.
+	NextPageToken string `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportPasswordHashesResponse) Reset() {
+	*x = ExportPasswordHashesResponse{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportPasswordHashesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportPasswordHashesResponse) ProtoMessage() {}
+
+func (x *ExportPasswordHashesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportPasswordHashesResponse.ProtoReflect.Descriptor instead.
+func (*ExportPasswordHashesResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ExportPasswordHashesResponse) GetUsers() []*UserPasswordHashes {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *ExportPasswordHashesResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+// Passwords to set.
+type ImportPasswordHashesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 1,000.
+	Users []*UserPasswordHashes `protobuf:"bytes,1,rep,name=users,proto3" json:"users,omitempty"`
+	// Only checks the request, and says whose hashes differ.
+	ValidateOnly  bool `protobuf:"varint,2,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportPasswordHashesRequest) Reset() {
+	*x = ImportPasswordHashesRequest{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportPasswordHashesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportPasswordHashesRequest) ProtoMessage() {}
+
+func (x *ImportPasswordHashesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportPasswordHashesRequest.ProtoReflect.Descriptor instead.
+func (*ImportPasswordHashesRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *ImportPasswordHashesRequest) GetUsers() []*UserPasswordHashes {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *ImportPasswordHashesRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+// What was set.
+type ImportPasswordHashesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The users that had other hashes, or none.
+	Changed       []string `protobuf:"bytes,1,rep,name=changed,proto3" json:"changed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportPasswordHashesResponse) Reset() {
+	*x = ImportPasswordHashesResponse{}
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportPasswordHashesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportPasswordHashesResponse) ProtoMessage() {}
+
+func (x *ImportPasswordHashesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportPasswordHashesResponse.ProtoReflect.Descriptor instead.
+func (*ImportPasswordHashesResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *ImportPasswordHashesResponse) GetChanged() []string {
+	if x != nil {
+		return x.Changed
+	}
+	return nil
+}
+
 // A permission. As a filter, each field that isn't set matches anything.
 type Acl struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -846,7 +1187,7 @@ type Acl struct {
 
 func (x *Acl) Reset() {
 	*x = Acl{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[9]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -858,7 +1199,7 @@ func (x *Acl) String() string {
 func (*Acl) ProtoMessage() {}
 
 func (x *Acl) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[9]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -871,7 +1212,7 @@ func (x *Acl) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Acl.ProtoReflect.Descriptor instead.
 func (*Acl) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{9}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Acl) GetResource() AclResource {
@@ -934,7 +1275,7 @@ type ListAclsRequest struct {
 
 func (x *ListAclsRequest) Reset() {
 	*x = ListAclsRequest{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[10]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -946,7 +1287,7 @@ func (x *ListAclsRequest) String() string {
 func (*ListAclsRequest) ProtoMessage() {}
 
 func (x *ListAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[10]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -959,7 +1300,7 @@ func (x *ListAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAclsRequest.ProtoReflect.Descriptor instead.
 func (*ListAclsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{10}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ListAclsRequest) GetFilter() *Acl {
@@ -980,7 +1321,7 @@ type ListAclsResponse struct {
 
 func (x *ListAclsResponse) Reset() {
 	*x = ListAclsResponse{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1333,7 @@ func (x *ListAclsResponse) String() string {
 func (*ListAclsResponse) ProtoMessage() {}
 
 func (x *ListAclsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1346,7 @@ func (x *ListAclsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAclsResponse.ProtoReflect.Descriptor instead.
 func (*ListAclsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{11}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ListAclsResponse) GetAcls() []*Acl {
@@ -1026,7 +1367,7 @@ type CreateAclsRequest struct {
 
 func (x *CreateAclsRequest) Reset() {
 	*x = CreateAclsRequest{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1379,7 @@ func (x *CreateAclsRequest) String() string {
 func (*CreateAclsRequest) ProtoMessage() {}
 
 func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1392,7 @@ func (x *CreateAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAclsRequest.ProtoReflect.Descriptor instead.
 func (*CreateAclsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{12}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *CreateAclsRequest) GetAcls() []*Acl {
@@ -1072,7 +1413,7 @@ type CreateAclsResponse struct {
 
 func (x *CreateAclsResponse) Reset() {
 	*x = CreateAclsResponse{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1425,7 @@ func (x *CreateAclsResponse) String() string {
 func (*CreateAclsResponse) ProtoMessage() {}
 
 func (x *CreateAclsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1438,7 @@ func (x *CreateAclsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAclsResponse.ProtoReflect.Descriptor instead.
 func (*CreateAclsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{13}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreateAclsResponse) GetCreated() int32 {
@@ -1118,7 +1459,7 @@ type DeleteAclsRequest struct {
 
 func (x *DeleteAclsRequest) Reset() {
 	*x = DeleteAclsRequest{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1471,7 @@ func (x *DeleteAclsRequest) String() string {
 func (*DeleteAclsRequest) ProtoMessage() {}
 
 func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1484,7 @@ func (x *DeleteAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAclsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteAclsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{14}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DeleteAclsRequest) GetFilters() []*Acl {
@@ -1164,7 +1505,7 @@ type DeleteAclsResponse struct {
 
 func (x *DeleteAclsResponse) Reset() {
 	*x = DeleteAclsResponse{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1176,7 +1517,7 @@ func (x *DeleteAclsResponse) String() string {
 func (*DeleteAclsResponse) ProtoMessage() {}
 
 func (x *DeleteAclsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1189,7 +1530,7 @@ func (x *DeleteAclsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAclsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteAclsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{15}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DeleteAclsResponse) GetAcls() []*Acl {
@@ -1220,7 +1561,7 @@ type CheckAccessRequest struct {
 
 func (x *CheckAccessRequest) Reset() {
 	*x = CheckAccessRequest{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1232,7 +1573,7 @@ func (x *CheckAccessRequest) String() string {
 func (*CheckAccessRequest) ProtoMessage() {}
 
 func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1245,7 +1586,7 @@ func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessRequest.ProtoReflect.Descriptor instead.
 func (*CheckAccessRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{16}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CheckAccessRequest) GetPrincipal() string {
@@ -1307,7 +1648,7 @@ type CheckAccessResponse struct {
 
 func (x *CheckAccessResponse) Reset() {
 	*x = CheckAccessResponse{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1319,7 +1660,7 @@ func (x *CheckAccessResponse) String() string {
 func (*CheckAccessResponse) ProtoMessage() {}
 
 func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1332,7 +1673,7 @@ func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessResponse.ProtoReflect.Descriptor instead.
 func (*CheckAccessResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{17}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CheckAccessResponse) GetAllowed() bool {
@@ -1377,7 +1718,7 @@ type QuotaEntity struct {
 
 func (x *QuotaEntity) Reset() {
 	*x = QuotaEntity{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1389,7 +1730,7 @@ func (x *QuotaEntity) String() string {
 func (*QuotaEntity) ProtoMessage() {}
 
 func (x *QuotaEntity) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1402,7 +1743,7 @@ func (x *QuotaEntity) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuotaEntity.ProtoReflect.Descriptor instead.
 func (*QuotaEntity) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{18}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *QuotaEntity) GetUser() string {
@@ -1433,7 +1774,7 @@ type Quota struct {
 
 func (x *Quota) Reset() {
 	*x = Quota{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1445,7 +1786,7 @@ func (x *Quota) String() string {
 func (*Quota) ProtoMessage() {}
 
 func (x *Quota) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1458,7 +1799,7 @@ func (x *Quota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quota.ProtoReflect.Descriptor instead.
 func (*Quota) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{19}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Quota) GetEntity() *QuotaEntity {
@@ -1484,7 +1825,7 @@ type ListQuotasRequest struct {
 
 func (x *ListQuotasRequest) Reset() {
 	*x = ListQuotasRequest{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1496,7 +1837,7 @@ func (x *ListQuotasRequest) String() string {
 func (*ListQuotasRequest) ProtoMessage() {}
 
 func (x *ListQuotasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1509,7 +1850,7 @@ func (x *ListQuotasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuotasRequest.ProtoReflect.Descriptor instead.
 func (*ListQuotasRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{20}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{26}
 }
 
 // The quotas.
@@ -1523,7 +1864,7 @@ type ListQuotasResponse struct {
 
 func (x *ListQuotasResponse) Reset() {
 	*x = ListQuotasResponse{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1535,7 +1876,7 @@ func (x *ListQuotasResponse) String() string {
 func (*ListQuotasResponse) ProtoMessage() {}
 
 func (x *ListQuotasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1548,7 +1889,7 @@ func (x *ListQuotasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQuotasResponse.ProtoReflect.Descriptor instead.
 func (*ListQuotasResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{21}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListQuotasResponse) GetQuotas() []*Quota {
@@ -1573,7 +1914,7 @@ type UpdateQuotaRequest struct {
 
 func (x *UpdateQuotaRequest) Reset() {
 	*x = UpdateQuotaRequest{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1926,7 @@ func (x *UpdateQuotaRequest) String() string {
 func (*UpdateQuotaRequest) ProtoMessage() {}
 
 func (x *UpdateQuotaRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1939,7 @@ func (x *UpdateQuotaRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateQuotaRequest.ProtoReflect.Descriptor instead.
 func (*UpdateQuotaRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{22}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *UpdateQuotaRequest) GetEntity() *QuotaEntity {
@@ -1633,7 +1974,7 @@ type UpdateQuotaResponse struct {
 
 func (x *UpdateQuotaResponse) Reset() {
 	*x = UpdateQuotaResponse{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1645,7 +1986,7 @@ func (x *UpdateQuotaResponse) String() string {
 func (*UpdateQuotaResponse) ProtoMessage() {}
 
 func (x *UpdateQuotaResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1658,7 +1999,7 @@ func (x *UpdateQuotaResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateQuotaResponse.ProtoReflect.Descriptor instead.
 func (*UpdateQuotaResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{23}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UpdateQuotaResponse) GetQuota() *Quota {
@@ -1687,7 +2028,7 @@ type Budget struct {
 
 func (x *Budget) Reset() {
 	*x = Budget{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +2040,7 @@ func (x *Budget) String() string {
 func (*Budget) ProtoMessage() {}
 
 func (x *Budget) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +2053,7 @@ func (x *Budget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Budget.ProtoReflect.Descriptor instead.
 func (*Budget) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{24}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Budget) GetPrincipal() string {
@@ -1761,7 +2102,7 @@ type ListBudgetsRequest struct {
 
 func (x *ListBudgetsRequest) Reset() {
 	*x = ListBudgetsRequest{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1773,7 +2114,7 @@ func (x *ListBudgetsRequest) String() string {
 func (*ListBudgetsRequest) ProtoMessage() {}
 
 func (x *ListBudgetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1786,7 +2127,7 @@ func (x *ListBudgetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBudgetsRequest.ProtoReflect.Descriptor instead.
 func (*ListBudgetsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{25}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListBudgetsRequest) GetPrincipal() string {
@@ -1809,7 +2150,7 @@ type ListBudgetsResponse struct {
 
 func (x *ListBudgetsResponse) Reset() {
 	*x = ListBudgetsResponse{}
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1821,7 +2162,7 @@ func (x *ListBudgetsResponse) String() string {
 func (*ListBudgetsResponse) ProtoMessage() {}
 
 func (x *ListBudgetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_security_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_security_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1834,7 +2175,7 @@ func (x *ListBudgetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBudgetsResponse.ProtoReflect.Descriptor instead.
 func (*ListBudgetsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{26}
+	return file_catamaran_v1_security_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListBudgetsResponse) GetBudgets() []*Budget {
@@ -1887,7 +2228,31 @@ const file_catamaran_v1_security_service_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x02 \x01(\tR\trequestId\"\x14\n" +
-	"\x12DeleteUserResponse\"\xa1\x02\n" +
+	"\x12DeleteUserResponse\"\x9e\x01\n" +
+	"\fPasswordHash\x12\x1c\n" +
+	"\tmechanism\x18\x01 \x01(\tR\tmechanism\x12\x1e\n" +
+	"\n" +
+	"iterations\x18\x02 \x01(\x05R\n" +
+	"iterations\x12\x12\n" +
+	"\x04salt\x18\x03 \x01(\fR\x04salt\x12\x1d\n" +
+	"\n" +
+	"stored_key\x18\x04 \x01(\fR\tstoredKey\x12\x1d\n" +
+	"\n" +
+	"server_key\x18\x05 \x01(\fR\tserverKey\"\\\n" +
+	"\x12UserPasswordHashes\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x122\n" +
+	"\x06hashes\x18\x02 \x03(\v2\x1a.catamaran.v1.PasswordHashR\x06hashes\"<\n" +
+	"\x1bExportPasswordHashesRequest\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x01 \x01(\tR\tpageToken\"~\n" +
+	"\x1cExportPasswordHashesResponse\x126\n" +
+	"\x05users\x18\x01 \x03(\v2 .catamaran.v1.UserPasswordHashesR\x05users\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"z\n" +
+	"\x1bImportPasswordHashesRequest\x126\n" +
+	"\x05users\x18\x01 \x03(\v2 .catamaran.v1.UserPasswordHashesR\x05users\x12#\n" +
+	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"8\n" +
+	"\x1cImportPasswordHashesResponse\x12\x18\n" +
+	"\achanged\x18\x01 \x03(\tR\achanged\"\xa1\x02\n" +
 	"\x03Acl\x125\n" +
 	"\bresource\x18\x01 \x01(\x0e2\x19.catamaran.v1.AclResourceR\bresource\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x122\n" +
@@ -1990,14 +2355,16 @@ const file_catamaran_v1_security_service_proto_rawDesc = "" +
 	"\tAclEffect\x12\x1a\n" +
 	"\x16ACL_EFFECT_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fACL_EFFECT_DENY\x10\x02\x12\x14\n" +
-	"\x10ACL_EFFECT_ALLOW\x10\x032\xaa\a\n" +
+	"\x10ACL_EFFECT_ALLOW\x10\x032\x92\t\n" +
 	"\x0fSecurityService\x12E\n" +
 	"\x05Login\x12\x1a.catamaran.v1.LoginRequest\x1a\x1b.catamaran.v1.LoginResponse\"\x03\x90\x02\x01\x12Q\n" +
 	"\tListUsers\x12\x1e.catamaran.v1.ListUsersRequest\x1a\x1f.catamaran.v1.ListUsersResponse\"\x03\x90\x02\x01\x12O\n" +
 	"\n" +
 	"UpdateUser\x12\x1f.catamaran.v1.UpdateUserRequest\x1a .catamaran.v1.UpdateUserResponse\x12O\n" +
 	"\n" +
-	"DeleteUser\x12\x1f.catamaran.v1.DeleteUserRequest\x1a .catamaran.v1.DeleteUserResponse\x12N\n" +
+	"DeleteUser\x12\x1f.catamaran.v1.DeleteUserRequest\x1a .catamaran.v1.DeleteUserResponse\x12r\n" +
+	"\x14ExportPasswordHashes\x12).catamaran.v1.ExportPasswordHashesRequest\x1a*.catamaran.v1.ExportPasswordHashesResponse\"\x03\x90\x02\x01\x12r\n" +
+	"\x14ImportPasswordHashes\x12).catamaran.v1.ImportPasswordHashesRequest\x1a*.catamaran.v1.ImportPasswordHashesResponse\"\x03\x90\x02\x02\x12N\n" +
 	"\bListAcls\x12\x1d.catamaran.v1.ListAclsRequest\x1a\x1e.catamaran.v1.ListAclsResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
 	"CreateAcls\x12\x1f.catamaran.v1.CreateAclsRequest\x1a .catamaran.v1.CreateAclsResponse\"\x03\x90\x02\x02\x12T\n" +
@@ -2023,95 +2390,108 @@ func file_catamaran_v1_security_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_security_service_proto_enumTypes = make([]protoimpl.EnumInfo, 5)
-var file_catamaran_v1_security_service_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_catamaran_v1_security_service_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_catamaran_v1_security_service_proto_goTypes = []any{
-	(UserExpectation)(0),        // 0: catamaran.v1.UserExpectation
-	(AclResource)(0),            // 1: catamaran.v1.AclResource
-	(AclPattern)(0),             // 2: catamaran.v1.AclPattern
-	(AclOperation)(0),           // 3: catamaran.v1.AclOperation
-	(AclEffect)(0),              // 4: catamaran.v1.AclEffect
-	(*LoginRequest)(nil),        // 5: catamaran.v1.LoginRequest
-	(*LoginResponse)(nil),       // 6: catamaran.v1.LoginResponse
-	(*User)(nil),                // 7: catamaran.v1.User
-	(*ListUsersRequest)(nil),    // 8: catamaran.v1.ListUsersRequest
-	(*ListUsersResponse)(nil),   // 9: catamaran.v1.ListUsersResponse
-	(*UpdateUserRequest)(nil),   // 10: catamaran.v1.UpdateUserRequest
-	(*UpdateUserResponse)(nil),  // 11: catamaran.v1.UpdateUserResponse
-	(*DeleteUserRequest)(nil),   // 12: catamaran.v1.DeleteUserRequest
-	(*DeleteUserResponse)(nil),  // 13: catamaran.v1.DeleteUserResponse
-	(*Acl)(nil),                 // 14: catamaran.v1.Acl
-	(*ListAclsRequest)(nil),     // 15: catamaran.v1.ListAclsRequest
-	(*ListAclsResponse)(nil),    // 16: catamaran.v1.ListAclsResponse
-	(*CreateAclsRequest)(nil),   // 17: catamaran.v1.CreateAclsRequest
-	(*CreateAclsResponse)(nil),  // 18: catamaran.v1.CreateAclsResponse
-	(*DeleteAclsRequest)(nil),   // 19: catamaran.v1.DeleteAclsRequest
-	(*DeleteAclsResponse)(nil),  // 20: catamaran.v1.DeleteAclsResponse
-	(*CheckAccessRequest)(nil),  // 21: catamaran.v1.CheckAccessRequest
-	(*CheckAccessResponse)(nil), // 22: catamaran.v1.CheckAccessResponse
-	(*QuotaEntity)(nil),         // 23: catamaran.v1.QuotaEntity
-	(*Quota)(nil),               // 24: catamaran.v1.Quota
-	(*ListQuotasRequest)(nil),   // 25: catamaran.v1.ListQuotasRequest
-	(*ListQuotasResponse)(nil),  // 26: catamaran.v1.ListQuotasResponse
-	(*UpdateQuotaRequest)(nil),  // 27: catamaran.v1.UpdateQuotaRequest
-	(*UpdateQuotaResponse)(nil), // 28: catamaran.v1.UpdateQuotaResponse
-	(*Budget)(nil),              // 29: catamaran.v1.Budget
-	(*ListBudgetsRequest)(nil),  // 30: catamaran.v1.ListBudgetsRequest
-	(*ListBudgetsResponse)(nil), // 31: catamaran.v1.ListBudgetsResponse
-	nil,                         // 32: catamaran.v1.Quota.LimitsEntry
-	nil,                         // 33: catamaran.v1.UpdateQuotaRequest.SetEntry
-	(*Error)(nil),               // 34: catamaran.v1.Error
+	(UserExpectation)(0),                 // 0: catamaran.v1.UserExpectation
+	(AclResource)(0),                     // 1: catamaran.v1.AclResource
+	(AclPattern)(0),                      // 2: catamaran.v1.AclPattern
+	(AclOperation)(0),                    // 3: catamaran.v1.AclOperation
+	(AclEffect)(0),                       // 4: catamaran.v1.AclEffect
+	(*LoginRequest)(nil),                 // 5: catamaran.v1.LoginRequest
+	(*LoginResponse)(nil),                // 6: catamaran.v1.LoginResponse
+	(*User)(nil),                         // 7: catamaran.v1.User
+	(*ListUsersRequest)(nil),             // 8: catamaran.v1.ListUsersRequest
+	(*ListUsersResponse)(nil),            // 9: catamaran.v1.ListUsersResponse
+	(*UpdateUserRequest)(nil),            // 10: catamaran.v1.UpdateUserRequest
+	(*UpdateUserResponse)(nil),           // 11: catamaran.v1.UpdateUserResponse
+	(*DeleteUserRequest)(nil),            // 12: catamaran.v1.DeleteUserRequest
+	(*DeleteUserResponse)(nil),           // 13: catamaran.v1.DeleteUserResponse
+	(*PasswordHash)(nil),                 // 14: catamaran.v1.PasswordHash
+	(*UserPasswordHashes)(nil),           // 15: catamaran.v1.UserPasswordHashes
+	(*ExportPasswordHashesRequest)(nil),  // 16: catamaran.v1.ExportPasswordHashesRequest
+	(*ExportPasswordHashesResponse)(nil), // 17: catamaran.v1.ExportPasswordHashesResponse
+	(*ImportPasswordHashesRequest)(nil),  // 18: catamaran.v1.ImportPasswordHashesRequest
+	(*ImportPasswordHashesResponse)(nil), // 19: catamaran.v1.ImportPasswordHashesResponse
+	(*Acl)(nil),                          // 20: catamaran.v1.Acl
+	(*ListAclsRequest)(nil),              // 21: catamaran.v1.ListAclsRequest
+	(*ListAclsResponse)(nil),             // 22: catamaran.v1.ListAclsResponse
+	(*CreateAclsRequest)(nil),            // 23: catamaran.v1.CreateAclsRequest
+	(*CreateAclsResponse)(nil),           // 24: catamaran.v1.CreateAclsResponse
+	(*DeleteAclsRequest)(nil),            // 25: catamaran.v1.DeleteAclsRequest
+	(*DeleteAclsResponse)(nil),           // 26: catamaran.v1.DeleteAclsResponse
+	(*CheckAccessRequest)(nil),           // 27: catamaran.v1.CheckAccessRequest
+	(*CheckAccessResponse)(nil),          // 28: catamaran.v1.CheckAccessResponse
+	(*QuotaEntity)(nil),                  // 29: catamaran.v1.QuotaEntity
+	(*Quota)(nil),                        // 30: catamaran.v1.Quota
+	(*ListQuotasRequest)(nil),            // 31: catamaran.v1.ListQuotasRequest
+	(*ListQuotasResponse)(nil),           // 32: catamaran.v1.ListQuotasResponse
+	(*UpdateQuotaRequest)(nil),           // 33: catamaran.v1.UpdateQuotaRequest
+	(*UpdateQuotaResponse)(nil),          // 34: catamaran.v1.UpdateQuotaResponse
+	(*Budget)(nil),                       // 35: catamaran.v1.Budget
+	(*ListBudgetsRequest)(nil),           // 36: catamaran.v1.ListBudgetsRequest
+	(*ListBudgetsResponse)(nil),          // 37: catamaran.v1.ListBudgetsResponse
+	nil,                                  // 38: catamaran.v1.Quota.LimitsEntry
+	nil,                                  // 39: catamaran.v1.UpdateQuotaRequest.SetEntry
+	(*Error)(nil),                        // 40: catamaran.v1.Error
 }
 var file_catamaran_v1_security_service_proto_depIdxs = []int32{
 	7,  // 0: catamaran.v1.ListUsersResponse.users:type_name -> catamaran.v1.User
 	0,  // 1: catamaran.v1.UpdateUserRequest.expectation:type_name -> catamaran.v1.UserExpectation
 	7,  // 2: catamaran.v1.UpdateUserResponse.user:type_name -> catamaran.v1.User
-	1,  // 3: catamaran.v1.Acl.resource:type_name -> catamaran.v1.AclResource
-	2,  // 4: catamaran.v1.Acl.pattern:type_name -> catamaran.v1.AclPattern
-	3,  // 5: catamaran.v1.Acl.operation:type_name -> catamaran.v1.AclOperation
-	4,  // 6: catamaran.v1.Acl.effect:type_name -> catamaran.v1.AclEffect
-	14, // 7: catamaran.v1.ListAclsRequest.filter:type_name -> catamaran.v1.Acl
-	14, // 8: catamaran.v1.ListAclsResponse.acls:type_name -> catamaran.v1.Acl
-	14, // 9: catamaran.v1.CreateAclsRequest.acls:type_name -> catamaran.v1.Acl
-	14, // 10: catamaran.v1.DeleteAclsRequest.filters:type_name -> catamaran.v1.Acl
-	14, // 11: catamaran.v1.DeleteAclsResponse.acls:type_name -> catamaran.v1.Acl
-	3,  // 12: catamaran.v1.CheckAccessRequest.operation:type_name -> catamaran.v1.AclOperation
-	1,  // 13: catamaran.v1.CheckAccessRequest.resource:type_name -> catamaran.v1.AclResource
-	14, // 14: catamaran.v1.CheckAccessResponse.acls:type_name -> catamaran.v1.Acl
-	23, // 15: catamaran.v1.Quota.entity:type_name -> catamaran.v1.QuotaEntity
-	32, // 16: catamaran.v1.Quota.limits:type_name -> catamaran.v1.Quota.LimitsEntry
-	24, // 17: catamaran.v1.ListQuotasResponse.quotas:type_name -> catamaran.v1.Quota
-	23, // 18: catamaran.v1.UpdateQuotaRequest.entity:type_name -> catamaran.v1.QuotaEntity
-	33, // 19: catamaran.v1.UpdateQuotaRequest.set:type_name -> catamaran.v1.UpdateQuotaRequest.SetEntry
-	24, // 20: catamaran.v1.UpdateQuotaResponse.quota:type_name -> catamaran.v1.Quota
-	29, // 21: catamaran.v1.ListBudgetsResponse.budgets:type_name -> catamaran.v1.Budget
-	34, // 22: catamaran.v1.ListBudgetsResponse.incomplete:type_name -> catamaran.v1.Error
-	5,  // 23: catamaran.v1.SecurityService.Login:input_type -> catamaran.v1.LoginRequest
-	8,  // 24: catamaran.v1.SecurityService.ListUsers:input_type -> catamaran.v1.ListUsersRequest
-	10, // 25: catamaran.v1.SecurityService.UpdateUser:input_type -> catamaran.v1.UpdateUserRequest
-	12, // 26: catamaran.v1.SecurityService.DeleteUser:input_type -> catamaran.v1.DeleteUserRequest
-	15, // 27: catamaran.v1.SecurityService.ListAcls:input_type -> catamaran.v1.ListAclsRequest
-	17, // 28: catamaran.v1.SecurityService.CreateAcls:input_type -> catamaran.v1.CreateAclsRequest
-	19, // 29: catamaran.v1.SecurityService.DeleteAcls:input_type -> catamaran.v1.DeleteAclsRequest
-	21, // 30: catamaran.v1.SecurityService.CheckAccess:input_type -> catamaran.v1.CheckAccessRequest
-	25, // 31: catamaran.v1.SecurityService.ListQuotas:input_type -> catamaran.v1.ListQuotasRequest
-	27, // 32: catamaran.v1.SecurityService.UpdateQuota:input_type -> catamaran.v1.UpdateQuotaRequest
-	30, // 33: catamaran.v1.SecurityService.ListBudgets:input_type -> catamaran.v1.ListBudgetsRequest
-	6,  // 34: catamaran.v1.SecurityService.Login:output_type -> catamaran.v1.LoginResponse
-	9,  // 35: catamaran.v1.SecurityService.ListUsers:output_type -> catamaran.v1.ListUsersResponse
-	11, // 36: catamaran.v1.SecurityService.UpdateUser:output_type -> catamaran.v1.UpdateUserResponse
-	13, // 37: catamaran.v1.SecurityService.DeleteUser:output_type -> catamaran.v1.DeleteUserResponse
-	16, // 38: catamaran.v1.SecurityService.ListAcls:output_type -> catamaran.v1.ListAclsResponse
-	18, // 39: catamaran.v1.SecurityService.CreateAcls:output_type -> catamaran.v1.CreateAclsResponse
-	20, // 40: catamaran.v1.SecurityService.DeleteAcls:output_type -> catamaran.v1.DeleteAclsResponse
-	22, // 41: catamaran.v1.SecurityService.CheckAccess:output_type -> catamaran.v1.CheckAccessResponse
-	26, // 42: catamaran.v1.SecurityService.ListQuotas:output_type -> catamaran.v1.ListQuotasResponse
-	28, // 43: catamaran.v1.SecurityService.UpdateQuota:output_type -> catamaran.v1.UpdateQuotaResponse
-	31, // 44: catamaran.v1.SecurityService.ListBudgets:output_type -> catamaran.v1.ListBudgetsResponse
-	34, // [34:45] is the sub-list for method output_type
-	23, // [23:34] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	14, // 3: catamaran.v1.UserPasswordHashes.hashes:type_name -> catamaran.v1.PasswordHash
+	15, // 4: catamaran.v1.ExportPasswordHashesResponse.users:type_name -> catamaran.v1.UserPasswordHashes
+	15, // 5: catamaran.v1.ImportPasswordHashesRequest.users:type_name -> catamaran.v1.UserPasswordHashes
+	1,  // 6: catamaran.v1.Acl.resource:type_name -> catamaran.v1.AclResource
+	2,  // 7: catamaran.v1.Acl.pattern:type_name -> catamaran.v1.AclPattern
+	3,  // 8: catamaran.v1.Acl.operation:type_name -> catamaran.v1.AclOperation
+	4,  // 9: catamaran.v1.Acl.effect:type_name -> catamaran.v1.AclEffect
+	20, // 10: catamaran.v1.ListAclsRequest.filter:type_name -> catamaran.v1.Acl
+	20, // 11: catamaran.v1.ListAclsResponse.acls:type_name -> catamaran.v1.Acl
+	20, // 12: catamaran.v1.CreateAclsRequest.acls:type_name -> catamaran.v1.Acl
+	20, // 13: catamaran.v1.DeleteAclsRequest.filters:type_name -> catamaran.v1.Acl
+	20, // 14: catamaran.v1.DeleteAclsResponse.acls:type_name -> catamaran.v1.Acl
+	3,  // 15: catamaran.v1.CheckAccessRequest.operation:type_name -> catamaran.v1.AclOperation
+	1,  // 16: catamaran.v1.CheckAccessRequest.resource:type_name -> catamaran.v1.AclResource
+	20, // 17: catamaran.v1.CheckAccessResponse.acls:type_name -> catamaran.v1.Acl
+	29, // 18: catamaran.v1.Quota.entity:type_name -> catamaran.v1.QuotaEntity
+	38, // 19: catamaran.v1.Quota.limits:type_name -> catamaran.v1.Quota.LimitsEntry
+	30, // 20: catamaran.v1.ListQuotasResponse.quotas:type_name -> catamaran.v1.Quota
+	29, // 21: catamaran.v1.UpdateQuotaRequest.entity:type_name -> catamaran.v1.QuotaEntity
+	39, // 22: catamaran.v1.UpdateQuotaRequest.set:type_name -> catamaran.v1.UpdateQuotaRequest.SetEntry
+	30, // 23: catamaran.v1.UpdateQuotaResponse.quota:type_name -> catamaran.v1.Quota
+	35, // 24: catamaran.v1.ListBudgetsResponse.budgets:type_name -> catamaran.v1.Budget
+	40, // 25: catamaran.v1.ListBudgetsResponse.incomplete:type_name -> catamaran.v1.Error
+	5,  // 26: catamaran.v1.SecurityService.Login:input_type -> catamaran.v1.LoginRequest
+	8,  // 27: catamaran.v1.SecurityService.ListUsers:input_type -> catamaran.v1.ListUsersRequest
+	10, // 28: catamaran.v1.SecurityService.UpdateUser:input_type -> catamaran.v1.UpdateUserRequest
+	12, // 29: catamaran.v1.SecurityService.DeleteUser:input_type -> catamaran.v1.DeleteUserRequest
+	16, // 30: catamaran.v1.SecurityService.ExportPasswordHashes:input_type -> catamaran.v1.ExportPasswordHashesRequest
+	18, // 31: catamaran.v1.SecurityService.ImportPasswordHashes:input_type -> catamaran.v1.ImportPasswordHashesRequest
+	21, // 32: catamaran.v1.SecurityService.ListAcls:input_type -> catamaran.v1.ListAclsRequest
+	23, // 33: catamaran.v1.SecurityService.CreateAcls:input_type -> catamaran.v1.CreateAclsRequest
+	25, // 34: catamaran.v1.SecurityService.DeleteAcls:input_type -> catamaran.v1.DeleteAclsRequest
+	27, // 35: catamaran.v1.SecurityService.CheckAccess:input_type -> catamaran.v1.CheckAccessRequest
+	31, // 36: catamaran.v1.SecurityService.ListQuotas:input_type -> catamaran.v1.ListQuotasRequest
+	33, // 37: catamaran.v1.SecurityService.UpdateQuota:input_type -> catamaran.v1.UpdateQuotaRequest
+	36, // 38: catamaran.v1.SecurityService.ListBudgets:input_type -> catamaran.v1.ListBudgetsRequest
+	6,  // 39: catamaran.v1.SecurityService.Login:output_type -> catamaran.v1.LoginResponse
+	9,  // 40: catamaran.v1.SecurityService.ListUsers:output_type -> catamaran.v1.ListUsersResponse
+	11, // 41: catamaran.v1.SecurityService.UpdateUser:output_type -> catamaran.v1.UpdateUserResponse
+	13, // 42: catamaran.v1.SecurityService.DeleteUser:output_type -> catamaran.v1.DeleteUserResponse
+	17, // 43: catamaran.v1.SecurityService.ExportPasswordHashes:output_type -> catamaran.v1.ExportPasswordHashesResponse
+	19, // 44: catamaran.v1.SecurityService.ImportPasswordHashes:output_type -> catamaran.v1.ImportPasswordHashesResponse
+	22, // 45: catamaran.v1.SecurityService.ListAcls:output_type -> catamaran.v1.ListAclsResponse
+	24, // 46: catamaran.v1.SecurityService.CreateAcls:output_type -> catamaran.v1.CreateAclsResponse
+	26, // 47: catamaran.v1.SecurityService.DeleteAcls:output_type -> catamaran.v1.DeleteAclsResponse
+	28, // 48: catamaran.v1.SecurityService.CheckAccess:output_type -> catamaran.v1.CheckAccessResponse
+	32, // 49: catamaran.v1.SecurityService.ListQuotas:output_type -> catamaran.v1.ListQuotasResponse
+	34, // 50: catamaran.v1.SecurityService.UpdateQuota:output_type -> catamaran.v1.UpdateQuotaResponse
+	37, // 51: catamaran.v1.SecurityService.ListBudgets:output_type -> catamaran.v1.ListBudgetsResponse
+	39, // [39:52] is the sub-list for method output_type
+	26, // [26:39] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_security_service_proto_init() }
@@ -2121,7 +2501,7 @@ func file_catamaran_v1_security_service_proto_init() {
 	}
 	file_catamaran_v1_common_proto_init()
 	file_catamaran_v1_security_service_proto_msgTypes[5].OneofWrappers = []any{}
-	file_catamaran_v1_security_service_proto_msgTypes[18].OneofWrappers = []any{}
+	file_catamaran_v1_security_service_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -2130,7 +2510,7 @@ func file_catamaran_v1_security_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_security_service_proto_rawDesc), len(file_catamaran_v1_security_service_proto_rawDesc)),
 			NumEnums:      5,
-			NumMessages:   29,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,17 +21,19 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	SecurityService_Login_FullMethodName       = "/catamaran.v1.SecurityService/Login"
-	SecurityService_ListUsers_FullMethodName   = "/catamaran.v1.SecurityService/ListUsers"
-	SecurityService_UpdateUser_FullMethodName  = "/catamaran.v1.SecurityService/UpdateUser"
-	SecurityService_DeleteUser_FullMethodName  = "/catamaran.v1.SecurityService/DeleteUser"
-	SecurityService_ListAcls_FullMethodName    = "/catamaran.v1.SecurityService/ListAcls"
-	SecurityService_CreateAcls_FullMethodName  = "/catamaran.v1.SecurityService/CreateAcls"
-	SecurityService_DeleteAcls_FullMethodName  = "/catamaran.v1.SecurityService/DeleteAcls"
-	SecurityService_CheckAccess_FullMethodName = "/catamaran.v1.SecurityService/CheckAccess"
-	SecurityService_ListQuotas_FullMethodName  = "/catamaran.v1.SecurityService/ListQuotas"
-	SecurityService_UpdateQuota_FullMethodName = "/catamaran.v1.SecurityService/UpdateQuota"
-	SecurityService_ListBudgets_FullMethodName = "/catamaran.v1.SecurityService/ListBudgets"
+	SecurityService_Login_FullMethodName                = "/catamaran.v1.SecurityService/Login"
+	SecurityService_ListUsers_FullMethodName            = "/catamaran.v1.SecurityService/ListUsers"
+	SecurityService_UpdateUser_FullMethodName           = "/catamaran.v1.SecurityService/UpdateUser"
+	SecurityService_DeleteUser_FullMethodName           = "/catamaran.v1.SecurityService/DeleteUser"
+	SecurityService_ExportPasswordHashes_FullMethodName = "/catamaran.v1.SecurityService/ExportPasswordHashes"
+	SecurityService_ImportPasswordHashes_FullMethodName = "/catamaran.v1.SecurityService/ImportPasswordHashes"
+	SecurityService_ListAcls_FullMethodName             = "/catamaran.v1.SecurityService/ListAcls"
+	SecurityService_CreateAcls_FullMethodName           = "/catamaran.v1.SecurityService/CreateAcls"
+	SecurityService_DeleteAcls_FullMethodName           = "/catamaran.v1.SecurityService/DeleteAcls"
+	SecurityService_CheckAccess_FullMethodName          = "/catamaran.v1.SecurityService/CheckAccess"
+	SecurityService_ListQuotas_FullMethodName           = "/catamaran.v1.SecurityService/ListQuotas"
+	SecurityService_UpdateQuota_FullMethodName          = "/catamaran.v1.SecurityService/UpdateQuota"
+	SecurityService_ListBudgets_FullMethodName          = "/catamaran.v1.SecurityService/ListBudgets"
 )
 
 // SecurityServiceClient is the client API for SecurityService service.
@@ -55,6 +57,12 @@ type SecurityServiceClient interface {
 	UpdateUser(ctx context.Context, in *UpdateUserRequest, opts ...grpc.CallOption) (*UpdateUserResponse, error)
 	// Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. UNKNOWN_USER.
 	DeleteUser(ctx context.Context, in *DeleteUserRequest, opts ...grpc.CallOption) (*DeleteUserResponse, error)
+	// What the cluster stores of the users' passwords, for a backup. Only for administrators, also if
+	// ACLs aren't enforced. Each call is audited.
+	ExportPasswordHashes(ctx context.Context, in *ExportPasswordHashesRequest, opts ...grpc.CallOption) (*ExportPasswordHashesResponse, error)
+	// Gives users the passwords of these hashes, all or none, and creates missing users. A user that
+	// has the same hashes stays as it is. The connections and tokens of the others end.
+	ImportPasswordHashes(ctx context.Context, in *ImportPasswordHashesRequest, opts ...grpc.CallOption) (*ImportPasswordHashesResponse, error)
 	// The ACLs that match a filter, sorted by resource.
 	ListAcls(ctx context.Context, in *ListAclsRequest, opts ...grpc.CallOption) (*ListAclsResponse, error)
 	// Adds ACLs, all or none. One that exists is no error.
@@ -113,6 +121,26 @@ func (c *securityServiceClient) DeleteUser(ctx context.Context, in *DeleteUserRe
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteUserResponse)
 	err := c.cc.Invoke(ctx, SecurityService_DeleteUser_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *securityServiceClient) ExportPasswordHashes(ctx context.Context, in *ExportPasswordHashesRequest, opts ...grpc.CallOption) (*ExportPasswordHashesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ExportPasswordHashesResponse)
+	err := c.cc.Invoke(ctx, SecurityService_ExportPasswordHashes_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *securityServiceClient) ImportPasswordHashes(ctx context.Context, in *ImportPasswordHashesRequest, opts ...grpc.CallOption) (*ImportPasswordHashesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ImportPasswordHashesResponse)
+	err := c.cc.Invoke(ctx, SecurityService_ImportPasswordHashes_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -210,6 +238,12 @@ type SecurityServiceServer interface {
 	UpdateUser(context.Context, *UpdateUserRequest) (*UpdateUserResponse, error)
 	// Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. UNKNOWN_USER.
 	DeleteUser(context.Context, *DeleteUserRequest) (*DeleteUserResponse, error)
+	// What the cluster stores of the users' passwords, for a backup. Only for administrators, also if
+	// ACLs aren't enforced. Each call is audited.
+	ExportPasswordHashes(context.Context, *ExportPasswordHashesRequest) (*ExportPasswordHashesResponse, error)
+	// Gives users the passwords of these hashes, all or none, and creates missing users. A user that
+	// has the same hashes stays as it is. The connections and tokens of the others end.
+	ImportPasswordHashes(context.Context, *ImportPasswordHashesRequest) (*ImportPasswordHashesResponse, error)
 	// The ACLs that match a filter, sorted by resource.
 	ListAcls(context.Context, *ListAclsRequest) (*ListAclsResponse, error)
 	// Adds ACLs, all or none. One that exists is no error.
@@ -245,6 +279,12 @@ func (UnimplementedSecurityServiceServer) UpdateUser(context.Context, *UpdateUse
 }
 func (UnimplementedSecurityServiceServer) DeleteUser(context.Context, *DeleteUserRequest) (*DeleteUserResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method DeleteUser not implemented")
+}
+func (UnimplementedSecurityServiceServer) ExportPasswordHashes(context.Context, *ExportPasswordHashesRequest) (*ExportPasswordHashesResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ExportPasswordHashes not implemented")
+}
+func (UnimplementedSecurityServiceServer) ImportPasswordHashes(context.Context, *ImportPasswordHashesRequest) (*ImportPasswordHashesResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ImportPasswordHashes not implemented")
 }
 func (UnimplementedSecurityServiceServer) ListAcls(context.Context, *ListAclsRequest) (*ListAclsResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ListAcls not implemented")
@@ -356,6 +396,42 @@ func _SecurityService_DeleteUser_Handler(srv interface{}, ctx context.Context, d
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(SecurityServiceServer).DeleteUser(ctx, req.(*DeleteUserRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SecurityService_ExportPasswordHashes_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ExportPasswordHashesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SecurityServiceServer).ExportPasswordHashes(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SecurityService_ExportPasswordHashes_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SecurityServiceServer).ExportPasswordHashes(ctx, req.(*ExportPasswordHashesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _SecurityService_ImportPasswordHashes_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ImportPasswordHashesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SecurityServiceServer).ImportPasswordHashes(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: SecurityService_ImportPasswordHashes_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SecurityServiceServer).ImportPasswordHashes(ctx, req.(*ImportPasswordHashesRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -508,6 +584,14 @@ var SecurityService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteUser",
 			Handler:    _SecurityService_DeleteUser_Handler,
+		},
+		{
+			MethodName: "ExportPasswordHashes",
+			Handler:    _SecurityService_ExportPasswordHashes_Handler,
+		},
+		{
+			MethodName: "ImportPasswordHashes",
+			Handler:    _SecurityService_ImportPasswordHashes_Handler,
 		},
 		{
 			MethodName: "ListAcls",

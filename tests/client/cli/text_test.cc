@@ -128,6 +128,10 @@ TEST(Format, Quantities) {
   EXPECT_EQ(FormatCount(-1234), "-1,234");
   EXPECT_EQ(FormatCount(999), "999");
   EXPECT_EQ(FormatDuration(milliseconds(1240)), "1.24 s");
+  EXPECT_EQ(FormatDuration(std::chrono::seconds(119)), "119 s");
+  EXPECT_EQ(FormatDuration(std::chrono::seconds(1'125)), "18 min 45 s");
+  EXPECT_EQ(FormatDuration(std::chrono::seconds(3'659)), "1 h");
+  EXPECT_EQ(FormatDuration(std::chrono::hours(52)), "2 d 4 h");
   EXPECT_EQ(FormatDuration(std::chrono::microseconds(12)), "12.0 us");
   EXPECT_EQ(Plural(1, "record"), "1 record");
   EXPECT_EQ(Plural(2, "record"), "2 records");

@@ -164,6 +164,7 @@ class ConsumeRequest(Message):
         resume_token: bytes
         @property
         def processed(self) -> RepeatedCompositeFieldContainer[PartitionOffset]: ...
+        resume_timeout_ms: int
         def __init__(
             self,
             *,
@@ -181,6 +182,7 @@ class ConsumeRequest(Message):
             resumable: bool | None = ...,
             resume_token: bytes | None = ...,
             processed: Iterable[PartitionOffset] | None = ...,
+            resume_timeout_ms: int | None = ...,
         ) -> None: ...
 
     class Alive(Message): ...
@@ -611,11 +613,13 @@ class ListGroupsRequest(Message):
     _idempotency: str
     page_size: int
     page_token: str
+    topic: str
     def __init__(
         self,
         *,
         page_size: int | None = ...,
         page_token: str | None = ...,
+        topic: str | None = ...,
     ) -> None: ...
 
 class ListGroupsResponse(Message):
@@ -1491,6 +1495,9 @@ HEALTH_FINDING_KIND_LISTENER_MISSING: int
 HEALTH_FINDING_KIND_DEAD_LETTERS_STUCK: int
 HEALTH_FINDING_KIND_SECURITY_OPTIONAL: int
 HEALTH_FINDING_KIND_BUDGET_REACHED: int
+HEALTH_FINDING_KIND_QUEUE_HELD_UP: int
+HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS: int
+HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -2356,6 +2363,31 @@ class UpdateGroupConfigResponse(Message):
         config: ConfigDescription | None = ...,
     ) -> None: ...
 
+class ListConfiguredRequest(Message):
+    _method: str
+    _response: type[ListConfiguredResponse]
+    _idempotency: str
+    page_token: str
+    def __init__(
+        self,
+        *,
+        page_token: str | None = ...,
+    ) -> None: ...
+
+class ListConfiguredResponse(Message):
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def subjects(self) -> RepeatedScalarFieldContainer[str]: ...
+    next_page_token: str
+    def __init__(
+        self,
+        *,
+        groups: Iterable[str] | None = ...,
+        subjects: Iterable[str] | None = ...,
+        next_page_token: str | None = ...,
+    ) -> None: ...
+
 class FetchRequest(Message):
     _method: str
     _response: type[FetchResponse]
@@ -2764,6 +2796,9 @@ class ReceiveRequest(Message):
         @property
         def credit(self) -> ReceiveRequest.Credit: ...
         processing_timeout_ms: int
+        resumes: bool
+        @property
+        def held(self) -> RepeatedCompositeFieldContainer[ReceiveRequest.Held]: ...
         def __init__(
             self,
             *,
@@ -2771,6 +2806,18 @@ class ReceiveRequest(Message):
             topics: Iterable[str] | None = ...,
             credit: ReceiveRequest.Credit | None = ...,
             processing_timeout_ms: int | None = ...,
+            resumes: bool | None = ...,
+            held: Iterable[ReceiveRequest.Held] | None = ...,
+        ) -> None: ...
+
+    class Held(Message):
+        receipt: str
+        held_ms: int
+        def __init__(
+            self,
+            *,
+            receipt: str | None = ...,
+            held_ms: int | None = ...,
         ) -> None: ...
 
     class Credit(Message):
@@ -2827,6 +2874,15 @@ class ReceiveResponse(Message):
             deliveries: Iterable[Delivery] | None = ...,
         ) -> None: ...
 
+    class Lost(Message):
+        @property
+        def receipts(self) -> RepeatedScalarFieldContainer[str]: ...
+        def __init__(
+            self,
+            *,
+            receipts: Iterable[str] | None = ...,
+        ) -> None: ...
+
     class Settled(Message):
         settle_id: int
         @property
@@ -2846,6 +2902,8 @@ class ReceiveResponse(Message):
     def settled(self) -> ReceiveResponse.Settled: ...
     @property
     def deleted(self) -> DeletedRecords: ...
+    @property
+    def lost(self) -> ReceiveResponse.Lost: ...
     def __init__(
         self,
         *,
@@ -2853,6 +2911,7 @@ class ReceiveResponse(Message):
         deliveries: ReceiveResponse.Deliveries | None = ...,
         settled: ReceiveResponse.Settled | None = ...,
         deleted: DeletedRecords | None = ...,
+        lost: ReceiveResponse.Lost | None = ...,
     ) -> None: ...
 
 class PullRequest(Message):
@@ -2918,6 +2977,10 @@ class QueueCounts(Message):
     dead: int
     deleted: int
     oldest_age_ms: int
+    behind_transactions: int
+    accepted_last_minute: int
+    failed_last_minute: int
+    died_last_minute: int
     def __init__(
         self,
         *,
@@ -2928,6 +2991,10 @@ class QueueCounts(Message):
         dead: int | None = ...,
         deleted: int | None = ...,
         oldest_age_ms: int | None = ...,
+        behind_transactions: int | None = ...,
+        accepted_last_minute: int | None = ...,
+        failed_last_minute: int | None = ...,
+        died_last_minute: int | None = ...,
     ) -> None: ...
 
 class QueueSummary(Message):
@@ -2941,6 +3008,8 @@ class QueueSummary(Message):
     def error(self) -> Error: ...
     dead_letter_topic: str
     owner: str
+    worker_count: int
+    held_up: str
     def __init__(
         self,
         *,
@@ -2951,6 +3020,8 @@ class QueueSummary(Message):
         error: Error | None = ...,
         dead_letter_topic: str | None = ...,
         owner: str | None = ...,
+        worker_count: int | None = ...,
+        held_up: str | None = ...,
     ) -> None: ...
 
 class QueuePartition(Message):
@@ -2964,6 +3035,8 @@ class QueuePartition(Message):
     def error(self) -> Error: ...
     @property
     def dead_letter_error(self) -> Error: ...
+    @property
+    def open_transaction(self) -> OpenTransaction: ...
     def __init__(
         self,
         *,
@@ -2974,6 +3047,23 @@ class QueuePartition(Message):
         counts: QueueCounts | None = ...,
         error: Error | None = ...,
         dead_letter_error: Error | None = ...,
+        open_transaction: OpenTransaction | None = ...,
+    ) -> None: ...
+
+class QueueWorker(Message):
+    client_id: str
+    client_host: str
+    broker_id: int
+    pulls: bool
+    unsettled: int
+    def __init__(
+        self,
+        *,
+        client_id: str | None = ...,
+        client_host: str | None = ...,
+        broker_id: int | None = ...,
+        pulls: bool | None = ...,
+        unsettled: int | None = ...,
     ) -> None: ...
 
 class QueueMember(Message):
@@ -3061,12 +3151,15 @@ class DescribeQueueResponse(Message):
     def partitions(self) -> RepeatedCompositeFieldContainer[QueuePartition]: ...
     @property
     def members(self) -> RepeatedCompositeFieldContainer[QueueMember]: ...
+    @property
+    def workers(self) -> RepeatedCompositeFieldContainer[QueueWorker]: ...
     def __init__(
         self,
         *,
         queue: QueueSummary | None = ...,
         partitions: Iterable[QueuePartition] | None = ...,
         members: Iterable[QueueMember] | None = ...,
+        workers: Iterable[QueueWorker] | None = ...,
     ) -> None: ...
 
 class DeleteQueueRequest(Message):
@@ -3945,6 +4038,78 @@ class DeleteUserRequest(Message):
     ) -> None: ...
 
 class DeleteUserResponse(Message): ...
+
+class PasswordHash(Message):
+    mechanism: str
+    iterations: int
+    salt: bytes
+    stored_key: bytes
+    server_key: bytes
+    def __init__(
+        self,
+        *,
+        mechanism: str | None = ...,
+        iterations: int | None = ...,
+        salt: bytes | None = ...,
+        stored_key: bytes | None = ...,
+        server_key: bytes | None = ...,
+    ) -> None: ...
+
+class UserPasswordHashes(Message):
+    name: str
+    @property
+    def hashes(self) -> RepeatedCompositeFieldContainer[PasswordHash]: ...
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        hashes: Iterable[PasswordHash] | None = ...,
+    ) -> None: ...
+
+class ExportPasswordHashesRequest(Message):
+    _method: str
+    _response: type[ExportPasswordHashesResponse]
+    _idempotency: str
+    page_token: str
+    def __init__(
+        self,
+        *,
+        page_token: str | None = ...,
+    ) -> None: ...
+
+class ExportPasswordHashesResponse(Message):
+    @property
+    def users(self) -> RepeatedCompositeFieldContainer[UserPasswordHashes]: ...
+    next_page_token: str
+    def __init__(
+        self,
+        *,
+        users: Iterable[UserPasswordHashes] | None = ...,
+        next_page_token: str | None = ...,
+    ) -> None: ...
+
+class ImportPasswordHashesRequest(Message):
+    _method: str
+    _response: type[ImportPasswordHashesResponse]
+    _idempotency: str
+    @property
+    def users(self) -> RepeatedCompositeFieldContainer[UserPasswordHashes]: ...
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        users: Iterable[UserPasswordHashes] | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class ImportPasswordHashesResponse(Message):
+    @property
+    def changed(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        changed: Iterable[str] | None = ...,
+    ) -> None: ...
 
 class Acl(Message):
     resource: int

@@ -261,6 +261,23 @@ groups:
           summary: 'The oldest record of queue {{ $labels.queue }} keeps getting older'
           description: 'It isn''t finished after {{ $value | humanizeDuration }}.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranqueuefallsbehind
+      - alert: CatamaranQueueHeldUp
+        expr: catamaran_queue_held_up == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The work of queue {{ $labels.queue }} is held up'
+          description: 'catamaran queue describe shows the cause and what to do.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranqueueheldup
+      - alert: CatamaranQueueRecordsDied
+        expr: max_over_time(catamaran_queue_died_last_minute[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Queue {{ $labels.queue }} has new dead records'
+          description: 'In the last 15 minutes, up to {{ $value | humanize }} a minute were rejected or failed their last attempt.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranqueuerecordsdied
       - alert: CatamaranDeadLettersStuck
         expr: increase(catamaran_queue_dead_letter_errors_total[5m]) > 0
         for: 10m
