@@ -10,8 +10,31 @@ namespace {
 // After the plan. 0: there is no such topic.
 int32_t PartitionsAfter(const Model& file, const Snapshot& now, const std::string& name) {
   const Topic* const wanted = file.topics ? Lookup(*file.topics, name) : nullptr;
-  const Topic* const topic = Lookup(*now.model.topics, name);
-  return std::max(wanted ? std::max(wanted->partitions, 1) : 0, topic ? topic->partitions : 0);
+  const int32_t* const count = Lookup(now.partitions, name);
+  return std::max(wanted ? std::max(wanted->partitions, 1) : 0, count ? *count : 0);
+}
+
+// After the plan. False also if there is no such topic, or its settings are hidden.
+bool RefusesDeadLetters(const Model& file, const Snapshot& now, const std::string& name) {
+  constexpr char kSetting[] = "errors.deadletterqueue.group.enable";
+  const Topic* topic = file.topics ? Lookup(*file.topics, name) : nullptr;
+  if (topic == nullptr) topic = Lookup(*now.model.topics, name);
+  if (topic == nullptr) return false;
+  const std::string* value = Lookup(topic->settings, kSetting);
+  if (value == nullptr) value = Lookup(now.effective_after, Cat("topic.", kSetting));
+  return value == nullptr || *value != "true";
+}
+
+std::vector<std::string> WhatIsLeftOf(const std::string& name, const Snapshot& now) {
+  std::vector<std::string> left;
+  for (const client::QueueSummary& queue : now.queues) {
+    if (queue.name != name) continue;
+    const int64_t workers = queue.worker_count.value_or(0) + queue.member_count;
+    const int64_t records = queue.counts.waiting + queue.counts.locked + queue.counts.delayed;
+    if (workers > 0) left.push_back(Cat("workers: ", workers));
+    if (records > 0) left.push_back(Cat("unfinished records: ", records));
+  }
+  return left;
 }
 
 void PlanQueue(const std::string& name, const Queue& wanted, const Model& file, const Snapshot& now,
@@ -49,6 +72,14 @@ void PlanQueue(const std::string& name, const Queue& wanted, const Model& file, 
   const std::string* const letters = Lookup(wanted.settings, kDeadLetterTopic);
   if (queue && letters && !letters->empty() && *letters != before[kDeadLetterTopic]) {
     needed.push_back(*letters);
+    if (IsIn(topics, *letters) || RefusesDeadLetters(file, now, *letters)) {
+      plan->refusals.push_back(
+          Impossible(wanted.place.line,
+                     Cat("Topic ", Quoted(*letters), " can't take the dead letters of queue ",
+                         Printable(name), "."),
+                     "It needs errors.deadletterqueue.group.enable: true, and the queue must not "
+                     "read it."));
+    }
   }
   for (const std::string& topic : needed) {
     if (PartitionsAfter(file, now, topic) > 0) continue;
@@ -123,8 +154,9 @@ void PlanQueuesAndGroups(const Model& file, const Snapshot& now, Plan* plan) {
   for (const auto& [name, wanted] : *file.queues) PlanQueue(name, wanted, file, now, plan);
   for (const auto& [name, queue] : *now.model.queues) {
     if (file.queues->contains(name)) continue;
-    plan->AddDeletion(
-        {Stage::kDeleteQueues, DeleteQueue{name}, {{Change::Verb::kDelete, "queue", name}}});
+    plan->AddDeletion({Stage::kDeleteQueues,
+                       DeleteQueue{name},
+                       {{Change::Verb::kDelete, "queue", name, WhatIsLeftOf(name, now)}}});
   }
 }
 

@@ -148,6 +148,7 @@ class ClusterReader {
     const absl::StatusOr<client::TopicDescription> found = admin_->DescribeTopic(name);
     if (ReasonOf(found.status()) == Reason::kUnknownTopic) return absl::OkStatus();
     CATAMARAN_RETURN_IF_ERROR(found.status());
+    topic->partitions = static_cast<int32_t>(found->partitions.size());
     // Without its settings, the topic would be restored with others.
     if (found->configs.empty()) {
       if (file_ == nullptr || !file_->topics || !file_->topics->contains(name)) {
@@ -157,7 +158,6 @@ class ClusterReader {
                        Cat(Printable(now_.caller),
                            " isn't allowed to describe the settings of topic ", name, "."));
     }
-    topic->partitions = static_cast<int32_t>(found->partitions.size());
     for (const client::PartitionDescription& each : found->partitions) {
       const auto& replicas = each.target_replicas.empty() ? each.replicas : each.target_replicas;
       topic->replication_factor =
@@ -183,7 +183,8 @@ class ClusterReader {
         [&](size_t i) { return ReadTopic(listed[i].name, &read[i].first, &read[i].second); }));
     model_.topics = std::map<std::string, Topic>();
     for (size_t i = 0; i < listed.size(); ++i) {
-      if (read[i].first.partitions == 0) continue;
+      now_.partitions[listed[i].name] = read[i].first.partitions;
+      if (read[i].second.effective.empty()) continue;
       model_.topics->emplace(listed[i].name, std::move(read[i].first));
       now_.topics.emplace(listed[i].name, std::move(read[i].second));
     }
@@ -227,6 +228,10 @@ class ClusterReader {
     if (summary != nullptr && !summary->topics.empty() && !all.empty()) {
       Queue& queue = (*model_.queues)[name];
       queue.topics = summary->topics;
+      if (file_ == nullptr && ReasonOf(summary->incomplete) == Reason::kUnknownTopic) {
+        clients_.console->Warn(Printable(Cat("Queue ", name, " can't be restored as it is. ",
+                                             std::string(summary->incomplete.message()))));
+      }
       for (const client::ConfigValue& each : all) {
         if (!IsOfQueues(each.name)) continue;
         const bool is_own = own.erase(each.name) > 0;
@@ -339,8 +344,8 @@ class ClusterReader {
 absl::Status ReadBounds(client::Admin* admin, const Model& file, Snapshot* now) {
   for (const auto& [reader, positions] : *file.offsets) {
     for (const auto& [partition, position] : positions) {
-      const Topic* const topic = Lookup(*now->model.topics, partition.topic);
-      if (topic && partition.partition.value() < topic->partitions) now->bounds[partition] = {};
+      const int32_t* const count = Lookup(now->partitions, partition.topic);
+      if (count && partition.partition.value() < *count) now->bounds[partition] = {};
     }
   }
   for (auto next = now->bounds.begin(); next != now->bounds.end();) {

@@ -21,6 +21,7 @@ struct Bounds {
 struct Snapshot {
   Model model;
   std::map<std::string, TopicFacts> topics;
+  std::map<std::string, int32_t> partitions;  // also of the topics whose settings are hidden
   std::vector<client::QueueSummary> queues;
   Settings effective;        // of the cluster; empty if the caller can't read them
   Settings effective_after;  // likewise, with the file's settings

@@ -113,6 +113,9 @@ std::string OpenTransactionsText(const HeldPartitions& held, const TransactionsB
                 FormatDuration(transaction.age.value_or(Duration(0))), " ago,", effect);
     text += transaction.state == client::TransactionState::kOpen
                 ? Cat("  It is aborted at its timeout of ", FormatDuration(transaction.timeout),
+                      transaction.age > transaction.timeout
+                          ? ", which a new coordinator can begin again"
+                          : "",
                       ". If its producer has failed, end it now: catamaran transaction abort ",
                       transaction.id.starts_with('-') ? "-- " : "", ShellWord(transaction.id), "\n")
                 : "  It is decided, and readers continue when its partitions have the result. If "

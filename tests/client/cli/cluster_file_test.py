@@ -176,6 +176,24 @@ class OpenClusterTest(Case):
         self.assertEqual(self.converges("topics: {}\nqueues: {}", "--delete"),
                          ["delete queue jobs", "delete topic cars", "delete topic dlq.jobs"])
 
+    def test_a_deletion_says_who_reads_and_what_is_left(self) -> None:
+        self.do("topic create cars", "queue create jobs -t cars")
+        self.cli("produce", "cars", stdin="a\nb\n")
+        self.do("group reset-offsets billing --topic cars --to-offset 1 --yes")
+        shown = self.cli("cluster", "apply", "-", "--delete", "--dry-run", stdin="topics: {}\nqueues: {}")
+        self.assertIn("- queue jobs (unfinished records: 2)", shown)
+        self.assertIn("billing reads cars", self.said)
+
+    def test_a_queue_that_could_not_work_is_named(self) -> None:
+        self.do("topic create cars", "topic create bikes", "queue create jobs -t cars")
+        for letters in ("bikes", "cars"):
+            queue = {"topics": ["cars"], "settings": {"errors.deadletterqueue.topic.name": letters}}
+            self.refuses({"queues": {"jobs": queue}}, "can't take the dead letters", code=4)
+        self.do("topic delete cars --yes")
+        self.export()
+        self.assertIn("Queue jobs can't be restored", self.said)
+        self.cli("cluster", "export", "--file", self.directory / "unmounted" / "cluster.yaml", code=2)
+
     def test_a_queue_with_defaults_and_other_topics(self) -> None:
         file = {"topics": {"a": {}, "b": {}}, "queues": {"q": {"topics": ["a"]}}}
         self.converges(file, "--delete")
@@ -324,6 +342,7 @@ class ClosedClusterTest(Case):
         file = self.export(code=8)
         self.assertIn("Incomplete", self.said)
         self.assertEqual(list(file["topics"]), ["cars"])
+        self.assertEqual(self.converges({"queues": {"q": {"topics": ["secret"]}}}), ["create queue q"])
         self.log_in("admin")
         self.refuses(file, "what the export couldn't see", "--delete", code=2)
         self.apply({"acls": acls[1:]}, "--delete")

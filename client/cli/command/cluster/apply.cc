@@ -1,6 +1,7 @@
 #include "client/cli/cluster_file/execute.h"
 #include "client/cli/cluster_file/parse.h"
 #include "client/cli/command/command.h"
+#include "client/cli/command/topic/readers.h"
 
 namespace catamaran::cli {
 
@@ -40,6 +41,7 @@ class ClusterApply : public Command {
     done_.resize(plan_.steps.size());
     if (!plan_.refusals.empty()) return Refuse();
     CATAMARAN_RETURN_IF_ERROR(cluster_file::CheckSteps(clients, plan_.steps));
+    CATAMARAN_RETURN_IF_ERROR(WarnOfReaders());
     ShowPlan();
     CATAMARAN_RETURN_IF_ERROR(CheckRecordsStay());
     if (plan_.steps.empty()) return Show(MakeReport("Nothing to change.\n"));
@@ -95,6 +97,21 @@ class ClusterApply : public Command {
                              : "The file's passwords aren't applied without --password-hashes.");
     }
     return file;
+  }
+
+  // A mistyped name deletes a topic, too.
+  absl::Status WarnOfReaders() {
+    if (!deletes_) return absl::OkStatus();
+    CATAMARAN_ASSIGN_OR_RETURN(ReaderSearch search, ReaderSearch::Open(global_, console_));
+    for (const cluster_file::Step& step : plan_.steps) {
+      const auto* const deletion = std::get_if<cluster_file::DeleteTopic>(&step.action);
+      if (deletion == nullptr) continue;
+      for (std::string& each :
+           ReaderSentences(deletion->topic, search.ReadersOf(deletion->topic))) {
+        plan_.warnings.push_back(std::move(each));
+      }
+    }
+    return absl::OkStatus();
   }
 
   ExitCode Refuse() {

@@ -46,6 +46,11 @@ class ClusterExport : public AdminCommand {
     if (!file_.empty() && stat(file_.c_str(), &found) == 0 && !S_ISREG(found.st_mode)) {
       return WrongUsage(Cat("\"", Printable(file_), "\" isn't a regular file."));
     }
+    // Such as a volume that isn't mounted.
+    const size_t slash = file_.rfind('/');
+    if (slash != std::string::npos && stat(file_.substr(0, slash + 1).c_str(), &found) != 0) {
+      return WrongUsage(Cat("The folder of \"", Printable(file_), "\" doesn't exist."));
+    }
     return absl::OkStatus();
   }
 
