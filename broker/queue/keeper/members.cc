@@ -140,7 +140,7 @@ QueueHeartbeatAnswer QueueKeeper::Hear(Queue& queue, const QueueHeartbeatCommand
                                        QueueMemberValue after, const Times& now) {
   const auto [entry, is_new] = queue.members.try_emplace(command.member_id);
   auto& [id, member] = *entry;
-  bool is_changed = member.value != after;
+  bool is_changed = is_new || member.value != after;
   if (is_changed) {
     if (!is_new) Unsubscribe(queue, id, member.value);
     member.value = std::move(after);

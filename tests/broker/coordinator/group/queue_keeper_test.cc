@@ -295,8 +295,14 @@ TEST_F(QueueKeeperTest, ADeletedTopicIsForgottenButOneThatIsNotKnownYetStays) {
 
 // ---- members ----
 
+// The Kafka front leaves out names that no topic can have.
+TEST_F(QueueKeeperTest, AMemberWithoutTopicsJoinsAndGetsNothing) {
+  EXPECT_EQ(Join("a", {})->assignment, PartitionSet());
+  EXPECT_EQ(rig_.Written(), "6 7");
+}
+
 TEST_F(QueueKeeperTest, MembersOfASmallTopicHaveAllOfItAndNeverChange) {
-  EXPECT_EQ(ReasonOf(Join("a", {}).status()), Reason::kInvalidArgument);
+  EXPECT_EQ(ReasonOf(Beat("a", 0).status()), Reason::kInvalidArgument);
   EXPECT_EQ(ReasonOf(Beat("a", 1).status()), Reason::kUnknownMember);
   EXPECT_EQ(Join("b")->assignment, PartitionSet({Jobs(0), Jobs(1)}));
   EXPECT_EQ(rig_.Written(), "6 7");
