@@ -65,6 +65,7 @@ void MetadataService::Impl::MakeNode() {
   node.on_message = [this](const raft::ReplicaId& from, Buffer bytes) { OnMessage(from, bytes); };
   node.on_stream_closed = [this](const raft::ReplicaId& peer) {
     sessions_.OnStreamClosed(peer.node, Now());
+    if (leading_) FenceAfterShortSession();
   };
   // A removed directory never comes back: not while it has data that no other broker has.
   node.may_replace = [this](const raft::ReplicaId& old) {
@@ -168,6 +169,7 @@ void MetadataService::Impl::MaybeLead() {
   hashed_ = machine_.image()->revision();
   hashed_at_ = Now();
   ArmSessionTick();
+  FenceAfterShortSession();  // the previous controller might have died
   PendingCommand claim;
   claim.command = ClaimControllerCommand{options_.quorum.self.node};
   claim.deadline = Now() + options_.command_timeout;

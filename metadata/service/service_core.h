@@ -111,6 +111,7 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   void Beat();
   void MaybeUnfence();
   void FenceEnded();
+  void FenceAfterShortSession();
   Duration RebalanceInterval() const;
   void MaybeRebalance();
   void MaybePublishHash();

@@ -104,6 +104,14 @@ void MetadataService::Impl::FenceEnded() {
   }
 }
 
+// Waiting for the next tick would make a failover up to two fifths longer.
+void MetadataService::Impl::FenceAfterShortSession() {
+  executor()->PostAt(Now() + options_.sessions.confirm(), [weak = weak_from_this()] {
+    auto self = weak.lock();
+    if (self != nullptr && self->node_ != nullptr && self->leading_) self->FenceEnded();
+  });
+}
+
 Duration MetadataService::Impl::RebalanceInterval() const {
   const std::optional<int64_t> set =
       DynamicNumber(machine_.image()->configs(), kNoBroker, "cluster.leader_rebalance_interval_ms");

@@ -320,6 +320,35 @@ TEST_F(Quorum, NoSlowDiskIsMarkedWhileABrokerMightBeDead) {
   EXPECT_TRUE(broker(silent).fenced);
 }
 
+TEST_F(Quorum, AKilledBrokerIsFencedWithoutWaitingForATick) {
+  Make(3);
+  StartAll();
+  for (auto& node : nodes_) ASSERT_TRUE(Register(*node).ok());
+  const SessionConfig sessions;
+  constexpr int kPhases = 8;
+  for (const bool is_controller : {false, true}) {
+    Duration late{0};
+    for (int phase = 0; phase < kPhases; ++phase) {
+      const Duration since_tick = world_->Now().since_start % sessions.interval();
+      world_->RunFor(sessions.timeout - since_tick + sessions.interval() * phase / kPhases);
+      Node& victim = is_controller ? *Leader() : Follower();
+      Kill(victim);
+      ASSERT_TRUE(Await([this] { return Leader() != nullptr; }));
+      const MonotonicTime due = world_->Now() + sessions.confirm();
+      Node& controller = *Leader();
+      ASSERT_TRUE(Await(
+          [&] { return controller.service->image()->brokers().at(victim.member.id.node).fenced; }));
+      EXPECT_GE(world_->Now(), due);
+      late += world_->Now() - due;
+      Start(victim);
+      ASSERT_TRUE(Await([&] { return victim.caught_up; }));
+      ASSERT_TRUE(Register(victim).ok());
+    }
+    // The next tick is half an interval away on average.
+    EXPECT_LT((late / kPhases).count(), Duration(sessions.interval() / 3).count()) << is_controller;
+  }
+}
+
 TEST_F(Quorum, WhoRunsKeepsItsNodeId) {
   Make(3);
   StartAll();
