@@ -11,6 +11,10 @@
 namespace catamaran::client::core {
 namespace {
 
+// A consumer that waits for its commit gets no records, so the pauses stay short for as long as the
+// coordinator's failover takes.
+constexpr int kCommitsPerDoubling = 4;
+
 // Committing an offset twice has the same effect as once, so an attempt with an unknown outcome can
 // be repeated.
 bool IsRetried(const absl::Status& status) {
@@ -83,7 +87,8 @@ std::vector<PositionOfPartition> CommitQueue::OnAnswer(const CommitAnswer& answe
     if (OutcomeOf(status) == Outcome::kUnknown) it->second.maybe_stored = sent[i].version;
   }
   failures_ = again ? failures_ + 1 : 0;
-  retry_at_ = again ? now + BackoffAfter(backoff_, failures_, *random) : MonotonicTime();
+  const int rounds = (failures_ + kCommitsPerDoubling - 1) / kCommitsPerDoubling;
+  retry_at_ = again ? now + BackoffAfter(backoff_, rounds, *random) : MonotonicTime();
   return stored;
 }
 

@@ -83,6 +83,29 @@ TEST_F(MemberCoreTest, EndsAtAnErrorOfAccessButNotAtAnExpiredLogin) {
   EXPECT_EQ(core->status(), denied);
 }
 
+TEST_F(MemberCoreTest, ACommitIsRepeatedSoonDuringAFailoverAndRarelyAfterIt) {
+  Join(1);
+  Handle(0, 5);
+  core->Commit(now);
+  const MonotonicTime start = now;
+  MonotonicTime failed_at = now;
+  int attempts = 0;
+  for (Advance(); now < start + seconds(15); Advance(milliseconds(1))) {
+    if (!out.commit.has_value()) continue;
+    const int64_t pause_ms = (now - failed_at) / milliseconds(1);
+    if (failed_at < start + milliseconds(600)) {
+      EXPECT_LE(pause_ms, 200);
+    } else if (failed_at > start + seconds(7)) {
+      EXPECT_GE(pause_ms, 500);
+    }
+    core->OnCommit(out.commit->request, Busy(), now);
+    failed_at = now;
+    ++attempts;
+  }
+  EXPECT_GT(failed_at, start + seconds(8));
+  EXPECT_LE(attempts, 45);
+}
+
 TEST_F(MemberCoreTest, JoinsLooksUpPositionsAndSaysWhatItOwns) {
   Start();
   EXPECT_EQ(beat.epoch, kMemberJoins);
