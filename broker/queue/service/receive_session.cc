@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/periodic.h"
 #include "base/text.h"
 #include "broker/queue/service/queues.h"
 #include "broker/routing/router.h"
@@ -16,7 +17,13 @@ namespace catamaran::broker {
 namespace {
 
 constexpr Duration kProcessingTimeoutDefault = std::chrono::minutes(5);
-constexpr Duration kReceiveWait = std::chrono::seconds(30);
+// Asking again costs an idle stream a call to each leader. A leader ends the wait early to report a
+// delay, and the connection's pings find a leader that has gone.
+constexpr Duration kReceiveWait = std::chrono::minutes(4);
+// A leader of version 0.3.0 reports a delay only at the end of the wait.
+constexpr Duration kReceiveWaitAtOldLeaders = std::chrono::seconds(30);
+// Signs of life are due at multiples of this, so that the streams of a shard share their wake-ups.
+constexpr Duration kReceiveAliveStep = std::chrono::seconds(1);
 // Enough for a record to crash its worker. A slow one then holds up no others.
 constexpr Duration kLastAttemptAloneTime = std::chrono::seconds(5);
 // Shorter trouble is normal, such as while a leader changes.
@@ -38,6 +45,27 @@ size_t AnswerBytesOf(const std::vector<absl::Status>& outcomes) {
     if (++failures <= worker::kExplainedFailuresMax) bytes += outcome.message().size();
   }
   return bytes;
+}
+
+// The broker renews in its own name, also for topics that the stream doesn't read.
+absl::Status CheckHeldTopics(const ServiceContext& context, const Caller& caller,
+                             const Settlements& renewals) {
+  const metadata::ImageRef image = context.metadata->image();
+  std::optional<TopicId> checked;
+  for (const absl::StatusOr<SettledRange>& renewal : renewals) {
+    const TopicId id = renewal->partition.topic;
+    if (std::exchange(checked, id) == id) continue;
+    if (const metadata::TopicRef topic = image->FindTopic(id)) {
+      CATAMARAN_RETURN_IF_ERROR(
+          CheckStillAllowed(context, caller, Operation::kRead, TopicNamed(topic->name)));
+    }
+  }
+  return absl::OkStatus();
+}
+
+Duration WaitAtLeaders(const metadata::MetadataImage& image) {
+  return image.feature_level() >= metadata::kFeatureLevelOfLastingLocks ? kReceiveWait
+                                                                        : kReceiveWaitAtOldLeaders;
 }
 
 absl::Status WorkerMustMove(Reason reason, const char* why) {
@@ -200,11 +228,12 @@ MonotonicTime ReceiveSession::Advance(MonotonicTime now) {
 void ReceiveSession::Serve(MonotonicTime now) {
   presence_->store(held_.size(), std::memory_order_relaxed);
   if (now >= held_.renew_at()) Renew(now);
+  if (phase_ != Phase::kServing) return;
   if (now >= alive_at_) is_cut_off_ = context_->is_cut_off();
   const bool has_room = unsent_bytes_ < buffer_.bytes() && now >= held_.alone_until();
   // Short waits show whether the leaders still answer a broker that is cut off.
   Ask(now, {.records = has_room ? std::max(credit_ - held_.used_credit(), 0) : 0,
-            .wait = is_cut_off_ ? kAcquireProbeWait : kReceiveWait});
+            .wait = is_cut_off_ ? kAcquireProbeWait : WaitAtLeaders(*context_->metadata->image())});
   if (!failure().ok()) return End(failure(), kReceiveEndTime);
   if (routes() == nullptr) return;
   if (is_cut_off_ && (!routes()->leaderless.ok() || !turns().Delay().ok() ||
@@ -222,6 +251,9 @@ void ReceiveSession::Serve(MonotonicTime now) {
 
 void ReceiveSession::Renew(MonotonicTime now) {
   const Settlements renewals = held_.TakeRenewals(now, /*probes=*/resumes_);
+  if (const absl::Status allowed = CheckHeldTopics(*context_, caller_, renewals); !allowed.ok()) {
+    return End(allowed, kReceiveEndTime);
+  }
   SettleForWorker(renewals, Outcomes::kExact,
                   [this, renewals](const auto& outcomes) { OnRenewed(renewals, outcomes); });
 }
@@ -248,7 +280,7 @@ void ReceiveSession::OnRenewed(const Settlements& renewals,
 }
 
 void ReceiveSession::SendAlive(MonotonicTime now) {
-  alive_at_ = now + kReceiveAliveInterval;
+  alive_at_ = NextPeriod(now + (kReceiveAliveInterval - kReceiveAliveStep), kReceiveAliveStep);
   absl::Status delay = turns().Trouble(now - kLastingTrouble);
   delay.Update(turns().LastingDelay(now, kLastingTrouble));
   if (routes() != nullptr) {
