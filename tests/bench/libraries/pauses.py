@@ -4,6 +4,9 @@ All consumers meet the same fault at once. Each has a group of its own, and read
 start with the address of its leader, so that broker serves all of them, and is the one that goes away. One producer
 writes a record every 20 ms. A pause therefore includes the failover of the partition and of that producer. After
 `kill -9` of a broker that is also the controller, it includes an election, for all consumers of that round.
+
+The producer is `catamaran produce`, and its row has the longest time between two acknowledgments. librdkafka looks for
+a new leader only once a second, so all consumers would show the pause of such a producer instead of their own.
 """
 
 from __future__ import annotations
@@ -18,7 +21,7 @@ import statistics
 import subprocess
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import brokers
@@ -30,6 +33,7 @@ from systems import RECORD_BYTES
 
 FAULTS = {"clean restart": signal.SIGTERM, "kill -9": signal.SIGKILL}
 KAFKA = "confluent-kafka"
+PRODUCER = "(the producer)"
 SEND_SECONDS = 0.02
 READ_MS = 200
 RECORDS_BEFORE = 50  # that each consumer must get before the fault
@@ -88,15 +92,22 @@ class Round:
         self._arrivals: dict[str, list[float]] = {}
 
     def _produce(self) -> None:
-        # It retries quickly, so that it adds little to the pauses.
-        producer = confluent_kafka.Producer({
-            "bootstrap.servers": ",".join(broker.kafka for broker in self._cluster.brokers),
-            "enable.idempotence": True, "linger.ms": 0, "retry.backoff.ms": 20, "retry.backoff.max.ms": 50,
-            "log_level": 0})
-        while not self._ended.wait(SEND_SECONDS):
-            producer.produce(self._topic, b"x" * RECORD_BYTES, str(self._sent))
-            self._sent += 1
-        producer.flush(brokers.WAIT_SECONDS_MAX)
+        command = [brokers.CATAMARAN, "--quiet", "produce", self._topic, "--key-separator=:", "--linger=0ms",
+                   "--receipts"]
+        with (subprocess.Popen(brokers.tied(command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+                               env=brokers.environment(self._cluster.addresses)) as producer,
+              ThreadPoolExecutor(1) as pool):
+            assert producer.stdin and producer.stdout
+            pool.submit(self._note_receipts, producer.stdout)
+            with producer.stdin:
+                while not self._ended.wait(SEND_SECONDS):
+                    print(f"{self._sent}:{'x' * RECORD_BYTES}", file=producer.stdin, flush=True)
+                    self._sent += 1
+        assert producer.returncode == 0, f"the producer ended with code {producer.returncode}"
+
+    def _note_receipts(self, lines: Iterable[str]) -> None:
+        for _ in lines:
+            self._arrivals[PRODUCER].append(time.monotonic())
 
     def _consume(self, name: str, read: Read) -> None:
         while not self._ended.is_set():
@@ -113,7 +124,7 @@ class Round:
             reads = {name: stack.enter_context(our_consumer(command, leader, topic, f"{topic}-{number}"))
                      for number, (name, command) in enumerate(commands.items())}
             reads[KAFKA] = stack.enter_context(kafka_consumer(leader, topic, f"{topic}-kafka"))
-            self._latest, self._arrivals = dict.fromkeys(reads, -1), {name: [] for name in reads}
+            self._latest, self._arrivals = dict.fromkeys(reads, -1), {name: [] for name in [*reads, PRODUCER]}
             pool = stack.enter_context(ThreadPoolExecutor(len(reads) + 1))
             stack.callback(self._ended.set)
             tasks = [pool.submit(self._produce), *(pool.submit(self._consume, *each) for each in reads.items())]
@@ -150,7 +161,7 @@ def compare(cluster: brokers.Cluster, build: pathlib.Path, languages: list[str],
             measured[fault].append(pauses)
     print(f"\nPause of a group consumer, medians of {rounds} rounds")
     report.table(["consumer", *(each for fault in FAULTS for each in (fault, "longest", f"ratio to {KAFKA}"))])
-    for name in [*commands, KAFKA]:
+    for name in [*commands, KAFKA, PRODUCER]:
         cells = []
         for results in measured.values():
             ours, kafka = ([pauses[each] for pauses in results] for each in (name, KAFKA))

@@ -1,6 +1,6 @@
 """Measures queues beside Apache Kafka's share groups, and what idle queues cost.
 
-It takes about 4 minutes, and needs a JDK 17 or newer and Maven. One system runs at a time, with three brokers.
+It takes about 7 minutes, and needs a JDK 17 or newer and Maven. One system runs at a time, with three brokers.
 Topics have three partitions, three replicas and min.insync.replicas=2.
 
   accept   Kafka's share consumers for Java read a full topic in a new group, and accept each record. They set only
@@ -39,7 +39,8 @@ KAFKA_WARM_UP_FACTOR = 4
 # Steps of IdleQueues.java, and the state after each.
 IDLE_STEPS = {"receive": "each with a waiting `Receive` stream", "close": "without workers, after they have left"}
 IDLE_SETTLE_SECONDS = 5
-IDLE_SECONDS = 10  # a multiple of the intervals of leases and signs of life
+# A multiple of the intervals of signs of life, inspections and pings. Streams ask their leaders again less often.
+IDLE_SECONDS = 60
 
 Case = tuple[int, str, str]  # the bytes of a record, the mode of acknowledgment, and the durability
 Results = dict[Case, list[dict[str, float]]]
