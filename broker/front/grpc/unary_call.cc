@@ -43,18 +43,35 @@ bool UnaryCall::Begin(const MessageSizes& sizes, grpc::ByteBuffer* bytes,
     connection_ = shared_->SenderOf(*context_, call_.caller);
     identified_ = shared_->interceptor->quotas().any() ? shared_->clock->Now() : start_;
     CATAMARAN_RETURN_IF_ERROR(CheckDebt());
-    Admission& admission = *shared_->admission;
-    CATAMARAN_RETURN_IF_ERROR(Inflate(admission.message_bytes_max(), bytes));
-    const auto needs =
-        InfoOf(method_).needs_metadata ? Admission::Needs::kMetadata : Admission::Needs::kNothing;
-    CATAMARAN_ASSIGN_OR_RETURN(ticket_, admission.AdmitCall(connection_, SizeOf(sizes, bytes),
-                                                            InfoOf(method_).work(), needs));
+    CATAMARAN_RETURN_IF_ERROR(Inflate(shared_->admission->message_bytes_max(), bytes));
+    CATAMARAN_ASSIGN_OR_RETURN(ticket_, Admit(SizeOf(sizes, bytes)));
     Owe(shared_->interceptor->quotas().ChargeRequest(call_.caller, method_, bytes->Length()));
     return Decode(bytes, request);
   }();
   call_.cancellation = cancellation_;
   if (!taken.ok()) End(taken);
   return taken.ok();
+}
+
+// The parts of other brokers' transactions have a limit of their own. Otherwise clients would crowd
+// one out while other brokers store the rest. A part still counts against the limit of clients.
+absl::StatusOr<Admission::Ticket> UnaryCall::Admit(const RequestSize& size) {
+  Admission& admission = *shared_->admission;
+  const auto needs =
+      InfoOf(method_).needs_metadata ? Admission::Needs::kMetadata : Admission::Needs::kNothing;
+  if (method_ == Method::kWritePart) {
+    CATAMARAN_RETURN_IF_ERROR(admission.CheckSize(size));
+    const int64_t bytes = size.counted();
+    if ((*shared_->part_bytes += bytes) <= admission.options().inflight_bytes_max) {
+      part_ = StreamCredit(nullptr, [all = shared_->part_bytes, bytes,
+                                     counted = admission.Account(connection_, bytes)](const void*) {
+        *all -= bytes;
+      });
+      return admission.AdmitCall(connection_, {}, Work::kControl, needs);
+    }
+    *shared_->part_bytes -= bytes;
+  }
+  return admission.AdmitCall(connection_, size, InfoOf(method_).work(), needs);
 }
 
 UnaryCall::Claim UnaryCall::WhileAllowed(WaitingRead read) {
@@ -100,6 +117,7 @@ void UnaryCall::Send(grpc::ByteBuffer bytes) {
 void UnaryCall::End(const absl::Status& status) {
   const MonotonicTime now = shared_->clock->Now();
   shared_->counters->CountCall(method_, static_cast<int>(status.code()), now - start_);
+  part_ = nullptr;
   ticket_.reset();  // the credit is back before the client can know that the call has ended
   const grpc::Status end = shared_->interceptor->ToGrpc(status);
   const Duration pause = answer_at_.value_or(now) - now;

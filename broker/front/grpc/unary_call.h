@@ -43,6 +43,8 @@ struct RpcShared {
   Listener listener = Listener::kClients;
   std::shared_ptr<Interceptor> interceptor;
   std::shared_ptr<StreamHandOver> hand_over;
+  // Of the calls of kWritePart in progress.
+  std::shared_ptr<std::atomic<int64_t>> part_bytes = std::make_shared<std::atomic<int64_t>>(0);
 
   // Brokers forward no streams: on their listener, one would outlast the calls at a stop.
   absl::StatusOr<Admission::Ticket> AdmitStream(const Sender& connection) const {
@@ -106,6 +108,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   absl::Status CheckDebt() const {
     return shared_->interceptor->quotas().CheckDebt(call_.caller, method_);
   }
+  absl::StatusOr<Admission::Ticket> Admit(const RequestSize& size);
   void Owe(Duration pause);
   void Send(grpc::ByteBuffer bytes);
 
@@ -122,6 +125,7 @@ class UnaryCall final : public grpc::ServerUnaryReactor {
   std::optional<MonotonicTime> answer_at_;  // because of a quota
   CallCancellation pause_;                  // ends the wait for `answer_at_`
   std::optional<Admission::Ticket> ticket_;
+  StreamCredit part_;  // the bytes of a kWritePart
   // An answer with records is accounted until gRPC has handed it to the connection.
   std::shared_ptr<UntakenAnswer> untaken_;
   StreamCredit answer_;

@@ -1,5 +1,8 @@
 // TransactionManager: sends each call of peer_calls.h to another broker, or serves it.
+#include <memory>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "base/error.h"
@@ -13,21 +16,84 @@ namespace {
 // Less than the whole attempt, so that a slow partition doesn't cost the results of the others.
 constexpr Duration kMarkerTimeMax = kMarkerAttemptMax - kRemoteAnswerGrace;
 
-// A part is sent once. So a duplicate, like a wrong sequence, shows that somebody else has used its
-// producer id.
-absl::StatusOr<std::vector<Offset>> BaseOffsetsOf(const absl::StatusOr<AppendAnswer>& answer) {
-  if (!answer.ok()) return answer.status();
-  std::vector<Offset> offsets;
-  for (const absl::StatusOr<ProduceOutcome>& outcome : *answer) {
-    if (outcome.ok() ? outcome->appended.duplicate
-                     : ReasonOf(outcome.status()) == Reason::kOutOfOrderSequence) {
-      return MakeError(Reason::kProducerFenced, "Another client has used the producer id.");
-    }
-    if (!outcome.ok()) return outcome.status();
-    offsets.push_back(outcome->appended.base_offset);
-  }
-  return offsets;
+// A full partition usually has room again after a few writes.
+constexpr Duration kRoomWaitMax = kWritePartTimeMax / 2;
+
+// No batch is sent again once it's stored. So a duplicate, like a wrong sequence, shows this.
+absl::Status ProducerIdWasUsed() {
+  return MakeError(Reason::kProducerFenced, "Another client has used the producer id.");
 }
+
+// Appends the batches of a part. Those that find no room in their partition are sent again, since a
+// refusal would abort what the other partitions have stored, and its retry would add to the load.
+class PartAppend : public std::enable_shared_from_this<PartAppend> {
+ public:
+  PartAppend(const ServiceContext* context, TransactionPart part, Reply<std::vector<Offset>> reply)
+      : context_(context),
+        began_(context->clock->Now()),
+        part_(std::move(part)),
+        reply_(std::move(reply)),
+        bases_(part_.batches.size()) {
+    for (size_t i = 0; i < bases_.size(); ++i) open_.push_back(i);
+  }
+
+  void Send() {
+    AppendRequest request = {.policy = {.deadline = began_ + kWritePartTimeMax},
+                             .batches_max = SIZE_MAX,
+                             .checked_here_bytes_max = kValidateInlineBytesMax / 16};
+    for (const size_t index : open_) {
+      const TransactionPart::Batch& batch = part_.batches[index];
+      request.batches.push_back({{batch.partition.topic, batch.partition.partition},
+                                 batch.bytes,
+                                 {{.number = part_.ticket.number, .starts_at_zero = true}}});
+    }
+    broker::Append(
+        *context_, {.caller = BrokerItself(), .forwarded = true}, std::move(request), [] {},
+        [self = shared_from_this()](const absl::StatusOr<AppendAnswer>& answer) {
+          answer.ok() ? self->OnAnswer(*answer) : self->reply_(answer.status());
+        });
+  }
+
+ private:
+  void OnAnswer(const AppendAnswer& answer) {
+    std::set<TopicPartitionId> full;
+    absl::Status refusal;
+    const std::vector<size_t> sent = std::exchange(open_, {});
+    for (size_t i = 0; i < sent.size(); ++i) {
+      const absl::StatusOr<ProduceOutcome>& outcome = answer[i];
+      const TopicPartitionId& partition = part_.batches[sent[i]].partition;
+      if (outcome.ok() && !outcome->appended.duplicate) {
+        bases_[sent[i]] = outcome->appended.base_offset;
+        continue;
+      }
+      if (outcome.ok()) return reply_(ProducerIdWasUsed());
+      const Reason reason = ReasonOf(outcome.status());
+      // The batches behind a refused one are out of order.
+      if (reason != Reason::kOverloaded && !full.contains(partition)) {
+        return reply_(reason == Reason::kOutOfOrderSequence ? ProducerIdWasUsed()
+                                                            : outcome.status());
+      }
+      full.insert(partition);
+      refusal.Update(outcome.status());
+      open_.push_back(sent[i]);
+    }
+    if (open_.empty()) return reply_(std::move(bases_));
+    const auto gives_up = [context = context_, until = began_ + kRoomWaitMax] {
+      return context->activity->stopping || context->clock->Now() >= until;
+    };
+    if (gives_up()) return reply_(refusal);
+    context_->router.RetrySoon([self = shared_from_this(), gives_up, refusal] {
+      gives_up() ? self->reply_(refusal) : self->Send();
+    });
+  }
+
+  const ServiceContext* const context_;
+  const MonotonicTime began_;
+  const TransactionPart part_;
+  Reply<std::vector<Offset>> reply_;
+  std::vector<Offset> bases_;  // of each batch
+  std::vector<size_t> open_;   // the batches that aren't stored yet
+};
 
 }  // namespace
 
@@ -96,21 +162,11 @@ void TransactionManager::WritePart(BrokerId broker, TransactionPart part,
     groups().Submit(part.group, std::move(commit));
   }
   if (part.batches.empty()) return;
-  AppendRequest request = {.policy = {.deadline = context_->clock->Now() + kWritePartTimeMax},
-                           .batches_max = SIZE_MAX,
-                           .checked_here_bytes_max = kValidateInlineBytesMax / 16};
-  for (TransactionPart::Batch& batch : part.batches) {
-    request.batches.push_back({{batch.partition.topic, batch.partition.partition},
-                               std::move(batch.bytes),
-                               {{.number = part.ticket.number, .starts_at_zero = true}}});
-  }
-  broker::Append(
-      *context_, {.caller = BrokerItself(), .forwarded = true}, std::move(request), [] {},
-      [join](const absl::StatusOr<AppendAnswer>& answer) {
-        join->Add([&](Offsets& all) {
-          if (all.ok()) all = BaseOffsetsOf(answer);
-        });
-      });
+  std::make_shared<PartAppend>(context_, std::move(part), [join](Offsets stored) {
+    join->Add([&](Offsets& all) {
+      if (all.ok()) all = std::move(stored);
+    });
+  })->Send();
 }
 
 void TransactionManager::AppendMarker(const PartitionAddress& address, const Marker& marker,

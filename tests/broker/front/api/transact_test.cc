@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/replica/core/replica_limits.h"
 #include "broker/service/admin/work_findings.h"
 #include "google/protobuf/text_format.h"
 #include "tests/broker/sim_transactions.h"
@@ -117,6 +118,35 @@ TEST_F(TransactTest, RecordsAreSplitIntoBatchesThatTheirTopicAccepts) {
   ASSERT_TRUE(written.ok()) << written.status();
   EXPECT_EQ(written->partitions(0).last_offset(), 199);
   EXPECT_EQ(Read("small"), values);
+}
+
+TEST_F(TransactTest, BatchesThatFindTheirPartitionFullWaitAndAbortNothing) {
+  ASSERT_TRUE(broker_.CreateTopic("large", 1, {{"max.message.bytes", "8388608"}}).ok());
+  auto request = Parsed<v1::TransactRequest>("writer: 'w' sequence: 1 " + To("t", "beside"));
+  // Eight of these fill the queue. The last one fits, but is out of order.
+  constexpr size_t kEighth = kQueuedProduceBytesMax / 8 - 1'000;
+  for (const size_t bytes : {kEighth, kEighth, kEighth, kEighth, kEighth, kEighth, kEighth, kEighth,
+                             kEighth, kEighth, size_t{2'000}}) {
+    v1::TransactRequest::Write* const write = request.add_records();
+    write->set_topic("large");
+    write->mutable_record()->set_value(std::string(bytes, 'x'));
+  }
+  const auto written = broker_.Await<v1::TransactResponse>([&](auto reply) {
+    broker_.node().transaction_api().Transact({}, std::move(request), std::move(reply));
+  });
+  ASSERT_TRUE(written.ok()) << written.status();
+  EXPECT_GT(broker_.counters().Get(Counter::kProduceErrors), 0) << "the partition was full";
+  EXPECT_EQ(written->partitions(0).ShortDebugString(), "topic: \"large\" last_offset: 10");
+  EXPECT_EQ(broker_.counters().Get(Counter::kTransactionsAborted), 0);
+  EXPECT_EQ(Read("t"), Values{"beside"});
+}
+
+TEST_F(TransactTest, APartitionTakesMoreBatchesThanItsQueue) {
+  ASSERT_TRUE(broker_.CreateTopic("tiny", 1, {{"max.message.bytes", "150"}}).ok());
+  std::string request;
+  for (size_t i = 0; i < kQueuedProducesMax + 100; ++i) request += To("tiny", std::string(40, 'x'));
+  EXPECT_EQ(Outcome(1, request), "OK");
+  EXPECT_EQ(broker_.counters().Get(Counter::kProduceBatches), int64_t{kQueuedProducesMax} + 100);
 }
 
 TEST_F(TransactTest, BadRequestsAreRefused) {

@@ -8,7 +8,9 @@
 
 #include "base/error.h"
 #include "broker/front/grpc/callers.h"
+#include "broker/front/grpc/services.h"
 #include "broker/peer/call_tunnels.h"
+#include "catamaran/internal/v1/transactions.pb.h"
 #include "tests/base/net/test_certificates.h"
 #include "tests/broker/front/grpc/rpc_fixture.h"
 
@@ -56,9 +58,10 @@ class OtherBroker final : public v1::ConsumerService::CallbackService {
 // One call and its answer.
 struct Asked {
   Asked(RemoteChannels& channels, const google::protobuf::Message& request,
-        Duration timeout = std::chrono::seconds(30), Method method = Method::kFetch) {
+        Duration timeout = std::chrono::seconds(30), Method method = Method::kFetch,
+        const Caller& caller = Caller()) {
     cancel =
-        channels.Call(kOther, method, Caller(), request.SerializeAsString(),
+        channels.Call(kOther, method, caller, request.SerializeAsString(),
                       SystemClock().Now() + timeout, [this](absl::StatusOr<std::string> result) {
                         answer = std::move(result);
                         answered.Notify();
@@ -186,6 +189,32 @@ TEST(RemoteChannelsTest, ThePartsOfATransactionTakeTheirRoomTogether) {
   EXPECT_NE(ReasonOf(part.Wait().status()), Reason::kOverloaded);
   *room = nullptr;
   EXPECT_TRUE(channels.ReserveParts(1'000).ok());
+}
+
+TEST(RemoteChannelsTest, ClientsDoNotCrowdOutThePartOfATransaction) {
+  RealBroker other(AdmissionOptions{.inflight_bytes_max = 10'000});
+  const auto services = MakeServices(other.parts(), Listener::kBrokers);
+  int port = 0;
+  grpc::ServerBuilder builder;
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  for (const auto& service : services) builder.RegisterService(service.get());
+  const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
+  RemoteChannels channels(&SystemClock(), At("127.0.0.1:" + std::to_string(port)));
+  // For a topic that doesn't exist, which only the handler knows.
+  const auto send_part = [&channels](size_t bytes) {
+    internal::v1::WritePartRequest part;
+    part.mutable_producer()->set_id(1);
+    part.set_number(1);
+    part.add_batches()->set_topic_id(std::string(16, 'x'));
+    part.mutable_batches(0)->set_data(std::string(bytes, 'v'));
+    Asked asked(channels, part, std::chrono::seconds(30), Method::kWritePart, BrokerItself());
+    return ReasonOf(asked.Wait().status());
+  };
+  const StreamCredit of_clients = other.admission().Account("client", 20'000);
+  Asked write(channels, v1::ProduceRequest(), std::chrono::seconds(30), Method::kProduce);
+  ASSERT_EQ(ReasonOf(write.Wait().status()), Reason::kOverloaded);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(send_part(6'000), Reason::kUnknownTopic);
+  EXPECT_EQ(send_part(11'000), Reason::kOverloaded) << "parts have a limit, too";
 }
 
 }  // namespace
