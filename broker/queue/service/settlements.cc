@@ -70,6 +70,7 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
         call_{.caller = std::move(caller)},
         queue_(std::move(queue)),
         outcomes_(outcomes),
+        patient_until_(context->clock->Now() + kLockHandoverTime),
         done_(std::move(done)) {}
 
   void Start(Settlements settlements) {
@@ -91,7 +92,7 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
     bool was_sent = false;   // in this round
     bool is_merged = false;  // likewise
     bool goes_alone = false;
-    int64_t misroutes = 0;
+    bool was_misrouted = false;
   };
   // For each range of a request, its first item and the one after its last.
   using ItemRanges = std::vector<std::pair<size_t, size_t>>;
@@ -167,9 +168,11 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
         item.goes_alone = item.is_merged && outcomes_ == Outcomes::kExact;
         if (item.goes_alone) again.push_back(std::move(item));
       } else if (IsMisrouted(status)) {
-        const bool is_patient = outcomes_ == Outcomes::kIgnored && !absl::IsNotFound(status);
-        const int64_t retries = is_patient ? kLockHandoverTime / kRouteAgainAfter : 1;
-        if (item.misroutes++ < retries && !context_->activity->stopping) {
+        // By time, since a leader can take kSettleTimeMax for each refusal.
+        const bool is_patient = outcomes_ == Outcomes::kIgnored && !absl::IsNotFound(status) &&
+                                context_->clock->Now() < patient_until_;
+        const bool is_first = !std::exchange(item.was_misrouted, true);
+        if ((is_first || is_patient) && !context_->activity->stopping) {
           pauses = true;
           lacks_metadata |= !item.was_sent && absl::IsNotFound(status);
           again.push_back(std::move(item));
@@ -194,6 +197,7 @@ class SettleCall : public std::enable_shared_from_this<SettleCall> {
   const CallContext call_;
   const std::string queue_;
   const Outcomes outcomes_;
+  const MonotonicTime patient_until_;
   Done done_;
   std::vector<Item> items_;  // of this round, sorted by receipt
   std::vector<absl::Status> statuses_;

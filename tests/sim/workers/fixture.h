@@ -131,6 +131,12 @@ class WorkersFixture : public testing::Test {
     create.configs = {{"min.insync.replicas", "2"}};
     Change(create);
   }
+  void CreateTopicOnlyAt(const std::string& name, int id) {
+    metadata::CreateTopicCommand create = {.name = name};
+    create.assignments.push_back({BrokerId(id)});
+    create.configs = {{"min.insync.replicas", "1"}};
+    Change(create);
+  }
   // On the topic "t", whose partitions have these leaders.
   void CreateQueue(const std::vector<int>& leaders) {
     CreateTopic("t", leaders);

@@ -227,6 +227,50 @@ TEST_F(ReceiveTest, AQueueListsTheWorkersOfAllBrokersAndSaysWhenItHasNone) {
   EXPECT_THAT(describe().queue().held_up(), HasSubstr("has no worker"));
 }
 
+TEST_F(ReceiveTest, AQueueIsHeldUpAfterAMinuteAtALimit) {
+  CreateQueue({2});
+  Change(metadata::UpdateConfigCommand{.set = {{"share.partition.max.record.locks", "1"}},
+                                       .group = "q"});
+  const auto held_up = [this] {
+    v1::DescribeQueueRequest request;
+    request.set_queue("q");
+    return Call(Api(1).queues, &broker::QueueApi::DescribeQueue, request).value().queue().held_up();
+  };
+  Produce(0, 2);
+  StreamWorker worker = Open(1, 9);
+  const Deliveries held = worker.Read();
+  ASSERT_THAT(held, SizeIs(1));
+  EXPECT_EQ(held_up(), "");
+  Run(70);
+  EXPECT_THAT(held_up(), HasSubstr("share.partition.max.record.locks"));
+  worker.Settle(Each(held, kAccept));
+  Run(1);
+  EXPECT_EQ(held_up(), "");
+}
+
+TEST_F(ReceiveTest, TheReturnsOfAHalfCloseWaitForALeader) {
+  CreateQueue({2});
+  Change(metadata::UpdateConfigCommand{.set = {{"share.record.lock.duration.ms", "600000"}},
+                                       .group = "q"});
+  CreateTopicOnlyAt("alone", 2);
+  v1::ReceiveRequest::Open open;
+  open.add_topics("alone");
+  StreamWorker leaving = Open(1, 1, open);
+  Produce(0, 2, "alone");
+  StreamWorker staying = Open(1, 1, open);
+  ASSERT_EQ(Shape(leaving.Read()), "0x1");
+  ASSERT_EQ(Shape(staying.Read()), "1x1");
+  At(2).StopCleanly([] {});
+  world_.RunUntil([&] { return At(2).state() == SimBroker::State::kDown; }, seconds(60));
+  Run(1);
+  leaving.session->OnReadsDone();
+  world_.RunFor(4 * broker::kRouteAgainAfter);
+  At(2).Start([](const absl::Status& status) { EXPECT_TRUE(status.ok()) << status; });
+  staying.SetCredit(9);
+  Run(15);
+  EXPECT_EQ(Shape(staying.Read()), "0x1") << "both locks were kept, and one was returned";
+}
+
 TEST_F(ReceiveTest, AHalfCloseEndsWithAnErrorIfASettlementHasNoAnswer) {
   CreateQueue({2});
   Produce(0, 1);
@@ -420,6 +464,32 @@ TEST_F(SettleTest, InvalidSettlementsFailAlone) {
   list[4].set_duration_ms(-1);
   EXPECT_EQ(Settle(1, list), "2:INVALID_ARGUMENT 3:INVALID_ARGUMENT 4:INVALID_ARGUMENT");
   EXPECT_EQ(Shape(Pull(1, 9, 5'000)), "1x2");
+}
+
+TEST_F(SettleTest, OnlyTheBrokersOwnAreRetriedAndOnlyForTheTimeOfAHandover) {
+  using testing::AllOf, testing::Ge, testing::Lt;
+  CreateQueue({1});
+  CreateTopicOnlyAt("alone", 2);
+  const auto ms_until_refusal = [this](const std::string& topic, broker::Outcomes outcomes) {
+    const TopicId id = At(1).metadata()->image()->FindTopic(topic)->id;
+    const broker::Receipt receipt{{id, PartitionIndex(0)}, broker::Holder(1), Offset(0)};
+    const auto status = std::make_shared<absl::Status>();
+    const MonotonicTime began = world_.Now();
+    broker::SettleAtLeaders(&At(1).broker_node()->context(), broker::BrokerItself(), "unloaded",
+                            {receipt.ToRange(broker::Verdict::kReturn)}, outcomes,
+                            [status](const std::vector<absl::Status>& all) { *status = all[0]; });
+    world_.RunUntil([&] { return !status->ok(); }, seconds(120));
+    EXPECT_EQ(ReasonOf(*status), Reason::kLeaderUnknown);
+    return (world_.Now() - began) / std::chrono::milliseconds(1);
+  };
+  At(2).Die(SimBroker::Death::kProcessOnly);
+  Run(30);
+  EXPECT_THAT(ms_until_refusal("alone", broker::Outcomes::kExact), Lt(1'000));
+  EXPECT_THAT(ms_until_refusal("alone", broker::Outcomes::kIgnored), AllOf(Ge(2'900), Lt(4'000)));
+  // Without a quorum, the leader can't load the queue, and takes 10 s for each refusal.
+  At(3).Die(SimBroker::Death::kProcessOnly);
+  Run(10);
+  EXPECT_THAT(ms_until_refusal("t", broker::Outcomes::kIgnored), AllOf(Ge(9'000), Lt(25'000)));
 }
 
 TEST(ReceiptTest, EveryChangedCharacterIsNoticed) {
