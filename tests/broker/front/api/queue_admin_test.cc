@@ -15,6 +15,7 @@
 #include "google/protobuf/text_format.h"
 #include "gtest/gtest.h"
 #include "metadata/image/group_config.h"
+#include "tests/broker/front/api/test_writer.h"
 #include "tests/broker/stored_state.h"
 #include "tests/broker/test_audit.h"
 
@@ -506,6 +507,23 @@ TEST_F(QueueAdminTest, StuckDeadLettersShowInTheHealthAndNeedNoWorkerAfterAResta
   NextSamples();
   EXPECT_EQ(broker_.Fetch("dlq.mail", 0).value().records_size(), 1);
   EXPECT_EQ(health(), "");
+}
+
+TEST_F(QueueAdminTest, AStreamEndsWithTheRightToADeliveryThatItHasResumed) {
+  ASSERT_TRUE(broker_.CreateTopic("other").ok());
+  ASSERT_EQ(Create(kMail), "OK");
+  const v1::PullResponse pulled = Call(&Admin::Pull, "queue: 'mail' max_wait_ms: 5000").value();
+  ASSERT_EQ(pulled.deliveries_size(), 1);
+  const auto writer = std::make_shared<TestWriter<v1::ReceiveResponse>>();
+  const auto session = broker_.node().handlers().queues->Receive({}, writer);
+  session->OnMessage(Parsed<v1::ReceiveRequest>(
+      Cat("open { queue: 'mail' topics: 'other' resumes: true held { receipt: '",
+          pulled.deliveries(0).receipt(), "' } }")));
+  broker_.world.RunFor(std::chrono::seconds(10));
+  ASSERT_FALSE(writer->finished.has_value()) << *writer->finished;
+  Deny(Operation::kRead, Resource::kTopic, "jobs");
+  broker_.world.RunFor(std::chrono::seconds(3));
+  EXPECT_TRUE(absl::IsPermissionDenied(writer->finished.value_or(absl::OkStatus())));
 }
 
 }  // namespace
