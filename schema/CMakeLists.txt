@@ -1,5 +1,5 @@
-catamaran_library(NAME catamaran_schema_base SOURCES json_text.cc record_filter.cc COLD json_tree.cc wire.cc
-                  DEPS catamaran_base re2)
+catamaran_library(NAME catamaran_schema_base SOURCES json_splitter.cc json_text.cc record_fields.cc record_filter.cc
+                  COLD json_tree.cc wire.cc DEPS catamaran_base re2)
 foreach(format avro json protobuf)
   add_subdirectory(${format})
 endforeach()

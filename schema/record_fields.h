@@ -1,30 +1,46 @@
 // The fields of a record that is written as a JSON object, for the command line and for HTTP. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "schema/json_text.h"
+#include "absl/status/status.h"
 
 namespace catamaran {
 
-// The bytes of a field "key" or "value": the text of a string, none for null, and any other JSON
-// exactly as it's written.
-inline std::optional<std::string> BytesOfRecordField(std::string_view json) {
-  if (json == "null") return std::nullopt;
-  std::optional<std::string> text = JsonStringOf(json);
-  return text.has_value() ? text : std::string(json);
-}
+struct RecordFieldOptions {
+  // A schema will encode the key or the value. "key_decoded" or "value_decoded" then replaces it.
+  bool encodes_key = false;
+  bool encodes_value = false;
+  size_t headers_max = SIZE_MAX;  // reading stops with one more
+};
 
-// Whether a read adds this field. Storing accepts it, so that what was read can be stored again.
-inline bool IsFieldOfRead(std::string_view name) {
-  for (const std::string_view side : {"key_", "value_"}) {
-    if (!name.starts_with(side)) continue;
-    name.remove_prefix(side.size());
-    return name == "schema_id" || name.starts_with("decode");
-  }
-  return name == "topic" || name == "offset" || name == "leader_epoch";
-}
+struct RecordFields {
+  struct Header {
+    std::string key;
+    std::optional<std::string> value;
+  };
+  std::optional<std::string> key;
+  std::optional<std::string> value;
+  std::vector<Header> headers;
+  std::optional<int32_t> partition;
+  std::optional<int64_t> timestamp_ms;
+  bool was_stored = false;    // it has "offset" and "leader_epoch", as a read writes them
+  std::string unknown_field;  // of the record, if that is the error
+};
+
+// Reads "key" and "value": the text of a string, none for null, and any other JSON exactly as it's
+// written. "key_base64" and "value_base64" have bytes instead. "headers" is an array of objects
+// with the same fields. In "partition" and "timestamp_ms", -1 means none. The fields that a read
+// adds are ignored, so that its output can be stored again.
+//
+// If `json` begins with a bracket, it must be valid JSON. An error's message continues "Record 3 ".
+absl::Status ReadRecordFields(std::string_view json, const RecordFieldOptions& options,
+                              RecordFields* record);
+// Reads only the array "headers", in the same way.
+absl::Status ReadHeaderFields(std::string_view json, size_t headers_max, RecordFields* record);
 
 }  // namespace catamaran

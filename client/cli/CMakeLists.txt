@@ -1,7 +1,7 @@
 # The parts that need no broker.
 catamaran_library(
   NAME catamaran_cli_text
-  SOURCES record/deliveries.cc record/input_notes.cc record/json_splitter.cc record/latency.cc
+  SOURCES record/deliveries.cc record/input_notes.cc record/latency.cc
           record/offset_expression.cc record/printed_positions.cc record/record_json.cc record/record_printer.cc
           record/record_decoder.cc record/record_reader.cc record/record_template.cc
           report/json_reader.cc standard_output.cc text.cc time_text.cc

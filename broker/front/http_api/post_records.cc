@@ -61,8 +61,11 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
     CATAMARAN_RETURN_IF_ERROR(
         web.admission->AdmitCall(web.SenderOf(caller), {}, Work::kWriting).status());
     CATAMARAN_ASSIGN_OR_RETURN(topic_, FindTopic(*web.api, caller, Operation::kWrite, name));
-    CATAMARAN_ASSIGN_OR_RETURN(records_,
-                               ParseRecordLines(std::exchange(exchange_.request.body, {})));
+    const auto encodes = [this](const std::string& side) {
+      return parameters_.contains(side + "_subject") || parameters_.contains(side + "_schema_id");
+    };
+    const std::string body = std::exchange(exchange_.request.body, {});
+    CATAMARAN_ASSIGN_OR_RETURN(records_, ParseRecordLines(body, encodes("key"), encodes("value")));
     return absl::OkStatus();
   }
 

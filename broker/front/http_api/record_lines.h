@@ -21,10 +21,11 @@ struct PostedRecord {
   std::optional<int32_t> partition;
 };
 
-// Parses JSON objects, one after another or in an array: at least one, and at most
-// kRecordsPerRequestMax. A key or value that is neither a string nor null is taken as it's written.
-// Fails with kInvalidArgument or kRequestTooLarge.
-absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text);
+// Parses JSON objects as `catamaran produce --json` does (schema/record_fields.h): at least one,
+// and at most kRecordsPerRequestMax. Fails with kInvalidArgument or kRequestTooLarge.
+absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text,
+                                                           bool encodes_key = false,
+                                                           bool encodes_value = false);
 
 // A key or a value that names a schema, as JSON.
 struct DecodedPart {

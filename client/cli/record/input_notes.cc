@@ -25,6 +25,9 @@ std::vector<std::string> DescribeNotes(const InputNotes& notes, bool can_keep) {
   if (notes.byte_order_mark) {
     sentences.push_back(Cat("Removed the byte order mark at the start of the input.", keep));
   }
+  if (notes.marks.count > 0) {
+    sentences.push_back(Cat("Skipped ", CountLines(notes.marks, "further byte order mark"), "."));
+  }
   if (notes.carriage_returns.count > 0) {
     sentences.push_back(Cat("Removed the CR from the end of ",
                             CountLines(notes.carriage_returns, "line"),

@@ -6,24 +6,15 @@
 #include <string>
 #include <vector>
 
+#include "schema/json_splitter.h"
+
 namespace catamaran::cli {
 
-struct InputNotes {
-  struct Lines {
-    int64_t count = 0;
-    int64_t first = 0;  // the line's number, from 1
-
-    void Add(int64_t line) {
-      if (count++ == 0) first = line;
-    }
-  };
-
+struct InputNotes : JsonNotes {
   bool byte_order_mark = false;
   Lines carriage_returns;  // lines that ended in CR LF
   Lines blank;             // skipped, since they can't be records
   Lines blank_records;     // blank lines that are records
-  Lines comments;          // skipped, in JSON
-  Lines commas;            // ignored behind JSON objects
 };
 
 // "Record 11 of the input (line 11)". Leaves out line 0.

@@ -13,9 +13,9 @@
 #include "base/batch/batch.h"
 #include "base/ids.h"
 #include "client/cli/record/input_notes.h"
-#include "client/cli/record/json_splitter.h"
 #include "client/cli/record/offset_expression.h"
 #include "client/cli/record/record_template.h"
+#include "schema/json_splitter.h"
 
 namespace catamaran::cli {
 
@@ -116,15 +116,9 @@ class RecordReader {
   int64_t frame_line_ = 1;  // that the last frame begins in
 };
 
-// A JSON object as a record: "key", "value" (see record_fields.h) or "key_base64", "value_base64";
-// "headers" (an array of {"key","value"}, where again "_base64" may stand behind a name);
-// "partition" (0 and up); "timestamp_ms" (-1: none). "topic", "offset", "leader_epoch" and the
-// fields of schemas are ignored, so that the output of `consume` can be produced again. With
-// "offset" and "leader_epoch", the time is from a stored record and isn't checked for plausibility.
-// A key or a value that will be encoded can be any JSON, and "key_decoded" or "value_decoded"
-// replaces it. A string always contains the JSON.
-// Returns false and sets `why` if the object is invalid. It never guesses, since a wrong guess
-// would be stored permanently.
+// A JSON object as a record, with the fields of schema/record_fields.h. The time of a record that
+// `consume` has written isn't checked for plausibility. Returns false and sets `why` if the object
+// is invalid.
 bool ReadJsonRecord(std::string_view json, const RecordReaderOptions& options, InputRecord* record,
                     std::string* why);
 

@@ -308,7 +308,7 @@ class RecordTest(WithBroker):
     def test_bad_input_is_the_callers_mistake(self):
         self.topic("bad-input")
         for words, text, line in ((["--json"], b"\n{\"valeu\":7}\n", "2"), (["--json"], b"{\n", "1"),
-                                  (["--json"], b'{"partition":-1}\n', "1"), (["-f", "%k|%v\\n"], b"none\n", "1"),
+                                  (["--json"], b'{"partition":-2}\n', "1"), (["-f", "%k|%v\\n"], b"none\n", "1"),
                                   (["--key-separator", ":"], b"none\n", "1")):
             error = brokers.error_of(self.run_cli("produce", "bad-input", *words, "-o", "json", stdin=text, code=2))
             self.assertEqual((error["reason"], error["metadata"]["line_number"]), ("INVALID_RECORD", line), words)

@@ -218,7 +218,6 @@ TEST(JsonReader, TellsWhatIsWrong) {
                           "{\"value_base64\":\"!\"}",
                           "{\"value\":1,\"value_base64\":\"\"}",
                           "{\"partition\":-2}",
-                          "{\"timestamp_ms\":-1}",
                           "{\"partition\":1.5}",
                           "{\"partition\":4294967296}",
                           "{\"headers\":[1]}",
@@ -226,14 +225,13 @@ TEST(JsonReader, TellsWhatIsWrong) {
                           "{\"headers\":{\"h\":\"x\"}}",
                           "{\"headers\":\"h=x\"}",
                           "{\"headers\":[{\"key\":\"h\",\"vale\":\"\"}]}",
-                          "{\"partition\":-1}",
                           "{\"partition\":\"0\"}",
                           "{\"timestamp_ms\":-2}",
                           "{\"key\":\"a\",\"key\":\"b\"}",
                           "7",
                           "\"text\"",
                           "null",
-                          "{} {}"}) {
+                          "{} 7"}) {
     absl::Status error;
     EXPECT_TRUE(ReadAll(options, bad, 100, &error).empty()) << bad;
     EXPECT_EQ(ReasonOf(error), Reason::kInvalidRecord) << bad;
@@ -371,6 +369,8 @@ TEST(SavedInput, JsonOverLinesInArraysAndWithCommas) {
     }
   }
   EXPECT_EQ(Values(options, "{\"value\":\"a\"}\r{\"value\":\"b\"}\r"), (Strings{"a", "b"}));
+  EXPECT_EQ(ReadWithNotes(options, "{\"value\":\"a\"}\n\xEF\xBB\xBF{\"value\":7}", 1),
+            (std::pair(Strings{"a", "7"}, Notes{"Skipped 1 further byte order mark (line 2)."})));
   EXPECT_EQ(ReadWithNotes(options, "// cars\n{\"value\":\"a\"}, # one\r\n{\"value\":\"b\"},\n", 3),
             (std::pair(Strings{"a", "b"},
                        Notes{"Skipped 2 comments (the first is line 1).",

@@ -133,11 +133,40 @@ class Api(unittest.TestCase):
 
     def test_a_file_is_stored_as_the_command_line_stores_it(self):
         topic = self.create(1)
-        line = ' {"key": 7, "value": {"a": 1.50}, "value_decode_error": "x", "headers": [{"key": "h", "value": [1]}]}'
-        self.web.ask(f"/api/topics/{topic}/records", line.encode())
-        self.cluster.run("produce", topic, "--json", stdin=line)
+        a, b, mark, deep = b'{"value": "a"}', b'{"value": [1, 2]}', b"\xef\xbb\xbf", "[" * 99 + "]" * 99
+        both = [(None, "a", []), (None, "[1, 2]", [])]
+        files = dict.fromkeys((
+            a + b"\n" + b, a + b"\r\n" + b + b"\r\n", a + b"\r" + b + b"\r", b"\n \n" + a + b"\n\n\t" + b + b" \n\n",
+            mark + a + b"\n" + b, mark + a + b"\r\n" + mark + b, mark + a + mark + b, a + b, a + b" [" + b + b"]",
+            a + b",\n" + b + b",\n", b"[\r\n" + a + b",\r\n" + b + b",\r\n]", b"// a\n" + a + b" # b\n" + b,
+            a + b"\r# b\r" + b, b'{\n"value":\n"a", "partition": -1, "timestamp_ms": -1}\n' + b,
+            b'{"value_base64": "YQ==\\n"}\n' + b), both)
+        files |= {
+            b' {"key": 7, "value": {"a": 1.50}, "value_decode_error": "x", "headers": [{"key": "h", "value": [1]}]}':
+                [("7", '{"a": 1.50}', [{"key": "h", "value": "[1]"}])],
+            b'{"value": {"a": 1, "a": 2}}': [(None, '{"a": 1, "a": 2}', [])],
+            f'{{"value": {deep}}}'.encode(): [(None, deep, [])],
+            b"{}": [(None, None, [])]}
+        files |= {refused: [] for refused in (
+            a[:-1], a + b"\0", a.decode().encode("utf-16"), b'{"value": "K\xf6ln"}', b'{"vaule": 1}', b"[7]",
+            b'{"value": 1, "headers": [{"value": "x"}]}', b'{"value": "a", "value_bytes": 9}')}
+        expected = []
+        for file, records in files.items():
+            with self.subTest(file):
+                posted = self.web.ask(f"/api/topics/{topic}/records", file)
+                produced = brokers.run(self.cluster.addresses, "produce", topic, "--json", stdin=file)
+                self.assertEqual((posted.status, produced.returncode), (200, 0) if records else (400, 2))
+            expected += records * 2
         self.assertEqual([(each["key"], each["value"], each["headers"]) for each in self.cluster.records(topic)],
-                         [("7", '{"a": 1.50}', [{"key": "h", "value": "[1]"}])] * 2)
+                         expected)
+
+    def test_a_file_is_encoded_as_the_command_line_encodes_it(self):
+        topic = self.create(1)
+        self.cluster.run("schema", "register", f"{topic}-value", "-", "--format", "json", stdin="{}")
+        file = '{"value": {"a": 1}}\n{"value_base64": "/w==", "value_decoded": "[1, 2]"}'
+        self.web.ask(f"/api/topics/{topic}/records?value_subject={topic}-value", file.encode())
+        self.cluster.run("produce", topic, "--json", "--value-subject", f"{topic}-value", stdin=file)
+        self.assertEqual([each["value_decoded"] for each in self.cluster.records(topic)], ['{"a":1}', "[1,2]"] * 2)
 
     def test_a_compressed_body_is_called_so(self):
         for headers in ({"Content-Encoding": "gzip"}, {}):

@@ -1,15 +1,15 @@
-#include "client/cli/record/json_splitter.h"
+#include "schema/json_splitter.h"
 
 #include <algorithm>
 
-namespace catamaran::cli {
+namespace catamaran {
 
 void JsonSplitter::Find(size_t end) {
   end_ = end;
   phase_ = Phase::kFound;
 }
 
-bool JsonSplitter::Next(std::string_view text, bool finished, JsonPiece* piece, InputNotes* notes) {
+bool JsonSplitter::Next(std::string_view text, bool finished, JsonPiece* piece, JsonNotes* notes) {
   while (phase_ != Phase::kFound && at_ < text.size()) {
     if (!Step(text, finished, notes)) break;
   }
@@ -27,7 +27,8 @@ bool JsonSplitter::Next(std::string_view text, bool finished, JsonPiece* piece, 
   return true;
 }
 
-bool JsonSplitter::Step(std::string_view text, bool finished, InputNotes* notes) {
+bool JsonSplitter::Step(std::string_view text, bool finished, JsonNotes* notes) {
+  constexpr std::string_view kMark = "\xEF\xBB\xBF";
   const char c = text[at_];
   const bool can_comment = phase_ == Phase::kBetween || phase_ == Phase::kBehind;
   if (can_comment && c == '/' && at_ + 1 == text.size() && !finished) return false;
@@ -39,6 +40,14 @@ bool JsonSplitter::Step(std::string_view text, bool finished, InputNotes* notes)
     notes->comments.Add(line_);
     phase_ = Phase::kComment;
     return true;
+  }
+  if (phase_ == Phase::kBetween && c == kMark[0]) {
+    if (text.size() - at_ < kMark.size() && !finished) return false;
+    if (text.substr(at_).starts_with(kMark)) {
+      notes->marks.Add(line_);
+      at_ += kMark.size();
+      return true;
+    }
   }
   switch (phase_) {
     case Phase::kBetween:
@@ -52,7 +61,7 @@ bool JsonSplitter::Step(std::string_view text, bool finished, InputNotes* notes)
       StepBehind(c, notes);
       return true;
     case Phase::kComment:
-      at_ = std::min(text.find('\n', at_), text.size());
+      at_ = std::min(text.find_first_of("\r\n", at_), text.size());
       if (at_ < text.size()) phase_ = Phase::kBetween;
       return true;
     case Phase::kBroken:
@@ -65,7 +74,7 @@ bool JsonSplitter::Step(std::string_view text, bool finished, InputNotes* notes)
   return false;
 }
 
-void JsonSplitter::StepBetween(char c, InputNotes* notes) {
+void JsonSplitter::StepBetween(char c, JsonNotes* notes) {
   if (c == '{') {
     phase_ = Phase::kObject;
     begin_ = at_;
@@ -132,7 +141,7 @@ void JsonSplitter::StepObject(char c) {
   after_object_ = true;
 }
 
-void JsonSplitter::StepBehind(char c, InputNotes* notes) {
+void JsonSplitter::StepBehind(char c, JsonNotes* notes) {
   if (c == ' ' || c == '\t') {
     ++at_;
   } else if (c == '\n' || c == '\r') {  // old Mac files have only CR at line ends
@@ -144,11 +153,11 @@ void JsonSplitter::StepBehind(char c, InputNotes* notes) {
     after_object_ = false;
     ++at_;
     Find(end_);
-  } else if (c == ']' && array_line_ != 0) {
+  } else if ((c == ']' && array_line_ != 0) || c == '{' || c == '[' || c == '\xEF') {
     Find(end_);
   } else {
     phase_ = Phase::kBroken;
   }
 }
 
-}  // namespace catamaran::cli
+}  // namespace catamaran

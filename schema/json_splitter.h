@@ -1,4 +1,4 @@
-// Finds the objects of a JSON text that arrives in pieces: one per line, over several lines,
+// Finds the objects of a JSON text that arrives in pieces: one after another, over several lines,
 // separated by commas, or in an array. It looks only at brackets and strings, so parsing an object
 // can still fail. Pure.
 #pragma once
@@ -7,9 +7,23 @@
 #include <string>
 #include <string_view>
 
-#include "client/cli/record/input_notes.h"
+namespace catamaran {
 
-namespace catamaran::cli {
+// What was skipped between the objects.
+struct JsonNotes {
+  struct Lines {
+    int64_t count = 0;
+    int64_t first = 0;  // the line's number, from 1
+
+    void Add(int64_t line) {
+      if (count++ == 0) first = line;
+    }
+  };
+
+  Lines comments;
+  Lines commas;  // behind objects that aren't in an array
+  Lines marks;   // byte order marks, as in files that were joined
+};
 
 struct JsonPiece {
   std::string_view text;
@@ -21,7 +35,7 @@ class JsonSplitter {
  public:
   // `text` must start where the last piece ended. Since the last call, it can only have grown.
   // False: more text is needed or, with `finished`, nothing is left.
-  bool Next(std::string_view text, bool finished, JsonPiece* piece, InputNotes* notes);
+  bool Next(std::string_view text, bool finished, JsonPiece* piece, JsonNotes* notes);
 
   // The first line of an array that hasn't ended. 0: there is none.
   int64_t open_array_line() const { return array_line_; }
@@ -37,11 +51,11 @@ class JsonSplitter {
   };
 
   // Continues at at_. False: the next byte is needed first.
-  bool Step(std::string_view text, bool finished, InputNotes* notes);
-  void StepBetween(char c, InputNotes* notes);
+  bool Step(std::string_view text, bool finished, JsonNotes* notes);
+  void StepBetween(char c, JsonNotes* notes);
   bool StepString(std::string_view text);
   void StepObject(char c);
-  void StepBehind(char c, InputNotes* notes);
+  void StepBehind(char c, JsonNotes* notes);
   void Find(size_t end);
 
   Phase phase_ = Phase::kBetween;
@@ -57,4 +71,4 @@ class JsonSplitter {
   bool after_object_ = false;  // a comma can stand here
 };
 
-}  // namespace catamaran::cli
+}  // namespace catamaran

@@ -1,0 +1,128 @@
+#include "schema/record_fields.h"
+
+#include <limits>
+#include <set>
+#include <utility>
+
+#include "absl/strings/escaping.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "base/utf8.h"
+#include "schema/json_text.h"
+
+namespace catamaran {
+namespace {
+
+using FieldBytes = std::optional<std::string>;
+
+absl::Status BadField(const std::string& why) { return absl::InvalidArgumentError(why); }
+
+bool IsFieldOfRead(std::string_view name) {
+  for (const std::string_view side : {"key_", "value_"}) {
+    if (!name.starts_with(side)) continue;
+    name.remove_prefix(side.size());
+    return name == "schema_id" || name.starts_with("decode");
+  }
+  return name == "topic" || name == "offset" || name == "leader_epoch";
+}
+
+absl::StatusOr<FieldBytes> BytesOfField(const JsonParts& part) {
+  if (part.value() == "null") return FieldBytes();
+  FieldBytes bytes = JsonStringOf(part.value());
+  if (!part.name().ends_with("_base64")) {
+    if (!bytes.has_value()) bytes = std::string(part.value());
+    return bytes;
+  }
+  if (std::string raw; bytes.has_value() && absl::Base64Unescape(*bytes, &raw)) {
+    return FieldBytes(std::move(raw));
+  }
+  return BadField(Cat("has a \"", part.name(), "\" that isn't a valid base64 string"));
+}
+
+// Of a record or a header. `other` gets all further parts.
+template <class Other>
+absl::Status ReadKeyAndValueFields(std::string_view object, FieldBytes* key, FieldBytes* value,
+                                   const Other& other) {
+  std::set<std::string> seen;
+  for (JsonParts part(object); part.Next();) {
+    const std::string& name = part.name();
+    const bool is_key = name == "key" || name == "key_base64";
+    const bool is_value = name == "value" || name == "value_base64";
+    const std::string field = is_key ? "key" : is_value ? "value" : name;
+    if (!seen.insert(field).second) {
+      return BadField(Cat("has \"", Shown(field.substr(0, 100)), "\" twice"));
+    }
+    if (!is_key && !is_value) {
+      CATAMARAN_RETURN_IF_ERROR(other(part));
+      continue;
+    }
+    FieldBytes& bytes = is_key ? *key : *value;
+    CATAMARAN_ASSIGN_OR_RETURN(bytes, BytesOfField(part));
+  }
+  return absl::OkStatus();
+}
+
+template <class Number>
+absl::Status ReadNumberField(const JsonParts& part, std::optional<Number>* number) {
+  if (part.value() == "null" || part.value() == "-1") return absl::OkStatus();
+  *number = ParseNumber<Number>(part.value());
+  if (number->value_or(-1) >= 0) return absl::OkStatus();
+  return BadField(Cat("has a \"", part.name(), "\" that isn't a whole number from 0 to ",
+                      std::numeric_limits<Number>::max()));
+}
+
+}  // namespace
+
+absl::Status ReadHeaderFields(std::string_view json, size_t headers_max, RecordFields* record) {
+  const auto malformed = [] {
+    return BadField(R"(has "headers" that aren't an array of {"key": TEXT, "value": ...})");
+  };
+  if (!json.starts_with('[')) return json == "null" ? absl::OkStatus() : malformed();
+  for (JsonParts element(json); element.Next();) {
+    RecordFields::Header& header = record->headers.emplace_back();
+    if (record->headers.size() > headers_max) return BadField("has too many headers");
+    if (!element.value().starts_with('{')) return malformed();
+    FieldBytes key;
+    const auto refuse = [&malformed](const JsonParts&) { return malformed(); };
+    CATAMARAN_RETURN_IF_ERROR(ReadKeyAndValueFields(element.value(), &key, &header.value, refuse));
+    if (!key.has_value() || !IsUtf8(*key)) return malformed();
+    header.key = *std::move(key);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ReadRecordFields(std::string_view json, const RecordFieldOptions& options,
+                              RecordFields* record) {
+  if (!json.starts_with('{')) {
+    return BadField(R"(isn't an object such as {"key": ..., "value": ...})");
+  }
+  FieldBytes decoded_key, decoded_value;
+  int marks_of_read = 0;
+  const auto read_other = [&](const JsonParts& part) -> absl::Status {
+    const std::string& name = part.name();
+    if (name == "headers") return ReadHeaderFields(part.value(), options.headers_max, record);
+    if (name == "partition") return ReadNumberField(part, &record->partition);
+    if (name == "timestamp_ms") return ReadNumberField(part, &record->timestamp_ms);
+    if (name == "key_bytes" || name == "value_bytes" ||
+        (name == "key_decoded_bytes" && options.encodes_key) ||
+        (name == "value_decoded_bytes" && options.encodes_value)) {
+      return BadField("was shortened by the parameter `cut`. Read it again without that");
+    }
+    if (name == "offset" || name == "leader_epoch") ++marks_of_read;
+    if (name == "key_decoded" && options.encodes_key) {
+      decoded_key = *BytesOfField(part);
+    } else if (name == "value_decoded" && options.encodes_value) {
+      decoded_value = *BytesOfField(part);
+    }
+    if (IsFieldOfRead(name)) return absl::OkStatus();
+    record->unknown_field = name;
+    return BadField(Cat("has an unknown field \"", Shown(name.substr(0, 100)), "\""));
+  };
+  CATAMARAN_RETURN_IF_ERROR(ReadKeyAndValueFields(json, &record->key, &record->value, read_other));
+  if (decoded_key.has_value()) record->key = std::move(decoded_key);
+  if (decoded_value.has_value()) record->value = std::move(decoded_value);
+  record->was_stored = marks_of_read == 2;
+  return absl::OkStatus();
+}
+
+}  // namespace catamaran
