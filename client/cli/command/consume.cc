@@ -87,6 +87,11 @@ class Consume : public Command {
                   {"read_uncommitted", client::IsolationLevel::kReadUncommitted}},
                  "Whether to print records of open and aborted transactions (read_uncommitted). "
                  "Default: read_committed");
+    flags.Switch(
+        "--require-all", &requires_all_,
+        "For a range A:B: exit with 8 if records might be missing, because a partition has "
+        "no leader, a transaction stays open for the whole --timeout, or records are "
+        "deleted before they are read");
   }
 
   absl::Status Validate() override {
@@ -97,6 +102,9 @@ class Consume : public Command {
       return WrongUsage(
           "--group can't be combined with --key, --grep or --header: the group would skip the "
           "other records permanently.");
+    }
+    if (requires_all_ && (!bounded() || !options_.group.empty())) {
+      return WrongUsage("--require-all needs a range, such as --offset start:end, and no --group.");
     }
     if (options_.group.empty()) {
       if (options_.topics.size() == 1) return absl::OkStatus();
@@ -142,7 +150,13 @@ class Consume : public Command {
                          ". If the keys have a schema, if partitions were added, or if producers "
                          "choose partitions in another way, pass --all-partitions."));
     }
-    return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
+    if (Interrupted()) return ExitCode::kInterrupted;
+    return requires_all_ && lacks_records_ ? ExitCode::kPartial : ExitCode::kOk;
+  }
+
+  void WarnOfMissing(const std::string& text) {
+    lacks_records_ = true;
+    console_->Warn(text);
   }
 
   absl::Status OpenDecoder() {
@@ -162,7 +176,10 @@ class Consume : public Command {
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<PartitionIndex> partitions,
                                SelectPartitions(topic, options_.partitions));
     LeaveOutLeaderless(topic, partitions);
-    CATAMARAN_ASSIGN_OR_RETURN(const Extent extent, LookUpExtent(admin.get(), partitions));
+    CATAMARAN_ASSIGN_OR_RETURN(Extent extent, LookUpExtent(admin.get(), partitions));
+    if (requires_all_ && options_.offsets.until->kind != OffsetPoint::Kind::kOffset) {
+      CATAMARAN_RETURN_IF_ERROR(AwaitTransactions(admin.get(), partitions, &extent));
+    }
     const std::vector<PartitionBounds>& bounds = extent.written;
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Offset> from,
                                Resolve(admin.get(), partitions, extent, options_.offsets.from));
@@ -207,6 +224,25 @@ class Consume : public Command {
     return extent;
   }
 
+  // Raises the readable ends as transactions end. Those that began after the command don't count,
+  // since a busy topic always has one.
+  absl::Status AwaitTransactions(client::Admin* admin,
+                                 const std::vector<PartitionIndex>& partitions, Extent* extent) {
+    const MonotonicTime deadline = DeadlineIn(global_.timeout);
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      Offset& end = extent->readable[i].end;
+      for (bool is_first = true; end < extent->written[i].end; is_first = false) {
+        if (!is_first && !Pause(deadline, "Waiting for an open transaction")) break;
+        const std::vector<PartitionIndex> one = {partitions[i]};
+        CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PartitionBounds> now,
+                                   LookUpBounds(admin, options_.topic, one, options_.isolation));
+        end = std::min(now[0].end, extent->written[i].end);
+      }
+    }
+    console_->EndProgress();
+    return absl::OkStatus();
+  }
+
   absl::StatusOr<std::vector<Offset>> Resolve(client::Admin* admin,
                                               const std::vector<PartitionIndex>& partitions,
                                               const Extent& extent, OffsetPoint point) const {
@@ -219,8 +255,7 @@ class Consume : public Command {
                       point);
   }
 
-  void WarnOfOpenTransactions(const std::vector<PartitionIndex>& partitions,
-                              const Extent& extent) const {
+  void WarnOfOpenTransactions(const std::vector<PartitionIndex>& partitions, const Extent& extent) {
     std::vector<std::string> held;
     for (size_t i = 0; i < partitions.size(); ++i) {
       const Offset end = extent.readable[i].end;
@@ -228,9 +263,9 @@ class Consume : public Command {
       held.push_back(Cat(options_.topic, "-", partitions[i].value(), " at offset ", end.value()));
     }
     if (held.empty()) return;
-    console_->Warn(Cat("Reading ends before an open transaction: ", Join(held, ", "),
-                       ". catamaran transaction list shows it. --isolation read_uncommitted also "
-                       "reads the records from there on."));
+    WarnOfMissing(Cat("Reading ends before an open transaction: ", Join(held, ", "),
+                      ". catamaran transaction list shows it. --isolation read_uncommitted also "
+                      "reads the records from there on."));
   }
 
   // Producers choose the partition by the encoded bytes, which differ between versions.
@@ -268,8 +303,8 @@ class Consume : public Command {
       }
     }
     if (led.empty() || left_out.empty()) return;
-    console_->Warn(Cat("Skipped, because it has no leader: partition ", left_out,
-                       ". 'catamaran cluster health' shows the cause."));
+    WarnOfMissing(Cat("Skipped, because it has no leader: partition ", left_out,
+                      ". 'catamaran cluster health' shows the cause."));
     partitions = std::move(led);
   }
 
@@ -321,9 +356,9 @@ class Consume : public Command {
       assignments.push_back({{options_.topic, partitions[i]}, client::StartPosition::At(start)});
     }
     if (deleted > 0 && partitions.size() > 1) {
-      console_->Warn(Cat("Offset ", options_.offsets.from.value, " was deleted in ",
-                         Plural(deleted, "partition"),
-                         ". Reading starts at the first record that is left."));
+      WarnOfMissing(Cat("Offset ", options_.offsets.from.value, " was deleted in ",
+                        Plural(deleted, "partition"),
+                        ". Reading starts at the first record that is left."));
     }
     return assignments;
   }
@@ -346,7 +381,7 @@ class Consume : public Command {
     for (const client::ReadGap& gap : records.gaps()) {
       const bool is_deletion = gap.cause == client::ReadGap::Cause::kDeleted;
       if (is_deletion && !IsInRange(gap.partition.partition, gap.position)) continue;
-      console_->Warn(DescribeGap(gap));
+      WarnOfMissing(DescribeGap(gap));
     }
     std::string out;
     for (const client::ConsumedRecord& record : records) {
@@ -449,6 +484,8 @@ class Consume : public Command {
   std::unique_ptr<client::SchemaRegistry> registry_;
   std::optional<RecordDecoder> decoder_;
   bool all_partitions_ = false;
+  bool requires_all_ = false;
+  bool lacks_records_ = false;
   bool narrowed_ = false;  // to the partition of the key
   std::unique_ptr<client::Consumer> consumer_;
   std::vector<Reading> readings_;

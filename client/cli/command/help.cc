@@ -99,7 +99,7 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 5 | not authenticated, not allowed, or TLS failed |
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
 | 7 | not answered in time; the outcome may be unknown |
-| 8 | some of several things failed |
+| 8 | some of several things failed, or `consume --require-all` might have missed records |
 | 10 | a health check, `acl check` or `schema check` says no |
 | 130 | interrupted (Ctrl-C) |
 
@@ -158,9 +158,9 @@ text after their token in the template, those that end in CR, and headers with a
 "value":"v","headers":[{"key":"h","value":"x"}]}`: one per line, over several lines, or in an array.
 For bytes that aren't UTF-8, use base64 in `key_base64` and `value_base64`. `produce --json` accepts
 the output of `consume -o json`, and ignores `topic`, `offset`, `leader_epoch` and the fields of
-schemas. Everything else is rejected with its line number: unknown or duplicate fields, keys or
-values that are neither strings nor null, a negative partition or time, and headers that aren't an
-array.
+schemas. A key or value that is neither a string nor null is stored as it's written. As a partition
+or time, -1 means none. Everything else is rejected with its line number: unknown or duplicate
+fields, other negative numbers, and headers that aren't an array.
 
 ## Schemas
 

@@ -79,6 +79,27 @@ class IsolationTest(unittest.TestCase):
         self.assertEqual(self.read(f"@{BASE_MS + 1}:end", *UNCOMMITTED), ["later"])
         self.assertNotIn(b"open transaction", self.consume("start:end", *UNCOMMITTED).stderr)
 
+    def test_require_all_waits_for_a_transaction_and_fails_if_it_stays_open(self) -> None:
+        self.produce("before")
+        self.begin("open")
+        self.produce("behind")
+        words = ("consume", self.topic, "--require-all", "--offset")
+        self.assertEqual(brokers.run(self.broker.client, *words, "start").returncode, 2)
+        with subprocess.Popen([brokers.CATAMARAN, *words, "start:end", "--timeout", "60s"], stdout=subprocess.PIPE,
+                              env=brokers.environment(self.broker.client)) as patient:
+            short = brokers.run(self.broker.client, *words, "start:end", "--timeout", "5s")
+            self.abort()
+            self.assertEqual((short.returncode, short.stdout), (8, b"before\n"), short.stderr)
+            self.assertEqual((patient.communicate()[0], patient.returncode), (b"before\nbehind\n", 0))
+
+    def test_require_all_fails_if_a_part_of_the_range_was_deleted(self) -> None:
+        self.cli("topic", "add-partitions", self.topic, "--partitions", "2")
+        self.cli("produce", self.topic, "--partition", "0", stdin=b"a\nb\nc\n")
+        self.cli("topic", "delete-records", self.topic, "--partition", "0", "--before", "2", "--yes")
+        self.assertEqual(self.read("start:end", "--require-all"), ["c"])
+        done = brokers.run(self.broker.client, "consume", self.topic, "--offset", "1:end", "--require-all")
+        self.assertEqual((done.returncode, done.stdout), (8, b"c\n"), done.stderr)
+
     def test_a_group_has_no_lag_before_aborted_records(self) -> None:
         self.produce("a")
         self.begin("aborted")
