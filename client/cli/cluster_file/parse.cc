@@ -257,7 +257,13 @@ class Parser {
       if (!IsOfQueues(each.key)) Fail(each, Cat(Quoted(each.key), " isn't a setting of queues."));
     }
     Queue queue{.settings = std::move(scope.settings), .place = std::move(scope.place)};
-    for (const Node& each : Items(Required(node, "topics"))) queue.topics.push_back(Text(each));
+    std::set<std::string> topics;
+    for (const Node& each : Items(Required(node, "topics"))) {
+      const std::string topic = Text(each);
+      if (!topics.insert(topic).second)
+        Fail(each, Cat("The queue has topic ", Quoted(topic), " twice."));
+      queue.topics.push_back(topic);
+    }
     if (queue.topics.empty()) Fail(node, "A queue needs a topic.");
     return queue;
   }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/cli/report/setting_units.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli::cluster_file {
@@ -13,18 +14,25 @@ void Plan::AddDeletion(Step step) {
   kept.insert(kept.end(), step.changes.begin(), step.changes.end());
 }
 
-Edit EditOf(const Settings& now, const Settings& wanted) {
-  const auto shown = [](const std::string& value) { return value.empty() ? "\"\"" : value; };
+Edit EditOf(const Settings& now, const Settings& wanted, const Settings& cluster) {
+  const auto shown = [](const std::string& name, const std::string& value) -> std::string {
+    if (value.empty()) return "\"\"";
+    const std::string exact = WithUnit(name, value);
+    return exact.empty() || exact.starts_with('~') ? value : exact;
+  };
   Edit edit{.change = {.set = wanted}};
   for (const auto& [name, value] : wanted) {
     const std::string* const before = Lookup(now, name);
     if (before != nullptr && *before == value) continue;
-    edit.details.push_back(Cat(name, ": ", before ? shown(*before) + " -> " : "", shown(value)));
+    edit.details.push_back(
+        Cat(name, ": ", before ? shown(name, *before) + " -> " : "", shown(name, value)));
   }
   for (const auto& [name, value] : now) {
     if (wanted.contains(name)) continue;
     edit.change.remove.push_back(name);
-    edit.details.push_back(Cat(name, ": ", shown(value), " -> default"));
+    const std::string* const usual = Lookup(cluster, Cat("topic.", name));
+    edit.details.push_back(Cat(name, ": ", shown(name, value), " -> default",
+                               usual ? Cat(" of ", shown(name, *usual)) : ""));
   }
   return edit;
 }

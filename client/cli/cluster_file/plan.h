@@ -136,7 +136,8 @@ struct Edit {
   client::ConfigChange change;       // sets all that is wanted, since some settings affect others
   std::vector<std::string> details;  // empty: nothing changes
 };
-Edit EditOf(const Settings& now, const Settings& wanted);
+// `cluster`: for a topic, the cluster's settings, which have its defaults.
+Edit EditOf(const Settings& now, const Settings& wanted, const Settings& cluster = {});
 Edit EditOfCluster(const Model& file, const Snapshot& now, bool deletes);
 
 bool IsAboutCaller(const client::Acl& acl, const Snapshot& now);

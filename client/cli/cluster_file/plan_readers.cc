@@ -14,15 +14,65 @@ int32_t PartitionsAfter(const Model& file, const Snapshot& now, const std::strin
   return std::max(wanted ? std::max(wanted->partitions, 1) : 0, count ? *count : 0);
 }
 
-// After the plan. False also if there is no such topic, or its settings are hidden.
-bool RefusesDeadLetters(const Model& file, const Snapshot& now, const std::string& name) {
-  constexpr char kSetting[] = "errors.deadletterqueue.group.enable";
-  const Topic* topic = file.topics ? Lookup(*file.topics, name) : nullptr;
-  if (topic == nullptr) topic = Lookup(*now.model.topics, name);
+// False also for null: there is no such topic, or its settings are hidden.
+bool RefusesDeadLetters(const Topic* topic, const Settings& cluster) {
   if (topic == nullptr) return false;
-  const std::string* value = Lookup(topic->settings, kSetting);
-  if (value == nullptr) value = Lookup(now.effective_after, Cat("topic.", kSetting));
-  return value == nullptr || *value != "true";
+  const auto value = [&](const char* setting) {
+    const std::string* found = Lookup(topic->settings, setting);
+    if (found == nullptr) found = Lookup(cluster, Cat("topic.", setting));
+    return found != nullptr ? *found : std::string();
+  };
+  for (const char* check :
+       {"schema.validation.key", "schema.validation.value", "confluent.key.schema.validation",
+        "confluent.value.schema.validation"}) {
+    if (!IsIn<std::string>({"", "off", "false"}, value(check))) return true;
+  }
+  return value("errors.deadletterqueue.group.enable") != "true" ||
+         value("cleanup.policy").find("compact") != std::string::npos;
+}
+
+// `before`: null for a new queue. `wanted`: null if the file leaves the queue as it is.
+void CheckDeadLetters(const std::string& name, const client::QueueSummary* before,
+                      const Queue* wanted, const Model& file, const Snapshot& now, Plan* plan) {
+  const Scope* const group = before ? nullptr : Lookup(*now.model.groups, name);
+  const std::string* named = wanted ? Lookup(wanted->settings, kDeadLetterTopic) : nullptr;
+  if (named == nullptr && group) named = Lookup(group->settings, kDeadLetterTopic);
+  const std::string letters = named ? *named : before ? before->dead_letter_topic : "dlq." + name;
+  const Topic* const topic = Lookup(*now.model.topics, letters);
+  const Topic* const listed = file.topics ? Lookup(*file.topics, letters) : nullptr;
+  if (!IsIn(wanted ? wanted->topics : before->topics, letters) &&
+      !RefusesDeadLetters(listed ? listed : topic, now.effective_after)) {
+    return;
+  }
+  const std::string fault = Cat("Topic ", Quoted(letters), " can't take the dead letters of queue ",
+                                Printable(name), ".");
+  constexpr char kHint[] =
+      "It needs errors.deadletterqueue.group.enable: true, no compaction and no checks of schemas, "
+      "and the queue must not read it.";
+  const bool was_so = before && letters == before->dead_letter_topic &&
+                      (IsIn(before->topics, letters) || RefusesDeadLetters(topic, now.effective));
+  if (!was_so) {
+    const int line = listed ? listed->place.line : wanted ? wanted->place.line : 0;
+    plan->refusals.push_back(Impossible(line, fault, kHint));
+  } else if (wanted || listed) {
+    plan->warnings.push_back(Cat(fault, " ", kHint));
+  }
+}
+
+// For each queue that exists after the plan.
+void CheckAllDeadLetters(const Model& file, const Snapshot& now, Plan* plan) {
+  std::set<std::string> existing;
+  for (const client::QueueSummary& queue : now.queues) {
+    const Queue* const wanted = file.queues ? Lookup(*file.queues, queue.name) : nullptr;
+    const bool is_managed = file.queues && now.model.queues->contains(queue.name);
+    if (wanted ? !is_managed : is_managed && plan->deletes) continue;
+    existing.insert(queue.name);
+    CheckDeadLetters(queue.name, &queue, wanted, file, now, plan);
+  }
+  if (!file.queues) return;
+  for (const auto& [name, wanted] : *file.queues) {
+    if (!existing.contains(name)) CheckDeadLetters(name, nullptr, &wanted, file, now, plan);
+  }
 }
 
 std::vector<std::string> WhatIsLeftOf(const std::string& name, const Snapshot& now) {
@@ -72,14 +122,6 @@ void PlanQueue(const std::string& name, const Queue& wanted, const Model& file, 
   const std::string* const letters = Lookup(wanted.settings, kDeadLetterTopic);
   if (queue && letters && !letters->empty() && *letters != before[kDeadLetterTopic]) {
     needed.push_back(*letters);
-    if (IsIn(topics, *letters) || RefusesDeadLetters(file, now, *letters)) {
-      plan->refusals.push_back(
-          Impossible(wanted.place.line,
-                     Cat("Topic ", Quoted(*letters), " can't take the dead letters of queue ",
-                         Printable(name), "."),
-                     "It needs errors.deadletterqueue.group.enable: true, and the queue must not "
-                     "read it."));
-    }
   }
   for (const std::string& topic : needed) {
     if (PartitionsAfter(file, now, topic) > 0) continue;
@@ -150,6 +192,7 @@ std::optional<Offset> CheckedOffset(const Reader& reader, const client::TopicPar
 
 void PlanQueuesAndGroups(const Model& file, const Snapshot& now, Plan* plan) {
   if (file.groups) PlanGroups(file, now, plan);
+  if (now.model.topics) CheckAllDeadLetters(file, now, plan);
   if (!file.queues) return;
   for (const auto& [name, wanted] : *file.queues) PlanQueue(name, wanted, file, now, plan);
   for (const auto& [name, queue] : *now.model.queues) {

@@ -4,6 +4,7 @@
 #include "client/cli/cluster_file/plan.h"
 #include "client/cli/cluster_file/refusal.h"
 #include "client/cli/cluster_file/write.h"
+#include "client/cli/report/setting_units.h"
 
 namespace catamaran::cli::cluster_file {
 namespace {
@@ -161,14 +162,23 @@ class SecurityPlanner {
     }
   }
 
+  static std::string LimitsLine(const client::QuotaLimits& limits) {
+    Value line = QuotaDocument({}, limits);
+    for (auto& [name, limit] : *line.object()) {
+      if (!name.ends_with("byte_rate") || limit.integer() == nullptr) continue;
+      const std::string exact = WithUnit("bytes", Cat(*limit.integer()));
+      if (!exact.empty() && !exact.starts_with('~')) limit = Value(exact);
+    }
+    return YamlLine(line);
+  }
+
   static Step QuotaStep(Change::Verb verb, const QuotaKey& key, const client::QuotaLimits& before,
                         const client::QuotaLimits& wanted) {
     SetQuota action{{key.first, key.second}, wanted};
     for (const auto& [name, limit] : before) {
       if (!wanted.contains(name)) action.remove.push_back(name);
     }
-    const std::string detail =
-        Cat(YamlLine(QuotaDocument({}, before)), " -> ", YamlLine(QuotaDocument({}, wanted)));
+    const std::string detail = Cat(LimitsLine(before), " -> ", LimitsLine(wanted));
     return {Stage::kQuotas,
             std::move(action),
             {{verb, "quota", YamlLine(QuotaDocument(key, {})), {detail}}}};

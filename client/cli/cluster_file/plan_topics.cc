@@ -204,7 +204,7 @@ class TopicPlanner {
     }
     std::optional<int64_t> version = facts.version;
     const auto add = [&](Stage stage, const Settings& from, const Settings& to) {
-      Edit edit = EditOf(from, to);
+      Edit edit = EditOf(from, to, now_.effective_after);
       if (edit.details.empty()) return;
       edit.change.expected_version = std::exchange(version, std::nullopt);
       plan_->steps.push_back({stage,

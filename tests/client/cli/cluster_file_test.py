@@ -184,11 +184,30 @@ class OpenClusterTest(Case):
         self.assertIn("- queue jobs (unfinished records: 2)", shown)
         self.assertIn("billing reads cars", self.said)
 
+    def test_changes_have_units(self) -> None:
+        self.do("topic create cars -c retention.ms=1d -c segment.bytes=64MiB")
+        file = {"topics": {"cars": {"settings": {"segment.bytes": 1 << 27, "max.message.bytes": 1_000_001}}},
+                "quotas": [{"user": "ada", "producer_byte_rate": 2_000_000}]}
+        shown = self.cli("cluster", "apply", "-", "--dry-run", stdin=yaml.safe_dump(file))
+        for part in ("segment.bytes: 64MiB -> 128MiB", "bytes: 1000001;", "retention.ms: 1d -> default of 7d", "2MB"):
+            self.assertIn(part, shown)
+
     def test_a_queue_that_could_not_work_is_named(self) -> None:
         self.do("topic create cars", "topic create bikes", "queue create jobs -t cars")
         for letters in ("bikes", "cars"):
             queue = {"topics": ["cars"], "settings": {"errors.deadletterqueue.topic.name": letters}}
             self.refuses({"queues": {"jobs": queue}}, "can't take the dead letters", code=4)
+        takes = {"errors.deadletterqueue.group.enable": "true"}
+        for file in ({"topics": {"dlq.jobs": {"settings": {"retention.ms": "-1"}}}},
+                     {"topics": {"dlq.jobs": {"settings": takes | {"cleanup.policy": "compact"}}}},
+                     {"topics": {"dlq.jobs": {"settings": takes | {"schema.validation.value": "full"}}}},
+                     {"queues": {"jobs": {"topics": ["cars", "dlq.jobs"]}}},
+                     {"topics": {"dlq.new": {}}, "queues": {"new": {"topics": ["cars"]}}}):
+            self.refuses(file, "can't take the dead letters", "--delete-records", code=4)
+        self.refuses({"queues": {"jobs": {"topics": ["cars", "cars"]}}}, "twice", code=2)
+        self.do("topic alter dlq.jobs --set errors.deadletterqueue.group.enable=false")
+        self.assertEqual(self.apply(self.export()), [])
+        self.assertIn("can't take the dead letters", self.said)
         self.do("topic delete cars --yes")
         self.export()
         self.assertIn("Queue jobs can't be restored", self.said)
@@ -251,13 +270,13 @@ class OpenClusterTest(Case):
                     reader.kill()
 
     def test_it_stops_at_a_failure_says_what_was_done_and_resumes(self) -> None:
-        queue = {"topics": ["cars"], "settings": {"errors.deadletterqueue.topic.name": "letters"}}
-        file: Any = {"topics": {"cars": {}, "letters": {}}, "quotas": [{"user": "ada", "producer_byte_rate": "1MB"}],
-                     "queues": {"q": queue}}
-        self.assertEqual(self.apply(file, code=8), ["create topic cars", "create topic letters"])
-        self.assertIn("doesn't take dead letters", self.said)
-        file["topics"]["letters"] = {"settings": {"errors.deadletterqueue.group.enable": True}}
-        self.assertEqual(self.converges(file), ["change topic letters", "create queue q", "create quota {user: ada}"])
+        # The limit leaves no room for the topics that the cluster creates for a queue.
+        file: Any = {"settings": {"limits.partitions": 1}, "topics": {"cars": {}},
+                     "quotas": [{"user": "ada", "producer_byte_rate": "1MB"}], "queues": {"q": {"topics": ["cars"]}}}
+        self.assertEqual(self.apply(file, code=8), ["change settings", "create topic cars"])
+        self.assertIn("limits.partitions", self.said)
+        file["settings"]["limits.partitions"] = 1000
+        self.assertEqual(self.converges(file), ["change settings", "create queue q", "create quota {user: ada}"])
 
     def test_more_names_than_a_page_has(self) -> None:
         names = [f"n{number}" for number in range(1001)]

@@ -80,8 +80,8 @@ class ClusterApply : public Command {
     if (!offsets_ && file.offsets.has_value()) {
       if (!file.offsets->empty()) {
         console_->Warn(
-            "The file's offsets aren't applied without --offsets. In a restored topic, groups and "
-            "queues would then process finished records again.");
+            "The file's offsets aren't applied without --offsets. In a restore, apply them when "
+            "the records are back. Otherwise groups and queues process finished records again.");
       }
       file.offsets.reset();
     }
