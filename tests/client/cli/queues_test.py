@@ -157,6 +157,19 @@ class Queues(unittest.TestCase):
             self.assertIn(f'catamaran_queue_{gauge}{{queue="zz-worse"}} {value}\n', metrics)
         self.assertIn(f'catamaran_queue_workers{{queue="{self.name}"}} 0\n', metrics)
 
+    def test_workers_name_themselves(self):
+        self.create("")
+        self.queue("receive", "--client-id", "x" * 65, code=2)
+        self.start()
+        self.start("--client-id", "mailer 2")
+        brokers.wait_for("both workers", lambda: sorted(
+            each["client_id"] for each in self.json_of("describe")["workers"]) == ["catamaran-cli", "mailer 2"])
+
+    def test_a_queue_without_its_topic_says_so(self):
+        self.create("a")
+        self.run_cli("topic", "delete", self.name, "--yes")
+        self.assertRegex(self.queue("describe").stdout.decode(), f"Incomplete: .*'{self.name}' doesn't exist")
+
     def test_other_dead_letters(self):
         self.create(["bad"], "--no-dead-letters", "--attempts", "1")
         self.run_cli("topic", "create", "plain")

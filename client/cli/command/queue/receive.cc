@@ -65,6 +65,9 @@ class QueueReceive : public Command {
                  "Time limit for one record. Then its command is killed, and the attempt has "
                  "failed. Default: 5m. The global --timeout goes before \"queue\"",
                  kExpected);
+    flags.Plain("--client-id", "ID", &client_id_,
+                "This worker's name in 'queue describe' and for quotas: at most 64 characters of "
+                "printable ASCII. Default: catamaran-cli");
     flags.Plain("--reject-on", "CODE", &reject_on_,
                 "If the command exits with this code, its record is dead at once");
     flags
@@ -101,8 +104,9 @@ class QueueReceive : public Command {
     options_.on_warning = [this](const std::string& text) { Warn(text); };
     SetInterruptMode(InterruptMode::kFinish);
     OnActivity(0);
-    CATAMARAN_ASSIGN_OR_RETURN(consumer_,
-                               client::QueueConsumer::Create(MakeClientOptions(global_), options_));
+    client::ClientOptions client_options = MakeClientOptions(global_);
+    if (client_id_.has_value()) client_options.client_id = *client_id_;
+    CATAMARAN_ASSIGN_OR_RETURN(consumer_, client::QueueConsumer::Create(client_options, options_));
     const absl::Status received = program.has_value() ? RunAll(*program) : PrintAll();
     consumer_->Close(global_.timeout);
     consumer_.reset();
@@ -126,7 +130,7 @@ class QueueReceive : public Command {
     const MonotonicTime now = SystemClock().Now();
     MutexLock lock(&mu_);
     if (Interrupted() && in_hand_ > 0 && !words_.empty() && !std::exchange(told_to_wait_, true))
-      console_->Note("Waiting for the running commands. Another Ctrl-C kills them.");
+      console_->Note("Waiting for the running commands. Another Ctrl-C or SIGTERM kills them.");
     if (Interrupted() || !failure_.ok()) return true;
     if (!wait_.has_value() || in_hand_ > 0) return false;
     if (trouble.ok()) return now - troubled_at_ >= *wait_;
@@ -264,6 +268,7 @@ class QueueReceive : public Command {
   }
 
   client::QueueConsumerOptions options_;
+  std::optional<std::string> client_id_;
   std::optional<Duration> wait_;
   std::optional<RecordTemplate> format_;
   bool raw_ = false;
