@@ -106,6 +106,16 @@ std::string HintToOtherType(const ErrorDetail& detail) {
              name.empty() ? "NAME" : ShellWord(name), " shows it.");
 }
 
+// For a login that was passed and refused, which has the same reason as a missing one.
+std::string HintOfRefusedLogin(const ErrorDetail& detail, std::string_view message) {
+  if (detail.reason != Reason::kUnauthenticated) return "";
+  if (message.find("the password is wrong") != message.npos) {
+    return "Check both. The password comes from --password-file, CATAMARAN_PASSWORD, the context "
+           "or the prompt.";
+  }
+  return message.find("The token isn't valid") != message.npos ? HintOf(Reason::kLoginExpired) : "";
+}
+
 // The command line, a name, a setting or a record of the input is wrong.
 bool IsUsage(const absl::Status& status) {
   std::optional<ErrorDetail> detail = GetErrorDetail(status);
@@ -196,6 +206,7 @@ Failure DescribeFailure(const absl::Status& status) {
     failure.reason = ReasonName(detail->reason);
     failure.hint = HintPast(*detail);
     if (failure.hint.empty()) failure.hint = HintToOtherType(*detail);
+    if (failure.hint.empty()) failure.hint = HintOfRefusedLogin(*detail, failure.message);
     if (failure.hint.empty()) failure.hint = HintOf(detail->reason);
     failure.metadata = std::move(detail->metadata);
   } else if (status.code() == absl::StatusCode::kUnavailable) {

@@ -27,6 +27,19 @@ std::string FoundOnce(const Finding& finding, const std::vector<Finding>& findin
   return finding.found;
 }
 
+// For the table. The broker names several queues in one text.
+std::vector<Finding> OneForEachQueue(const std::vector<Finding>& findings) {
+  std::vector<Finding> rows;
+  for (Finding rest : findings) {
+    for (size_t at; (at = rest.found.find(". Queue '")) != std::string::npos;) {
+      rows.emplace_back(rest).found.resize(at + 1);
+      rest.found.erase(0, at + 2);
+    }
+    rows.push_back(std::move(rest));
+  }
+  return rows;
+}
+
 std::string Summary(const std::vector<Finding>& findings) {
   return Cat(IsHealthy(findings) ? "Healthy: " : "Unhealthy: ",
              Plural(CountOf(findings, Level::kFailure), "failure"), ", ",
@@ -60,7 +73,7 @@ bool IsHealthy(const std::vector<Finding>& findings) {
 }
 
 Report DoctorReport(const std::vector<Finding>& findings) {
-  Report report = Tabulate(findings, [&findings](const Finding& finding) {
+  const auto row_of = [&findings](const Finding& finding) {
     return Row{Column("LEVEL", LevelName(finding.level)),
                Column("CHECK", "check", finding.check),
                Column("SUBJECT", "subject", finding.subject),
@@ -68,7 +81,8 @@ Report DoctorReport(const std::vector<Finding>& findings) {
                Column("FOUND", FoundOnce(finding, findings)),
                Field("found", finding.found),
                Field("advice", finding.advice)};
-  });
+  };
+  Report report = Tabulate(OneForEachQueue(findings), row_of);
   report.names.clear();
   for (const Finding& finding : findings) {
     if (finding.level != Level::kOk) report.names.push_back(finding.check);
@@ -77,7 +91,7 @@ Report DoctorReport(const std::vector<Finding>& findings) {
   report.document = Members({{"healthy", IsHealthy(findings)},
                              {"failures", CountOf(findings, Level::kFailure)},
                              {"warnings", CountOf(findings, Level::kWarning)},
-                             {"checks", report.document}});
+                             {"checks", Tabulate(findings, row_of).document}});
   report.Append({.table = Advice(findings) + Summary(findings)});
   return report;
 }

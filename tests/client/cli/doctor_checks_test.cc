@@ -308,6 +308,14 @@ TEST(DoctorReportTest, AWarningIsHealthyAFailureIsNot) {
   EXPECT_EQ(*checks[0].Find("level")->string(), "ok");
 }
 
+TEST(DoctorReportTest, EachQueueHasItsRow) {
+  const Report report = DoctorReport(
+      {{"work", "", Level::kWarning, "Queue 'a' is held up. It waits. Queue 'b' is held up.", ""}});
+  EXPECT_THAT(report.table, AllOf(HasSubstr("  Queue 'a' is held up. It waits.\nwarning  work"),
+                                  HasSubstr("  Queue 'b' is held up.\n"), HasSubstr("1 warning")));
+  EXPECT_EQ(report.document.Find("checks")->array()->size(), 1u);
+}
+
 TEST(DoctorReportTest, OneCauseIsToldOnce) {
   DoctorFacts facts = Healthy();
   facts.cluster->bootstrap.assign(3, {});

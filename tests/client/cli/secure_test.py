@@ -81,6 +81,8 @@ class SecureTest(unittest.TestCase):
         self.assertEqual(self.refusal("whoami", "--tls-ca", foreign), "TLS_FAILED")
         (self.root / "wrong").write_text("not the password")
         self.assertEqual(self.refusal("whoami", "--password-file", self.root / "wrong"), "UNAUTHENTICATED")
+        for flag, hint in (("--password-file", b"hint: Check both."), ("--token-file", b"hint: Get a new token")):
+            self.assertIn(hint, self.cli("whoami", flag, self.root / "wrong", code=5).stderr)
         self.cli("context", "set", "nobody", "--brokers", self.addresses[0], "--tls-ca", ca)
         self.assertEqual(self.refusal("--context", "nobody", "topic", "list"), "UNAUTHENTICATED")
         self.assertIn(b"--user", self.cli("--context", "nobody", "cluster", "doctor", code=10).stdout)
