@@ -8,6 +8,7 @@ import contextlib
 import pathlib
 import re
 import shutil
+import socket
 import ssl
 import struct
 import subprocess
@@ -134,6 +135,15 @@ class Required(WithCertificates):
                     "unable to get local issuer", "it has no TLS"):
             await_line(self.broker, f"broker_tls_refused.*{why}")
         self.assertGreaterEqual(counter(self.broker, "tls_handshake_failures_total"), len(PORTS) * (5 + PARTITIONS))
+
+    def test_a_connection_that_only_ends_is_no_refusal(self):
+        for resets, why in ((0, "closed the connection"), (1, "reset by peer")):
+            with self.broker.connect("peer") as plain:
+                plain.sendall(opening(2))
+                self.assertEqual(read_opening(plain), opening(2))
+                plain.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", resets, 0))
+            await_line(self.broker, f"broker_tls_.*{why}")
+        self.assertNotIn("broker_tls_refused", self.broker.log())
 
     def test_certificates_are_replaced_while_running(self):
         def shown():
