@@ -23,6 +23,9 @@ namespace catamaran::examples {
 namespace {
 
 constexpr Duration kFlushTimeout = std::chrono::seconds(60);
+constexpr int kHotSessionSeconds = 45;
+// A transaction fences a reader that was wrongly taken for dead, so nothing is archived twice.
+constexpr int kColdSessionSeconds = 2;
 
 struct Options {
   std::vector<std::string> brokers = {"127.0.0.1:7400"};
@@ -31,7 +34,7 @@ struct Options {
   int64_t readings = 5000;
   uint64_t seed = 1;
   std::string archive = "cars-archive";
-  int session_seconds = 45;
+  int session_seconds = 0;  // 0: the reader's default
 };
 
 client::ClientOptions ClientOptionsOf(const Options& options) {
@@ -63,12 +66,14 @@ absl::Status Drive(const Options& options) {
   return absl::OkStatus();
 }
 
-ReaderOptions ReaderOptionsOf(const Options& options, const char* group) {
+ReaderOptions ReaderOptionsOf(const Options& options, const char* group,
+                              int usual_session_seconds) {
   ReaderOptions reader;
   reader.client = ClientOptionsOf(options);
   reader.topic = options.topic;
   reader.group = group;
-  reader.session_timeout = std::chrono::seconds(options.session_seconds);
+  reader.session_timeout = std::chrono::seconds(
+      options.session_seconds > 0 ? options.session_seconds : usual_session_seconds);
   reader.readings = options.readings;
   reader.archive = options.archive;
   return reader;
@@ -96,9 +101,9 @@ int Main(int argc, char** argv) {
                  "cold: the topic that keeps all readings. It must exist")
       ->capture_default_str();
   app.add_option("--session-seconds", options.session_seconds,
-                 "hot, cold: seconds until the partitions of a failed reader move to another one")
-      ->check(CLI::Range(1, 1800))
-      ->capture_default_str();
+                 "hot, cold: seconds until the partitions of a failed reader move to another one. "
+                 "Default: 45 for hot, 2 for cold")
+      ->check(CLI::Range(1, 1800));
   app.fallthrough();
   auto* drive = app.add_subcommand("drive", "Send readings and print their totals");
   auto* hot = app.add_subcommand("hot", "Print cars that need attention, until Ctrl-C");
@@ -107,8 +112,8 @@ int Main(int argc, char** argv) {
 
   if (!*drive) StopOnSignals();
   absl::Status status = *drive ? Drive(options)
-                        : *hot ? RunHot(ReaderOptionsOf(options, "hot"))
-                               : RunCold(ReaderOptionsOf(options, "cold"));
+                        : *hot ? RunHot(ReaderOptionsOf(options, "hot", kHotSessionSeconds))
+                               : RunCold(ReaderOptionsOf(options, "cold", kColdSessionSeconds));
   if (!status.ok()) {
     std::fprintf(stderr, "connected_cars: %s\n", std::string(status.message()).c_str());
     return 1;

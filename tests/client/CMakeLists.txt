@@ -1,7 +1,8 @@
 add_subdirectory(cli)
 catamaran_check(
   NAME examples_transactions_test
-  COMMAND python3 tests/client/examples/transactions_test.py
+  COMMAND ${CMAKE_COMMAND} -E env CONNECTED_CARS=$<TARGET_FILE:connected_cars>
+          python3 tests/client/examples/transactions_test.py
           --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>
   TIMEOUT 300)
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""The examples of transactions in client/examples/python, against a real broker, while they or the broker are killed.
+"""The examples of transactions in client/examples, against a real broker, while they or the broker are killed.
 
-  transactions_test.py --catamaran PATH --catamarand PATH [unittest arguments]
+  CONNECTED_CARS=PATH transactions_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
 
 import contextlib
+import os
 import pathlib
 import shutil
 import subprocess
@@ -70,6 +71,17 @@ class ExamplesTest(unittest.TestCase):
         self.cluster.run("produce", "bookings", stdin=self.cluster.records("bookings")[0]["value"] + "\n")
         with transfers("audit", "--patience=120") as audit:
             self.assertIn("0 bookings are missing, and 1 are too many", self.finish(audit, code=1))
+
+    def test_the_next_cold_reader_doesnt_wait_for_the_usual_session_timeout(self) -> None:
+        cars = os.environ["CONNECTED_CARS"], "--brokers", self.cluster.addresses, "--readings", "100"
+        for topic in ("cars", "cars-archive"):
+            self.cluster.run("topic", "create", topic)
+        with running(ROOT, *cars, "cold") as killed:
+            self.await_line(killed, "reads cars-0")
+        with running(ROOT, *cars, "drive") as drive:
+            totals = self.finish(drive)
+        with running(ROOT, *cars, "cold") as cold:
+            self.assertIn(totals, cold.communicate(timeout=35)[0])  # 45 s is usual
 
     def test_plain_stubs_store_each_line_once_while_the_broker_is_killed(self) -> None:
         stubs, file, [broker] = self.cluster.directory, self.cluster.directory / "lines", self.cluster.brokers
