@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/join.h"
+#include "base/periodic.h"
 #include "base/text.h"
 
 namespace catamaran::broker {
@@ -18,6 +19,8 @@ constexpr size_t kPartitionsPerStoreMax = 1'000;
 constexpr size_t kRunsPerStoreMax = 10'000;
 // The coordinator often moves at the same time as the partitions.
 constexpr Duration kLastWritePause = std::chrono::milliseconds(50);
+// A longer wait ends early if a partition is delayed, since only its answer reports that.
+constexpr Duration kDelayLookInterval = std::chrono::seconds(30);
 
 size_t RunsOf(const QueueWrite& write) {
   size_t runs = 0;
@@ -116,6 +119,8 @@ void LedQueue::Acquire(std::shared_ptr<PendingAcquire> pending) {
 }
 
 void LedQueue::EndWaitAt(MonotonicTime when, const std::shared_ptr<PendingAcquire>& pending) {
+  const MonotonicTime now = home_->clock->Now();
+  if (when > now + kDelayLookInterval) when = NextPeriod(now, kDelayLookInterval);
   pending->timer = home_->executor->PostAt(
       when, [self = shared_from_this(), pending] { self->OnWaitEnded(pending); });
 }
@@ -123,6 +128,16 @@ void LedQueue::EndWaitAt(MonotonicTime when, const std::shared_ptr<PendingAcquir
 void LedQueue::OnWaitEnded(const std::shared_ptr<PendingAcquire>& pending) {
   pending->timer = kNoTimer;
   const MonotonicTime now = home_->clock->Now();
+  if (now < pending->deadline) {
+    const auto is_delayed = [this](const TopicPartitionId& id) {
+      const auto it = partitions_.find(id);
+      return it != partitions_.end() && !it->second->DelayCause().ok();
+    };
+    if (absl::c_none_of(pending->request.partitions, is_delayed)) {
+      return EndWaitAt(pending->deadline, pending);
+    }
+    pending->deadline = now;
+  }
   const MonotonicTime last = pending->deadline + pending->request.patience;
   absl::Status delay;
   for (const TopicPartitionId& id : pending->request.partitions) {
