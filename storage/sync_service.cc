@@ -52,8 +52,9 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
     Begin();
   }
 
-  bool can_sync_all() const {
-    return strategy_ != SyncStrategy::kFdatasync && fs_.SyncAllIsReliable();
+  bool PrefersSyncAll(size_t count, size_t adaptive_max) const {
+    return strategy_ != SyncStrategy::kFdatasync && fs_.SyncAllIsReliable() &&
+           count > (strategy_ == SyncStrategy::kAdaptive ? adaptive_max : 0);
   }
 
  private:
@@ -119,8 +120,7 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
   }
 
   absl::Status SyncFiles(const std::vector<File*>& files) {
-    const size_t files_max = strategy_ == SyncStrategy::kAdaptive ? kAdaptiveFilesMax : 0;
-    if (files.size() > files_max && can_sync_all()) return fs_.SyncAll();
+    if (PrefersSyncAll(files.size(), kAdaptiveFilesMax)) return fs_.SyncAll();
     for (File* file : files) {
       absl::Status synced = file->SyncData();
       if (ReasonOf(synced) == Reason::kLimitExceeded) {
@@ -191,7 +191,9 @@ class SyncServiceImpl : public SyncService {
             Executor* reply_to, SyncDone done) override {
     rounds_->Add({std::move(files), std::move(entries), reply_to, std::move(done)});
   }
-  bool can_sync_all() const override { return rounds_->can_sync_all(); }
+  bool PrefersSyncAll(size_t logs) const override {
+    return rounds_->PrefersSyncAll(logs, kAdaptiveLogsMax);
+  }
 
  private:
   const std::shared_ptr<Rounds> rounds_;

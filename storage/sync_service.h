@@ -25,6 +25,9 @@ enum class SyncStrategy : uint8_t {
 };
 
 inline constexpr size_t kAdaptiveFilesMax = 2;  // README.md has the measurement
+// A sync of the file system also waits for all other data. The jobs of so few logs are quicker
+// alone.
+inline constexpr size_t kAdaptiveLogsMax = 8;
 
 using SyncDone = absl::AnyInvocable<void(const absl::Status&)>;
 
@@ -40,8 +43,8 @@ class SyncService {
   void Sync(std::vector<std::shared_ptr<File>> files, Executor* reply_to, SyncDone done) {
     Sync(std::move(files), {}, reply_to, std::move(done));
   }
-  // Whether its strategy allows a sync of the whole file system instead of many files.
-  virtual bool can_sync_all() const = 0;
+  // Whether the jobs of so many logs should share syncs of the whole file system.
+  virtual bool PrefersSyncAll(size_t logs) const = 0;
 };
 
 // `fs` and `pool` must outlive the service.

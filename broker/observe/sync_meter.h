@@ -64,7 +64,7 @@ class SyncFailureMeter final : public storage::SyncService {
     };
     inner_->Sync(std::move(files), std::move(entries), reply_to, std::move(counted));
   }
-  bool can_sync_all() const override { return inner_->can_sync_all(); }
+  bool PrefersSyncAll(size_t logs) const override { return inner_->PrefersSyncAll(logs); }
 
  private:
   const std::unique_ptr<storage::SyncService> inner_;

@@ -55,6 +55,7 @@
 #include "broker/service/admin/work_findings.h"
 #include "metadata/image/budgets.h"
 #include "storage/data_directory.h"
+#include "storage/disk_scheduler.h"
 #include "storage/sync_service.h"
 
 namespace catamaran::broker {
@@ -213,8 +214,11 @@ void BrokerProcessImpl::MakeDisk() {
   for (IoLane lane : {IoLane::kWrite, IoLane::kSync, IoLane::kRead}) {
     pool.threads[static_cast<size_t>(lane)] = threads;
   }
-  ++pool.threads[static_cast<size_t>(
-      IoLane::kSync)];  // no sync waits while the journal retires a file
+  // No write or sync waits for a thread that the scheduler has, or that retires a journal file.
+  ++pool.threads[static_cast<size_t>(IoLane::kSync)];
+  for (IoLane lane : {IoLane::kWrite, IoLane::kBackground}) {
+    pool.threads[static_cast<size_t>(lane)] += storage::DiskScheduler::JobsMax(lane);
+  }
   // The schema registry can hold one for seconds.
   pool.threads[static_cast<size_t>(IoLane::kCompute)] =
       std::max(static_cast<int>(ShardCount(config_)), 2);

@@ -358,8 +358,7 @@ bool WriteJob::is_quick() const {
   constexpr uint64_t kQuickWriteBytesMax = 64 << 10;
   const State& state = *state_;
   return state.extents.size() == 1 && !state.extents[0].create &&
-         state.extents[0].bytes <= kQuickWriteBytesMax && !state.create_directory &&
-         !state.unmark_clean;
+         state.extents[0].bytes <= kQuickWriteBytesMax && !is_first();
 }
 
 absl::Status WriteJob::State::CheckBatches() const {
@@ -410,19 +409,24 @@ absl::Status MakeLogDirectory(FileSystem& fs, const std::string& directory,
   return fs.SyncDirectory(ParentDirectory(directory));
 }
 
-absl::Status UnmarkCleanStop(FileSystem& fs, const std::string& directory) {
+absl::Status RenameCleanCheckpoint(FileSystem& fs, const std::string& directory) {
   const absl::Status renamed =
       fs.Rename(Cat(directory, "/", kCleanCheckpointFile), Cat(directory, "/", kCheckpointFile));
   // Already renamed by an attempt that failed later, or by a concurrent job.
-  if (!renamed.ok() && !absl::IsNotFound(renamed)) return renamed;
+  return absl::IsNotFound(renamed) ? absl::OkStatus() : renamed;
+}
+
+absl::Status UnmarkCleanStop(FileSystem& fs, const std::string& directory) {
+  CATAMARAN_RETURN_IF_ERROR(RenameCleanCheckpoint(fs, directory));
   return fs.SyncDirectory(directory);
 }
 
 absl::Status WriteJob::State::PrepareDirectory() {
+  CATAMARAN_RETURN_IF_ERROR(shared);
   if (create_directory) {
     CATAMARAN_RETURN_IF_ERROR(MakeLogDirectory(*fs, directory, partition));
   }
-  if (unmark_clean) {
+  if (unmark_clean && !unmarked) {
     CATAMARAN_RETURN_IF_ERROR(UnmarkCleanStop(*fs, directory));
     unmarked = true;
   }
@@ -430,7 +434,7 @@ absl::Status WriteJob::State::PrepareDirectory() {
 }
 
 absl::Status WriteJob::State::WriteExtent(Extent& extent) {
-  if (extent.create) {
+  if (extent.create && !extent.is_created) {
     CATAMARAN_RETURN_IF_ERROR(extent.files->log.Create());
     CATAMARAN_RETURN_IF_ERROR(extent.files->bind.Create());
     // Syncs the names before anything in the files can count as durable.
@@ -443,7 +447,8 @@ absl::Status WriteJob::State::WriteExtent(Extent& extent) {
 absl::Status WriteJob::State::Write() {
   CATAMARAN_RETURN_IF_ERROR(PrepareDirectory());
   CATAMARAN_RETURN_IF_ERROR(ConfirmPredecessor());
-  for (Extent& extent : extents) {
+  for (size_t i = 0; i < extents.size(); ++i) {
+    Extent& extent = extents[i];
     // Starts nothing that a lack of descriptors could make impossible to undo. A remaining bind
     // file alone isn't a segment. A remaining log file would be one, with a name that the next
     // batch might need.
@@ -455,7 +460,7 @@ absl::Status WriteJob::State::Write() {
         if (ReasonOf(made) == Reason::kLimitExceeded) return made;
       }
     }
-    ++extents_begun;
+    extents_begun = i + 1;
     CATAMARAN_RETURN_IF_ERROR(WriteExtent(extent));
   }
   return absl::OkStatus();

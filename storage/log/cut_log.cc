@@ -176,33 +176,40 @@ absl::Status MaintenanceJob::State::RunTruncate() {
   return DamagedSegment(*scrub->files, cut.position, "records before it are missing.");
 }
 
-// The identity is removed last, so that the remains after a crash can still be identified.
-absl::Status MaintenanceJob::State::RunDelete() {
+void MaintenanceJob::State::CloseRemoved() {
   for (const auto& files : to_remove) {
     files->log.CloseWhenIdle();
     files->bind.CloseWhenIdle();
   }
+}
+
+absl::Status MaintenanceJob::State::RunDelete() {
+  CloseRemoved();
   return RemoveLogDirectory(*fs, identity.directory);
 }
 
-absl::Status RemoveLogDirectory(FileSystem& fs, const std::string& directory) {
-  auto listing = fs.List(directory);
-  if (absl::IsNotFound(listing.status())) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(listing.status());
-  bool has_topic_id = false;
-  // From the last segment to the first, so that the remains after a crash have no gap.
-  for (auto it = listing->rbegin(); it != listing->rend(); ++it) {
-    if (it->name == kTopicIdFile) {
-      has_topic_id = true;
-      continue;
-    }
+// From the last segment to the first, so that the remains after a crash have no gap.
+absl::Status EmptyLogDirectory(FileSystem& fs, const std::string& directory) {
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> listing, fs.List(directory));
+  for (auto it = listing.rbegin(); it != listing.rend(); ++it) {
+    if (it->name == kTopicIdFile) continue;
     CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(fs, Cat(directory, "/", it->name)));
   }
+  return absl::OkStatus();
+}
+
+absl::Status RemoveEmptiedDirectory(FileSystem& fs, const std::string& directory) {
+  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(fs, Cat(directory, "/", kTopicIdFile)));
+  return fs.RemoveDirectory(directory);
+}
+
+// The identity is removed last, so that the remains after a crash can still be identified.
+absl::Status RemoveLogDirectory(FileSystem& fs, const std::string& directory) {
+  const absl::Status emptied = EmptyLogDirectory(fs, directory);
+  if (absl::IsNotFound(emptied)) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(emptied);
   CATAMARAN_RETURN_IF_ERROR(fs.SyncDirectory(directory));
-  if (has_topic_id) {
-    CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(fs, Cat(directory, "/", kTopicIdFile)));
-  }
-  CATAMARAN_RETURN_IF_ERROR(fs.RemoveDirectory(directory));
+  CATAMARAN_RETURN_IF_ERROR(RemoveEmptiedDirectory(fs, directory));
   return fs.SyncDirectory(ParentDirectory(directory));
 }
 

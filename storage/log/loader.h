@@ -17,13 +17,14 @@ namespace catamaran::storage {
 class Loader {
  public:
   Loader(FileSystem& fs, const LogIdentity& identity, const LogConfig& config, TimestampMs now,
-         Offset synced_before, bool ends_there)
+         Offset synced_before, bool ends_there, bool between_syncs)
       : fs_(fs),
         identity_(identity),
         config_(config),
         now_(now),
         synced_before_(synced_before),
-        ends_there_(ends_there) {}
+        ends_there_(ends_there),
+        between_syncs_(between_syncs) {}
 
   absl::StatusOr<LogState> Load();
 
@@ -60,7 +61,9 @@ class Loader {
     state_.lacks_producers = true;
   }
   absl::Status AddTail();
+  absl::Status SyncNames(size_t listed);
   absl::Status ScanTail(size_t first);
+  bool IsPlainEnd(size_t index) const;
   absl::StatusOr<bool> ScanSegment(size_t index);
   absl::Status ScanBatches(Scan& scan);
   bool HasReachedNext(size_t index) const;
@@ -93,6 +96,7 @@ class Loader {
   const TimestampMs now_;
   Offset synced_before_;
   const bool ends_there_;
+  const bool between_syncs_;
   LogFiles listed_;
   std::map<std::string, uint64_t>& files_ = listed_.sizes;
   std::vector<SegmentName>& names_ = listed_.segments;

@@ -58,7 +58,8 @@ struct WriteJob::State {
   struct Extent {
     std::shared_ptr<SegmentFiles> files;
     bool create = false;
-    uint64_t position = 0;  // in the log file
+    bool is_created = false;  // by ShareSyncs()
+    uint64_t position = 0;    // in the log file
     uint64_t bytes = 0;
     std::vector<std::string_view> parts;  // into `batches`
     uint64_t bind_position = 0;
@@ -92,6 +93,8 @@ struct WriteJob::State {
   TimestampMs now{0};
   Offset known_before{0};  // as in StageCopies()
   absl::Status status;
+
+  absl::Status shared;  // of the syncs of ShareSyncs()
 
   // Progress of Run(), for Undo().
   size_t extents_begun = 0;
@@ -159,10 +162,11 @@ struct MaintenanceJob::State {
   // Held during Run(), so that only one job of a log runs at a time.
   std::shared_ptr<Mutex> running;
   absl::Status status;
-  bool changed_nothing = false;  // the job failed, and left the log as it was
-  bool removing = false;         // the removal of deleted segments has begun
-  bool in_pieces = false;        // the files on disk are between the old and the new state
-  bool named = false;            // a new segment has its final name, or might have it
+  std::optional<absl::Status> shared;  // the result, if ShareSyncs() has done all the work
+  bool changed_nothing = false;        // the job failed, and left the log as it was
+  bool removing = false;               // the removal of deleted segments has begun
+  bool in_pieces = false;              // the files on disk are between the old and the new state
+  bool named = false;                  // a new segment has its final name, or might have it
 
   // kCheckpoint, kClose, kSwap: files to sync, indexes to write, then the checkpoint.
   std::vector<std::shared_ptr<SegmentFiles>> to_sync;
@@ -205,6 +209,7 @@ struct MaintenanceJob::State {
   absl::Status RunReset();
   absl::Status RemoveInOrder(SegmentFiles& files) const;
   absl::Status RemoveCheckpoints();
+  void CloseRemoved();
   absl::Status RunDelete();
   absl::Status RunKeepAside();
   absl::Status RunFillHole();
@@ -342,6 +347,11 @@ absl::Status MakeLogDirectory(FileSystem& fs, const std::string& directory,
 
 // Blocking. Removes the clean-shutdown marker, before the log is changed. OK if there is none.
 absl::Status UnmarkCleanStop(FileSystem& fs, const std::string& directory);
+absl::Status RenameCleanCheckpoint(FileSystem& fs, const std::string& directory);  // unsynced
+// Blocking. The two steps of RemoveLogDirectory(), unsynced. The first one leaves the identity, and
+// is NotFound if there is no such directory.
+absl::Status EmptyLogDirectory(FileSystem& fs, const std::string& directory);
+absl::Status RemoveEmptiedDirectory(FileSystem& fs, const std::string& directory);
 // Converts the error of a read whose segment was removed by retention after planning.
 absl::Status ReadError(const SegmentFiles& files, const absl::Status& status);
 

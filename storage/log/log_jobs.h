@@ -21,6 +21,10 @@ namespace catamaran::storage {
 
 class PartitionLog;
 
+// Where a job waits in the DiskScheduler. No line waits for another one.
+enum class DiskLine : uint8_t { kOpening, kFirstWrite, kClose, kAwaited, kDeletion, kRoutine };
+inline constexpr size_t kDiskLines = 6;
+
 // One write, self-contained. Runs on any thread.
 class WriteJob {
  public:
@@ -35,6 +39,11 @@ class WriteJob {
   uint64_t bytes() const;  // of its batches
   // Whether Run() only copies at most 64 KiB into open files. (Only undoing it would sync.)
   bool is_quick() const;
+  // Whether it must first create the log's directory, or remove the mark of a clean stop.
+  bool is_first() const;
+  // Does those parts of the jobs that need syncs, with at most three of the whole file system.
+  // Run() does the rest. Blocking. For logs on one file system with a reliable SyncAll().
+  static void ShareSyncs(std::span<WriteJob* const> jobs);
 
  private:
   friend class PartitionLog;
@@ -161,9 +170,14 @@ class MaintenanceJob {
   MaintenanceJob& operator=(MaintenanceJob&&) noexcept;
   ~MaintenanceJob();
   void Run();
-  // As Run() for each, but closes share their syncs. For logs on one file system with a reliable
-  // SyncAll(), each of which has no other job.
-  static void RunTogether(std::span<MaintenanceJob* const> jobs);
+  DiskLine line() const;
+  bool can_share_syncs() const;
+  // As WriteJob::ShareSyncs(), for jobs that can. Their logs have no other maintenance job.
+  static void ShareSyncs(std::span<MaintenanceJob* const> jobs);
+  // Whether a log that is about to be closed can do without it.
+  bool is_droppable() const;
+  // In place of Run(): the job is cancelled, and has changed nothing.
+  void Drop();
   const absl::Status& status() const;
   // The segments whose last readable record it deletes. Each is reported once in the life of a log.
   // The files of one that isn't finished are removed by a later job.

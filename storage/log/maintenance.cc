@@ -437,6 +437,32 @@ const std::vector<DeletedSegment>& MaintenanceJob::deleted_segments() const {
   return state_->deleted;
 }
 
+DiskLine MaintenanceJob::line() const {
+  switch (state_->kind) {
+    case State::Kind::kClose:
+      return DiskLine::kClose;
+    case State::Kind::kDelete:
+      return DiskLine::kDeletion;
+    case State::Kind::kCheckpoint:
+    case State::Kind::kScrub:
+    case State::Kind::kCompact:
+    case State::Kind::kSwap:
+    case State::Kind::kForgetCut:
+      return DiskLine::kRoutine;
+    default:
+      return DiskLine::kAwaited;
+  }
+}
+
+bool MaintenanceJob::is_droppable() const {
+  return line() == DiskLine::kRoutine || state_->kind == State::Kind::kMoveLogStart;
+}
+
+void MaintenanceJob::Drop() {
+  state_->status = absl::CancelledError("the log is being closed");
+  state_->changed_nothing = true;
+}
+
 void MaintenanceJob::Run() {
   State& state = *state_;
   MutexLock lock(state.running.get());
@@ -471,7 +497,7 @@ void MaintenanceJob::Run() {
     }
     return absl::OkStatus();
   };
-  absl::Status status = run();
+  absl::Status status = state.shared.has_value() ? *state.shared : run();
   const bool lacks_room =
       ReasonOf(status) == Reason::kStorageFull || ReasonOf(status) == Reason::kLimitExceeded;
   if (lacks_room && state.in_pieces) {

@@ -42,8 +42,10 @@ PartitionLog::~PartitionLog() = default;
 absl::StatusOr<std::unique_ptr<PartitionLog>> PartitionLog::Open(FileSystem& fs,
                                                                  LogIdentity identity,
                                                                  LogConfig config, TimestampMs now,
-                                                                 Offset synced_before) {
-  CATAMARAN_ASSIGN_OR_RETURN(LogState state, LoadLog(fs, identity, config, now, synced_before));
+                                                                 Offset synced_before,
+                                                                 bool between_syncs) {
+  CATAMARAN_ASSIGN_OR_RETURN(LogState state, LoadLog(fs, identity, config, now, synced_before,
+                                                     /*ends_there=*/false, between_syncs));
   auto impl = std::make_unique<Impl>(fs, std::move(identity), config, std::move(state));
   impl->producers_checked = now;
   // The scanned data was written before this start, whose clock might be wrong. If this clock is

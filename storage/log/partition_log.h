@@ -159,10 +159,12 @@ class PartitionLog {
   // is read. Errors: kCorruptLog (damage before the recovery point, or valid batches after an
   // invalid one: nothing is truncated; rare with LogConfig::opens_damaged), kTopicIdMismatch (the
   // directory belongs to another incarnation), kStorageFailed. `fs` must outlive the log and all
-  // its jobs. The records below `synced_before` are known to have been durable.
+  // its jobs. The records below `synced_before` are known to have been durable. `between_syncs`:
+  // the caller has just synced the whole file system, and does so again before it uses the log.
   static absl::StatusOr<std::unique_ptr<PartitionLog>> Open(FileSystem& fs, LogIdentity identity,
                                                             LogConfig config, TimestampMs now,
-                                                            Offset synced_before = Offset(0));
+                                                            Offset synced_before = Offset(0),
+                                                            bool between_syncs = false);
   ~PartitionLog();
 
   const LogIdentity& identity() const;

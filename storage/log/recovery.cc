@@ -107,7 +107,7 @@ absl::Status Loader::ReadLogStart() {
   // The file might have been left by a process that died before it synced the name. Data that is
   // shown to readers or removed because of this file must not depend on a name that a power failure
   // can undo.
-  return fs_.SyncDirectory(identity_.directory);
+  return between_syncs_ ? absl::OkStatus() : fs_.SyncDirectory(identity_.directory);
 }
 
 absl::StatusOr<std::optional<LogCheckpoint>> Loader::ReadCheckpoint(std::string_view name) {
@@ -310,9 +310,17 @@ absl::Status Loader::RemoveSegmentFiles(const SegmentName& segment) {
   return absl::OkStatus();
 }
 
+// Those that an unfinished append created, and those of the `listed` files that are removed by now.
+absl::Status Loader::SyncNames(size_t listed) {
+  if (between_syncs_ && unfinished_.empty() && files_.size() == listed) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(ParentDirectory(identity_.directory)));
+  return fs_.SyncDirectory(identity_.directory);
+}
+
 absl::StatusOr<LogState> Loader::Load() {
   CATAMARAN_RETURN_IF_ERROR(ListDirectory());
   if (!exists_) return std::move(state_);
+  const size_t listed = files_.size();
   CATAMARAN_RETURN_IF_ERROR(CheckTopicId());
   if (!state_.directory_ready) return std::move(state_);
   CATAMARAN_RETURN_IF_ERROR(ReadLogStart());
@@ -332,9 +340,7 @@ absl::StatusOr<LogState> Loader::Load() {
   if (!clean) {
     const size_t known = state_.segments.size();
     CATAMARAN_RETURN_IF_ERROR(AddTail());
-    // The directory names that an unfinished append created.
-    CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(ParentDirectory(identity_.directory)));
-    CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(identity_.directory));
+    CATAMARAN_RETURN_IF_ERROR(SyncNames(listed));
     CATAMARAN_RETURN_IF_ERROR(ScanTail(known == 0 ? 0 : known - 1));
     CATAMARAN_RETURN_IF_ERROR(NoteLostSegments());
   }
@@ -355,8 +361,8 @@ absl::StatusOr<LogState> Loader::Load() {
 
 absl::StatusOr<LogState> LoadLog(FileSystem& fs, const LogIdentity& identity,
                                  const LogConfig& config, TimestampMs now, Offset synced_before,
-                                 bool ends_there) {
-  return Loader(fs, identity, config, now, synced_before, ends_there).Load();
+                                 bool ends_there, bool between_syncs) {
+  return Loader(fs, identity, config, now, synced_before, ends_there, between_syncs).Load();
 }
 
 }  // namespace catamaran::storage

@@ -396,9 +396,18 @@ absl::Status Loader::CutAt(size_t index, uint64_t position) {
   return segment.files->log.Truncate(position);
 }
 
+// Whether the log ends in this segment, and its scan has found nothing to cut or to mend.
+bool Loader::IsPlainEnd(size_t index) const {
+  const Segment& segment = state_.segments[index];
+  return index + 1 == state_.segments.size() && !state_.is_cut && state_.holes.empty() &&
+         before_gap_ == 0 && state_.end >= state_.log_start && segment.batches > 0 &&
+         segment.bytes == FileSize(segment.files->name, kLogSuffix);
+}
+
 absl::Status Loader::ScanTail(size_t first) {
   for (size_t i = first; i < state_.segments.size(); ++i) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool cut, ScanSegment(i));
+    if (between_syncs_ && IsPlainEnd(i)) break;
     // Also makes the truncation durable: removed data must not come back below later appends.
     CATAMARAN_RETURN_IF_ERROR(state_.segments[i].files->log.SyncData());
     if (cut) break;

@@ -98,7 +98,7 @@ class EarlySyncService final : public storage::SyncService {
     reply_to->Post([done = std::move(done)]() mutable { done(absl::OkStatus()); });
     service_->Sync(std::move(files), std::move(entries), reply_to, [](const absl::Status&) {});
   }
-  bool can_sync_all() const override { return service_->can_sync_all(); }
+  bool PrefersSyncAll(size_t logs) const override { return service_->PrefersSyncAll(logs); }
 
  private:
   const std::unique_ptr<storage::SyncService> service_;

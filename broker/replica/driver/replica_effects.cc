@@ -23,16 +23,6 @@ void SetLevel(Counters* counters, Gauge gauge, Level& counted, Level now) {
   counted = now;
 }
 
-// A gap in the log below this offset is damage, and no incomplete end. A candidate has synced all
-// that is committed, even if its broker doesn't remember that.
-Offset SyncedBefore(const ReplicaCore& core, BrokerId self, const metadata::MetadataImage& image) {
-  const metadata::PartitionState* state = image.FindPartition(core.identity().partition);
-  const bool is_candidate =
-      state != nullptr && (metadata::Holds(state->in_sync_replicas, self) ||
-                           metadata::Holds(state->eligible_leader_replicas, self));
-  return std::max(core.committed().end.end, is_candidate ? state->committed.end : Offset(0));
-}
-
 }  // namespace
 
 void ReplicaShard::Drain(const ReplicaRef& replica) {
@@ -133,88 +123,12 @@ void ReplicaShard::CountLevels(Replica& replica) {
   if (closed) CountSizes(replica);
 }
 
-void ReplicaShard::StartOpen(const ReplicaRef& replica) {
-  const storage::LogIdentity& identity = replica->core.identity();
-  if (auto it = closing_.find(identity.directory); it != closing_.end()) {
-    CATAMARAN_CHECK(it->second.next == nullptr, identity.directory);
-    it->second.next = replica;
-    return;
-  }
-  // The rebuild was allowed while another broker was the leader. Since then, this log might have
-  // become the best remaining one. If it's damaged, that is detected again.
-  replica->discard_local_log = replica->discard_local_log && replica->core.is_dispensable();
-  using Opened = absl::StatusOr<std::unique_ptr<storage::PartitionLog>>;
-  auto opened = std::make_shared<Opened>(absl::CancelledError());
-  Times now = Now();
-  const Offset committed =
-      SyncedBefore(replica->core, catalog_->self(), *catalog_->service()->image());
-  seams_.pool->Submit(
-      IoLane::kRead,
-      [opened, fs = seams_.fs, identity, config = replica->core.config().log, now,
-       discard_local_log = replica->discard_local_log, sets_aside = replica->sets_aside,
-       image = catalog_->service()->image(), self = catalog_->self(), committed]() {
-        if (discard_local_log) {
-          // Check that syncs still work. Otherwise, no new log could replace this one.
-          absl::Status removed = fs->SyncDirectory(identity.directory);
-          if (removed.ok() && sets_aside) {
-            removed = storage::MoveLogAside(*fs, identity.directory);
-          } else if (removed.ok() || absl::IsNotFound(removed)) {
-            removed = storage::RemoveLogDirectory(*fs, identity.directory);
-          }
-          if (!removed.ok()) {
-            *opened = removed;
-            return;
-          }
-        }
-        *opened = storage::PartitionLog::Open(*fs, identity, config, now.wall, committed);
-        if (!opened->ok() && ReasonOf(opened->status()) == Reason::kTopicIdMismatch) {
-          // The directory is from a deleted topic with the same name. Remove it if the metadata
-          // confirms that. Otherwise, move it aside, so that no data is deleted by mistake. If the
-          // disk fails, return that error. A full disk is temporary.
-          const auto held = storage::ReadLogDirectoryIdentity(*fs, identity.directory);
-          const bool goes =
-              held.ok() && held->has_value() && IsNoLongerAssigned(**held, *image, self);
-          const absl::Status gone = goes ? storage::RemoveLogDirectory(*fs, identity.directory)
-                                         : MoveAside(*fs, identity.directory);
-          if (gone.ok()) {
-            *opened = storage::PartitionLog::Open(*fs, identity, config, now.wall, committed);
-          } else {
-            *opened = gone;
-          }
-        }
-      },
-      executor_,
-      [self = shared_from_this(), replica, opened, now]() {
-        if (replica->sets_aside) self->losses_->NoteAside();
-        if (opened->ok()) {
-          replica->discard_local_log = false;
-          self->seams_.counters->Add(Counter::kLogsOpened);
-          storage::LogStats stats = (**opened)->stats();
-          if (stats.recovered_bytes > 0) self->seams_.counters->Add(Counter::kLogRecoveries);
-          if (stats.truncated_bytes > 0) {
-            self->seams_.counters->Add(Counter::kLogTailsCut);
-            self->Warn(absl::StrCat("the last ", stats.truncated_bytes, " bytes of ",
-                                    replica->core.identity().directory,
-                                    " weren't a complete batch and were truncated. This is normal "
-                                    "after a crash. The log ends at offset ",
-                                    (**opened)->end().value()));
-          }
-        } else {
-          self->Warn(absl::StrCat("can't open the log of ", replica->core.identity().directory,
-                                  ": ", std::string(opened->status().message())));
-        }
-        replica->core.OnOpened(std::move(*opened), self->Now(), now);
-        self->Drain(replica);
-      });
-}
-
 void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write) {
   struct Running {
     storage::WriteJob job;
     Duration took{};
     bool on_shard = false;
   };
-  const bool quick = write.is_quick();
   auto running = std::make_shared<Running>(Running{std::move(write)});
   auto run = [running, clock = seams_.clock, shard = executor_]() {
     const MonotonicTime start = clock->Now();
@@ -222,7 +136,9 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
     running->job.Run();
     running->took = clock->Now() - start;
   };
-  auto done = [self = shared_from_this(), replica, running]() {
+  auto done = [weak = weak_from_this(), replica, running]() {
+    const auto self = weak.lock();
+    if (self == nullptr) return;
     Counters* const counters = self->seams_.counters;
     counters->Add(Counter::kLogAppends);
     counters->Observe(Histogram::kLogAppend, running->took);
@@ -240,8 +156,10 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
     replica->core.OnWriteDone(std::move(running->job), self->Now());
     self->Drain(replica);
   };
-  if (quick) {
+  if (running->job.is_quick()) {
     seams_.pool->SubmitQuickWrite(std::move(run), executor_, std::move(done));
+  } else if (running->job.is_first()) {
+    disk_->Submit(&running->job, std::move(run), executor_, std::move(done));
   } else {
     seams_.pool->Submit(IoLane::kWrite, std::move(run), executor_, std::move(done));
   }

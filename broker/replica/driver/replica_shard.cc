@@ -36,6 +36,7 @@ ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
                            std::shared_ptr<TopicCatalog> catalog, ShardSlot slot,
                            std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
                            std::shared_ptr<storage::CommittedMarks> marks,
+                           std::shared_ptr<storage::DiskScheduler> disk,
                            std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
                            Duration replica_lag_max, ScrubPace scrub)
     : executor_(executor),
@@ -45,6 +46,7 @@ ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
       space_(std::move(space)),
       losses_(std::move(losses)),
       marks_(std::move(marks)),
+      disk_(std::move(disk)),
       throttle_(std::move(throttle)),
       replica_lag_max_(replica_lag_max),
       scrub_(scrub),
@@ -554,6 +556,7 @@ void ReplicaShard::Stop(absl::AnyInvocable<void(bool clean)> done) {
     for (const ReplicaRef& replica : all) {
       self->CloseReplica(replica, /*remove=*/false, ShuttingDown());
     }
+    self->disk_->DropRoutine(self->executor_);
     self->MaybeFinishStopping();
   });
 }

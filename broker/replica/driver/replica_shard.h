@@ -29,6 +29,7 @@
 #include "metadata/image/commands.h"
 #include "metadata/image/image.h"
 #include "storage/committed_marks.h"
+#include "storage/disk_scheduler.h"
 
 namespace catamaran::broker {
 
@@ -53,8 +54,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   ReplicaShard(Executor* executor, NodeSeams seams, std::shared_ptr<TopicCatalog> catalog,
                ShardSlot slot, std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
                std::shared_ptr<storage::CommittedMarks> marks,
-               std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
-               Duration replica_lag_max, ScrubPace scrub);
+               std::shared_ptr<storage::DiskScheduler> disk, std::shared_ptr<CopyThrottle> throttle,
+               int64_t read_bytes_max, Duration replica_lag_max, ScrubPace scrub);
 
   // Any thread.
   void Produce(TopicPartitionId partition, ProduceCommand command);
@@ -153,11 +154,11 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // Carries out the core's decisions until there are no more.
   void Drain(const ReplicaRef& replica);
   void StartOpen(const ReplicaRef& replica);
+  void OnOpened(const ReplicaRef& replica, storage::OpenJob job, const Times& as_of);
   void StartWrite(const ReplicaRef& replica, storage::WriteJob job);
   void StartSync(const ReplicaRef& replica, storage::SyncTarget target);
   void StartMaintenance(const ReplicaRef& replica, storage::MaintenanceJob job);
-  void StartWaitingCloses();
-  void OnMaintenanceDone(const ReplicaRef& replica, storage::MaintenanceJob job, bool closing);
+  void OnMaintenanceDone(const ReplicaRef& replica, storage::MaintenanceJob job);
   void StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read);
   void StartWaitingReads();
   void CancelWaitingReads(const ReplicaRef& replica, uint64_t token);
@@ -201,6 +202,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   const std::shared_ptr<SpaceBudget> space_;
   const std::shared_ptr<Losses> losses_;
   const std::shared_ptr<storage::CommittedMarks> marks_;
+  // Its waiting tasks must not own this shard.
+  const std::shared_ptr<storage::DiskScheduler> disk_;
   const std::shared_ptr<CopyThrottle> throttle_;
   const Duration replica_lag_max_;
   const ScrubPace scrub_;
@@ -219,9 +222,6 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     ReplicaRef next;  // can be null
   };
   std::map<std::string, Closing> closing_;
-  // During a stop, closes wait here for the running ones, and then share their syncs.
-  std::vector<std::pair<ReplicaRef, storage::MaintenanceJob>> waiting_closes_;
-  bool closes_run_ = false;
   struct WaitingRead {
     ReplicaRef replica;
     ReplicaCore::Output::Read read;

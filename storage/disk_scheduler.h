@@ -1,0 +1,65 @@
+// Orders the disk work that comes in floods, one job for each of thousands of logs. It keeps them
+// out of the pool's queues, where an acknowledgment would wait behind them (README.md).
+#pragma once
+
+#include <array>
+#include <deque>
+#include <memory>
+#include <variant>
+#include <vector>
+
+#include "base/executor.h"
+#include "base/mutex.h"
+#include "storage/log/open_job.h"
+#include "storage/sync_service.h"
+
+namespace catamaran::storage {
+
+// Thread-safe. Own it with a shared_ptr.
+class DiskScheduler : public std::enable_shared_from_this<DiskScheduler> {
+ public:
+  // A WriteJob must be the first one of its log.
+  using Job = std::variant<OpenJob*, WriteJob*, MaintenanceJob*>;
+
+  // Both must outlive it.
+  DiskScheduler(IoPool& pool, const SyncService& sync) : pool_(pool), sync_(sync) {}
+
+  // As IoPool::Submit(). `run` must call the job's Run(), and `done` must own the job. A log has at
+  // most one write and one other job here.
+  void Submit(Job job, Task run, Executor* reply_to, Task done);
+  // For a stop: the waiting jobs of this executor that can do without it end unrun.
+  void DropRoutine(Executor* reply_to);
+
+  // The most jobs that it has on this lane of the pool at a time.
+  static int JobsMax(IoLane lane);
+
+ private:
+  struct Work {
+    Job job;
+    Task run;
+    Executor* reply_to = nullptr;
+    Task done;
+  };
+  struct Queue {
+    std::deque<Work> waiting;
+    int running = 0;  // batches
+  };
+  struct Batch {
+    std::vector<Work> works;
+    bool shares_syncs = false;
+  };
+
+  Batch TakeBatch(DiskLine line) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void StartWaiting(DiskLine line);
+  void OnDone(DiskLine line, Batch& batch);
+  Queue& QueueOf(DiskLine line) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return queues_[static_cast<size_t>(line)];
+  }
+
+  IoPool& pool_;
+  const SyncService& sync_;
+  Mutex mu_;
+  std::array<Queue, kDiskLines> queues_ ABSL_GUARDED_BY(mu_);
+};
+
+}  // namespace catamaran::storage
