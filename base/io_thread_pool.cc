@@ -2,6 +2,7 @@
 #include <sys/resource.h>
 
 #include <atomic>
+#include <cstdint>
 #include <deque>
 #include <thread>
 #include <utility>
@@ -17,7 +18,11 @@ namespace {
 constexpr const char* kLaneThreadNames[kIoLanes] = {"io-write", "io-sync", "io-read",
                                                     "io-background", "compute"};
 
-// A queue and the threads that take from it.
+// So many younger quick jobs can pass the first of the others.
+constexpr int kOvertakingsMax = 16;
+
+// A queue and the threads that take from it. Quick jobs go first: a commit of offsets would
+// otherwise wait for megabytes of every busy partition.
 class Lane {
  public:
   void Start(const char* name, int threads) {
@@ -31,23 +36,27 @@ class Lane {
   }
 
   void Stop() {
-    std::deque<Job> dropped;  // destroyed without holding the lock
+    // Destroyed without holding the lock.
+    std::deque<Job> dropped;
+    std::deque<Job> dropped_quick;
     {
       MutexLock lock(&mu_);
       stopped_ = true;
       dropped.swap(queue_);
+      dropped_quick.swap(quick_);
     }
     wake_.SignalAll();
     for (std::thread& thread : threads_) thread.join();
   }
 
-  void Submit(Task work, Executor* reply_to, Task done) {
+  void Submit(Task work, Executor* reply_to, Task done, bool is_quick = false) {
     Job job{std::move(work), reply_to, std::move(done)};
     bool wake = false;
     {
       MutexLock lock(&mu_);
       if (stopped_) return;
-      queue_.push_back(std::move(job));
+      job.number = ++submitted_;
+      (is_quick ? quick_ : queue_).push_back(std::move(job));
       wake = sleepers_ > 0;
     }
     if (wake) wake_.Signal();
@@ -58,18 +67,29 @@ class Lane {
     Task work;
     Executor* reply_to = nullptr;
     Task done;
+    uint64_t number = 0;  // in the order of arrival
   };
+
+  std::deque<Job>& NextQueue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    if (!quick_.empty()) {
+      if (queue_.empty() || quick_.front().number < queue_.front().number) return quick_;
+      if (++overtakings_ <= kOvertakingsMax) return quick_;
+    }
+    overtakings_ = 0;
+    return queue_;
+  }
 
   bool Take(Job* job) {
     MutexLock lock(&mu_);
-    while (queue_.empty() && !stopped_) {
+    while (queue_.empty() && quick_.empty() && !stopped_) {
       ++sleepers_;
       wake_.Wait(&mu_);
       --sleepers_;
     }
     if (stopped_) return false;
-    *job = std::move(queue_.front());
-    queue_.pop_front();
+    std::deque<Job>& next = NextQueue();
+    *job = std::move(next.front());
+    next.pop_front();
     return true;
   }
 
@@ -86,6 +106,9 @@ class Lane {
   Mutex mu_;
   CondVar wake_;
   std::deque<Job> queue_ ABSL_GUARDED_BY(mu_);
+  std::deque<Job> quick_ ABSL_GUARDED_BY(mu_);
+  uint64_t submitted_ ABSL_GUARDED_BY(mu_) = 0;
+  int overtakings_ ABSL_GUARDED_BY(mu_) = 0;  // of the first job in queue_
   int sleepers_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<std::thread> threads_;  // owned by the pool's owner
@@ -123,7 +146,8 @@ class IoThreadPool : public IoPool {
   void SubmitQuickWrite(Task job, Executor* reply_to, Task done) override {
     const MonotonicTime start = SystemClock().Now();
     if (start < lanes_until_.load(std::memory_order_relaxed)) {
-      return Submit(IoLane::kWrite, std::move(job), reply_to, std::move(done));
+      Lane& lane = lanes_[static_cast<size_t>(IoLane::kWrite)];
+      return lane.Submit(std::move(job), reply_to, std::move(done), /*is_quick=*/true);
     }
     const long sleeps = SleepsOfThisThread();
     std::move(job)();

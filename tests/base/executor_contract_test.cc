@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -257,6 +258,45 @@ TEST(IoThreadPoolTest, QuickWritesRunInPlaceUntilOneIsSlow) {
   EXPECT_TRUE(RunsInPlace(*pool, *executor, std::chrono::milliseconds(10)));
   EXPECT_FALSE(RunsInPlace(*pool, *executor, Duration(0)));
   pool.reset();
+}
+
+// The order in which one thread runs waiting writes: 'q' is a quick one, and 'L' a large one.
+std::string OrderOfWrites(const std::string& submitted) {
+  Gate busy;
+  Gate go;
+  Gate done;
+  std::string order;
+  std::unique_ptr<Executor> executor = MakeThreadExecutor("shard", SystemClock());
+  IoPoolOptions options;
+  options.threads[static_cast<size_t>(IoLane::kWrite)] = 1;
+  std::unique_ptr<IoPool> pool = MakeIoThreadPool(options);
+  const auto block = [&] {
+    busy.Add();
+    EXPECT_TRUE(go.WaitFor(1));
+  };
+  pool->Submit(IoLane::kWrite, block, executor.get(), [] {});
+  EXPECT_TRUE(busy.WaitFor(1));
+  EXPECT_TRUE(RunsInPlace(*pool, *executor, std::chrono::milliseconds(10)));
+  executor->Post([&] {
+    for (const char kind : submitted) {
+      const auto run = [&order, kind] { order += kind; };
+      if (kind == 'q') {
+        pool->SubmitQuickWrite(run, executor.get(), [&done] { done.Add(); });
+      } else {
+        pool->Submit(IoLane::kWrite, run, executor.get(), [&done] { done.Add(); });
+      }
+    }
+    go.Add();
+  });
+  EXPECT_TRUE(done.WaitFor(static_cast<int>(submitted.size())));
+  return order;
+}
+
+TEST(IoThreadPoolTest, QuickWritesPassLargeOnesButDoNotStarveThem) {
+  EXPECT_EQ(OrderOfWrites("LLLq"), "qLLL");
+  const std::string many(16, 'q');
+  EXPECT_EQ(OrderOfWrites("LL" + many + many + "q"), many + "L" + many + "Lq");
+  EXPECT_EQ(OrderOfWrites(many + many + "L"), many + many + "L");
 }
 
 TEST(ThreadExecutorTest, MayBeDestroyedWhileOthersPost) {
