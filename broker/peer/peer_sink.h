@@ -18,6 +18,9 @@ struct PeerOrigin {
   ShardSlot lane;                      // the partitions that use the link
   int64_t epoch = 0;                   // a follower's registration
   std::shared_ptr<ReadBudget> budget;  // a follower's: batches on their way to it
+  // The same for internal topics. Busy partitions take `budget` as soon as it's given back, so a
+  // commit of offsets would wait for seconds.
+  std::shared_ptr<ReadBudget> internal_budget;
 };
 
 // The replicas of one shard. Called on that shard, also within PeerSender::Send.

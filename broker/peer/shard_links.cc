@@ -272,8 +272,10 @@ void ShardLinks::OnHello(const LinkRef& link, const Buffer& frame) {
   if (!follower.ok()) return Drop(link);
   link->peer.broker = follower->broker;
   link->peer.epoch = follower->epoch;
-  link->peer.budget = std::make_shared<ReadBudget>(
-      std::max(options_.copies_in_flight_max / link->peer.lane.count, kCopyWindowBytes));
+  const int64_t bytes =
+      std::max(options_.copies_in_flight_max / link->peer.lane.count, kCopyWindowBytes);
+  link->peer.budget = std::make_shared<ReadBudget>(bytes);
+  link->peer.internal_budget = std::make_shared<ReadBudget>(bytes);
   link->ready = true;
   OnShardsOf(link->peer.lane, [link](ShardLinks& shard) { shard.Adopt(link); });
 }

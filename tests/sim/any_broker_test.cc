@@ -6,6 +6,7 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
+#include "base/batch/batch.h"
 #include "base/error.h"
 #include "tests/broker/front/api/test_writer.h"
 #include "tests/sim/sim_broker.h"
@@ -119,7 +120,8 @@ class AnyBrokerTest : public testing::Test {
 
   Plan plan_ = MakePlan(11, Sabotage::kNone, 3);
   World world_{11};
-  SimNetwork network_{world_};
+  // A cut holds the credits of a connection, too. They must not run out before a link's budget.
+  SimNetwork network_{world_, SimLinkOptions(), /*send_bytes_max=*/256 << 20};
   std::vector<std::unique_ptr<SimBroker>> brokers_;
 };
 
@@ -340,6 +342,74 @@ TEST_F(AnyBrokerTest, LooksUpOffsetsAndDeletesRecordsAnywhere) {
     EXPECT_EQ(found->results(0).offset(), 2) << found->DebugString();
     EXPECT_EQ(found->results(1).offset(), 5) << found->DebugString();
   }
+}
+
+class BusyLinkTest : public AnyBrokerTest {
+ protected:
+  // No follower may leave an in-sync set, since a commit then wouldn't need it.
+  BusyLinkTest() {
+    plan_.session_timeout = seconds(30);
+    plan_.replica_lag_max = seconds(30);
+    plan_.broker_node = SimNodeOptions();
+    plan_.broker_node.io.spike_probability = 0;
+  }
+};
+
+TEST_F(BusyLinkTest, ACommitDoesNotWaitForRoomThatProducersHaveTaken) {
+  int leader = 0;
+  ASSERT_TRUE(CommitOffset(1, 0).ok() || CommitOffset(2, 0).ok() || CommitOffset(3, 0).ok());
+  for (int id = 1; id <= 3; ++id) leader = CommitOffset(id, 0).ok() ? id : leader;
+  ASSERT_NE(leader, 0);
+  const int follower = leader % 3 + 1;
+
+  // More than the links to a follower take, with 1, 2 or 3 shards.
+  constexpr int kBulkPartitions = 12;
+  constexpr int kBatchesEach = 7;
+  const auto& context = At(leader).context();
+  metadata::CreateTopicCommand create;
+  create.name = "bulk";
+  create.assignments.assign(kBulkPartitions, {BrokerId(leader), BrokerId(follower)});
+  context.catalog->service()->Submit(create, {}, [](const absl::StatusOr<metadata::Answer>&) {});
+  world_.RunFor(seconds(2));
+  const auto bulk = context.catalog->FindByName("bulk");
+  ASSERT_TRUE(bulk.ok()) << bulk.status();
+  BatchBuilder builder{BatchBuilderOptions()};
+  builder.Add(TimestampMs(1), std::nullopt, std::string(900 << 10, 'x'));
+  const std::string batch = builder.Build().value();
+
+  // While the follower's positions don't arrive, no room is given back.
+  network_.Cut(BrokerHost(follower), BrokerHost(leader));
+  const auto written = std::make_shared<int>(0);
+  for (int i = 0; i < kBulkPartitions * kBatchesEach; ++i) {
+    broker::ProduceCommand command;
+    command.batch = batch;
+    command.reply = [written](const absl::StatusOr<broker::ProduceOutcome>& outcome) {
+      *written += outcome.ok() ? 1 : 0;
+    };
+    context.replicas->Produce(**bulk, PartitionIndex(i % kBulkPartitions), std::move(command));
+  }
+  world_.RunFor(milliseconds(400));
+  v1::CommitOffsetsRequest request;
+  request.set_group("g");
+  request.add_offsets()->set_topic(kTopic);
+  request.mutable_offsets(0)->set_offset(1);
+  const auto committed = std::make_shared<bool>(false);
+  At(leader).group_api().CommitOffsets(
+      {.forwarded = true}, request,
+      Reply<v1::CommitOffsetsResponse>(
+          [committed](const absl::StatusOr<v1::CommitOffsetsResponse>& answer) {
+            *committed = answer.ok();
+          }));
+  world_.RunFor(milliseconds(400));
+  ASSERT_FALSE(*committed) << "it needs the follower";
+
+  // Only what was sent by now can be acknowledged.
+  network_.Cut(BrokerHost(leader), BrokerHost(follower));
+  network_.Heal(BrokerHost(follower), BrokerHost(leader));
+  world_.RunFor(milliseconds(400));
+  EXPECT_TRUE(*committed);
+  EXPECT_GT(*written, 0);
+  EXPECT_LT(*written, kBulkPartitions * kBatchesEach) << "else the links weren't full";
 }
 
 // A client with nothing but stubs: sends what it may, and resumes elsewhere when the stream ends.

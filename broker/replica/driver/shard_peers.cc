@@ -93,7 +93,10 @@ struct ReplicaShard::PeerMessageHandler {
 
   void operator()(const FollowRequest& request) const {
     if (!core().leading()) shard.Refresh(replica);
-    core().OnFollow(from.broker, from.epoch, request, from.budget, now);
+    const auto topic = shard.catalog_->FindById(core().identity().partition.topic);
+    const bool is_internal = topic.ok() && (*topic)->topic->internal;
+    core().OnFollow(from.broker, from.epoch, request,
+                    is_internal ? from.internal_budget : from.budget, now);
   }
   void operator()(const FollowAnswer& answer) const {
     core().OnFollowAnswer(from.broker, answer, now);
