@@ -110,13 +110,13 @@ def overload(cluster: brokers.Cluster, seconds: float) -> bool:
 
     rebalances = max(lines.count("revoked") for lines in events)
     commits = [line.split()[1:] for lines in events for line in lines if line.startswith("commit ")]
-    slowest_commit = max((float(took) for took, _ in commits), default=float("nan"))
+    commit_seconds = [float(took) for took, _ in commits] or [float("nan")]
     peaks = ", ".join(f"{max(each) / MIB:.0f}" for each in zip(*samples.inflight_bytes, strict=True))
     report.table(["what", "figure"], [
         ("rebalances", str(rebalances)),
         ("topic list", f"median {statistics.median(samples.list_seconds):.2f} s, slowest "
          f"{max(samples.list_seconds):.2f} s, {samples.failed_lists} of {len(samples.list_seconds)} failed"),
-        ("commits", f"slowest {slowest_commit:.2f} s, "
+        ("commits", f"median {statistics.median(commit_seconds):.2f} s, slowest {max(commit_seconds):.2f} s, "
          f"{sum(outcome != 'ok' for _, outcome in commits)} of {len(commits)} failed"),
         ("throughput", f"{written:.0f} MiB/s written, {read:.0f} MiB/s read"),
         ("bytes in flight", f"at most {peaks} MiB, sampled after each topic list"),
