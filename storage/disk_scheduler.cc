@@ -12,20 +12,22 @@ struct LineRule {
   int running_max;
 };
 
-// In the order of DiskLine.
+// In the order of DiskLine. The syncs of first writes must not hold the threads of other writes.
 constexpr LineRule kLineRules[kDiskLines] = {
-    {IoLane::kRead, 4},       {IoLane::kWrite, 2},      {IoLane::kSync, 2},
+    {IoLane::kRead, 4},       {IoLane::kBackground, 2}, {IoLane::kSync, 2},
     {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 1},
 };
 constexpr size_t kJobsPerBatchMax = 1'024;
 
 DiskLine LineOf(const DiskScheduler::Job& job) {
+  if (std::holds_alternative<DiskScheduler::Sweep>(job)) return DiskLine::kDeletion;
   if (std::holds_alternative<OpenJob*>(job)) return DiskLine::kOpening;
   if (std::holds_alternative<WriteJob*>(job)) return DiskLine::kFirstWrite;
   return std::get<MaintenanceJob*>(job)->line();
 }
 
 bool CanShareSyncs(const DiskScheduler::Job& job) {
+  if (std::holds_alternative<DiskScheduler::Sweep>(job)) return false;
   MaintenanceJob* const* maintenance = std::get_if<MaintenanceJob*>(&job);
   return maintenance == nullptr || (*maintenance)->can_share_syncs();
 }
@@ -67,6 +69,15 @@ DiskScheduler::Batch DiskScheduler::TakeBatch(DiskLine line) {
   return batch;
 }
 
+// Does nothing if the batch is of another kind.
+template <class Kind>
+void DiskScheduler::ShareSyncsOf(const Batch& batch) {
+  if (!batch.shares_syncs || !std::holds_alternative<Kind*>(batch.works.front().job)) return;
+  std::vector<Kind*> jobs;
+  for (const Work& work : batch.works) jobs.push_back(std::get<Kind*>(work.job));
+  Kind::ShareSyncs(jobs);
+}
+
 void DiskScheduler::StartWaiting(DiskLine line) {
   const LineRule& rule = kLineRules[static_cast<size_t>(line)];
   std::shared_ptr<Batch> batch;
@@ -77,15 +88,12 @@ void DiskScheduler::StartWaiting(DiskLine line) {
     ++queue.running;
     batch = std::make_shared<Batch>(TakeBatch(line));
   }
-  const auto share_syncs = [batch]<class Kind>(Kind* /*first*/) {
-    std::vector<Kind*> jobs;
-    for (const Work& work : batch->works) jobs.push_back(std::get<Kind*>(work.job));
-    Kind::ShareSyncs(jobs);
-  };
   pool_.Submit(
       rule.lane,
-      [batch, share_syncs] {
-        if (batch->shares_syncs) std::visit(share_syncs, batch->works.front().job);
+      [batch] {
+        ShareSyncsOf<OpenJob>(*batch);
+        ShareSyncsOf<WriteJob>(*batch);
+        ShareSyncsOf<MaintenanceJob>(*batch);
         for (Work& work : batch->works) std::exchange(work.run, nullptr)();
       },
       batch->works.front().reply_to,

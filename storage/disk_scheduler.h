@@ -18,8 +18,10 @@ namespace catamaran::storage {
 // Thread-safe. Own it with a shared_ptr.
 class DiskScheduler : public std::enable_shared_from_this<DiskScheduler> {
  public:
+  // The removal of a directory that no log has open.
+  struct Sweep {};
   // A WriteJob must be the first one of its log.
-  using Job = std::variant<OpenJob*, WriteJob*, MaintenanceJob*>;
+  using Job = std::variant<Sweep, OpenJob*, WriteJob*, MaintenanceJob*>;
 
   // Both must outlive it.
   DiskScheduler(IoPool& pool, const SyncService& sync) : pool_(pool), sync_(sync) {}
@@ -51,6 +53,8 @@ class DiskScheduler : public std::enable_shared_from_this<DiskScheduler> {
 
   Batch TakeBatch(DiskLine line) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void StartWaiting(DiskLine line);
+  template <class Kind>
+  static void ShareSyncsOf(const Batch& batch);
   void OnDone(DiskLine line, Batch& batch);
   Queue& QueueOf(DiskLine line) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return queues_[static_cast<size_t>(line)];

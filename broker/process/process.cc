@@ -214,11 +214,10 @@ void BrokerProcessImpl::MakeDisk() {
   for (IoLane lane : {IoLane::kWrite, IoLane::kSync, IoLane::kRead}) {
     pool.threads[static_cast<size_t>(lane)] = threads;
   }
-  // No write or sync waits for a thread that the scheduler has, or that retires a journal file.
+  // No sync waits while the journal retires a file.
   ++pool.threads[static_cast<size_t>(IoLane::kSync)];
-  for (IoLane lane : {IoLane::kWrite, IoLane::kBackground}) {
-    pool.threads[static_cast<size_t>(lane)] += storage::DiskScheduler::JobsMax(lane);
-  }
+  pool.threads[static_cast<size_t>(IoLane::kBackground)] +=
+      storage::DiskScheduler::JobsMax(IoLane::kBackground);
   // The schema registry can hold one for seconds.
   pool.threads[static_cast<size_t>(IoLane::kCompute)] =
       std::max(static_cast<int>(ShardCount(config_)), 2);

@@ -110,11 +110,24 @@ TEST_F(DiskSchedulerTest, AFloodOfDeletionsTakesOneBackgroundThreadAndFewTurns) 
   EXPECT_TRUE(disk_.List("")->empty());
 }
 
+TEST_F(DiskSchedulerTest, SweepsWaitAmongTheDeletionsAndRunAlone) {
+  int swept = 0;
+  for (int i = 0; i < 20; ++i) {
+    scheduler_->Submit(
+        DiskScheduler::Sweep(), [&swept] { ++swept; }, &shard_, [] {});
+    Delete(1);
+  }
+  ASSERT_EQ(pool_.held.size(), 1u);
+  EXPECT_EQ(pool_.RunAll(), 21);
+  EXPECT_EQ(swept, 20);
+  EXPECT_EQ(Ended(DiskLine::kDeletion), 20);
+}
+
 TEST_F(DiskSchedulerTest, NoLineWaitsForAnother) {
   Delete(50);
   Checkpoint(50, &shard_);
   Truncate();
-  ASSERT_EQ(pool_.held.size(), static_cast<size_t>(DiskScheduler::JobsMax(IoLane::kBackground)));
+  ASSERT_EQ(pool_.held.size(), 3u);
   pool_.Run(2);
   EXPECT_EQ(Ended(DiskLine::kAwaited), 1);
   EXPECT_EQ(pool_.RunAll(), 4);

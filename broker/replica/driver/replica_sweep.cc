@@ -87,8 +87,8 @@ void ReplicaShard::Sweep(const std::string& directory, const metadata::ImageRef&
   if (!closing_.try_emplace(directory, Closing{nullptr, nullptr}).second) return;
   auto removed = std::make_shared<std::optional<absl::Status>>();
   auto is_stray = std::make_shared<bool>(false);
-  seams_.pool->Submit(
-      IoLane::kBackground,
+  disk_->Submit(
+      storage::DiskScheduler::Sweep(),
       [removed, is_stray, directory, image, fs = seams_.fs, self = catalog_->self()] {
         const auto held = storage::ReadLogDirectoryIdentity(*fs, directory);
         if (!held.ok() && ReasonOf(held.status()) != Reason::kCorruptLog) return;
@@ -100,7 +100,9 @@ void ReplicaShard::Sweep(const std::string& directory, const metadata::ImageRef&
         }
       },
       executor_,
-      [self = shared_from_this(), removed, is_stray, directory] {
+      [weak = weak_from_this(), removed, is_stray, directory] {
+        const auto self = weak.lock();
+        if (self == nullptr) return;
         if (*is_stray) {
           self->Warn(absl::StrCat(directory,
                                   " was renamed to stray.<n>: its topic-id file is lost, "
