@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -327,7 +328,11 @@ class PosixFileSystem : public FileSystem {
   absl::Status SyncAll() override {
     // Reports write-back errors since Linux 5.8; before that only those of metadata. The kernel
     // reports an error only once per descriptor. Here all callers get it.
+    const uint64_t begun_before = syncs_begun_;
     MutexLock lock(&sync_mu_);
+    // One that began during this call covers it. So no caller waits for more than two.
+    if (syncs_begun_ != begun_before) return sync_failure_;
+    ++syncs_begun_;
     if (sync_failure_.ok() && ::syncfs(root_.get()) != 0) {
       sync_failure_ = SyncError("sync the file system of", root_path_, errno);
     }
@@ -437,6 +442,7 @@ class PosixFileSystem : public FileSystem {
   const std::string root_path_;
   const bool syncfs_is_a_sync_;
   Mutex sync_mu_;
+  std::atomic<uint64_t> syncs_begun_{0};  // raised under sync_mu_
   absl::Status sync_failure_ ABSL_GUARDED_BY(sync_mu_);
 };
 

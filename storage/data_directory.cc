@@ -260,15 +260,19 @@ absl::Status DataDirectory::SaveStarts(const std::string& starts) {
   return saved;
 }
 
+// It can run beside RestoreSpare(). In this order, a missing file never counts as present after
+// both.
 bool DataDirectory::DropSpare() {
+  const bool removed = fs_->Remove(std::string(kSpareFile)).ok();
   has_spare_ = false;
-  return fs_->Remove(std::string(kSpareFile)).ok();
+  return removed;
 }
 
 void DataDirectory::RestoreSpare() {
   const absl::StatusOr<FreeSpace> space = fs_->GetFreeSpace();
   if (!space.ok() || space->free_bytes < kFreeBytesForSpareMin) return;
-  has_spare_ = KeepSpare(*fs_);
+  has_spare_ = true;
+  if (!KeepSpare(*fs_)) has_spare_ = false;
 }
 
 absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::OpenStopped(FileSystem& fs) {

@@ -18,18 +18,22 @@ constexpr LineRule kLineRules[kDiskLines] = {
     {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 1},
 };
 constexpr size_t kJobsPerBatchMax = 1'024;
+// Of a write in a batch, whose answers all wait for its last write.
+constexpr uint64_t kSharingWriteBytesMax = 256 << 10;
 
 DiskLine LineOf(const DiskScheduler::Job& job) {
-  if (std::holds_alternative<DiskScheduler::Sweep>(job)) return DiskLine::kDeletion;
+  if (std::holds_alternative<DiskScheduler::Sweep>(job)) return DiskLine::kRoutine;
   if (std::holds_alternative<OpenJob*>(job)) return DiskLine::kOpening;
   if (std::holds_alternative<WriteJob*>(job)) return DiskLine::kFirstWrite;
   return std::get<MaintenanceJob*>(job)->line();
 }
 
 bool CanShareSyncs(const DiskScheduler::Job& job) {
-  if (std::holds_alternative<DiskScheduler::Sweep>(job)) return false;
-  MaintenanceJob* const* maintenance = std::get_if<MaintenanceJob*>(&job);
-  return maintenance == nullptr || (*maintenance)->can_share_syncs();
+  if (const auto* write = std::get_if<WriteJob*>(&job)) {
+    return (*write)->bytes() <= kSharingWriteBytesMax;
+  }
+  if (const auto* other = std::get_if<MaintenanceJob*>(&job)) return (*other)->can_share_syncs();
+  return std::holds_alternative<OpenJob*>(job);
 }
 
 }  // namespace
@@ -111,7 +115,8 @@ void DiskScheduler::OnDone(DiskLine line, Batch& batch) {
 
 void DiskScheduler::DropRoutine(Executor* reply_to) {
   const auto stays = [reply_to](const Work& work) {
-    return work.reply_to != reply_to || !std::get<MaintenanceJob*>(work.job)->is_droppable();
+    MaintenanceJob* const* job = std::get_if<MaintenanceJob*>(&work.job);
+    return work.reply_to != reply_to || job == nullptr || !(*job)->is_droppable();
   };
   std::vector<Work> dropped;
   {

@@ -438,6 +438,8 @@ const std::vector<DeletedSegment>& MaintenanceJob::deleted_segments() const {
 }
 
 DiskLine MaintenanceJob::line() const {
+  const bool repairs = state_->scrub != nullptr && state_->scrub->mends();
+  if (repairs || state_->keeps_producers) return DiskLine::kAwaited;
   switch (state_->kind) {
     case State::Kind::kClose:
       return DiskLine::kClose;
@@ -455,6 +457,7 @@ DiskLine MaintenanceJob::line() const {
 }
 
 bool MaintenanceJob::is_droppable() const {
+  if (state_->kind == State::Kind::kForgetCut) return false;  // the next start would see the sign
   return line() == DiskLine::kRoutine || state_->kind == State::Kind::kMoveLogStart;
 }
 

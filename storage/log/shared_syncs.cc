@@ -73,7 +73,7 @@ void WriteJob::ShareSyncs(std::span<WriteJob* const> jobs) {
   const auto name_identity = [&](State& job) {
     if (job.create_directory) return NameUnsynced(*job.fs, identity_of(job)).ok();
     job.unmarked = true;
-    return false;
+    return job.extents.front().create;
   };
   const auto create_segment = [](State& job) {
     job.create_directory = false;

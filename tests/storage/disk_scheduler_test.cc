@@ -110,17 +110,19 @@ TEST_F(DiskSchedulerTest, AFloodOfDeletionsTakesOneBackgroundThreadAndFewTurns) 
   EXPECT_TRUE(disk_.List("")->empty());
 }
 
-TEST_F(DiskSchedulerTest, SweepsWaitAmongTheDeletionsAndRunAlone) {
+TEST_F(DiskSchedulerTest, SweepsRunOneAtATimeAndHoldUpNoDeletion) {
   int swept = 0;
   for (int i = 0; i < 20; ++i) {
     scheduler_->Submit(
         DiskScheduler::Sweep(), [&swept] { ++swept; }, &shard_, [] {});
-    Delete(1);
   }
-  ASSERT_EQ(pool_.held.size(), 1u);
-  EXPECT_EQ(pool_.RunAll(), 21);
+  Delete(1);
+  ASSERT_EQ(pool_.held.size(), 2u);
+  pool_.Run(1);
+  EXPECT_EQ(Ended(DiskLine::kDeletion), 1);
+  scheduler_->DropRoutine(&shard_);
+  EXPECT_EQ(pool_.RunAll(), 20);
   EXPECT_EQ(swept, 20);
-  EXPECT_EQ(Ended(DiskLine::kDeletion), 20);
 }
 
 TEST_F(DiskSchedulerTest, NoLineWaitsForAnother) {

@@ -78,12 +78,14 @@ class SharingLogs {
     // This one was only opened since its clean stop.
     EXPECT_TRUE(i != 1 || (harness.Close().ok() && harness.Open().ok()));
   }
-  // Every third log was stopped cleanly. The others have no directory yet.
+  // A third of the logs has no directory yet. The others were stopped cleanly, and half of those
+  // need a new segment by now.
   static void PrepareFirstWrite(Log& log, int i) {
-    if (i % 3 != 0) return;
+    if (i % 3 == 2) return;
     EXPECT_TRUE(log.harness.Append(kBatch).ok() && log.harness.Close().ok());
     EXPECT_TRUE(log.harness.Open().ok());
     log.durable = 1;
+    if (i % 3 == 1) log.harness.now = log.harness.now + LogConfig().segment_ms;
   }
 
   template <class Job>
