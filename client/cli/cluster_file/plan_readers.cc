@@ -40,10 +40,10 @@ void CheckDeadLetters(const std::string& name, const client::QueueSummary* befor
   const std::string letters = named ? *named : before ? before->dead_letter_topic : "dlq." + name;
   const Topic* const topic = Lookup(*now.model.topics, letters);
   const Topic* const listed = file.topics ? Lookup(*file.topics, letters) : nullptr;
-  if (!IsIn(wanted ? wanted->topics : before->topics, letters) &&
-      !RefusesDeadLetters(listed ? listed : topic, now.effective_after)) {
-    return;
-  }
+  const bool keeps_topics = before && !(wanted && plan->deletes);
+  const bool reads_them =
+      (wanted && IsIn(wanted->topics, letters)) || (keeps_topics && IsIn(before->topics, letters));
+  if (!reads_them && !RefusesDeadLetters(listed ? listed : topic, now.effective_after)) return;
   const std::string fault = Cat("Topic ", Quoted(letters), " can't take the dead letters of queue ",
                                 Printable(name), ".");
   constexpr char kHint[] =

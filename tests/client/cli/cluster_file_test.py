@@ -204,6 +204,10 @@ class OpenClusterTest(Case):
                      {"queues": {"jobs": {"topics": ["cars", "dlq.jobs"]}}},
                      {"topics": {"dlq.new": {}}, "queues": {"new": {"topics": ["cars"]}}}):
             self.refuses(file, "can't take the dead letters", "--delete-records", code=4)
+        self.do("topic create kept --config errors.deadletterqueue.group.enable=true",
+                "queue create both -t bikes -t kept --no-dead-letters")
+        both = {"topics": ["bikes"], "settings": {"errors.deadletterqueue.topic.name": "kept"}}
+        self.refuses({"queues": {"both": both}}, "can't take the dead letters", code=4)
         self.refuses({"queues": {"jobs": {"topics": ["cars", "cars"]}}}, "twice", code=2)
         self.do("topic alter dlq.jobs --set errors.deadletterqueue.group.enable=false")
         self.assertEqual(self.apply(self.export()), [])
