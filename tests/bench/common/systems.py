@@ -31,6 +31,7 @@ class Build:
         is_flat = (self.folder / "catamarand").is_file()
         self.broker = str(self.folder / ("catamarand" if is_flat else "broker/catamarand"))
         self.client = str(self.folder / ("catamaran" if is_flat else "client/cli/catamaran"))
+        self.floor = str(self.folder / "tests/bench/cost_floor")
 
     def __str__(self) -> str:
         return str(self.folder)

@@ -6,7 +6,12 @@
 //
 // With `read` in place of the rate: the least that a read costs. One server reads the batches from
 // the page cache, computes their checksums, and sends them.
+//
+// With `relay` or `relay-synced`: only the servers, for one connection of ../compare/Load.java.
+// Prints the leader's port and the three process ids. Whatever has arrived is a batch, and the
+// answer is the number of bytes that all three have appended, or appended and synced.
 #include <arpa/inet.h>
+#include <endian.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/epoll.h>
@@ -19,6 +24,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/clock.h"
@@ -29,6 +35,8 @@ namespace {
 
 constexpr size_t kAnswerBytes = 8;
 constexpr size_t kRecordBytes = 1024;
+constexpr size_t kChunkBytes = 256 << 10;       // stays in the processor's cache
+constexpr uint64_t kRelayedBytesMax = 4 << 20;  // for one answer
 constexpr int64_t kArgumentMax = 100'000'000;
 
 struct Load {
@@ -44,7 +52,7 @@ void Require(bool ok, const char* call) {
   _exit(1);
 }
 
-void Write(int fd, const std::string& bytes) {
+void Write(int fd, std::string_view bytes) {
   Require(write(fd, bytes.data(), bytes.size()) == std::ssize(bytes), "write");
 }
 
@@ -57,25 +65,32 @@ struct Connection {
   int server = -1;
 };
 
-Connection Connect() {
-  sockaddr_in loopback{};
-  loopback.sin_family = AF_INET;
-  loopback.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  auto* address = reinterpret_cast<sockaddr*>(&loopback);
-  socklen_t size = sizeof loopback;
+// Listens on a free port, and stores its address.
+int Listen(sockaddr_in* loopback) {
+  loopback->sin_family = AF_INET;
+  loopback->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  auto* address = reinterpret_cast<sockaddr*>(loopback);
+  socklen_t size = sizeof *loopback;
   const int listener = socket(AF_INET, SOCK_STREAM, 0);
   Require(bind(listener, address, size) == 0 && listen(listener, 1) == 0, "listen");
   Require(getsockname(listener, address, &size) == 0, "getsockname");
-  Connection connection;
-  connection.client = socket(AF_INET, SOCK_STREAM, 0);
-  Require(connect(connection.client, address, size) == 0, "connect");
-  connection.server = accept(listener, nullptr, nullptr);
-  close(listener);
+  return listener;
+}
+
+int WithoutDelay(int fd) {
   const int on = 1;
-  for (int fd : {connection.client, connection.server}) {
-    Require(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0, "setsockopt");
-  }
-  return connection;
+  Require(setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0, "setsockopt");
+  return fd;
+}
+
+Connection Connect() {
+  sockaddr_in address{};
+  const int listener = Listen(&address);
+  const int client = WithoutDelay(socket(AF_INET, SOCK_STREAM, 0));
+  Require(connect(client, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0, "connect");
+  const int server = WithoutDelay(accept(listener, nullptr, nullptr));
+  close(listener);
+  return {client, server};
 }
 
 int MakeLog(const Load& load) {
@@ -182,6 +197,57 @@ void MeasureReads(const Load& load) {
   PrintUsage("servers", RUSAGE_CHILDREN, load);
 }
 
+// Returns when `source` is closed.
+void Relay(int log, bool synced, int source, const std::vector<int>& followers) {
+  std::string buffer(kChunkBytes, ' ');
+  for (uint64_t stored = 0;;) {
+    const uint64_t before = stored;
+    do {
+      const ssize_t size =
+          recv(source, buffer.data(), buffer.size(), stored == before ? 0 : MSG_DONTWAIT);
+      if (size <= 0) break;
+      const std::string_view chunk(buffer.data(), static_cast<size_t>(size));
+      for (int fd : followers) Write(fd, chunk);
+      Write(log, chunk);
+      stored += chunk.size();
+    } while (stored - before < kRelayedBytesMax);
+    if (stored == before) return;
+    Require(!synced || fdatasync(log) == 0, "fdatasync");
+    for (int fd : followers) {
+      for (uint64_t copied = 0; be64toh(copied) < stored;) {
+        Require(recv(fd, &copied, sizeof copied, MSG_WAITALL) == sizeof copied, "recv");
+      }
+    }
+    const uint64_t answer = htobe64(stored);
+    Write(source, {reinterpret_cast<const char*>(&answer), sizeof answer});
+  }
+}
+
+void RunRelays(const Load& load, bool synced) {
+  std::vector<int> followers;
+  std::string processes = std::to_string(getpid());
+  while (followers.size() < 2) {
+    const Connection connection = Connect();
+    followers.push_back(connection.client);
+    const pid_t child = fork();
+    Require(child >= 0, "fork");
+    if (child == 0) {
+      for (int fd : followers) close(fd);
+      Relay(MakeLog(load), synced, connection.server, {});
+      _exit(0);
+    }
+    close(connection.server);
+    processes.append(" ").append(std::to_string(child));
+  }
+  sockaddr_in address{};
+  const int listener = Listen(&address);
+  std::printf("%d %s\n", ntohs(address.sin_port), processes.c_str());
+  std::fflush(stdout);
+  Relay(MakeLog(load), synced, WithoutDelay(accept(listener, nullptr, nullptr)), followers);
+  for (int fd : followers) close(fd);
+  while (wait(nullptr) > 0) continue;
+}
+
 // 0: the word isn't a valid count.
 int64_t ParseCount(const char* word) {
   char* end = nullptr;
@@ -195,6 +261,12 @@ int64_t ParseCount(const char* word) {
 int main(int argc, char** argv) {
   using catamaran::ParseCount;
   catamaran::Load load;
+  if (const std::string_view mode = argc == 3 ? argv[2] : "";
+      mode == "relay" || mode == "relay-synced") {
+    load.directory = argv[1];
+    catamaran::RunRelays(load, mode == "relay-synced");
+    return 0;
+  }
   if (argc == 5) {
     load = {argv[1], ParseCount(argv[2]), ParseCount(argv[3]),
             static_cast<size_t>(ParseCount(argv[4]))};
@@ -202,6 +274,7 @@ int main(int argc, char** argv) {
   const bool reads = argc == 5 && std::string_view(argv[2]) == "read";
   if ((load.rate == 0 && !reads) || load.batches == 0 || load.batch_bytes == 0) {
     std::fputs("Usage: cost_floor DIRECTORY BATCHES_PER_SECOND|read BATCHES BATCH_BYTES\n", stderr);
+    std::fputs("       cost_floor DIRECTORY relay|relay-synced\n", stderr);
     return 2;
   }
   reads ? catamaran::MeasureReads(load) : catamaran::Measure(load);

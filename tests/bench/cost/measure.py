@@ -56,7 +56,7 @@ def print_figures(build: rows.Figures, others: list[rows.Figures]) -> None:
 
 def measure(options: argparse.Namespace) -> None:
     if {"small", "producer", "bulk"} & set(options.only):
-        machine.need(str(options.build.folder / rows.FLOOR))
+        machine.need(options.build.floor)
     if options.nats_server:
         report.note(machine.run([options.nats_server, "--version"]).strip())
     report.table(["figure", "build", *(["old build", "ratio"] if options.old else []), "reference", "ratio"])

@@ -14,7 +14,6 @@ from systems import BROKERS, RECORD_BYTES, Build, Catamaran
 
 TOPIC = "cost"
 PARTITIONS = 6
-FLOOR = "tests/bench/cost_floor"
 SMALL_RATE = 5000  # records a second
 PACED_RATE = 500  # so slow that each record is answered before the next one is due
 WARM_UP_SECONDS = 1
@@ -97,7 +96,7 @@ def small(options: argparse.Namespace, build: Build) -> Figures:
 def run_floor(options: argparse.Namespace, rate: float | str, batches: float, size: float) -> list[Figures]:
     """What the servers and the client use for a batch."""
     words = [word if isinstance(word, str) else str(round(word)) for word in (rate, batches, size)]
-    output = machine.run([str(options.build.folder / FLOOR), str(options.data), *words], seconds_max=600)
+    output = machine.run([options.build.floor, str(options.data), *words], seconds_max=600)
     return [json.loads(line) for line in output.splitlines()]
 
 

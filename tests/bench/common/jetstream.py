@@ -12,6 +12,7 @@ from typing import Any
 import brokers
 import machine
 
+MODULE, VERSION = "github.com/nats-io/nats-server/v2", "v2.15.3"  # the last one that Go 1.26 compiles
 SERVERS = 3
 STREAM = "cost"
 READY_SECONDS_MAX = 60
@@ -56,16 +57,27 @@ class Connection:
         return statistics.median(latencies) * 1000
 
 
-def create_stream(port: int) -> int:
+def fetch() -> str:
+    """Compiles the server, unless it is there. Returns its path."""
+    program = machine.ROOT / f"build/bench/nats-{VERSION}/nats-server"
+    if not program.exists():
+        machine.need("go")
+        machine.fetch("tests/tools/fetch.sh", "go")
+        machine.run(["env", f"GOBIN={program.parent}", str(machine.ROOT / "build/tools/go/bin/go"), "install",
+                     f"{MODULE}@{VERSION}"], machine.FETCH_SECONDS_MAX)
+    return str(program)
+
+
+def create_stream(port: int, name: str, **more: object) -> int:
     """Retries until the servers have found each other. Returns the number of the server that leads the stream."""
-    settings = json.dumps({"name": STREAM, "subjects": [STREAM], "storage": "file", "num_replicas": SERVERS})
+    settings = json.dumps({"name": name, "subjects": [name], "storage": "file", "num_replicas": SERVERS, **more})
     deadline = time.monotonic() + READY_SECONDS_MAX
     answer: Any = None
     while time.monotonic() < deadline:
         time.sleep(0.2)
         try:
             with contextlib.closing(Connection(port)) as connection:
-                answer = json.loads(connection.request(f"$JS.API.STREAM.CREATE.{STREAM}", settings.encode()))
+                answer = json.loads(connection.request(f"$JS.API.STREAM.CREATE.{name}", settings.encode()))
             if leader := answer.get("cluster", {}).get("leader"):
                 return int(leader)
         except OSError as error:
@@ -74,14 +86,27 @@ def create_stream(port: int) -> int:
 
 
 @contextlib.contextmanager
-def running(program: str, data: pathlib.Path) -> Iterator[Connection]:
-    """A connection to the leader of a new stream in files, which has a replica on each server."""
+def servers(program: str, data: pathlib.Path, synced: bool) -> Iterator[tuple[list[int], list[int]]]:
+    """The ports for clients and the process ids of a new cluster."""
     with brokers.Workspace(data) as stack, open(stack.directory / "log", "wb") as log:
         ports = [stack.enter_context(brokers.reserved_port()) for _ in range(2 * SERVERS)]
         routes = [f"nats://127.0.0.1:{port}" for port in ports[SERVERS:]]
+        settings = stack.directory / "settings"
+        settings.write_text("jetstream { sync_interval: always }" if synced else "jetstream {}")
+        pids = []
         for number in range(SERVERS):
-            stack.callback(machine.stop, machine.start(
-                [program, "--name", str(number), "--addr", "127.0.0.1", "--port", str(ports[number]), "--jetstream",
-                 "--store_dir", f"{stack.directory}/{number}", "--cluster_name", "cost", "--cluster", routes[number],
-                 "--routes", ",".join(routes)], log))
-        yield stack.enter_context(contextlib.closing(Connection(ports[create_stream(ports[0])])))
+            process = stack.enter_context(machine.start(
+                [program, "--config", str(settings), "--name", str(number), "--addr", "127.0.0.1",
+                 "--port", str(ports[number]), "--store_dir", f"{stack.directory}/{number}", "--cluster_name", "bench",
+                 "--cluster", routes[number], "--routes", ",".join(routes)], log))
+            stack.callback(process.kill)  # a clean stop would first sync data that is of no use
+            pids.append(process.pid)
+        yield ports[:SERVERS], pids
+
+
+@contextlib.contextmanager
+def running(program: str, data: pathlib.Path) -> Iterator[Connection]:
+    """A connection to the leader of a new stream in files, which has a replica on each server."""
+    with (servers(program, data, synced=False) as (ports, _),
+          contextlib.closing(Connection(ports[create_stream(ports[0], STREAM)])) as connection):
+        yield connection
