@@ -25,12 +25,16 @@ const (
 	// How often the brokers of the cluster are learned, and the pause after a failure to do so.
 	learnInterval   = 2 * time.Minute
 	learnRetryDelay = 10 * time.Second
+	// With gRPC's default of 32 KiB, a full batch takes eight system calls.
+	writeBufferBytes = batchBytesMax
 )
 
-// The gRPC options that docs/consuming.md requires.
+// The gRPC options that docs/consuming.md requires, and a write buffer that a connection has only while it writes.
 var dialOptions = []grpc.DialOption{
 	grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)),
 	grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 10 * time.Second}),
+	grpc.WithWriteBufferSize(writeBufferBytes),
+	grpc.WithSharedWriteBuffer(true),
 	grpc.WithNoProxy(),
 	grpc.WithDisableServiceConfig(),
 	grpc.WithConnectParams(grpc.ConnectParams{

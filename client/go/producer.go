@@ -3,6 +3,7 @@ package catamaran
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -40,25 +41,44 @@ type Producer struct {
 
 // Delivery is the result of a record, once there is one.
 type Delivery struct {
-	done      chan struct{}
+	done      atomic.Pointer[chan struct{}] // Nil until there is a result or a caller waits: most records need no channel.
 	partition int32
 	offset    int64
 	err       error
 }
 
 // Done returns a channel that is closed when the result is known.
-func (d *Delivery) Done() <-chan struct{} { return d.done }
+func (d *Delivery) Done() <-chan struct{} {
+	if d.done.Load() == nil {
+		done := make(chan struct{})
+		d.done.CompareAndSwap(nil, &done)
+	}
+	return *d.done.Load()
+}
+
+var alreadyDone = func() chan struct{} {
+	done := make(chan struct{})
+	close(done)
+	return done
+}()
+
+// complete publishes the result. It must be called only once.
+func (d *Delivery) complete() {
+	if !d.done.CompareAndSwap(nil, &alreadyDone) {
+		close(*d.done.Load())
+	}
+}
 
 // Wait waits for the result and returns the partition and offset of the stored record. The offset is -1 if the broker no
 // longer knows it, which can happen after a retry. If the record wasn't stored, or if that isn't known, the error is an *Error.
 func (d *Delivery) Wait(ctx context.Context) (partition int32, offset int64, err error) {
 	select {
-	case <-d.done:
+	case <-d.Done():
 		return d.partition, d.offset, d.err
 	default:
 	}
 	select {
-	case <-d.done:
+	case <-d.Done():
 		return d.partition, d.offset, d.err
 	case <-ctx.Done():
 		return 0, 0, ctx.Err()
@@ -98,7 +118,7 @@ func (p *Producer) Send(ctx context.Context, record Record) (*Delivery, error) {
 	if err := p.buffer.take(ctx, p.ctx, size); err != nil {
 		return nil, err
 	}
-	sent := &pending{delivery: &Delivery{done: make(chan struct{}), partition: -1, offset: -1}, record: message, size: size}
+	sent := &pending{delivery: &Delivery{partition: -1, offset: -1}, record: message, size: size}
 	if record.Partition != nil {
 		sent.named, sent.partition = true, *record.Partition
 	}
@@ -127,7 +147,7 @@ func (p *Producer) Send(ctx context.Context, record Record) (*Delivery, error) {
 func (p *Producer) Flush(ctx context.Context) error {
 	for _, delivery := range p.outstanding() {
 		select {
-		case <-delivery.done:
+		case <-delivery.Done():
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -266,3 +266,22 @@ func TestCloseFailsWhatHasNoResultAndEndsAllGoroutines(t *testing.T) {
 	}
 	wantClientGoroutines(t, before)
 }
+
+func TestADeliveryHasOneChannelBeforeAndAfterItsResult(t *testing.T) {
+	ctx := testContext(t)
+	for range 1000 {
+		delivery, other := &Delivery{}, make(chan (<-chan struct{}), 1)
+		go func() { other <- delivery.Done() }()
+		go func() {
+			delivery.offset = 7
+			delivery.complete()
+		}()
+		first := delivery.Done()
+		if _, offset, err := delivery.Wait(ctx); offset != 7 || err != nil {
+			t.Fatalf("the result is offset %d, error %v", offset, err)
+		}
+		if first != <-other || first != delivery.Done() {
+			t.Fatal("Done returned different channels")
+		}
+	}
+}

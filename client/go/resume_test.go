@@ -250,7 +250,7 @@ func TestARefusalOfABatchInDoubtStartsANewSession(t *testing.T) {
 	w := newSessionWorld(t, 1)
 	defer w.session.abandon()
 	send := func() *Delivery {
-		p := &pending{delivery: &Delivery{done: make(chan struct{})}, record: &v1.Record{}, named: true}
+		p := &pending{delivery: &Delivery{}, record: &v1.Record{}, named: true}
 		w.session.add(p)
 		return p.delivery
 	}

@@ -297,6 +297,6 @@ func (s *session) finish(p *pending, e *Error) {
 	if e != nil {
 		p.delivery.err = e
 	}
-	close(p.delivery.done)
+	p.delivery.complete()
 	s.producer.buffer.give(p.size)
 }

@@ -129,7 +129,7 @@ func (w *sessionWorld) send() {
 		size = max(size, 2)
 	}
 	p := &pending{
-		delivery: &Delivery{done: make(chan struct{})}, size: int64(size + recordOverheadBytes),
+		delivery: &Delivery{}, size: int64(size + recordOverheadBytes),
 		record: &v1.Record{TimestampMs: &number, Value: make([]byte, size), Key: fmt.Append(nil, w.random.IntN(9))},
 		named:  w.random.IntN(2) == 0, partition: w.random.Int32N(2),
 	}

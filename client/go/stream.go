@@ -74,7 +74,7 @@ func exchange[Request, Response any](
 	limit, limits := r.patience(r.connections.firstResponseTimeout), make(chan time.Duration)
 	start(func() { watch(ctx, limit, limits, cancel) })
 
-	stream, err := call(ctx)
+	stream, err := call(ctx, grpc.ForceCodecV2(streamCodec{}))
 	if err == nil {
 		first := logic.open(cancel)
 		start(func() { write(ctx, stream, first, logic, sendable) })
