@@ -16,13 +16,15 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The program of run.sh. With either client, it does its task twice, each time with a new client, and reports the
- * second time: the first one lets the JIT compiler work. So the brokers do twice the work, and a topic gets twice
- * the records.
+ * The program of run.sh. With either client, it does its task several times, each time with a new client, and reports
+ * the last time: the others let the JIT compiler work. The brokers' processor time covers all passes, and a topic gets
+ * the records of each pass.
  */
 public final class Speed {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration SILENCE_MAX = Duration.ofMinutes(1);
+  // A pass of reading is short. In the second one, the compiler still takes half of the JVM's processor time.
+  private static final Map<String, Integer> PASSES = Map.of("write", 2, "read", 20);
 
   private interface Task {
     /** Returns the measured nanoseconds. */
@@ -54,7 +56,7 @@ public final class Speed {
       System.err.println("usage: run.sh catamaran|kafka write|read ADDRESS TOPIC RECORDS BYTES");
       System.exit(2);
     }
-    task.run();
+    for (int pass = 1; pass < PASSES.get(args[1]); pass++) task.run();
     System.out.printf(Locale.ROOT, "{\"records\": %s, \"seconds\": %.6f}%n", args[4], task.run() / 1e9);
   }
 
