@@ -39,10 +39,10 @@ absl::StatusOr<FieldBytes> BytesOfField(const JsonParts& part) {
   return BadField(Cat("has a \"", part.name(), "\" that isn't a valid base64 string"));
 }
 
-// Of a record or a header. `other` gets all further parts.
+// Of a record or a header. `other` gets all further parts. Returns whether it has one of the two.
 template <class Other>
-absl::Status ReadKeyAndValueFields(std::string_view object, FieldBytes* key, FieldBytes* value,
-                                   const Other& other) {
+absl::StatusOr<bool> ReadKeyAndValueFields(std::string_view object, FieldBytes* key,
+                                           FieldBytes* value, const Other& other) {
   std::set<std::string> seen;
   for (JsonParts part(object); part.Next();) {
     const std::string& name = part.name();
@@ -59,7 +59,7 @@ absl::Status ReadKeyAndValueFields(std::string_view object, FieldBytes* key, Fie
     FieldBytes& bytes = is_key ? *key : *value;
     CATAMARAN_ASSIGN_OR_RETURN(bytes, BytesOfField(part));
   }
-  return absl::OkStatus();
+  return seen.contains("key") || seen.contains("value");
 }
 
 template <class Number>
@@ -84,7 +84,8 @@ absl::Status ReadHeaderFields(std::string_view json, size_t headers_max, RecordF
     if (!element.value().starts_with('{')) return malformed();
     FieldBytes key;
     const auto refuse = [&malformed](const JsonParts&) { return malformed(); };
-    CATAMARAN_RETURN_IF_ERROR(ReadKeyAndValueFields(element.value(), &key, &header.value, refuse));
+    CATAMARAN_RETURN_IF_ERROR(
+        ReadKeyAndValueFields(element.value(), &key, &header.value, refuse).status());
     if (!key.has_value() || !IsUtf8(*key)) return malformed();
     header.key = *std::move(key);
   }
@@ -118,7 +119,11 @@ absl::Status ReadRecordFields(std::string_view json, const RecordFieldOptions& o
     record->unknown_field = name;
     return BadField(Cat("has an unknown field \"", Shown(name.substr(0, 100)), "\""));
   };
-  CATAMARAN_RETURN_IF_ERROR(ReadKeyAndValueFields(json, &record->key, &record->value, read_other));
+  CATAMARAN_ASSIGN_OR_RETURN(const bool has_one,
+                             ReadKeyAndValueFields(json, &record->key, &record->value, read_other));
+  if (options.needs_key_or_value && !has_one && !decoded_key && !decoded_value) {
+    return BadField(R"(has neither "key" nor "value". Write it as {"key": ..., "value": ...})");
+  }
   if (decoded_key.has_value()) record->key = std::move(decoded_key);
   if (decoded_value.has_value()) record->value = std::move(decoded_value);
   record->was_stored = marks_of_read == 2;

@@ -15,7 +15,8 @@ struct RecordFieldOptions {
   // A schema will encode the key or the value. "key_decoded" or "value_decoded" then replaces it.
   bool encodes_key = false;
   bool encodes_value = false;
-  size_t headers_max = SIZE_MAX;  // reading stops with one more
+  size_t headers_max = SIZE_MAX;    // reading stops with one more
+  bool needs_key_or_value = false;  // one of these fields, which can be null
 };
 
 struct RecordFields {

@@ -90,7 +90,8 @@ void AppendDecoded(std::string* out, const char* side, const std::optional<Decod
 
 absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text, bool encodes_key,
                                                            bool encodes_value) {
-  RecordFieldOptions options = {encodes_key, encodes_value, size_t{kPostedHeadersMax}};
+  RecordFieldOptions options = {encodes_key, encodes_value, size_t{kPostedHeadersMax},
+                                /*needs_key_or_value=*/true};
   std::vector<PostedRecord> records;
   JsonSplitter objects;
   JsonNotes skipped;

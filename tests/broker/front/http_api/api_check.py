@@ -146,7 +146,7 @@ class Api(unittest.TestCase):
                 [("7", '{"a": 1.50}', [{"key": "h", "value": "[1]"}])],
             b'{"value": {"a": 1, "a": 2}}': [(None, '{"a": 1, "a": 2}', [])],
             f'{{"value": {deep}}}'.encode(): [(None, deep, [])],
-            b"{}": [(None, None, [])]}
+            b'{"value": null}': [(None, None, [])]}
         files |= {refused: [] for refused in (
             a[:-1], a + b"\0", a.decode().encode("utf-16"), b'{"value": "K\xf6ln"}', b'{"vaule": 1}', b"[7]",
             b'{"value": 1, "headers": [{"value": "x"}]}', b'{"value": "a", "value_bytes": 9}')}

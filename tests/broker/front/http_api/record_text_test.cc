@@ -35,6 +35,8 @@ TEST(RecordLinesTest, ARefusalNamesTheRecordAndItsFault) {
            {"{\"value\": \"\xff\"}", "Record 1 isn't valid JSON"},
            {R"([{"value": 1}, "a"])", "Record 2 isn't an object"},
            {R"({"speed": 1})", "unknown field \"speed\""},
+           {"{}", "neither"},
+           {R"({"topic": "x"})", "neither"},
            {R"([{"value": 1}, {"value": 2})", "the array has no end"},
            {R"({"value": 1, "headers": [{"value": "b"}]})", "array"},
            {R"({"key": "a", "key_base64": "YQ=="})", "\"key\" twice"},
