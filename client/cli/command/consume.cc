@@ -224,7 +224,7 @@ class Consume : public Command {
     return extent;
   }
 
-  // Raises the readable ends as transactions end. Those that began after the command don't count,
+  // Raises the readable ends as transactions end. It waits for none that began after the command,
   // since a busy topic always has one.
   absl::Status AwaitTransactions(client::Admin* admin,
                                  const std::vector<PartitionIndex>& partitions, Extent* extent) {
@@ -236,8 +236,9 @@ class Consume : public Command {
         const std::vector<PartitionIndex> one = {partitions[i]};
         CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PartitionBounds> now,
                                    LookUpBounds(admin, options_.topic, one, options_.isolation));
-        end = std::min(now[0].end, extent->written[i].end);
+        end = now[0].end;  // with what they have written meanwhile
       }
+      extent->written[i].end = std::max(extent->written[i].end, end);
     }
     console_->EndProgress();
     return absl::OkStatus();
