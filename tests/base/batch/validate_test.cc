@@ -177,6 +177,7 @@ TEST(ValidateTest, CompactedTopicsNeedKeys) {
   const absl::Status status = ValidateProducedBatch(raw.Encode(), options);
   EXPECT_EQ(ReasonOf(status), Reason::kInvalidRecord);
   EXPECT_EQ(MetadataOf(status, "record_index"), "1");
+  EXPECT_EQ(status.message().find("whole batch"), std::string::npos) << "libraries send the others";
   RawRecord empty_key;
   empty_key.key = "";
   EXPECT_EQ(Refusal(BatchOf({empty_key}), options), std::nullopt);

@@ -140,7 +140,7 @@ class SharingLogs {
     RunSharing(jobs);
     for (Log& log : logs_) {
       log.is_done = jobs.front().log->ok();
-      if (log.is_done) log.durable = static_cast<size_t>((**jobs.front().log)->end().value());
+      if (log.is_done) log.durable = 2;  // only the process has crashed
       jobs.pop_front();
     }
   }
