@@ -1,7 +1,6 @@
 #include "storage/disk_scheduler.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace catamaran::storage {
@@ -9,20 +8,25 @@ namespace {
 
 struct LineRule {
   IoLane lane;
-  int running_max;
+  int running_per_two_threads;  // 0: one batch runs, whatever the number of threads
+
+  int RunningMax(int threads) const {
+    return std::max(1, running_per_two_threads * std::max(threads, 2) / 2);
+  }
 };
 
 // In the order of DiskLine. The syncs of first writes must not hold the threads of other writes.
 constexpr LineRule kLineRules[kDiskLines] = {
     {IoLane::kRead, 4},       {IoLane::kBackground, 2}, {IoLane::kSync, 2},
-    {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 1},
+    {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 0},
+    {IoLane::kBackground, 0},
 };
 constexpr size_t kJobsPerBatchMax = 1'024;
 // Of a write in a batch, whose answers all wait for its last write.
 constexpr uint64_t kSharingWriteBytesMax = 256 << 10;
 
 DiskLine LineOf(const DiskScheduler::Job& job) {
-  if (std::holds_alternative<DiskScheduler::Sweep>(job)) return DiskLine::kRoutine;
+  if (std::holds_alternative<DiskScheduler::Sweep>(job)) return DiskLine::kSweep;
   if (std::holds_alternative<OpenJob*>(job)) return DiskLine::kOpening;
   if (std::holds_alternative<WriteJob*>(job)) return DiskLine::kFirstWrite;
   return std::get<MaintenanceJob*>(job)->line();
@@ -38,38 +42,53 @@ bool CanShareSyncs(const DiskScheduler::Job& job) {
 
 }  // namespace
 
-int DiskScheduler::JobsMax(IoLane lane) {
+int DiskScheduler::JobsMax(IoLane lane, int threads) {
   int jobs = 0;
-  for (const LineRule& rule : kLineRules) jobs += rule.lane == lane ? rule.running_max : 0;
+  for (const LineRule& rule : kLineRules) jobs += rule.lane == lane ? rule.RunningMax(threads) : 0;
   return jobs;
 }
 
-void DiskScheduler::Submit(Job job, Task run, Executor* reply_to, Task done) {
+DiskScheduler::Ticket DiskScheduler::Submit(Job job, Task run, Executor* reply_to, Task done) {
   const DiskLine line = LineOf(job);
+  Ticket ticket = 0;
   {
     MutexLock lock(&mu_);
-    QueueOf(line).waiting.push_back({job, std::move(run), reply_to, std::move(done)});
+    ticket = ++last_ticket_;
+    QueueOf(line).waiting.emplace(ticket, Work{job, std::move(run), reply_to, std::move(done)});
   }
   StartWaiting(line);
+  return ticket;
+}
+
+void DiskScheduler::Hurry(Ticket ticket) {
+  {
+    MutexLock lock(&mu_);
+    auto entry = QueueOf(DiskLine::kRoutine).waiting.extract(ticket);
+    if (entry.empty()) return;
+    // A failover hurries many long jobs at once. Its truncations still go first.
+    entry.key() |= Ticket{1} << 63;
+    QueueOf(DiskLine::kAwaited).waiting.insert(std::move(entry));
+  }
+  StartWaiting(DiskLine::kAwaited);
 }
 
 // The oldest job is always in it, so none starves.
 DiskScheduler::Batch DiskScheduler::TakeBatch(DiskLine line) {
-  std::deque<Work>& waiting = QueueOf(line).waiting;
+  std::map<Ticket, Work>& waiting = QueueOf(line).waiting;
   // Recovery also reads, so all of its threads get a part.
-  const int parts = line == DiskLine::kOpening ? JobsMax(IoLane::kRead) : 1;
-  const size_t window =
+  const int parts = line == DiskLine::kOpening ? JobsMax(IoLane::kRead, threads_) : 1;
+  size_t window =
       std::clamp<size_t>(waiting.size() / static_cast<size_t>(parts), 1, kJobsPerBatchMax);
-  const auto shares = [](const Work& work) { return CanShareSyncs(work.job); };
-  auto end = waiting.begin() + static_cast<ptrdiff_t>(window);
+  std::vector<Ticket> taken;
+  if (CanShareSyncs(waiting.begin()->second.job) && sync_.PrefersSyncAll(window)) {
+    for (auto it = waiting.begin(); window > 0; ++it, --window) {
+      if (CanShareSyncs(it->second.job)) taken.push_back(it->first);
+    }
+  }
   Batch batch;
-  batch.shares_syncs =
-      shares(waiting.front()) &&
-      sync_.PrefersSyncAll(static_cast<size_t>(std::count_if(waiting.begin(), end, shares)));
-  end = batch.shares_syncs ? std::stable_partition(waiting.begin(), end, shares)
-                           : waiting.begin() + 1;
-  std::move(waiting.begin(), end, std::back_inserter(batch.works));
-  waiting.erase(waiting.begin(), end);
+  batch.shares_syncs = sync_.PrefersSyncAll(taken.size());
+  if (!batch.shares_syncs) taken.assign(1, waiting.begin()->first);
+  for (Ticket ticket : taken) batch.works.push_back(std::move(waiting.extract(ticket).mapped()));
   return batch;
 }
 
@@ -88,7 +107,7 @@ void DiskScheduler::StartWaiting(DiskLine line) {
   {
     MutexLock lock(&mu_);
     Queue& queue = QueueOf(line);
-    if (queue.waiting.empty() || queue.running == rule.running_max) return;
+    if (queue.waiting.empty() || queue.running == rule.RunningMax(threads_)) return;
     ++queue.running;
     batch = std::make_shared<Batch>(TakeBatch(line));
   }
@@ -114,22 +133,23 @@ void DiskScheduler::OnDone(DiskLine line, Batch& batch) {
 }
 
 void DiskScheduler::DropRoutine(Executor* reply_to) {
-  const auto stays = [reply_to](const Work& work) {
+  const auto goes = [reply_to](const Work& work) {
     MaintenanceJob* const* job = std::get_if<MaintenanceJob*>(&work.job);
-    return work.reply_to != reply_to || job == nullptr || !(*job)->is_droppable();
+    return work.reply_to == reply_to && (job == nullptr || (*job)->is_droppable());
   };
   std::vector<Work> dropped;
   {
     MutexLock lock(&mu_);
-    for (DiskLine line : {DiskLine::kAwaited, DiskLine::kRoutine}) {
-      std::deque<Work>& waiting = QueueOf(line).waiting;
-      const auto first = std::stable_partition(waiting.begin(), waiting.end(), stays);
-      std::move(first, waiting.end(), std::back_inserter(dropped));
-      waiting.erase(first, waiting.end());
+    for (DiskLine line : {DiskLine::kAwaited, DiskLine::kRoutine, DiskLine::kSweep}) {
+      std::map<Ticket, Work>& waiting = QueueOf(line).waiting;
+      for (auto next = waiting.begin(); next != waiting.end();) {
+        const auto it = next++;
+        if (goes(it->second)) dropped.push_back(std::move(waiting.extract(it).mapped()));
+      }
     }
   }
   for (Work& work : dropped) {
-    std::get<MaintenanceJob*>(work.job)->Drop();
+    if (auto* job = std::get_if<MaintenanceJob*>(&work.job)) (*job)->Drop();
     reply_to->Post(std::move(work.done));
   }
 }

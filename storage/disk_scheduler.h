@@ -3,7 +3,7 @@
 #pragma once
 
 #include <array>
-#include <deque>
+#include <map>
 #include <memory>
 #include <variant>
 #include <vector>
@@ -23,17 +23,23 @@ class DiskScheduler : public std::enable_shared_from_this<DiskScheduler> {
   // A WriteJob must be the first one of its log.
   using Job = std::variant<Sweep, OpenJob*, WriteJob*, MaintenanceJob*>;
 
-  // Both must outlive it.
-  DiskScheduler(IoPool& pool, const SyncService& sync) : pool_(pool), sync_(sync) {}
+  // Numbers the jobs in the order of their arrival.
+  using Ticket = uint64_t;
+
+  // `pool` and `sync` must outlive it. `threads` is the setting threads.io.
+  DiskScheduler(IoPool& pool, const SyncService& sync, int threads)
+      : pool_(pool), sync_(sync), threads_(threads) {}
 
   // As IoPool::Submit(). `run` must call the job's Run(), and `done` must own the job. A log has at
   // most one write and one other job here.
-  void Submit(Job job, Task run, Executor* reply_to, Task done);
+  Ticket Submit(Job job, Task run, Executor* reply_to, Task done);
+  // Something waits for this job. If it's in the routine line, it moves to that of awaited jobs.
+  void Hurry(Ticket ticket);
   // For a stop: the waiting jobs of this executor that can do without it end unrun.
   void DropRoutine(Executor* reply_to);
 
   // The most jobs that it has on this lane of the pool at a time.
-  static int JobsMax(IoLane lane);
+  static int JobsMax(IoLane lane, int threads);
 
  private:
   struct Work {
@@ -43,7 +49,7 @@ class DiskScheduler : public std::enable_shared_from_this<DiskScheduler> {
     Task done;
   };
   struct Queue {
-    std::deque<Work> waiting;
+    std::map<Ticket, Work> waiting;
     int running = 0;  // batches
   };
   struct Batch {
@@ -62,7 +68,9 @@ class DiskScheduler : public std::enable_shared_from_this<DiskScheduler> {
 
   IoPool& pool_;
   const SyncService& sync_;
+  const int threads_;
   Mutex mu_;
+  Ticket last_ticket_ ABSL_GUARDED_BY(mu_) = 0;
   std::array<Queue, kDiskLines> queues_ ABSL_GUARDED_BY(mu_);
 };
 

@@ -217,7 +217,7 @@ void BrokerProcessImpl::MakeDisk() {
   // No sync waits while the journal retires a file.
   ++pool.threads[static_cast<size_t>(IoLane::kSync)];
   pool.threads[static_cast<size_t>(IoLane::kBackground)] +=
-      storage::DiskScheduler::JobsMax(IoLane::kBackground);
+      storage::DiskScheduler::JobsMax(IoLane::kBackground, threads);
   // The schema registry can hold one for seconds.
   pool.threads[static_cast<size_t>(IoLane::kCompute)] =
       std::max(static_cast<int>(ShardCount(config_)), 2);

@@ -30,6 +30,7 @@ NodeOptions MakeNodeOptions(const BrokerConfig& config) {
   options.limits.stream_window_bytes =
       std::min(options.limits.stream_window_bytes, config.request_bytes * 15 / 16);
   options.limits.fetch_buffers_bytes = config.inflight_bytes;
+  options.replicas.io_threads = static_cast<int>(config.io_threads);
   options.replicas.read_bytes_max = config.inflight_bytes;
   options.limits.decompressed_bytes_max = static_cast<size_t>(config.decompressed_bytes);
   options.groups.offsets_retention = std::chrono::milliseconds(config.groups_offsets_retention_ms);

@@ -22,8 +22,16 @@ namespace catamaran::storage {
 class PartitionLog;
 
 // Where a job waits in the DiskScheduler. No line waits for another one.
-enum class DiskLine : uint8_t { kOpening, kFirstWrite, kClose, kAwaited, kDeletion, kRoutine };
-inline constexpr size_t kDiskLines = 6;
+enum class DiskLine : uint8_t {
+  kOpening,
+  kFirstWrite,
+  kClose,
+  kAwaited,
+  kDeletion,
+  kRoutine,
+  kSweep
+};
+inline constexpr size_t kDiskLines = 7;
 
 // One write, self-contained. Runs on any thread.
 class WriteJob {

@@ -48,9 +48,9 @@ class HeldPool final : public IoPool {
 
 class DiskSchedulerTest : public testing::Test {
  protected:
-  void Use(SyncStrategy strategy) {
+  void Use(SyncStrategy strategy, int threads = 2) {
     sync_ = MakeSyncService(strategy, disk_, pool_);
-    scheduler_ = std::make_shared<DiskScheduler>(pool_, *sync_);
+    scheduler_ = std::make_shared<DiskScheduler>(pool_, *sync_, threads);
   }
   void SetUp() override { Use(SyncStrategy::kAdaptive); }
 
@@ -61,7 +61,7 @@ class DiskSchedulerTest : public testing::Test {
   }
   void Submit(PartitionLog& log, MaintenanceJob job, Executor* shard) {
     auto owned = std::make_shared<MaintenanceJob>(std::move(job));
-    scheduler_->Submit(
+    last_ticket_ = scheduler_->Submit(
         owned.get(), [owned] { owned->Run(); }, shard,
         [this, owned, &log] {
           const DiskLine line = owned->line();
@@ -96,6 +96,7 @@ class DiskSchedulerTest : public testing::Test {
   InlineShard shard_;
   std::list<LogHarness> logs_;
   HeldPool pool_;
+  DiskScheduler::Ticket last_ticket_ = 0;
   std::unique_ptr<SyncService> sync_;
   std::shared_ptr<DiskScheduler> scheduler_;
   std::vector<std::pair<DiskLine, absl::Status>> ended_;
@@ -110,19 +111,51 @@ TEST_F(DiskSchedulerTest, AFloodOfDeletionsTakesOneBackgroundThreadAndFewTurns) 
   EXPECT_TRUE(disk_.List("")->empty());
 }
 
-TEST_F(DiskSchedulerTest, SweepsRunOneAtATimeAndHoldUpNoDeletion) {
+TEST_F(DiskSchedulerTest, SweepsHoldUpNoOtherJobAndNoStop) {
   int swept = 0;
+  int ended = 0;
   for (int i = 0; i < 20; ++i) {
     scheduler_->Submit(
-        DiskScheduler::Sweep(), [&swept] { ++swept; }, &shard_, [] {});
+        DiskScheduler::Sweep(), [&swept] { ++swept; }, &shard_, [&ended] { ++ended; });
   }
   Delete(1);
+  Checkpoint(1, &shard_);
+  ASSERT_EQ(pool_.held.size(), 3u);
+  scheduler_->DropRoutine(&shard_);
+  EXPECT_EQ(pool_.RunAll(), 3);
+  EXPECT_EQ(swept, 1);
+  EXPECT_EQ(ended, 20);
+}
+
+TEST_F(DiskSchedulerTest, AHurriedJobPassesTheRoutineAndRunsOnce) {
+  Use(SyncStrategy::kFdatasync);
+  Checkpoint(50, &shard_);
+  scheduler_->Hurry(last_ticket_);
+  scheduler_->Hurry(last_ticket_);
   ASSERT_EQ(pool_.held.size(), 2u);
   pool_.Run(1);
-  EXPECT_EQ(Ended(DiskLine::kDeletion), 1);
-  scheduler_->DropRoutine(&shard_);
-  EXPECT_EQ(pool_.RunAll(), 20);
-  EXPECT_EQ(swept, 20);
+  EXPECT_TRUE(disk_.Stat("t49-3/checkpoint").ok());
+  EXPECT_EQ(pool_.RunAll(), 49);
+  EXPECT_EQ(Ended(DiskLine::kRoutine), 50);
+}
+
+TEST_F(DiskSchedulerTest, ATruncationPassesHurriedJobs) {
+  Checkpoint(5, &shard_);
+  for (uint64_t i = 0; i < 4; ++i) scheduler_->Hurry(last_ticket_ - i);
+  Truncate();
+  pool_.Run(1);
+  pool_.Run(1);
+  EXPECT_EQ(Ended(DiskLine::kAwaited), 1);
+  EXPECT_EQ(pool_.RunAll(), 4);
+}
+
+TEST_F(DiskSchedulerTest, MoreThreadsServeAllButTheRoutine) {
+  Use(SyncStrategy::kFdatasync, 16);
+  Checkpoint(20, &shard_);
+  EXPECT_EQ(pool_.held.size(), 1u);
+  Delete(20);
+  EXPECT_EQ(pool_.held.size(), 1u + 8);
+  EXPECT_EQ(pool_.RunAll(), 40);
 }
 
 TEST_F(DiskSchedulerTest, NoLineWaitsForAnother) {

@@ -70,6 +70,7 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
       OnClosed(replica);
     }
   }
+  MaybeHurry(*replica);
   MaybeMark(replica);
   if (replica->core.might_have_report()) MaybeReport(replica);
   if (replica->opening_at_start) CountOpenedAtStart(replica);

@@ -67,7 +67,8 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
   const auto count = static_cast<uint32_t>(shards.size());
   ScrubPace scrub = options.scrub;
   scrub.bytes_per_second /= static_cast<int64_t>(count);
-  const auto disk = std::make_shared<storage::DiskScheduler>(*seams_.pool, *seams_.sync);
+  const auto disk =
+      std::make_shared<storage::DiskScheduler>(*seams_.pool, *seams_.sync, options.io_threads);
   const auto throttle = std::make_shared<CopyThrottle>();
   for (uint32_t i = 0; i < count; ++i) {
     shards_.push_back(std::make_shared<ReplicaShard>(

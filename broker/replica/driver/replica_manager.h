@@ -34,7 +34,8 @@ struct ReplicaManagerOptions {
   // A follower that hasn't caught up for this long leaves the in-sync set
   // (replica.lag.time.max.ms).
   Duration replica_lag_max = std::chrono::seconds(10);
-  ScrubPace scrub;  // for all shards together
+  int io_threads = 2;  // threads.io
+  ScrubPace scrub;     // for all shards together
 };
 
 // Thread-safe.

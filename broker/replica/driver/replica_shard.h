@@ -112,6 +112,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     bool awaits_report = false;      // it's in reporting_
     bool awaits_mark = false;        // it's in marking_
     std::pair<Offset, Offset> marked{0, 0};  // core.committed_offsets() when it was last there
+    std::optional<storage::DiskScheduler::Ticket> job;  // until it has ended or was hurried
     // The replica's current part of the gauges.
     int64_t parked_reads = 0;
     bool open = false;
@@ -158,6 +159,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void StartWrite(const ReplicaRef& replica, storage::WriteJob job);
   void StartSync(const ReplicaRef& replica, storage::SyncTarget target);
   void StartMaintenance(const ReplicaRef& replica, storage::MaintenanceJob job);
+  void MaybeHurry(Replica& replica);
   void OnMaintenanceDone(const ReplicaRef& replica, storage::MaintenanceJob job);
   void StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read);
   void StartWaitingReads();

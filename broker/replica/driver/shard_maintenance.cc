@@ -10,7 +10,7 @@ namespace catamaran::broker {
 
 void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::MaintenanceJob job) {
   auto running = std::make_shared<storage::MaintenanceJob>(std::move(job));
-  disk_->Submit(
+  replica->job = disk_->Submit(
       running.get(),
       [running, tell = seams_.on_deleted, partition = replica->core.identity().directory,
        leads = replica->core.leading()]() {
@@ -24,6 +24,15 @@ void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::Maintena
       });
 }
 
+// A follower begins to copy only when its job has ended, and acknowledgments wait for that. So does
+// the next log in the directory of one that closes.
+void ReplicaShard::MaybeHurry(Replica& replica) {
+  if (!replica.job.has_value() || stopping_) return;
+  const bool is_closing = !replica.turn.has_value();
+  if (!is_closing && (replica.core.leading() || replica.core.copying())) return;
+  disk_->Hurry(*std::exchange(replica.job, std::nullopt));
+}
+
 void ReplicaShard::DelayCompaction(MonotonicTime until) {
   executor_->Post([self = shared_from_this(), until] {
     self->compaction_from_ = until;
@@ -32,6 +41,7 @@ void ReplicaShard::DelayCompaction(MonotonicTime until) {
 }
 
 void ReplicaShard::OnMaintenanceDone(const ReplicaRef& replica, storage::MaintenanceJob job) {
+  replica->job = std::nullopt;
   Counters& counters = *seams_.counters;
   const storage::CompactionProgress compacted = job.compaction();
   if (job.status().ok()) {
