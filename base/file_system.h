@@ -55,6 +55,8 @@ class File {
   // A hint to start writing this range to disk now, so that a later sync is short. Doesn't make it
   // durable.
   virtual void StartWriteback(uint64_t position, uint64_t length) = 0;
+  // A hint that nobody will soon read the bytes before `end`, so their memory can serve others.
+  virtual void Uncache(uint64_t /*end*/) {}
 };
 
 enum class OpenMode : uint8_t {

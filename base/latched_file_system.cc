@@ -52,6 +52,7 @@ class LatchedFile final : public File {
   void StartWriteback(uint64_t position, uint64_t length) override {
     file_->StartWriteback(position, length);
   }
+  void Uncache(uint64_t end) override { file_->Uncache(end); }
 
  private:
   const std::shared_ptr<File> file_;

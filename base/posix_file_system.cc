@@ -202,6 +202,11 @@ class PosixFile : public File {
                             SYNC_FILE_RANGE_WRITE);
   }
 
+  void Uncache(uint64_t end) override {
+    // The length 0 would mean the whole file.
+    if (end > 0) (void)::posix_fadvise(fd_.get(), 0, static_cast<off_t>(end), POSIX_FADV_DONTNEED);
+  }
+
  private:
   absl::Status Writable() const {
     if (writable_) return absl::OkStatus();

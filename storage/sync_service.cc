@@ -78,7 +78,7 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
       status = failed_;
     }
     if (status.ok()) status = SyncRound(round);
-    if (status.ok()) MaybeRetire(round.front().reply_to);
+    if (status.ok()) MaybeDoChores(round.front().reply_to);
     if (status.ok() && !missing_.empty()) RefuseMissing(round);
     bool more = false;
     {
@@ -109,14 +109,13 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
     return journaled ? absl::OkStatus() : SyncFiles(files);
   }
 
-  // After a failure, the journal's next append fails.
-  void MaybeRetire(Executor* reply_to) {
-    if (journal_ == nullptr || !journal_->has_full_file() || retiring_.exchange(true)) return;
-    const auto retire = [self = shared_from_this()] {
-      self->journal_->RetireFullFiles().IgnoreError();
-      self->retiring_ = false;
+  void MaybeDoChores(Executor* reply_to) {
+    if (journal_ == nullptr || !journal_->has_chores() || does_chores_.exchange(true)) return;
+    const auto chores = [self = shared_from_this()] {
+      self->journal_->DoChores().IgnoreError();
+      self->does_chores_ = false;
     };
-    background_.Submit(IoLane::kSync, retire, reply_to, [] {});
+    background_.Submit(IoLane::kSync, chores, reply_to, [] {});
   }
 
   absl::Status SyncFiles(const std::vector<File*>& files) {
@@ -176,7 +175,7 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
   IoPool& background_;
   bool has_journaled_ = false;                           // ever; only the running round uses it
   std::vector<std::pair<File*, absl::Status>> missing_;  // in the running round
-  std::atomic<bool> retiring_{false};
+  std::atomic<bool> does_chores_{false};
   Mutex mu_;
   bool in_flight_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<Request> waiting_ ABSL_GUARDED_BY(mu_);

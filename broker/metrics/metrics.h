@@ -44,7 +44,7 @@ namespace catamaran::broker {
   X(kJournalBytes, "journal_bytes_total", "",                                                      \
     "Bytes written to the journal, which makes small writes to many partitions durable together")  \
   X(kJournalRetirements, "journal_retirements_total", "",                                          \
-    "Journal files that became free again. Each takes a sync of the whole file system")            \
+    "Journal files that became free again, since their records are synced in the logs")            \
   X(kLogsOpened, "log_opens_total", "", "Partition logs that were opened")                         \
   X(kLogRecoveries, "log_recoveries_total", "",                                                    \
     "Partition logs that needed a recovery scan when they were opened")                            \

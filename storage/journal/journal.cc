@@ -3,11 +3,17 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "base/text.h"
+#include "storage/segment/segment.h"
 
 namespace catamaran::storage {
 
 // A sync is twice as quick if it needn't make the file longer. So a file grows in few steps.
-constexpr uint64_t kJournalGrowthSteps = 32;
+constexpr uint64_t kJournalGrowthSteps = 128;
+// A sync waits for all that the disk is writing. So segments go there in pieces of this size.
+constexpr uint64_t kJournalPieceBytes = 256 << 10;
+// With more, their syncs take so much of the disk that one sync of all is better.
+constexpr size_t kJournalSourcesMax = 1'024;
 
 class Journal::GuardedFile final : public File {
  public:
@@ -30,6 +36,7 @@ class Journal::GuardedFile final : public File {
   void StartWriteback(uint64_t position, uint64_t length) override {
     file_->StartWriteback(position, length);
   }
+  void Uncache(uint64_t end) override { file_->Uncache(end); }
 
  private:
   Journal& journal_;
@@ -50,6 +57,11 @@ absl::Status Journal::Rename(const std::string& from, const std::string& to) {
   return fs_.Rename(from, to);
 }
 
+absl::Status Journal::SyncAll() {
+  ++syncs_of_all_;
+  return fs_.SyncAll();
+}
+
 // ---- appending ----
 
 absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
@@ -64,7 +76,10 @@ absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
   record.resize(place.bytes);
   if (!place.file->WriteAt(place.position, record).ok()) {
     MutexLock lock(&mu_);
-    if (place.half->id == place.id) place.half->full = true;  // no record can follow a gap (J4)
+    if (place.half->id != place.id) return false;
+    // No record can follow a gap (J4). Without sources, the file is retired at once and unsealed.
+    place.half->full = true;
+    place.half->sources.clear();
     return false;
   }
   CATAMARAN_RETURN_IF_ERROR(Latch(place.file->SyncData()));
@@ -75,22 +90,34 @@ absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
 // The entries count from here on, since even a failed write can leave a whole record.
 Journal::Place Journal::Reserve(std::span<const JournalEntry> entries) {
   const uint64_t bytes = JournalRecordBytes(entries);
-  if (bytes > options_.file_bytes) return {};
+  // One block is for the seal.
+  const uint64_t room = std::min(options_.file_bytes, kJournalFileBytesMax - kJournalBlockBytes);
+  if (bytes > room) return {};
   MutexLock lock(&mu_);
-  halves_[current_].full |= halves_[current_].end + bytes > options_.file_bytes;
+  halves_[current_].full |= halves_[current_].end + bytes > room;
   if (halves_[current_].full && halves_[1 - current_].full) return {};
   if (halves_[current_].full) current_ = 1 - current_;
   Half& half = halves_[current_];
   if (half.file == nullptr) return {.half = &half};
-  for (const JournalEntry& entry : entries) {
-    const auto [known, is_new] = half.ends.try_emplace(*entry.path, 0);
-    known->second = std::max(known->second, entry.position + entry.bytes.size());
-    if (is_new) half.ends[ParentDirectory(*entry.path)] = UINT64_MAX;
-  }
+  for (const JournalEntry& entry : entries) half.Note(entry);
   const uint64_t position = std::exchange(half.end, half.end + bytes);
   if (half.end <= half.size) return {&half, half.id, half.file, position, bytes};
   half.size = std::min(half.end + options_.file_bytes / kJournalGrowthSteps, options_.file_bytes);
   return {&half, half.id, half.file, position, half.size - position};
+}
+
+void Journal::Half::Note(const JournalEntry& entry) {
+  const uint64_t entry_end = entry.position + entry.bytes.size();
+  const auto [known, is_new] = last_entries.try_emplace(*entry.path);
+  LastEntry& last = known->second;
+  last.end = std::max(last.end, entry_end);
+  if (is_new || last.file.lock() != entry.file) {
+    last.file = entry.file;
+    sources.push_back({*entry.path, entry.file});
+  }
+  if (is_new) last_entries[ParentDirectory(*entry.path)].end = UINT64_MAX;
+  const uint64_t piece = entry.position - entry.position % kJournalPieceBytes;
+  if (entry_end >= piece + kJournalPieceBytes) pieces.push_back({entry.file, piece});
 }
 
 absl::StatusOr<bool> Journal::CreateFile(Half& half) {
@@ -106,9 +133,95 @@ absl::StatusOr<bool> Journal::CreateFile(Half& half) {
 
 // ---- retiring ----
 
-bool Journal::has_full_file() const {
+bool Journal::has_chores() const {
   MutexLock lock(&mu_);
-  return failure_.ok() && (halves_[0].full || halves_[1].full);
+  return !halves_[current_].pieces.empty() || NextStep() != Step::kNone;
+}
+
+absl::Status Journal::DoChores() {
+  std::vector<Piece> pieces;
+  {
+    MutexLock lock(&mu_);
+    pieces.swap(halves_[current_].pieces);
+  }
+  for (const Piece& piece : pieces) {
+    if (auto file = piece.file.lock()) file->StartWriteback(piece.position, kJournalPieceBytes);
+  }
+  for (bool was_due = true; was_due;) {
+    CATAMARAN_ASSIGN_OR_RETURN(was_due, TakeStep());
+  }
+  return absl::OkStatus();
+}
+
+// The appends set the pace: all sources are due when 3/4 of the other file are used. If the disk
+// hasn't synced them by 7/8, the rest is synced at once.
+Journal::Step Journal::NextStep() const {
+  const Half& filling = halves_[current_];
+  const Half& former = halves_[1 - current_];
+  if (!failure_.ok() || (!former.full && !filling.full)) return Step::kNone;
+  const bool is_late = filling.full || filling.end > options_.file_bytes / 8 * 7;
+  if (is_late || former.sources.empty() || former.sources.size() > kJournalSourcesMax) {
+    return Step::kSyncAll;
+  }
+  const uint64_t due_at =
+      options_.file_bytes / 4 * 3 * former.sources_synced / former.sources.size();
+  return filling.end >= due_at ? Step::kSyncSource : Step::kNone;
+}
+
+absl::StatusOr<bool> Journal::TakeStep() {
+  MutexLock one_at_a_time(&retiring_);
+  Half* half = nullptr;
+  {
+    MutexLock lock(&mu_);
+    const Step step = NextStep();
+    if (step == Step::kNone) return false;
+    if (step == Step::kSyncSource) half = &halves_[1 - current_];
+  }
+  bool is_synced = half != nullptr;
+  if (is_synced && half->sources_synced == 0) {
+    CATAMARAN_ASSIGN_OR_RETURN(is_synced, Seal(*half));
+  }
+  if (is_synced) {
+    CATAMARAN_ASSIGN_OR_RETURN(is_synced, SyncSource(half->sources[half->sources_synced]));
+  }
+  if (!is_synced) {
+    CATAMARAN_RETURN_IF_ERROR(RetireFull(/*keeps_files=*/true));
+  } else if (half->sources_synced + 1 == half->sources.size()) {
+    CATAMARAN_RETURN_IF_ERROR(Retire(*half, /*keeps_file=*/true));
+  } else {
+    MutexLock lock(&mu_);
+    ++half->sources_synced;
+  }
+  return true;
+}
+
+// An empty record, so that damage to the one before it isn't taken for a torn write.
+absl::StatusOr<bool> Journal::Seal(const Half& half) {
+  std::string record = EncodeJournalRecord(half.id, {});
+  record.resize(kJournalBlockBytes);
+  if (!half.file->WriteAt(half.end, record).ok()) return false;
+  CATAMARAN_RETURN_IF_ERROR(Latch(half.file->SyncData()));
+  return true;
+}
+
+absl::StatusOr<bool> Journal::SyncSource(const Source& source) {
+  const std::shared_ptr<File> file = source.file.lock();
+  if (file == nullptr) return false;  // another handle might not report that its writes have failed
+  const uint64_t syncs_of_all = syncs_of_all_;
+  const absl::Status synced = file->SyncData();
+  if (absl::IsNotFound(synced) || ReasonOf(synced) == Reason::kLimitExceeded) return false;
+  CATAMARAN_RETURN_IF_ERROR(Latch(synced));
+  // A file that was closed after its last write syncs all, and so might each of the next ones.
+  if (syncs_of_all != syncs_of_all_) return false;
+  // A removed file isn't synced, and a crash can undo its removal.
+  if (!fs_.Stat(source.path).ok()) return false;
+  if (!source.path.ends_with(kLogSuffix)) return true;
+  // Without the journal's copy of the batches, only their bind entries can show damage.
+  const std::string stem = source.path.substr(0, source.path.size() - kLogSuffix.size());
+  const auto bind = fs_.Open(Cat(stem, kBindSuffix), OpenMode::kReadWrite);
+  if (!bind.ok()) return false;
+  CATAMARAN_RETURN_IF_ERROR(Latch((*bind)->SyncData()));
+  return true;
 }
 
 absl::Status Journal::Release(const std::string& path, uint64_t size) {
@@ -116,8 +229,9 @@ absl::Status Journal::Release(const std::string& path, uint64_t size) {
   {
     MutexLock lock(&mu_);
     for (Half& half : halves_) {
-      const auto known = half.ends.find(path);
-      if (known != half.ends.end() && known->second > size) is_needed = half.full = true;
+      const auto known = half.last_entries.find(path);
+      if (known != half.last_entries.end() && known->second.end > size)
+        is_needed = half.full = true;
     }
   }
   return is_needed ? RetireFullFiles() : absl::OkStatus();

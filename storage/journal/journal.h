@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -37,7 +38,11 @@ class Journal final : public FileSystem {
   // Makes the entries durable, which must have been written to their files. False: it can't now, so
   // sync those. An error is final. One call at a time, and only if SyncAllIsReliable().
   absl::StatusOr<bool> Append(std::span<const JournalEntry> entries);
-  bool has_full_file() const;
+  // The work that appends have made due: a little of the segments' write-back, and of a full
+  // file's retirement. After a failure, the next append fails.
+  bool has_chores() const;
+  absl::Status DoChores();
+  // At once, by a sync of the whole file system.
   absl::Status RetireFullFiles();
   // For a clean stop, after the last Append(): retires all entries, and removes the files.
   absl::Status Clear();
@@ -56,7 +61,7 @@ class Journal final : public FileSystem {
   absl::Status SyncDirectory(const std::string& directory) override {
     return fs_.SyncDirectory(directory);
   }
-  absl::Status SyncAll() override { return fs_.SyncAll(); }
+  absl::Status SyncAll() override;
   bool SyncAllIsReliable() const override { return fs_.SyncAllIsReliable(); }
   absl::StatusOr<FreeSpace> GetFreeSpace() override { return fs_.GetFreeSpace(); }
   absl::StatusOr<std::unique_ptr<DirectoryLock>> Lock(const std::string& path) override {
@@ -66,6 +71,20 @@ class Journal final : public FileSystem {
  private:
   class GuardedFile;
 
+  // A file that has entries.
+  struct Source {
+    std::string path;
+    std::weak_ptr<File> file;
+  };
+  struct LastEntry {
+    uint64_t end = 0;
+    std::weak_ptr<File> file;
+  };
+  // A part of a source that has become complete.
+  struct Piece {
+    std::weak_ptr<File> file;
+    uint64_t position = 0;
+  };
   // One of the two files. Append() owns it until it's full, and then Retire().
   struct Half {
     uint64_t id = 0;
@@ -73,8 +92,13 @@ class Journal final : public FileSystem {
     uint64_t size = 0;           // of the file
     uint64_t end = 0;            // of its records
     bool full = false;
-    // Where the entries of each path end. Their directories are there, too.
-    absl::flat_hash_map<std::string, uint64_t> ends;
+    // By path. Their directories are there, too.
+    absl::flat_hash_map<std::string, LastEntry> last_entries;
+    std::vector<Source> sources;
+    size_t sources_synced = 0;  // since it's full
+    std::vector<Piece> pieces;  // whose write-back hasn't begun
+
+    void Note(const JournalEntry& entry);
   };
   // Where a record goes.
   struct Place {
@@ -84,9 +108,17 @@ class Journal final : public FileSystem {
     uint64_t position = 0;
     uint64_t bytes = 0;  // to write: the record, and zeros if the file grows
   };
+  // What is due to retire a full file.
+  enum class Step : uint8_t { kNone, kSyncSource, kSyncAll };
 
   Place Reserve(std::span<const JournalEntry> entries);
   absl::StatusOr<bool> CreateFile(Half& half);
+  Step NextStep() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // False: none was due.
+  absl::StatusOr<bool> TakeStep();
+  // False from these two: it takes a sync of the whole file system.
+  absl::StatusOr<bool> Seal(const Half& half);
+  absl::StatusOr<bool> SyncSource(const Source& source);
   // Retires the entries of this file or directory that end after `size`.
   absl::Status Release(const std::string& path, uint64_t size = 0);
   absl::Status RetireFull(bool keeps_files) ABSL_EXCLUSIVE_LOCKS_REQUIRED(retiring_);
@@ -97,8 +129,9 @@ class Journal final : public FileSystem {
 
   FileSystem& fs_;
   const JournalOptions options_;
-  Mutex retiring_;    // taken before mu_
-  mutable Mutex mu_;  // never held while the disk works
+  std::atomic<uint64_t> syncs_of_all_{0};  // that others have asked for
+  Mutex retiring_;                         // taken before mu_
+  mutable Mutex mu_;                       // never held while the disk works
   Random random_ ABSL_GUARDED_BY(mu_);
   std::array<Half, 2> halves_ ABSL_GUARDED_BY(mu_);
   size_t current_ ABSL_GUARDED_BY(mu_) = 0;

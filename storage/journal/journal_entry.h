@@ -6,6 +6,7 @@
 #include <string>
 
 #include "base/buffer.h"
+#include "base/file_system.h"
 
 namespace catamaran::storage {
 
@@ -13,6 +14,7 @@ struct JournalEntry {
   std::shared_ptr<const std::string> path;
   uint64_t position = 0;
   Buffer bytes;
+  std::shared_ptr<File> file = nullptr;  // that has written them
 };
 
 // Of one log in one round. From about here on, a second write costs more than a file's sync.

@@ -269,7 +269,8 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
                                        impl.unsynced.is_whole && impl.unsynced.entries.empty()) {
     impl.unsynced.entries.push_back({{before.files, &before.files->bind.path()},
                                      before.bind_position,
-                                     Buffer::FromString(std::move(before.bind))});
+                                     Buffer::FromString(std::move(before.bind)),
+                                     {before.files, &before.files->bind}});
   }
   for (const WriteJob::State::Batch& batch : done.batches) {
     const WriteJob::State::Extent& extent = done.extents[batch.extent];
@@ -297,6 +298,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   }
   state.epochs.TrimFront(state.log_start);  // the log can begin within its first batch
   done.producers.MergeInto(&state.producers);
+  impl.expects_readers = expects_readers;
   if (expects_readers) impl.AddToTail(done.batches);
   return absl::OkStatus();
 }
@@ -308,7 +310,9 @@ void PartitionLog::Impl::KeepForJournal(const Segment& segment, const Buffer& ba
     unsynced = {.is_whole = false};
     return;
   }
-  unsynced.entries.push_back({{segment.files, &segment.files->log.path()}, segment.bytes, batch});
+  PooledFile& file = segment.files->log;
+  unsynced.entries.push_back(
+      {{segment.files, &file.path()}, segment.bytes, batch, {segment.files, &file}});
 }
 
 // ---- the job ----

@@ -170,6 +170,7 @@ struct MaintenanceJob::State {
 
   // kCheckpoint, kClose, kSwap: files to sync, indexes to write, then the checkpoint.
   std::vector<std::shared_ptr<SegmentFiles>> to_sync;
+  std::vector<std::pair<std::shared_ptr<SegmentFiles>, uint64_t>> to_uncache;  // up to there
   std::vector<std::pair<std::shared_ptr<SegmentFiles>, SparseIndex>> indexes;
   std::vector<std::pair<std::shared_ptr<SegmentFiles>, std::string>> aborted_files;
   std::string checkpoint;
@@ -252,6 +253,7 @@ struct PartitionLog::Impl {
   absl::Status health;
   bool only_damaged = false;  // `health` is from ReportCorruption()
   bool write_in_flight = false;
+  bool expects_readers = true;  // as of the last write
   bool maintenance_in_flight = false;
   bool closed = false;
   bool had_checkpoint = false;  // one was tried since segments were last removed

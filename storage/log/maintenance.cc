@@ -16,6 +16,10 @@
 namespace catamaran::storage {
 namespace {
 
+// Of a segment that nobody reads, so much stays in the page cache, for consumers after a failover.
+// The other pages serve the next writes, which costs less than getting new ones.
+constexpr uint64_t kUnreadCachedBytes = 16 << 20;
+
 // Keeps the segments' times from memory. The clock might have been set since they were written, and
 // the checkpoint with the adjusted times was removed with the truncated end.
 void KeepDates(const LogState& before, LogState* after) {
@@ -79,11 +83,16 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
 void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool seals_last) {
   job->end = state.end;
   job->covered_bytes = unchecked_bytes;
+  const bool uncaches =
+      !expects_readers && !config.compact && job->kind == MaintenanceJob::State::Kind::kCheckpoint;
   for (size_t i = 0; i < state.segments.size(); ++i) {
     const Segment& segment = state.segments[i];
     const bool active = i + 1 == state.segments.size() && !seals_last;
     if (segment.finished || (active && segment.end <= state.recovery_end)) continue;
     job->to_sync.push_back(segment.files);
+    if (uncaches && segment.bytes > kUnreadCachedBytes) {
+      job->to_uncache.emplace_back(segment.files, segment.bytes - kUnreadCachedBytes);
+    }
     if (active) continue;
     job->indexes.emplace_back(segment.files, segment.index);
     if (segment.aborted_count > 0)
@@ -538,6 +547,7 @@ absl::Status MaintenanceJob::State::SyncForCheckpoint() {
     CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
     CATAMARAN_RETURN_IF_ERROR(files->bind.SyncData());
   }
+  for (const auto& [files, bytes] : to_uncache) files->log.Uncache(bytes);
   for (const auto& [files, index] : indexes) {
     CATAMARAN_RETURN_IF_ERROR(WriteIndexIfThereIsRoom(*files, index));
   }

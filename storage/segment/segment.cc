@@ -193,6 +193,10 @@ void PooledFile::StartWriteback(uint64_t position, uint64_t length) {
   }
 }
 
+void PooledFile::Uncache(uint64_t end) {
+  if (auto file = Acquire(OpenMode::kReadWrite); file.ok()) (*file)->Uncache(end);
+}
+
 SegmentFiles::SegmentFiles(FileSystem& file_system, const std::string& dir,
                            const SegmentName& segment)
     : fs(file_system),

@@ -74,6 +74,7 @@ class PooledFile : public File {
   absl::Status Allocate(uint64_t size) override;
   absl::StatusOr<uint64_t> Size() override;
   void StartWriteback(uint64_t position, uint64_t length) override;
+  void Uncache(uint64_t end) override;
 
   // Call it before the log removes the file. Then an earlier sync request that finds the file
   // missing succeeds. Otherwise, it fails.

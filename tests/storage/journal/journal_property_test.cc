@@ -18,7 +18,7 @@ constexpr uint64_t kJournalSeeds = 600;
 
 class JournalTrial {
  public:
-  explicit JournalTrial(uint64_t seed) : random_(seed), disk_(seed) {}
+  explicit JournalTrial(uint64_t seed) : random_(seed), disk_(seed), keeps_pace_(seed % 2 == 0) {}
 
   void Run() {
     for (int life = 0; life < 4 && !testing::Test::HasFailure(); ++life) {
@@ -126,6 +126,7 @@ class JournalTrial {
       if (!expected.is_unknown && !random_.OneIn(4)) names.push_back(name);
     }
     const bool synced = logs_->Sync(names).ok();
+    if (keeps_pace_) logs_->background.Run();
     for (const std::string& name : names) {
       if (synced) expected_[name].durable = expected_[name].written.size();
     }
@@ -134,6 +135,7 @@ class JournalTrial {
 
   Random random_;
   sim::SimFileSystem disk_;
+  const bool keeps_pace_;  // so that files are retired log by log
   std::optional<JournaledLogs> logs_;
   std::map<std::string, Expected> expected_ = {{"a-3", {}}, {"b-3", {}}, {"c-3", {}}, {"d-3", {}}};
   int64_t clock_ = 1'000;

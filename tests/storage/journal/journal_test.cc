@@ -40,6 +40,14 @@ class JournalTest : public testing::Test {
   void WriteRounds(uint64_t count) {
     for (uint64_t i = 0; i < count; ++i) ASSERT_TRUE(WriteToAll().ok());
   }
+  // Appends to one other log until the first file, which must be full, is due to be retired.
+  void PaceRetirement() {
+    ASSERT_TRUE((*logs_)["z-3"].Open().ok());
+    for (uint64_t i = 1; i < kRecordsPerFile; ++i) {
+      ASSERT_TRUE((*logs_)["z-3"].Append(BatchSpec()).ok() && logs_->Sync({"z-3"}).ok());
+    }
+    logs_->background.Run();
+  }
   void ExpectEverywhere(size_t batches) {
     for (const std::string& name : names_) {
       EXPECT_EQ((*logs_)[name].ReadBatches(Offset(0)).value().size(), batches) << name;
@@ -101,6 +109,97 @@ TEST_F(JournalTest, WhileBothFilesAreFullTheSegmentsAreSynced) {
   ExpectEverywhere(3 * kRecordsPerFile + 1);
 }
 
+TEST_F(JournalTest, AFullFileIsRetiredLogByLog) {
+  WriteRounds(kRecordsPerFile);
+  const std::string first = JournalFiles().at(0);
+  PaceRetirement();
+  EXPECT_FALSE(disk_.Stat(first).ok());
+  EXPECT_EQ(files_.syncs_of_all, 0);
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(kRecordsPerFile);
+}
+
+TEST_F(JournalTest, TheAppendsSetThePaceOfARetirement) {
+  WriteRounds(kRecordsPerFile + 1);
+  const uint64_t before = disk_.operation_count();
+  logs_->background.Run();
+  EXPECT_EQ(disk_.operation_count() - before, 2u + 2 * 2) << "the seal, and two of five logs";
+  EXPECT_FALSE(logs_->journal().has_chores());
+}
+
+TEST_F(JournalTest, TheLastRecordOfAFullFileIsNotTakenForTorn) {
+  WriteRounds(kRecordsPerFile);
+  const std::string first = JournalFiles().at(0);
+  WriteRounds(1);
+  logs_->background.Run();
+  ASSERT_TRUE(disk_.FlipBit(first, (kRecordsPerFile - 1) * kJournalBlockBytes + 100, 3));
+  EXPECT_EQ(ReasonOf(LosePower()), Reason::kCorruptLog);
+}
+
+TEST_F(JournalTest, ARetiredRecordHasItsBindEntry) {
+  WriteRounds(kRecordsPerFile);
+  const auto binds = [this] {
+    std::string all;
+    for (const std::string& name : names_) {
+      all += *ReadWholeFile(disk_, name + "/00000000000000000000.bind", 1 << 20);
+    }
+    return all;
+  };
+  const std::string written = binds();
+  PaceRetirement();
+  disk_.Restart();
+  EXPECT_EQ(binds(), written);
+}
+
+TEST_F(JournalTest, WhatAFailedSyncOfOneLogDroppedIsReplayed) {
+  WriteRounds(kRecordsPerFile);
+  disk_.FailNext(Operation::kSync, 1, "e-3/");
+  PaceRetirement();
+  EXPECT_EQ(ReasonOf(WriteToAll()), Reason::kStorageFailed);
+  ASSERT_TRUE(LosePower().ok());
+  for (const std::string& name : names_) EXPECT_GE((*logs_)[name].log().end(), Offset(4));
+}
+
+TEST_F(JournalTest, ALogThatIsNoLongerOpenTakesASyncOfAll) {
+  WriteRounds(kRecordsPerFile);
+  (*logs_)["c-3"].Drop();
+  PaceRetirement();
+  EXPECT_EQ(files_.syncs_of_all, 1);
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(kRecordsPerFile);
+}
+
+TEST_F(JournalTest, ARemovedFileTakesASyncOfAll) {
+  WriteRounds(kRecordsPerFile);
+  ASSERT_TRUE(disk_.Remove("c-3/00000000000000000000.log").ok());
+  PaceRetirement();
+  EXPECT_EQ(files_.syncs_of_all, 1);
+}
+
+TEST_F(JournalTest, ClosedFilesDontEachSyncAll) {
+  WriteRounds(kRecordsPerFile);
+  DropCaches();
+  PaceRetirement();
+  EXPECT_EQ(files_.syncs_of_all, 2);
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(kRecordsPerFile);
+}
+
+TEST(JournalPiecesTest, ASegmentIsWrittenBackWheneverItCompletesAPiece) {
+  sim::SimFileSystem disk(1);
+  JournaledLogs logs(disk, kJournalFileBytesMax);
+  ASSERT_TRUE(logs["a-3"].Open().ok() && logs["b-3"].Open().ok());
+  ASSERT_TRUE(logs["b-3"].Append(BatchSpec()).ok());
+  int pieces = 0;
+  for (int i = 0; i < 64; ++i) {
+    ASSERT_TRUE(logs["a-3"].Append(BatchSpec{.value_bytes = 16 << 10}).ok());
+    ASSERT_TRUE(logs.Sync({"a-3", "b-3"}).ok());
+    pieces += logs.journal().has_chores();
+    logs.background.Run();
+  }
+  EXPECT_EQ(pieces, 4);
+}
+
 TEST_F(JournalTest, AFailedWriteCostsNoRecordAndAFailedSyncIsFinal) {
   WriteRounds(1);
   disk_.FailNext(Operation::kWrite, 1, "journal.");
@@ -113,12 +212,12 @@ TEST_F(JournalTest, AFailedWriteCostsNoRecordAndAFailedSyncIsFinal) {
 }
 
 TEST_F(JournalTest, WhatAFailedSyncOfTheSegmentsDroppedIsReplayed) {
-  WriteRounds(kRecordsPerFile + 1);
+  WriteRounds(2 * kRecordsPerFile);
   disk_.FailNext(Operation::kSyncAll);
   logs_->background.Run();
   EXPECT_EQ(ReasonOf(logs_->journal().Clear()), Reason::kStorageFailed);
   ASSERT_TRUE(LosePower().ok());
-  ExpectEverywhere(kRecordsPerFile + 1);
+  ExpectEverywhere(2 * kRecordsPerFile);
 }
 
 TEST_F(JournalTest, ALogIsDeletedWithoutItAndItsSuccessorGetsNoneOfItsRecords) {
