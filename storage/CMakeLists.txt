@@ -2,7 +2,7 @@ catamaran_library(
   NAME catamaran_storage
   SOURCES log/append.cc log/compact_log.cc log/cut_log.cc log/epoch_history.cc log/holes.cc log/log_state.cc
           log/maintenance.cc log/partition_log.cc log/producer_handover.cc log/producer_state.cc log/read.cc log/recovery.cc
-          log/shared_syncs.cc log/time_lookup.cc
+          log/maintenance_job.cc log/shared_syncs.cc log/time_lookup.cc
           log/recovery_scan.cc log/retention.cc log/salvage.cc log/scrub.cc log/tail_damage.cc log/transaction_state.cc
           segment/aborted_file.cc segment/aborted_index.cc segment/batch_scanner.cc segment/bind_reader.cc
           segment/binding.cc
