@@ -91,6 +91,7 @@ class Program:
 
 BENCHMARKS: dict[str, Script | Program] = {
     "cost": Script("processor time, latency and memory of writes, reads and idle brokers"),
+    "kafka": Script("throughput and latency beside Apache Kafka, with Kafka's Java producer for both"),
     "compare": Script("throughput and latency beside Apache Kafka, NATS JetStream and the machine's floor"),
     "transactions": Script("transactions beside Apache Kafka's, and beside plain writes"),
     "queues": Script("queues beside Apache Kafka's share groups, and what idle queues cost"),
