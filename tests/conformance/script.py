@@ -166,6 +166,12 @@ class Script:
     def _check_log(self, topic: str) -> None:
         check_log(self._sent[topic], self._cluster.records(topic))
 
+    def _check_log_after_many_retries(self, topic: str) -> None:
+        """Of one partition. It remembers five batches, so the retry of an earlier one gets the offset -1."""
+        sent = [{**record, "offset": number} if place(record)[1] == -1 else record
+                for number, record in enumerate(self._sent[topic])]
+        check_log(sent, self._cluster.records(topic))
+
     def _check_values(self, topic: str, values: list[str]) -> None:
         found = [record["value"] for record in self._cluster.records(topic)]
         self._compare({"topic": topic}, found, values)
