@@ -79,7 +79,7 @@ absl::Status MaintenanceJob::State::RunReset() {
     CATAMARAN_RETURN_IF_ERROR(MakeLogDirectory(*fs, identity.directory, identity.partition));
   }
   CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoints());
-  in_pieces = !to_remove.empty();
+  in_pieces |= !to_remove.empty();
   for (size_t i = to_remove.size(); i-- > 0;) {
     CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*to_remove[i]));
   }
@@ -173,6 +173,10 @@ absl::Status MaintenanceJob::State::RunTruncate() {
         {{"directory", identity.directory}});
   }
   if (reloaded->end >= cut.offset) return absl::OkStatus();
+  if (cut.offset <= log_start) {  // nothing was to be kept but the start, whose file is damaged
+    directory_ready = reloaded->directory_ready;
+    return RunReset();
+  }
   return DamagedSegment(*scrub->files, cut.position, "records before it are missing.");
 }
 

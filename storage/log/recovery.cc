@@ -64,14 +64,15 @@ absl::Status Loader::CheckTopicId() {
   absl::StatusOr<TopicPartitionId> found = DecodeTopicId(file.value_or(""));
   if (!found.ok() && config_.opens_damaged) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_blank, HasOnlyZeros(fs_, identity_, listed_));
-    if (is_blank) {  // it has no batch to lose
+    const bool is_known = synced_before_ > Offset(0) ||
+                          DiffersInOneByte(file.value_or(""), EncodeTopicId(identity_.partition));
+    // It has no batch to lose. But a log whose records were all deleted has its start.
+    if (is_blank && !(was_used && is_known)) {
       state_.is_cut = true;
       return RemoveLogDirectory(fs_, identity_.directory);
     }
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_bound, HasBoundBatch(fs_, identity_, listed_));
-    const bool is_remembered = synced_before_ > Offset(0);
-    if (is_bound || is_remembered ||
-        DiffersInOneByte(file.value_or(""), EncodeTopicId(identity_.partition))) {
+    if (is_bound || is_known) {
       CATAMARAN_RETURN_IF_ERROR(
           WriteFileAtomically(fs_, Path(kTopicIdFile), EncodeTopicId(identity_.partition)));
       found = identity_.partition;

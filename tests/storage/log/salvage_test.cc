@@ -392,18 +392,47 @@ TEST(SalvageTest, ASegmentEndsWhereTheNextOneBegins) {
   logs.ExpectToHeal();
 }
 
-TEST(SalvageTest, ALogWithoutSegmentsNeedsNoTopicId) {
-  for (const bool is_missing : {false, true}) {
+TEST(SalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
+  TwoLogs logs(Stop::kClean);
+  ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.DeleteRecords(Offset(90)).ok());
+  ASSERT_TRUE(logs.bad.Maintain().ok() && logs.bad.Close().ok());
+  ASSERT_TRUE(logs.disk.Remove("topic-3/topic-id").ok());
+  ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
+  EXPECT_TRUE(logs.bad.log().is_cut());
+  ASSERT_TRUE(logs.bad.Append(BatchSpec()).ok() && logs.bad.Close().ok());
+  ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
+  EXPECT_TRUE(logs.bad.Read(Offset(0)).ok()) << "the old log start has come back";
+}
+
+// With the end 0, it would seem to have lost committed records, and couldn't lead.
+TEST(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
+  for (const bool is_remembered : {false, true}) {
     TwoLogs logs(Stop::kClean);
     ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.DeleteRecords(Offset(90)).ok());
     ASSERT_TRUE(logs.bad.Maintain().ok() && logs.bad.Close().ok());
     logs.disk.FlipBit("topic-3/topic-id", 20, 0);
-    ASSERT_TRUE(!is_missing || logs.disk.Remove("topic-3/topic-id").ok());
+    ASSERT_TRUE(!is_remembered || logs.disk.Remove("topic-3/topic-id").ok());
+    const auto log = PartitionLog::Open(logs.disk, logs.good.log().identity(), logs.config,
+                                        logs.bad.now, Offset(is_remembered ? 90 : 0));
+    ASSERT_EQ(log.status(), absl::OkStatus());
+    EXPECT_EQ((*log)->log_start(), Offset(90));
+    EXPECT_EQ((*log)->end(), Offset(90));
+    EXPECT_EQ((*log)->last_epoch(), LeaderEpoch(4));
+    EXPECT_FALSE((*log)->is_cut());
+  }
+}
+
+TEST(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
+  for (const std::string lost : {"topic-3/log-start", "topic-3/topic-id"}) {
+    TwoLogs logs(Stop::kClean, Offset(30));
+    ASSERT_TRUE(logs.bad.Open().ok() && logs.disk.Remove(lost).ok());
+    ASSERT_EQ(logs.Run(*logs.bad.log().TruncateTo(Offset(30), logs.bad.now)), absl::OkStatus());
+    EXPECT_EQ(logs.bad.log().end(), Offset(30)) << lost;
+    logs.bad.Drop();
+    logs.disk.Restart(sim::SimCrash::kProcessOnly);
     ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
-    EXPECT_TRUE(logs.bad.log().is_cut());
-    ASSERT_TRUE(logs.bad.Append(BatchSpec()).ok() && logs.bad.Close().ok());
-    ASSERT_EQ(logs.bad.Open(), absl::OkStatus());
-    EXPECT_TRUE(logs.bad.Read(Offset(0)).ok()) << "the old log start has come back";
+    EXPECT_EQ(logs.bad.log().log_start(), Offset(30)) << lost;
+    EXPECT_EQ(logs.bad.Append(BatchSpec())->base_offset, Offset(30)) << lost;
   }
 }
 
