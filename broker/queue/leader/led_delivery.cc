@@ -155,6 +155,7 @@ void LedPartition::OnDeadLettersWritten(const std::vector<Offset>& offsets,
     return session_.dead_letter_pause.OnFailure(now_.mono);
   }
   session_.dead_letter_pause.OnSuccess();
+  if (absl::c_linear_search(offsets, session_.unreadable)) session_.unreadable = Offset(-1);
   const std::string& to = config_->dead_letter_topic;
   if (to != topic_) {
     home_->counters->Add(to.empty() ? Counter::kQueueDropped : Counter::kQueueDeadLetters,

@@ -75,6 +75,7 @@ bool QueuePartitionCore::Settle(const SettledRange& range, bool is_repeatable, c
 }
 
 void QueuePartitionCore::SettleHeld(RecordRun run, const SettledRange& range, const Times& now) {
+  run.state.is_unclaimed = false;
   switch (range.verdict) {
     case Verdict::kAccept:
       tally_.accepted += run.size();
@@ -138,7 +139,8 @@ void QueuePartitionCore::DeadLetterOrDrop(RecordRun run, std::string reason) {
 void QueuePartitionCore::Tick(const Times& now) {
   for (std::optional<RecordRun> run;
        (run = runs_.FindEarliest()) && run->state.until <= now.mono;) {
-    if (run->state.phase == RecordPhase::kLocked) {
+    // An unclaimed record might never have left the former leader's broker.
+    if (run->state.phase == RecordPhase::kLocked && !run->state.is_unclaimed) {
       tally_.expired += run->size();
       Fail(*std::move(run), std::nullopt, "The lock of its last attempt expired.", now);
     } else {

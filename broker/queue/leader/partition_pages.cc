@@ -17,6 +17,7 @@ RunState HandedOver(const StoredRun& run, const Times& now) {
           .attempts = run.attempts,
           .holder = run.holder,
           .is_portable = true,
+          .is_unclaimed = true,
           .until = now.mono + std::chrono::milliseconds(left_ms)};
 }
 

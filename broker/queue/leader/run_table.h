@@ -36,6 +36,7 @@ struct RunState {
   KeyHash key = KeyHash::kUnknown;  // Invariant: a run with a real key has one record
   Holder holder{0};                 // kLocked
   bool is_portable = false;         // kLocked: as in Allowance
+  bool is_unclaimed = false;        // kLocked: handed over, and its holder hasn't shown up since
   MonotonicTime until = {};         // kLocked, kDelayed
   MonotonicTime promised = {};      // kLocked: `until` before Verdict::kLinger
   TimestampMs due{0};               // kDelayed

@@ -26,7 +26,17 @@ TEST_F(LockHandoverTest, OnlyKafkasClientsLoseTheirLocks) {
   EXPECT_EQ(Settle(4, 2, 2, Verdict::kAccept), "OK");
   EXPECT_EQ(Settle(4, 4, 4, Verdict::kAccept), "OK");
   world_.RunFor(31s);
-  EXPECT_EQ(Get(5, 9), "0-1x2");
+  EXPECT_EQ(Get(5, 9), "0 1x2");
+}
+
+TEST_F(LockHandoverTest, ALockThatNobodyClaimsCostsNoAttempt) {
+  Configure({{"share.delivery.count.limit", "1"}});
+  Write(2);
+  EXPECT_EQ(Get(1, 2, Form::kRecords), "0-1");
+  MoveLeader()->FollowMetadata();
+  EXPECT_EQ(Settle(1, 1, 1, Verdict::kRenew, std::nullopt, true), "OK");
+  world_.RunFor(31s);
+  EXPECT_EQ(Get(2, 9), "0") << "only the renewed one has used its attempt";
 }
 
 TEST_F(LockHandoverTest, TheNextLeaderWaitsForALateHandover) {

@@ -270,6 +270,14 @@ TEST_F(LedQueueTest, ADyingRecordThatCantBeReadStopsNoDeliveries) {
   world_.RunFor(3s);
   ASSERT_EQ(letters_.size(), 1u);
   EXPECT_EQ(letters_[0].omitted, "unreadable");
+
+  read_errors_.clear();
+  EXPECT_EQ(Inspect(Offset(1)).redriven, 1);
+  EXPECT_EQ(Get(2, 1), "0");
+  EXPECT_EQ(Settle(2, 0, 0, kReject), "OK");
+  world_.RunFor(3s);
+  ASSERT_EQ(letters_.size(), 2u);
+  EXPECT_EQ(letters_[1].omitted, "") << "it's repaired";
 }
 
 TEST_F(LedQueueTest, OnlyRecordsOfTheNamedTopicsAreCopied) {
