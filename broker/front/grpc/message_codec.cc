@@ -23,14 +23,14 @@ class CompressionReader : public grpc::ProtoBufferReader {
   }
 };
 
+}  // namespace
+
 grpc::Slice SliceOf(Buffer bytes) {
   auto* kept = new Buffer(std::move(bytes));
   return grpc::Slice(
       const_cast<char*>(kept->data()), kept->size(),
       [](void* buffer) { delete static_cast<Buffer*>(buffer); }, kept);
 }
-
-}  // namespace
 
 absl::Status Inflate(size_t bytes_max, grpc::ByteBuffer* bytes) {
   if (!CompressionReader(bytes).compressed()) return absl::OkStatus();

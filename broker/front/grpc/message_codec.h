@@ -40,6 +40,9 @@ absl::StatusOr<Request> DecodeStreamed(const Admission& admission, grpc::ByteBuf
   return request;
 }
 
+// Copies nothing.
+grpc::Slice SliceOf(Buffer bytes);
+
 grpc::ByteBuffer Encode(const google::protobuf::Message& response);
 // These overloads copy no records: gRPC keeps each piece until it has sent it.
 grpc::ByteBuffer Encode(FetchAnswer answer);

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/grpc/callers.h"
+#include "broker/front/grpc/message_codec.h"
 #include "broker/front/grpc/status.h"
 #include "grpcpp/create_channel_posix.h"
 #include "grpcpp/generic/generic_stub.h"
@@ -253,7 +254,7 @@ RemoteCalls::CancelCall RemoteChannels::Call(BrokerId broker, Method method, con
     return [] {};
   }
   call->reply = std::move(reply);
-  const grpc::Slice slice(request);
+  const grpc::Slice slice = SliceOf(Buffer::FromString(std::move(request)));
   call->request = grpc::ByteBuffer(&slice, 1);
   call->context.AddMetadata(kCallerKey, EncodeCaller(caller));
   const Duration left =
