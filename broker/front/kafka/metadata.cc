@@ -57,6 +57,18 @@ ErrorCode WhyMissing(const AskedTopic& asked, const absl::Status& status,
              : ErrorCode::kInvalidTopic;
 }
 
+// librdkafka forgets a partition's new leader if the same answer drops the former one, and asks
+// again only a second later. So an answer about some topics keeps a crashed broker for a moment.
+bool IsListed(const Call& call, const MetadataRequest& request,
+              const metadata::BrokerInfo& broker) {
+  constexpr Duration kCrashedListedFor = std::chrono::seconds(3);
+  if (!broker.fenced) return true;
+  if (broker.stopped_cleanly || !request.topics.has_value() || request.topics->empty())
+    return false;
+  const ServiceContext& service = *call.context->service;
+  return service.catalog->HasLostLeaderSince(broker.id, service.clock->Now() - kCrashedListedFor);
+}
+
 MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
                                const CreationErrors& errors) {
   const metadata::ImageRef image = call.context->metadata->image();
@@ -69,8 +81,8 @@ MetadataResponse DescribeAsked(const Call& call, const MetadataRequest& request,
         AuthorizedOperations(*call.context->service->authorizer, call.caller, kTheCluster);
   }
   for (const auto& [id, broker] : image->brokers()) {
-    const std::optional<HostPort> address = AddressOf(*image, id, listener);
-    if (!address.has_value()) continue;
+    const std::optional<HostPort> address = AddressOf(broker, listener);
+    if (!address.has_value() || !IsListed(call, request, broker)) continue;
     response.brokers.push_back({id.value(), address->host, address->port});
     if (!broker.rack.empty()) response.brokers.back().rack = broker.rack;
   }

@@ -122,8 +122,12 @@ std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId
                                   const std::string& listener) {
   const auto known = image.brokers().find(broker);
   if (known == image.brokers().end() || known->second.fenced) return std::nullopt;
-  const auto endpoint = known->second.endpoints.find(EndpointOf(listener));
-  if (endpoint == known->second.endpoints.end()) return std::nullopt;
+  return AddressOf(known->second, listener);
+}
+
+std::optional<HostPort> AddressOf(const metadata::BrokerInfo& broker, const std::string& listener) {
+  const auto endpoint = broker.endpoints.find(EndpointOf(listener));
+  if (endpoint == broker.endpoints.end()) return std::nullopt;
   absl::StatusOr<HostPort> address = ParseHostPort(endpoint->second);
   if (!address.ok()) return std::nullopt;
   return *std::move(address);

@@ -31,6 +31,8 @@ std::optional<std::string> MessageOf(const absl::Status& status);
 // listener.
 std::optional<HostPort> AddressOf(const metadata::MetadataImage& image, BrokerId broker,
                                   const std::string& listener);
+// Even if it's fenced.
+std::optional<HostPort> AddressOf(const metadata::BrokerInfo& broker, const std::string& listener);
 // The controller if clients can reach it, otherwise `self`. Every broker takes its requests.
 BrokerId ControllerFor(const metadata::MetadataImage& image, BrokerId self,
                        const std::string& listener);

@@ -180,4 +180,15 @@ BrokerId TopicCatalog::FindNear(const CatalogTopic& topic, PartitionIndex partit
   return near;
 }
 
+void TopicCatalog::NoteLostLeader(BrokerId broker, MonotonicTime now) {
+  MutexLock lock(&mu_);
+  lost_at_[broker] = now;
+}
+
+bool TopicCatalog::HasLostLeaderSince(BrokerId broker, MonotonicTime time) {
+  MutexLock lock(&mu_);
+  const auto lost = lost_at_.find(broker);
+  return lost != lost_at_.end() && lost->second >= time;
+}
+
 }  // namespace catamaran::broker

@@ -59,6 +59,10 @@ class TopicCatalog {
   BrokerId FindNear(const CatalogTopic& topic, PartitionIndex partition,
                     std::string_view rack) const;
 
+  // The link to a broker whose partitions this one copies has ended.
+  void NoteLostLeader(BrokerId broker, MonotonicTime now);
+  bool HasLostLeaderSince(BrokerId broker, MonotonicTime time);
+
   BrokerId self() const { return self_; }
   metadata::MetadataService* service() const { return service_; }
 
@@ -72,6 +76,7 @@ class TopicCatalog {
   // Invariant: an entry is used only while its topic and settings are the same objects as the
   // image's. Deleted topics are removed when the cache is twice as large as the image.
   std::map<TopicId, CatalogTopicRef> cache_ ABSL_GUARDED_BY(mu_);
+  std::map<BrokerId, MonotonicTime> lost_at_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace catamaran::broker

@@ -14,6 +14,7 @@ from __future__ import annotations
 import contextlib
 import itertools
 import pathlib
+import random
 import re
 import shlex
 import signal
@@ -138,7 +139,8 @@ class Round:
                         task.result()
 
             await_more(RECORDS_BEFORE)
-            await_more(RECORDS_BEFORE)  # now all have caught up
+            # Now all have caught up. The fault meets the clients' timers of one second at any point.
+            await_more(RECORDS_BEFORE + random.randrange(round(1 / SEND_SECONDS)))
             streams = re.search(r"^catamaran_rpc_open_streams\S* (\d+)", leader.get("/metrics")[1], re.MULTILINE)
             assert streams and int(streams[1]) >= len(commands.keys() - {"C++"}), "a consumer uses another broker"
             first = {name: len(arrivals) - 1 for name, arrivals in self._arrivals.items()}

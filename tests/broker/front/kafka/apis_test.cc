@@ -103,6 +103,21 @@ TEST_F(KafkaDiscoveryTest, MetadataNamesBrokersAndLeaders) {
   EXPECT_EQ(by_id.at(0).name, "t");
 }
 
+TEST_F(KafkaDiscoveryTest, MetadataOfSomeTopicsKeepsACrashedBrokerForAMoment) {
+  const BrokerId other(1);
+  const MetadataRequest some{std::vector{MetadataRequest::Topic{topic_id_}}};
+  AddBroker();
+  const int64_t epoch = broker().metadata().image()->brokers().at(other).epoch;
+  ASSERT_TRUE(broker().Submit(metadata::FenceBrokerCommand{other, epoch}).ok());
+  EXPECT_EQ(Ask(some).brokers.size(), 1u);
+  const ServiceContext& service = *client_->context().service;
+  service.catalog->NoteLostLeader(other, service.clock->Now());
+  EXPECT_EQ(Ask(some).brokers.size(), 2u);
+  EXPECT_EQ(Ask(MetadataRequest{}).brokers.size(), 1u);
+  broker().world.RunFor(std::chrono::seconds(4));
+  EXPECT_EQ(Ask(some).brokers.size(), 1u);
+}
+
 TEST_F(KafkaDiscoveryTest, MetadataHasNoLeaderWithoutAListenerForKafka) {
   broker().endpoints.clear();
   Restart();
