@@ -102,6 +102,9 @@ class FileSystem {
   // False if SyncAll can succeed without making the data durable, as on FUSE. Then don't rely on
   // it.
   virtual bool SyncAllIsReliable() const { return true; }
+  // Whether a SyncAll that began after Mark() has succeeded. False if that isn't known.
+  virtual uint64_t Mark() const { return 0; }
+  virtual bool HasSyncedAllSince(uint64_t /*mark*/) const { return false; }
   virtual absl::StatusOr<FreeSpace> GetFreeSpace() = 0;
   // Creates the file `path` if it is missing. kDirectoryInUse: another process has the lock, or
   // this process has already locked it.

@@ -18,10 +18,14 @@ struct LineRule {
 // In the order of DiskLine. The syncs of first writes must not hold the threads of other writes.
 constexpr LineRule kLineRules[kDiskLines] = {
     {IoLane::kRead, 4},       {IoLane::kBackground, 2}, {IoLane::kSync, 2},
-    {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 0},
-    {IoLane::kBackground, 0},
+    {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 1},
+    {IoLane::kBackground, 0}, {IoLane::kBackground, 0},
 };
 constexpr size_t kJobsPerBatchMax = 1'024;
+// Beside writes, which a sync of all would hold up, so many routine jobs count as one.
+constexpr size_t kRoutineJobsPerLog = 8;
+// Of logs that open without shared syncs. Their shards serve others between two batches.
+constexpr size_t kOpeningsPerBatchMax = 8;
 // Of a write in a batch, whose answers all wait for its last write.
 constexpr uint64_t kSharingWriteBytesMax = 256 << 10;
 
@@ -37,7 +41,8 @@ bool CanShareSyncs(const DiskScheduler::Job& job) {
     return (*write)->bytes() <= kSharingWriteBytesMax;
   }
   if (const auto* other = std::get_if<MaintenanceJob*>(&job)) return (*other)->can_share_syncs();
-  return std::holds_alternative<OpenJob*>(job);
+  const auto* opening = std::get_if<OpenJob*>(&job);
+  return opening != nullptr && (*opening)->is_at_start;
 }
 
 }  // namespace
@@ -60,16 +65,20 @@ DiskScheduler::Ticket DiskScheduler::Submit(Job job, Task run, Executor* reply_t
   return ticket;
 }
 
+// A sweep can take long, so it must not hold up the followers in the line of hurried jobs.
 void DiskScheduler::Hurry(Ticket ticket) {
+  DiskLine to = DiskLine::kHurried;
   {
     MutexLock lock(&mu_);
     auto entry = QueueOf(DiskLine::kRoutine).waiting.extract(ticket);
+    if (entry.empty()) {
+      entry = QueueOf(DiskLine::kSweep).waiting.extract(ticket);
+      to = DiskLine::kDeletion;
+    }
     if (entry.empty()) return;
-    // A failover hurries many long jobs at once. Its truncations still go first.
-    entry.key() |= Ticket{1} << 63;
-    QueueOf(DiskLine::kAwaited).waiting.insert(std::move(entry));
+    QueueOf(to).waiting.insert(std::move(entry));
   }
-  StartWaiting(DiskLine::kAwaited);
+  StartWaiting(to);
 }
 
 // The oldest job is always in it, so none starves.
@@ -77,17 +86,22 @@ DiskScheduler::Batch DiskScheduler::TakeBatch(DiskLine line) {
   std::map<Ticket, Work>& waiting = QueueOf(line).waiting;
   // Recovery also reads, so all of its threads get a part.
   const int parts = line == DiskLine::kOpening ? JobsMax(IoLane::kRead, threads_) : 1;
-  size_t window =
+  const size_t window =
       std::clamp<size_t>(waiting.size() / static_cast<size_t>(parts), 1, kJobsPerBatchMax);
+  const auto are_many = [this, each = line == DiskLine::kRoutine ? kRoutineJobsPerLog : 1](
+                            size_t jobs) { return sync_.PrefersSyncAll((jobs + each - 1) / each); };
+  const bool can_share = CanShareSyncs(waiting.begin()->second.job);
+  const bool opens_new = line == DiskLine::kOpening && !can_share;
+  size_t left = opens_new                       ? std::min(window, kOpeningsPerBatchMax)
+                : can_share && are_many(window) ? window
+                                                : 1;
   std::vector<Ticket> taken;
-  if (CanShareSyncs(waiting.begin()->second.job) && sync_.PrefersSyncAll(window)) {
-    for (auto it = waiting.begin(); window > 0; ++it, --window) {
-      if (CanShareSyncs(it->second.job)) taken.push_back(it->first);
-    }
+  for (auto it = waiting.begin(); left > 0; ++it, --left) {
+    if (CanShareSyncs(it->second.job) == can_share) taken.push_back(it->first);
   }
   Batch batch;
-  batch.shares_syncs = sync_.PrefersSyncAll(taken.size());
-  if (!batch.shares_syncs) taken.assign(1, waiting.begin()->first);
+  batch.shares_syncs = can_share && are_many(taken.size());
+  if (!batch.shares_syncs && !opens_new) taken.resize(1);
   for (Ticket ticket : taken) batch.works.push_back(std::move(waiting.extract(ticket).mapped()));
   return batch;
 }
@@ -140,7 +154,8 @@ void DiskScheduler::DropRoutine(Executor* reply_to) {
   std::vector<Work> dropped;
   {
     MutexLock lock(&mu_);
-    for (DiskLine line : {DiskLine::kAwaited, DiskLine::kRoutine, DiskLine::kSweep}) {
+    for (DiskLine line :
+         {DiskLine::kAwaited, DiskLine::kHurried, DiskLine::kRoutine, DiskLine::kSweep}) {
       std::map<Ticket, Work>& waiting = QueueOf(line).waiting;
       for (auto next = waiting.begin(); next != waiting.end();) {
         const auto it = next++;

@@ -14,7 +14,14 @@
 namespace catamaran::storage {
 namespace {
 
-constexpr uint64_t kJournaledBytesPerRoundMax = 4 << 20;
+// A sync of all pays for each file. So the more files a round has, the more is worth a second
+// write, and the more others are worth syncs of their own.
+uint64_t JournaledBytesMax(size_t files) {
+  return std::clamp<uint64_t>(files * (8 << 10), 4 << 20, 24 << 20);
+}
+size_t UnjournaledFilesMax(size_t files) {
+  return std::clamp<size_t>(files / 64, kAdaptiveFilesMax, 32);
+}
 
 struct Request {
   std::vector<std::shared_ptr<File>> files;
@@ -96,14 +103,15 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
     // A broker that only ever syncs one file at a time gets no journal.
     if (journal_ == nullptr || (files.size() < 2 && !has_journaled_)) return SyncFiles(files);
     const std::vector<File*> others = FilesOf(round, /*also_with_entries=*/false);
-    if (others.size() > kAdaptiveFilesMax || others.size() == files.size()) return SyncFiles(files);
+    if (others.size() > UnjournaledFilesMax(files.size()) || others.size() == files.size())
+      return SyncFiles(files);
     std::vector<JournalEntry> entries;
     for (Request& request : round) {
       std::move(request.entries.begin(), request.entries.end(), std::back_inserter(entries));
     }
-    if (JournalRecordBytes(entries) > kJournaledBytesPerRoundMax) return SyncFiles(files);
+    if (JournalRecordBytes(entries) > JournaledBytesMax(files.size())) return SyncFiles(files);
     // First, since entries can follow their bytes. Recovery could take a gap there for damage.
-    CATAMARAN_RETURN_IF_ERROR(SyncFiles(others));
+    CATAMARAN_RETURN_IF_ERROR(SyncEach(others));
     CATAMARAN_ASSIGN_OR_RETURN(const bool journaled, journal_->Append(entries));
     has_journaled_ |= journaled;
     return journaled ? absl::OkStatus() : SyncFiles(files);
@@ -119,7 +127,10 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
   }
 
   absl::Status SyncFiles(const std::vector<File*>& files) {
-    if (PrefersSyncAll(files.size(), kAdaptiveFilesMax)) return fs_.SyncAll();
+    return PrefersSyncAll(files.size(), kAdaptiveFilesMax) ? fs_.SyncAll() : SyncEach(files);
+  }
+
+  absl::Status SyncEach(const std::vector<File*>& files) {
     for (File* file : files) {
       absl::Status synced = file->SyncData();
       if (ReasonOf(synced) == Reason::kLimitExceeded) {

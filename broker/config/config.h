@@ -133,6 +133,7 @@ struct BrokerConfig {
   // storage
   int64_t free_bytes_reserve = 0;
   int64_t scrub_bytes_per_second = 0;
+  int64_t old_reads_percent = 0;
   // groups
   int64_t groups_offsets_retention_ms = 0;
   // startup, shutdown

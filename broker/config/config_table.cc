@@ -322,6 +322,10 @@ constexpr ConfigKey kKeys[] = {
            "Speed at which stored records are verified once a day, in bytes per second. 0: they "
            "aren't verified.",
            &Config::scrub_bytes_per_second),
+    Number("storage", "old_reads_percent", kInteger, "20", 1, 100,
+           "Part of the time in which old records are read while producers write, in percent. A "
+           "higher value makes a replay faster, and the slowest writes slower. 100: no limit.",
+           &Config::old_reads_percent),
     Number("groups", "offsets_retention_ms", kMilliseconds, "168h", 60'000, 315'360'000'000,
            "A consumer group without members is deleted, with its committed offsets, if it has "
            "committed none for this long. Use the same value on all brokers.",

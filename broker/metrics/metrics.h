@@ -31,6 +31,8 @@ namespace catamaran::broker {
   X(kFetchFromMemory, "fetch_memory_total", "",                                                    \
     "Reads of partitions that were served from memory")                                            \
   X(kFetchFromDisk, "fetch_disk_total", "", "Reads of partitions that were served from disk")      \
+  X(kFetchDelayed, "fetch_delayed_total", "",                                                      \
+    "Reads of old data that waited, so that writes stay quick (storage.old_reads_percent)")        \
   X(kLogAppends, "log_appends_total", "",                                                          \
     "Writes to partition logs. One write can contain several batches")                             \
   X(kLogAppendErrors, "log_append_errors_total", "", "Writes to partition logs that failed")       \

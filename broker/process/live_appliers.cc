@@ -34,6 +34,9 @@ std::unique_ptr<LiveSettings> MakeLiveSettings(BrokerId self, const BrokerConfig
   appliers["storage.free_bytes_reserve"] = [replicas](const std::string& value) {
     replicas->SetFreeBytesMin(static_cast<uint64_t>(NumberOf(value)));
   };
+  appliers["storage.old_reads_percent"] = [replicas](const std::string& value) {
+    replicas->SetOldReadsPercent(NumberOf(value));
+  };
   return std::make_unique<LiveSettings>(self, LiveValuesOf(config), std::move(appliers),
                                         TellChange);
 }

@@ -26,6 +26,7 @@ NodeOptions MakeNodeOptions(const BrokerConfig& config) {
   options.topic_defaults = config.topic_defaults;
   options.replicas.free_bytes_min = static_cast<uint64_t>(config.free_bytes_reserve);
   options.replicas.scrub.bytes_per_second = config.scrub_bytes_per_second;
+  options.replicas.old_reads.percent = config.old_reads_percent;
   options.limits.request_bytes_max = static_cast<size_t>(config.request_bytes);
   options.limits.stream_window_bytes =
       std::min(options.limits.stream_window_bytes, config.request_bytes * 15 / 16);
@@ -63,6 +64,7 @@ storage::JournalOptions MakeJournalOptions(FileSystem& files, uint64_t start, Co
   storage::JournalOptions options{.start = start};
   if (const absl::StatusOr<FreeSpace> space = files.GetFreeSpace(); space.ok()) {
     options.file_bytes = std::min(options.file_bytes, space->total_bytes / kPartOfDisk);
+    options.wide_file_bytes = std::min(options.wide_file_bytes, space->total_bytes / kPartOfDisk);
   }
   options.on_appended = [counters](uint64_t bytes) {
     counters->Add(Counter::kJournalBytes, static_cast<int64_t>(bytes));

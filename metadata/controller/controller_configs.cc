@@ -22,6 +22,7 @@ std::string NameOf(const UpdateConfigCommand& command) {
 
 // The feature level that a command needs, and for which settings.
 std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
+  if (command.set.contains(kOldReadsPercentName)) return {kFeatureLevelOfOldReads, "of old reads"};
   if (command.set.contains(kUserPercentName) || command.set.contains(kProducersLimitName)) {
     return {kFeatureLevelOfBudgets, "of budgets"};
   }

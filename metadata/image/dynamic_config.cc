@@ -76,6 +76,10 @@ constexpr DynamicSetting kSettings[] = {
       "Free space to keep on the disk of a broker, in bytes. When less would be left, writes are "
       "rejected. 0: writes are rejected only when the disk is full."},
      true},
+    {{kOldReadsPercentName, kInt, "20", 1, 100, "", true,
+      "Part of the time in which a broker reads old records while producers write, in percent. A "
+      "higher value makes a replay faster, and the slowest writes slower. 100: no limit."},
+     true},
 };
 
 const DynamicSetting* FindSetting(std::string_view name) {

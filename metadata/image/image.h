@@ -176,6 +176,8 @@ inline constexpr int32_t kFeatureLevelOfForeignSchemas = 13;
 // From this level on, a queue's locks outlast a handover and a broken stream, brokers list their
 // workers, and a transaction's record says when it began.
 inline constexpr int32_t kFeatureLevelOfLastingLocks = 14;
+// From this level on, a file of the journal can be larger than 32 MiB.
+inline constexpr int32_t kFeatureLevelOfWideJournal = 14;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;

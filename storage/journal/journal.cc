@@ -12,7 +12,8 @@ namespace catamaran::storage {
 constexpr uint64_t kJournalGrowthSteps = 128;
 // A sync waits for all that the disk is writing. So segments go there in pieces of this size.
 constexpr uint64_t kJournalPieceBytes = 256 << 10;
-// With more, their syncs take so much of the disk that one sync of all is better.
+// For each `file_bytes` of room. With more, their syncs take so much of the disk that one sync of
+// all is better.
 constexpr size_t kJournalSourcesMax = 1'024;
 
 class Journal::GuardedFile final : public File {
@@ -58,8 +59,16 @@ absl::Status Journal::Rename(const std::string& from, const std::string& to) {
 }
 
 absl::Status Journal::SyncAll() {
-  ++syncs_of_all_;
-  return fs_.SyncAll();
+  const uint64_t number = ++syncs_of_all_;
+  CATAMARAN_RETURN_IF_ERROR(fs_.SyncAll());
+  MutexLock lock(&mu_);
+  last_good_sync_of_all_ = std::max(last_good_sync_of_all_, number);
+  return absl::OkStatus();
+}
+
+bool Journal::HasSyncedAllSince(uint64_t mark) const {
+  MutexLock lock(&mu_);
+  return last_good_sync_of_all_ > mark;
 }
 
 // ---- appending ----
@@ -87,13 +96,23 @@ absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
   return true;
 }
 
+// For the records of the current file. One more block is for the seal.
+uint64_t Journal::Room() const {
+  const uint64_t least = std::min(options_.file_bytes, kJournalFileBytesMax - kJournalBlockBytes);
+  if (!is_wide_) return least;
+  const uint64_t sources = std::max(halves_[0].sources.size(), halves_[1].sources.size());
+  return std::max(least, std::min({sources * options_.bytes_per_source, options_.wide_file_bytes,
+                                   kWideJournalFileBytesMax - kJournalBlockBytes}));
+}
+
 // The entries count from here on, since even a failed write can leave a whole record.
 Journal::Place Journal::Reserve(std::span<const JournalEntry> entries) {
   const uint64_t bytes = JournalRecordBytes(entries);
-  // One block is for the seal.
-  const uint64_t room = std::min(options_.file_bytes, kJournalFileBytesMax - kJournalBlockBytes);
-  if (bytes > room) return {};
   MutexLock lock(&mu_);
+  is_wide_ =
+      is_wide_ || std::any_of(entries.begin(), entries.end(), std::mem_fn(&JournalEntry::widens));
+  const uint64_t room = Room();
+  if (bytes > room) return {};
   halves_[current_].full |= halves_[current_].end + bytes > room;
   if (halves_[current_].full && halves_[1 - current_].full) return {};
   if (halves_[current_].full) current_ = 1 - current_;
@@ -102,7 +121,7 @@ Journal::Place Journal::Reserve(std::span<const JournalEntry> entries) {
   for (const JournalEntry& entry : entries) half.Note(entry);
   const uint64_t position = std::exchange(half.end, half.end + bytes);
   if (half.end <= half.size) return {&half, half.id, half.file, position, bytes};
-  half.size = std::min(half.end + options_.file_bytes / kJournalGrowthSteps, options_.file_bytes);
+  half.size = std::min(half.end + options_.file_bytes / kJournalGrowthSteps, room);
   return {&half, half.id, half.file, position, half.size - position};
 }
 
@@ -159,12 +178,12 @@ Journal::Step Journal::NextStep() const {
   const Half& filling = halves_[current_];
   const Half& former = halves_[1 - current_];
   if (!failure_.ok() || (!former.full && !filling.full)) return Step::kNone;
-  const bool is_late = filling.full || filling.end > options_.file_bytes / 8 * 7;
-  if (is_late || former.sources.empty() || former.sources.size() > kJournalSourcesMax) {
-    return Step::kSyncAll;
-  }
-  const uint64_t due_at =
-      options_.file_bytes / 4 * 3 * former.sources_synced / former.sources.size();
+  const uint64_t room = Room();
+  const bool is_late = filling.full || filling.end > room / 8 * 7;
+  const bool has_too_many = former.sources.size() * options_.file_bytes >
+                            kJournalSourcesMax * (room + kJournalBlockBytes);
+  if (is_late || former.sources.empty() || has_too_many) return Step::kSyncAll;
+  const uint64_t due_at = room / 4 * 3 * former.sources_synced / former.sources.size();
   return filling.end >= due_at ? Step::kSyncSource : Step::kNone;
 }
 
@@ -261,7 +280,7 @@ absl::Status Journal::RetireFull(bool keeps_files) {
     }
   }
   if (full.empty()) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(Latch(fs_.SyncAll()));
+  CATAMARAN_RETURN_IF_ERROR(Latch(SyncAll()));
   for (Half* half : full) CATAMARAN_RETURN_IF_ERROR(Retire(*half, keeps_files));
   return absl::OkStatus();
 }

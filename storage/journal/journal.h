@@ -23,6 +23,9 @@ namespace catamaran::storage {
 struct JournalOptions {
   uint64_t start = 0;                          // DirectoryIdentity::start_counter
   uint64_t file_bytes = kJournalFileBytesMax;  // at most that
+  // A retirement syncs each file that has entries. So with many of them, a file gets more room.
+  uint64_t bytes_per_source = 128 << 10;
+  uint64_t wide_file_bytes = kWideJournalFileBytesMax;  // at most that
   // For metrics. Thread-safe; can be empty.
   std::function<void(uint64_t bytes)> on_appended;
   std::function<void()> on_retired;
@@ -63,6 +66,8 @@ class Journal final : public FileSystem {
   }
   absl::Status SyncAll() override;
   bool SyncAllIsReliable() const override { return fs_.SyncAllIsReliable(); }
+  uint64_t Mark() const override { return syncs_of_all_; }
+  bool HasSyncedAllSince(uint64_t mark) const override;
   absl::StatusOr<FreeSpace> GetFreeSpace() override { return fs_.GetFreeSpace(); }
   absl::StatusOr<std::unique_ptr<DirectoryLock>> Lock(const std::string& path) override {
     return fs_.Lock(path);
@@ -111,6 +116,7 @@ class Journal final : public FileSystem {
   // What is due to retire a full file.
   enum class Step : uint8_t { kNone, kSyncSource, kSyncAll };
 
+  uint64_t Room() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Place Reserve(std::span<const JournalEntry> entries);
   absl::StatusOr<bool> CreateFile(Half& half);
   Step NextStep() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
@@ -129,12 +135,14 @@ class Journal final : public FileSystem {
 
   FileSystem& fs_;
   const JournalOptions options_;
-  std::atomic<uint64_t> syncs_of_all_{0};  // that others have asked for
+  std::atomic<uint64_t> syncs_of_all_{0};  // that have begun
   Mutex retiring_;                         // taken before mu_
   mutable Mutex mu_;                       // never held while the disk works
   Random random_ ABSL_GUARDED_BY(mu_);
   std::array<Half, 2> halves_ ABSL_GUARDED_BY(mu_);
   size_t current_ ABSL_GUARDED_BY(mu_) = 0;
+  bool is_wide_ ABSL_GUARDED_BY(mu_) = false;
+  uint64_t last_good_sync_of_all_ ABSL_GUARDED_BY(mu_) = 0;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 };
 

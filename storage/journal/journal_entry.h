@@ -15,6 +15,7 @@ struct JournalEntry {
   uint64_t position = 0;
   Buffer bytes;
   std::shared_ptr<File> file = nullptr;  // that has written them
+  bool widens = false;                   // LogConfig::widens_journal
 };
 
 // Of one log in one round. From about here on, a second write costs more than a file's sync.

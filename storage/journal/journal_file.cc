@@ -74,7 +74,7 @@ class JournalReplay {
 
   absl::Status ReplayFile(const std::string& name, uint64_t id) {
     CATAMARAN_ASSIGN_OR_RETURN(const std::string file,
-                               ReadWholeFile(fs_, name, kJournalFileBytesMax));
+                               ReadWholeFile(fs_, name, kWideJournalFileBytesMax));
     uint64_t expected = 0;
     for (uint64_t at = 0; at < file.size();) {
       const auto body = JournalRecordAt(std::string_view(file).substr(at), id);

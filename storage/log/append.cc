@@ -311,8 +311,11 @@ void PartitionLog::Impl::KeepForJournal(const Segment& segment, const Buffer& ba
     return;
   }
   PooledFile& file = segment.files->log;
-  unsynced.entries.push_back(
-      {{segment.files, &file.path()}, segment.bytes, batch, {segment.files, &file}});
+  unsynced.entries.push_back({{segment.files, &file.path()},
+                              segment.bytes,
+                              batch,
+                              {segment.files, &file},
+                              config.widens_journal});
 }
 
 // ---- the job ----

@@ -24,7 +24,8 @@ struct LogConfig {
   int64_t index_interval_bytes = 16 << 10;    // index.interval.bytes: one index entry per this much
   int64_t producer_expiry_ms = 86'400'000;    // the state of idle producers expires after this
   TimestampType timestamp_type = TimestampType::kCreateTime;
-  bool uses_journal = false;  // keeps small appends for SyncTarget::entries
+  bool uses_journal = false;    // keeps small appends for SyncTarget::entries
+  bool widens_journal = false;  // its files can grow with the number of logs
   // A damaged log opens with what it has, and remembers that its end was cut.
   bool opens_damaged = false;
   // With that: what might be a gap in an incomplete end becomes a hole, for other replicas to

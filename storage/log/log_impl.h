@@ -124,6 +124,7 @@ struct ReadJob::State {
   Offset from{0};
   Offset limit{0};
   size_t max_bytes = 0;
+  int64_t bytes_behind = 0;
   ReplacedBatches replaced;
   bool tries_strays = false;  // at damage: segments that the log doesn't know
   // If the read lists aborted transactions: those that the shard had in memory and that might

@@ -27,11 +27,12 @@ enum class DiskLine : uint8_t {
   kFirstWrite,
   kClose,
   kAwaited,
+  kHurried,  // by DiskScheduler::Hurry()
   kDeletion,
   kRoutine,
   kSweep
 };
-inline constexpr size_t kDiskLines = 7;
+inline constexpr size_t kDiskLines = 8;
 
 // One write, self-contained. Runs on any thread.
 class WriteJob {
@@ -98,6 +99,8 @@ class ReadJob {
   // True if the batches are in memory (tail cache). Run() then does no I/O and can be called on the
   // shard.
   bool in_memory() const;
+  // An estimate of the bytes from its offset to the log's end. 0 if it's in memory.
+  int64_t bytes_behind() const;
   // Checks each batch's header and binding. If one is wrong, returns kCorruptLog, and the caller
   // must pass that to ReportCorruption().
   absl::StatusOr<ReadResult> Run();

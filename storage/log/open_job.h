@@ -15,6 +15,7 @@ struct OpenJob {
   LogConfig config;
   TimestampMs now{0};
   Offset synced_before{0};
+  bool is_at_start = true;  // of the broker. Later, most logs are new, and have nothing to sync
   std::optional<absl::StatusOr<std::unique_ptr<PartitionLog>>> log = std::nullopt;  // the result
 
   // Blocking.

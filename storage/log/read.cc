@@ -268,6 +268,14 @@ std::vector<Offset> StrayCandidates(const SegmentFiles& own, Offset from) {
   return bases;
 }
 
+// The bytes of so many offsets, if they are like those of this segment.
+int64_t BytesOfOffsets(const Segment& segment, int64_t offsets) {
+  constexpr double kBytesMax = 1e18;
+  const double each = static_cast<double>(segment.bytes) /
+                      static_cast<double>(std::max<int64_t>(segment.end - segment.base, 1));
+  return static_cast<int64_t>(std::min(each * static_cast<double>(offsets), kBytesMax));
+}
+
 // Keeps those that begin below `end`, by first offset. A segment's index can repeat a transaction
 // that spans segments, with a later first offset.
 std::vector<AbortedTransaction> SortAborted(std::vector<AbortedTransaction> aborted, Offset end) {
@@ -391,6 +399,7 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   const Segment& segment = impl.state.segments[impl.SegmentOf(from)];
   state.Aim(impl.identity.partition, segment, impl.config.index_interval_bytes, from, limit,
             max_bytes);
+  state.bytes_behind = BytesOfOffsets(segment, impl.state.end - from);
   state.replaced = {impl.state.epochs, from, std::min(limit, segment.end)};
   // Their values might have been deleted since, and a hole's epochs aren't known.
   state.tries_strays = !impl.config.compact && !is_compacted() && holes().empty() &&
@@ -466,6 +475,7 @@ ReadJob::ReadJob(ReadJob&&) noexcept = default;
 ReadJob& ReadJob::operator=(ReadJob&&) noexcept = default;
 ReadJob::~ReadJob() = default;
 bool ReadJob::in_memory() const { return state_->in_memory; }
+int64_t ReadJob::bytes_behind() const { return state_->bytes_behind; }
 
 absl::StatusOr<ReadResult> ReadJob::Run() {
   State& state = *state_;

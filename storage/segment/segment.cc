@@ -127,15 +127,16 @@ absl::Status PooledFile::WriteAt(uint64_t position, std::span<const std::string_
 
 void PooledFile::NoteWritten(const std::shared_ptr<File>& by) {
   MutexLock lock(&mu_);
-  was_closed_ = was_closed_ || (unsynced_ && written_by_.lock() != by);
-  unsynced_ = true;
+  if (written_by_.lock() != by) closed_at_ = written_at_;
+  written_at_ = fs_.Mark();
   written_by_ = by;
 }
 
 bool PooledFile::TakeWasClosed(const std::shared_ptr<File>& now) {
   MutexLock lock(&mu_);
-  const bool was_closed = was_closed_ || (unsynced_ && written_by_.lock() != now);
-  unsynced_ = was_closed_ = false;
+  if (written_by_.lock() != now) closed_at_ = written_at_;
+  const bool was_closed = closed_at_.has_value() && !fs_.HasSyncedAllSince(*closed_at_);
+  written_at_ = closed_at_ = std::nullopt;
   return was_closed;
 }
 

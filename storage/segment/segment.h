@@ -106,9 +106,11 @@ class PooledFile : public File {
   CacheSlot slot_;
   Mutex mu_;
   std::shared_ptr<File> kept_ ABSL_GUARDED_BY(mu_);
-  std::weak_ptr<File> written_by_ ABSL_GUARDED_BY(mu_);  // the last one; only with `unsynced_`
-  bool unsynced_ ABSL_GUARDED_BY(mu_) = false;
-  bool was_closed_ ABSL_GUARDED_BY(mu_) = false;  // between two writes
+  // Marks of the file system after unsynced writes: the last one, and the last by an earlier
+  // handle.
+  std::optional<uint64_t> written_at_ ABSL_GUARDED_BY(mu_);
+  std::optional<uint64_t> closed_at_ ABSL_GUARDED_BY(mu_);
+  std::weak_ptr<File> written_by_ ABSL_GUARDED_BY(mu_);  // only with `written_at_`
 };
 
 // Shared by the log and its jobs. Thread-safe.

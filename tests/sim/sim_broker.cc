@@ -148,6 +148,8 @@ void SimBroker::MakeBroker() {
   Life& life = *life_;
   storage::JournalOptions journal{.start = life.directory->identity().start_counter};
   journal.file_bytes = plan_.journal_file_bytes;
+  journal.wide_file_bytes = journal.file_bytes * (plan_.seed % 2 == 0 ? 1 : 3);
+  journal.bytes_per_source = journal.file_bytes / 2;
   life.journal = std::make_unique<storage::Journal>(*life.files, random_.Fork(), journal);
   life.sync = SabotageSync(
       storage::MakeSyncService(plan_.sync_strategy, *life.journal, *life.disk->pool(), *life.pool),
@@ -228,6 +230,7 @@ broker::NodeOptions SimBroker::NodeOptions() const {
   options.replicas.replica_lag_max = plan_.replica_lag_max;
   options.replicas.free_bytes_min = plan_.free_bytes_min;
   options.replicas.scrub = {plan_.brokers > 1 ? kScrubBytesPerSecond : 0, kScrubRound};
+  if (plan_.seed % 4 == 3) options.replicas.old_reads.behind_bytes = 2 << 10;
   options.clocks.settle = 2 * kSimClockSettle;
   options.clocks.settle_after_gap = 3 * kSimClockSettle;
   options.clocks.round_interval = kClockRound;
@@ -341,6 +344,12 @@ void SimBroker::Die(Death death) {
   Say(death == Death::kPowerLoss ? "loses power" : "is killed");
   if (death == Death::kPowerLoss) ++power_cuts_;
   if (death == Death::kPowerLoss) network_->TakeDown(host_);
+  // Now and then, the power fails right after the journal was retired (J2).
+  if (death == Death::kPowerLoss && (plan_.seed + static_cast<uint64_t>(power_cuts_)) % 8 == 0 &&
+      plan_.sabotage == Sabotage::kNone && life_ != nullptr && life_->journal != nullptr &&
+      !disk_.crashed()) {
+    life_->journal->Clear().IgnoreError();
+  }
   // Tasks of the dead process must not reach the disk any more; its handles die with the restart.
   if (death == Death::kPowerLoss) disk_.Crash();
   if (death == Death::kPowerLoss) metadata_disk_.Crash();

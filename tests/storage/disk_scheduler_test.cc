@@ -139,14 +139,46 @@ TEST_F(DiskSchedulerTest, AHurriedJobPassesTheRoutineAndRunsOnce) {
   EXPECT_EQ(Ended(DiskLine::kRoutine), 50);
 }
 
-TEST_F(DiskSchedulerTest, ATruncationPassesHurriedJobs) {
+TEST_F(DiskSchedulerTest, TruncationsAndHurriedJobsDontWaitForEachOther) {
   Checkpoint(5, &shard_);
   for (uint64_t i = 0; i < 4; ++i) scheduler_->Hurry(last_ticket_ - i);
-  Truncate();
+  for (int i = 0; i < 4; ++i) Truncate();
+  for (int turn = 1; turn <= 3; ++turn) {
+    pool_.Run(1);
+    pool_.Run(1);
+    EXPECT_EQ(Ended(DiskLine::kAwaited), turn);
+    EXPECT_EQ(Ended(DiskLine::kRoutine), turn);
+  }
+  EXPECT_EQ(pool_.RunAll(), 3);
+}
+
+TEST_F(DiskSchedulerTest, AHurriedSweepPassesTheOthers) {
+  std::vector<int> swept;
+  for (int i = 0; i < 20; ++i) {
+    last_ticket_ = scheduler_->Submit(
+        DiskScheduler::Sweep(), [&swept, i] { swept.push_back(i); }, &shard_, [] {});
+  }
+  scheduler_->Hurry(last_ticket_);
   pool_.Run(1);
-  pool_.Run(1);
-  EXPECT_EQ(Ended(DiskLine::kAwaited), 1);
-  EXPECT_EQ(pool_.RunAll(), 4);
+  EXPECT_EQ(swept, std::vector<int>{19});
+  EXPECT_EQ(pool_.RunAll(), 19);
+}
+
+TEST_F(DiskSchedulerTest, NewLogsOpenInSmallBatchesWithoutASyncOfAll) {
+  std::list<OpenJob> jobs;
+  int opened = 0;
+  for (int i = 0; i < 400; ++i) {
+    OpenJob* job = &jobs.emplace_back(OpenJob{&disk_, {absl::StrCat("new-", i), {}}, {}});
+    job->is_at_start = false;
+    scheduler_->Submit(
+        job, [job] { job->Run(); }, &shard_, [job, &opened] { opened += job->log->ok(); });
+  }
+  disk_.FailNext(sim::SimDiskOperation::kSyncAll);
+  ASSERT_EQ(pool_.held.size(), 4u);
+  for (int i = 0; i < 5; ++i) pool_.Run(0);
+  EXPECT_EQ(opened, 4 + 8);
+  pool_.RunAll();
+  EXPECT_EQ(opened, 400);
 }
 
 TEST_F(DiskSchedulerTest, MoreThreadsServeAllButTheRoutine) {
@@ -160,32 +192,34 @@ TEST_F(DiskSchedulerTest, MoreThreadsServeAllButTheRoutine) {
 
 TEST_F(DiskSchedulerTest, NoLineWaitsForAnother) {
   Delete(50);
-  Checkpoint(50, &shard_);
+  Checkpoint(70, &shard_);
   Truncate();
   ASSERT_EQ(pool_.held.size(), 3u);
   pool_.Run(2);
   EXPECT_EQ(Ended(DiskLine::kAwaited), 1);
   EXPECT_EQ(pool_.RunAll(), 4);
-  EXPECT_EQ(ended_.size(), 101u);
+  EXPECT_EQ(ended_.size(), 121u);
 }
 
 TEST_F(DiskSchedulerTest, AFewLogsDontSyncTheWholeFileSystem) {
-  Checkpoint(1 + static_cast<int>(kAdaptiveLogsMax), &shard_);
+  Delete(1 + static_cast<int>(kAdaptiveLogsMax));
+  Checkpoint(1 + 64, &shard_);
   disk_.FailNext(sim::SimDiskOperation::kSyncAll);
   pool_.RunAll();
-  EXPECT_EQ(Ended(DiskLine::kRoutine), 1 + static_cast<int>(kAdaptiveLogsMax));
+  EXPECT_EQ(Ended(DiskLine::kRoutine), 1 + 64);
+  EXPECT_EQ(Ended(DiskLine::kDeletion), 1 + static_cast<int>(kAdaptiveLogsMax));
 }
 
 TEST_F(DiskSchedulerTest, TheStrategyFdatasyncNeverSyncsTheWholeFileSystem) {
   Use(SyncStrategy::kFdatasync);
-  Checkpoint(50, &shard_);
+  Checkpoint(70, &shard_);
   disk_.FailNext(sim::SimDiskOperation::kSyncAll);
   pool_.RunAll();
-  EXPECT_EQ(Ended(DiskLine::kRoutine), 50);
+  EXPECT_EQ(Ended(DiskLine::kRoutine), 70);
 }
 
 TEST_F(DiskSchedulerTest, AJobThatCantShareKeepsItsTurn) {
-  Checkpoint(20, &shard_);
+  Checkpoint(70, &shard_);
   LogConfig small;
   small.segment_bytes = 1;
   LogHarness sealed(disk_, small, "sealed-3");
@@ -194,13 +228,13 @@ TEST_F(DiskSchedulerTest, AJobThatCantShareKeepsItsTurn) {
   MaintenanceJob job = *sealed.log().TakeMaintenance(kNow, sealed.log().end());
   ASSERT_FALSE(job.can_share_syncs());
   Submit(sealed.log(), std::move(job), &shard_);
-  Checkpoint(20, &shard_);
+  Checkpoint(70, &shard_);
   pool_.Run(0);
   pool_.Run(0);
-  EXPECT_EQ(Ended(DiskLine::kRoutine), 40);
-  Checkpoint(20, &shard_);
+  EXPECT_EQ(Ended(DiskLine::kRoutine), 140);
+  Checkpoint(70, &shard_);
   pool_.Run(0);
-  EXPECT_EQ(Ended(DiskLine::kRoutine), 41);
+  EXPECT_EQ(Ended(DiskLine::kRoutine), 141);
   EXPECT_EQ(pool_.RunAll(), 1);
 }
 

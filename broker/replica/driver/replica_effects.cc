@@ -10,6 +10,8 @@
 namespace catamaran::broker {
 namespace {
 
+// Of a log while an old read of it waits. It's half of a usual read, so the reader gains ground.
+constexpr int64_t kGrowthPerOldReadMax = 512 << 10;
 // Minimum size that a running read counts for, since it always returns a whole batch.
 constexpr int64_t kReadCreditMin = 1 << 20;
 // A write on the shard's own thread is counted as slow from here on.
@@ -154,7 +156,18 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
       self->Warn(absl::StrCat("a write to ", replica->core.identity().directory,
                               " failed: ", std::string(running->job.status().message())));
     }
-    replica->core.OnWriteDone(std::move(running->job), self->Now());
+    const Times now = self->Now();
+    const auto bytes = static_cast<int64_t>(running->job.bytes());
+    // A reader's own commits must not slow it down.
+    if (!replica->is_internal) self->old_reads_->OnWrite(now.mono, bytes);
+    if (MonotonicTime& turn = replica->old_turn; turn != kNever && turn > now.mono) {
+      turn = turn - kOldReadWaitMax * bytes / kGrowthPerOldReadMax;
+      if (turn <= now.mono) {
+        self->HurryOldReads(replica);
+        turn = now.mono;  // for a read that was cancelled
+      }
+    }
+    replica->core.OnWriteDone(std::move(running->job), now);
     self->Drain(replica);
   };
   if (running->job.is_quick()) {
@@ -185,16 +198,42 @@ void ReplicaShard::StartSync(const ReplicaRef& replica, storage::SyncTarget targ
       });
 }
 
+// Groups and transactions wait while their coordinator reads its log.
+bool ReplicaShard::IsOld(const Replica& replica, const storage::ReadJob& job) const {
+  return !replica.is_internal && old_reads_->IsOld(job.bytes_behind());
+}
+
 void ReplicaShard::StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read) {
-  waiting_reads_.push_back({replica, std::move(read)});
+  const MonotonicTime now = seams_.clock->Now();
+  MonotonicTime from = now;
+  // A queue's deliveries wait for its looks at single batches.
+  if (IsOld(*replica, read.job) && read.command.bytes_max > 1) {
+    replica->old_turn = std::min(replica->old_turn, old_reads_->NextTurn(now));
+    from = std::max(replica->old_turn, now);
+  }
+  if (from > now) seams_.counters->Add(Counter::kFetchDelayed);
+  const auto place = std::partition_point(waiting_reads_.begin(), waiting_reads_.end(),
+                                          [from](const auto& each) { return each.from <= from; });
+  waiting_reads_.insert(place, {replica, std::move(read), from});
   StartWaitingReads();
 }
 
-// In the order of arrival. Another thread might free a buffer without a notification, so the timer
-// checks again as long as reads are waiting.
+// A new follower begins to copy only when its reads have ended, and acknowledgments wait for that.
+void ReplicaShard::HurryOldReads(const ReplicaRef& replica) {
+  replica->old_turn = kNever;
+  const auto others = std::stable_partition(
+      waiting_reads_.begin(), waiting_reads_.end(),
+      [&replica](const WaitingRead& read) { return read.replica == replica; });
+  for (auto it = waiting_reads_.begin(); it != others; ++it) it->from = MonotonicTime();
+  StartWaitingReads();
+}
+
+// Another thread might free a buffer without a notification, so the timer checks again as long as
+// reads are waiting.
 void ReplicaShard::StartWaitingReads() {
   while (!waiting_reads_.empty()) {
     WaitingRead& next = waiting_reads_.front();
+    if (next.from > seams_.clock->Now()) return ArmTimer(next.from);
     const int64_t bytes =
         std::max(static_cast<int64_t>(next.read.command.bytes_max), kReadCreditMin);
     if (!read_window_.Fits(bytes)) {
@@ -203,6 +242,8 @@ void ReplicaShard::StartWaitingReads() {
     }
     WaitingRead read = std::move(next);
     waiting_reads_.pop_front();
+    MonotonicTime& turn = read.replica->old_turn;
+    if (turn <= read.from && IsOld(*read.replica, read.read.job)) turn = kNever;
     SubmitRead(read.replica, std::move(read.read), read_window_.Take(bytes));
   }
 }
@@ -255,6 +296,10 @@ void ReplicaShard::SubmitRead(const ReplicaRef& replica, ReplicaCore::Output::Re
       executor_,
       [self = shared_from_this(), replica, running]() {
         self->seams_.counters->Observe(Histogram::kFetchDisk, running->took);
+        if (running->result.ok() && self->IsOld(*replica, running->read.job)) {
+          self->old_reads_->OnRead(self->seams_.clock->Now(), running->took,
+                                   static_cast<int64_t>(running->result->bytes));
+        }
         running->credit = nullptr;
         if (running->result.ok()) self->read_window_.Hold(&*running->result);
         if (!running->result.ok()) {

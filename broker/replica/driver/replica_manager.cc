@@ -62,7 +62,8 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
       options_(options),
       space_(std::make_shared<SpaceBudget>(options.free_bytes_min)),
       losses_(std::make_shared<Losses>()),
-      marks_(std::make_shared<storage::CommittedMarks>()) {
+      marks_(std::make_shared<storage::CommittedMarks>()),
+      old_reads_(std::make_shared<OldReadPace>(options.old_reads)) {
   CATAMARAN_CHECK(!shards.empty(), "a node needs a shard");
   const auto count = static_cast<uint32_t>(shards.size());
   ScrubPace scrub = options.scrub;
@@ -73,7 +74,8 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
   for (uint32_t i = 0; i < count; ++i) {
     shards_.push_back(std::make_shared<ReplicaShard>(
         shards[i], seams_, catalog, ShardSlot{i, count}, space_, losses_, marks_, disk, throttle,
-        options.read_bytes_max / static_cast<int64_t>(count), options.replica_lag_max, scrub));
+        old_reads_, options.read_bytes_max / static_cast<int64_t>(count), options.replica_lag_max,
+        scrub));
   }
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "broker/replica/driver/node_seams.h"
+#include "broker/replica/driver/old_read_pace.h"
 #include "broker/replica/driver/space_budget.h"
 #include "broker/replica/driver/space_forecast.h"
 #include "broker/replica/driver/topic_catalog.h"
@@ -36,6 +37,7 @@ struct ReplicaManagerOptions {
   Duration replica_lag_max = std::chrono::seconds(10);
   int io_threads = 2;  // threads.io
   ScrubPace scrub;     // for all shards together
+  OldReadOptions old_reads;
 };
 
 // Thread-safe.
@@ -87,6 +89,7 @@ class ReplicaManager {
   bool TakeMaintenanceRefused() { return space_->TakeMaintenanceRefused(); }
   // See ReplicaManagerOptions::free_bytes_min. Takes effect within `free_space_interval`.
   void SetFreeBytesMin(uint64_t bytes) { space_->SetReserve(bytes); }
+  void SetOldReadsPercent(int64_t percent) { old_reads_->SetPercent(percent); }
   // Measured within the last `free_space_interval`; zeros before Start().
   FreeSpace free_space() const { return space_->space(); }
   // The time until produce requests will be rejected for that reason, at the current rate. nullopt:
@@ -110,6 +113,7 @@ class ReplicaManager {
   const std::shared_ptr<SpaceBudget> space_;
   const std::shared_ptr<Losses> losses_;
   const std::shared_ptr<storage::CommittedMarks> marks_;
+  const std::shared_ptr<OldReadPace> old_reads_;
   const std::shared_ptr<SpaceForecast> forecast_ = std::make_shared<SpaceForecast>();
   std::vector<std::shared_ptr<ReplicaShard>> shards_;
   std::shared_ptr<SpaceWatch> space_watch_;

@@ -37,7 +37,8 @@ ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
                            std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
                            std::shared_ptr<storage::CommittedMarks> marks,
                            std::shared_ptr<storage::DiskScheduler> disk,
-                           std::shared_ptr<CopyThrottle> throttle, int64_t read_bytes_max,
+                           std::shared_ptr<CopyThrottle> throttle,
+                           std::shared_ptr<OldReadPace> old_reads, int64_t read_bytes_max,
                            Duration replica_lag_max, ScrubPace scrub)
     : executor_(executor),
       seams_(std::move(seams)),
@@ -48,6 +49,7 @@ ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
       marks_(std::move(marks)),
       disk_(std::move(disk)),
       throttle_(std::move(throttle)),
+      old_reads_(std::move(old_reads)),
       replica_lag_max_(replica_lag_max),
       scrub_(scrub),
       read_window_(read_bytes_max) {}
@@ -229,6 +231,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
       catalog_->self(), storage::LogIdentity{PartitionName(topic.topic->name, partition), id},
       ConfigOf(topic, state), kSessionsPerCore * ++cores_made_);
   replica->key = ShardKey(topic.topic->name, partition);
+  replica->is_internal = topic.topic->internal;
   bool inserted = replicas_.emplace(id, replica).second;
   CATAMARAN_CHECK(inserted, replica->core.identity().directory);
   by_directory_[replica->core.identity().directory] = replica;
@@ -252,6 +255,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   config.log.keeps_behind_gaps = !topic.topic->was_async && state.replicas.size() > 1;
   config.log.uses_journal =
       config.sync && image->feature_level() >= metadata::kFeatureLevelOfJournal;
+  config.log.widens_journal = image->feature_level() >= metadata::kFeatureLevelOfWideJournal;
   config.followers_serve_readers =
       std::any_of(state.replicas.begin(), state.replicas.end(), [&image](BrokerId id) {
         const auto broker = image->brokers().find(id);
@@ -379,6 +383,7 @@ void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
       Update(replica, topic);
       CloseReplica(replica, /*remove=*/true, catalog_->CheckLeader(topic, index));
     } else if (it != replicas_.end()) {
+      HurryOldReads(it->second);
       Update(it->second, topic);
     } else if (slot_.Owns(ShardKey(now.name, index))) {
       MaybeOpen(topic, index);

@@ -23,6 +23,7 @@
 #include "broker/replica/driver/losses.h"
 #include "broker/replica/driver/maintenance_rounds.h"
 #include "broker/replica/driver/node_seams.h"
+#include "broker/replica/driver/old_read_pace.h"
 #include "broker/replica/driver/read_window.h"
 #include "broker/replica/driver/space_budget.h"
 #include "broker/replica/driver/topic_catalog.h"
@@ -55,7 +56,8 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
                ShardSlot slot, std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
                std::shared_ptr<storage::CommittedMarks> marks,
                std::shared_ptr<storage::DiskScheduler> disk, std::shared_ptr<CopyThrottle> throttle,
-               int64_t read_bytes_max, Duration replica_lag_max, ScrubPace scrub);
+               std::shared_ptr<OldReadPace> old_reads, int64_t read_bytes_max,
+               Duration replica_lag_max, ScrubPace scrub);
 
   // Any thread.
   void Produce(TopicPartitionId partition, ProduceCommand command);
@@ -101,16 +103,18 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
             uint64_t first_session)
         : core(self, std::move(identity), config, first_session) {}
     ReplicaCore core;
-    std::optional<size_t> turn;      // in maintenance_; none once it is closing
-    uint32_t key = 0;                // ShardKey()
-    MonotonicTime wake_at = kNever;  // its key in deadlines_; kNever: it isn't there
-    Deadlines::iterator deadline;    // its entry there
-    bool opening_at_start = false;   // counted in opening_at_start_
-    bool discard_local_log = false;  // its directory is damaged and is deleted first
-    bool sets_aside = false;         // instead of deleting it
-    bool given_up = false;           // a new replica replaces it and copies everything again
-    bool awaits_report = false;      // it's in reporting_
-    bool awaits_mark = false;        // it's in marking_
+    std::optional<size_t> turn;       // in maintenance_; none once it is closing
+    uint32_t key = 0;                 // ShardKey()
+    bool is_internal = false;         // its topic is
+    MonotonicTime old_turn = kNever;  // of its old reads; it stays if they are cancelled
+    MonotonicTime wake_at = kNever;   // its key in deadlines_; kNever: it isn't there
+    Deadlines::iterator deadline;     // its entry there
+    bool opening_at_start = false;    // counted in opening_at_start_
+    bool discard_local_log = false;   // its directory is damaged and is deleted first
+    bool sets_aside = false;          // instead of deleting it
+    bool given_up = false;            // a new replica replaces it and copies everything again
+    bool awaits_report = false;       // it's in reporting_
+    bool awaits_mark = false;         // it's in marking_
     std::pair<Offset, Offset> marked{0, 0};  // core.committed_offsets() when it was last there
     std::optional<storage::DiskScheduler::Ticket> job;  // until it has ended or was hurried
     // The replica's current part of the gauges.
@@ -161,8 +165,10 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void StartMaintenance(const ReplicaRef& replica, storage::MaintenanceJob job);
   void MaybeHurry(Replica& replica);
   void OnMaintenanceDone(const ReplicaRef& replica, storage::MaintenanceJob job);
+  bool IsOld(const Replica& replica, const storage::ReadJob& job) const;
   void StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read);
   void StartWaitingReads();
+  void HurryOldReads(const ReplicaRef& replica);
   void CancelWaitingReads(const ReplicaRef& replica, uint64_t token);
   void RefuseWaitingReads(const ReplicaRef& replica, const absl::Status& reason);
   void SubmitRead(const ReplicaRef& replica, ReplicaCore::Output::Read read,
@@ -207,6 +213,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // Its waiting tasks must not own this shard.
   const std::shared_ptr<storage::DiskScheduler> disk_;
   const std::shared_ptr<CopyThrottle> throttle_;
+  const std::shared_ptr<OldReadPace> old_reads_;
   const Duration replica_lag_max_;
   const ScrubPace scrub_;
 
@@ -222,11 +229,13 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   struct Closing {
     ReplicaRef owner;
     ReplicaRef next;  // can be null
+    std::optional<storage::DiskScheduler::Ticket> sweep = std::nullopt;
   };
   std::map<std::string, Closing> closing_;
   struct WaitingRead {
     ReplicaRef replica;
     ReplicaCore::Output::Read read;
+    MonotonicTime from;  // it doesn't begin earlier
   };
   // Topics as of the last delta that was applied here.
   std::map<TopicId, metadata::TopicRef> applied_;
@@ -242,7 +251,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   bool marks_failed_ = false;  // the next job writes all of them
   MonotonicTime save_marks_again_;
   ReadWindow read_window_;
-  std::deque<WaitingRead> waiting_reads_;  // for space in the window
+  std::deque<WaitingRead> waiting_reads_;  // for their time, and space in the window; by `from`
   Deadlines deadlines_;
   MonotonicTime timer_at_ = kNever;
   TimerId timer_ = kNoTimer;

@@ -87,7 +87,7 @@ void ReplicaShard::Sweep(const std::string& directory, const metadata::ImageRef&
   if (!closing_.try_emplace(directory, Closing{nullptr, nullptr}).second) return;
   auto removed = std::make_shared<std::optional<absl::Status>>();
   auto is_stray = std::make_shared<bool>(false);
-  disk_->Submit(
+  closing_[directory].sweep = disk_->Submit(
       storage::DiskScheduler::Sweep(),
       [removed, is_stray, directory, image, fs = seams_.fs, self = catalog_->self()] {
         const auto held = storage::ReadLogDirectoryIdentity(*fs, directory);

@@ -44,6 +44,7 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   if (auto it = closing_.find(identity.directory); it != closing_.end()) {
     CATAMARAN_CHECK(it->second.next == nullptr, identity.directory);
     it->second.next = replica;
+    if (it->second.sweep.has_value()) disk_->Hurry(*it->second.sweep);
     return;
   }
   // The rebuild was allowed while another broker was the leader. Since then, this log might have
@@ -51,9 +52,9 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   replica->discard_local_log = replica->discard_local_log && replica->core.is_dispensable();
   const Times now = Now();
   const metadata::ImageRef image = catalog_->service()->image();
-  auto job = std::make_shared<storage::OpenJob>(
-      storage::OpenJob{seams_.fs, identity, replica->core.config().log, now.wall,
-                       SyncedBefore(replica->core, catalog_->self(), *image)});
+  auto job = std::make_shared<storage::OpenJob>(storage::OpenJob{
+      seams_.fs, identity, replica->core.config().log, now.wall,
+      SyncedBefore(replica->core, catalog_->self(), *image), replica->opening_at_start});
   auto run = [job, discards = replica->discard_local_log, sets_aside = replica->sets_aside, image,
               self = catalog_->self()]() {
     const std::string& directory = job->identity.directory;
@@ -70,7 +71,7 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   auto done = [weak = weak_from_this(), replica, job, now]() {
     if (auto self = weak.lock()) self->OnOpened(replica, std::move(*job), now);
   };
-  if (replica->opening_at_start) {
+  if (!replica->discard_local_log) {  // removing a large log would hold up its batch
     disk_->Submit(job.get(), std::move(run), executor_, std::move(done));
   } else {
     seams_.pool->Submit(IoLane::kRead, std::move(run), executor_, std::move(done));

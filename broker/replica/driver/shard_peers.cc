@@ -93,10 +93,8 @@ struct ReplicaShard::PeerMessageHandler {
 
   void operator()(const FollowRequest& request) const {
     if (!core().leading()) shard.Refresh(replica);
-    const auto topic = shard.catalog_->FindById(core().identity().partition.topic);
-    const bool is_internal = topic.ok() && (*topic)->topic->internal;
     core().OnFollow(from.broker, from.epoch, request,
-                    is_internal ? from.internal_budget : from.budget, now);
+                    replica->is_internal ? from.internal_budget : from.budget, now);
   }
   void operator()(const FollowAnswer& answer) const {
     core().OnFollowAnswer(from.broker, answer, now);
@@ -177,6 +175,7 @@ void ReplicaShard::OnPeerReady(PeerOrigin leader) {
 }
 
 void ReplicaShard::OnPeerLost(PeerOrigin peer) {
+  if (!peer.is_follower) catalog_->NoteLostLeader(peer.broker, seams_.clock->Now());
   executor_->Post([self = shared_from_this(), peer] {
     for (const auto& [id, replica] : self->replicas_) {
       if (!peer.lane.Owns(replica->key)) continue;

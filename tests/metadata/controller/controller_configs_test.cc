@@ -215,5 +215,14 @@ TEST_F(ControllerConfigsTest, BrokersOfAnOlderVersionNeverSeeTheirRecords) {
   EXPECT_TRUE(old.Run(command).ok());
 }
 
+TEST_F(ControllerConfigsTest, ThePaceOfOldReadsWaitsForItsFeatureLevel) {
+  Machine old;
+  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfOldReads - 1}).ok());
+  const UpdateConfigCommand command{kNoBroker, {{kOldReadsPercentName, "50"}}, {}, {}};
+  EXPECT_EQ(ReasonIn(old.Run(command)), Reason::kUnsupportedVersion);
+  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{}).ok());
+  EXPECT_TRUE(old.Run(command).ok());
+}
+
 }  // namespace
 }  // namespace catamaran::metadata

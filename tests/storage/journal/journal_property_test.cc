@@ -54,6 +54,7 @@ class JournalTrial {
     disk_.SetCrashAfter(0);
     logs_.emplace(disk_, kJournalBlockBytes << random_.Between(1, 6), random_.Next());
     logs_->config.segment_bytes = 50'000;
+    logs_->config.widens_journal = random_.OneIn(2);
     for (auto& [name, expected] : expected_) {
       if (expected.is_deleted) {
         ASSERT_TRUE(RemoveLogDirectory(logs_->journal(), name).ok());
@@ -88,7 +89,8 @@ class JournalTrial {
     LogHarness& log = (*logs_)[name];
     const uint64_t choice = random_.Below(100);
     if (choice < 55) return Append(log, expected);
-    if (choice < 82) return Sync();
+    if (choice < 80) return Sync();
+    if (choice < 82) return DropCaches();  // closes the files
     if (choice < 88) return logs_->background.Run();
     if (choice < 91) {
       expected.is_unknown = !log.Maintain().ok();

@@ -185,6 +185,61 @@ TEST_F(JournalTest, ClosedFilesDontEachSyncAll) {
   ExpectEverywhere(kRecordsPerFile);
 }
 
+TEST_F(JournalTest, OneSyncOfAllCoversEveryFileThatWasClosedBefore) {
+  const auto sync_each = [this] {
+    for (const std::string& name : names_) {
+      ASSERT_TRUE((*logs_)[name].Append(BatchSpec{.value_bytes = kJournaledBytesPerLogMax}).ok());
+      ASSERT_TRUE(logs_->Sync({name}).ok());
+    }
+  };
+  for (int round = 1; round <= 2; ++round) {
+    WriteRounds(1);
+    DropCaches();
+    sync_each();
+    EXPECT_EQ(files_.syncs_of_all, round);
+  }
+}
+
+TEST_F(JournalTest, AFileGrowsWithItsLogsUpToTheBoundAndIsRetiredLogByLog) {
+  logs_->config.widens_journal = true;
+  for (const std::string& name : names_) (*logs_)[name].log().SetConfig(logs_->config);
+  WriteRounds(2 * kRecordsPerFile);
+  ASSERT_EQ(JournalFiles().size(), 1u);
+  const std::string first = JournalFiles().at(0);
+  for (int i = 0; i < 6; ++i) {
+    EXPECT_TRUE(i > 4 || disk_.Stat(first).ok());
+    WriteRounds(1);
+    EXPECT_EQ(JournalFiles().size(), 2u);
+    logs_->background.Run();
+  }
+  EXPECT_FALSE(disk_.Stat(first).ok());
+  EXPECT_EQ(files_.syncs_of_all, 0);
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(2 * kRecordsPerFile + 6);
+}
+
+TEST_F(JournalTest, AFileBeyondTheFormerBoundIsReplayed) {
+  WriteRounds(1);
+  const auto file = disk_.Open(JournalFiles().at(0), OpenMode::kReadWrite);
+  ASSERT_TRUE((*file)->WriteAt(kJournalFileBytesMax, "x").ok() && (*file)->SyncData().ok());
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(1);
+}
+
+TEST_F(JournalTest, ARoundOfManyLogsSyncsItsFewLargeOnesOneByOne) {
+  logs_.emplace(files_, kJournalFileBytesMax);
+  names_.clear();
+  for (size_t i = 0; i < 256; ++i) {
+    LogHarness& log = (*logs_)[names_.emplace_back(absl::StrCat("t", i, "-3"))];
+    const size_t bytes = i < 4 ? kJournaledBytesPerLogMax : 600;
+    ASSERT_TRUE(log.Open().ok() && log.Append(BatchSpec{.value_bytes = bytes}).ok());
+  }
+  ASSERT_TRUE(logs_->Sync(names_).ok());
+  EXPECT_EQ(JournalFiles().size(), 1u);
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(1);
+}
+
 TEST(JournalPiecesTest, ASegmentIsWrittenBackWheneverItCompletesAPiece) {
   sim::SimFileSystem disk(1);
   JournaledLogs logs(disk, kJournalFileBytesMax);

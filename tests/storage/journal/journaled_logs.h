@@ -37,7 +37,10 @@ class JournaledLogs {
  public:
   JournaledLogs(FileSystem& disk, uint64_t file_bytes, uint64_t seed = 1)
       : files_(LatchSyncFailures(&disk)),
-        journal_(*files_, Random(seed), {.file_bytes = file_bytes}),
+        journal_(*files_, Random(seed),
+                 {.file_bytes = file_bytes,
+                  .bytes_per_source = file_bytes / 2,
+                  .wide_file_bytes = 2 * file_bytes}),
         service_(MakeSyncService(SyncStrategy::kAdaptive, journal_, rounds_, background)) {
     config.uses_journal = true;
   }
