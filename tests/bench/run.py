@@ -91,11 +91,11 @@ class Program:
 
 BENCHMARKS: dict[str, Script | Program] = {
     "cost": Script("processor time, latency and memory of writes, reads and idle brokers"),
-    "kafka": Script("throughput and latency beside Apache Kafka, with Kafka's Java producer for both"),
     "compare": Script("throughput and latency beside Apache Kafka, NATS JetStream and the machine's floor"),
     "transactions": Script("transactions beside Apache Kafka's, and beside plain writes"),
     "queues": Script("queues beside Apache Kafka's share groups, and what idle queues cost"),
     "shapes": Script("up to 3,000 partitions, 1,000 producers or 50 readers, and a reader of old data"),
+    "stalls": Script("the slowest write while a topic of 3,000 partitions is created, moved or deleted"),
     "scale": Script("100,000 partitions: creation, writes, failover, restarts, memory and /metrics"),
     "schemas": Script("the check of records against schemas, and a registry with 50,000 schemas"),
     "libraries": Script("the client libraries beside Kafka's clients: speed, and pauses in a failover", True),

@@ -56,22 +56,6 @@ class TableTest(unittest.TestCase):
                          ["| a | 1,500 | 3,000 | 0.50 |", "| b | 12.0 |  |  |", "| c | 1.00 | 0.00 |  |",
                           "| d |  | 2.00 |  |"])
 
-    def test_a_cell_has_the_median_and_the_spread_of_its_runs(self) -> None:
-        write, latency = ("write", "fsync", 1024), ("latency", "fsync", 1024)
-        runs = {write: [{"rate": rate, "brokers": 10.26} for rate in (86_349, 120_000, 80_000)],
-                latency: [{"50": 3500, "99": 185_000}]}
-        self.assertEqual(printed("kafka", "print_table", [write, latency], {"catamaran": runs})[2:], [
-            "| fsync | 1,024 B | Catamaran | 86,300 (80,000 to 120,000) | 10.3 (10.3 to 10.3) | 3.5 | 185 |"])
-
-    def test_only_what_was_measured_has_columns(self) -> None:
-        row = ("latency", "page-cache", 100)
-        results = {"kafka": {row: [{"50": 5500, "99": 41_000}]}, "catamaran": {row: [{"50": 1000, "99": 4900}]}}
-        self.assertEqual(printed("kafka", "print_table", [row], results), [
-            "| durability | record | system | median latency, ms | 99th percentile, ms |",
-            "| --- | --- | --- | --- | --- |",
-            "| page cache | 100 B | Catamaran | 1 | 4.9 |",
-            "| page cache | 100 B | Kafka | 5.5 | 41 |"])
-
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,4 +1,4 @@
-// The client of measure.py: one run on an existing topic of a cluster that speaks Kafka's protocol. It prints a line of JSON.
+// The client of ../common/runs.py: one run on an existing topic of a cluster that speaks Kafka's protocol. It prints a line of JSON.
 // The module in ../libraries/go pins its dependencies.
 package main
 
@@ -48,6 +48,7 @@ var (
 	bytesMax   = flag.Int64("bytes-max", 1<<30, "ends the run early. The warm-up gets a quarter of it at most")
 	prepare    = flag.Bool("prepare", false, "only write a record to each partition")
 	reread     = flag.Bool("reread", false, "only read the topic again and again, until standard input ends")
+	untilInput = flag.Bool("until-input-ends", false, "print an empty line when the measurement begins, and end it with standard input")
 )
 
 // latencies has those of the records that were due during the measurement.
@@ -183,7 +184,12 @@ func measure() map[string]float64 {
 
 	start, usedBefore, recordsBefore := time.Now(), brokerSeconds(), r.acknowledged.Load()
 	r.measuredFrom.Store(start.UnixNano())
-	r.last(*length, *bytesMax)
+	if *untilInput {
+		fmt.Println()
+		must(io.Copy(io.Discard, os.Stdin))
+	} else {
+		r.last(*length, *bytesMax)
+	}
 	seconds, used, records := time.Since(start).Seconds(), brokerSeconds()-usedBefore, r.acknowledged.Load()-recordsBefore
 
 	// The slowest records are those that are still on their way.
@@ -194,7 +200,8 @@ func measure() map[string]float64 {
 		log.Fatalf("No record was acknowledged in %.1f s. Use a longer run or warm-up.", seconds)
 	}
 	return map[string]float64{"seconds": seconds, "rate": float64(records) / seconds, "brokers_us": used * 1e6 / float64(records),
-		"ack_ms": r.written.quantile(0.5), "ack_p99_ms": r.written.quantile(0.99), "end_to_end_ms": r.arrived.quantile(0.5)}
+		"ack_ms": r.written.quantile(0.5), "ack_p99_ms": r.written.quantile(0.99), "ack_max_ms": r.written.quantile(1),
+		"end_to_end_ms": r.arrived.quantile(0.5)}
 }
 
 // readAgainAndAgain prints an empty line when it has its first records.

@@ -21,7 +21,6 @@ import collections
 import contextlib
 import itertools
 import os
-import pathlib
 import shutil
 import statistics
 from collections.abc import Mapping
@@ -164,7 +163,7 @@ class Benchmark:
 
 def measure(options: argparse.Namespace) -> None:
     machine.need_space(options.data, FREE_BYTES_MIN)
-    loads.build_go(runs.PROGRAM, pathlib.Path(__file__).with_name("load.go"))
+    runs.build_client()
     if options.kafka:
         systems.fetch_kafka()
     benchmark = Benchmark(options)

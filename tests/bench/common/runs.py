@@ -1,4 +1,4 @@
-"""The shapes of load, their topics, and single runs with load.go."""
+"""The shapes of load, their topics, and single runs with shapes/load.go."""
 
 import concurrent.futures
 import contextlib
@@ -12,6 +12,7 @@ import time
 from collections.abc import Iterator, Sequence
 
 import brokers
+import loads
 import machine
 import systems
 
@@ -43,6 +44,10 @@ class Shape:
 HISTORY_SHAPE = Shape(partitions=6, readers=0)
 
 
+def build_client() -> None:
+    loads.build_go(PROGRAM, machine.ROOT / "tests/bench/shapes/load.go")
+
+
 def command(system: systems.System, topic: str, shape: Shape) -> list[str]:
     return [str(PROGRAM), f"-brokers={system.kafka_addresses}", f"-pids={','.join(map(str, system.pids))}",
             f"-topic={topic}", f"-size={systems.RECORD_BYTES}", *shape.flags()]
@@ -56,6 +61,27 @@ def run(system: systems.System, topic: str, shape: Shape, warm_up: int, seconds:
     return dict(json.loads(output))
 
 
+@contextlib.contextmanager
+def _until_the_end(words: list[str], failure: str) -> Iterator[Figures]:
+    """The client runs in a process of its own during the block. Its figures are there at the end."""
+    figures: Figures = {}
+    with subprocess.Popen(brokers.tied(words), stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        assert process.stdout
+        process.stdout.readline()
+        yield figures
+        output = process.communicate()[0]
+    if process.returncode != 0:
+        raise machine.Failure(failure)
+    figures.update(json.loads(output))
+
+
+def writing(system: systems.System, topic: str, shape: Shape) -> contextlib.AbstractContextManager[Figures]:
+    """A run that lasts as long as the block."""
+    os.sync()
+    return _until_the_end([*command(system, topic, shape), "-warm-up=1s", "-until-input-ends"],
+                          f"The writer failed on {system.name}.")
+
+
 def directories_of(system: systems.System, topic: str) -> list[pathlib.Path]:
     """Those of the replicas. In both systems, their names start with the topic's until their deletion is over."""
     found = []
@@ -65,15 +91,16 @@ def directories_of(system: systems.System, topic: str) -> list[pathlib.Path]:
     return found
 
 
-@contextlib.contextmanager
-def new_topic(clusters: Sequence[systems.System], topic: str, partitions: int, synced: bool) -> Iterator[None]:
-    """Ends when the topic's files are gone, so that later runs have room and don't pay for them."""
+def create_topic(clusters: Sequence[systems.System], topic: str, partitions: int, synced: bool) -> None:
     for system in clusters:
         system.create_topic(topic, partitions, synced)
     for system in clusters:
         # Catamaran makes a partition's files at its first append. No cluster does that during a run of another one.
         machine.run([*command(system, topic, Shape(partitions)), "-prepare"], OVERTIME_SECONDS_MAX)
-    yield
+
+
+def delete_topic(clusters: Sequence[systems.System], topic: str) -> None:
+    """Ends when the topic's files are gone, so that later runs have room and don't pay for them."""
     for system in clusters:
         system.delete_topic(topic)
     deadline = time.monotonic() + DELETION_SECONDS_MAX
@@ -81,6 +108,13 @@ def new_topic(clusters: Sequence[systems.System], topic: str, partitions: int, s
         if time.monotonic() > deadline:
             raise machine.Failure(f"Topic {topic} still has files {DELETION_SECONDS_MAX} s after its deletion.")
         time.sleep(DELETION_POLL_SECONDS)
+
+
+@contextlib.contextmanager
+def new_topic(clusters: Sequence[systems.System], topic: str, partitions: int, synced: bool) -> Iterator[None]:
+    create_topic(clusters, topic, partitions, synced)
+    yield
+    delete_topic(clusters, topic)
 
 
 @contextlib.contextmanager
@@ -122,17 +156,12 @@ def evicting(segments: list[pathlib.Path]) -> Iterator[None]:
 def reading_history(system: systems.System) -> Iterator[Figures]:
     """Reads the old data from disk at full speed, in a process of its own. Its figures are there at the end."""
     segments = [segment for directory in directories_of(system, HISTORY) for segment in directory.glob("*.log")]
-    reader = brokers.tied([*command(system, HISTORY, HISTORY_SHAPE), "-reread"])
+    reader = [*command(system, HISTORY, HISTORY_SHAPE), "-reread"]
     figures: Figures = {}
     with evicting(segments):
         began, before = time.monotonic(), machine.bytes_read_from_disk(system.pids)
-        with subprocess.Popen(reader, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-            assert process.stdout
-            process.stdout.readline()
+        with _until_the_end(reader, f"The reader of old data failed on {system.name}.") as read:
             yield figures
-            output = process.communicate()[0]
         megabyte_seconds = (time.monotonic() - began) * 1e6
-    if process.returncode != 0:
-        raise machine.Failure(f"The reader of old data failed on {system.name}.")
-    figures["reader_mb"] = json.loads(output)["bytes"] / megabyte_seconds
+    figures["reader_mb"] = read["bytes"] / megabyte_seconds
     figures["disk_mb"] = (machine.bytes_read_from_disk(system.pids) - before) / megabyte_seconds
