@@ -120,8 +120,9 @@ TEST_F(NodeOldReadsTest, AStopRefusesTheWaitingOnes) {
   ASSERT_GT(StartReads(0), 0);
   ASSERT_TRUE(broker_.Stop() && broker_.stopped_clean);
   ASSERT_EQ(answers_.size(), kReaders);
-  EXPECT_TRUE(std::ranges::any_of(
-      answers_, [](const auto& status) { return ReasonOf(status) == Reason::kShuttingDown; }));
+  EXPECT_TRUE(std::any_of(answers_.begin(), answers_.end(), [](const auto& status) {
+    return ReasonOf(status) == Reason::kShuttingDown;
+  }));
 }
 
 }  // namespace

@@ -476,6 +476,8 @@ TEST_F(ConsumeSessionTest, MessagesDoNotGetSmallerAndSmaller) {
   for (int i = 0; i < 30; ++i) ASSERT_TRUE(broker_.Produce(request).ok());
   ScriptedConsumer& client = Open("credit { records: 100 }");
   for (int id = 1; client.offsets.size() < 10 + 30 * 37 && id < 1'000; ++id) {
+    ASSERT_TRUE(broker_.world.RunUntil(
+        [&] { return std::ssize(client.All(Response::kRecords)) >= id; }, std::chrono::seconds(1)));
     client.Write(Cat("acknowledge { message_id: ", id, " }"));
     broker_.world.RunFor(std::chrono::milliseconds(2));
   }
