@@ -85,6 +85,18 @@ class MovesWithStoredMinimumTest : public MovesTest {
   MovesWithStoredMinimumTest() { level_ = kFeatureLevelOfComputedMinInSync - 1; }
 };
 
+TEST_F(MovesTest, ADrainingLeaderStaysIfTheMoveLeavesOnlyDrainingSuccessors) {
+  Create("t", {{BrokerId(5), BrokerId(1), BrokerId(2)}});
+  Report("t", Brokers({5}));
+  Move("t", Brokers({2, 3, 5}));
+  for (const int32_t id : {3, 5}) {
+    ASSERT_TRUE(machine_.Run(DrainBrokerCommand{BrokerId(id), machine_.EpochOf(id), true}).ok());
+  }
+  Report("t", Brokers({5, 1, 3}));
+  EXPECT_EQ(At("t").replicas, Brokers({2, 3, 5}));
+  EXPECT_EQ(At("t").leader, BrokerId(5));
+}
+
 // Any copy may be the one that an operator needs.
 TEST(AdvanceMoveTest, NobodyGoesWhereNobodyIsKnownToHoldAnything) {
   PartitionState state;
