@@ -18,6 +18,7 @@ catamaran_library(
           replica/core/producer_successors.cc replica/core/produces.cc
           replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
           replica/core/replica_state.cc replica/core/scrubber.cc replica/core/scrubber_peers.cc
+          replica/driver/old_read_pace.cc
   DEPS catamaran_storage catamaran_metadata)
 catamaran_library(NAME catamaran_queue_pages SOURCES queue/page_codec.cc DEPS catamaran_metadata GRPC)
 catamaran_library(

@@ -2,7 +2,6 @@
 // processors from the acknowledgments (storage/README.md).
 #pragma once
 
-#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -21,8 +20,7 @@ struct OldReadOptions {
 inline constexpr Duration kOldReadWaitMax = std::chrono::milliseconds(500);
 // Reads yield for this long after a write.
 inline constexpr Duration kOldReadsYieldFor = std::chrono::seconds(1);
-// Each written byte lets so many be read for free. So one reader can catch up with any writer.
-inline constexpr int64_t kOldReadCreditPerByte = 2;
+// Writes let twice their bytes be read for free, up to so many in a row.
 inline constexpr int64_t kOldReadCreditMax = 16 << 20;
 
 // Thread-safe: shared between shards.
@@ -35,39 +33,16 @@ class OldReadPace {
   void SetPercent(int64_t percent) { percent_ = percent; }
 
   // For each write, so it takes no lock.
-  void OnWrite(MonotonicTime now, int64_t bytes) {
-    yields_until_.store(now + kOldReadsYieldFor, std::memory_order_relaxed);
-    if (credit_.load(std::memory_order_relaxed) >= kOldReadCreditMax) return;
-    credit_.fetch_add(kOldReadCreditPerByte * bytes, std::memory_order_relaxed);
-  }
-
+  void OnWrite(MonotonicTime now, int64_t bytes);
   // When an old read can begin. Asking costs nothing, since a waiting read is often cancelled.
-  MonotonicTime NextTurn(MonotonicTime now) const {
-    if (!Yields(now)) return now;
-    MutexLock lock(&mu_);
-    return std::max(free_at_, now);
-  }
-
+  MonotonicTime NextTurn(MonotonicTime now) const;
+  // A read's turn comes sooner while its log grows, so that the reader doesn't fall further behind.
+  static MonotonicTime TurnAfterGrowth(MonotonicTime turn, int64_t bytes);
   // The next reads pay for it.
-  void OnRead(MonotonicTime now, Duration took, int64_t bytes) {
-    if (!Yields(now)) return;
-    MutexLock lock(&mu_);
-    if (credit_.load(std::memory_order_relaxed) >= bytes) {
-      credit_.fetch_sub(bytes, std::memory_order_relaxed);
-      return;
-    }
-    const Duration time = took + std::chrono::nanoseconds(bytes / kSentBytesPerNanosecond);
-    free_at_ = std::min(std::max(free_at_, now - took) + time * 100 / percent_.load(),
-                        now + kOldReadWaitMax);
-  }
+  void OnRead(MonotonicTime now, Duration took, int64_t bytes);
 
  private:
-  bool Yields(MonotonicTime now) const {
-    return percent_ < 100 && now < yields_until_.load(std::memory_order_relaxed);
-  }
-
-  // Sending the records takes time, too, and more than a read from the page cache.
-  static constexpr int64_t kSentBytesPerNanosecond = 2;
+  bool Yields(MonotonicTime now) const;
 
   const int64_t behind_bytes_;
   std::atomic<int64_t> percent_;

@@ -10,8 +10,6 @@
 namespace catamaran::broker {
 namespace {
 
-// Of a log while an old read of it waits. It's half of a usual read, so the reader gains ground.
-constexpr int64_t kGrowthPerOldReadMax = 512 << 10;
 // Minimum size that a running read counts for, since it always returns a whole batch.
 constexpr int64_t kReadCreditMin = 1 << 20;
 // A write on the shard's own thread is counted as slow from here on.
@@ -161,7 +159,7 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
     // A reader's own commits must not slow it down.
     if (!replica->is_internal) self->old_reads_->OnWrite(now.mono, bytes);
     if (MonotonicTime& turn = replica->old_turn; turn != kNever && turn > now.mono) {
-      turn = turn - kOldReadWaitMax * bytes / kGrowthPerOldReadMax;
+      turn = OldReadPace::TurnAfterGrowth(turn, bytes);
       if (turn <= now.mono) {
         self->HurryOldReads(replica);
         turn = now.mono;  // for a read that was cancelled
