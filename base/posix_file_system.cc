@@ -392,11 +392,12 @@ class PosixFileSystem : public FileSystem {
   absl::StatusOr<Descriptor> OpenDirectory(const std::string& path) {
     if (!path.empty()) CATAMARAN_RETURN_IF_ERROR(ValidatePath(path));
     constexpr int kFlags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
-    Descriptor fd(Retrying([&] { return ::openat(root_.get(), ".", kFlags); }));
-    for (size_t at = 0; fd.valid() && at < path.size();) {
-      size_t slash = std::min(path.find('/', at), path.size());
-      std::string name = path.substr(at, slash - at);
-      fd = Descriptor(Retrying([&] { return ::openat(fd.get(), name.c_str(), kFlags); }));
+    Descriptor fd;
+    for (size_t at = 0; at == 0 || (fd.valid() && at < path.size());) {
+      const size_t slash = std::min(path.find('/', at), path.size());
+      const std::string name = path.empty() ? "." : path.substr(at, slash - at);
+      const int parent = at == 0 ? root_.get() : fd.get();
+      fd = Descriptor(Retrying([&] { return ::openat(parent, name.c_str(), kFlags); }));
       at = slash + 1;
     }
     if (!fd.valid()) return ErrnoError("open the directory", path, errno);
