@@ -17,11 +17,16 @@ constexpr size_t kFrameBytes = 1 << 20;
 // A link whose other side takes nothing is given up when so much waits for it: positions and
 // answers beside the copies, which have a bound of their own.
 constexpr size_t kBlockedBytesMax = 256u << 20;
+constexpr char kExpressChannelSuffix[] = "-express";
 
 }  // namespace
 
 struct ShardLinks::Link {
   Route route() const { return {peer.broker, peer.lane}; }
+  bool beats() const {
+    const LinkRef other = twin.lock();
+    return ready && (other == nullptr ? !is_express : other->ready);
+  }
 
   void Flush() {
     if (connection == nullptr) return;
@@ -39,7 +44,10 @@ struct ShardLinks::Link {
   // Constant once it's ready: other shards read them.
   uint32_t home = 0;
   PeerOrigin peer;
+  bool is_express = false;
 
+  std::weak_ptr<Link> twin;                // a link's express, and the reverse
+  Buffer hello;                            // that a follower sends when the leader has its express
   std::unique_ptr<Connection> connection;  // null once it's given up
   bool ready = false;                      // both sides have said who they are
   MonotonicTime heard;
@@ -60,7 +68,7 @@ ShardLinks::~ShardLinks() { Stop(); }
 
 void ShardLinks::Stop() {
   stopped_ = true;
-  listener_.reset();
+  listeners_.clear();
   for (const LinkRef& link : links_) link->connection.reset();
   links_.clear();
   leaders_.clear();
@@ -94,7 +102,7 @@ void ShardLinks::Send(uint32_t key, std::vector<OutgoingMessage> messages) {
     } else if (const auto it = followers_.find(outgoing.to); it != followers_.end()) {
       On(it->second->home,
          [link = it->second, message = std::move(outgoing.message)](ShardLinks& home) mutable {
-           home.Append(link, std::move(message));
+           home.Forward(link, std::move(message));
          });
     }
   }
@@ -102,10 +110,10 @@ void ShardLinks::Send(uint32_t key, std::vector<OutgoingMessage> messages) {
 
 // ---- a link, on its home ----
 
-ShardLinks::LinkRef ShardLinks::AddLink(PeerOrigin peer) {
+ShardLinks::LinkRef ShardLinks::AddLink(PeerOrigin peer, bool is_express) {
   if (!beating_) executor_->Post([this] { OnBeat(); });
   beating_ = true;
-  const auto link = std::make_shared<Link>(Link{slot_.index, std::move(peer)});
+  const auto link = std::make_shared<Link>(Link{slot_.index, std::move(peer), is_express});
   link->heard = options_.clock->Now();
   return links_.emplace_back(link);
 }
@@ -125,9 +133,13 @@ void ShardLinks::OnFrame(const LinkRef& link, const Buffer& frame) {
   link->heard = options_.clock->Now();
   if (!link->ready) return link->peer.is_follower ? OnHello(link, frame) : OnAnswer(link, frame);
   absl::StatusOr<std::vector<LinkMessage>> messages = ParseFrame(frame);
-  if (messages.ok()) return Distribute(link, *std::move(messages));
-  options_.warn(std::string(messages.status().message()));
-  Drop(link);
+  if (!messages.ok()) {
+    options_.warn(std::string(messages.status().message()));
+    return Drop(link);
+  }
+  // The follower sends nothing on an express before its link is ready, so this one has missed it.
+  const LinkRef whole = link->is_express ? link->twin.lock() : link;
+  whole == nullptr ? Drop(link) : Distribute(whole, *std::move(messages));
 }
 
 void ShardLinks::Distribute(const LinkRef& link, std::vector<LinkMessage> messages) {
@@ -150,6 +162,13 @@ void ShardLinks::Distribute(const LinkRef& link, std::vector<LinkMessage> messag
   }
 }
 
+void ShardLinks::Forward(const LinkRef& link, PeerMessage message) {
+  const LinkRef express = link->twin.lock();
+  const metadata::TopicRef topic =
+      express == nullptr ? nullptr : options_.image()->FindTopic(message.partition.topic);
+  Append(topic != nullptr && topic->internal ? express : link, std::move(message));
+}
+
 // Goes out when the executor has done what is posted by now, together with what that adds.
 void ShardLinks::Append(const LinkRef& link, const LinkMessage& message) {
   if (link->connection == nullptr) return;
@@ -164,6 +183,8 @@ void ShardLinks::Drop(LinkRef link) {
   if (link->connection == nullptr) return;
   link->connection.reset();
   std::erase(links_, link);
+  if (const LinkRef twin = link->twin.lock()) Drop(twin);
+  if (link->is_express) return;
   if (link->peer.is_follower) {
     if (link->ready) OnShardsOf(link->peer.lane, [link](ShardLinks& shard) { shard.Forget(link); });
     return;
@@ -175,13 +196,14 @@ void ShardLinks::Drop(LinkRef link) {
 void ShardLinks::OnBeat() {
   const MonotonicTime now = options_.clock->Now();
   for (const LinkRef& link : std::vector<LinkRef>(links_)) {
+    if (link->connection == nullptr) continue;  // it has ended with its twin
     if (link->heard < now - options_.silence_max) {
       if (link->ready) {
         options_.warn(Cat("the connection to broker ", link->peer.broker.value(),
                           " fell silent and was closed. Check that broker and the network."));
       }
       Drop(link);
-    } else if (link->ready) {
+    } else if (link->beats()) {
       Append(link, Heartbeat{});
     }
   }
@@ -195,7 +217,7 @@ void ShardLinks::OnBeat() {
 void ShardLinks::SendToLeader(const Route& route, PeerMessage message) {
   const auto it = leaders_.find(route);
   if (it == leaders_.end()) return Connect(route);
-  if (it->second->ready) Append(LinkRef(it->second), std::move(message));
+  if (it->second->ready) Forward(LinkRef(it->second), std::move(message));
 }
 
 void ShardLinks::Connect(const Route& route) {
@@ -217,9 +239,19 @@ void ShardLinks::Connect(const Route& route) {
   }
   const std::string endpoint =
       EndpointOfShard(leader->second.endpoints.at(kReplicationEndpoint), route.lane);
-  const LinkRef link = leaders_[route] = AddLink({route.leader, false, route.lane});
-  link->connection = options_.transport->Connect(endpoint, executor_, EventsOf(link));
-  (void)link->connection->Send(EncodeHello(self_, leader->second));
+  const auto dial = [&](const std::string& to, bool is_express) {
+    const LinkRef link = AddLink({route.leader, false, route.lane}, is_express);
+    link->connection = options_.transport->Connect(to, executor_, EventsOf(link));
+    return link;
+  };
+  const LinkRef link = leaders_[route] = dial(endpoint, /*is_express=*/false);
+  link->hello = EncodeHello(self_, leader->second);
+  LinkRef first = link;
+  if (image->feature_level() >= kFeatureLevelOfExpressLinks) {
+    link->twin = first = dial(Cat(endpoint, kExpressChannelSuffix), /*is_express=*/true);
+    first->twin = link;
+  }
+  (void)first->connection->Send(link->hello);
 }
 
 void ShardLinks::ConnectLater(const Route& route) {
@@ -241,6 +273,10 @@ void ShardLinks::OnAnswer(const LinkRef& link, const Buffer& frame) {
     return Drop(link);
   }
   link->ready = true;
+  if (link->is_express) {
+    const LinkRef whole = link->twin.lock();
+    return whole->connection->Send(whole->hello).IgnoreError();
+  }
   attempts_.erase(link->route());
   OnShardsOf(link->peer.lane, [link](ShardLinks& shard) { shard.sink_->OnPeerReady(link->peer); });
 }
@@ -255,15 +291,21 @@ void ShardLinks::TellLost(const Route& route) {
 
 absl::StatusOr<std::string> ShardLinks::Listen(const std::string& address, PeerSink* sink) {
   sink_ = sink;
-  auto accept = [this](std::unique_ptr<Connection> connection) {
-    const LinkRef link = AddLink({kNoBroker, true, slot_});
-    link->connection = std::move(connection);
-    return EventsOf(link);
-  };
-  CATAMARAN_ASSIGN_OR_RETURN(
-      listener_, options_.transport->Listen(EndpointOfShard(address, slot_), executor_, accept));
-  const std::string endpoint = listener_->endpoint();
-  return endpoint.substr(0, endpoint.rfind('/'));
+  std::string chosen = address;
+  for (const bool is_express : {false, true}) {
+    auto accept = [this, is_express](std::unique_ptr<Connection> connection) {
+      const LinkRef link = AddLink({kNoBroker, true, slot_}, is_express);
+      link->connection = std::move(connection);
+      return EventsOf(link);
+    };
+    const std::string at =
+        Cat(EndpointOfShard(chosen, slot_), is_express ? kExpressChannelSuffix : "");
+    CATAMARAN_ASSIGN_OR_RETURN(std::unique_ptr<Listener> listener,
+                               options_.transport->Listen(at, executor_, accept));
+    chosen = listeners_.emplace_back(std::move(listener))->endpoint();
+    chosen.resize(chosen.rfind('/'));
+  }
+  return chosen;
 }
 
 void ShardLinks::OnHello(const LinkRef& link, const Buffer& frame) {
@@ -272,12 +314,25 @@ void ShardLinks::OnHello(const LinkRef& link, const Buffer& frame) {
   if (!follower.ok()) return Drop(link);
   link->peer.broker = follower->broker;
   link->peer.epoch = follower->epoch;
+  link->ready = true;
+  if (link->is_express) return;
+  FindExpress(link);
   const int64_t bytes =
       std::max(options_.copies_in_flight_max / link->peer.lane.count, kCopyWindowBytes);
   link->peer.budget = std::make_shared<ReadBudget>(bytes);
   link->peer.internal_budget = std::make_shared<ReadBudget>(bytes);
-  link->ready = true;
   OnShardsOf(link->peer.lane, [link](ShardLinks& shard) { shard.Adopt(link); });
+}
+
+// If it finds one of an earlier attempt, the follower has closed that, so the link ends soon.
+void ShardLinks::FindExpress(const LinkRef& link) {
+  const auto express = std::find_if(links_.rbegin(), links_.rend(), [&link](const LinkRef& each) {
+    return each->is_express && each->twin.expired() && each->peer.broker == link->peer.broker &&
+           each->peer.epoch == link->peer.epoch;
+  });
+  if (express == links_.rend()) return;
+  link->twin = *express;
+  (*express)->twin = link;
 }
 
 // Of two links of a follower, the one of the newer process stays, or else the later one. The other

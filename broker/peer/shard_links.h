@@ -3,6 +3,9 @@
 // A link has a home: the shard that owns its connection. Where two brokers have the same number of
 // shards, the partitions that use a link are on its home on both sides. Otherwise their messages
 // are posted between the shards.
+//
+// Internal topics use a link's second connection, its express, so that a commit of offsets doesn't
+// wait behind megabytes of records. The two begin and end together, and replicas see one link.
 #pragma once
 
 #include <map>
@@ -15,6 +18,8 @@
 #include "broker/peer/route.h"
 
 namespace catamaran::broker {
+
+inline constexpr int32_t kFeatureLevelOfExpressLinks = 14;
 
 // Use it on its shard.
 class ShardLinks {
@@ -43,10 +48,11 @@ class ShardLinks {
   void OnShardsOf(ShardSlot lane, const Action& action);
 
   // On the link's home.
-  LinkRef AddLink(PeerOrigin peer);
+  LinkRef AddLink(PeerOrigin peer, bool is_express);
   ConnectionEvents EventsOf(const LinkRef& link);
   void OnFrame(const LinkRef& link, const Buffer& frame);
   void Distribute(const LinkRef& link, std::vector<LinkMessage> messages);
+  void Forward(const LinkRef& link, PeerMessage message);
   void Append(const LinkRef& link, const LinkMessage& message);
   void Drop(LinkRef link);
   void OnBeat();
@@ -60,6 +66,7 @@ class ShardLinks {
 
   // As a leader.
   void OnHello(const LinkRef& link, const Buffer& frame);
+  void FindExpress(const LinkRef& link);
   // On each shard that uses the link.
   void Adopt(const LinkRef& link);
   void Forget(const LinkRef& link);
@@ -73,7 +80,7 @@ class ShardLinks {
   LinkIdentity self_;
   bool stopped_ = false;
 
-  std::unique_ptr<Listener> listener_;
+  std::vector<std::unique_ptr<Listener>> listeners_;
   std::vector<LinkRef> links_;             // all whose home this is
   std::map<Route, LinkRef> leaders_;       // those of them that this broker made
   std::map<BrokerId, LinkRef> followers_;  // the links that this shard's partitions send on

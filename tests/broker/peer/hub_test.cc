@@ -7,6 +7,7 @@
 #include <set>
 
 #include "broker/peer/route.h"
+#include "broker/peer/shard_links.h"
 #include "tests/broker/image_fixture.h"
 #include "tests/sim/sim_network.h"
 
@@ -37,11 +38,13 @@ struct Replicas : PeerSink {
   }
   void OnPeerReady(PeerOrigin leader) override { Ask(leader.lane); }
   void OnPeerLost(PeerOrigin peer) override {
+    ++losses;
     peer.is_follower ? sessions.clear() : Ask(peer.lane);
   }
   void OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages) override {
     EXPECT_TRUE(executor->IsCurrent());
     for (const PeerMessage& message : messages) {
+      ++arrived[message.partition.topic];
       const int32_t partition = message.partition.partition.value();
       EXPECT_TRUE(slot.Owns(KeyOf(partition)));
       sessions.insert(partition);
@@ -55,6 +58,8 @@ struct Replicas : PeerSink {
   TopicId topic;
   ReplicationHub* hub = nullptr;
   std::set<int32_t> sessions;
+  std::map<TopicId, int> arrived;
+  int losses = 0;
 };
 
 class HubTest : public ImageTest {
@@ -73,7 +78,10 @@ class HubTest : public ImageTest {
     std::unique_ptr<ReplicationHub> hub;
   };
 
-  HubTest() {
+  explicit HubTest(int32_t level = kFeatureLevel) {
+    metadata::Record record;
+    record.mutable_feature_level()->set_metadata_level(level);
+    Replay({record});
     Brokers(2);
     Topic("t", kPartitions, {1, 2});
   }
@@ -182,6 +190,71 @@ TEST_F(HubTest, AnEarlierProcessOfAFollowerIsRefused) {
   Settle();
   EXPECT_EQ(leader.sessions(), 0u);
   EXPECT_THAT(warnings_, Contains(HasSubstr("Broker 2 was restarted since")));
+}
+
+// The parameter is the feature level.
+class HubExpressTest : public HubTest, public testing::WithParamInterface<int32_t> {
+ protected:
+  static constexpr char kInternal[] = "__consumer_offsets";
+
+  HubExpressTest() : HubTest(GetParam()) {
+    Topic(kInternal, 1, {1, 2});
+    network_.EndSpikes();
+    follower_.Ask(ShardSlot());
+    Settle();
+    world_.RunFor(std::chrono::milliseconds(100));  // between two heartbeats
+  }
+  // Whether a message of the follower is answered at once.
+  bool Passes(const std::string& name) {
+    const TopicId topic = image_->FindTopic(name)->id;
+    const int before = follower_.arrived[topic];
+    follower_.executor->Post([&] {
+      follower_.hub->Send(0, 0, {{kLeader, true, {{topic, PartitionIndex(0)}, SessionEnd{}}}});
+    });
+    world_.RunFor(std::chrono::milliseconds(100));
+    return follower_.arrived[topic] > before;
+  }
+
+  Replicas& leader_ = Start(kLeader, 1).shards[0];
+  Replicas& follower_ = Start(kFollower, 1).shards[0];
+};
+INSTANTIATE_TEST_SUITE_P(Levels, HubExpressTest,
+                         testing::Values(kFeatureLevelOfExpressLinks - 1,
+                                         kFeatureLevelOfExpressLinks));
+
+TEST_P(HubExpressTest, InternalTopicsPassTheOthersFromTheirLevelOn) {
+  for (const bool answers : {false, true}) {
+    network_.HoldNext(seconds(1), answers);
+    EXPECT_FALSE(Passes("t"));
+    EXPECT_EQ(Passes(kInternal), GetParam() >= kFeatureLevelOfExpressLinks);
+    Settle();
+  }
+  EXPECT_EQ(leader_.losses + follower_.losses, 0);
+}
+
+TEST_P(HubExpressTest, TheSilenceOfEitherConnectionEndsTheLinkOnce) {
+  for (const char* topic : {"t", kInternal}) {
+    for (const bool answers : {false, true}) {
+      network_.HoldNext(seconds(60), answers);
+      EXPECT_FALSE(Passes(topic));
+      Settle();
+      EXPECT_EQ(std::exchange(leader_.losses, 0), 1);
+      EXPECT_EQ(std::exchange(follower_.losses, 0), 1);
+    }
+  }
+  EXPECT_TRUE(Passes("t") && Passes(kInternal));
+}
+
+TEST_P(HubExpressTest, AttemptsThatOverlapLeaveAWholeLink) {
+  for (int round = 0; round < 200; ++round) {
+    network_.SetLink("n2", "n1",
+                     {.spike_probability = 0.2, .spike = seconds(5), .reset_probability = 0.2});
+    Settle();
+    network_.SetLink("n2", "n1", {.spike_probability = 0});
+    Settle();
+    ASSERT_TRUE(Passes("t") && Passes(kInternal)) << round;
+  }
+  EXPECT_GT(follower_.losses, 100);
 }
 
 }  // namespace
