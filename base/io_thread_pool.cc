@@ -1,10 +1,12 @@
 #include <pthread.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <cstdint>
 #include <deque>
 #include <thread>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -25,11 +27,12 @@ constexpr int kOvertakingsMax = 16;
 // otherwise wait for megabytes of every busy partition.
 class Lane {
  public:
-  void Start(const char* name, int threads) {
+  void Start(const char* name, int threads, int niceness) {
     CATAMARAN_CHECK(threads > 0, "every lane needs a thread");
     for (int i = 0; i < threads; ++i) {
-      threads_.emplace_back([this, name] {
+      threads_.emplace_back([this, name, niceness] {
         pthread_setname_np(pthread_self(), name);
+        std::ignore = nice(niceness);  // on Linux, only of this thread; a sandbox can refuse it
         Run();
       });
     }
@@ -133,7 +136,10 @@ long SleepsOfThisThread() {
 class IoThreadPool : public IoPool {
  public:
   explicit IoThreadPool(const IoPoolOptions& options) {
-    for (int i = 0; i < kIoLanes; ++i) lanes_[i].Start(kLaneThreadNames[i], options.threads[i]);
+    for (int i = 0; i < kIoLanes; ++i) {
+      const bool is_bulk = static_cast<IoLane>(i) != IoLane::kSync;
+      lanes_[i].Start(kLaneThreadNames[i], options.threads[i], is_bulk ? options.bulk_niceness : 0);
+    }
   }
   ~IoThreadPool() override {
     for (Lane& lane : lanes_) lane.Stop();

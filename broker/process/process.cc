@@ -210,6 +210,8 @@ absl::Status BrokerProcessImpl::OpenDirectory() {
 
 void BrokerProcessImpl::MakeDisk() {
   IoPoolOptions pool;
+  // A small request passes the event loops many times, and must not wait for a processor each time.
+  pool.bulk_niceness = 10;
   int threads = static_cast<int>(config_.io_threads);
   for (IoLane lane : {IoLane::kWrite, IoLane::kSync, IoLane::kRead}) {
     pool.threads[static_cast<size_t>(lane)] = threads;

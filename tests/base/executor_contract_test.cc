@@ -1,7 +1,9 @@
 // What every Executor and IoPool promises, run on real threads and in the simulated world.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
+#include <algorithm>
 #include <string>
 #include <thread>
 #include <vector>
@@ -297,6 +299,25 @@ TEST(IoThreadPoolTest, QuickWritesPassLargeOnesButDoNotStarveThem) {
   const std::string many(16, 'q');
   EXPECT_EQ(OrderOfWrites("LL" + many + many + "q"), many + "L" + many + "Lq");
   EXPECT_EQ(OrderOfWrites(many + many + "L"), many + many + "L");
+}
+
+TEST(ThreadExecutorTest, BulkYieldsTheProcessorToLoopsAndSyncs) {
+  const auto niceness = [] { return getpriority(PRIO_PROCESS, 0); };
+  const int usual = niceness();
+  Gate ended;
+  const auto loop = MakeThreadExecutor("loop", SystemClock());
+  const auto pool = MakeIoThreadPool({.bulk_niceness = 5});
+  for (int i = 0; i < kIoLanes; ++i) {
+    const auto lane = static_cast<IoLane>(i);
+    const int expected = lane == IoLane::kSync ? usual : std::min(usual + 5, 19);
+    pool->Submit(
+        lane, [=] { EXPECT_EQ(niceness(), expected) << i; }, loop.get(),
+        [&] {
+          EXPECT_EQ(niceness(), usual);
+          ended.Add();
+        });
+  }
+  ASSERT_TRUE(ended.WaitFor(kIoLanes));
 }
 
 TEST(ThreadExecutorTest, MayBeDestroyedWhileOthersPost) {
