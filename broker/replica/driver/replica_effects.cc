@@ -10,6 +10,8 @@
 namespace catamaran::broker {
 namespace {
 
+// The turn of an old read that no longer waits.
+constexpr MonotonicTime kHurried{};
 // Minimum size that a running read counts for, since it always returns a whole batch.
 constexpr int64_t kReadCreditMin = 1 << 20;
 // A write on the shard's own thread is counted as slow from here on.
@@ -158,11 +160,16 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
     const auto bytes = static_cast<int64_t>(running->job.bytes());
     // A reader's own commits must not slow it down.
     if (!replica->is_internal) self->old_reads_->OnWrite(now.mono, bytes);
-    if (MonotonicTime& turn = replica->old_turn; turn != kNever && turn > now.mono) {
+    if (MonotonicTime& turn = replica->old_turn; turn != kNever && turn != kHurried) {
       turn = OldReadPace::TurnAfterGrowth(turn, bytes);
       if (turn <= now.mono) {
-        self->HurryOldReads(replica);
-        turn = now.mono;  // for a read that was cancelled
+        turn = kHurried;
+        // One that waits only for the read window keeps its place.
+        const auto is_early = [&](const WaitingRead& read) {
+          return read.replica == replica && read.from > now.mono;
+        };
+        const auto& waiting = self->waiting_reads_;
+        if (std::any_of(waiting.begin(), waiting.end(), is_early)) self->HurryOldReads(replica);
       }
     }
     replica->core.OnWriteDone(std::move(running->job), now);
@@ -218,11 +225,11 @@ void ReplicaShard::StartRead(const ReplicaRef& replica, ReplicaCore::Output::Rea
 
 // A new follower begins to copy only when its reads have ended, and acknowledgments wait for that.
 void ReplicaShard::HurryOldReads(const ReplicaRef& replica) {
-  replica->old_turn = kNever;
+  if (replica->old_turn != kNever) replica->old_turn = kHurried;
   const auto others = std::stable_partition(
       waiting_reads_.begin(), waiting_reads_.end(),
       [&replica](const WaitingRead& read) { return read.replica == replica; });
-  for (auto it = waiting_reads_.begin(); it != others; ++it) it->from = MonotonicTime();
+  for (auto it = waiting_reads_.begin(); it != others; ++it) it->from = kHurried;
   StartWaitingReads();
 }
 

@@ -115,6 +115,19 @@ TEST_F(NodeOldReadsTest, TheLogDoesNotOutgrowAWaitingReader) {
   ASSERT_TRUE(AwaitAnswers());
 }
 
+TEST_F(NodeOldReadsTest, ATurnThatHasComeBetweenTwoWritesIsNotMissed) {
+  WriteAndRead();
+  ASSERT_EQ(StartReads(0), kReaders);
+  const int64_t begun = broker_.counters().Get(Counter::kFetchFromDisk);
+  const MonotonicTime turn = broker_.node_host.clock().Now() + kOldReadWaitMax / 2;
+  ASSERT_TRUE(broker_.Produce("history", std::string(256 << 10, 'x')).ok());
+  broker_.world.RunFor(turn - broker_.node_host.clock().Now());
+  ASSERT_EQ(broker_.counters().Get(Counter::kFetchFromDisk), begun);
+  ASSERT_TRUE(broker_.Produce("history", "x").ok());
+  EXPECT_EQ(broker_.counters().Get(Counter::kFetchFromDisk), begun + kReaders);
+  ASSERT_TRUE(AwaitAnswers());
+}
+
 TEST_F(NodeOldReadsTest, AStopRefusesTheWaitingOnes) {
   WriteAndRead();
   ASSERT_GT(StartReads(0), 0);
