@@ -236,7 +236,8 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
 // A granted proposal ends when the metadata shows it. Otherwise, the timer checks again.
 void ReplicaParts::OnProposalAnswered(const InSyncProposal& proposal, const absl::Status& status) {
   if (status.ok()) return;
-  replica.WakeBy(replica.now.mono + kProposeAgainAfter);
+  const Duration asked_for = std::chrono::milliseconds(NumberIn(status, "retry_delay_ms"));
+  replica.WakeBy(replica.now.mono + std::max(kProposeAgainAfter, asked_for));
   // A proposal is sent again when the controller changes, so a rejection might come after it was
   // granted, which only the metadata shows. But the controller rejects the proposed members only if
   // the partition epoch is unchanged, so these two reasons are final.

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::broker {
@@ -12,6 +13,9 @@ namespace {
 // Maximum number of in-sync changes that a shard sends to the controller at the same time. Others
 // wait.
 constexpr size_t kProposalsInFlightMax = 100;
+// While a follower is fenced, as during its start, all its partitions repeat their proposals. They
+// also do that as soon as it serves, so the pause can grow with their number.
+constexpr size_t kRepeatedProposalsPerMs = 10;
 
 int64_t SizeOf(const CopiedBatches& copies) {
   size_t bytes = 0;
@@ -50,6 +54,11 @@ void LeaveOutSlowDisks(const ReplicaConfig& config, const metadata::MetadataImag
     std::erase_if(*members,
                   [&](const auto& member) { return member.broker_epoch != 0 && hinders(member); });
   }
+}
+
+absl::Status FollowerCannotJoin(size_t pause_ms) {
+  return MakeError(Reason::kNotEnoughReplicas, "A follower that caught up is fenced, slow or full.",
+                   {{"retry_delay_ms", Cat(pause_ms)}});
 }
 
 bool Changes(const std::vector<InSyncProposal::Member>& members, const InSync& in_sync) {
@@ -211,9 +220,13 @@ void ReplicaShard::StartWaitingProposals() {
       changes = Changes(members, replica->core.in_sync());
     }
     if (members.size() != proposal.members.size() && !changes) {
-      AnswerProposal(replica, proposal,
-                     MakeError(Reason::kNotEnoughReplicas,
-                               "A follower that caught up is fenced, slow or full."));
+      executor_->Post([self = shared_from_this(), replica, proposal, image] {
+        // The core might have missed meanwhile that the follower serves.
+        const bool is_current = self->catalog_->service()->image() == image;
+        const size_t pause_ms = is_current ? self->replicas_.size() / kRepeatedProposalsPerMs : 0;
+        replica->core.OnProposalAnswered(proposal, FollowerCannotJoin(pause_ms), self->Now());
+        self->Drain(replica);
+      });
       continue;
     }
     const auto epoch_of = [&image](BrokerId broker) {

@@ -583,5 +583,15 @@ TEST(ReplicaCopiesTest, AFollowerThatHasForgottenMustNotLead) {
   EXPECT_EQ(pair.ValuesOf(kSecond), pair.ValuesOf(kFirst)) << "now it copies what it lacks";
 }
 
+TEST(ReplicaCompactionTest, ARefusedProposalWaitsAsLongAsTheRefusalAsks) {
+  Pair pair;
+  pair.Run(10);
+  ASSERT_TRUE(pair.proposal.has_value());
+  EXPECT_LE(pair.core(kFirst).next_deadline(), pair.now().mono + milliseconds(200));
+  pair.refusal = MakeError(Reason::kNotEnoughReplicas, "fenced", {{"retry_delay_ms", "5000"}});
+  pair.Run(1, seconds(10));
+  EXPECT_EQ(pair.core(kFirst).next_deadline(), pair.now().mono + seconds(5));
+}
+
 }  // namespace
 }  // namespace catamaran::broker
