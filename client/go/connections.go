@@ -26,7 +26,7 @@ const (
 	learnInterval   = 2 * time.Minute
 	learnRetryDelay = 10 * time.Second
 	// With gRPC's default of 32 KiB, a full batch takes eight system calls.
-	writeBufferBytes = batchBytesMax
+	writeBufferBytes = batchBytesDefault
 )
 
 // The gRPC options that docs/consuming.md requires, and a write buffer that a connection has only while it writes.

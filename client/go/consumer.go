@@ -29,6 +29,11 @@ type ConsumerOptions struct {
 	SessionTimeout time.Duration // If the connection is broken for this long, other members get the partitions. 0: 45 s.
 	OnGap          func(Gap)     // Called by Next when records can't be read any more. Default: logs a warning.
 
+	// The broker sends ahead until it reaches one of these limits, and always one record. More is faster, but a rebalance
+	// waits until all is processed, which must take less than SessionTimeout.
+	PrefetchRecords int32 // At most 1,000,000. 0: 1,000.
+	PrefetchBytes   int64 // At most 64 MiB. 0: 4 MiB.
+
 	// Next calls these when partitions move. OnAssigned runs before their first record, and can call Seek. OnRevoked runs
 	// after their last record and in Close, and can call Commit. OnLost runs instead if offsets can't be committed any more.
 	// Without OnLost, OnRevoked runs then, too.
@@ -94,6 +99,9 @@ func newConsumer(options ConsumerOptions, checkDelay time.Duration) (*Consumer, 
 func (o *ConsumerOptions) prepare() (*connections, error) {
 	if o.Group == "" || len(o.Topics) == 0 {
 		return nil, invalid("group", "Group or Topics is empty. Set both.")
+	}
+	if o.PrefetchRecords < 0 || o.PrefetchRecords > 1_000_000 || o.PrefetchBytes < 0 || o.PrefetchBytes > 64<<20 {
+		return nil, invalid("prefetch", "PrefetchRecords or PrefetchBytes isn't valid. Use 0 to 1,000,000 records, and 0 to 64 MiB.")
 	}
 	o.Topics = slices.Clone(o.Topics)
 	if o.OnGap == nil {

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	current "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
 )
 
@@ -67,7 +68,8 @@ type verdict struct {
 // fakeTopic is the topic of some fake brokers. It checks sequence numbers like a partition log.
 type fakeTopic struct {
 	v1.UnimplementedProducerServiceServer
-	judge func(send *v1.ProduceSessionRequest_Send) verdict // One call at a time. Nil: every batch is stored.
+	judge           func(send *v1.ProduceSessionRequest_Send) verdict // One call at a time. Nil: every batch is stored.
+	aliveIntervalMs int32                                             // 0: as brokers of version 0.2.0.
 
 	mu          sync.Mutex
 	partitions  int32
@@ -160,7 +162,7 @@ func (f *fakeTopic) ProduceSession(stream grpc.BidiStreamingServer[v1.ProduceSes
 	for _, sequence := range resume.GetNextSequences() {
 		next[sequence.Partition] = sequence.NextSequence
 	}
-	answer := &v1.ProduceSessionResponse{MessageId: -1, Resume: resume, WindowBytes: 4 << 20}
+	answer := &v1.ProduceSessionResponse{MessageId: -1, Resume: resume, WindowBytes: 4 << 20, AliveIntervalMs: f.aliveIntervalMs}
 	for {
 		if err := stream.Send(answer); err != nil {
 			return err
@@ -195,7 +197,10 @@ func (f *fakeTopic) ProduceSession(stream grpc.BidiStreamingServer[v1.ProduceSes
 			MessageId: send.MessageId, Resume: resume, Results: []*v1.ProduceResponse_PartitionResult{result},
 		}
 		if result.Error != nil {
-			return stream.Send(answer)
+			if err := stream.Send(answer); err != nil || f.aliveIntervalMs == 0 {
+				return err
+			}
+			return stream.Send(&v1.ProduceSessionResponse{MessageId: -2, Notice: &current.ProduceSessionResponse_End_{End: &current.ProduceSessionResponse_End{}}})
 		}
 	}
 }

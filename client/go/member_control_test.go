@@ -158,3 +158,13 @@ func TestPartitionsAreLostWithTheMembership(t *testing.T) {
 func TestTheLoopRefusesCallbacks(t *testing.T) {
 	wantFailure(t, Process(testContext(t), ProcessOptions{Consumer: noting(nil)}, nil), "INVALID_ARGUMENT", "OnAssigned")
 }
+
+func TestThePrefetchIsTheCreditOfAStream(t *testing.T) {
+	_, group, member := readFirst(t, ConsumerOptions{PrefetchRecords: 7, PrefetchBytes: 900})
+	member.end <- errBroken
+	if _, open := group.accept(); open.GetCredit().GetRecords() != 7 || open.GetCredit().GetBytes() != 900 {
+		t.Errorf("the credit is %v", open.GetCredit())
+	}
+	_, err := NewConsumer(ConsumerOptions{Group: "g", Topics: []string{"t"}, PrefetchRecords: -1})
+	wantFailure(t, err, "INVALID_ARGUMENT", "PrefetchRecords")
+}

@@ -53,6 +53,7 @@ func (m *member) open(func(error)) *v1.ConsumeRequest {
 		Group: m.options.Group, Topics: m.options.Topics, InstanceId: m.options.InstanceID,
 		OffsetReset: v1.OffsetReset_OFFSET_RESET_EARLIEST, SessionTimeoutMs: toInt32(m.options.SessionTimeout.Milliseconds()),
 		ReportGaps: true, Resumable: true, ResumeToken: m.token,
+		Credit: &v1.ConsumeRequest_Credit{Records: m.options.PrefetchRecords, Bytes: m.options.PrefetchBytes},
 	}
 	if m.transacts && m.options.InstanceID == "" {
 		open.ResumeTimeoutMs = loopResumeTimeoutMs

@@ -10,6 +10,7 @@ import (
 const (
 	deliveryTimeoutDefault = 2 * time.Minute
 	bufferBytesDefault     = 32 << 20
+	batchBytesLimit        = 4 << 20
 	// Approximate memory that a record or header needs besides its bytes.
 	recordOverheadBytes = 64
 )
@@ -19,6 +20,10 @@ type ProducerOptions struct {
 	Brokers         []string      // Addresses of one or more brokers, such as "127.0.0.1:7400".
 	DeliveryTimeout time.Duration // The longest time from Send to the record's result. 0: 2 minutes.
 	BufferBytes     int64         // The limit for records without a result. Send waits when it is reached. 0: 32 MiB.
+
+	// A batch has at most this many bytes, or a single record. Larger ones are faster, up to the topic's
+	// max.message.bytes. At most 4 MiB. 0: 256 KiB.
+	BatchBytes int64
 
 	ClientID string    // The name of this client for the brokers' quotas. Empty: "catamaran-go".
 	Security *Security // TLS and the login. Nil: neither.
@@ -92,6 +97,9 @@ func NewProducer(options ProducerOptions) (*Producer, error) {
 	}
 	if options.BufferBytes <= 0 {
 		options.BufferBytes = bufferBytesDefault
+	}
+	if options.BatchBytes < 0 || options.BatchBytes > batchBytesLimit {
+		return nil, invalid("batch_bytes", "BatchBytes isn't valid. Use at most 4 MiB, or 0 for 256 KiB.")
 	}
 	connections, err := connect(options.Brokers, options.ClientID, options.Security)
 	if err != nil {

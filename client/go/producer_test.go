@@ -86,6 +86,30 @@ func TestBrokenStreamsLoseRepeatAndReorderNothing(t *testing.T) {
 	}
 }
 
+func TestBatchesShrinkToTheLimitOfTheTopic(t *testing.T) {
+	topic, refusals := newFakeTopic(1), 0
+	topic.aliveIntervalMs, topic.openError = 60_000, "LEADER_UNKNOWN" // So that the first batches are full.
+	topic.judge = func(send *v1.ProduceSessionRequest_Send) verdict {
+		if len(send.Records) <= 30 {
+			return verdict{}
+		}
+		refusals++
+		return verdict{refuse: "RECORD_TOO_LARGE"}
+	}
+	producer := newTestProducer(t, ProducerOptions{Brokers: []string{topic.serve(t)}, BatchBytes: 1 << 20})
+	values := slices.Repeat([]string{strings.Repeat("x", 10_000)}, 3_000)
+	deliveries := sendValues(t, producer, 0, values...)
+	topic.change(func() { topic.openError = "" })
+	wantStored(t, deliveries, 0, 0)
+	topic.change(func() {
+		if refusals == 0 || refusals > 4*unansweredBatchesMax {
+			t.Errorf("%d batches were refused", refusals)
+		}
+	})
+	_, err := NewProducer(ProducerOptions{Brokers: []string{topic.serve(t)}, BatchBytes: 5 << 20})
+	wantFailure(t, err, "INVALID_ARGUMENT", "BatchBytes")
+}
+
 // expireAll lets the delivery timeout of all records pass.
 func expireAll(producer *Producer) {
 	producer.mu.Lock()

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// A batch has at most this many bytes, or a single record.
-	batchBytesMax = 256 << 10
+	// See ProducerOptions.BatchBytes.
+	batchBytesDefault = 256 << 10
 	// Then records without a key go to the next partition.
 	keylessBytesMax = 16 << 10
 )
@@ -41,6 +41,7 @@ type session struct {
 	filling    map[int32]*batch // The last batch of a partition, while it can get more records.
 	count      int64            // Records that were accepted.
 	newestSent int64            // The highest number of a record that this session has sent.
+	batchBytes int64            // Lower than the option once the topic has refused a batch for its size.
 	lastError  *Error
 	unknownAt  time.Time // When the topic was first reported as unknown.
 	expiration *time.Timer
@@ -53,6 +54,7 @@ type session struct {
 type layout struct {
 	partitions      int32
 	messageBytesMax int64
+	batchBytesMax   int64
 }
 
 // pending is a record without a result.
@@ -76,7 +78,10 @@ type batch struct {
 }
 
 func newSession(p *Producer, topic string) *session {
-	return &session{producer: p, topic: topic, sendable: newSignal(), filling: map[int32]*batch{}}
+	return &session{
+		producer: p, topic: topic, sendable: newSignal(), filling: map[int32]*batch{},
+		batchBytes: cmp.Or(p.options.BatchBytes, batchBytesDefault),
+	}
 }
 
 func (s *session) add(p *pending) {
@@ -104,7 +109,7 @@ func (s *session) place(p *pending) {
 	}
 	p.partition = s.choosePartition(p)
 	b := s.filling[p.partition]
-	if b == nil || b.size+p.size > min(batchBytesMax, s.layout.messageBytesMax) {
+	if b == nil || b.size+p.size > min(s.layout.batchBytesMax, s.layout.messageBytesMax) {
 		b = &batch{partition: p.partition}
 		s.batches, s.filling[p.partition] = append(s.batches, b), b
 		s.sendable.raise()

@@ -22,7 +22,7 @@ func (s *sessionStream) isOlderBroker() bool {
 // mustWait returns whether a batch can't follow the first one without an answer. A large record travels alone: if the
 // broker can't read a message of its size, it ends the stream, and the error must belong to this record.
 func (s *sessionStream) mustWait(first, next *batch) bool {
-	return s.isOlderBroker() && max(first.size, next.size) > batchBytesMax
+	return s.isOlderBroker() && max(first.size, next.size) > batchBytesDefault
 }
 
 // guessEnd derives the end notice, and perhaps a refusal, from the error that ended the stream.

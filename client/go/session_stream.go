@@ -139,6 +139,7 @@ func (s *session) receive(response *v1.ProduceSessionResponse) (liveness, *Error
 	s.setLayout(layout{
 		partitions:      max(s.layout.partitions, s.resume.GetPartitionCount(), response.GetPartitionCount()),
 		messageBytesMax: cmp.Or(stream.opened.GetMessageBytesMax(), math.MaxInt32),
+		batchBytesMax:   s.batchBytes,
 	})
 	s.sendable.raise()
 	interval := time.Duration(stream.opened.GetAliveIntervalMs()) * time.Millisecond
@@ -231,6 +232,9 @@ func (s *session) ended(e *Error, now time.Time) bool {
 // current time and settings. So it can refuse a batch in doubt that is stored, and whose sequence numbers are in use.
 func (s *session) refuse(e *Error) {
 	b := s.batches[0]
+	if e.Reason == "RECORD_TOO_LARGE" && len(b.records) > 1 {
+		s.batchBytes = min(s.batchBytes, b.size/2)
+	}
 	if b.inDoubt || losesSession[e.Reason] {
 		s.startOver(e)
 	} else if half := len(b.records) / 2; half > 0 && refusesRecord[e.Reason] {
