@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <atomic>
-#include <cstdint>
 #include <deque>
 #include <thread>
 #include <tuple>
@@ -20,11 +19,7 @@ namespace {
 constexpr const char* kLaneThreadNames[kIoLanes] = {"io-write", "io-sync", "io-read",
                                                     "io-background", "compute"};
 
-// So many younger quick jobs can pass the first of the others.
-constexpr int kOvertakingsMax = 16;
-
-// A queue and the threads that take from it. Quick jobs go first: a commit of offsets would
-// otherwise wait for megabytes of every busy partition.
+// A queue and the threads that take from it.
 class Lane {
  public:
   void Start(const char* name, int threads, int niceness) {
@@ -39,27 +34,23 @@ class Lane {
   }
 
   void Stop() {
-    // Destroyed without holding the lock.
-    std::deque<Job> dropped;
-    std::deque<Job> dropped_quick;
+    std::deque<Job> dropped;  // destroyed without holding the lock
     {
       MutexLock lock(&mu_);
       stopped_ = true;
       dropped.swap(queue_);
-      dropped_quick.swap(quick_);
     }
     wake_.SignalAll();
     for (std::thread& thread : threads_) thread.join();
   }
 
-  void Submit(Task work, Executor* reply_to, Task done, bool is_quick = false) {
+  void Submit(Task work, Executor* reply_to, Task done) {
     Job job{std::move(work), reply_to, std::move(done)};
     bool wake = false;
     {
       MutexLock lock(&mu_);
       if (stopped_) return;
-      job.number = ++submitted_;
-      (is_quick ? quick_ : queue_).push_back(std::move(job));
+      queue_.push_back(std::move(job));
       wake = sleepers_ > 0;
     }
     if (wake) wake_.Signal();
@@ -70,29 +61,18 @@ class Lane {
     Task work;
     Executor* reply_to = nullptr;
     Task done;
-    uint64_t number = 0;  // in the order of arrival
   };
-
-  std::deque<Job>& NextQueue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    if (!quick_.empty()) {
-      if (queue_.empty() || quick_.front().number < queue_.front().number) return quick_;
-      if (++overtakings_ <= kOvertakingsMax) return quick_;
-    }
-    overtakings_ = 0;
-    return queue_;
-  }
 
   bool Take(Job* job) {
     MutexLock lock(&mu_);
-    while (queue_.empty() && quick_.empty() && !stopped_) {
+    while (queue_.empty() && !stopped_) {
       ++sleepers_;
       wake_.Wait(&mu_);
       --sleepers_;
     }
     if (stopped_) return false;
-    std::deque<Job>& next = NextQueue();
-    *job = std::move(next.front());
-    next.pop_front();
+    *job = std::move(queue_.front());
+    queue_.pop_front();
     return true;
   }
 
@@ -109,15 +89,12 @@ class Lane {
   Mutex mu_;
   CondVar wake_;
   std::deque<Job> queue_ ABSL_GUARDED_BY(mu_);
-  std::deque<Job> quick_ ABSL_GUARDED_BY(mu_);
-  uint64_t submitted_ ABSL_GUARDED_BY(mu_) = 0;
-  int overtakings_ ABSL_GUARDED_BY(mu_) = 0;  // of the first job in queue_
   int sleepers_ ABSL_GUARDED_BY(mu_) = 0;
   bool stopped_ ABSL_GUARDED_BY(mu_) = false;
   std::vector<std::thread> threads_;  // owned by the pool's owner
 };
 
-// After a quick write that took so long, the lane's threads do them for a while: the disk is busy,
+// After a quick write that took so long, other threads do them for a while: the disk is busy,
 // and a shard must not wait for it. If the disk hangs in one, the shard hangs, too: a broker whose
 // event loops hang gives up its partition leadership.
 constexpr Duration kQuickWriteMax = std::chrono::milliseconds(10);
@@ -140,9 +117,11 @@ class IoThreadPool : public IoPool {
       const bool is_bulk = static_cast<IoLane>(i) != IoLane::kSync;
       lanes_[i].Start(kLaneThreadNames[i], options.threads[i], is_bulk ? options.bulk_niceness : 0);
     }
+    quick_writes_.Start("io-quick", options.threads[static_cast<size_t>(IoLane::kWrite)], 0);
   }
   ~IoThreadPool() override {
     for (Lane& lane : lanes_) lane.Stop();
+    quick_writes_.Stop();
   }
 
   void Submit(IoLane lane, Task job, Executor* reply_to, Task done) override {
@@ -152,8 +131,7 @@ class IoThreadPool : public IoPool {
   void SubmitQuickWrite(Task job, Executor* reply_to, Task done) override {
     const MonotonicTime start = SystemClock().Now();
     if (start < lanes_until_.load(std::memory_order_relaxed)) {
-      Lane& lane = lanes_[static_cast<size_t>(IoLane::kWrite)];
-      return lane.Submit(std::move(job), reply_to, std::move(done), /*is_quick=*/true);
+      return quick_writes_.Submit(std::move(job), reply_to, std::move(done));
     }
     const long sleeps = SleepsOfThisThread();
     std::move(job)();
@@ -168,7 +146,9 @@ class IoThreadPool : public IoPool {
 
  private:
   Lane lanes_[kIoLanes];
-  std::atomic<MonotonicTime> lanes_until_{MonotonicTime{}};  // quick writes use the lane until then
+  // On the lane for writes, a commit of offsets would wait for megabytes of every busy partition.
+  Lane quick_writes_;
+  std::atomic<MonotonicTime> lanes_until_{MonotonicTime{}};  // quick writes use theirs until then
 };
 
 }  // namespace

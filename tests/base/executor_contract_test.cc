@@ -262,43 +262,24 @@ TEST(IoThreadPoolTest, QuickWritesRunInPlaceUntilOneIsSlow) {
   pool.reset();
 }
 
-// The order in which one thread runs waiting writes: 'q' is a quick one, and 'L' a large one.
-std::string OrderOfWrites(const std::string& submitted) {
-  Gate busy;
-  Gate go;
+TEST(IoThreadPoolTest, QuickWritesDoNotWaitForLargeOnesOrShareTheirPriority) {
+  const int usual = getpriority(PRIO_PROCESS, 0);
+  Gate written;
   Gate done;
-  std::string order;
-  std::unique_ptr<Executor> executor = MakeThreadExecutor("shard", SystemClock());
-  IoPoolOptions options;
+  const auto executor = MakeThreadExecutor("shard", SystemClock());
+  IoPoolOptions options{.bulk_niceness = 5};
   options.threads[static_cast<size_t>(IoLane::kWrite)] = 1;
-  std::unique_ptr<IoPool> pool = MakeIoThreadPool(options);
-  const auto block = [&] {
-    busy.Add();
-    EXPECT_TRUE(go.WaitFor(1));
+  const auto pool = MakeIoThreadPool(options);
+  ASSERT_TRUE(RunsInPlace(*pool, *executor, std::chrono::milliseconds(10)));
+  const auto large = [&] { EXPECT_TRUE(written.WaitFor(1)); };
+  const auto quick = [&] {
+    EXPECT_FALSE(executor->IsCurrent());
+    EXPECT_EQ(getpriority(PRIO_PROCESS, 0), usual);
+    written.Add();
   };
-  pool->Submit(IoLane::kWrite, block, executor.get(), [] {});
-  EXPECT_TRUE(busy.WaitFor(1));
-  EXPECT_TRUE(RunsInPlace(*pool, *executor, std::chrono::milliseconds(10)));
-  executor->Post([&] {
-    for (const char kind : submitted) {
-      const auto run = [&order, kind] { order += kind; };
-      if (kind == 'q') {
-        pool->SubmitQuickWrite(run, executor.get(), [&done] { done.Add(); });
-      } else {
-        pool->Submit(IoLane::kWrite, run, executor.get(), [&done] { done.Add(); });
-      }
-    }
-    go.Add();
-  });
-  EXPECT_TRUE(done.WaitFor(static_cast<int>(submitted.size())));
-  return order;
-}
-
-TEST(IoThreadPoolTest, QuickWritesPassLargeOnesButDoNotStarveThem) {
-  EXPECT_EQ(OrderOfWrites("LLLq"), "qLLL");
-  const std::string many(16, 'q');
-  EXPECT_EQ(OrderOfWrites("LL" + many + many + "q"), many + "L" + many + "Lq");
-  EXPECT_EQ(OrderOfWrites(many + many + "L"), many + many + "L");
+  pool->Submit(IoLane::kWrite, large, executor.get(), [&] { done.Add(); });
+  executor->Post([&] { pool->SubmitQuickWrite(quick, executor.get(), [&] { done.Add(); }); });
+  EXPECT_TRUE(done.WaitFor(2));
 }
 
 TEST(ThreadExecutorTest, BulkYieldsTheProcessorToLoopsAndSyncs) {
