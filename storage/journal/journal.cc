@@ -16,6 +16,20 @@ constexpr uint64_t kJournalPieceBytes = 256 << 10;
 // all is better.
 constexpr size_t kJournalSourcesMax = 1'024;
 
+namespace {
+
+// Without this, a crash could bring the file back, and it would lack what the journal had.
+absl::Status SyncRemovalOf(std::string path, FileSystem& fs) {
+  while (!path.empty()) {
+    path = ParentDirectory(path);
+    const absl::Status synced = fs.SyncDirectory(path);
+    if (!absl::IsNotFound(synced)) CATAMARAN_RETURN_IF_ERROR(synced);
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
 class Journal::GuardedFile final : public File {
  public:
   GuardedFile(Journal& journal, std::string path, std::shared_ptr<File> file)
@@ -224,6 +238,10 @@ absl::StatusOr<bool> Journal::Seal(const Half& half) {
 }
 
 absl::StatusOr<bool> Journal::SyncSource(const Source& source) {
+  if (absl::IsNotFound(fs_.Stat(source.path).status())) {
+    CATAMARAN_RETURN_IF_ERROR(Latch(SyncRemovalOf(source.path, fs_)));
+    return true;
+  }
   const std::shared_ptr<File> file = source.file.lock();
   if (file == nullptr) return false;  // another handle might not report that its writes have failed
   const uint64_t syncs_of_all = syncs_of_all_;
@@ -232,7 +250,7 @@ absl::StatusOr<bool> Journal::SyncSource(const Source& source) {
   CATAMARAN_RETURN_IF_ERROR(Latch(synced));
   // A file that was closed after its last write syncs all, and so might each of the next ones.
   if (syncs_of_all != syncs_of_all_) return false;
-  // A removed file isn't synced, and a crash can undo its removal.
+  // A file that was removed meanwhile isn't synced.
   if (!fs_.Stat(source.path).ok()) return false;
   if (!source.path.ends_with(kLogSuffix)) return true;
   // Without the journal's copy of the batches, only their bind entries can show damage.

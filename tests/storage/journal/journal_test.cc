@@ -169,11 +169,28 @@ TEST_F(JournalTest, ALogThatIsNoLongerOpenTakesASyncOfAll) {
   ExpectEverywhere(kRecordsPerFile);
 }
 
-TEST_F(JournalTest, ARemovedFileTakesASyncOfAll) {
+TEST_F(JournalTest, ARemovedFileStaysRemovedWithoutASyncOfAll) {
+  const std::string segment = "/00000000000000000000.log";
   WriteRounds(kRecordsPerFile);
-  ASSERT_TRUE(disk_.Remove("c-3/00000000000000000000.log").ok());
+  const std::string first = JournalFiles().at(0);
+  for (const std::string& name : names_) ASSERT_TRUE(disk_.Remove(name + segment).ok());
   PaceRetirement();
-  EXPECT_EQ(files_.syncs_of_all, 1);
+  EXPECT_FALSE(disk_.Stat(first).ok());
+  EXPECT_EQ(files_.syncs_of_all, 0);
+  disk_.Restart();
+  for (const std::string& name : names_) EXPECT_FALSE(disk_.Stat(name + segment).ok()) << name;
+}
+
+TEST_F(JournalTest, ADeletedLogTakesNoSyncOfAll) {
+  WriteRounds(kRecordsPerFile);
+  const std::string first = JournalFiles().at(0);
+  ASSERT_TRUE((*logs_)["c-3"].Delete().ok());
+  std::erase(names_, "c-3");
+  PaceRetirement();
+  EXPECT_FALSE(disk_.Stat(first).ok());
+  EXPECT_EQ(files_.syncs_of_all, 0);
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(kRecordsPerFile);
 }
 
 TEST_F(JournalTest, ClosedFilesDontEachSyncAll) {
