@@ -238,20 +238,20 @@ absl::StatusOr<bool> Journal::Seal(const Half& half) {
 }
 
 absl::StatusOr<bool> Journal::SyncSource(const Source& source) {
-  if (absl::IsNotFound(fs_.Stat(source.path).status())) {
-    CATAMARAN_RETURN_IF_ERROR(Latch(SyncRemovalOf(source.path, fs_)));
-    return true;
-  }
   const std::shared_ptr<File> file = source.file.lock();
-  if (file == nullptr) return false;  // another handle might not report that its writes have failed
   const uint64_t syncs_of_all = syncs_of_all_;
-  const absl::Status synced = file->SyncData();
+  const absl::Status synced = file == nullptr ? absl::OkStatus() : file->SyncData();
   if (absl::IsNotFound(synced) || ReasonOf(synced) == Reason::kLimitExceeded) return false;
   CATAMARAN_RETURN_IF_ERROR(Latch(synced));
   // A file that was closed after its last write syncs all, and so might each of the next ones.
   if (syncs_of_all != syncs_of_all_) return false;
-  // A file that was removed meanwhile isn't synced.
-  if (!fs_.Stat(source.path).ok()) return false;
+  const absl::Status found = fs_.Stat(source.path).status();
+  if (absl::IsNotFound(found)) {
+    CATAMARAN_RETURN_IF_ERROR(Latch(SyncRemovalOf(source.path, fs_)));
+    return true;
+  }
+  // Another handle might not report that the file's writes have failed.
+  if (file == nullptr || !found.ok()) return false;
   if (!source.path.ends_with(kLogSuffix)) return true;
   // Without the journal's copy of the batches, only their bind entries can show damage.
   const std::string stem = source.path.substr(0, source.path.size() - kLogSuffix.size());

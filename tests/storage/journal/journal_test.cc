@@ -181,6 +181,16 @@ TEST_F(JournalTest, ARemovedFileStaysRemovedWithoutASyncOfAll) {
   for (const std::string& name : names_) EXPECT_FALSE(disk_.Stat(name + segment).ok()) << name;
 }
 
+TEST_F(JournalTest, ADirectoryThatSomebodyMovedAwayAndBackKeepsItsRecords) {
+  WriteRounds(kRecordsPerFile);
+  for (const std::string& name : names_) ASSERT_TRUE(disk_.Rename(name, name + ".moved").ok());
+  PaceRetirement();
+  for (const std::string& name : names_) ASSERT_TRUE(disk_.Rename(name + ".moved", name).ok());
+  ASSERT_TRUE(disk_.SyncDirectory("").ok());
+  ASSERT_TRUE(LosePower().ok());
+  ExpectEverywhere(kRecordsPerFile);
+}
+
 TEST_F(JournalTest, ADeletedLogTakesNoSyncOfAll) {
   WriteRounds(kRecordsPerFile);
   const std::string first = JournalFiles().at(0);
