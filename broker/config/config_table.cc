@@ -306,7 +306,7 @@ constexpr ConfigKey kKeys[] = {
            "Number of threads that manage partitions. 0: one per processor core, at most 64.",
            &Config::shards),
     Number("threads", "io", kInteger, "2", 1, 64,
-           "Number of threads for writes, for syncs and for reads from disk: this many for each.",
+           "Number of threads for each of: small writes, large writes, syncs and reads from disk.",
            &Config::io_threads),
     Text("durability", "sync_strategy", kEnum, "adaptive", "fdatasync|syncfs|adaptive",
          "How a group of writes is synced to disk. fdatasync: one call per file. syncfs: one call "
