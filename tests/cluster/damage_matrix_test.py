@@ -152,6 +152,11 @@ class Matrix(unittest.TestCase):
             self.write(self.transactor, (TRANSACTIONAL,), aborted=end == self.transactor.abort_transaction)
             end()
 
+    def await_markers(self) -> None:
+        """A commit is answered before they are written."""
+        brokers.wait_for("the markers",
+                         lambda: not self.web.call("TransactionService/ListTransactions")["transactions"])
+
     def roll(self) -> None:
         """Finishes the active segments. `segment.bytes` can't be small enough for so many partitions."""
         active = [damage.segments(replica)[-1] for case in self.cases for replica in self.replicas(case)]
@@ -198,8 +203,7 @@ class Matrix(unittest.TestCase):
         self.await_checkpoints()
         self.transact()
         self.write(self.producer)
-        brokers.wait_for("the last markers",
-                         lambda: not self.web.call("TransactionService/ListTransactions")["transactions"])
+        self.await_markers()
         self.check_records()
 
     def strike(self) -> None:
@@ -284,6 +288,7 @@ class Matrix(unittest.TestCase):
             self.lead(broker.node)
             self.check_records()
         self.transact()
+        self.await_markers()  # so each log ends with a record whose offset is known
         self.write(self.producer)
         self.await_all("equal replicas", self.are_equal)
         self.cluster.wait_until_healthy()
