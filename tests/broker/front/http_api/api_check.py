@@ -33,6 +33,10 @@ class Api(unittest.TestCase):
     def create(self, partitions=3, **configs):
         name = self.id().rpartition(".test_")[2]
         self.web.call("TopicService/CreateTopic", name=name, partition_count=partitions, configs=configs)
+        # Transact is rejected while a partition's leader doesn't know the topic.
+        brokers.wait_for("all brokers to know the topic", lambda: all(
+            Web(broker).ask("/api/catamaran.v1.TopicService/GetTopic", {"name": name}).status == 200
+            for broker in self.cluster.brokers))
         return name
 
     def test_each_row_of_the_table_of_methods_has_its_route(self):
