@@ -10,6 +10,13 @@ Offset EndOf(const LogOutline& log, size_t epoch) {
   return epoch + 1 < log.epochs.size() ? log.epochs[epoch + 1].start_offset : log.end;
 }
 
+// Whether one log has an epoch only at offsets where the other one has earlier epochs. A batch's
+// epoch is outside of its checksum, so damage can raise that of a last batch without a bind entry.
+bool EndsBeforeItBegins(const LogOutline& log, size_t epoch, const LogOutline& other, size_t same) {
+  const Offset begins = other.epochs[same].start_offset;
+  return same > 0 && log.epochs[epoch].start_offset < begins && EndOf(log, epoch) <= begins;
+}
+
 // The end of the newest epoch that both logs have, in the log where it ends first. Both have the
 // same batches before it, and they have no later epoch in common.
 std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& follower) {
@@ -18,7 +25,10 @@ std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& foll
   while (l > 0 && f > 0) {
     const LeaderEpoch ours = leader.epochs[l - 1].epoch;
     const LeaderEpoch theirs = follower.epochs[f - 1].epoch;
-    if (ours == theirs) return std::min(EndOf(leader, l - 1), EndOf(follower, f - 1));
+    if (ours == theirs && !EndsBeforeItBegins(leader, l - 1, follower, f - 1) &&
+        !EndsBeforeItBegins(follower, f - 1, leader, l - 1)) {
+      return std::min(EndOf(leader, l - 1), EndOf(follower, f - 1));
+    }
     if (ours > theirs) {
       --l;
     } else {

@@ -28,6 +28,16 @@ TEST(AgreementTest, WhereTheNewestCommonEpochEndsFirst) {
   EXPECT_EQ(Agree(leader, Log(0, 40, {{1, 0}, {3, 20}})), (Agreement{Offset(30), false}));
 }
 
+// Damage has turned the epoch of the batch at 25 from 2 into 3.
+TEST(AgreementTest, AnEpochThatTheLogsHaveAtDifferentOffsetsIsNotCommon) {
+  const LogOutline intact = Log(0, 37, {{2, 0}, {3, 26}});
+  EXPECT_EQ(Agree(intact, Log(0, 26, {{2, 0}, {3, 25}})), (Agreement{Offset(25), false}));
+  EXPECT_EQ(Agree(Log(0, 30, {{2, 0}, {3, 25}, {4, 26}}), intact), (Agreement{Offset(25), false}));
+  // An epoch only seems to begin at the start of a log.
+  EXPECT_EQ(Agree(Log(26, 37, {{3, 26}}), Log(0, 26, {{2, 0}, {3, 25}})),
+            (Agreement{Offset(26), false}));
+}
+
 TEST(AgreementTest, NothingInCommonBeginsAnewAtTheLeadersStart) {
   const LogOutline leader = Log(100, 130, {{7, 100}});
   EXPECT_EQ(Agree(leader, Log(0, 50, {{2, 0}})), (Agreement{Offset(100), true}));
