@@ -17,16 +17,25 @@ bool EndsBeforeItBegins(const LogOutline& log, size_t epoch, const LogOutline& o
   return same > 0 && log.epochs[epoch].start_offset < begins && EndOf(log, epoch) <= begins;
 }
 
+// Whether the follower's last epoch begins later than the leader's. Damage can have raised it at
+// the end of a tail that the leader never had. The damage might also be the leader's, so this is no
+// reason to truncate a log that has all committed records.
+bool BeginsLate(const LogOutline& follower, size_t epoch, const LogOutline& leader, size_t same) {
+  return epoch > 0 && epoch + 1 == follower.epochs.size() &&
+         follower.epochs[epoch].start_offset > leader.epochs[same].start_offset;
+}
+
 // The end of the newest epoch that both logs have, in the log where it ends first. Both have the
 // same batches before it, and they have no later epoch in common.
-std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& follower) {
+std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& follower, bool held) {
   size_t l = leader.epochs.size();
   size_t f = follower.epochs.size();
   while (l > 0 && f > 0) {
     const LeaderEpoch ours = leader.epochs[l - 1].epoch;
     const LeaderEpoch theirs = follower.epochs[f - 1].epoch;
     if (ours == theirs && !EndsBeforeItBegins(leader, l - 1, follower, f - 1) &&
-        !EndsBeforeItBegins(follower, f - 1, leader, l - 1)) {
+        !EndsBeforeItBegins(follower, f - 1, leader, l - 1) &&
+        (held || !BeginsLate(follower, f - 1, leader, l - 1))) {
       return std::min(EndOf(leader, l - 1), EndOf(follower, f - 1));
     }
     if (ours > theirs) {
@@ -54,7 +63,7 @@ bool MayHaveHadTheSameBefore(const LogOutline& leader, const LogOutline& followe
 
 Agreement Agree(const LogOutline& leader, const LogOutline& follower, bool held) {
   const auto may_begin_at = [&leader](Offset at) { return at >= leader.start && at <= leader.end; };
-  if (const std::optional<Offset> common = CommonEnd(leader, follower)) {
+  if (const std::optional<Offset> common = CommonEnd(leader, follower, held)) {
     if (may_begin_at(*common) && *common >= follower.start) return {*common, false};
   } else if (MayHaveHadTheSameBefore(leader, follower, held)) {
     return {follower.start, false};

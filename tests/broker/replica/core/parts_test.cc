@@ -38,6 +38,15 @@ TEST(AgreementTest, AnEpochThatTheLogsHaveAtDifferentOffsetsIsNotCommon) {
             (Agreement{Offset(26), false}));
 }
 
+// Nobody else has the follower's batches from 26 on, and damage has raised the epoch of its last.
+TEST(AgreementTest, ADamagedEpochDoesNotHideATailThatTheLeaderNeverHad) {
+  const LogOutline leader = Log(0, 37, {{2, 0}, {3, 26}});
+  const LogOutline follower = Log(0, 31, {{2, 0}, {3, 30}});
+  EXPECT_EQ(Agree(leader, follower), (Agreement{Offset(26), false}));
+  EXPECT_EQ(Agree(leader, follower, /*held=*/true), (Agreement{Offset(31), false}));
+  EXPECT_EQ(Agree(leader, Log(30, 31, {{3, 30}})), (Agreement{Offset(31), false}));
+}
+
 TEST(AgreementTest, NothingInCommonBeginsAnewAtTheLeadersStart) {
   const LogOutline leader = Log(100, 130, {{7, 100}});
   EXPECT_EQ(Agree(leader, Log(0, 50, {{2, 0}})), (Agreement{Offset(100), true}));
