@@ -52,8 +52,8 @@ class IoPool {
   virtual void Submit(IoLane lane, Task job, Executor* reply_to, Task done) = 0;
   // For a job that only copies a few kilobytes into the page cache. Call it from a task of
   // `reply_to`. While such jobs are quick, `job` runs before this returns, which saves two changes
-  // of thread. Otherwise, and by default, it runs on the lane for writes. `done` is posted in both
-  // cases.
+  // of thread. Otherwise it runs on threads that take no large writes, or by default on the lane
+  // for writes. `done` is posted in all cases.
   virtual void SubmitQuickWrite(Task job, Executor* reply_to, Task done) {
     Submit(IoLane::kWrite, std::move(job), reply_to, std::move(done));
   }
