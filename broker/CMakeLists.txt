@@ -75,7 +75,13 @@ catamaran_library(
        security/login_limiter.cc
        security/oidc.cc
        security/oidc_fetch.cc
-  DEPS cjose jansson catamaran_broker_base catamaran_logging catamaran_metadata)
+  DEPS cjose jansson catamaran_broker_base catamaran_http catamaran_logging catamaran_metadata)
+catamaran_library(
+  NAME catamaran_tier
+  COLD tier/bucket_check.cc tier/store/access_keys.cc tier/store/backend.cc tier/store/bucket_address.cc
+       tier/store/folder_backend.cc tier/store/object_store.cc tier/store/real_store.cc tier/store/s3_backend.cc
+       tier/store/s3_replies.cc
+  DEPS catamaran_http OpenSSL::Crypto re2 tinyxml2)
 # One broker, put together from seams, with its API but without gRPC: the server process and the simulation link it.
 catamaran_library(
   NAME catamaran_broker_node
@@ -88,7 +94,7 @@ catamaran_library(
   COLD node/group_metrics.cc node/node.cc observe/quorum_state.cc process/broker.cc process/quorum_watch.cc
        process/registration.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
-       catamaran_transaction
+       catamaran_tier catamaran_transaction
   GRPC)
 # The node's services and its API. Each part is a unit of its own, so that a change of one compiles little.
 function(catamaran_node_part name level)
@@ -149,7 +155,8 @@ catamaran_node_part(
   front/api/broker/clock_api.cc front/api/cluster/cluster_api.cc front/api/cluster/metadata_watch.cc
   front/api/config/config_api.cc front/api/health_convert.cc front/api/partition/partition_api.cc
   front/api/proto_convert.cc front/api/quorum/quorum_api.cc front/api/schema/schema_api.cc
-  front/api/security/budget_list.cc front/api/security/security_api.cc front/api/topic/topic_api.cc)
+  front/api/security/budget_list.cc front/api/security/security_api.cc front/api/tier/tier_api.cc
+  front/api/topic/topic_api.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(
@@ -164,7 +171,7 @@ catamaran_library(
   NAME catamaran_broker_config
   COLD config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_table.cc
        config/config_toml.cc config/listener_keys.cc config/live_settings.cc config/security_config.cc
-  DEPS catamaran_broker_base catamaran_metadata
+  DEPS catamaran_broker_base catamaran_metadata catamaran_tier
   GRPC)
 add_subdirectory(front/kafka)
 catamaran_library(

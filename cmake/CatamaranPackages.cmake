@@ -40,7 +40,7 @@ catamaran-broker it also runs clusters for development.")
 
 set(CPACK_DEBIAN_BROKER_PACKAGE_NAME catamaran-broker)
 set(CPACK_DEBIAN_BROKER_PACKAGE_SECTION net)
-# The broker loads libcurl only for OIDC, so dpkg-shlibdeps doesn't see it.
+# The broker loads libcurl only when it needs it, so dpkg-shlibdeps doesn't see it.
 set(CPACK_DEBIAN_BROKER_PACKAGE_DEPENDS "adduser, libcurl4")
 set(CPACK_DEBIAN_BROKER_PACKAGE_RECOMMENDS "ca-certificates, catamaran (= ${PROJECT_VERSION})")
 set(CPACK_DEBIAN_BROKER_PACKAGE_CONTROL_EXTRA

@@ -18,7 +18,7 @@ readonly BUILD_PACKAGES=(
   libabsl-dev libgrpc++-dev libprotobuf-dev libprotoc-dev libre2-dev protobuf-compiler protobuf-compiler-grpc
   libbz2-dev liblz4-dev libsnappy-dev libzstd-dev zlib1g-dev
   libcli11-dev libfmt-dev libspdlog-dev libtomlplusplus-dev libyaml-dev nlohmann-json3-dev
-  libboost1.81-dev libcjose-dev libcurl4-openssl-dev libjansson-dev
+  libboost1.81-dev libcjose-dev libcurl4-openssl-dev libjansson-dev libtinyxml2-dev
   libasio-dev libcpp-httplib-dev libjemalloc-dev librocksdb-dev libssl-dev prometheus-cpp-dev
 )
 readonly TEST_PACKAGES=(

@@ -41,6 +41,7 @@ readonly STAGES=(
   "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
   "kafka:Kafka's clients in four languages, its tools, Connect, Streams, Flink and MirrorMaker, with real brokers"
   "recipes:the recipes with Quix Streams, DuckDB and PostgreSQL, while they and brokers are killed"
+  "buckets:the client for object stores and its check, with MinIO and SeaweedFS"
   "upgrade:builds the latest release from git, and upgrades a cluster from it under load"
   "kubernetes:the image, the chart and the manifests in the pods of a real node, under load"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
@@ -236,6 +237,13 @@ stage_conformance() {
 }
 
 stage_benchmarks() { build release catamaran_benchmarks; }
+
+stage_buckets() {
+  tests/buckets/fetch.sh
+  build release catamarand catamaran tier_test
+  python3 tests/buckets/buckets_test.py --catamarand build/release/broker/catamarand \
+    --catamaran build/release/client/cli/catamaran
+}
 
 stage_upgrade() {
   local release

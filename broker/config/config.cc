@@ -10,6 +10,7 @@
 #include "broker/config/config_toml.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/security_config.h"
+#include "broker/config/store_settings.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/topic_config.h"
 
@@ -159,6 +160,22 @@ absl::Status TakeFlags(const ConfigSources& sources, std::map<std::string, RawVa
   return absl::OkStatus();
 }
 
+// Amazon's Kubernetes gives these variables to a pod whose service account has a role. The token
+// is for Amazon, so no other store gets it by default.
+void TakeWebIdentity(const std::map<std::string, std::string>& environment,
+                     std::map<std::string, RawValue>* raw) {
+  const auto text_of = [raw](const char* key) {
+    return raw->contains(key) ? raw->at(key).text : "";
+  };
+  if (!text_of("tier.url").starts_with("s3://") || !text_of("tier.keys_file").empty()) return;
+  for (const auto& [key, variable] : {std::pair("tier.role", "AWS_ROLE_ARN"),
+                                      {"tier.token_file", "AWS_WEB_IDENTITY_TOKEN_FILE"}}) {
+    if (text_of(key).empty() && environment.contains(variable)) {
+      (*raw)[key] = {environment.at(variable), Cat("environment ", variable)};
+    }
+  }
+}
+
 // Whether two listeners can't both have their address. Names other than localhost aren't resolved.
 bool AddressesClash(const HostPort& a, const HostPort& b) {
   const auto plain = [](const std::string& host) {
@@ -229,6 +246,7 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
   CATAMARAN_RETURN_IF_ERROR(TakeFile(sources, &raw));
   CATAMARAN_RETURN_IF_ERROR(TakeEnvironment(sources.environment, &raw));
   CATAMARAN_RETURN_IF_ERROR(TakeFlags(sources, &raw));
+  TakeWebIdentity(sources.environment, &raw);
 
   LoadedConfig loaded;
   for (const ConfigKey& key : ConfigKeys()) {
@@ -263,6 +281,7 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
   CATAMARAN_RETURN_IF_ERROR(CheckNamedListeners(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckOwnPorts(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckSecurity(loaded.config));
+  CATAMARAN_RETURN_IF_ERROR(CheckStoreSettings(StoreSettingsOf(loaded.config)));
   return loaded;
 }
 

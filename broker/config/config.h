@@ -134,6 +134,14 @@ struct BrokerConfig {
   int64_t free_bytes_reserve = 0;
   int64_t scrub_bytes_per_second = 0;
   int64_t old_reads_percent = 0;
+  // tier
+  std::string tier_url;  // empty: no bucket
+  std::string tier_region;
+  std::string tier_ca;
+  std::string tier_keys_file;
+  std::string tier_role;
+  std::string tier_token_file;
+  std::string tier_sts_url;
   // groups
   int64_t groups_offsets_retention_ms = 0;
   // startup, shutdown

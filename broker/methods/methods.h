@@ -154,6 +154,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(QueueService, DeleteQueue, Unary, queues, Together, kDelete, kGroup)       \
   X(QueueService, ResetQueue, Unary, queues, Together, kRead, kGroup)          \
   X(QueueService, RedriveQueue, Unary, queues, Together, kRead, kGroup)
+#define CATAMARAN_TIER_SERVICE(X) \
+  X(TierService, CheckBucket, Unary, tier, Together, kAlter, kCluster)
 // Only for brokers, on their own port (transactions.proto and queues.proto in
 // proto/catamaran/internal/v1).
 #define CATAMARAN_PEER_SERVICE(X)                                         \
@@ -184,6 +186,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   CATAMARAN_ACTIVITY_SERVICE(X)    \
   CATAMARAN_SCHEMA_SERVICE(X)      \
   CATAMARAN_QUEUE_SERVICE(X)       \
+  CATAMARAN_TIER_SERVICE(X)        \
   CATAMARAN_PEER_SERVICE(X)
 
 enum class Method : uint8_t {

@@ -86,6 +86,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                .tallies = &tallies_,
                .clock_watch = clocks_.get(),
                .quorum = options.quorum,
+               .bucket = options.bucket,
                .voters = options.voters,
                .own_trouble = options.own_trouble},
       groups_(std::make_shared<GroupCoordinators>(
@@ -132,6 +133,7 @@ ApiHandlers BrokerNode::handlers() {
           .activity = &activity_api_,
           .schemas = &schema_api_,
           .queues = &queue_api_,
+          .tier = &tier_api_,
           .peers = &peer_api_};
 }
 

@@ -54,6 +54,7 @@ struct NodeOptions {
   SecurityServices security;
   metadata::ConfigValues own_config;
   Quorum* quorum = nullptr;
+  ObjectStore* bucket = nullptr;
   std::function<std::vector<BrokerId>()> voters;
   std::function<StorageTrouble()> own_trouble;
   std::function<bool()> is_cut_off = [] { return false; };  // as in ServiceContext
@@ -133,6 +134,7 @@ class BrokerNode {
   ActivityApi activity_api_{&context_, [this] { return group_metrics_->Watch(); }};
   SchemaApi schema_api_{&context_};
   QueueApi queue_api_{&context_};
+  TierApi tier_api_{&context_};
   PeerApi peer_api_{context_.self, transaction_manager_.get(), queue_manager_.get()};
 };
 

@@ -124,6 +124,7 @@ std::unique_ptr<BrokerNode> Broker::MakeNode(NodeOptions options) {
   options.self = self();
   options.group_executor = seams_.groups;
   options.remote_calls = seams_.remote_calls;
+  options.bucket = seams_.bucket;
   options.first_start = seams_.directory->was_empty();
   options.quorum = &quorum_service_;
   options.voters = [this] { return VotersOf(quorum()); };

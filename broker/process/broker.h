@@ -64,6 +64,7 @@ struct BrokerSeams {
   Transport* quorum_transport = nullptr;
   Transport* replication_transport = nullptr;
   RemoteCalls* remote_calls = nullptr;
+  ObjectStore* bucket = nullptr;  // null: none
   Front* front = nullptr;
   Counters* counters = nullptr;
   ServingState* state = nullptr;

@@ -15,6 +15,7 @@
 #include "base/thread_executor.h"
 #include "broker/config/quorum_setup.h"
 #include "broker/config/security_config.h"
+#include "broker/config/store_settings.h"
 #include "broker/disks/disk_watch.h"
 #include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
@@ -155,6 +156,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<ForwardedServer> forwarded_server_;
   std::unique_ptr<Transport> replication_transport_;
   std::unique_ptr<RemoteChannels> remote_calls_;
+  std::unique_ptr<RealStore> bucket_;  // null without tier.url
   LeadershipLog leadership_log_{&SystemClock(), &counters_};
   std::unique_ptr<Broker> broker_;
   std::unique_ptr<MetricsExport> metrics_;
@@ -318,6 +320,7 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
   seams.quorum_transport = quorum_transport_.get();
   seams.replication_transport = replication_transport_.get();
   seams.remote_calls = remote_calls_.get();
+  if (bucket_ != nullptr) seams.bucket = bucket_->store();
   seams.front = this;
   seams.counters = &counters_;
   seams.state = &state_;
@@ -366,6 +369,11 @@ void BrokerProcessImpl::MakeLinks() {
 
 absl::Status BrokerProcessImpl::MakeBroker() {
   MakeLinks();
+  if (!config_.tier_url.empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(
+        bucket_, RealStore::Open(StoreSettingsOf(config_), Cat("catamaran-", config_.node_id),
+                                 random_.Fork()));
+  }
   BrokerOptions options;
   options.node = MakeNodeOptions(config_);
   options.metadata = MakeMetadataOptions();
@@ -498,9 +506,10 @@ void BrokerProcessImpl::Open() {
   grpc_.SetServing(true);
 }
 
-// Blocks the steps' executor. Calls to other brokers are first, since client calls can be waiting
-// for their answers.
+// Blocks the steps' executor. Calls to the bucket and to other brokers are first, since client
+// calls can be waiting for their answers.
 void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
+  if (bucket_ != nullptr) bucket_->Stop();
   remote_calls_->Shutdown(RpcGrace(deadline));
   kafka_.Stop();
   web_.Stop(SystemClock().Now() + RpcGrace(deadline));
@@ -536,6 +545,7 @@ bool BrokerProcessImpl::Stop(Duration timeout) {
       Log(LogLevel::kWarning, "data_plane",
           Cat("The journal stays until the next start: ", cleared.message()));
     }
+    if (bucket_ != nullptr) bucket_->Close();
     stopped->Set();
   });
   return stopped->WaitUntil(deadline).ok();

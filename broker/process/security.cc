@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/http/url.h"
 #include "base/periodic.h"
 #include "base/text.h"
 #include "base/thread_executor.h"
@@ -126,7 +127,7 @@ absl::Status Security::LoadLogins(KnownSecuritySource known) {
   AuthenticatorParts parts = {&SystemClock(), counters_, std::move(known), audit_.get()};
   if (const OidcOptions& oidc = options_.oidc; !oidc.issuer.empty()) {
     if (oidc.keys_file.empty() &&
-        !IsSafeProviderUrl(oidc.keys_url.empty() ? oidc.issuer : oidc.keys_url)) {
+        !IsPrivateUrl(oidc.keys_url.empty() ? oidc.issuer : oidc.keys_url)) {
       return MakeError(Reason::kInvalidConfig,
                        Cat("'oidc.", oidc.keys_url.empty() ? "issuer" : "keys_url",
                            "' must begin with https://, or with http:// for a loopback address."));

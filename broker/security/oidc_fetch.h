@@ -14,9 +14,6 @@
 
 namespace catamaran::broker {
 
-// HTTPS, or HTTP to a loopback address.
-bool IsSafeProviderUrl(std::string_view url);
-
 // Makes a request a POST.
 struct ProviderForm {
   std::string fields;  // encoded as in a URL

@@ -27,6 +27,7 @@
 namespace catamaran::broker {
 
 class Groups;
+class ObjectStore;
 class QueueAdmin;
 class Queues;
 class Quorum;
@@ -92,6 +93,7 @@ struct ServiceContext {
   TallyCache* tallies = nullptr;
   ClockWatch* clock_watch = nullptr;
   Quorum* quorum = nullptr;
+  ObjectStore* bucket = nullptr;  // null: this broker has none
   // Both are thread-safe and quick, and can be empty. No voters: they aren't known.
   std::function<std::vector<BrokerId>()> voters;
   std::function<StorageTrouble()> own_trouble;

@@ -14,7 +14,7 @@ catamaran_library(
        doctor/machine.cc doctor/machine_checks.cc doctor/handshake.cc doctor/prober.cc
        registry/import_plan.cc registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc
        record/record_program.cc report/queue_report.cc report/schema_report.cc
-  DEPS catamaran_base catamaran_schema re2 OpenSSL::SSL)
+  DEPS catamaran_http catamaran_schema re2 OpenSSL::SSL)
 # toml++ takes long to compile.
 set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 catamaran_library(
@@ -55,7 +55,7 @@ catamaran_library(
        command/queue/alter.cc command/queue/create.cc command/queue/delete.cc command/queue/describe.cc
        command/queue/list.cc command/queue/queue_command.cc command/queue/receive.cc command/queue/redrive.cc
        command/queue/reset.cc command/reset_command.cc
-       command/cluster/apply.cc command/cluster/export.cc
+       command/cluster/apply.cc command/cluster/export.cc command/tier/check.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

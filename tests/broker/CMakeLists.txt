@@ -16,6 +16,7 @@ catamaran_test(
   FOLDERS security/logins
   DEPS catamaran_security cpp-httplib
   LABELS threads)
+catamaran_test(NAME tier_test FOLDERS tier DEPS catamaran_net catamaran_sim_http catamaran_tier LABELS threads)
 catamaran_test(
   NAME replica_test
   FOLDERS replica/core replica/driver

@@ -19,6 +19,7 @@ READS: list[tuple[str, Json, str]] = [
     ("SchemaService/GetSchemaSettings", {}, "effective"),
     ("SecurityService/CheckAccess", {"operation": "ACL_OPERATION_READ", "resource": "ACL_RESOURCE_TOPIC", "name": "t"},
      "explanation"),
+    ("TierService/CheckBucket", {}, "brokers"),
     ("TopicService/ListTopics", {}, "topics"),
 ]
 

@@ -79,6 +79,9 @@ class Fuzzed {
   void DeleteRecords(const std::string& bytes) {
     Call<&TopicApi::DeleteRecords>(broker_.node().topic_api(), &TopicApi::DeleteRecords, bytes);
   }
+  void CheckBucket(const std::string& bytes) {
+    Call<&TierApi::CheckBucket>(*broker_.node().handlers().tier, &TierApi::CheckBucket, bytes);
+  }
 
   using Method = void (Fuzzed::*)(const std::string& bytes);
   // The corpus names them by their place: add at the end.
@@ -111,6 +114,7 @@ class Fuzzed {
       &Fuzzed::Cluster<&ClusterApi::FinalizeUpgrade>,
       &Fuzzed::Cluster<&ClusterApi::DiagnoseCluster>,
       &Fuzzed::Config<&ConfigApi::ListConfigured>,
+      &Fuzzed::CheckBucket,
   };
 
   SimBroker broker_{1};

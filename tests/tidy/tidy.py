@@ -48,7 +48,10 @@ ARROWS = {
     "broker/disks": [*METADATA, *BASE],
     "broker/runtime": BASE,
     "broker/security": ["broker/methods", "broker/metrics", "broker/runtime", "broker/service", *METADATA, *BASE],
-    "broker/config": ["broker/runtime", "broker/security", *METADATA, "storage", "raft/store", "raft/driver", *BASE],
+    "broker/tier": ["broker/runtime", *BASE],
+    "broker/config": [
+        "broker/runtime", "broker/security", "broker/tier", *METADATA, "storage", "raft/store", "raft/driver", *BASE
+    ],
     "broker/replica/core": ["metadata/image", "storage", *BASE],
     "broker/peer": [
         "broker/runtime", "broker/config", "broker/replica/core", *METADATA, "raft/driver", "proto", *BASE
@@ -71,7 +74,7 @@ ARROWS = {
     "broker/front": ["broker/metrics", "broker/security", *SERVICES, *BASE],
     "broker/front/api": [
         *SERVICES, *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member",
-        "broker/security", "schema", "proto", *BASE
+        "broker/security", "broker/tier", "schema", "proto", *BASE
     ],
     "broker/front/grpc": [
         "broker/metrics", *SERVICES, "broker/front", "broker/front/api", "broker/runtime",
@@ -124,6 +127,8 @@ LIBRARIES = [
     (r"boost/", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["base"]),
+    (r"curl/", ["base"]),
+    (r"tinyxml2", ["broker/tier"]),
     (r"yaml\.h", ["client/cli"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
     (r"nlohmann/", ["broker", "broker/front/console", "broker/security", "client/cli", "client/examples", "schema"]),
@@ -164,7 +169,8 @@ BANNED_INCLUDES = [
 # Their iteration order isn't the same on every platform, and these folders must replay from a seed.
 DETERMINISTIC = [
     "base/batch", "raft/core", "raft/driver", "storage", "metadata", "broker/replica", "broker/coordinator",
-    "broker/routing", "broker/service", "broker/queue", "broker/front/api", "broker/node", "client", "tests/sim"
+    "broker/routing", "broker/service", "broker/queue", "broker/front/api", "broker/node", "broker/tier", "client",
+    "tests/sim"
 ]
 
 # Requests get from a topic's name to the topic in one place, where the caller's permissions are checked.
@@ -219,6 +225,7 @@ EXCEPTIONS = [
     ExceptionRow("plain-values", "broker/service/transactions/transact.cc", "its answer is stored as a message"),
     ExceptionRow("no-clock", "base/clock.cc", "it is the clock that everything else uses"),
     ExceptionRow("no-std-mutex", "base/mutex.h", "it is the mutex that everything else uses"),
+    ExceptionRow("no-std-thread", "base/http/curl_client.cc", "its thread waits in libcurl"),
     ExceptionRow("no-std-thread", "base/io_thread_pool.cc", "its threads run the jobs that may block"),
     ExceptionRow("no-std-thread", "base/net/resolver.cc", "its threads wait for name servers"),
     ExceptionRow("no-std-thread", "base/task_loop.cc", "its thread is the executor"),

@@ -21,6 +21,17 @@ make_venv() {
     --requirement requirements.txt
 }
 
+# conda_install FOLDER PACKAGE...: from conda-forge. Debian 12 has no client for conda's packages, so $out/venv must
+# have one: rattler, the conda project's own library (tests/deploy/requirements.txt).
+conda_install() {
+  timeout --verbose 900 "$out/venv/bin/python" - "$@" <<'PYTHON'
+import asyncio, os, sys, rattler
+records = asyncio.run(rattler.solve(["conda-forge"], sys.argv[2:], virtual_packages=rattler.VirtualPackage.detect()))
+asyncio.run(rattler.install(records, sys.argv[1], show_progress=False))
+os._exit(0)  # rattler has threads that can crash while Python shuts down
+PYTHON
+}
+
 # maven ARGUMENT...: one at a time, since all share Maven's local repository.
 maven() { flock "$out/../maven.lock" mvn --quiet --batch-mode --no-transfer-progress --strict-checksums "$@"; }
 

@@ -22,6 +22,7 @@
 #include "catamaran/v1/quorum.pb.h"
 #include "catamaran/v1/schema_service.pb.h"
 #include "catamaran/v1/security_service.pb.h"
+#include "catamaran/v1/tier_service.pb.h"
 #include "catamaran/v1/topic_service.pb.h"
 #include "catamaran/v1/transaction_service.pb.h"
 
@@ -57,6 +58,7 @@ CATAMARAN_STATELESS_API(SecurityApi, CATAMARAN_SECURITY_SERVICE);
 CATAMARAN_STATELESS_API(TransactionApi, CATAMARAN_TRANSACTION_SERVICE);
 CATAMARAN_STATELESS_API(SchemaApi, CATAMARAN_SCHEMA_SERVICE);
 CATAMARAN_STATELESS_API(QueueApi, CATAMARAN_QUEUE_SERVICE);
+CATAMARAN_STATELESS_API(TierApi, CATAMARAN_TIER_SERVICE);
 
 class ClusterApi : Handlers {
  public:
@@ -107,6 +109,7 @@ struct ApiHandlers {
   ActivityApi* activity = nullptr;
   SchemaApi* schemas = nullptr;
   QueueApi* queues = nullptr;
+  TierApi* tier = nullptr;
   PeerApi* peers = nullptr;
 };
 

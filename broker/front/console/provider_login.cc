@@ -44,7 +44,7 @@ absl::StatusOr<std::string> ProviderEndpoint(const Console& console, std::string
       FetchFromProvider(DiscoveryUrlOf(oidc.issuer), oidc.ca_file, console.stopping);
   if (!discovery.ok()) return ProviderFailed(FromAbsl(discovery.status().message()));
   const std::string url = JsonTextOf(*discovery, name);
-  if (JsonTextOf(*discovery, "issuer") == oidc.issuer && IsSafeProviderUrl(url)) return url;
+  if (JsonTextOf(*discovery, "issuer") == oidc.issuer && IsPrivateUrl(url)) return url;
   return ProviderFailed(Cat("its discovery document has another issuer, or no safe ", name));
 }
 

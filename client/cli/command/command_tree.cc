@@ -86,7 +86,9 @@ std::string PathOf(const CLI::App* app) {
 }
 
 std::vector<const CLI::App*> CommandsOf(const CLI::App* app) {
-  return app->get_subcommands([](const CLI::App*) { return true; });
+  // Brokers store no records in a bucket, so no text offers one (broker/tier/README.md).
+  return app->get_subcommands(
+      [](const CLI::App* command) { return command->get_name() != "tier"; });
 }
 
 }  // namespace catamaran::cli

@@ -28,7 +28,7 @@ class HelpFormatter : public CLI::Formatter {
 
 // "catamaran topic create".
 std::string PathOf(const CLI::App* app);
-// All commands directly below `app`.
+// The commands directly below `app` that the help offers.
 std::vector<const CLI::App*> CommandsOf(const CLI::App* app);
 
 }  // namespace catamaran::cli

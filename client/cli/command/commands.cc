@@ -123,6 +123,8 @@ const std::vector<CommandEntry> kCommands = {
     {"quota unset", New<class QuotaUnset>},
     {"quota list", New<class QuotaList>},
     {"quota usage", New<class QuotaUsage>},
+    {"tier", nullptr, "Check a bucket. Brokers store no records there", "  catamaran tier check"},
+    {"tier check", New<class TierCheck>},
     {"whoami", New<class Whoami>},
     {"token", New<class Token>},
     {"context", nullptr, "Store the brokers, TLS files and login of each cluster under a name",

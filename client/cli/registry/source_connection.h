@@ -1,4 +1,4 @@
-// Asks another registry over HTTP or HTTPS, with libcurl. One thread.
+// Asks another registry over HTTP or HTTPS. One thread.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/clock.h"
+#include "base/http/http_client.h"
 
 namespace catamaran::cli {
 
@@ -31,22 +32,18 @@ absl::Status CheckSourceUrl(std::string_view url);
 class SourceConnection {
  public:
   static absl::StatusOr<std::unique_ptr<SourceConnection>> Open(SourceOptions options);
-  ~SourceConnection();
-  SourceConnection(const SourceConnection&) = delete;
-  SourceConnection& operator=(const SourceConnection&) = delete;
 
   // The body for `path`, which can have a query. nullopt: the source has no such thing. Asks again
   // while the source says that it's busy.
   absl::StatusOr<std::optional<std::string>> Get(const std::string& path);
 
  private:
-  SourceConnection(SourceOptions options, void* handle)
-      : options_(std::move(options)), handle_(handle) {}
-  // Returns the HTTP status.
-  absl::StatusOr<int64_t> GetOnce(const std::string& url, std::string* body);
+  SourceConnection(SourceOptions options, std::unique_ptr<HttpClient> http)
+      : options_(std::move(options)), http_(std::move(http)) {}
+  absl::StatusOr<HttpReply> GetOnce(const std::string& url);
 
   const SourceOptions options_;
-  void* const handle_;  // keeps the connection between requests
+  const std::unique_ptr<HttpClient> http_;
   size_t bytes_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "absl/strings/ascii.h"
+#include "base/http/url.h"
 #include "client/cli/failure.h"
 #include "client/cli/registry/schema_text.h"
 #include "client/cli/report/schema_report.h"
@@ -14,16 +15,6 @@ namespace catamaran::cli {
 namespace {
 
 constexpr size_t kSubjectBytesMax = 255;
-
-std::string PathSegment(std::string_view name) {
-  std::string segment;
-  for (const char& c : name) {
-    const bool is_plain =
-        absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '_' || c == '.';
-    segment += is_plain ? std::string(1, c) : Cat("%", ToHex({&c, 1}));
-  }
-  return segment;
-}
 
 // ":.:cars" is "cars" in the default context.
 std::string WithoutDefaultContext(const std::string& subject) {
@@ -149,7 +140,7 @@ class SourceReader {
   }
 
   absl::Status ReadSubject(const std::string& subject) {
-    const std::string path = Cat("/subjects/", PathSegment(subject), "/versions");
+    const std::string path = Cat("/subjects/", UrlEncoded(subject), "/versions");
     // In this order, a version that is registered meanwhile doesn't count as deleted.
     CATAMARAN_ASSIGN_OR_RETURN(const auto all, List(path + "?deleted=true"));
     CATAMARAN_ASSIGN_OR_RETURN(const auto live, List(path));
@@ -206,11 +197,11 @@ class SourceReader {
 
   // Of a subject that is left out. Copied records can still name them.
   absl::Status ReadIds(const std::string& subject) {
-    const std::string path = Cat("/subjects/", PathSegment(subject), "/versions");
+    const std::string path = Cat("/subjects/", UrlEncoded(subject), "/versions");
     CATAMARAN_ASSIGN_OR_RETURN(const auto all, List(path + "?deleted=true"));
     for (const std::string& word : all.value_or(std::set<std::string>())) {
       CATAMARAN_ASSIGN_OR_RETURN(const auto body,
-                                 Get(Cat(path, "/", PathSegment(word), "?deleted=true"), '{'));
+                                 Get(Cat(path, "/", UrlEncoded(word), "?deleted=true"), '{'));
       NoteId(subject, body.value_or(""));
     }
     return absl::OkStatus();
@@ -218,7 +209,7 @@ class SourceReader {
 
   // Each context counts its own ids. Not every registry tells the highest one.
   absl::Status ReadMaxId(const std::string& context, int32_t id) {
-    const std::string in = context.empty() ? "" : "&subject=" + PathSegment(Cat(":", context, ":"));
+    const std::string in = context.empty() ? "" : "&subject=" + UrlEncoded(Cat(":", context, ":"));
     CATAMARAN_ASSIGN_OR_RETURN(const auto body,
                                Get(Cat("/schemas/ids/", id, "?fetchMaxId=true", in), '{'));
     content_.last_id = std::max(content_.last_id, NumberMember(body.value_or(""), "maxId"));
@@ -241,7 +232,7 @@ class SourceReader {
     client::SchemaSettings settings;
     for (const char* route : {"/config", "/mode"}) {
       CATAMARAN_ASSIGN_OR_RETURN(
-          const auto body, Get(Cat(route, subject.empty() ? "" : "/", PathSegment(subject)), '{'));
+          const auto body, Get(Cat(route, subject.empty() ? "" : "/", UrlEncoded(subject)), '{'));
       if (!body.has_value()) continue;
       for (JsonParts parts(*body); parts.Next();) {
         if (TakeSetting(parts.name(), parts.value(), &settings)) continue;

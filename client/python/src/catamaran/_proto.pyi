@@ -4332,6 +4332,53 @@ class ListBudgetsResponse(Message):
         incomplete: Error | None = ...,
     ) -> None: ...
 
+BUCKET_STEP_UNSPECIFIED: int
+BUCKET_STEP_ASK: int
+BUCKET_STEP_CONFIGURE: int
+BUCKET_STEP_WRITE: int
+BUCKET_STEP_READ: int
+BUCKET_STEP_LIST: int
+BUCKET_STEP_SHARE: int
+BUCKET_STEP_DELETE: int
+
+class CheckBucketRequest(Message):
+    _method: str
+    _response: type[CheckBucketResponse]
+    _idempotency: str
+    probe_id: int
+    def __init__(
+        self,
+        *,
+        probe_id: int | None = ...,
+    ) -> None: ...
+
+class CheckBucketResponse(Message):
+    @property
+    def brokers(self) -> RepeatedCompositeFieldContainer[BucketCheck]: ...
+    def __init__(
+        self,
+        *,
+        brokers: Iterable[BucketCheck] | None = ...,
+    ) -> None: ...
+
+class BucketCheck(Message):
+    broker_id: int
+    url: str
+    failed_step: int
+    problem: str
+    provider_code: str
+    advice: str
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        url: str | None = ...,
+        failed_step: int | None = ...,
+        problem: str | None = ...,
+        provider_code: str | None = ...,
+        advice: str | None = ...,
+    ) -> None: ...
+
 TRANSACTION_STATE_UNSPECIFIED: int
 TRANSACTION_STATE_EMPTY: int
 TRANSACTION_STATE_OPEN: int

@@ -119,6 +119,7 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kDeleteSchemas, "subject: 'cars-value'"},
     {Method::kGetSchemaSettings, "subject: 'cars-value'"},
     {Method::kUpdateSchemaSettings, "subject: 'cars-value' set { normalize: true }"},
+    {Method::kCheckBucket, ""},
     {Method::kPermit, "id: 'mover' producer { id: 1 } participants { groups: 'readers' }"},
     {Method::kWritePart,
      "producer { id: 1 } number: 1 offsets { group: 'readers' offsets { topic_id: $ID } }"},

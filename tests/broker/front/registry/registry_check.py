@@ -270,7 +270,7 @@ class Routes(unittest.TestCase):
                 ("POST /subjects/warned/versions?force=true", {**same, "refs": []}, "force, refs"),
                 ("POST /subjects/warned?normalise=true", {**same, "version": 9}, "normalise, version"),
                 ("GET /subjects/warned/versions/1?format=short&deleted=1&limit=1", {}, "deleted, format, limit"),
-                ("GET /subjects?a%0d%0a%22", {}, "a%0d%0a%22"),
+                ("GET /subjects?a%0d%0a%22", {}, "a%0D%0A%22"),
                 ("GET /subjects?" + "&".join("abcdefghijkl"), {}, ", ".join("abcdefghij")),
                 ("PUT /config/warned?force=true", {"normalise": False}, "force, normalise")]:
             self.assertNotIsInstance(self.ask(request, **body), int, request)

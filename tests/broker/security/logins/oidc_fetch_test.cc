@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/http/url.h"
 #include "base/thread_executor.h"
 #include "tests/base/net/test_certificates.h"
 #include "tests/broker/security/logins/login_rig.h"
@@ -21,13 +22,13 @@ using testing::HasSubstr;
 TEST(ProviderUrlTest, PlainHttpIsOnlyForLoopback) {
   for (const char* url : {"https://id.example/a", "http://localhost", "http://127.0.0.2:80/a@b",
                           "http://[::1]:80/", "http://[::1]"}) {
-    EXPECT_TRUE(IsSafeProviderUrl(url)) << url;
+    EXPECT_TRUE(IsPrivateUrl(url)) << url;
   }
   for (const char* url :
        {"", "id.example", "file:///a", "http://", "http://id.example", "http://192.0.2.1",
         "http://localhost.example", "http://127.0.0.1.example", "http://localhost@id.example",
         "http://localhost:80@id.example/", "http://id.example#@localhost"}) {
-    EXPECT_FALSE(IsSafeProviderUrl(url)) << url;
+    EXPECT_FALSE(IsPrivateUrl(url)) << url;
   }
 }
 

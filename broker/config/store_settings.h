@@ -1,0 +1,19 @@
+// The keys tier.* as the object store takes them.
+#pragma once
+
+#include "broker/config/config.h"
+#include "broker/tier/store/real_store.h"
+
+namespace catamaran::broker {
+
+inline StoreSettings StoreSettingsOf(const BrokerConfig& config) {
+  return {.url = config.tier_url,
+          .region = config.tier_region,
+          .ca_file = config.tier_ca,
+          .keys_file = config.tier_keys_file,
+          .role = config.tier_role,
+          .token_file = config.tier_token_file,
+          .sts_url = config.tier_sts_url};
+}
+
+}  // namespace catamaran::broker
