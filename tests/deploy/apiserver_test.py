@@ -122,7 +122,10 @@ class ApiServerTest(unittest.TestCase):
             # This API server doesn't have cert-manager's kinds.
             documents = [each for each in variant(name) if not each["apiVersion"].startswith("cert-manager.io/")]
             with self.subTest(name):
-                self.assert_pods_are_admitted(self.apply(documents, "--warnings-as-errors"), documents)
+                namespace = self.apply(documents, "--warnings-as-errors")
+                self.assert_pods_are_admitted(namespace, documents)
+                # A load balancer takes random node ports, and a later variant might name one of them.
+                self.plane.kubectl("delete", "services", "--all", namespace)
 
     def test_the_pod_for_recovery_is_admitted(self):
         page = (ROOT / "docs/operations/kubernetes.md").read_text()
