@@ -45,6 +45,9 @@ TEST(AgreementTest, ADamagedEpochDoesNotHideATailThatTheLeaderNeverHad) {
   EXPECT_EQ(Agree(leader, follower), (Agreement{Offset(26), false}));
   EXPECT_EQ(Agree(leader, follower, /*held=*/true), (Agreement{Offset(31), false}));
   EXPECT_EQ(Agree(leader, Log(30, 31, {{3, 30}})), (Agreement{Offset(31), false}));
+  // The damaged batch has offsets on both sides of the epoch's true start.
+  EXPECT_EQ(Agree(Log(0, 37, {{1, 0}, {4, 20}, {6, 26}}), Log(0, 31, {{1, 0}, {2, 20}, {6, 24}})),
+            (Agreement{Offset(20), false}));
 }
 
 TEST(AgreementTest, NothingInCommonBeginsAnewAtTheLeadersStart) {
