@@ -30,9 +30,11 @@ absl::StatusOr<BucketAddress> ParseBucketAddress(std::string_view url, std::stri
       path.size() > kPrefixBytesMax) {
     return InvalidAddress(
         Cat("'tier.url' isn't a valid address of a bucket: use s3://BUCKET/PREFIX for Amazon, "
-            "https://HOST:PORT/BUCKET/PREFIX for another server, or file:///FOLDER. The prefix is "
-            "optional, and has up to ",
-            kPrefixBytesMax, " letters, digits and '-_./'."));
+            "http[s]://HOST:PORT/BUCKET/PREFIX for another server, or file:///FOLDER. The prefix "
+            "is optional. It has up to ",
+            kPrefixBytesMax,
+            " letters, digits and '-_.', with single slashes between names. Keys belong into "
+            "'tier.keys_file'."));
   }
   if (!RE2::FullMatch(Cat(region), R"([\w-]{0,63})")) {
     return InvalidAddress("'tier.region' isn't a valid region: use a name such as eu-west-1.");

@@ -21,8 +21,9 @@ absl::Status CheckStoreSettings(const StoreSettings& settings) {
   if (address.url.empty()) {
     if (!has_identity && (region + ca_file + keys_file).empty()) return absl::OkStatus();
     return refuse(
-        "'tier.url' names no server, so the other keys of 'tier' would have no effect. Set it, or "
-        "remove them.");
+        url.empty()
+            ? "The keys of 'tier' have no effect without 'tier.url'. Set it, or remove them."
+            : "A folder in 'tier.url' needs no other keys of 'tier'. Remove them.");
   }
   if (!keys_file.empty()) {
     if (!has_identity) return absl::OkStatus();

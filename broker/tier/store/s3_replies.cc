@@ -78,10 +78,12 @@ absl::Status NoReply(std::string_view server, std::string_view key, const absl::
   const Reason reason = ReasonOf(error);
   return StoreError(
       {.problem = Cat("The request to ", server, " failed: ", error.message(), "."),
-       .advice = reason == Reason::kTlsFailed
-                     ? Cat("Check that the port in ", key,
-                           " has TLS, and set tier.ca to the authority of its certificate.")
-                     : Cat("Check ", key, ", and that this broker can reach that server."),
+       .advice =
+           reason == Reason::kTlsFailed
+               ? Cat("Set tier.ca to the authority of the server's certificate, or use http:// in ",
+                     key, " if the port has no TLS.")
+               : Cat("Check that the server runs, and the host and port in ", key,
+                     ". A port with TLS needs https://."),
        // A connection that breaks in its handshake is a failure of TLS, too.
        .is_transient = reason != Reason::kInvalidArgument && reason != Reason::kLimitExceeded});
 }

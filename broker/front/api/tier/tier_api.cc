@@ -80,8 +80,9 @@ class BucketRound : public std::enable_shared_from_this<BucketRound> {
             return add(answer->brokers(0));
           }
           StoreTrouble trouble = StoreTroubleOf(answer.ok() ? MalformedAnswer() : answer.status());
-          trouble.advice =
-              "Repeat the check when this broker runs, with the version of the others.";
+          trouble.advice = Cat(
+              "Repeat the check when broker ", broker.value(),
+              ReasonOf(answer.status()) == Reason::kNotSupported ? " is upgraded." : " answers.");
           add(BucketCheckOf(broker, nullptr, {BucketStep::kAsk, trouble}));
         });
   }
