@@ -17,29 +17,16 @@ bool EndsBeforeItBegins(const LogOutline& log, size_t epoch, const LogOutline& o
   return same > 0 && log.epochs[epoch].start_offset < begins && EndOf(log, epoch) <= begins;
 }
 
-// Whether the follower's last epoch begins elsewhere in the leader's log. Damage can have raised it
-// at the end of a tail that the leader never had. The damage might also be the leader's, so this is
-// no reason to truncate a log that has all committed records.
-bool BeginsElsewhere(const LogOutline& follower, size_t epoch, const LogOutline& leader,
-                     size_t same) {
-  if (epoch + 1 < follower.epochs.size()) return false;
-  const Offset theirs = follower.epochs[epoch].start_offset;
-  const Offset ours = leader.epochs[same].start_offset;
-  // A log's first epoch might have begun before the log's start.
-  return (theirs > ours && epoch > 0) || (ours > theirs && same > 0);
-}
-
 // The end of the newest epoch that both logs have, in the log where it ends first. Both have the
 // same batches before it, and they have no later epoch in common.
-std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& follower, bool held) {
+std::optional<Offset> CommonEnd(const LogOutline& leader, const LogOutline& follower) {
   size_t l = leader.epochs.size();
   size_t f = follower.epochs.size();
   while (l > 0 && f > 0) {
     const LeaderEpoch ours = leader.epochs[l - 1].epoch;
     const LeaderEpoch theirs = follower.epochs[f - 1].epoch;
     if (ours == theirs && !EndsBeforeItBegins(leader, l - 1, follower, f - 1) &&
-        !EndsBeforeItBegins(follower, f - 1, leader, l - 1) &&
-        (held || !BeginsElsewhere(follower, f - 1, leader, l - 1))) {
+        !EndsBeforeItBegins(follower, f - 1, leader, l - 1)) {
       return std::min(EndOf(leader, l - 1), EndOf(follower, f - 1));
     }
     if (ours > theirs) {
@@ -67,7 +54,7 @@ bool MayHaveHadTheSameBefore(const LogOutline& leader, const LogOutline& followe
 
 Agreement Agree(const LogOutline& leader, const LogOutline& follower, bool held) {
   const auto may_begin_at = [&leader](Offset at) { return at >= leader.start && at <= leader.end; };
-  if (const std::optional<Offset> common = CommonEnd(leader, follower, held)) {
+  if (const std::optional<Offset> common = CommonEnd(leader, follower)) {
     if (may_begin_at(*common) && *common >= follower.start) return {*common, false};
   } else if (MayHaveHadTheSameBefore(leader, follower, held)) {
     return {follower.start, false};

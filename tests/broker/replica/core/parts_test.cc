@@ -38,16 +38,12 @@ TEST(AgreementTest, AnEpochThatTheLogsHaveAtDifferentOffsetsIsNotCommon) {
             (Agreement{Offset(26), false}));
 }
 
-// Nobody else has the follower's batches from 26 on, and damage has raised the epoch of its last.
-TEST(AgreementTest, ADamagedEpochDoesNotHideATailThatTheLeaderNeverHad) {
-  const LogOutline leader = Log(0, 37, {{2, 0}, {3, 26}});
-  const LogOutline follower = Log(0, 31, {{2, 0}, {3, 30}});
-  EXPECT_EQ(Agree(leader, follower), (Agreement{Offset(26), false}));
-  EXPECT_EQ(Agree(leader, follower, /*held=*/true), (Agreement{Offset(31), false}));
-  EXPECT_EQ(Agree(leader, Log(30, 31, {{3, 30}})), (Agreement{Offset(31), false}));
-  // The damaged batch has offsets on both sides of the epoch's true start.
-  EXPECT_EQ(Agree(Log(0, 37, {{1, 0}, {4, 20}, {6, 26}}), Log(0, 31, {{1, 0}, {2, 20}, {6, 24}})),
-            (Agreement{Offset(20), false}));
+// One log lacks the batches from 26 to 29, so the other might have their only copy.
+TEST(AgreementTest, AHoleThatHidesTheStartOfAnEpochTruncatesNeitherLog) {
+  const LogOutline whole = Log(0, 37, {{2, 0}, {3, 26}});
+  const LogOutline damaged = Log(0, 37, {{2, 0}, {3, 30}});
+  EXPECT_EQ(Agree(whole, damaged), (Agreement{Offset(37), false}));
+  EXPECT_EQ(Agree(damaged, whole), (Agreement{Offset(37), false}));
 }
 
 TEST(AgreementTest, NothingInCommonBeginsAnewAtTheLeadersStart) {
