@@ -49,6 +49,41 @@ Filling TakeFitting(const std::vector<Buffer>& runs, const LogHole& hole, bool s
   return filling;
 }
 
+// Batches that don't fit still tell the hole's epochs, where no bind entry does. Without them, a
+// log that accepts the hole would seem to differ there from one that has the batches.
+void LearnEpochs(const std::vector<Buffer>& runs, const LogHole& hole, LogState& state) {
+  std::vector<EpochStart> starts;
+  Offset reached = hole.from;
+  for (const Buffer& run : runs) {
+    for (std::string_view rest = run.view(); !rest.empty();) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size()) return;
+      const Offset from = std::max({header->base_offset, hole.from, state.log_start});
+      if (from >= hole.bound_before && from < std::min(hole.to, header->next_offset())) {
+        if (header->leader_epoch > hole.next.epoch) return;
+        starts.push_back({header->leader_epoch, from});
+        reached = header->next_offset();
+      }
+      rest.remove_prefix(header->size_bytes());
+    }
+  }
+  if (!starts.empty() && reached < hole.to && starts.back().epoch != hole.next.epoch) {
+    // Its end is unknown, and a replica that has too much of it would seem to agree.
+    const LeaderEpoch last = starts.back().epoch;
+    std::erase_if(starts, [last](const EpochStart& start) { return start.epoch == last; });
+  }
+  starts.insert(starts.end(), state.epochs.entries().begin(), state.epochs.entries().end());
+  std::sort(starts.begin(), starts.end(), [](const EpochStart& a, const EpochStart& b) {
+    return a.start_offset < b.start_offset;
+  });
+  state.epochs = {};
+  for (const auto& [epoch, offset] : starts) state.epochs.Assign(epoch, offset);
+}
+
+bool StartsLog(const LogHole& hole, Offset log_start) {
+  return hole.from == log_start && hole.position == 0 && hole.ends_segment;
+}
+
 }  // namespace
 
 bool PartitionLog::is_cut() const { return impl_->state.is_cut; }
@@ -76,9 +111,11 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   CATAMARAN_RETURN_IF_ERROR(impl.health);
   const LogHole& place = state.holes.at(hole);
   // The batches could bring back values whose tombstones compaction has removed here.
-  if (place.from < state.cleaned.tombstones_complete_from()) {
-    return DoesNotFitHole(impl.identity, place);
+  const bool revives = place.from < state.cleaned.tombstones_complete_from();
+  if (revives || TakeFitting(batches, place, StartsLog(place, state.log_start)).bytes.empty()) {
+    LearnEpochs(batches, place, impl.state);
   }
+  if (revives) return DoesNotFitHole(impl.identity, place);
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kFillHole);
   job.state_->hole_index = hole;
@@ -90,8 +127,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
 }
 
 absl::Status MaintenanceJob::State::RunFillHole() {
-  const bool starts_log = hole.from == log_start && hole.position == 0 && hole.ends_segment;
-  const Filling filling = TakeFitting(batches, hole, starts_log);
+  const Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start));
   const uint64_t size = filling.bytes.size();
   const bool is_last = filling.next == hole.to;
   const bool fits = hole.ends_segment || (is_last ? size == hole.bytes : size < hole.bytes);

@@ -2,6 +2,7 @@
 #include <functional>
 #include <map>
 
+#include "base/batch/filter.h"
 #include "gtest/gtest.h"
 #include "storage/journal/journal.h"
 #include "storage/journal/journal_file.h"
@@ -468,6 +469,33 @@ TEST(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
   ASSERT_TRUE(logs.bad.Close().ok() && logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().EpochAt(Offset(33)), LeaderEpoch(3));
   EXPECT_EQ(logs.bad.log().log_start(), Offset(0));
+}
+
+TEST(SalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(30)).ok() &&
+              logs.disk.Remove(logs.PathOf(30, kBindSuffix)).ok());
+  ASSERT_TRUE(logs.bad.Open().ok());
+  ASSERT_NE(logs.bad.log().epochs(), logs.good.log().epochs());
+  const Buffer compacted = Buffer::FromString(MakeGapBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
+                                              MakeGapBatch(Offset(33), Offset(66), LeaderEpoch(3)));
+  EXPECT_EQ(ReasonOf(logs.Run(*logs.bad.log().FillHole(0, {compacted}))), Reason::kCorruptLog);
+  logs.bad.log().AcceptHoles();
+  ASSERT_TRUE(logs.bad.Close().ok() && logs.bad.Open().ok());
+  EXPECT_EQ(logs.bad.log().epochs(), logs.good.log().epochs());
+}
+
+TEST(SalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  for (const int64_t base : {30, 45, 60}) {
+    ASSERT_TRUE(logs.disk.Remove(logs.PathOf(base)).ok() &&
+                logs.disk.Remove(logs.PathOf(base, kBindSuffix)).ok());
+  }
+  ASSERT_TRUE(logs.bad.Open().ok());
+  const Buffer part = Buffer::FromString(MakeGapBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
+                                         MakeGapBatch(Offset(33), Offset(40), LeaderEpoch(3)));
+  EXPECT_FALSE(logs.Run(*logs.bad.log().FillHole(0, {part})).ok());
+  EXPECT_NE(logs.bad.log().EpochAt(Offset(70)), LeaderEpoch(3));
 }
 
 TEST(SalvageTest, ARepairOverwritesNoIntactBatch) {
