@@ -30,6 +30,8 @@ bool IsEnough(const BrokerList& kept, const Electorate& electorate, int32_t min_
   const BrokerList left =
       Filter(state.in_sync_replicas, [&kept](BrokerId id) { return Holds(kept, id); });
   if (left.size() >= static_cast<size_t>(min_in_sync)) return true;
+  // More replicas can have a higher minimum, which must not stop a partition that takes writes.
+  if (state.in_sync_replicas.size() >= static_cast<size_t>(electorate.min_in_sync)) return false;
   const bool nobody_known = state.in_sync_replicas.empty() &&
                             state.eligible_leader_replicas.empty() &&
                             state.last_known_eligible.empty();

@@ -97,6 +97,16 @@ TEST_F(MovesTest, ADrainingLeaderStaysIfTheMoveLeavesOnlyDrainingSuccessors) {
   EXPECT_EQ(At("t").leader, BrokerId(5));
 }
 
+TEST_F(MovesTest, AMoveThatRaisesTheMinimumWaitsUntilEnoughAreInSync) {
+  machine_.limits.topic_defaults["min.insync.replicas"] = "3";
+  Create("t", {{BrokerId(2), BrokerId(3)}});
+  Move("t", Brokers({2, 3, 4}));
+  Report("t", Brokers({2, 4}));
+  EXPECT_TRUE(At("t").move);
+  Report("t", Brokers({2, 3, 4}));
+  EXPECT_FALSE(At("t").move);
+}
+
 // Any copy may be the one that an operator needs.
 TEST(AdvanceMoveTest, NobodyGoesWhereNobodyIsKnownToHoldAnything) {
   PartitionState state;
