@@ -30,6 +30,8 @@ class HoleFiller {
   void OnReloaded(const absl::Status& status);
   void OnNewEpoch();
 
+  // A hole has shrunk, and the log doesn't know the transactions of its new batches until a reload.
+  bool has_filled() const { return filling_ != nullptr && filling_->has_filled; }
   std::optional<Unreadable> unreadable() const;  // of a leader that waits for a replica
 
  private:

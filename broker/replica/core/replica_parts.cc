@@ -111,7 +111,7 @@ bool ReplicaParts::WantsSync() const {
 
 void ReplicaParts::BeginRole() {
   has_to_stay_ = has_to_stay_ && replica.leading();
-  replica.RestoreHighWatermark();
+  if (!filler.has_filled()) replica.RestoreHighWatermark();
   if (replica.partition.leader == kNoBroker) {
     // This log was given up for the leader's. Now it might be the best one.
     if (replica.log->ServeDamaged()) scrubber.SuspectAll();

@@ -325,6 +325,19 @@ TEST_F(IntactCopyTest, ALeaderWaitsForNoAbsentReplicaIfASoundCandidateLacksItsHo
   EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(10));
 }
 
+// Until the reload, the log doesn't know whether the batch belongs to a transaction.
+TEST_F(IntactCopyTest, AFilledHoleStaysAboveTheHighWatermarkIfTheReloadFails) {
+  pair_.Connect(false);
+  pair_.RestartBoth(config_, [this] { Rot(kFirst, 3); });
+  pair_.Lead(kFirst);
+  pair_.disk(kFirst).FailNext(sim::SimDiskOperation::kRead, 1, path_);
+  pair_.failures_expected = 1;
+  pair_.Connect(true);
+  pair_.Run(10);
+  ASSERT_EQ(pair_.core(kFirst).log()->holes().at(0).from, Offset(4));
+  EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(3));
+}
+
 TEST_F(IntactCopyTest, AHoleThatIsFilledInPartHasThoseBatches) {
   pair_.RestartBoth(config_, [this] {
     for (uint64_t offset : {3u, 4u}) Rot(kFirst, offset);
