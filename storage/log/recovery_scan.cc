@@ -61,6 +61,23 @@ std::string BindEntriesWithin(const std::vector<BindEntry>& all, Offset from, Of
   return bytes;
 }
 
+// Whether the two batches that follow `header`, from `position` on, have lower epochs. With only
+// one, either of the two epochs might be the damaged one.
+absl::StatusOr<bool> IsOutvoted(const BatchHeader& header, File& log, uint64_t position,
+                                uint64_t size) {
+  BatchScanner scanner(log, position, size, BatchScanner::Check::kCrc);
+  Offset next = header.next_offset();
+  for (int i = 0; i < 2; ++i) {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
+    if (step != BatchScanner::Step::kBatch || scanner.header().base_offset != next ||
+        scanner.header().leader_epoch >= header.leader_epoch) {
+      return false;
+    }
+    next = scanner.header().next_offset();
+  }
+  return true;
+}
+
 }  // namespace
 
 // Also removes segments that were merged into others: their offsets are within the segment before
@@ -215,6 +232,16 @@ absl::Status Loader::ScanBatches(Scan& scan) {
     if (header.base_offset != state_.end || header.leader_epoch < state_.epochs.last_epoch() ||
         HasWrongEpoch(header, scan)) {
       break;
+    }
+    const size_t ordinal = scan.scanned.size();
+    if (config_.opens_damaged &&
+        header.leader_epoch > std::max(state_.epochs.last_epoch(), LeaderEpoch(0)) &&
+        (ordinal >= scan.old.size() ||
+         !BindEntryMatches(scan.old[ordinal], identity_.partition, header))) {
+      CATAMARAN_ASSIGN_OR_RETURN(
+          const bool is_damaged,
+          IsOutvoted(header, segment.files->log, segment.bytes + header.size_bytes(), scan.size));
+      if (is_damaged) break;
     }
     // Reads must find the batch behind a hole, and the next scan must know that it is one.
     const bool follows_hole = std::exchange(follows_hole_, false);

@@ -498,6 +498,13 @@ TEST(SalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
   EXPECT_NE(logs.bad.log().EpochAt(Offset(70)), LeaderEpoch(3));
 }
 
+TEST(SalvageTest, ARaisedEpochWithoutABindEntryIsAHole) {
+  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+  logs.Shorten(logs.PathOf(15, kBindSuffix), 0);
+  logs.disk.FlipBit(logs.PathOf(15), 15, 6);
+  logs.ExpectToHeal();
+}
+
 TEST(SalvageTest, ARepairOverwritesNoIntactBatch) {
   TwoLogs logs(Stop::kClean);
   sim::SimFileSystem disk(3);
