@@ -55,7 +55,8 @@ catamaran_library(
        command/queue/alter.cc command/queue/create.cc command/queue/delete.cc command/queue/describe.cc
        command/queue/list.cc command/queue/queue_command.cc command/queue/receive.cc command/queue/redrive.cc
        command/queue/reset.cc command/reset_command.cc
-       command/cluster/apply.cc command/cluster/export.cc command/tier/check.cc
+       command/cluster/apply.cc command/cluster/export.cc command/tier/bucket_report.cc command/tier/check.cc
+       command/tier/confirm.cc command/tier/describe.cc command/tier/enable.cc command/tier/repair.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,4 +1,5 @@
 // The plan for the settings of the cluster and of brokers, and for topics.
+#include "absl/strings/match.h"
 #include "client/cli/cluster_file/plan.h"
 #include "client/cli/cluster_file/refusal.h"
 
@@ -24,6 +25,15 @@ bool KeepsFewerRecords(const Settings& before, const Settings& after) {
   };
   return falls("delete", "retention.ms") || falls("delete", "retention.bytes") ||
          falls("compact", "delete.retention.ms") || falls("compact", "min.compaction.lag.ms");
+}
+
+// Of a topic's own settings, since no default ends its tiering.
+bool EndsTiering(const Settings& settings) {
+  const auto has = [&settings](const char* name, const char* value) {
+    return settings.contains(name) &&
+           absl::EqualsIgnoreCase(Cat(StripSpaces(settings.at(name))), value);
+  };
+  return has("remote.storage.enable", "false") && has("remote.log.delete.on.disable", "true");
 }
 
 class TopicPlanner {
@@ -112,6 +122,7 @@ class TopicPlanner {
   }
 
   bool LosesRecords(const std::string& topic, const Settings& wanted) const {
+    if (EndsTiering(wanted) && !EndsTiering(now_.model.topics->at(topic).settings)) return true;
     Settings before = now_.topics.at(topic).effective;
     before.erase("durability");
     Settings after = KeepingDefaults(now_.effective_after);

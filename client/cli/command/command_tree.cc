@@ -86,9 +86,7 @@ std::string PathOf(const CLI::App* app) {
 }
 
 std::vector<const CLI::App*> CommandsOf(const CLI::App* app) {
-  // Brokers store no records in a bucket, so no text offers one (broker/tier/README.md).
-  return app->get_subcommands(
-      [](const CLI::App* command) { return command->get_name() != "tier"; });
+  return app->get_subcommands(/*filter=*/nullptr);
 }
 
 }  // namespace catamaran::cli

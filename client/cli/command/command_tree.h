@@ -28,7 +28,7 @@ class HelpFormatter : public CLI::Formatter {
 
 // "catamaran topic create".
 std::string PathOf(const CLI::App* app);
-// The commands directly below `app` that the help offers.
+// The commands directly below `app`.
 std::vector<const CLI::App*> CommandsOf(const CLI::App* app);
 
 }  // namespace catamaran::cli

@@ -75,6 +75,10 @@ bool ReadCluster(const Value& value, DevCluster* cluster) {
   if (brokers->array()->size() > size_t{kDevBrokersMax}) return false;
   cluster->founded = *founded->boolean();
   cluster->started = *started->boolean();
+  if (const Value* tier = value.Find("tier")) {
+    if (tier->string() == nullptr) return false;
+    cluster->tier = *tier->string();
+  }
   if (!ReadProcess(value, "supervisor", &cluster->supervisor)) return false;
   for (const Value& item : *brokers->array()) {
     DevBroker broker;
@@ -105,7 +109,8 @@ std::string WriteDevCluster(const DevCluster& cluster) {
                                   {"founded", cluster.founded},
                                   {"started", cluster.started},
                                   {"supervisor", ProcessValue(cluster.supervisor)},
-                                  {"brokers", std::move(brokers)}}));
+                                  {"brokers", std::move(brokers)},
+                                  {"tier", cluster.tier}}));
 }
 
 absl::StatusOr<DevCluster> ReadDevCluster(std::string_view text, const std::string& path) {
@@ -229,6 +234,7 @@ std::vector<std::string> BrokerFlags(const DevCluster& cluster, const std::strin
       "--cluster.id=",
       "--cluster.founders=",
       Cat("--cluster.seeds=", Join(seeds, ","))};
+  if (!cluster.tier.empty()) flags.push_back("--tier.url=file://" + cluster.tier);
   if (!cluster.secure) return flags;
   const std::string secrets = DevSecretsFolder(directory);
   flags.insert(
@@ -288,7 +294,9 @@ Report DevReport(const std::string& directory, const DevCluster& cluster,
                              {"foreground", cluster.supervisor.pid > 0},
                              {"brokers", report.document},
                              {"environment", environment},
-                             {"secure", cluster.secure}});
+                             {"secure", cluster.secure},
+                             {"tier", cluster.tier}});
+  if (!cluster.tier.empty()) usage.insert(0, Cat("Bucket: ", Printable(cluster.tier), "\n"));
   std::vector<std::string> registries;  // joined as for schema.registry.url
   for (const DevBrokerStatus& status : brokers) {
     if (status.broker.schemas_port == 0) continue;

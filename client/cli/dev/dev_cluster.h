@@ -53,6 +53,7 @@ struct DevCluster {
   ProcessId supervisor;  // the command in the foreground; pid 0: detached
   std::vector<DevBroker> brokers;  // by id, from 1
   bool secure = false;             // it requires TLS, logins and permissions
+  std::string tier = {};  // the absolute path of the folder that is its bucket; empty: none
 
   bool operator==(const DevCluster&) const = default;
 };

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "base/error.h"
+#include "client/cli/command/session.h"
+#include "client/cli/command/tier/bucket_report.h"
 #include "client/cli/dev/dev_secrets.h"
 #include "client/cli/failure.h"
 #include "client/cli/text.h"
@@ -196,6 +198,7 @@ absl::StatusOr<DevStarter> DevStarter::Open(const std::string& directory,
   CATAMARAN_ASSIGN_OR_RETURN(starter.cluster_, LoadDevCluster(directory));
   CATAMARAN_RETURN_IF_ERROR(starter.FindProgram());
   CATAMARAN_RETURN_IF_ERROR(starter.PlanBrokers());
+  if (!command.tier.empty()) CATAMARAN_RETURN_IF_ERROR(starter.PrepareTier());
   return starter;
 }
 
@@ -233,6 +236,53 @@ absl::Status DevStarter::PlanBrokers() {
   return ChooseFurtherPorts(command_.base_port, &cluster_, &claims_);
 }
 
+absl::Status DevStarter::PrepareTier() {
+  namespace fs = std::filesystem;
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string folder,
+                             DevDirectory(command_.tier, nullptr, nullptr));
+  std::error_code error;
+  const bool has_objects = fs::exists(cluster_.tier, error) && !fs::is_empty(cluster_.tier, error);
+  if (has_objects && !fs::equivalent(cluster_.tier, folder, error)) {
+    return MakeFailure(absl::StatusCode::kFailedPrecondition, "OTHER_TIER_FOLDER",
+                       Cat("This cluster has its objects in ", Printable(cluster_.tier), "."),
+                       "Leave out --tier, or first move that folder to the new path.");
+  }
+  fs::create_directories(folder, error);
+  if (error) {
+    return MakeFailure(
+        absl::StatusCode::kInvalidArgument, "NO_DIRECTORY",
+        Cat("The folder ", Printable(folder), " can't be created: ", error.message(), "."),
+        "Pass another one with --tier.");
+  }
+  cluster_.tier = folder;
+  return absl::OkStatus();
+}
+
+absl::Status DevStarter::EnableTiering() const {
+  GlobalOptions global{.brokers = Split(BootstrapOf(cluster_), ',')};
+  if (cluster_.secure) {
+    const std::string secrets = DevSecretsFolder(directory_);
+    global.tls.ca_file = secrets + "/ca.pem";
+    global.login.user = kDevAdmin;
+    CATAMARAN_ASSIGN_OR_RETURN(global.login.password, ReadSecret(secrets + "/admin.password"));
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const auto admin, OpenAdmin(global));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto before,
+                             admin->Call<v1::DescribeTierResponse>(v1::DescribeTierRequest()));
+  if (before.enabled()) return absl::OkStatus();  // a new marker would hide a wrong folder
+  const auto response = admin->Call<v1::EnableTieringResponse>(v1::EnableTieringRequest());
+  if (!response.ok()) {
+    return WithHint(response.status(),
+                    "Start the cluster without --tier, and then run catamaran tier enable.");
+  }
+  const v1::BucketCheck* const failed = FirstFailed(response->brokers());
+  if (failed == nullptr) return absl::OkStatus();
+  return MakeFailure(absl::StatusCode::kFailedPrecondition, "TIER_FOLDER_UNUSABLE",
+                     Printable(Cat("Broker ", failed->broker_id(), " can't use ", cluster_.tier,
+                                   ": ", failed->problem())),
+                     Printable(failed->advice()));
+}
+
 absl::Status DevStarter::FindProgram() {
   std::error_code error;
   std::vector<std::string> candidates = {command_.catamarand};
@@ -258,6 +308,9 @@ absl::Status DevStarter::Launch(DevBroker* broker) {
   SpawnRequest request;
   request.program = program_;
   request.arguments = BrokerFlags(cluster_, directory_, *broker);
+  if (!cluster_.tier.empty() && std::getenv("CATAMARAN_TIER_UPLOAD_AFTER_MS") == nullptr) {
+    request.arguments.push_back("--tier.upload_after_ms=5s");
+  }
   request.directory = directory_;
   request.log = DevLogPath(directory_, broker->id);
   request.keep_fd = lock_.get();
@@ -322,6 +375,7 @@ absl::Status DevStarter::StartAll(Console* console) {
   claims_ = PortClaims();
   AwaitVoters(console);
   if (Interrupted()) return absl::CancelledError("interrupted");
+  if (!command_.tier.empty()) CATAMARAN_RETURN_IF_ERROR(EnableTiering());
   cluster_.started = true;
   return Save();
 }

@@ -32,6 +32,7 @@ struct DevOptions {
   Duration wait = std::chrono::seconds(60);
   bool detach = false;
   bool secure = false;  // false: as before
+  std::string tier;     // a folder, as typed; empty: as before
 };
 
 // One run of `dev start`. It has the directory's lock, and its brokers inherit it, so a detached
@@ -63,6 +64,8 @@ class DevStarter {
       : directory_(std::move(directory)), command_(command), lock_(std::move(lock)) {}
 
   absl::Status PlanBrokers();
+  absl::Status PrepareTier();
+  absl::Status EnableTiering() const;
   absl::Status FindProgram();
   absl::Status Launch(DevBroker* broker);
   // Checks the brokers that aren't ready yet. Returns an error if one has ended.

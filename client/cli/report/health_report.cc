@@ -208,6 +208,12 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "queue_has_dead_records";
     case HealthFindingKind::kTransactionOpenLong:
       return "transaction_open_long";
+    case HealthFindingKind::kTierStalled:
+      return "tier_stalled";
+    case HealthFindingKind::kTierDamaged:
+      return "tier_damaged";
+    case HealthFindingKind::kBucketContested:
+      return "bucket_contested";
   }
   return "unknown";
 }

@@ -243,6 +243,7 @@ Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::strin
     if (outcome.topic.has_value()) document = DocumentOf(TopicRow({*outcome.topic}));
     if (outcome.readers.has_value()) AddReaderFields(*outcome.readers, &document);
     document.Add("outcome", outcome.outcome);
+    if (!outcome.tier_folder.empty()) document.Add("tier_folder", outcome.tier_folder);
     if (!outcome.status.ok()) {
       Failure failure = DescribeFailure(outcome.status);
       document.Add("error", Members({{"code", failure.code},

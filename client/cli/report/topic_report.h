@@ -51,6 +51,7 @@ struct TopicOutcome {
   std::optional<client::TopicDescription> topic;
   absl::Status status;
   std::optional<TopicReaders> readers = {};  // before a deletion
+  std::string tier_folder = {};              // where its objects stay after a deletion
 };
 Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::string& next);
 

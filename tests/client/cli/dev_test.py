@@ -274,6 +274,25 @@ class OneBrokerTest(DevTest):
         self.assertEqual(ports("--base-port", "9000"), [[9004, 9005, 9006]])
         self.assertEqual(ports("-n", "2"), [[9004, 9005, 9006], [9014, 9015, 9016]])
 
+    def test_the_tier_folder_is_remembered(self):
+        bucket, moved = self.root / "new/my bucket", self.root / "moved"
+        self.start("-n", "1", "--tier", os.path.relpath(bucket))
+        self.dev("restart", "1", "--catamarand", brokers.CATAMARAND)
+        self.run_cli("tier", "check")
+        self.dev("stop")
+        self.assertEqual(self.start()["tier"], str(bucket))
+        self.run_cli("topic", "create", "cars", "-p", "1", "-c", "remote.storage.enable=true")
+        self.run_cli("produce", "cars", "--value", "a")
+        brokers.wait_for("an upload", lambda: list(bucket.glob("*/*/0/*")))
+        self.dev("stop")
+        refused = self.dev("start", "--tier", str(moved), "--catamarand", brokers.CATAMARAND, "-o", "json", code=4)
+        self.assertEqual(brokers.error_of(refused)["reason"], "OTHER_TIER_FOLDER")
+        bucket.rename(moved)
+        self.start("--tier", str(moved), "--secure")
+        self.dev("stop")
+        self.assertIn(f"objects stay in {moved}", self.dev("reset", "--yes").stderr.decode())
+        self.assertEqual(len(list(moved.glob("*/marker/*"))), 1)
+
     def test_refusals(self):
         with socket.socket() as taken:
             taken.bind(("127.0.0.1", 0))

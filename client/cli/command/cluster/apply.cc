@@ -20,8 +20,8 @@ class ClusterApply : public Command {
     flags.Switch("--delete", &deletes_,
                  "Also delete what the file's sections lack, such as topics with their records");
     flags.Switch("--delete-records", &deletes_records_,
-                 "Allow changes by which a topic keeps fewer records: a shorter retention, or "
-                 "compaction");
+                 "Allow changes by which a topic keeps fewer records: a shorter retention, "
+                 "compaction, or the end of its tiering");
     flags.Switch("--offsets", &offsets_,
                  "Also apply the offsets. Refused for a group or queue that is in use, and past "
                  "the end of a partition");

@@ -16,6 +16,8 @@ class DevReset : public DevCommand {
     const std::string what = Cat(" the cluster in ", Printable(directory_));
     CATAMARAN_RETURN_IF_ERROR(
         Confirm(Cat("Delete", what, " and all its records permanently?"), "deleted"));
+    const std::string tier = LoadDevCluster(directory_).value_or(DevCluster()).tier;
+    if (!tier.empty()) console_->Note(Cat("The cluster's objects stay in ", Printable(tier), "."));
     if (!dry_run_) CATAMARAN_RETURN_IF_ERROR(DeleteDevCluster(directory_));
     return Show({.document = Members({{"directory", directory_},
                                       {"outcome", dry_run_ ? "would_be_deleted" : "deleted"}}),

@@ -11,6 +11,7 @@ class DevStart : public DevCommand {
         "  catamaran dev start\n"
         "  catamaran dev start -n 1 --detach            # keeps running in the background\n"
         "  catamaran dev start --data ./dev --base-port 9000\n"
+        "  catamaran dev start --tier ./bucket\n"
         "  CATAMARAN_LOG_LEVEL=debug catamaran dev start");
     flags.Number("-n,--nodes", &options_.brokers, 1, kDevBrokersMax,
                  "Number of brokers. Default: 3, or the number of an existing cluster",
@@ -37,6 +38,11 @@ class DevStart : public DevCommand {
         "--secure", &options_.secure,
         "Require TLS, a login and permissions. Makes a CA, a certificate, an administrator, "
         "and settings for clients. The cluster stays secure until dev reset");
+    flags
+        .Plain("--tier", "FOLDER", &options_.tier,
+               "Enable tiered storage, with this folder as the bucket. Later starts use it, too. "
+               "Records are uploaded after 5s, or after CATAMARAN_TIER_UPLOAD_AFTER_MS")
+        .Path();
   }
 
   Outcome Run() override {

@@ -1,3 +1,4 @@
+#include "catamaran/v1/tier_service.pb.h"
 #include "client/cli/command/command.h"
 #include "client/cli/command/topic/readers.h"
 #include "client/cli/report/topic_report.h"
@@ -6,9 +7,11 @@ namespace catamaran::cli {
 
 class TopicDelete : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("Delete topics and all their records permanently",
-               "  catamaran topic delete cars\n"
-               "  catamaran topic delete cars bikes --if-exists --yes");
+    flags.Help(
+        "Delete topics and all their records permanently. The objects of a tiered topic stay in "
+        "the bucket",
+        "  catamaran topic delete cars\n"
+        "  catamaran topic delete cars bikes --if-exists --yes");
     flags.Topic(&topics_);
     flags.Switch("--if-exists", &if_exists_, "Succeed if the topic doesn't exist");
     flags.Yes(&yes_);
@@ -26,19 +29,21 @@ class TopicDelete : public AdminCommand {
       losses.push_back(Cat(name, " (", Plural(std::ssize(topic->partitions), "partition"), ", ",
                            CountRecords(*topic), ")"));
     }
+    FindTierFolders(&outcomes);
     CATAMARAN_ASSIGN_OR_RETURN(ReaderSearch search, ReaderSearch::Open(global_, console_));
-    std::string readers;
+    std::string notes;
     for (TopicOutcome& outcome : outcomes) {
       if (!outcome.topic.has_value()) continue;
       outcome.readers = search.ReadersOf(outcome.name);
       for (const std::string& sentence : ReaderSentences(outcome.name, *outcome.readers)) {
-        readers += sentence + " ";
+        notes += sentence + " ";
         if (yes_ && !dry_run_) console_->Note(sentence);
       }
+      if (!outcome.tier_folder.empty()) notes += TierSentence(outcome) + " ";
     }
     if (!losses.empty()) {
       CATAMARAN_RETURN_IF_ERROR(
-          Confirm(Cat(readers, "Delete permanently: ", Join(losses, ", "), "?"), "deleted"));
+          Confirm(Cat(notes, "Delete permanently: ", Join(losses, ", "), "?"), "deleted"));
     }
     for (TopicOutcome& outcome : outcomes) {
       if (outcome.topic.has_value()) Delete(&outcome);
@@ -57,6 +62,28 @@ class TopicDelete : public AdminCommand {
     if (!IsExcused(topic.status())) return {name, "failed", "", std::nullopt, topic.status()};
     return {name, "absent",
             Cat("Topic ", Printable(name), " doesn't exist, so there is nothing to delete.")};
+  }
+
+  // A failure doesn't prevent the deletion: an older broker lacks the call.
+  void FindTierFolders(std::vector<TopicOutcome>* outcomes) {
+    v1::DescribeTierRequest request;
+    if (outcomes->size() == 1) {
+      if (!outcomes->front().topic.has_value()) return;
+      request.set_topic(outcomes->front().name);
+    }
+    const auto response = admin_->Call<v1::DescribeTierResponse>(request);
+    if (!response.ok()) return;
+    for (const v1::TieredTopic& tiered : response->topics()) {
+      for (TopicOutcome& outcome : *outcomes) {
+        if (outcome.name == tiered.topic()) outcome.tier_folder = tiered.folder();
+      }
+    }
+  }
+
+  static std::string TierSentence(const TopicOutcome& outcome) {
+    return Cat("The objects of ", outcome.name, " stay in the bucket until you delete the folder ",
+               Printable(outcome.tier_folder),
+               " below tier.url. No command restores the topic from them.");
   }
 
   // Only if every partition has a leader: otherwise this would wait for a failed broker.
@@ -83,6 +110,7 @@ class TopicDelete : public AdminCommand {
     }
     outcome->outcome = dry_run_ ? "would_be_deleted" : "deleted";
     outcome->sentence = Cat(dry_run_ ? "Would delete topic " : "Deleted topic ", topic.name, ".");
+    if (!outcome->tier_folder.empty()) outcome->sentence += "\n  " + TierSentence(*outcome);
     if (!dry_run_) return;
     for (const std::string& sentence : ReaderSentences(topic.name, *outcome->readers))
       outcome->sentence += "\n  " + sentence;

@@ -1,0 +1,96 @@
+#include "catamaran/v1/tier_service.pb.h"
+#include "client/cli/command/command.h"
+
+namespace catamaran::cli {
+
+class TierRepair : public AdminCommand {
+  void Define(Flags& flags) override {
+    flags.Help(
+        "Compare a partition's objects in the bucket with its manifest, and repair what can be "
+        "repaired. The exit code is 10 if records are lost and not given up",
+        "  catamaran tier repair cars --partition 0\n"
+        "  catamaran tier repair cars --partition 0 --accept-loss");
+    flags.Topic(&topic_);
+    flags.Number("-p,--partition", &partition_, 0, kPartitionsMax - 1, "The partition to repair")
+        .Required();
+    flags.Switch("--accept-loss", &accepts_loss_,
+                 "Give up the lost records permanently, so that consumers skip them. Shows their "
+                 "offsets and asks for confirmation");
+    flags.Yes(&yes_);
+  }
+
+  Outcome Run() override {
+    name_ = Cat(Printable(topic_), "-", partition_);
+    CATAMARAN_ASSIGN_OR_RETURN(auto response, Repair(/*accepts_loss=*/false));
+    if (!response.lost().empty()) {
+      const std::string loss = Cat("Neither the bucket nor a replica has these offsets of ", name_,
+                                   ": ", LostText(response), ".");
+      if (!accepts_loss_) {
+        Report report = ReportOf(response, "lost", loss);
+        report.next =
+            "put the objects back and repeat the command, or give the records up with "
+            "--accept-loss";
+        return Show(report, ExitCode::kUnhealthy);
+      }
+      CATAMARAN_RETURN_IF_ERROR(
+          Confirm(loss + " Give them up permanently, so that consumers skip them?", "given up"));
+      CATAMARAN_ASSIGN_OR_RETURN(response, Repair(/*accepts_loss=*/true));
+    }
+    if (!response.lost().empty()) {
+      return Show(ReportOf(response, "given_up",
+                           Cat("Gave up these offsets of ", name_, ": ", LostText(response), ".")));
+    }
+    return Show(
+        response.changed()
+            ? ReportOf(response, "repaired", Cat("Repaired ", name_, " without a loss."))
+            : ReportOf(response, "unchanged", Cat("Found nothing to repair in ", name_, ".")));
+  }
+
+  absl::StatusOr<v1::RepairTierResponse> Repair(bool accepts_loss) {
+    v1::RepairTierRequest request;
+    request.set_topic(topic_);
+    request.set_partition(partition_);
+    request.set_accept_loss(accepts_loss);
+    while (true) {  // the broker waits some seconds before it answers that the repair continues
+      console_->Progress(Cat("Repairing ", name_, " ..."));
+      auto response = admin_->Call<v1::RepairTierResponse>(request);
+      if (!response.ok() || response->finished()) return response;
+    }
+  }
+
+  static std::string LostText(const v1::RepairTierResponse& response) {
+    std::vector<std::string> ranges;
+    for (const v1::LostOffsets& lost : response.lost()) {
+      ranges.push_back(Cat(lost.first_offset(), " to ", lost.last_offset()));
+    }
+    if (ranges.size() >= kRangesMax) ranges.push_back("and possibly later ones");
+    return Join(ranges, ", ");
+  }
+
+  Report ReportOf(const v1::RepairTierResponse& response, const char* outcome,
+                  const std::string& sentence) const {
+    Value::Array ranges;
+    for (const v1::LostOffsets& lost : response.lost()) {
+      ranges.push_back(
+          Members({{"first_offset", lost.first_offset()}, {"last_offset", lost.last_offset()}}));
+    }
+    return {Members({{"topic", topic_},
+                     {"partition", partition_},
+                     {"outcome", outcome},
+                     {"changed", response.changed()},
+                     {"lost", std::move(ranges)}}),
+            {name_},
+            sentence + "\n"};
+  }
+
+  static constexpr size_t kRangesMax = 100;  // in a response
+
+  std::string topic_;
+  int32_t partition_ = 0;
+  bool accepts_loss_ = false;
+  std::string name_;
+};
+
+template std::unique_ptr<Command> New<TierRepair>();
+
+}  // namespace catamaran::cli

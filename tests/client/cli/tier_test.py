@@ -1,0 +1,116 @@
+#!/usr/bin/env python3
+"""`catamaran tier ...` against a real broker, with a folder as its bucket.
+
+tier_test.py --catamaran PATH --catamarand PATH [unittest arguments]
+"""
+
+import json
+import pathlib
+import shutil
+import sys
+import unittest
+from typing import Any
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
+import brokers
+
+CREATE = "topic create cars -p 1 -c remote.storage.enable=true -c segment.bytes=64KiB -c local.retention.bytes=1"
+SEGMENT = "x" * 40_000  # two of them don't fit into one
+
+
+class TierTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.bucket = self.enterContext(brokers.Workspace()).directory / "bucket"
+        self.bucket.mkdir()
+        self.broker = self.enterContext(brokers.Broker(f"--tier.url=file://{self.bucket}", "--tier.upload_after_ms=1s"))
+
+    def cli(self, line: str, stdin: str = "", code: int = 0) -> str:
+        """Both streams."""
+        done = brokers.run(self.broker.client, *line.split(), stdin=stdin.encode())
+        self.assertEqual(done.returncode, code, f"{line}: {done.stdout!r} {done.stderr!r}")
+        self.out = done.stdout
+        return (done.stdout + done.stderr).decode()
+
+    def document(self, line: str, code: int = 0) -> Any:
+        self.cli(f"{line} -o json", code=code)
+        return json.loads(self.out)
+
+    def partition(self) -> Any:
+        return self.document("tier describe cars")["topics"][0]["partitions"][0]
+
+    def upload(self, count: int) -> pathlib.Path:
+        """Makes an object of each record, and returns the topic's folder."""
+        self.cli("tier enable --yes")
+        self.cli(CREATE)
+        for end in range(1, count + 1):
+            self.cli("produce cars --compression none", SEGMENT)
+            brokers.wait_for("the upload", lambda end=end: self.partition()["uploaded_offset"] == end)
+        return self.bucket / self.document("tier describe")["topics"][0]["folder"]
+
+    def test_enabling_names_the_topics_and_asks(self) -> None:
+        self.cli(CREATE)
+        self.cli("topic create bikes")
+        self.assertIn("1 topic already asks for tiering: cars.", self.cli("tier enable", code=2))
+        self.assertIn("Would enable tiering.", self.cli("tier enable --dry-run"))
+        self.assertIn("Tiering isn't enabled", self.cli("tier describe cars"))
+        self.assertEqual(self.document("tier describe"), {"enabled": False, "contested": False, "topics": []})
+        enabled = self.document("tier enable --yes")
+        self.assertEqual((enabled["enabled"], enabled["topics"]), (True, ["cars"]))
+        self.assertIn("already enabled", self.cli("tier enable", code=2))
+        self.assertEqual(self.cli("tier describe -o name"), "cars\n")
+        self.assertIn("Topic bikes isn't tiered.", self.cli("tier describe bikes"))
+        self.assertIn("nothing in the bucket", self.cli("tier repair bikes -p 0", code=2))
+        self.cli("tier describe boats", code=3)
+
+    def test_a_failed_check_enables_nothing(self) -> None:
+        self.bucket.rmdir()
+        self.assertIn(self.cli("tier check", code=10), self.cli("tier enable --yes", code=10))
+        self.assertFalse(self.document("tier describe")["enabled"])
+
+    def test_a_loss_is_shown_before_it_is_accepted(self) -> None:
+        folder = self.upload(3)
+        brokers.wait_for("the local deletion", lambda: self.partition()["local_start_offset"] >= 2)
+        self.assertRegex(self.cli("tier describe cars"), r"LOCAL FROM +UPLOADED TO .*\n +0 +0 +2 +3 ")
+        repair = "tier repair cars --partition 0"
+        self.assertIn("nothing to repair", self.cli(repair))
+        sorted((folder / "0").iterdir())[1].unlink()
+        self.assertEqual(self.document(f"{repair} --yes", code=10)["lost"], [{"first_offset": 1, "last_offset": 1}])
+        brokers.wait_for("the problem", lambda: "Partition 0: The bucket can't" in self.cli("tier describe cars"))
+        self.assertIn("Topic cars: The bucket can't", self.cli("tier describe"))
+        self.assertIn("cars-0: 1 to 1. Give them up", self.cli(f"{repair} --accept-loss", code=2))
+        self.assertIn("Gave up these offsets of cars-0: 1 to 1.", self.cli(f"{repair} --accept-loss --yes"))
+        self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,2,")
+        self.assertEqual(self.document(repair)["outcome"], "unchanged")
+
+    def test_a_contested_bucket_needs_a_confirmation(self) -> None:
+        self.cli("tier enable --yes")
+        self.assertIn("nothing to confirm", self.cli("tier confirm --yes"))
+        catalog = brokers.wait_for("a catalog", lambda: list(self.bucket.glob("*/catalog/" + 16 * "?")))[0]
+        self.broker.stop()
+        shutil.copy(catalog, catalog.with_name(16 * "1"))
+        self.broker.start()
+        brokers.wait_for("the warning", lambda: "is contested" in self.cli("-q tier describe"))
+        self.assertIn("loses records permanently", self.cli("tier confirm", code=2))
+        self.assertTrue(self.document("tier confirm --yes")["changed"])
+        self.assertFalse(self.document("tier describe")["contested"])
+
+    def test_a_deletion_says_where_the_objects_stay(self) -> None:
+        folder = self.upload(1)
+        name = f"{folder.relative_to(self.bucket)}/"
+        self.cli("topic create bikes")
+        self.assertIn(name, self.cli("topic delete cars", code=2))
+        self.assertIn(name, self.cli("topic delete cars --dry-run"))
+        deleted = self.document("topic delete bikes cars --yes")["topics"]
+        self.assertEqual([topic.get("tier_folder") for topic in deleted], [None, name])
+        self.assertTrue(list(folder.glob("0/*")))
+
+    def test_a_file_that_ends_tiering_needs_a_flag(self) -> None:
+        self.cli(CREATE)
+        ended = {"remote.storage.enable": "false", "remote.log.delete.on.disable": "true"}
+        file = json.dumps({"topics": {"cars": {"settings": ended}}})
+        self.assertIn("can delete records", self.cli("cluster apply - --yes", file, code=4))
+        self.cli("cluster apply - --yes --delete-records", file)
+
+
+if __name__ == "__main__":
+    brokers.main()
