@@ -281,6 +281,12 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS HealthFindingKind = 33
 	// Transactions that are open for more than a minute, and hold up readers.
 	HealthFindingKind_HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG HealthFindingKind = 34
+	// Tiered partitions whose leaders can't use the bucket. Their records stay on the disks.
+	HealthFindingKind_HEALTH_FINDING_KIND_TIER_STALLED HealthFindingKind = 35
+	// Tiered partitions with objects that are missing or damaged.
+	HealthFindingKind_HEALTH_FINDING_KIND_TIER_DAMAGED HealthFindingKind = 36
+	// A copy of this cluster uses the bucket, or this cluster was rolled back.
+	HealthFindingKind_HEALTH_FINDING_KIND_BUCKET_CONTESTED HealthFindingKind = 37
 )
 
 // Enum value maps for HealthFindingKind.
@@ -321,6 +327,9 @@ var (
 		32: "HEALTH_FINDING_KIND_QUEUE_HELD_UP",
 		33: "HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS",
 		34: "HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG",
+		35: "HEALTH_FINDING_KIND_TIER_STALLED",
+		36: "HEALTH_FINDING_KIND_TIER_DAMAGED",
+		37: "HEALTH_FINDING_KIND_BUCKET_CONTESTED",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -358,6 +367,9 @@ var (
 		"HEALTH_FINDING_KIND_QUEUE_HELD_UP":               32,
 		"HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS":      33,
 		"HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG":       34,
+		"HEALTH_FINDING_KIND_TIER_STALLED":                35,
+		"HEALTH_FINDING_KIND_TIER_DAMAGED":                36,
+		"HEALTH_FINDING_KIND_BUCKET_CONTESTED":            37,
 	}
 )
 
@@ -2773,7 +2785,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xf8\v\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xee\f\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2810,7 +2822,10 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\"HEALTH_FINDING_KIND_BUDGET_REACHED\x10\x1f\x12%\n" +
 	"!HEALTH_FINDING_KIND_QUEUE_HELD_UP\x10 \x12.\n" +
 	"*HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS\x10!\x12-\n" +
-	")HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG\x10\"*\xa3\x01\n" +
+	")HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG\x10\"\x12$\n" +
+	" HEALTH_FINDING_KIND_TIER_STALLED\x10#\x12$\n" +
+	" HEALTH_FINDING_KIND_TIER_DAMAGED\x10$\x12(\n" +
+	"$HEALTH_FINDING_KIND_BUCKET_CONTESTED\x10%*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -1498,6 +1498,9 @@ HEALTH_FINDING_KIND_BUDGET_REACHED: int
 HEALTH_FINDING_KIND_QUEUE_HELD_UP: int
 HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS: int
 HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG: int
+HEALTH_FINDING_KIND_TIER_STALLED: int
+HEALTH_FINDING_KIND_TIER_DAMAGED: int
+HEALTH_FINDING_KIND_BUCKET_CONTESTED: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -4377,6 +4380,157 @@ class BucketCheck(Message):
         problem: str | None = ...,
         provider_code: str | None = ...,
         advice: str | None = ...,
+    ) -> None: ...
+
+class EnableTieringRequest(Message):
+    _method: str
+    _response: type[EnableTieringResponse]
+    _idempotency: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class EnableTieringResponse(Message):
+    @property
+    def brokers(self) -> RepeatedCompositeFieldContainer[BucketCheck]: ...
+    enabled: bool
+    topic_count: int
+    @property
+    def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        brokers: Iterable[BucketCheck] | None = ...,
+        enabled: bool | None = ...,
+        topic_count: int | None = ...,
+        topics: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class DescribeTierRequest(Message):
+    _method: str
+    _response: type[DescribeTierResponse]
+    _idempotency: str
+    topic: str
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+    ) -> None: ...
+
+class DescribeTierResponse(Message):
+    enabled: bool
+    contested: bool
+    @property
+    def topics(self) -> RepeatedCompositeFieldContainer[TieredTopic]: ...
+    def __init__(
+        self,
+        *,
+        enabled: bool | None = ...,
+        contested: bool | None = ...,
+        topics: Iterable[TieredTopic] | None = ...,
+    ) -> None: ...
+
+class TieredTopic(Message):
+    topic: str
+    folder: str
+    @property
+    def usage(self) -> TierUsage: ...
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[TieredPartition]: ...
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        folder: str | None = ...,
+        usage: TierUsage | None = ...,
+        partitions: Iterable[TieredPartition] | None = ...,
+    ) -> None: ...
+
+class TierUsage(Message):
+    bucket_bytes: int
+    local_bytes: int
+    pending_bytes: int
+    lag_ms: int
+    problem: str
+    def __init__(
+        self,
+        *,
+        bucket_bytes: int | None = ...,
+        local_bytes: int | None = ...,
+        pending_bytes: int | None = ...,
+        lag_ms: int | None = ...,
+        problem: str | None = ...,
+    ) -> None: ...
+
+class TieredPartition(Message):
+    partition: int
+    start_offset: int
+    local_start_offset: int
+    uploaded_offset: int
+    @property
+    def usage(self) -> TierUsage: ...
+    def __init__(
+        self,
+        *,
+        partition: int | None = ...,
+        start_offset: int | None = ...,
+        local_start_offset: int | None = ...,
+        uploaded_offset: int | None = ...,
+        usage: TierUsage | None = ...,
+    ) -> None: ...
+
+class RepairTierRequest(Message):
+    _method: str
+    _response: type[RepairTierResponse]
+    _idempotency: str
+    topic: str
+    partition: int
+    accept_loss: bool
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        accept_loss: bool | None = ...,
+    ) -> None: ...
+
+class RepairTierResponse(Message):
+    finished: bool
+    changed: bool
+    @property
+    def lost(self) -> RepeatedCompositeFieldContainer[LostOffsets]: ...
+    def __init__(
+        self,
+        *,
+        finished: bool | None = ...,
+        changed: bool | None = ...,
+        lost: Iterable[LostOffsets] | None = ...,
+    ) -> None: ...
+
+class LostOffsets(Message):
+    first_offset: int
+    last_offset: int
+    def __init__(
+        self,
+        *,
+        first_offset: int | None = ...,
+        last_offset: int | None = ...,
+    ) -> None: ...
+
+class ConfirmBucketRequest(Message):
+    _method: str
+    _response: type[ConfirmBucketResponse]
+    _idempotency: str
+
+class ConfirmBucketResponse(Message):
+    changed: bool
+    def __init__(
+        self,
+        *,
+        changed: bool | None = ...,
     ) -> None: ...
 
 TRANSACTION_STATE_UNSPECIFIED: int
