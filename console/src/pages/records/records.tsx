@@ -1,4 +1,4 @@
-import type { Topic } from "catamaran/v1";
+import type { TieredTopic, Topic } from "catamaran/v1";
 import { useEffect, useMemo } from "preact/hooks";
 import { UNREACHABLE } from "../../api/client";
 import { PARTITIONS_MAX, type Range, recordsPath } from "../../api/records";
@@ -11,6 +11,7 @@ import { Closing, Dialog, DialogButton } from "../../ui/dialog";
 import { Icon } from "../../ui/icon";
 import { Badge, Card } from "../../ui/layout";
 import { Empty, Failure, Loading, Notice } from "../../ui/states";
+import { SearchDownload } from "../topics/tier";
 import { ForwardReader } from "./forward_reader";
 import { ProduceExample } from "./produce";
 import { consumeWords, type Query, selectionOf, tailLength, useQuery } from "./query";
@@ -61,7 +62,14 @@ function Export({ topic, query, isLive, ranges }: { topic: Topic; query: Query; 
   );
 }
 
-export function Records({ topic, canProduce, hasSchema }: { topic: Topic; canProduce: boolean; hasSchema: boolean }) {
+interface RecordsProps {
+  topic: Topic;
+  tier?: TieredTopic;
+  canProduce: boolean;
+  hasSchema: boolean;
+}
+
+export function Records({ topic, tier, canProduce, hasSchema }: RecordsProps) {
   const query = useQuery();
   const partitionCount = topic.partitions.length;
   const reader = useMemo(() => {
@@ -126,6 +134,7 @@ export function Records({ topic, canProduce, hasSchema }: { topic: Topic; canPro
           These are the first {count(PARTITIONS_MAX)} partitions. Choose another one by its number.
         </Notice>
       )}
+      {tier && query.q && query.from && <SearchDownload tier={tier} ranges={reader.ranges ?? []} />}
       {error && error.reason !== UNREACHABLE && <Failure error={error} />}
       {records.length > 0 ? <RecordTable records={records} /> : isLoading ? <Loading /> : !error && nothing}
       {hasMore && (

@@ -1,9 +1,10 @@
-import type { Partition, Topic } from "catamaran/v1";
+import type { Partition, TieredTopic, Topic } from "catamaran/v1";
 import { useCall } from "../../api/poll";
 import { bytes, count } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Badge, Card } from "../../ui/layout";
 import { PagedTable } from "../../ui/table";
+import { TierBadge, tierColumns } from "./tier";
 
 function Replicas({ partition: { leader, replicas, in_sync_replicas, target_replicas } }: { partition: Partition }) {
   return (
@@ -24,7 +25,7 @@ function Replicas({ partition: { leader, replicas, in_sync_replicas, target_repl
   );
 }
 
-export function Partitions({ topic }: { topic: Topic }) {
+export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }) {
   const { data } = useCall("ActivityService/GetActivity", { replicas_of: [topic.name], include_internal: true });
   const replicas = new Map(data?.replicas.map((replica) => [`${replica.partition}@${replica.broker_id}`, replica]));
   /** As the leader reports it. A replica that never had a record isn't in the answer. */
@@ -42,9 +43,12 @@ export function Partitions({ topic }: { topic: Topic }) {
           {
             title: "Partition",
             cell: ({ partition }) => (
-              <a href={link(["topics", topic.name, "records"], { partition })}>
-                {topic.name}-{partition}
-              </a>
+              <div class="row">
+                <a href={link(["topics", topic.name, "records"], { partition })}>
+                  {topic.name}-{partition}
+                </a>
+                <TierBadge usage={tier?.partitions[partition]?.usage} />
+              </div>
             ),
           },
           {
@@ -54,8 +58,14 @@ export function Partitions({ topic }: { topic: Topic }) {
           },
           { title: "Replicas", cell: (partition) => <Replicas partition={partition} /> },
           { title: "Log start", style: "number minor", cell: (each) => count(reported(each, "log_start_offset")) },
+          !!tier && {
+            title: "Local start",
+            style: "number minor",
+            cell: ({ partition }) => count(tier.partitions[partition]?.local_start_offset),
+          },
           { title: "High watermark", style: "number minor", cell: (each) => count(reported(each, "high_watermark")) },
-          { title: "Size", style: "number", cell: (each) => bytes(reported(each, "size_bytes")) },
+          { title: tier ? "Local size" : "Size", style: "number", cell: (each) => bytes(reported(each, "size_bytes")) },
+          ...(tier ? tierColumns(({ partition }: Partition) => tier.partitions[partition]?.usage) : []),
         ]}
       />
     </Card>

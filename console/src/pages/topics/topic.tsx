@@ -1,7 +1,7 @@
 import type { SubjectSummary, Topic } from "catamaran/v1";
 import { useCall } from "../../api/poll";
 import { type Rights, useRights } from "../../api/rights";
-import { bytes, compact, count } from "../../lib/format";
+import { bytes, compact, count, duration } from "../../lib/format";
 import { link } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Figures, Page, Views } from "../../ui/layout";
@@ -14,6 +14,7 @@ import { TopicSettings } from "../settings/scopes";
 import { HeldRecords } from "../transactions/open_transactions";
 import { Partitions } from "./partitions";
 import { Readers } from "./readers";
+import { TierProblems, useTier } from "./tier";
 import { AddPartitions, DeleteTopic } from "./topic_actions";
 import { TopicBadges } from "./topics";
 
@@ -54,6 +55,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
   });
   const topic = metadata.data?.topics[0];
   const subjects = useTopicSubjects(name);
+  const tier = useTier(name);
   const load = activity.data?.topics.find((each) => each.topic === name);
 
   const content = (topic: Topic, allowed: Rights) => (
@@ -62,22 +64,25 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
         of={{
           Offsets: count(load?.record_count),
           "Offsets/s": compact(load?.records_per_second),
-          Size: bytes(load?.size_bytes),
+          [tier ? "Local size" : "Size"]: bytes(load?.size_bytes),
+          "In bucket": tier && bytes(tier.usage?.bucket_bytes),
+          "Upload lag": tier && duration(tier.usage?.lag_ms),
           Partitions: count(topic.partitions.length),
           Replicas: count(topic.partitions[0]?.replicas.length),
           "Key schema": schemaLink(subjects.key),
           "Value schema": schemaLink(subjects.value),
         }}
       />
+      {tier && <TierProblems tier={tier} />}
       <HeldRecords topic={topic} canRead={allowed.canSee("READ")} />
       <Views
         path={["topics", name]}
         current={view}
         views={{
           Records: allowed.canSee("READ") && (
-            <Records topic={topic} canProduce={allowed.canChange("WRITE")} hasSchema={!!subjects.value} />
+            <Records topic={topic} tier={tier} canProduce={allowed.canChange("WRITE")} hasSchema={!!subjects.value} />
           ),
-          Partitions: <Partitions topic={topic} />,
+          Partitions: <Partitions topic={topic} tier={tier} />,
           Readers: <Readers topic={name} />,
           Settings: allowed.canSee("DESCRIBE_CONFIGS") && (
             <TopicSettings name={name} canChange={allowed.canChange("ALTER_CONFIGS")} />

@@ -1,4 +1,4 @@
-import type { TopicActivity } from "catamaran/v1";
+import type { TierUsage, TopicActivity } from "catamaran/v1";
 import { useCall } from "../../api/poll";
 import { useClusterRights, useRights } from "../../api/rights";
 import { useSession } from "../../api/session";
@@ -11,6 +11,7 @@ import { Empty, Loaded } from "../../ui/states";
 import { type Column, Pager, Table } from "../../ui/table";
 import { useActivityPage } from "../activity_page";
 import { MissingBrokers, TopicLink } from "../links";
+import { TierBadge, tierColumns, useTierUsages } from "./tier";
 import { CreateTopic } from "./topic_actions";
 
 export const TopicBadges = ({ topic }: { topic: TopicActivity }) => (
@@ -24,7 +25,7 @@ export const TopicBadges = ({ topic }: { topic: TopicActivity }) => (
   </>
 );
 
-const COLUMNS: Column<TopicActivity>[] = [
+const columns = (tiers: Map<string, TierUsage | undefined>): Column<TopicActivity>[] => [
   {
     title: "Topic",
     order: "",
@@ -32,13 +33,20 @@ const COLUMNS: Column<TopicActivity>[] = [
       <div class="row">
         <TopicLink name={topic.topic} />
         <TopicBadges topic={topic} />
+        <TierBadge usage={tiers.get(topic.topic)} />
       </div>
     ),
   },
   { title: "Partitions", style: "number minor", cell: (topic) => count(topic.partition_count) },
   { title: "Replicas", style: "number minor", cell: (topic) => topic.replication_factor },
   { title: "Offsets", style: "number minor", cell: (topic) => count(topic.record_count) },
-  { title: "Size", style: "number", order: "size", cell: (topic) => bytes(topic.size_bytes) },
+  {
+    title: tiers.size > 0 ? "Local size" : "Size",
+    style: "number",
+    order: "size",
+    cell: (topic) => bytes(topic.size_bytes),
+  },
+  ...(tiers.size > 0 ? tierColumns(({ topic }: TopicActivity) => tiers.get(topic)) : []),
   { title: "Offsets/s", style: "number", order: "load", cell: (topic) => compact(topic.records_per_second) },
 ];
 
@@ -54,6 +62,7 @@ export function TopicsPage() {
   const page = useActivityPage();
   const include_internal = useParam("internal") === "1";
   const activity = useCall("ActivityService/GetActivity", { topics: page, include_internal });
+  const tiers = useTierUsages();
   const create = useCanCreate(page.contains, activity.data?.topics) && (
     <DialogButton kind="primary" icon="plus" text="Create topic">
       <CreateTopic suggestion={page.contains} />
@@ -78,7 +87,7 @@ export function TopicsPage() {
         <Loaded from={activity}>
           {({ topics, topic_count }) => (
             <>
-              <Table label="Topics" rows={topics} columns={COLUMNS} id={({ topic }) => topic} empty={empty} />
+              <Table label="Topics" rows={topics} columns={columns(tiers)} id={({ topic }) => topic} empty={empty} />
               <Pager total={topic_count} skipped={page.skip} />
             </>
           )}
