@@ -51,7 +51,7 @@ for program in catamarand catamaran; do
     record "${copyright##*/copyright.}"
   done
 done
-# For OIDC: the broker fetches the provider's keys. The command line verifies brokers by these authorities, too.
+# For the bucket, and for the keys of an OIDC provider. The command line verifies brokers by these authorities, too.
 copy_libraries "$root/usr/bin/catamarand" libcurl.so.4
 install -D -m 644 /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/ca-certificates.crt"
 install -d "$root/usr/lib/ssl"

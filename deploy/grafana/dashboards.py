@@ -82,6 +82,18 @@ DASHBOARDS = {
             "{{instance}}")]),
         ("Size of the partition logs", "bytes", by_instance("log_size_bytes")),
         ("Time of a sync to disk", "s", quantiles("log_fsync_duration")),
+        ("Tiered storage",),
+        ("Size in the bucket", "bytes", [(f"sum(catamaran_tier_bucket_bytes{{{CLUSTER}}})", "all topics")]),
+        ("Not uploaded yet", "bytes", by_instance("tier_pending_bytes")),
+        ("Upload lag", "s", by_instance("tier_upload_lag_seconds")),
+        ("Traffic of the bucket", "Bps", [(f"sum({rate(f'tier_{way}_bytes_total')})", way)
+                                          for way in ("uploaded", "downloaded")]),
+        ("Requests to the bucket", "cps", [(f"sum({rate('tier_requests_total')})", "all"),
+                                           (f"sum({rate('tier_errors_total')})", "failed")]),
+        ("Problems of tiering", "short", [
+            (f"sum(catamaran_tier_partitions_stalled{{{CLUSTER}}})", "stalled partitions"),
+            (f"sum(catamaran_tier_partitions_damaged{{{CLUSTER}}})", "damaged partitions"),
+            *of_cluster(("tier_bucket_contested", "contested bucket"))]),
     ]),
     "quorum": ("Catamaran: metadata quorum", [
         ("Leader (-1: none)", "short", by_instance("quorum_leader_id")),

@@ -512,6 +512,78 @@ tests:
       - expr: ALERTS{alertname="CatamaranTransactionStaysOpen", alertstate="firing"}
         eval_time: 32m
         exp_samples: []
+  - name: CatamaranTierUploadsLag
+    interval: 1m
+    input_series:
+      - series: 'catamaran_tier_upload_lag_seconds{instance="a:7401", job="catamaran"}'
+        values: 0+60x90 0x30
+      - series: 'catamaran_tier_upload_lag_seconds{instance="b:7401", job="catamaran"}'
+        values: 960x120
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranTierUploadsLag", alertstate="firing"}
+        eval_time: 65m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranTierUploadsLag", alertstate="firing"}
+        eval_time: 75m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranTierUploadsLag", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranTierUploadsLag", alertstate="firing"}
+        eval_time: 92m
+        exp_samples: []
+  - name: CatamaranTierStalled
+    interval: 1m
+    input_series:
+      - series: 'catamaran_tier_partitions_stalled{instance="a:7401", job="catamaran"}'
+        values: 0x4 2x25 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranTierStalled", alertstate="firing"}
+        eval_time: 12m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranTierStalled", alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranTierStalled", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranTierStalled", alertstate="firing"}
+        eval_time: 32m
+        exp_samples: []
+  - name: CatamaranTierDamaged
+    interval: 1m
+    input_series:
+      - series: 'catamaran_tier_partitions_damaged{instance="a:7401", job="catamaran"}'
+        values: 0x4 1x25 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranTierDamaged", alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranTierDamaged", alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranTierDamaged", alertstate="firing", severity="critical", instance="a:7401", job="catamaran"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranTierDamaged", alertstate="firing"}
+        eval_time: 32m
+        exp_samples: []
+  - name: CatamaranBucketContested
+    interval: 1m
+    input_series:
+      - series: 'catamaran_tier_bucket_contested{instance="a:7401", job="catamaran"}'
+        values: 0x4 1x25 0x30
+      - series: 'catamaran_tier_bucket_contested{instance="b:7401", job="catamaran"}'
+        values: 0x4 1x25 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranBucketContested", alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranBucketContested", alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranBucketContested", alertstate="firing", severity="warning", job="catamaran"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranBucketContested", alertstate="firing"}
+        eval_time: 32m
+        exp_samples: []
   - name: CatamaranCertificateExpiring
     interval: 1m
     input_series:

@@ -45,6 +45,7 @@ USUAL = {
     "ingress": {"enabled": True, "className": "proxy", "annotations": {"a": "b"}, "hosts": [{"host": "logs.example"}],
                 "tls": [{"secretName": "logs", "hosts": ["logs.example"]}]},
 }
+AMAZON = {"url": "s3://logs/a", "region": "eu-west-1"}
 VARIANTS = {
     "usual values": USUAL,
     "small and by hand": {"smallCluster": True, "updateStrategy": {"type": "OnDelete"}},
@@ -65,6 +66,7 @@ VARIANTS = {
                                       "cleanup.policy": "compact,delete"},
                             "listeners.more": {"protocol": "kafka", "listen": "0.0.0.0:9095", "tls": False,
                                                "login": ""}}},
+    "bucket": {"tier": {"url": "https://store.example/logs", "keysSecret": "keys", "caSecret": "store"}},
     "open web ports": WEB,
     "closed web ports": {**CLOSED, **WEB, "networkPolicy": {"restrictClients": True},
                          "external": {"type": "LoadBalancer", "domain": "log.example"}},
@@ -157,10 +159,21 @@ class HelmTest(unittest.TestCase):
 
         self.assertEqual(secrets("own secrets"), {**wanted("outer", "inner"), "ca": "clients"})
         self.assertEqual(secrets("on the way to TLS"), wanted("one", "one"))
+        self.assertEqual(secrets("bucket"), {"keys_file": "keys", "ca": "store"})
         issued = {name: one(variant("node ports"), "Certificate", name)["spec"]
                   for name in ("catamaran-tls", "catamaran-broker-tls")}
         self.assertEqual(secrets("node ports"), wanted(*(each["secretName"] for each in issued.values())))
         self.assertEqual([each["issuerRef"]["name"] for each in issued.values()], ["company", "catamaran-ca"])
+
+    def test_new_keys_of_the_bucket_reach_a_running_pod(self):
+        self.assertNotRegex(json.dumps(pod_of(variant("bucket"))), "subPath|secretKeyRef")
+
+    def test_web_identity_and_a_folder_need_no_secret(self):
+        role = {"serviceAccount": {"annotations": {"eks.amazonaws.com/role-arn": "arn:aws:iam::1:role/logs"}}}
+        for values in ({"tier": AMAZON, **role}, {"tier": {"url": "file:///mnt/logs"}}, {"tier": None}):
+            documents = render_chart(values)
+            self.assertEqual(tomllib.loads(toml_of(documents)).get("tier"), values["tier"])
+            self.assertEqual(pod_of(documents), pod_of(variant("default")))
 
     def test_probes_and_scrapes_follow_the_port(self):
         for name, scheme in (("load balancers", "HTTPS"), ("on the way to TLS", None)):
@@ -286,6 +299,10 @@ class HelmTest(unittest.TestCase):
                 ({"config": {"tls": {"client": True}}}, "true isn't a valid value of config.tls.client"),
                 ({"ingress": USUAL["ingress"]}, "Set console.enabled"),
                 ({**WEB, "ingress": USUAL["ingress"]}, "open the records to everybody"),
+                ({"tier": {"url": "logs"}}, "tier.url"),
+                ({"tier": {"keysSecret": "a"}}, "need tier.url"),
+                ({"tier": {"url": "s3://logs", "keysSecret": "a"}}, "needs tier.region"),
+                ({"tier": AMAZON}, "The bucket needs keys"),
                 ({"replicas": 1}, "set both to 1"),
                 ({"tls": {"certManager": True, "secret": "a"}}, "Set either"),
                 ({"tls": {"issuerRef": {"name": "a"}}}, "needs tls.certManager"),

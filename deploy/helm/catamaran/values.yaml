@@ -66,6 +66,17 @@ security:
   # Prometheus must log in, and permissions are enforced.
   adminSecret: ""
 
+# The bucket for tiered storage (docs/tiering.md). Brokers store records there after `catamaran tier enable`.
+tier:
+  url: ""  # s3://BUCKET/PREFIX for Amazon, or https://HOST:PORT/BUCKET/PREFIX for another server. Empty: none
+  region: ""  # s3:// needs it
+  # A secret whose key `credentials` has the lines `aws_access_key_id = ...` and `aws_secret_access_key = ...`.
+  # Brokers take new keys without a restart.
+  # Empty: web identity. On EKS, set eks.amazonaws.com/role-arn in serviceAccount.annotations.
+  keysSecret: ""
+  # A secret whose ca.crt issues the server's certificate. Empty: the public authorities.
+  caSecret: ""
+
 # Confluent's REST API, on port 8081 of the Service for clients. It has the TLS and the logins from above.
 schemaRegistry:
   enabled: false

@@ -304,6 +304,40 @@ groups:
           summary: 'A transaction holds back readers at broker {{ $labels.instance }}'
           description: 'It has been open for {{ $value | humanizeDuration }}.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarantransactionstaysopen
+      - alert: CatamaranTierUploadsLag
+        expr: catamaran_tier_upload_lag_seconds > 3600
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} uploads records to the bucket too late'
+          description: 'A record has waited for {{ $value | humanizeDuration }}. Local retention deletes only uploaded records, so the disks can fill up.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarantieruploadslag
+      - alert: CatamaranTierStalled
+        expr: catamaran_tier_partitions_stalled > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} can''t use the bucket'
+          description: 'Tiering of {{ $value }} partitions is stalled. Their records stay on the disks, and reads from the bucket might fail.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarantierstalled
+      - alert: CatamaranTierDamaged
+        expr: catamaran_tier_partitions_damaged > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Objects in the bucket are missing or damaged'
+          description: '{{ $value }} partitions that broker {{ $labels.instance }} leads are affected. The objects might have been the only copy of their records.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarantierdamaged
+      - alert: CatamaranBucketContested
+        expr: max by (job) (catamaran_tier_bucket_contested) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A copy of this cluster has used the bucket, or this cluster was rolled back'
+          description: 'Retention deletes no tiered records until the bucket is confirmed, so the disks can fill up.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranbucketcontested
       - alert: CatamaranCertificateExpiring
         expr: >-
           catamaran_tls_certificate_expiry_timestamp_seconds - time() > 0

@@ -124,6 +124,19 @@ security:
   metrics_login: true
   admin_password_file: /run/catamaran/admin/password
 {{- end }}
+{{- if (.Values.tier).url }}
+tier:
+  url: {{ quote .Values.tier.url }}
+  {{- with .Values.tier.region }}
+  region: {{ quote . }}
+  {{- end }}
+  {{- if .Values.tier.keysSecret }}
+  keys_file: /run/catamaran/tier-keys/credentials
+  {{- end }}
+  {{- if .Values.tier.caSecret }}
+  ca: /run/catamaran/tier-ca/ca.crt
+  {{- end }}
+{{- end }}
 {{- if .Values.external.type }}
 {{- range .Values.external.protocols }}
 listeners.outside_{{ . }}:

@@ -44,6 +44,21 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- $tier := dig "tier" dict (include "catamaran.config" . | fromYaml) }}
+{{- with .Values.tier }}
+{{- $url := .url | default "" }}
+{{- if and (not $url) (or .region .keysSecret .caSecret) }}
+  {{- fail "tier.region, tier.keysSecret and tier.caSecret need tier.url." }}
+{{- end }}
+{{- if and (hasPrefix "s3:" $url) (not $tier.region) }}
+  {{- fail "A tier.url with s3:// needs tier.region." }}
+{{- end }}
+{{- /* A webhook can turn an annotation into the variables of web identity, which count only for s3://. */}}
+{{- $annotated := and (hasPrefix "s3:" $url) ($.Values.serviceAccount).annotations }}
+{{- if and $url (not (or (hasPrefix "file:" $url) $tier.keys_file $tier.token_file $annotated $.Values.extraEnv)) }}
+  {{- fail "The bucket needs keys. Set tier.keysSecret, or for web identity with s3://, serviceAccount.annotations." }}
+{{- end }}
+{{- end }}
 {{- $login := dig "security" "metrics_login" false (include "catamaran.config" . | fromYaml) }}
 {{- if and .Values.podMonitor.enabled $login (not .Values.podMonitor.loginSecret) }}
   {{- fail "The metrics need a login. Set podMonitor.loginSecret." }}

@@ -6,6 +6,8 @@
 {{- $secrets := dict "tls" (include "catamaran.tlsSecret" .) "broker-tls" (include "catamaran.brokerSecret" .) }}
 {{- $_ := set $secrets "client-ca" .Values.tls.clientCaSecret }}
 {{- $_ := set $secrets "admin" .Values.security.adminSecret }}
+{{- $_ := set $secrets "tier-keys" (.Values.tier).keysSecret }}
+{{- $_ := set $secrets "tier-ca" (.Values.tier).caSecret }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -198,7 +200,7 @@ spec:
           secret:
             secretName: {{ quote $secret }}
             defaultMode: 0440
-            {{- if eq $folder "client-ca" }}
+            {{- if hasSuffix "-ca" $folder }}
             items: [{key: ca.crt, path: ca.crt}]  # the secret might also have the authority's key
             {{- end }}
         {{- end }}
