@@ -21,7 +21,7 @@ import tempfile
 import types
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path += [str(HERE.parent / folder) for folder in ("bench/common", "harness", "kafka", "conformance")]
+sys.path += [str(HERE.parent / folder) for folder in ("bench/common", "harness", "kafka", "conformance", "buckets")]
 import arguments  # noqa: E402
 import brokers  # noqa: E402
 import machine  # noqa: E402
@@ -98,6 +98,7 @@ BENCHMARKS: dict[str, Script | Program] = {
     "stalls": Script("the slowest write while a topic of 3,000 partitions is created, moved or deleted"),
     "scale": Script("100,000 partitions: creation, writes, failover, restarts, memory and /metrics"),
     "schemas": Script("the check of records against schemas, and a registry with 50,000 schemas"),
+    "tier": Script("tiered storage with MinIO: writers, readers of the bucket, a new replica, and 100,000 objects"),
     "libraries": Script("the client libraries beside Kafka's clients: speed, and pauses in a failover", True),
     "overload": Script("whether overload stays with the producers that cause it", True),
     "batch": Program("checksums, encoding and compression of record batches", "bench/batch_bench {seconds}"),

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The object store's contract and `catamaran tier check`, with real brokers and real stores.
+"""The object store's contract, `catamaran tier check` and tiered topics, with real brokers and real stores.
 
   buckets_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 
@@ -7,6 +7,7 @@ All suites but WithoutAServer need fetch.sh, and the program tier_test in the sa
 """
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import pathlib
@@ -19,8 +20,16 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 import brokers
 import namespaces
 import stores
+import tiered
 
 PASSED = (None, "")
+
+
+def small_minio():
+    store = stores.Minio()
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=50m", "tmpfs", store.data], check=True)
+    store.callback(subprocess.run, ["umount", "--lazy", store.data], check=True)
+    return store
 
 
 class Case(unittest.TestCase):
@@ -124,10 +133,7 @@ class WithMinio(Case):
                 self.expect(expected, url=store.url, token_file=file, sts_url=store.server)
 
     def test_a_full_disk(self):
-        store = stores.Minio()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=50m", "tmpfs", store.data], check=True)
-        store.callback(subprocess.run, ["umount", "--lazy", store.data], check=True)
-        with store:
+        with small_minio() as store:
             with self.assertRaises(OSError):
                 (store.data / "filler").write_bytes(bytes(50 << 20))
             self.expect(("write", "XMinioStorageFull"), url=store.url, keys_file=store.keys)
@@ -139,6 +145,162 @@ class WithSeaweedFs(Case):
             self.expect_contract_and_keys(store)
             store.keys.write_text(stores.keys_text("reader"))
             self.expect(("write", "AccessDenied"), url=store.url, keys_file=store.keys)
+
+
+class TieredCase(unittest.TestCase):
+    """Each test begins with records that only the bucket has, and ends by reading all from offset 0."""
+
+    def setUp(self):
+        self.store = self.enterContext(self.make_store())
+        self.cluster = self.enterContext(brokers.Cluster(
+            3, f"--tier.url={self.store.url}", f"--tier.keys_file={self.store.keys}", "--tier.upload_after_ms=1s",
+            console=True))
+        tiered.enable(self.cluster)
+        self.topic = tiered.Topic(self.cluster, "cars")
+        self.upload()
+        self.topic.wait_until_released()
+
+    def upload(self):
+        self.topic.write()
+        brokers.wait_for("the upload", lambda: self.topic.offset("uploaded") == len(self.topic.values))
+
+    def health(self):
+        report = json.loads(brokers.run(self.cluster.addresses, "cluster", "health", "-o", "json").stdout)
+        return {each["kind"]: each["message"] for each in report["findings"]}
+
+    def expect_alert(self, kind, words):
+        brokers.wait_for("the gauge", lambda: tiered.metric(self.cluster, f"partitions_{kind}") == 1)
+        brokers.wait_for(lambda: f"{words} in {self.health()}", lambda: words in self.health().get(f"tier_{kind}", ""))
+        self.assertIn(words, self.topic.describe()["usage"]["problem"])
+
+    def expect_read_error(self, reason, words):
+        def read():
+            return tiered.call(self.cluster, "ConsumerService/Fetch", topic="cars", partition=0, offset=0)
+
+        error = brokers.wait_for(lambda: f"{words} in {read()!s:.1000}",
+                                 lambda: words in (answer := read()).get("message", "") and answer)
+        self.assertEqual(error["reason"], reason)
+
+    @contextlib.contextmanager
+    def keeping_records(self):
+        before = self.topic.offset("local_start")
+        yield
+        self.assertEqual(self.topic.offset("local_start"), before)
+        self.assertEqual([bases[0] <= before for bases in self.topic.segments()], [True] * 3)
+
+    def keep_locally(self, size):
+        self.cluster.run("topic", "alter", "cars", "--set", f"local.retention.bytes={size}")
+
+    def expect_stall(self, words):
+        """After the first failure, even uploaded records stay."""
+        self.keep_locally(-1)
+        self.topic.write()
+        self.expect_alert("stalled", words)
+        with self.keeping_records():
+            self.keep_locally(1)
+            lag = tiered.metric(self.cluster, "upload_lag_seconds")
+            brokers.wait_for("two more rounds of retention",
+                             lambda: tiered.metric(self.cluster, "upload_lag_seconds") >= lag + 4)
+        self.assertEqual(tiered.metric(self.cluster, "partitions_damaged"), 0)
+
+    def expect_recovery(self):
+        self.topic.wait_until_released()
+        brokers.wait_for("the gauges", lambda: not any(
+            tiered.metric(self.cluster, f"partitions_{kind}") for kind in ("stalled", "damaged")))
+        brokers.wait_for(lambda: f"the end of {self.health()}", lambda: not self.health())
+        self.topic.check_records()
+
+
+class TieredWithMinio(TieredCase):
+    make_store = staticmethod(small_minio)
+
+    def test_a_wrong_key(self):
+        self.store.keys.write_text(stores.keys_text(secret="wrong"))
+        self.expect_stall("SignatureDoesNotMatch")
+        self.expect_read_error("OVERLOADED", "SignatureDoesNotMatch")
+        self.store.keys.write_text(stores.keys_text())
+        self.expect_recovery()
+
+    def test_a_missing_bucket(self):
+        away = (self.store.data / "logs").rename(self.store.data / "away")
+        self.expect_stall("NoSuchBucket")
+        self.expect_read_error("OVERLOADED", "NoSuchBucket")
+        away.rename(self.store.data / "logs")
+        self.expect_recovery()
+
+    def test_a_full_bucket(self):
+        with self.assertRaises(OSError):
+            (self.store.data / "filler").write_bytes(bytes(50 << 20))
+        self.expect_stall("XMinioStorageFull")
+        self.topic.check_records()
+        (self.store.data / "filler").unlink()
+        self.expect_recovery()
+
+    def objects(self):
+        """The oldest first."""
+        folder = self.store.data / "logs" / self.topic.describe()["folder"] / "0"
+        return sorted(str(path.relative_to(self.store.data)) for path in folder.iterdir())
+
+    def change(self, key):
+        """One bit of a record."""
+        file = self.store.directory / "changed"
+        self.assertTrue(self.store.request("GET", key, "-o", file))
+        file.write_bytes(file.read_bytes().replace(b"0" * 900, b"0" * 899 + b"1", 1))
+        self.assertTrue(self.store.put(key, "-T", file))
+
+    def delete(self, key):
+        self.assertTrue(self.store.request("DELETE", key))
+
+    def repair(self):
+        return brokers.wait_for("the repair", lambda: (answer := tiered.call(
+            self.cluster, "TierService/RepairTier", topic="cars")).get("finished") and answer)
+
+    def expect_loss_until_put_back(self, harm, words):
+        self.upload()  # the newest object has the manifest
+        self.topic.wait_until_released()
+        key, backup = self.objects()[0], self.store.directory / "backup"
+        self.assertTrue(self.store.request("GET", key, "-o", backup))
+        harm(key)
+        self.expect_read_error("CORRUPT_LOG", words)
+        self.expect_alert("damaged", "offsets 0 to ")
+        with self.keeping_records():
+            self.upload()
+            self.upload()
+            self.assertTrue(self.repair()["lost"])
+        self.assertTrue(self.store.put(key, "-T", backup))
+        self.assertFalse(self.repair().get("lost"))
+        self.expect_recovery()
+
+    def test_a_deleted_object(self):
+        self.expect_loss_until_put_back(self.delete, "is missing from the bucket")
+
+    def test_a_changed_object(self):
+        self.expect_loss_until_put_back(self.change, "in the bucket is damaged")
+
+    def expect_repair_from_the_disks(self, harm):
+        self.keep_locally(-1)
+        known = len(self.objects())
+        self.upload()
+        harm(self.objects()[known])
+        self.keep_locally(1)
+        self.expect_recovery()
+
+    def test_a_deleted_object_whose_records_are_local(self):
+        self.expect_repair_from_the_disks(self.delete)
+
+    def test_a_changed_object_whose_records_are_local(self):
+        self.expect_repair_from_the_disks(self.change)
+
+
+class TieredWithSeaweedFs(TieredCase):
+    make_store = stores.SeaweedFs
+
+    def test_a_read_only_bucket(self):
+        self.store.keys.write_text(stores.keys_text("reader"))
+        self.expect_stall("AccessDenied")
+        self.topic.check_records()
+        self.store.keys.write_text(stores.keys_text())
+        self.expect_recovery()
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Real object stores on loopback, each with the bucket "logs". Their ports are fixed: call namespaces.isolate()."""
+"""Real object stores on loopback, each with the bucket "logs". For fixed ports, call namespaces.isolate()."""
 
 import base64
 import http.server
@@ -22,8 +22,8 @@ def keys_text(key_id: str = KEY_ID, secret: str = SECRET) -> str:
 
 
 class Store(brokers.Workspace):
-    def __init__(self, server: str, region: str = "us-east-1") -> None:
-        super().__init__()
+    def __init__(self, server: str, region: str = "us-east-1", parent: pathlib.Path | None = None) -> None:
+        super().__init__(parent)
         self.server, self.region, self.url = server, region, f"{server}/logs"
         self.data = self.directory / "data"
         self.data.mkdir()
@@ -34,22 +34,27 @@ class Store(brokers.Workspace):
     def launch(self, command: list[brokers.Word], variables: dict[str, str]) -> None:
         log = self.directory / "log"
         with log.open("wb") as file:
-            process = subprocess.Popen(command, stdout=file, stderr=file, cwd=self.directory,
-                                       env={"HOME": str(self.directory), **variables})
-        self.enter_context(process)
-        self.callback(process.kill)
+            self.process = subprocess.Popen(brokers.tied(command), stdout=file, stderr=file, cwd=self.directory,
+                                            env={"HOME": str(self.directory), **variables})
+        self.enter_context(self.process)
+        self.callback(self.process.kill)
         brokers.wait_for(lambda: f"the bucket\n{log.read_text()}", lambda: self.put("logs"))
 
     def put(self, path: str, *options: str) -> bool:
-        command = ["curl", "--fail", "-X", "PUT", "--cacert", str(self.authority.certificate), *options,
+        return self.request("PUT", path, *options)
+
+    def request(self, method: str, path: str, *options: str) -> bool:
+        command = ["curl", "--fail", "-X", method, "--cacert", str(self.authority.certificate), *options,
                    "--aws-sigv4", f"aws:amz:{self.region}:s3", "--user", f"{KEY_ID}:{SECRET}",
                    "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"{self.server}/{path}"]
         return subprocess.run(command, capture_output=True, env=brokers.environment(), check=False).returncode == 0
 
 
 class Minio(Store):
-    def __init__(self, scheme: str = "http", region: str = "us-east-1", issuer: str = "") -> None:
-        super().__init__(f"{scheme}://127.0.0.1:9000", region)
+    def __init__(self, scheme: str = "http", region: str = "us-east-1", issuer: str = "", port: int = 9000,
+                 parent: pathlib.Path | None = None) -> None:
+        self.address = f"127.0.0.1:{port}"
+        super().__init__(f"{scheme}://{self.address}", region, parent)
         self.issuer = issuer
 
     def start(self) -> None:
@@ -63,7 +68,7 @@ class Minio(Store):
                      "MINIO_UPDATE": "off", "MINIO_BROWSER": "off"}
         if self.issuer:
             variables |= {"MINIO_IDENTITY_OPENID_CONFIG_URL": self.issuer, "MINIO_IDENTITY_OPENID_CLIENT_ID": "logs"}
-        self.launch([PROGRAMS / "minio", "server", "--address=127.0.0.1:9000", f"--certs-dir={certs}", self.data],
+        self.launch([PROGRAMS / "minio", "server", f"--address={self.address}", f"--certs-dir={certs}", self.data],
                     variables)
 
 

@@ -6,9 +6,9 @@ endforeach()
 
 catamaran_binary(
   NAME cluster_faults
-  SOURCES any_broker.cc broker_failover.cc cluster_faults.cc disks.cc fault_storm.cc file_damage.cc group_kills.cc
-          group_members.cc kept_records.cc quorum_kills.cc replica_kills.cc slow_disk.cc stuck_follower.cc subcommand.cc
-          transfers.cc
+  SOURCES any_broker.cc broker_failover.cc cluster_faults.cc disks.cc fault_storm.cc file_damage.cc flaky_bucket.cc
+          group_kills.cc group_members.cc kept_records.cc quorum_kills.cc replica_kills.cc slow_disk.cc
+          stuck_follower.cc subcommand.cc transfers.cc
   DEPS catamaran_client catamaran_harness GTest::gmock  # GoogleTest is in the level's precompiled header
   LEVEL TEST
   GRPC)
@@ -66,9 +66,11 @@ endif()
 catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/broker_tls_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)
-catamaran_check(NAME cluster_unconfirmed_test LABELS cluster
-  COMMAND python3 tests/cluster/unconfirmed_test.py --catamaran $<TARGET_FILE:catamaran>
-          --catamarand $<TARGET_FILE:catamarand>)
+foreach(name tier_test unconfirmed_test)
+  catamaran_check(NAME cluster_${name} LABELS cluster
+    COMMAND python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>
+            --catamarand $<TARGET_FILE:catamarand>)
+endforeach()
 # Debian's Python has gRPC.
 foreach(suite Calls Kills)
   catamaran_check(NAME cluster_queue_workers_test.${suite} LABELS cluster TIMEOUT 400
@@ -80,4 +82,4 @@ foreach(name access_test neighbour_test)
     COMMAND /usr/bin/python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand>)
 endforeach()
-catamaran_sanitize_too(replica_kills_check cluster_damage_cases_test.Holes)
+catamaran_sanitize_too(replica_kills_check cluster_damage_cases_test.Holes cluster_tier_test)

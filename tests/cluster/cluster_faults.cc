@@ -20,7 +20,7 @@ int main(int argc, char** argv) {
       argc, argv,
       {{"any_broker", "", cluster::any_broker::Main},
        {"broker_failover", "--partitions=N --topics=N --rounds=N", cluster::broker_failover::Main},
-       {"fault_storm", "--minutes=N --partitions=N --rate=N --power-cuts=PERCENT --seed=N",
+       {"fault_storm", "--minutes=N --partitions=N --rate=N --power-cuts=PERCENT --seed=N --tier",
         cluster::fault_storm::Main},
        {"group_kills", "--kills=N", cluster::group_kills::Main},
        {"quorum_kills", "--kills=N --stops=N --cuts=N --topics=N", cluster::quorum_kills::Main},

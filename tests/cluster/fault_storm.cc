@@ -11,6 +11,8 @@
 //   --power-cuts=PERCENT  so many of the faults are power cuts, half of them of all machines. The
 //                         others are of any kind: 0
 //   --seed=N              1
+//   --tier                both topics are tiered with a local retention of one segment, and the
+//                         bucket comes and goes (flaky_bucket.h). Needs two minutes or more
 //
 // One fault after the other, drawn by the seed; after each all replicas must come into sync again
 // by themselves. A broker that ended because of a fault is started again, as a supervisor would.
@@ -25,8 +27,8 @@
 #include <fstream>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -36,6 +38,7 @@
 #include "client/admin.h"
 #include "tests/cluster/disks.h"
 #include "tests/cluster/file_damage.h"
+#include "tests/cluster/flaky_bucket.h"
 #include "tests/cluster/group_members.h"
 #include "tests/cluster/kept_records.h"
 #include "tests/cluster/subcommand.h"
@@ -54,6 +57,7 @@ constexpr int kWriters = 2;
 constexpr int kVisitSecondsMax = 10;
 // So that there are finished segments, indexes and checkpoints to damage.
 constexpr int kSegmentBytes = 256 << 10;
+constexpr int kTieredSegmentBytes = 64 << 10;
 
 using Writers = std::vector<std::unique_ptr<Writer>>;
 
@@ -63,6 +67,7 @@ struct Plan {
   int rate = 0;
   int power_cuts_percent = 0;
   int seed = 0;
+  bool is_tiered = false;
 };
 
 Plan TakePlan(Arguments& arguments) {
@@ -73,7 +78,31 @@ Plan TakePlan(Arguments& arguments) {
                                    1 + (plan.partitions - 1) / kVisitSecondsMax);
   plan.power_cuts_percent = arguments.TakeNumber("power-cuts", 0, 0, 100);
   plan.seed = arguments.TakeNumber("seed", 1);
+  plan.is_tiered = arguments.TakeSwitch("tier");
   return plan;
+}
+
+client::NewTopic TopicOf(const Plan& plan, const std::string& name) {
+  const std::string segment = absl::StrCat(plan.is_tiered ? kTieredSegmentBytes : kSegmentBytes);
+  client::NewTopic topic{.name = name,
+                         .partition_count = name == kTopic ? plan.partitions : kPartitions,
+                         .replication_factor = kReplicas,
+                         .configs = {{"segment.bytes", segment}}};
+  if (plan.is_tiered) {
+    topic.configs["remote.storage.enable"] = "true";
+    topic.configs["local.retention.bytes"] = segment;
+  }
+  return topic;
+}
+
+std::vector<std::string> EnvironmentOf(const Plan& plan, const BrokerGroup& group) {
+  std::vector<std::string> words = {"env", absl::StrCat("LD_PRELOAD=", FAILING_SYNC),
+                                    absl::StrCat("CATAMARAN_FAILING_SYNCS=", group.directory())};
+  if (plan.is_tiered) {
+    words.push_back("CATAMARAN_TIER_URL=file://" + FlakyBucket::FolderOf(group));
+    words.push_back("CATAMARAN_TIER_UPLOAD_AFTER_MS=1s");
+  }
+  return words;
 }
 
 // A disk is full only when a fault fills it, even if its broker has every partition and each record
@@ -368,22 +397,18 @@ void Main(Arguments arguments) {
   const auto disks = Disks::Make(&group, DiskBytes(plan));
   if (!disks.ok()) return Problem(disks.status().ToString());
   group.AllowExits();
-  group.RunUnder({"env", absl::StrCat("LD_PRELOAD=", FAILING_SYNC),
-                  absl::StrCat("CATAMARAN_FAILING_SYNCS=", group.directory())});
+  group.RunUnder(EnvironmentOf(plan, group));
   if (!group.StartAll()) return;
   client::ClientOptions client;
   client.bootstrap = group.addresses();
   const auto admin = client::Admin::Create(client);
   if (!admin.ok()) return Problem(admin.status().ToString());
   for (const char* topic : {kTopic, kAccounts}) {
-    const int32_t partitions = std::string_view(topic) == kTopic ? plan.partitions : kPartitions;
-    const auto created =
-        (*admin)->CreateTopic({.name = topic,
-                               .partition_count = partitions,
-                               .replication_factor = kReplicas,
-                               .configs = {{"segment.bytes", absl::StrCat(kSegmentBytes)}}});
+    const auto created = (*admin)->CreateTopic(TopicOf(plan, topic));
     if (!created.ok()) return Problem(created.status().ToString());
   }
+  std::optional<FlakyBucket> bucket;
+  if (plan.is_tiered) bucket.emplace(group, admin->get(), plan.partitions, plan.seed);
   Writers writers;
   for (int w = 0; w < kWriters; ++w) {
     writers.push_back(
@@ -400,9 +425,11 @@ void Main(Arguments arguments) {
   storm.Run(start + std::chrono::minutes(plan.minutes), writers, transfers, members);
   const Duration took = SystemClock().Now() - start;
   for (auto& writer : writers) writer->Finish();
+  const Records replayed = bucket ? bucket->Finish() : Records();
   const Records stored = ReadAll(group.addresses(), kTopic, plan.partitions);
   Check(writers, stored);
   CheckReader(reader.Finish(), stored);
+  if (bucket) CheckReader(replayed, stored);
   members.Finish(stored);
   transfers.Finish();
   storm.Print(took);

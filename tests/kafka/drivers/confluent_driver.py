@@ -24,6 +24,7 @@ class Driver:
         self.consumer = client.Consumer({**self.settings, "group.id": "unused", "enable.auto.commit": False,
                                          "check.crcs": True, "fetch.wait.max.ms": serve.FETCH_WAIT_MS})
         self.producers = {}
+        self.opened = None
 
     def produce(self, topic, codec, *records):
         producer = client.Producer({**self.settings, "compression.type": codec, "enable.idempotence": True,
@@ -130,6 +131,16 @@ class Driver:
         values = [checked(each).value().decode() for each in self.consumer.consume(int(count))]
         self.consumer.unassign()
         return values
+
+    def open(self, topic, isolation, time=None):
+        if self.opened is not None:
+            self.opened.close()
+        self.opened = client.Consumer({**self.settings, "group.id": "opened", "isolation.level": isolation})
+        start = [client.TopicPartition(topic, 0, int(time or 0))]
+        self.opened.assign(self.opened.offsets_for_times(start) if time else start)
+
+    def take(self, count):
+        return [checked(self.opened.poll()).value().decode() for _ in range(int(count))]
 
 
 def member(protocol, bootstrap, group, topic):

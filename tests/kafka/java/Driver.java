@@ -19,6 +19,8 @@ public final class Driver {
   private static String protocol;
   private static final Properties common = new Properties();
   private static Consumer<String, String> reader;
+  private static Consumer<String, String> opened;
+  private static Iterator<ConsumerRecord<String, String>> polled;
   private static final Map<String, Producer<String, String>> producers = new HashMap<>();
 
   public static void main(String[] arguments) throws IOException {
@@ -86,6 +88,8 @@ public final class Driver {
       case "commit" -> done(producers.get(name)::commitTransaction);
       case "abort" -> done(producers.get(name)::abortTransaction);
       case "read_committed" -> readCommitted(partition, Integer.parseInt(words[2]));
+      case "open" -> done(() -> open(partition, words[2], words.length > 3 ? Long.valueOf(words[3]) : null));
+      case "take" -> take(Integer.parseInt(words[1]));
       default -> throw new IllegalArgumentException("unknown command " + words[0]);
     };
   }
@@ -155,6 +159,23 @@ public final class Driver {
     try (var consumer = consumer(Map.of("isolation.level", "read_committed", "auto.offset.reset", "earliest"))) {
       consumer.assign(List.of(partition));
       while (values.size() < count) consumer.poll(POLL).forEach(record -> values.add(record.value()));
+    }
+    return values;
+  }
+
+  private static void open(TopicPartition partition, String isolation, Long time) {
+    if (opened != null) opened.close();
+    opened = consumer(Map.of("isolation.level", isolation));
+    opened.assign(List.of(partition));
+    opened.seek(partition, time == null ? 0 : opened.offsetsForTimes(Map.of(partition, time)).get(partition).offset());
+    polled = Collections.emptyIterator();
+  }
+
+  private static List<String> take(int count) {
+    var values = new ArrayList<String>();
+    while (values.size() < count) {
+      if (polled.hasNext()) values.add(polled.next().value());
+      else polled = opened.poll(POLL).iterator();
     }
     return values;
   }
