@@ -18,7 +18,7 @@ catamaran_library(
           replica/core/producer_successors.cc replica/core/produces.cc
           replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
           replica/core/replica_state.cc replica/core/scrubber.cc replica/core/scrubber_peers.cc
-          replica/driver/old_read_pace.cc
+          replica/core/tier_link.cc replica/driver/old_read_pace.cc
   DEPS catamaran_storage catamaran_metadata)
 catamaran_library(NAME catamaran_queue_pages SOURCES queue/page_codec.cc DEPS catamaran_metadata GRPC)
 catamaran_library(
@@ -77,17 +77,25 @@ catamaran_library(
        security/oidc_fetch.cc
   DEPS cjose jansson catamaran_broker_base catamaran_http catamaran_logging catamaran_metadata)
 catamaran_library(
-  NAME catamaran_tier
+  NAME catamaran_object_store
   COLD tier/bucket_check.cc tier/store/access_keys.cc tier/store/backend.cc tier/store/bucket_address.cc
        tier/store/folder_backend.cc tier/store/object_store.cc tier/store/real_store.cc tier/store/s3_backend.cc
        tier/store/s3_replies.cc
   DEPS catamaran_http OpenSSL::Crypto re2 tinyxml2)
+catamaran_library(
+  NAME catamaran_tier
+  SOURCES tier/format.cc
+  COLD tier/bucket.cc tier/catalog.cc tier/cursor.cc tier/lead/audit.cc tier/lead/committer.cc tier/lead/led_tier.cc
+       tier/lead/rebuild.cc tier/lead/rules.cc tier/lead/upload.cc tier/read/cold_reader.cc tier/read/lookups.cc
+       tier/read/piece_cache.cc tier/tier.cc
+  DEPS catamaran_broker_base catamaran_object_store catamaran_replica
+  GRPC)
 # One broker, put together from seams, with its API but without gRPC: the server process and the simulation link it.
 catamaran_library(
   NAME catamaran_broker_node
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc
           replica/driver/replica_shard.cc replica/driver/replica_sweep.cc replica/driver/shard_maintenance.cc
-          replica/driver/shard_opening.cc
+          replica/driver/shard_opening.cc replica/driver/shard_tier.cc
           replica/driver/shard_peers.cc replica/driver/shard_reports.cc replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
@@ -119,7 +127,7 @@ catamaran_node_part(
   catamaran_service_admin COLD
   service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc service/admin/cluster_tally.cc
   service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc service/admin/loss_findings.cc
-  service/admin/work_findings.cc
+  service/admin/tier_findings.cc service/admin/work_findings.cc
   service/admin/other_brokers.cc service/admin/partition_findings.cc service/admin/partitions.cc
   service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc)
 catamaran_node_part(
@@ -148,15 +156,15 @@ catamaran_node_part(
   catamaran_api_groups COLD
   front/api/batch/list_offsets.cc front/api/group/group_api.cc front/api/group/group_convert.cc
   front/api/group/group_lag.cc front/api/group/group_list.cc front/api/group/group_session.cc
-  front/api/group/member_calls.cc front/api/transaction/transact.cc front/api/transaction/transaction_api.cc)
+  front/api/group/member_calls.cc front/api/transaction/transact.cc front/api/transaction/transaction_api.cc
+  front/api/tier/check_bucket.cc front/api/tier/describe_tier.cc front/api/tier/tier_api.cc)
 catamaran_node_part(
   catamaran_api_admin COLD
   front/api/activity/activity_api.cc front/api/activity/cluster_activity.cc front/api/broker/broker_api.cc
   front/api/broker/clock_api.cc front/api/cluster/cluster_api.cc front/api/cluster/metadata_watch.cc
   front/api/config/config_api.cc front/api/health_convert.cc front/api/partition/partition_api.cc
   front/api/proto_convert.cc front/api/quorum/quorum_api.cc front/api/schema/schema_api.cc
-  front/api/security/budget_list.cc front/api/security/security_api.cc front/api/tier/tier_api.cc
-  front/api/topic/topic_api.cc)
+  front/api/security/budget_list.cc front/api/security/security_api.cc front/api/topic/topic_api.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(
@@ -171,7 +179,7 @@ catamaran_library(
   NAME catamaran_broker_config
   COLD config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_table.cc
        config/config_toml.cc config/listener_keys.cc config/live_settings.cc config/security_config.cc
-  DEPS catamaran_broker_base catamaran_metadata catamaran_tier
+  DEPS catamaran_broker_base catamaran_metadata catamaran_object_store
   GRPC)
 add_subdirectory(front/kafka)
 catamaran_library(

@@ -127,8 +127,11 @@ enum class HealthFindingKind : uint8_t {
   kQueueHeldUp = 32,
   kQueueHasDeadRecords = 33,
   kTransactionOpenLong = 34,
+  kTierStalled = 35,
+  kTierDamaged = 36,
+  kBucketContested = 37,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kTransactionOpenLong;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kBucketContested;
 
 struct PartitionHealth {
   std::string topic;

@@ -41,7 +41,7 @@ readonly STAGES=(
   "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
   "kafka:Kafka's clients in four languages, its tools, Connect, Streams, Flink and MirrorMaker, with real brokers"
   "recipes:the recipes with Quix Streams, DuckDB and PostgreSQL, while they and brokers are killed"
-  "buckets:the client for object stores and its check, with MinIO and SeaweedFS"
+  "buckets:the client for object stores, and tiered topics under its failures, with MinIO and SeaweedFS"
   "upgrade:builds the latest release from git, and upgrades a cluster from it under load"
   "kubernetes:the image, the chart and the manifests in the pods of a real node, under load"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
@@ -201,7 +201,8 @@ stage_sim() {
     'sim/catamaran_sim_run 15 --transactions --brokers=4 --moves' 'metadata/sim/catamaran_metadata_sim 40' \
     'sim/catamaran_sim_run 60 --queues --brokers=3' 'sim/catamaran_sim_run 20 --queues --brokers=4 --moves' \
     'raft/sim/catamaran_raft_sim 1000 --coverage' 'sim/catamaran_sim_run 80 --queues' \
-    'sim/catamaran_sim_run 5 --brokers=5' |
+    'sim/catamaran_sim_run 15 --tier --brokers=3' 'sim/catamaran_sim_run 10 --tier --transactions --brokers=3' \
+    'sim/catamaran_sim_run 10 --tier --queues --brokers=4 --moves' 'sim/catamaran_sim_run 5 --brokers=5' |
     xargs -P "$jobs" -L 1 bash -c 'simulate "$@"' simulate
 }
 

@@ -142,6 +142,9 @@ struct BrokerConfig {
   std::string tier_role;
   std::string tier_token_file;
   std::string tier_sts_url;
+  int64_t tier_object_bytes = 0;
+  int64_t tier_upload_after_ms = 0;
+  int64_t tier_cache_bytes = 0;
   // groups
   int64_t groups_offsets_retention_ms = 0;
   // startup, shutdown

@@ -154,8 +154,12 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(QueueService, DeleteQueue, Unary, queues, Together, kDelete, kGroup)       \
   X(QueueService, ResetQueue, Unary, queues, Together, kRead, kGroup)          \
   X(QueueService, RedriveQueue, Unary, queues, Together, kRead, kGroup)
-#define CATAMARAN_TIER_SERVICE(X) \
-  X(TierService, CheckBucket, Unary, tier, Together, kAlter, kCluster)
+#define CATAMARAN_TIER_SERVICE(X)                                        \
+  X(TierService, CheckBucket, Unary, tier, Together, kAlter, kCluster)   \
+  X(TierService, EnableTiering, Unary, tier, Together, kAlter, kCluster) \
+  X(TierService, DescribeTier, Unary, tier, Together, kDescribe, kTopic) \
+  X(TierService, RepairTier, Unary, tier, Together, kAlter, kCluster)    \
+  X(TierService, ConfirmBucket, Unary, tier, Together, kAlter, kCluster)
 // Only for brokers, on their own port (transactions.proto and queues.proto in
 // proto/catamaran/internal/v1).
 #define CATAMARAN_PEER_SERVICE(X)                                         \

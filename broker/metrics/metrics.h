@@ -33,6 +33,14 @@ namespace catamaran::broker {
   X(kFetchFromDisk, "fetch_disk_total", "", "Reads of partitions that were served from disk")      \
   X(kFetchDelayed, "fetch_delayed_total", "",                                                      \
     "Reads of old data that waited, so that writes stay quick (storage.old_reads_percent)")        \
+  X(kTierUploads, "tier_uploads_total", "",                                                        \
+    "Objects with records that were uploaded and committed")                                       \
+  X(kTierUploadedBytes, "tier_uploaded_bytes_total", "", "Bytes that were written to the bucket")  \
+  X(kTierDownloadedBytes, "tier_downloaded_bytes_total", "",                                       \
+    "Bytes that were read from the bucket, also to verify uploads")                                \
+  X(kTierDeletions, "tier_deleted_objects_total", "", "Objects that were deleted from the bucket") \
+  X(kTierRequests, "tier_requests_total", "", "Requests to the bucket, without their retries")     \
+  X(kTierErrors, "tier_errors_total", "", "Requests to the bucket that failed after all retries")  \
   X(kLogAppends, "log_appends_total", "",                                                          \
     "Writes to partition logs. One write can contain several batches")                             \
   X(kLogAppendErrors, "log_append_errors_total", "", "Writes to partition logs that failed")       \
@@ -154,6 +162,19 @@ inline constexpr size_t kCounterCount = 0
   X(kLogBytes, "log_size_bytes", "Size of all open partition logs in bytes")                      \
   X(kReplicationLag, "replication_lag_records",                                                   \
     "Records by which followers lag behind this broker, for all partitions that it leads")        \
+  X(kTierBytes, "tier_bucket_bytes",                                                              \
+    "Bytes of readable records in the bucket, for all partitions that this broker leads")         \
+  X(kTierPendingBytes, "tier_pending_bytes",                                                      \
+    "Bytes that wait for their upload, for all partitions that this broker leads")                \
+  X(kTierLag, "tier_upload_lag_seconds",                                                          \
+    "The longest time that a record has waited for its upload, where uploads aren't paused")      \
+  X(kTierStalled, "tier_partitions_stalled",                                                      \
+    "Tiered partitions that this broker leads, and for which it can't use the bucket")            \
+  X(kTierDamaged, "tier_partitions_damaged",                                                      \
+    "Tiered partitions that this broker leads with missing or damaged objects")                   \
+  X(kTierContested, "tier_bucket_contested",                                                      \
+    "1 if a copy of this cluster has used the bucket, or this cluster was rolled back, until it " \
+    "is confirmed")                                                                               \
   X(kCompactionLogBytes, "compaction_log_bytes",                                                  \
     "Size of the compacted topics' logs in bytes, without the parts that can't be compacted yet") \
   X(kCompactionDirtyBytes, "compaction_dirty_bytes",                                              \

@@ -8,6 +8,7 @@
 #include "broker/queue/service/watch.h"
 #include "broker/service/admin/other_brokers.h"
 #include "broker/service/transactions/watch.h"
+#include "broker/tier/tier.h"
 
 namespace catamaran::broker {
 namespace {
@@ -36,12 +37,19 @@ std::shared_ptr<ClockWatch> MakeClockWatch(const NodeSeams& seams, Executor* exe
   return std::make_shared<ClockWatch>(std::move(watch));
 }
 
-NodeSeams WithClocks(NodeSeams seams, std::shared_ptr<const ClockWatch> clocks) {
+NodeSeams ForReplicas(NodeSeams seams, std::shared_ptr<const ClockWatch> clocks, TierSink* tier) {
+  seams.tier = tier;
   seams.clocks = std::move(clocks);
   return seams;
 }
 
-// It runs the coordinators.
+void ReadOwnLog(const ServiceContext* context, TopicPartitionId partition, ReadCommand command) {
+  const absl::StatusOr<CatalogTopicRef> topic = context->catalog->FindById(partition.topic);
+  if (!topic.ok()) return command.reply(topic.status(), {});
+  context->replicas->Read(**topic, partition.partition, std::move(command));
+}
+
+// It runs the coordinators and the tier.
 Executor* GroupExecutor(const NodeOptions& options, const std::vector<Executor*>& shards) {
   return options.group_executor != nullptr ? options.group_executor : shards.front();
 }
@@ -54,7 +62,17 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
       router_({options.self, seams.clock, shards.front(), catalog_.get(), options.remote_calls,
                &activity_->stopping}),
       clocks_(MakeClockWatch(seams, shards.front(), &router_, options)),
-      replicas_(shards, WithClocks(seams, clocks_), catalog_, options.replicas),
+      tier_(Tier::Create({.self = options.self,
+                          .clock = seams.clock,
+                          .executor = GroupExecutor(options, shards),
+                          .pool = seams.pool,
+                          .store = options.bucket,
+                          .metadata = seams.metadata,
+                          .counters = seams.counters,
+                          .read_log = std::bind_front(ReadOwnLog, &context_),
+                          .warn = seams.warn},
+                         options.tier, Random(options.seed + 1))),
+      replicas_(shards, ForReplicas(seams, clocks_, tier_.get()), catalog_, options.replicas),
       producer_ids_(seams.metadata, options.self, seams.clock),
       random_(Random(options.seed)),
       tallies_(options.topic_defaults),
@@ -87,6 +105,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                .clock_watch = clocks_.get(),
                .quorum = options.quorum,
                .bucket = options.bucket,
+               .tier = tier_.get(),
                .voters = options.voters,
                .own_trouble = options.own_trouble},
       groups_(std::make_shared<GroupCoordinators>(
@@ -139,6 +158,7 @@ ApiHandlers BrokerNode::handlers() {
 
 void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   clocks_->Start();
+  tier_->Start();
   replicas_.Start(std::move(ready));
   groups_->Start();
   transaction_manager_->Start();
@@ -152,6 +172,7 @@ void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
 void BrokerNode::Stop(absl::AnyInvocable<void(bool clean)> done) {
   context_.activity->stopping = true;
   clocks_->Stop();
+  tier_->Stop();
   group_metrics_->Stop();
   queue_watch_->Stop();
   transaction_watch_->Stop();

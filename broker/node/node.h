@@ -28,6 +28,7 @@
 #include "broker/service/service_context.h"
 #include "broker/service/streams/hand_over.h"
 #include "broker/service/transactions/transactions.h"
+#include "broker/tier/options.h"
 
 namespace catamaran::broker {
 
@@ -55,6 +56,7 @@ struct NodeOptions {
   metadata::ConfigValues own_config;
   Quorum* quorum = nullptr;
   ObjectStore* bucket = nullptr;
+  TierOptions tier;
   std::function<std::vector<BrokerId>()> voters;
   std::function<StorageTrouble()> own_trouble;
   std::function<bool()> is_cut_off = [] { return false; };  // as in ServiceContext
@@ -101,6 +103,7 @@ class BrokerNode {
   const std::shared_ptr<TopicCatalog> catalog_;
   const Router router_;
   const std::shared_ptr<ClockWatch> clocks_;
+  const std::shared_ptr<Tier> tier_;
   ReplicaManager replicas_;
   ProducerIds producer_ids_;
   SharedRandom random_;

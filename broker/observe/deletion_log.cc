@@ -70,6 +70,11 @@ DeletionReasonText ExplainDeletion(const storage::DeletedSegment& segment, bool 
       return {"retention.bytes",
               Cat("retention.bytes is ", BytesText(segment.limit), ", and the partition has ",
                   BytesText(segment.actual), " without them")};
+    case storage::DeletionReason::kInBucket:
+      return {"local.retention", "only from this disk, since the bucket has them"};
+    case storage::DeletionReason::kTierStart:
+      return {"tier",
+              "retention or delete-records has moved the start of the tiered partition past them"};
     case storage::DeletionReason::kLogStart:
       break;
   }

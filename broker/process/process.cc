@@ -53,7 +53,9 @@
 #include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
 #include "broker/service/admin/loss_findings.h"
+#include "broker/service/admin/tier_findings.h"
 #include "broker/service/admin/work_findings.h"
+#include "broker/tier/tier.h"
 #include "metadata/image/budgets.h"
 #include "storage/data_directory.h"
 #include "storage/disk_scheduler.h"
@@ -287,6 +289,7 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
   const std::vector<QueueWatch::Sample> queues = broker_->node().queue_watch().samples();
   AddStuckDeadLetters(queues, self, &trouble);
   AddWorkFindings(queues, broker_->node().context().transactions->stats(), *image, self, &trouble);
+  AddTierFindings(*broker_->node().context().tier->status(), *image, self, &trouble);
   AddCertificateFinding(StatesOf(security_.certificates()), SystemClock().WallNow(), self,
                         &trouble);
   AddPermissionsFinding(security_.options().permissions, image->security()->acls->size(), self,

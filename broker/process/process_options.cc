@@ -34,6 +34,9 @@ NodeOptions MakeNodeOptions(const BrokerConfig& config) {
   options.replicas.io_threads = static_cast<int>(config.io_threads);
   options.replicas.read_bytes_max = config.inflight_bytes;
   options.limits.decompressed_bytes_max = static_cast<size_t>(config.decompressed_bytes);
+  options.tier.object_bytes = config.tier_object_bytes;
+  options.tier.upload_after = std::chrono::milliseconds(config.tier_upload_after_ms);
+  options.tier.cache_bytes = config.tier_cache_bytes;
   options.groups.offsets_retention = std::chrono::milliseconds(config.groups_offsets_retention_ms);
   return options;
 }

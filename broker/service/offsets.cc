@@ -11,14 +11,21 @@
 namespace catamaran::broker {
 namespace {
 
-FoundOffset ToFound(const OffsetAnswer& answer, bool by_time, bool earliest, bool read_committed) {
-  if (by_time) {
+FoundOffset ToFound(const OffsetAnswer& answer, const OffsetQuery& query) {
+  if (query.at_or_after.has_value()) {
     if (!answer.found.has_value()) return {};
     return {answer.found->offset, answer.found->timestamp, answer.found->leader_epoch};
   }
   const PartitionView& view = answer.view;
-  const Offset end = read_committed ? view.last_stable : view.high_watermark;
-  return {earliest ? view.log_start : end, TimestampMs(-1), view.leader_epoch};
+  using enum OffsetQuery::Place;
+  if (query.place == kUploaded || query.place == kPending) {
+    if (!answer.uploaded.has_value()) return {};
+    return {answer.uploaded->end - (query.place == kUploaded ? 1 : 0), TimestampMs(-1),
+            answer.uploaded->epoch};
+  }
+  const Offset start = query.place == kLocal ? answer.local_start : view.log_start;
+  const Offset end = query.read_committed ? view.last_stable : view.high_watermark;
+  return {query.earliest ? start : end, TimestampMs(-1), view.leader_epoch};
 }
 
 // Halves the times from `best` to `latest`, after which there is no record. Looking for a time
@@ -70,10 +77,10 @@ void FindOffset(const ServiceContext& context, const Caller& caller, const Offse
   command.wants_end = by_time || !query.earliest;
   command.read_committed = query.read_committed;
   command.expected_epoch = partition->expected_epoch;
-  command.reply = [by_time, earliest = query.earliest, committed = query.read_committed,
+  command.reply = [query,
                    reply = std::move(reply)](const absl::StatusOr<OffsetAnswer>& answer) mutable {
     if (!answer.ok()) return reply(answer.status());
-    reply(ToFound(*answer, by_time, earliest, committed));
+    reply(ToFound(*answer, query));
   };
   context.replicas->ListOffset(*partition->topic, partition->partition, std::move(command));
 }

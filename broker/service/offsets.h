@@ -18,6 +18,10 @@ struct OffsetQuery {
   std::optional<TimestampMs> at_or_after;  // finds the first record at or after this time
   bool earliest = false;                   // without a time: the log start, else the end
   bool read_committed = true;              // the end is then the last stable offset
+  // With `earliest`: instead the first offset on the disks, the last one in the bucket, or the
+  // next.
+  enum class Place : uint8_t { kAnywhere, kLocal, kUploaded, kPending };
+  Place place = Place::kAnywhere;
 };
 
 // All -1 if there is no record at or after the time.

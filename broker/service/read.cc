@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/service/cold_offset.h"
 
 namespace catamaran::broker {
 
@@ -31,6 +32,8 @@ namespace {
 constexpr int64_t kSearchBytes = 64 << 10;
 // What an aborted transaction adds to an answer, at most.
 constexpr int64_t kAbortedEntryBytes = 24;
+// A Kafka fetch reads only the partitions that are behind. New records of others wait this long.
+constexpr Duration kKafkaColdWait = std::chrono::milliseconds(50);
 
 // Appends a later read of the same partition. A transaction can overlap both.
 void JoinReads(storage::ReadResult later, storage::ReadResult* all) {
@@ -73,6 +76,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
         part.target = *std::move(target);
         part.token = context_->replicas->NextReadToken();
         if (PartitionRead* earlier = request_.partitions[i].earlier) TakeOver(earlier, &part);
+        if (IsCold(part.target, part.next)) part.target.preferred = kNoBroker;
         if (request_.follows_redirects && part.target.preferred != kNoBroker) Complete();
       } else {
         part.status = target.status();
@@ -147,6 +151,9 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     if (part.next == asked.offset) command.last_read_epoch = asked.last_read_epoch;
     command.from_follower = part.target.follows;
     command.deadline = full_.load(std::memory_order_relaxed) ? MonotonicTime{} : deadline_;
+    if (request_.needs_records && !MayWait() && IsCold(part.target, part.next)) {
+      command.deadline = context_->clock->Now() + kKafkaColdWait;
+    }
     command.token = part.token;
     command.watch = asked.watch;
     if (!searches) command.budget = budget_;

@@ -34,6 +34,7 @@ class Quorum;
 class SchemaCache;
 class SchemaWork;
 class TallyCache;
+class Tier;
 class Transactions;
 
 // A seeded generator behind a lock, for calls on any thread.
@@ -94,6 +95,7 @@ struct ServiceContext {
   ClockWatch* clock_watch = nullptr;
   Quorum* quorum = nullptr;
   ObjectStore* bucket = nullptr;  // null: this broker has none
+  Tier* tier = nullptr;
   // Both are thread-safe and quick, and can be empty. No voters: they aren't known.
   std::function<std::vector<BrokerId>()> voters;
   std::function<StorageTrouble()> own_trouble;

@@ -225,6 +225,8 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   }
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.configs));
   CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.configs, image.feature_level()));
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckTierSettings({command.name}, {}, command.configs, limits.topic_defaults, image));
 
   Decision decision;
   do {
@@ -341,6 +343,8 @@ absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const M
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.set));
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(after));
   CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckTierSettings(*topic, limits.topic_defaults, after, limits.topic_defaults, image));
   AlignDurability(command.set, &after);
   if (topic->configs.contains(kMinInSync) &&
       NeedsMinInSync(after, FewestReplicas(*topic), image, limits)) {

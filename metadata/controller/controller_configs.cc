@@ -187,7 +187,10 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
   ControllerLimits changed = limits;
   changed.topic_defaults = WithClusterDefaults(configs, limits.topic_defaults);
   const bool had_minimum = WithClusterDefaults(image.configs(), {}).contains(kMinInSync);
+  const TopicDefaults old_defaults = WithClusterDefaults(image.configs(), limits.topic_defaults);
   for (const auto& [name, topic] : image.topics()) {
+    CATAMARAN_RETURN_IF_ERROR(
+        CheckTierSettings(*topic, old_defaults, topic->configs, changed.topic_defaults, image));
     std::optional<TopicState> safer;
     if (had_minimum) safer = MaybeGiveMinInSync(*topic, image, changed, &decision.records);
     ChangePartitions(safer.has_value() ? *safer : *topic, image, changed,

@@ -1,7 +1,8 @@
 // Internal parts of Handle(), with one function per command. controller.cc has the commands for
 // topics, controller_brokers.cc for brokers, controller_partitions.cc for leaders,
 // controller_configs.cc for settings, controller_moves.cc for moves of partitions,
-// controller_security.cc for users, ACLs and quotas, and controller_schemas.cc for schemas.
+// controller_security.cc for users, ACLs and quotas, controller_schemas.cc for schemas, and
+// controller_tiers.cc for the bucket.
 #pragma once
 
 #include <functional>
@@ -59,6 +60,10 @@ absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const Metad
 absl::StatusOr<Decision> Decide(const UpdateSchemaSettingsCommand& command,
                                 const MetadataImage& image, const ControllerLimits& limits,
                                 Random& random);
+absl::StatusOr<Decision> Decide(const UpdateTierCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const UpdateBucketCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
 // `limits` are the broker's own here; everywhere else they have what the cluster has set.
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);
@@ -88,6 +93,11 @@ void ChangeTopicConfigs(const TopicState& topic, ConfigValues after, const Metad
 void MoveLeadershipAway(BrokerId broker, const std::map<BrokerId, BrokerInfo>& after,
                         const MetadataImage& image, const ControllerLimits& limits,
                         std::vector<Record>* records);
+
+// kInvalidConfig if tiering forbids that `topic` gets these settings and defaults.
+absl::Status CheckTierSettings(const TopicState& topic, const TopicDefaults& old_defaults,
+                               const ConfigValues& configs, const TopicDefaults& defaults,
+                               const MetadataImage& image);
 
 // kUnknownBroker.
 absl::Status UnknownBroker(BrokerId broker);

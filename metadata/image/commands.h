@@ -229,15 +229,14 @@ struct ClaimControllerCommand {
   BrokerId broker = kNoBroker;
 };
 
-using Command =
-    std::variant<ClaimControllerCommand, CreateTopicCommand, DeleteTopicCommand,
-                 CreatePartitionsCommand, UpdateTopicConfigCommand, UpdateConfigCommand,
-                 AllocateProducerIdsCommand, RegisterBrokerCommand, UnfenceBrokerCommand,
-                 FenceBrokerCommand, DrainBrokerCommand, ElectLeadersCommand, AlterPartitionCommand,
-                 ReportLogEndsCommand, ReassignPartitionsCommand, DecommissionBrokerCommand,
-                 AdvanceMovesCommand, RemoveBrokerCommand, RaiseFeatureLevelCommand,
-                 PublishStateHashCommand, MarkSlowDisksCommand, UpdateSecurityCommand,
-                 RegisterSchemaCommand, DeleteSchemasCommand, UpdateSchemaSettingsCommand>;
+using Command = std::variant<
+    ClaimControllerCommand, CreateTopicCommand, DeleteTopicCommand, CreatePartitionsCommand,
+    UpdateTopicConfigCommand, UpdateConfigCommand, AllocateProducerIdsCommand,
+    RegisterBrokerCommand, UnfenceBrokerCommand, FenceBrokerCommand, DrainBrokerCommand,
+    ElectLeadersCommand, AlterPartitionCommand, ReportLogEndsCommand, ReassignPartitionsCommand,
+    DecommissionBrokerCommand, AdvanceMovesCommand, RemoveBrokerCommand, RaiseFeatureLevelCommand,
+    PublishStateHashCommand, MarkSlowDisksCommand, UpdateSecurityCommand, RegisterSchemaCommand,
+    DeleteSchemasCommand, UpdateSchemaSettingsCommand, UpdateTierCommand, UpdateBucketCommand>;
 
 struct CommandOptions {
   // At most kRequestIdBytesMax. A repeated request with the same id gets the first answer, or is
@@ -283,7 +282,7 @@ struct ConfigAnswer {
 };
 using Answer = std::variant<TopicAnswer, TopicDeletedAnswer, ProducerIdBlock, BrokerAnswer,
                             ElectionAnswer, PartitionAnswer, MovesAnswer, FeatureLevelAnswer,
-                            ConfigAnswer, SecurityAnswer, SchemaAnswer>;
+                            ConfigAnswer, SecurityAnswer, SchemaAnswer, TierAnswer>;
 
 // Limits, as in docs/configuration.md.
 inline constexpr size_t kTopicNameBytesMax = 249;

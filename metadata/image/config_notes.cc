@@ -28,6 +28,23 @@ std::string NoteOnUseless(std::string_view name, const TopicConfig& config) {
   return "";
 }
 
+// Of a topic that isn't tiered.
+std::string NoteOnTiering(const DescribedConfig& setting, const TopicConfig& config,
+                          bool is_enabled) {
+  const bool is_related = setting.name == kTieredName ||
+                          setting.name == "remote.log.copy.disable" ||
+                          setting.name.starts_with("local.");
+  if (!is_related || setting.value == FindTopicConfigDefinition(setting.name)->default_value)
+    return "";
+  if (!is_enabled) {
+    return "Has no effect until 'catamaran tier enable' has run. All segments stay on the brokers' "
+           "disks until retention deletes them.";
+  }
+  if (setting.origin != ConfigOrigin::kTopic || config.wants_tier()) return "";
+  return config.compact ? "Has no effect, because a compacted topic can't be tiered."
+                        : "Has no effect, because remote.storage.enable isn't true.";
+}
+
 std::string NoteInTopic(const DescribedConfig& setting, const TopicConfig& config,
                         size_t replicas) {
   const ConfigDefinition& definition = *FindTopicConfigDefinition(setting.name);
@@ -60,9 +77,6 @@ std::string NoteInTopic(const DescribedConfig& setting, const TopicConfig& confi
 
 std::string NoteOnValue(const ConfigDefinition& definition, std::string_view value) {
   if (value == definition.default_value) return "";
-  if (definition.name == "remote.storage.enable") {
-    return "Has no effect. All segments stay on the brokers' disks until retention deletes them.";
-  }
   if (!definition.has_effect) return "Has no effect. It's only stored.";
   const int64_t asked = ParseNumber<int64_t>(value).value_or(0);
   if (definition.name == "max.message.bytes" && asked > kMaxMessageBytesLimit) {
@@ -74,15 +88,17 @@ std::string NoteOnValue(const ConfigDefinition& definition, std::string_view val
 }
 
 std::vector<DescribedConfig> DescribeTopic(const TopicState& topic, const TopicDefaults& own,
-                                           const TopicDefaults& cluster) {
+                                           const TopicDefaults& cluster, bool is_tiering_enabled) {
   TopicDefaults defaults = cluster;
   defaults.insert(own.begin(), own.end());
   const TopicConfig config = EffectiveTopicConfig(topic.configs, defaults);
   const size_t replicas = topic.partitions.size() == 0 ? 1 : FewestReplicas(topic);
+  const bool is_tiered = IsTiered(topic);
   std::vector<DescribedConfig> all = DescribeTopicConfig(topic.configs, own, cluster);
   for (DescribedConfig& setting : all) {
     if (setting.origin != ConfigOrigin::kDefault) {
       setting.note = NoteInTopic(setting, config, replicas);
+      if (!is_tiered) setting.note += NoteOnTiering(setting, config, is_tiering_enabled);
     } else if (setting.name == "min.insync.replicas") {
       setting.value = Cat(DefaultMinInSync(replicas));
     }

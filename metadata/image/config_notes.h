@@ -11,7 +11,8 @@ namespace catamaran::metadata {
 // DescribeTopicConfig for a topic that exists: with the default of min.insync.replicas for its
 // replicas, and with a note on each value that was set and has no effect or counts as another.
 std::vector<DescribedConfig> DescribeTopic(const TopicState& topic, const TopicDefaults& own,
-                                           const TopicDefaults& cluster);
+                                           const TopicDefaults& cluster,
+                                           bool is_tiering_enabled = false);
 
 // The note on a value that holds whatever the topic is, such as for a default. Empty: none.
 std::string NoteOnValue(const ConfigDefinition& definition, std::string_view value);

@@ -19,6 +19,27 @@ void HashMark(const LogMark& mark, StableHash& hash) {
   hash.AddSigned(mark.end.value());
 }
 
+void HashTier(const TierState& tier, StableHash& hash) {
+  for (Offset offset : {tier.origin, tier.start, tier.released, tier.audited_start,
+                        tier.audited_end, tier.damaged_from, tier.damaged_to}) {
+    hash.AddSigned(offset.value());
+  }
+  for (int64_t number :
+       {tier.revision, tier.bytes, tier.dated_at.value(), tier.audited_at.value()}) {
+    hash.AddSigned(number);
+  }
+  hash.Add(tier.has_begun);
+  HashMark(tier.uploaded, hash);
+  hash.AddString(tier.manifest);
+}
+
+void HashBucket(const BucketState& bucket, StableHash& hash) {
+  hash.AddSigned(bucket.revision);
+  hash.Add(bucket.marker);
+  for (uint64_t catalog : bucket.catalogs) hash.Add(catalog);
+  hash.Add(bucket.is_contested);
+}
+
 void HashTopic(const TopicState& topic, StableHash& hash) {
   hash.AddString(topic.name);
   hash.AddString(topic.id.uuid.ToBytes());
@@ -49,6 +70,7 @@ void HashTopic(const TopicState& topic, StableHash& hash) {
     if (partition.committed != LogMark()) HashMark(partition.committed, hash);
     if (partition.log_start > Offset(0)) hash.AddSigned(partition.log_start.value());
     if (partition.unclean_epoch.value() > 0) hash.AddSigned(partition.unclean_epoch.value());
+    if (partition.tier) HashTier(*partition.tier, hash);
     if (!partition.move) continue;
     HashBrokers(partition.move->origin, hash);
     HashBrokers(partition.move->target, hash);
@@ -176,6 +198,7 @@ uint64_t MetadataImage::StateHash() const {
   }
   HashSecurity(*security_, hash);
   HashSchemas(*schemas_, hash);
+  if (bucket_) HashBucket(*bucket_, hash);
   return hash.value();
 }
 
@@ -188,7 +211,7 @@ bool MetadataImage::operator==(const MetadataImage& other) const {
          *replica_counts_ == *other.replica_counts_ && *topics_ == *other.topics_ &&
          *topics_by_id_ == *other.topics_by_id_ && *configs_ == *other.configs_ &&
          *moving_ == *other.moving_ && SameSecurity(*security_, *other.security_) &&
-         *schemas_ == *other.schemas_ &&
+         *schemas_ == *other.schemas_ && bucket_ == other.bucket_ &&
          std::equal(removed_topics_.begin(), removed_topics_.end(), other.removed_topics_.begin(),
                     other.removed_topics_.end(), same_chunk) &&
          std::equal(request_results_.begin(), request_results_.end(),

@@ -20,6 +20,7 @@
 #include "metadata/image/config_values.h"
 #include "metadata/image/schemas.h"
 #include "metadata/image/security.h"
+#include "metadata/image/tier.h"
 #include "metadata/image/topic_index.h"
 
 namespace catamaran::metadata {
@@ -33,22 +34,7 @@ struct PartitionMove {
   bool operator==(const PartitionMove&) const = default;
 };
 
-// Null in most partitions. Immutable, shared by copies, equal by content.
-class PartitionMoveRef {
- public:
-  PartitionMoveRef() = default;
-  PartitionMoveRef(PartitionMove move)
-      : move_(std::make_shared<const PartitionMove>(std::move(move))) {}
-  explicit operator bool() const { return move_ != nullptr; }
-  const PartitionMove& operator*() const { return *move_; }
-  const PartitionMove* operator->() const { return move_.get(); }
-  friend bool operator==(const PartitionMoveRef& a, const PartitionMoveRef& b) {
-    return a.move_ == b.move_ || (a && b && *a == *b);
-  }
-
- private:
-  std::shared_ptr<const PartitionMove> move_;
-};
+using PartitionMoveRef = SharedValue<PartitionMove>;
 
 // The end of a replica's log, as its broker reported it while the partition had no leader.
 struct LogEnd {
@@ -97,6 +83,7 @@ struct PartitionState {
   Offset log_start{0};
   // Set while the replicas are reassigned, or wait for that.
   PartitionMoveRef move;
+  TierRef tier;  // has its own record and revision. Null: the partition isn't tiered
   bool operator==(const PartitionState&) const = default;
 };
 
@@ -112,6 +99,7 @@ struct TopicState {
   bool operator==(const TopicState&) const = default;
 };
 using TopicRef = std::shared_ptr<const TopicState>;
+bool IsTiered(const TopicState& topic);  // some partition is
 
 // The sort orders of TopicIndex.
 struct ByTopicName {
@@ -137,7 +125,7 @@ struct ReplicaCount {
 // The feature levels of the metadata that this version supports. Each level adds record types.
 // Records of a level above the cluster's are never written (FeatureLevelRecord).
 inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 14;
+inline constexpr int32_t kFeatureLevelMax = 15;
 // From this level on, settings can be changed at run time.
 inline constexpr int32_t kFeatureLevelOfConfigs = 2;
 // From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
@@ -178,6 +166,8 @@ inline constexpr int32_t kFeatureLevelOfForeignSchemas = 13;
 inline constexpr int32_t kFeatureLevelOfLastingLocks = 14;
 // From this level on, a file of the journal can be larger than 32 MiB.
 inline constexpr int32_t kFeatureLevelOfWideJournal = 14;
+// From this level on, tiering can be enabled.
+inline constexpr int32_t kFeatureLevelOfTiers = 15;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;
@@ -240,6 +230,7 @@ class MetadataImage {
   // The same object until a user, an ACL or a quota changes.
   const std::shared_ptr<const SecurityState>& security() const { return security_; }
   const SchemaState& schemas() const { return *schemas_; }
+  const BucketRef& bucket() const { return bucket_; }  // null until tiering is enabled
   // Producer ids below this were allocated to brokers, in blocks (M7 in docs/invariants.md).
   ProducerId next_producer_id() const { return next_producer_id_; }
 
@@ -281,6 +272,7 @@ class MetadataImage {
   std::shared_ptr<const DynamicConfigs> configs_;
   std::shared_ptr<const SecurityState> security_;
   std::shared_ptr<const SchemaState> schemas_;
+  BucketRef bucket_;
   int64_t partition_count_ = 0;
   // Oldest first. All chunks except the last are full, so only the last is ever copied.
   using ResultChunk = std::vector<RequestResult>;

@@ -246,6 +246,10 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
     case MetadataRecord::kSchemaVersion:
     case MetadataRecord::kSchemaSettings:
       return ReplaySchemas(record);
+    case MetadataRecord::kTier:
+      return Replay(record.tier());
+    case MetadataRecord::kBucket:
+      return Replay(record.bucket());
     case MetadataRecord::kControllerChange:
       next.controller_ = BrokerId(record.controller_change().controller_id());
       return absl::OkStatus();

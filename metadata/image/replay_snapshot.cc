@@ -8,6 +8,7 @@
 #include "metadata/image/replay.h"
 #include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
+#include "metadata/image/tier_records.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -55,6 +56,11 @@ void WriteTopic(const TopicState& topic, Sink& sink) {
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     auto* partition = sink.Next().mutable_partition();
     WritePartition(topic.id, i, topic.partitions[i], partition);
+    if (!topic.partitions[i].tier) continue;
+    auto* tier = sink.Next().mutable_tier();
+    tier->set_topic_id(topic.id.uuid.ToBytes());
+    tier->set_partition(static_cast<int32_t>(i));
+    WriteTier(*topic.partitions[i].tier, tier->mutable_state());
   }
   for (const auto& [key, value] : topic.configs) {
     auto* config = sink.Next().mutable_topic_config();
@@ -151,6 +157,7 @@ void WriteImage(const MetadataImage& image, Sink& sink) {
   WriteConfigs(image.configs(), sink);
   WriteSecurity(*image.security(), sink);
   WriteSchemas(image.schemas(), sink);
+  if (image.bucket()) WriteBucket(*image.bucket(), sink.Next().mutable_bucket());
   for (const auto& [name, topic] : image.topics()) WriteTopic(*topic, sink);
   const std::vector<TopicId> removed = image.removed_topics();
   if (!removed.empty()) {

@@ -1,4 +1,4 @@
-// The inside of ImageBuilder, for replay.cc and replay_topics.cc.
+// The inside of ImageBuilder, for replay.cc, replay_topics.cc and tier_records.cc.
 #pragma once
 
 #include <algorithm>
@@ -143,6 +143,8 @@ struct ImageBuilder::State {
   absl::Status Replay(const internal::v1::ClusterRecord& record);
   absl::Status Replay(const internal::v1::FeatureLevelRecord& record);
   absl::Status Replay(const internal::v1::StateHashRecord& record);
+  absl::Status Replay(const internal::v1::TierRecord& record);
+  absl::Status Replay(const internal::v1::BucketRecord& record);
   absl::Status ReplaySecurity(const Record& record);
   absl::Status ReplaySchemas(const Record& record);
   std::shared_ptr<const MetadataDelta> MakeDelta() const;

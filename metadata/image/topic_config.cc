@@ -71,10 +71,12 @@ constexpr ConfigDefinition kDefinitions[] = {
      "Segment size in tests of Kafka. Use segment.bytes instead."},
     {"leader.replication.throttled.replicas", kList, "", 0, 0, "", false,
      "Replicas whose sending is throttled."},
-    {"local.retention.bytes", kLong, "-2", -2, kMaxLong, "", false,
-     "Bytes to keep locally if older segments are in remote storage."},
-    {"local.retention.ms", kLong, "-2", -2, kMaxLong, "", false,
-     "Milliseconds to keep segments locally if older segments are in remote storage."},
+    {"local.retention.bytes", kLong, "-2", -2, kMaxLong, "", true,
+     "Size of a tiered partition on each disk above which its oldest uploaded segments are deleted "
+     "there, in bytes. -1 or -2: only retention.bytes counts."},
+    {"local.retention.ms", kLong, "-2", -2, kMaxLong, "", true,
+     "Age at which an uploaded segment of a tiered partition is deleted from the disks, in "
+     "milliseconds. -1 or -2: only retention.ms counts."},
     {"max.compaction.lag.ms", kLong, kMaxLongText, 1, kMaxLong, "", true,
      "Maximum time before a record is compacted, in milliseconds. When it is over, the log is "
      "compacted regardless of min.cleanable.dirty.ratio."},
@@ -109,11 +111,15 @@ constexpr ConfigDefinition kDefinitions[] = {
      "Bytes by which copying to remote storage is delayed."},
     {"remote.copy.lag.ms", kLong, "0", -1, kMaxLong, "", false,
      "Milliseconds by which copying to remote storage is delayed."},
-    {"remote.log.copy.disable", kBool, "false", 0, 0, "", false, "Stop copying to remote storage."},
-    {"remote.log.delete.on.disable", kBool, "false", 0, 0, "", false,
-     "Delete remote segments when remote storage is disabled."},
-    {"remote.storage.enable", kBool, "false", 0, 0, "", false,
-     "Keep old segments in remote storage. All segments stay on the brokers' disks."},
+    {"remote.log.copy.disable", kBool, "false", 0, 0, "", true,
+     "Pauses the uploads of a tiered topic. New records stay on the disks until retention deletes "
+     "them."},
+    {"remote.log.delete.on.disable", kBool, "false", 0, 0, "", true,
+     "Lets remote.storage.enable=false end a topic's tiering, which deletes the records that only "
+     "the bucket has. Both must be set in the topic."},
+    {"remote.storage.enable", kBool, "false", 0, 0, "", true,
+     "Whether records are uploaded to the bucket, once 'catamaran tier enable' has run. Compacted "
+     "topics can't be tiered."},
     {"retention.bytes", kLong, "-1", -kMaxLong - 1, kMaxLong, "", true,
      "Size of a partition above which its oldest segments are deleted, in bytes. -1 or less: no "
      "limit."},
@@ -379,6 +385,13 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.value_schema = DemandOf("value", text);
   config.takes_dead_letters = text("errors.deadletterqueue.group.enable") == "true";
   config.unclean_leader_election = text("unclean.leader.election.enable") == "true";
+  config.asks_for_tier = text(kTieredName) == "true";
+  constexpr char kDeletesTier[] = "remote.log.delete.on.disable";
+  config.ends_tier = configs.contains(kTieredName) && !config.asks_for_tier &&
+                     configs.contains(kDeletesTier) && text(kDeletesTier) == "true";
+  config.pauses_uploads = text("remote.log.copy.disable") == "true";
+  config.local_retention_ms = std::max<int64_t>(number("local.retention.ms"), -1);
+  config.local_retention_bytes = std::max<int64_t>(number("local.retention.bytes"), -1);
   return config;
 }
 

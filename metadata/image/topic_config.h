@@ -73,7 +73,14 @@ struct TopicConfig {
   // Replication.
   std::optional<int32_t> min_insync_replicas;  // min.insync.replicas; none: DefaultMinInSync()
   bool unclean_leader_election = false;        // unclean.leader.election.enable
+  // Tiering.
+  bool asks_for_tier = false;  // remote.storage.enable
+  bool ends_tier = false;  // the topic itself has that as false, and remote.log.delete.on.disable
+  bool pauses_uploads = false;        // remote.log.copy.disable
+  int64_t local_retention_ms = 0;     // local.retention.ms, -1: only retention.ms counts
+  int64_t local_retention_bytes = 0;  // local.retention.bytes, likewise
 
+  bool wants_tier() const { return asks_for_tier && !compact; }
   bool checks_schemas() const { return key_schema.is_on() || value_schema.is_on(); }
   // Then the check of a batch can take long.
   bool parses_schemas() const { return key_schema.needs_parsing() || value_schema.needs_parsing(); }
@@ -128,6 +135,7 @@ inline bool IsSchemaSetting(std::string_view name) {
 
 // Whether acknowledged records of a topic are on disk: "sync" or "async".
 inline constexpr char kDurabilityName[] = "durability";
+inline constexpr char kTieredName[] = "remote.storage.enable";
 
 // Valid values that replace the built-in defaults: those that are set for the cluster, or else
 // those in the broker's configuration (metadata/image/dynamic_config.h).

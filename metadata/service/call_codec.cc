@@ -14,6 +14,7 @@
 #include "metadata/image/replay.h"
 #include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
+#include "metadata/image/tier_records.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -290,7 +291,19 @@ void MapUpdateSchemaSettings(FieldMap<wire::UpdateSchemaSettingsCall> map,
   map(command.force, CATAMARAN_FIELD(force));
 }
 
-static_assert(std::variant_size_v<Command> == 25, "MapCommand needs each command that is sent");
+void MapUpdateTier(FieldMap<wire::UpdateTierCall> map, UpdateTierCommand& command) {
+  map(command.partition.topic, CATAMARAN_FIELD(topic_id));
+  map(command.partition.partition, CATAMARAN_FIELD(partition));
+  map(command.leader_epoch, CATAMARAN_FIELD(leader_epoch));
+  map(command.revision, CATAMARAN_FIELD(revision));
+  map(command.state, CATAMARAN_FIELD(state), WithCodec(WriteTier, ReadTier));
+}
+
+void MapUpdateBucket(FieldMap<wire::BucketRecord> map, UpdateBucketCommand& command) {
+  WithCodec(WriteBucket, ReadBucket)(map, command.state);
+}
+
+static_assert(std::variant_size_v<Command> == 27, "MapCommand needs each command that is sent");
 void MapCommand(FieldMap<MetadataCall> map, Command& command) {
   MapCase(map, command, CATAMARAN_FIELD(create_topic), MapCreateTopic);
   MapCase(map, command, CATAMARAN_FIELD(delete_topic), MapDeleteTopic);
@@ -311,6 +324,8 @@ void MapCommand(FieldMap<MetadataCall> map, Command& command) {
   MapCase(map, command, CATAMARAN_FIELD(register_schema), MapRegisterSchema);
   MapCase(map, command, CATAMARAN_FIELD(delete_schemas), MapDeleteSchemas);
   MapCase(map, command, CATAMARAN_FIELD(update_schema_settings), MapUpdateSchemaSettings);
+  MapCase(map, command, CATAMARAN_FIELD(update_tier), MapUpdateTier);
+  MapCase(map, command, CATAMARAN_FIELD(update_bucket), MapUpdateBucket);
   // A group's settings have their own field, which a version without them refuses.
   const auto* const config = std::get_if<UpdateConfigCommand>(&command);
   if (map.reads() ? map.message().has_update_group_config() : config != nullptr && config->group) {
@@ -360,7 +375,7 @@ void MapSchemaAnswer(FieldMap<wire::SchemaAnswer> map, SchemaAnswer& answer) {
 }
 
 // Without TopicAnswer, which is sent as records and has their errors.
-static_assert(std::variant_size_v<Answer> == 11, "MapAnswer needs each answer");
+static_assert(std::variant_size_v<Answer> == 12, "MapAnswer needs each answer");
 void MapAnswer(FieldMap<MetadataReply> map, Answer& answer) {
   MapCase(map, answer, CATAMARAN_FIELD(topic_deleted), &TopicDeletedAnswer::id);
   MapCase(map, answer, CATAMARAN_FIELD(producer_ids), MapProducerIds);
@@ -372,6 +387,7 @@ void MapAnswer(FieldMap<MetadataReply> map, Answer& answer) {
   MapCase(map, answer, CATAMARAN_FIELD(partitions_changed), &MovesAnswer::changed);
   MapCase(map, answer, CATAMARAN_FIELD(security), MapSecurityAnswer);
   MapCase(map, answer, CATAMARAN_FIELD(schema), MapSchemaAnswer);
+  MapCase(map, answer, CATAMARAN_FIELD(tier_revision), &TierAnswer::revision);
 }
 
 void WriteTopicAnswer(const TopicAnswer& answer, wire::TopicAnswerRecords* out) {

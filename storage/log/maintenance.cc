@@ -122,13 +122,15 @@ void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, Maintenance
   }
 }
 
-std::optional<Offset> PartitionLog::RetentionStart(TimestampMs now, Offset high_watermark) {
+std::optional<Offset> PartitionLog::RetentionStart(TimestampMs now, Offset high_watermark,
+                                                   const LogConfig* instead) {
   Impl& impl = *impl_;
   LogState& state = impl.state;
   impl.DateStamps(now);
   const Offset stable = LastStable(high_watermark).offset;
   const ExpiredPart expired =
-      FindExpired({impl.config, impl.may_age, now, stable}, &state.segments, state.log_start);
+      FindExpired({instead != nullptr ? *instead : impl.config, impl.may_age, now, stable},
+                  &state.segments, state.log_start);
   Offset start = state.log_start;
   if (expired.segments > 0) start = state.segments[expired.segments - 1].end;
   if (expired.all) start = state.end;

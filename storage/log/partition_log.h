@@ -38,6 +38,7 @@
 #include "base/ids.h"
 #include "storage/log/log_config.h"
 #include "storage/log/log_jobs.h"
+#include "storage/log/log_part.h"
 
 namespace catamaran::storage {
 
@@ -181,6 +182,7 @@ class PartitionLog {
   void SetHighWatermark(Offset high_watermark);
   LeaderEpoch last_epoch() const;
   LogStats stats() const;
+  LogPart PartFrom(Offset from, int64_t dated_bytes) const;  // dates at least about so many
   // OK, or the latched I/O error (kStorageFailed) or damage (kCorruptLog). The log then rejects
   // appends until it is opened again.
   const absl::Status& health() const;
@@ -224,11 +226,11 @@ class PartitionLog {
   // exactly `limit`, the job is empty. `lists_aborted`: fills in ReadResult::aborted.
   absl::StatusOr<ReadJob> PlanRead(Offset from, size_t max_bytes, Offset limit,
                                    bool lists_aborted = false);
-  // Finds the first record with a timestamp of at least `timestamp` and an offset below `limit`.
-  // Markers don't count.
-  // nullopt: there is none. The returned job is blocking: it reads and decompresses one batch.
+  // Finds the first record with a timestamp of at least `timestamp` in [from, limit). Markers don't
+  // count. nullopt: there is none. The returned job is blocking: it reads and decompresses one
+  // batch.
   absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()> PlanTimestampLookup(
-      TimestampMs timestamp, Offset limit);
+      TimestampMs timestamp, Offset limit, Offset from = Offset(0));
   // After a read from `from` has failed: finds where reads succeed again. nullopt: there already.
   // The returned job is blocking.
   absl::AnyInvocable<std::optional<DamagedRange>()> PlanDamageSurvey(Offset from) const;
@@ -267,7 +269,8 @@ class PartitionLog {
   // Whether a segment has no readable record. The next jobs of TakeMaintenance() remove it.
   bool has_deleted_segments() const;
   // The log start offset that retention would set. nullopt: the current one.
-  std::optional<Offset> RetentionStart(TimestampMs now, Offset high_watermark);
+  std::optional<Offset> RetentionStart(TimestampMs now, Offset high_watermark,
+                                       const LogConfig* instead = nullptr);
   absl::Status FinishMaintenance(MaintenanceJob job);
   // The next step of compaction, if one is due (cleanup.policy=compact) and no maintenance is in
   // flight. Pass it to FinishMaintenance, too. A full disk ends the run, and a new one starts

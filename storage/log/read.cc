@@ -409,6 +409,25 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   return job;
 }
 
+LogPart PartitionLog::PartFrom(Offset from, int64_t dated_bytes) const {
+  LogPart part{.dated_end = from};
+  for (const Segment& segment : impl_->state.segments) {
+    if (segment.end <= from) continue;
+    if (part.bytes <= dated_bytes) {
+      part.dated_end = segment.end;
+      part.dates = {std::max({part.dates.stamped, segment.max_timestamp, segment.came_old}),
+                    std::max(part.dates.appended, segment.appended)};
+    }
+    if (segment.base >= from) part.bytes_min += static_cast<int64_t>(segment.bytes);
+    part.bytes +=
+        segment.finished
+            ? BytesOfOffsets(segment, segment.end - std::max(from, segment.base))
+            : static_cast<int64_t>(segment.bytes -
+                                   segment.index.FloorOffset(from, segment.Begin()).position);
+  }
+  return part;
+}
+
 absl::AnyInvocable<std::optional<DamagedRange>()> PartitionLog::PlanDamageSurvey(
     Offset from) const {
   const Impl& impl = *impl_;

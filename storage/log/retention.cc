@@ -12,13 +12,18 @@ struct Dated {
 
 // The time that counts as the age of a segment's youngest record. The time of the append might come
 // from a clock that wasn't set yet after the machine started, so it alone never makes data old.
-Dated DateOf(const Segment& segment, const RetentionRules& rules) {
-  const TimestampMs own = segment.max_timestamp;
-  if (own < TimestampMs(0) || own > rules.now) return {segment.appended, true};
+Dated DateOf(const RecordDates& dates, TimestampMs came_old, int64_t retention_ms,
+             TimestampMs now) {
+  const auto [own, appended] = dates;
+  if (own < TimestampMs(0) || own > now) return {appended, true};
   // Also checked with the current retention.ms, which might have changed since.
-  const bool came_old = segment.appended - own > rules.config.retention_ms;
-  const TimestampMs came = came_old ? segment.appended : segment.came_old;
+  const TimestampMs came = appended - own > retention_ms ? appended : came_old;
   return came > own ? Dated{came, true} : Dated{own, false};
+}
+
+Dated DateOf(const Segment& segment, const RetentionRules& rules) {
+  return DateOf({segment.max_timestamp, segment.appended}, segment.came_old,
+                rules.config.retention_ms, rules.now);
 }
 
 bool MayAge(const RetentionRules& rules) {
@@ -55,6 +60,12 @@ bool IsLastTooOld(const RetentionRules& rules, Segment* last) {
 }
 
 }  // namespace
+
+bool RecordDates::is_dated(TimestampMs now) const { return appended <= now + kStampAheadMaxMs; }
+
+bool RecordDates::AreTooOld(int64_t retention_ms, TimestampMs now) const {
+  return now - DateOf(*this, kNoTimestamp, retention_ms, now).from > retention_ms;
+}
 
 ExpiredPart FindExpired(const RetentionRules& rules, std::vector<Segment>* segments,
                         Offset log_start) {

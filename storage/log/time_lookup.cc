@@ -1,4 +1,6 @@
 // Finds the first record of a log that has a timestamp or a later one.
+#include "storage/log/time_lookup.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -28,27 +30,7 @@ struct Lookup {
 
   absl::StatusOr<std::optional<OffsetAndTimestamp>> Run() const;
   absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchSegment(const LookupPart& part) const;
-  absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchBatch(std::string_view bytes) const;
 };
-
-absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchBatch(
-    std::string_view bytes) const {
-  CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
-                             BatchRecords::Open(bytes, kLookupDecompressedBytesMax));
-  const BatchHeader& header = records.header();
-  RecordIterator iterator = records.begin_reading();
-  Record record;
-  while (iterator.Next(&record)) {
-    const TimestampMs when = header.timestamp_type() == TimestampType::kLogAppendTime
-                                 ? header.max_timestamp
-                                 : record.timestamp;
-    if (when >= timestamp && record.offset >= log_start && record.offset < limit) {
-      return OffsetAndTimestamp{record.offset, when, header.leader_epoch};
-    }
-  }
-  CATAMARAN_RETURN_IF_ERROR(iterator.status());
-  return std::nullopt;
-}
 
 absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
     const LookupPart& part) const {
@@ -70,7 +52,8 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
     if (header.base_offset >= limit) return std::nullopt;
     if (header.max_timestamp < timestamp || header.next_offset() <= log_start) continue;
     if (header.is_control()) continue;
-    CATAMARAN_ASSIGN_OR_RETURN(const auto found, SearchBatch(scanner.bytes()));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto found,
+                               SearchBatch(scanner.bytes(), timestamp, log_start, limit));
     if (found.has_value()) return found;
   }
 }
@@ -86,12 +69,32 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::Run() const {
 
 }  // namespace
 
+absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchBatch(std::string_view bytes,
+                                                              TimestampMs timestamp, Offset from,
+                                                              Offset limit) {
+  CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
+                             BatchRecords::Open(bytes, kLookupDecompressedBytesMax));
+  const BatchHeader& header = records.header();
+  RecordIterator iterator = records.begin_reading();
+  Record record;
+  while (iterator.Next(&record)) {
+    const TimestampMs when = header.timestamp_type() == TimestampType::kLogAppendTime
+                                 ? header.max_timestamp
+                                 : record.timestamp;
+    if (when >= timestamp && record.offset >= from && record.offset < limit) {
+      return OffsetAndTimestamp{record.offset, when, header.leader_epoch};
+    }
+  }
+  CATAMARAN_RETURN_IF_ERROR(iterator.status());
+  return std::nullopt;
+}
+
 absl::AnyInvocable<absl::StatusOr<std::optional<OffsetAndTimestamp>>()>
-PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit) {
+PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit, Offset from) {
   const Impl& impl = *impl_;
   Lookup lookup;
   lookup.timestamp = timestamp;
-  lookup.log_start = impl.state.log_start;
+  lookup.log_start = std::max(impl.state.log_start, from);
   lookup.limit = std::min(limit, impl.state.end);
   lookup.interval = impl.config.index_interval_bytes;
   for (const Segment& segment : impl.state.segments) {
@@ -106,5 +109,4 @@ PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit) {
   return [lookup = std::move(lookup)] { return lookup.Run(); };
 }
 
-// Tries reads at growing distances, then halves the last step.
 }  // namespace catamaran::storage

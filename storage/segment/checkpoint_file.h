@@ -19,6 +19,10 @@ enum class FileKind : uint16_t {
   kTimeIndex = 5,
   kAbortedIndex = 6,
   kJournalRecord = 7,
+  kTierPage = 8,
+  kTierAborted = 9,
+  kTierTrailer = 10,
+  kTierCatalog = 11,
 };
 
 inline constexpr uint32_t kFrameMagic = 0x43544C47;  // "CTLG"

@@ -8,9 +8,11 @@
 namespace catamaran::storage {
 
 enum class DeletionReason : uint8_t {
-  kLogStart,  // the log start was moved: by delete-records, or, on a follower, by the leader
-  kAge,       // retention.ms
-  kSize,      // retention.bytes
+  kLogStart,   // the log start was moved: by delete-records, or, on a follower, by the leader
+  kAge,        // retention.ms
+  kSize,       // retention.bytes
+  kInBucket,   // local.retention.*: readers still get its records
+  kTierStart,  // retention.* or delete-records, in a tiered partition
 };
 
 struct DeletedSegment {

@@ -24,7 +24,7 @@ foreach(name config group_record kafka_request metadata_record operator_request 
                    GRPC)
 endforeach()
 catamaran_fuzzer(NAME login_fuzz SOURCES login_fuzz.cc DEPS catamaran_security)
-catamaran_fuzzer(NAME s3_reply_fuzz SOURCES s3_reply_fuzz.cc DEPS catamaran_tier)
+catamaran_fuzzer(NAME s3_reply_fuzz SOURCES s3_reply_fuzz.cc DEPS catamaran_object_store)
 foreach(name avro_schema avro_value)
   catamaran_fuzzer(NAME ${name}_fuzz SOURCES ${name}_fuzz.cc DEPS catamaran_schema_avro)
 endforeach()

@@ -79,8 +79,9 @@ class Fuzzed {
   void DeleteRecords(const std::string& bytes) {
     Call<&TopicApi::DeleteRecords>(broker_.node().topic_api(), &TopicApi::DeleteRecords, bytes);
   }
-  void CheckBucket(const std::string& bytes) {
-    Call<&TierApi::CheckBucket>(*broker_.node().handlers().tier, &TierApi::CheckBucket, bytes);
+  template <auto kMethod>
+  void OfTier(const std::string& bytes) {
+    Call<kMethod>(*broker_.node().handlers().tier, kMethod, bytes);
   }
 
   using Method = void (Fuzzed::*)(const std::string& bytes);
@@ -114,7 +115,11 @@ class Fuzzed {
       &Fuzzed::Cluster<&ClusterApi::FinalizeUpgrade>,
       &Fuzzed::Cluster<&ClusterApi::DiagnoseCluster>,
       &Fuzzed::Config<&ConfigApi::ListConfigured>,
-      &Fuzzed::CheckBucket,
+      &Fuzzed::OfTier<&TierApi::CheckBucket>,
+      &Fuzzed::OfTier<&TierApi::EnableTiering>,
+      &Fuzzed::OfTier<&TierApi::DescribeTier>,
+      &Fuzzed::OfTier<&TierApi::RepairTier>,
+      &Fuzzed::OfTier<&TierApi::ConfirmBucket>,
   };
 
   SimBroker broker_{1};

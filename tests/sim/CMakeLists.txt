@@ -9,13 +9,13 @@ catamaran_library(
   SOURCES fault_driver.cc history.cc history_ages.cc history_places.cc replica_checker.cc saboteur.cc scenario.cc
           sim_admin.cc sim_broker.cc sim_carrier.cc sim_clients.cc sim_front.cc sim_mover.cc sim_plan.cc
           sim_remote_calls.cc sim_server.cc sim_witness.cc slow_disk_trial.cc
-          stored_log.cc vandal.cc
+          stored_log.cc tier/checker.cc vandal.cc
   COLD kafka/classic_member.cc kafka/client.cc kafka/clients.cc kafka/commit_history.cc kafka/consumer_member.cc
        kafka/front.cc kafka/member.cc kafka/producer.cc kafka/reader.cc
        transactions/ledger.cc transactions/operator.cc transactions/plan.cc transactions/power_cuts.cc
        transactions/producer.cc transactions/readers.cc transactions/stable_offsets.cc transactions/stage.cc
-       transactions/trial.cc transactions/writer.cc
-  DEPS catamaran_sim catamaran_raft_sim_store catamaran_broker_node catamaran_client catamaran_kafka
+       transactions/trial.cc transactions/writer.cc tier/sim_bucket.cc tier/trial.cc
+  DEPS catamaran_sim_http catamaran_raft_sim_store catamaran_broker_node catamaran_client catamaran_kafka
   GRPC)
 catamaran_library(
   NAME catamaran_sim_queues
@@ -25,6 +25,7 @@ catamaran_library(
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)
 catamaran_test(NAME workers_test FOLDERS workers DEPS catamaran_sim_scenario GRPC)
+catamaran_test(NAME tiering_test FOLDERS tier DEPS catamaran_sim_scenario GRPC)
 # With the broker's allocator: a quarter faster.
 catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_queues jemalloc GRPC)
 
@@ -38,6 +39,7 @@ if(CATAMARAN_SANITIZE)  # ten times slower
   catamaran_sim_check(sim_cluster_moves --brokers=4 --moves --start=1 --seeds=3 --seed-seconds=300)
   catamaran_sim_check(sim_transactions --transactions --brokers=3 --start=1 --seeds=2 --seed-seconds=300)
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=3 --seed-seconds=300)
+  catamaran_sim_check(sim_tier --tier --brokers=3 --start=1 --seeds=3 --seed-seconds=300)
 else()
   catamaran_sim_check(sim_twins --start=1 --seeds=5 --twin)
   catamaran_sim_check(sim_cluster_twins --brokers=3 --start=1 --seeds=3 --twin)
@@ -46,4 +48,6 @@ else()
   catamaran_sim_check(sim_transactions_twins --transactions --start=1 --seeds=4 --twin)
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=30 --coverage)
   catamaran_sim_check(sim_queues_twins --queues --start=1 --seeds=6 --twin)
+  catamaran_sim_check(sim_tier --tier --start=1 --seeds=40 --coverage)
+  catamaran_sim_check(sim_tier_twins --tier --brokers=3 --start=1 --seeds=2 --twin)
 endif()

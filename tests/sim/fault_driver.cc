@@ -265,7 +265,7 @@ void FaultDriver::CheckRecovered() {
         return;
       }
       if (replica.log()->stats().truncated_bytes > 0) ++(*coverage_)["torn tail cut"];
-      history_->CheckRecovered(replica.identity().partition, replica.log()->log_start(),
+      history_->CheckRecovered(replica.identity().partition, replica.view().log_start,
                                replica.log()->end());
     });
   }

@@ -19,6 +19,10 @@ namespace {
 constexpr uint64_t kLogBytesMax = uint64_t{1} << 30;
 }  // namespace
 
+Offset LocalStartOf(const ReplicaCore& core) {
+  return std::max(core.view().log_start, core.log()->log_start());
+}
+
 metadata::ImageRef ReplicaChecker::Newest(const Brokers& brokers) {
   metadata::ImageRef newest;
   for (const auto& broker : brokers) {
@@ -70,6 +74,8 @@ std::string ReplicaChecker::CheckPartition(TopicPartitionId id, const Partition&
   if (leader == partition.members.end()) return "";
   if (std::string wrong = CheckHolds(partition, *leader); !wrong.empty()) return wrong;
   if (std::string wrong = CheckSessions(partition, *leader); !wrong.empty()) return wrong;
+
+  if (partition.state->tier) return "";  // the metadata has its start (tier/checker.h)
 
   // A leader deletes only what all in sync have deleted.
   Reign& reign = reigns_[id];
@@ -130,7 +136,7 @@ std::string ReplicaChecker::CheckSameEpochs(const Partition& partition) {
   for (size_t i = 1; i < partition.members.size(); ++i) {
     const Member& a = partition.members[0];
     const Member& b = partition.members[i];
-    const Offset from = std::max(a.core->view().log_start, b.core->view().log_start);
+    const Offset from = std::max(LocalStartOf(*a.core), LocalStartOf(*b.core));
     const Offset to = std::min(a.core->view().high_watermark, b.core->view().high_watermark);
     if (from >= to || epochs_of(a, from, to) == epochs_of(b, from, to)) continue;
     return absl::StrCat(partition.name, ": brokers ", a.broker.value(), " and ", b.broker.value(),

@@ -15,6 +15,9 @@
 
 namespace catamaran::sim {
 
+// The first readable offset on the disk of a replica that serves.
+Offset LocalStartOf(const broker::ReplicaCore& core);
+
 class ReplicaChecker {
  public:
   using Brokers = std::vector<std::unique_ptr<SimBroker>>;

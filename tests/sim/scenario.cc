@@ -15,6 +15,7 @@
 #include "tests/sim/sim_mover.h"
 #include "tests/sim/sim_witness.h"
 #include "tests/sim/slow_disk_trial.h"
+#include "tests/sim/tier/trial.h"
 #include "tests/sim/vandal.h"
 
 namespace catamaran::sim {
@@ -79,6 +80,7 @@ class Scenario {
   void AwaitKafkaGroup();
   void AwaitIntactLogs();
   void AwaitInSync();
+  void AwaitTier();
   void TrySlowDisk();
   void RestartOnce();
   void CountBrokerEvents();
@@ -92,11 +94,13 @@ class Scenario {
   Coverage coverage_;
   ReplicaChecker checker_;
   std::deque<std::string> last_trace_;
+  std::unique_ptr<SimBucket> bucket_;
   std::vector<std::unique_ptr<SimBroker>> brokers_;
   std::vector<std::unique_ptr<SimProducer>> producers_;
   std::vector<std::unique_ptr<SimConsumer>> consumers_;
   std::unique_ptr<KafkaClients> kafka_;
-  std::unique_ptr<Trial> trial_;  // null: the seed has none
+  std::unique_ptr<Trial> trial_;     // null: the seed has none
+  std::unique_ptr<TierTrial> tier_;  // likewise
   std::unique_ptr<SimAdmin> admin_;
   std::unique_ptr<SimMover> mover_;      // null: nothing moves
   std::unique_ptr<SimWitness> witness_;  // of a cluster
@@ -128,6 +132,10 @@ Scenario::Scenario(const Plan& plan, const RunOptions& options)
 
 void Scenario::MakeClients() {
   ClientWorld shared{&world_, &network_, &history_, &coverage_, &plan_};
+  if (plan_.tier.has_value()) {
+    bucket_ = std::make_unique<SimBucket>(world_);
+    tier_ = std::make_unique<TierTrial>(shared, &brokers_, bucket_.get());
+  }
   admin_ = std::make_unique<SimAdmin>(shared);
   verifier_ = std::make_unique<SimVerifier>(shared);
   if (plan_.brokers > 1 && !plan_.topics.empty()) {
@@ -170,6 +178,7 @@ void Scenario::MakeClients() {
 void Scenario::Observe() {
   for (auto& faults : faults_) faults->AfterEvent();
   if (trial_ != nullptr) trial_->Observe();
+  if (tier_ != nullptr) tier_->Observe();
   const uint64_t rarer = trial_ != nullptr ? kRarerInTrials : 1;
   if (plan_.brokers > 1 && world_.events_run() % (kReplicasEvery * rarer) == 0) {
     if (const std::string wrong = checker_.Check(brokers_, vandal_); !wrong.empty())
@@ -196,6 +205,7 @@ void Scenario::Safety() {
 }
 
 void Scenario::EndFaults() {
+  if (tier_ != nullptr) tier_->EndFaults();
   vandal_.End();
   for (auto& faults : faults_) faults->End();
   // Such a delay is a fault like a cut link: it fences a broker.
@@ -258,6 +268,13 @@ void Scenario::AwaitInSync() {
     if (RunUntil(complete, kInSyncLimit)) return;
   }
   history_.Violate("after the last fault " + ReplicaChecker::Incomplete(brokers_));
+}
+
+void Scenario::AwaitTier() {
+  for (Duration left = kDrainLimit; !Stopped() && !tier_->Unsettled().empty(); left -= seconds(1)) {
+    if (left <= Duration(0)) history_.Violate("after the last fault " + tier_->Unsettled());
+    RunUntil([] { return false; }, seconds(1));
+  }
 }
 
 void Scenario::ReadEverything() {
@@ -371,6 +388,7 @@ void Scenario::CountBrokerEvents() {
       {broker::Counter::kScrubRepairs, "scrub mended damage"},
       {broker::Counter::kLogRebuilds, "log copied anew"},
       {broker::Counter::kCompactionRuns, "a log was compacted"},
+      {broker::Counter::kTierUploads, "tier: an object was committed"},
       {broker::Counter::kFetchFromDisk, "fetch read the disk"},
       {broker::Counter::kFetchFromMemory, "fetch answered from memory"},
   };
@@ -428,6 +446,7 @@ RunResult Scenario::Run() {
   Safety();
   if (!Stopped()) Liveness();
   if (!Stopped() && trial_ != nullptr) trial_->Finish();
+  if (tier_ != nullptr) AwaitTier();
   if (!Stopped()) ReadEverything();
   if (!Stopped()) AwaitKafkaGroup();
   if (!Stopped()) history_.CheckAllAnswered();

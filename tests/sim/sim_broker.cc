@@ -12,6 +12,7 @@
 #include "tests/sim/sim_front.h"
 #include "tests/sim/sim_network.h"
 #include "tests/sim/sim_remote_calls.h"
+#include "tests/sim/tier/sim_bucket.h"
 
 namespace catamaran::sim {
 namespace {
@@ -48,6 +49,7 @@ struct SimBroker::Life {
   std::unique_ptr<SimRemoteCalls> remote_calls;
   std::unique_ptr<SimFront> front;
   std::unique_ptr<SimKafkaFront> kafka;  // null: the seed has no Kafka clients
+  std::shared_ptr<broker::ObjectStore> store;
   broker::ServingState state;
   std::unique_ptr<broker::Broker> broker;
   std::function<void()> stopped;
@@ -141,6 +143,7 @@ void SimBroker::MakeMachine() {
   disk.tell = [this](const std::string& text) { Say(text); };
   life.disk = std::make_unique<broker::DiskWatch>(std::move(disk));
   life.transport = network_->MakeTransport(host_);
+  if (bucket_ != nullptr) life.store = bucket_->Connect(id_, node_);
   life.files = LatchSyncFailures(files_.files());
 }
 
@@ -205,6 +208,7 @@ broker::BrokerSeams SimBroker::Seams() {
   seams.remote_calls = life.remote_calls.get();
   seams.front = life.front.get();
   if (life.kafka != nullptr) seams.front = life.kafka.get();
+  seams.bucket = life.store.get();
   seams.counters = &counters_;
   seams.state = &life.state;
   seams.log = [this](broker::LogLevel, std::string_view event, std::string_view message,
@@ -239,6 +243,7 @@ broker::NodeOptions SimBroker::NodeOptions() const {
     options.clocks.settle = options.clocks.settle_after_gap = Duration(0);
     options.clocks.tolerance = std::chrono::hours(24 * 365 * 100);
   }
+  options.tier = plan_.tier.value_or(broker::TierOptions());
   options.limits.stream_window_bytes = plan_.stream_window_bytes;
   options.limits.wide_request_batches = plan_.wide_request_batches;
   if (const auto max = plan_.transactions.epoch_max) options.transactions.epoch_max = *max;
@@ -325,7 +330,8 @@ void SimBroker::Say(const std::string& text) {
 
 void SimBroker::Log(std::string_view event, std::string_view message, broker::LogFields fields) {
   std::string text(message);
-  if (event == "data_plane" && warnings_.size() < kWarningsKept) warnings_.push_back(text);
+  if (event == "data_plane" && warnings_.size() < kWarningsKept && text.find("bucket") == text.npos)
+    warnings_.push_back(text);
   for (const auto& [name, value] : fields)
     absl::StrAppend(&text, " ", std::string(name), "=", value);
   Say(text);

@@ -22,6 +22,8 @@
 
 namespace catamaran::sim {
 
+class SimBucket;
+
 class SimBroker {
  public:
   enum class State : uint8_t { kDown, kStarting, kUp, kStopping, kStartFailed };
@@ -58,6 +60,7 @@ class SimBroker {
   void BeforeCalls(std::function<void(broker::Method)> hook) { before_call_ = std::move(hook); }
   // From the next start on. `tap` must outlive the broker's lives.
   void Tap(ServerTap* tap) { tap_ = tap; }
+  void UseBucket(SimBucket* bucket) { bucket_ = bucket; }  // likewise
 
   State state() const { return state_; }
   broker::BrokerPhase phase() const { return phase_; }  // of this life or the last one
@@ -113,6 +116,7 @@ class SimBroker {
   uint64_t power_cuts_ = 0;
   std::function<void(broker::Method)> before_call_ = [](broker::Method) {};
   ServerTap* tap_ = nullptr;
+  SimBucket* bucket_ = nullptr;
   bool has_old_copy_ = false;  // was put back in some life
   std::vector<std::string> warnings_;
   std::map<TopicPartitionId, int32_t> partition_epochs_;  // past those that were traced

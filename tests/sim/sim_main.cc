@@ -6,6 +6,7 @@
 #include "tests/sim/harness/campaign.h"
 #include "tests/sim/queues/trial.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/tier/trial.h"
 #include "tests/sim/transactions/trial.h"
 
 namespace catamaran::sim {
@@ -99,11 +100,19 @@ constexpr std::string_view kMustBeSeenOfTransactions[] = {
     "retention removed a segment",
 };
 
+constexpr std::string_view kMustBeSeenOfTiers[] = {
+    "tier: an object was committed",       "tier: an object was lost",
+    "tier: an object was swept",           "tier: the store changed an upload",
+    "tier: a broker had the wrong bucket", "tier: confirmed",
+    "tier: released records were read",
+};
+
 struct Flags {
   int brokers = 1;
   bool moves = false;
   bool transactions = false;
   bool queues = false;
+  bool tier = false;
   Sabotage sabotage = Sabotage::kNone;
 
   bool Take(std::string_view flag) {
@@ -120,8 +129,9 @@ struct Flags {
     moves |= flag == "--moves";
     transactions |= flag == "--transactions";
     queues |= flag == "--queues";
+    tier |= flag == "--tier";
     if (transactions && queues) return false;
-    return flag == "--moves" || flag == "--transactions" || flag == "--queues";
+    return flag == "--moves" || flag == "--transactions" || flag == "--queues" || flag == "--tier";
   }
 
   RunResult Run(uint64_t seed, RunOptions options) const {
@@ -134,6 +144,7 @@ struct Flags {
       PlanQueues(&plan);
       options.make_trial = MakeQueueTrial;
     }
+    if (tier) PlanTier(&plan);
     return RunScenario(plan, options);
   }
 };
@@ -144,6 +155,7 @@ std::string Usage() {
       "  --moves           reassign partitions\n"
       "  --transactions    run transactions of all kinds, and no other clients\n"
       "  --queues          run a queue with workers of all kinds, and no other clients\n"
+      "  --tier            tier the topics, in a bucket with faults of its own\n"
       "  --sabotage=NAME   plant one of these bugs:\n";
   for (int s = 1; s < kSabotages; ++s) {
     usage.append(22, ' ').append(SabotageName(static_cast<Sabotage>(s))).append("\n");
@@ -159,6 +171,7 @@ int Main(int argc, char** argv) {
     const bool is_valid = flags.Take(flag);
     if (flags.transactions) simulation.must_be_seen = kMustBeSeenOfTransactions;
     if (flags.queues) simulation.must_be_seen = MustBeSeenOfQueues();
+    if (flags.tier) simulation.must_be_seen = kMustBeSeenOfTiers;
     return is_valid;
   };
   simulation.run = [&flags](uint64_t seed, bool verbose) {

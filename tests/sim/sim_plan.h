@@ -10,6 +10,7 @@
 
 #include "base/batch/batch.h"
 #include "base/random.h"
+#include "broker/tier/options.h"
 #include "client/consumer.h"
 #include "client/producer.h"
 #include "storage/sync_service.h"
@@ -157,9 +158,14 @@ struct Plan {
   SlowDiskPlan slow_disk;
   KafkaPlan kafka;
   TransactionPlan transactions;
-  bool has_queues = false;  // queues/plan.h has their part
+  bool has_queues = false;                  // queues/plan.h has their part
+  std::optional<broker::TierOptions> tier;  // tier/trial.h
+  std::map<std::string, std::string> tier_configs;
 
   bool has_transactions() const { return !transactions.topics.empty(); }
+  void MakeTiered(TopicPlan* topic) const {
+    if (!topic->compacted) topic->configs.insert(tier_configs.begin(), tier_configs.end());
+  }
 };
 
 Plan MakePlan(uint64_t seed, Sabotage sabotage, int brokers = 1);

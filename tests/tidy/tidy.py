@@ -48,9 +48,11 @@ ARROWS = {
     "broker/disks": [*METADATA, *BASE],
     "broker/runtime": BASE,
     "broker/security": ["broker/methods", "broker/metrics", "broker/runtime", "broker/service", *METADATA, *BASE],
-    "broker/tier": ["broker/runtime", *BASE],
+    "broker/tier/store": ["broker/runtime", *BASE],
+    "broker/tier": ["broker/tier/store", "broker/metrics", "broker/replica/core", *METADATA, "storage", *BASE],
     "broker/config": [
-        "broker/runtime", "broker/security", "broker/tier", *METADATA, "storage", "raft/store", "raft/driver", *BASE
+        "broker/runtime", "broker/security", "broker/tier/store", *METADATA, "storage", "raft/store", "raft/driver",
+        *BASE
     ],
     "broker/replica/core": ["metadata/image", "storage", *BASE],
     "broker/peer": [
@@ -69,7 +71,7 @@ ARROWS = {
     "broker/coordinator/rules": BASE,
     "broker/coordinator": [*REPLICA, *GROUPS, *METADATA, "storage", "proto", *BASE],
     "broker/routing": ["broker/methods", "broker/coordinator", "broker/replica/driver", "proto", *BASE],
-    "broker/service": [*SERVICES, *BELOW_SERVICES, "raft/driver", "client/member"],
+    "broker/service": [*SERVICES, *BELOW_SERVICES, "broker/tier", "raft/driver", "client/member"],
     "broker/queue/service": [*SERVICES, *BELOW_SERVICES, "broker/queue/leader"],
     "broker/front": ["broker/metrics", "broker/security", *SERVICES, *BASE],
     "broker/front/api": [
@@ -99,7 +101,7 @@ ARROWS = {
         "broker/front/http_api", "broker/front/web", "broker/runtime", "broker/security", "broker/service", "schema",
         *BASE
     ],
-    "broker/node": ["broker/front/api", *SERVICES, *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
+    "broker/node": ["broker/front/api", "broker/tier", *SERVICES, *REPLICA, *GROUPS, *METADATA, "storage", *BASE],
     "broker/observe": [
         "broker/config", "broker/disks", "broker/front/api", "broker/front/http", "broker/node",
         "broker/runtime", "broker/security", *SERVICES, *REPLICA, *METADATA, "storage", "raft/driver", *BASE
@@ -108,7 +110,7 @@ ARROWS = {
         "broker/config", "broker/disks", "broker/front", "broker/front/api", "broker/front/grpc", "broker/front/http",
         "broker/node", "broker/observe", "broker/runtime", *SERVICES, *REPLICA, *GROUPS,
         "broker/front/kafka", *METADATA, "storage", "raft/core", "raft/store", "raft/driver", "raft/recovery", "proto",
-        "broker/front/console", "broker/front/registry", "broker/front/web", "broker/security", *BASE
+        "broker/front/console", "broker/front/registry", "broker/front/web", "broker/security", "broker/tier", *BASE
     ],
     "client": BASE,
     "client/member": ["client", *BASE],
@@ -128,7 +130,7 @@ LIBRARIES = [
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["base"]),
     (r"curl/", ["base"]),
-    (r"tinyxml2", ["broker/tier"]),
+    (r"tinyxml2", ["broker/tier/store"]),
     (r"yaml\.h", ["client/cli"]),
     (r"CLI/", ["broker", "client/cli", "client/examples"]),
     (r"nlohmann/", ["broker", "broker/front/console", "broker/security", "client/cli", "client/examples", "schema"]),

@@ -213,6 +213,12 @@ void LedPartition::OnReadFailed(Offset offset, Purpose purpose, const absl::Stat
     if (!IsRetriable(reason) && reason != Reason::kStorageFailed) session_.unreadable = offset;
     return OnDeadLettersWritten({}, status);
   }
+  // The oldest record can be in a bucket that is down. Only a redrive needs it.
+  if (purpose == Purpose::kProbe && reason == Reason::kOverloaded) {
+    for (PendingInspection& pending : inspections_) {
+      pending.has_probed |= pending.inspection.redrive_first >= pending.inspection.redrive_end;
+    }
+  }
   last_error_ = status;
   pause_.OnFailure(now_.mono);
   if (IsRetriable(reason)) return;

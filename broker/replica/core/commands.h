@@ -31,6 +31,17 @@ class ReadWatch;
 // When a produce is answered (catamaran.v1.Acks).
 enum class Acks : uint8_t { kNone, kLeader, kAll };
 
+// The topic's and the broker's settings for tiering.
+struct TierConfig {
+  bool is_wanted = false;
+  bool ends = false;
+  bool uploads = true;
+  int64_t local_retention_ms = -1;
+  int64_t local_retention_bytes = -1;
+  int64_t object_bytes = 0;
+  Duration upload_after{0};
+};
+
 struct ReplicaConfig {
   storage::LogConfig log;
   bool sync = true;  // durability=sync: acknowledged means fdatasync has returned
@@ -48,6 +59,7 @@ struct ReplicaConfig {
   std::shared_ptr<CopyThrottle> throttle;
   // Brokers have racks, so readers might wait at a follower for the high watermark (KIP-392).
   bool followers_serve_readers = true;
+  TierConfig tier;
 };
 
 // The bounds of a partition as a reader sees them.
@@ -135,6 +147,8 @@ struct ReadCommand {
   MonotonicTime deadline;
   // Lets a follower near the reader answer, while that follower is in sync and copying.
   bool from_follower = false;
+  // Spares a download: the bucket's answer is one empty record with about the right timestamp.
+  bool wants_only_time = false;
   uint64_t token = 0;                  // names it to CancelReads; 0: can't be cancelled
   std::shared_ptr<ReadBudget> budget;  // may be absent
   std::shared_ptr<ReadWatch> watch;    // can be null
@@ -146,6 +160,8 @@ struct OffsetAnswer {
   std::optional<storage::OffsetAndTimestamp> found;
   storage::EpochStart end_of_epoch = {};                     // see PartitionLog::EndOfEpoch
   std::vector<storage::ProducerDescription> producers = {};  // by id
+  Offset local_start{0};
+  std::optional<LogMark> uploaded = {};  // the end of the records in the bucket
 };
 using OffsetReply = absl::AnyInvocable<void(absl::StatusOr<OffsetAnswer>)>;
 

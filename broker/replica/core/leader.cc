@@ -43,6 +43,7 @@ Leader::Leader(ReplicaState& replica, Scrubber& scrubber, Offset deleting_to)
       wanted_log_start_(inherited_log_start_) {
   in_sync_.Commit(replica_.partition, log_.end(), replica_.now.mono);
   in_sync_.PromiseSynced(log_.synced_end());  // earlier leaders might have promised it
+  if (replica.partition.tier && replica.partition.tier->has_begun) tiered_at_ = 0;
 }
 
 // The high watermark comes early: produces wait for it, a follower must have reached it to join the
@@ -89,6 +90,14 @@ void Leader::ProposeInSync() {
 
 void Leader::OnPartitionChanged() {
   in_sync_.Commit(replica_.partition, log_.end(), replica_.now.mono);
+  const metadata::TierRef& tier = replica_.partition.tier;
+  if (!tier) {
+    tiered_at_.reset();
+    if (!deletions_.empty()) DeleteBefore(requested_start_);
+  } else if (tier->has_begun && !tiered_at_.has_value()) {
+    tiered_at_ = replica_.partition.partition_epoch;
+    DismissFollowers();
+  }
   // The change might have ended sessions. A follower that is still a replica asks again.
   DismissFollowersIf([this](const Copying& copying) {
     const FollowerState* follower = in_sync().Find(copying.to);
@@ -110,11 +119,12 @@ void Leader::OnMaintenanceDone(JobKind kind, const absl::Status& status, Offset 
     const bool ends =
         !log_.health().ok() || (kind == JobKind::kDeletion && !replica_.is_replicated() &&
                                 ReasonOf(status) != Reason::kLimitExceeded);
-    if (ends && replica_.is_replicated()) {
+    if (ends && (replica_.is_replicated() || replica_.partition.tier)) {
       GiveUpDeletions();
     } else if (ends) {
       for (auto& command : std::exchange(deletions_, {})) replica_.Refuse(command, status);
       wanted_log_start_ = log_.log_start();
+      requested_start_ = Offset(0);
     }
   }
   DeleteBefore(log_.log_start());
@@ -212,7 +222,8 @@ void Leader::StartDeletion(DeleteRecordsCommand command) {
   command.before = before;
   replica_.WakeBy(command.deadline);
   deletions_.push_back(std::move(command));
-  DeleteBefore(before);
+  requested_start_ = std::max(requested_start_, before);
+  if (!replica_.partition.tier) DeleteBefore(before);
 }
 
 // The in-sync followers first: see wanted_log_start_.
@@ -223,7 +234,8 @@ Offset Leader::LogStartDue() const {
 
 // Under an earlier leader, this replica might have deleted records that others still have.
 void Leader::AnswerDeletions() {
-  const Offset start = in_sync_.LogStartOfAll(log_.log_start());
+  const Offset start =
+      std::min(in_sync_.LogStartOfAll(log_.log_start()), replica_.StartFor(log_.log_start()));
   std::erase_if(deletions_, [this, start](DeleteRecordsCommand& command) {
     if (*command.before > start) return false;
     replica_.Answer([reply = std::move(command.reply), start]() mutable { reply(start); });

@@ -79,6 +79,7 @@ class Leader {
 
   const InSync& in_sync() const { return in_sync_; }
   Offset wanted_log_start() const { return wanted_log_start_; }
+  Offset requested_start() const { return requested_start_; }
   // Records count as deleted if it, or an earlier leader, has started to delete them.
   Offset inherited_log_start() const { return inherited_log_start_; }
   // False while the previous leader's high watermark might have been higher.
@@ -140,6 +141,10 @@ class Leader {
   // later leader serves deleted records (P15 in docs/invariants.md). Invariant: only rises once
   // followers might have received it.
   Offset wanted_log_start_;
+  Offset requested_start_{0};  // by delete-records. With a tier, it's committed first
+  // The partition epoch from which followers know that the tier has begun. A follower without that
+  // knowledge would tell its readers that released records are deleted.
+  std::optional<int32_t> tiered_at_;
   std::vector<DeleteRecordsCommand> deletions_;  // wait for the log start to reach them
   struct HeldDeletion {
     DeleteRecordsCommand command;

@@ -91,7 +91,9 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
   const bool same_epoch = request.leader_epoch == replica_.epoch();
   const bool leads = same_epoch && log_.health().ok() && !replica_.has_holes();
   const FollowerState* follower = in_sync().Find(from);
-  const bool knows = follower != nullptr && request.partition_epoch >= follower->added_at;
+  const bool knows =
+      follower != nullptr &&
+      request.partition_epoch >= std::max(follower->added_at, tiered_at_.value_or(0));
   if (!leads || !knows || !in_sync_.MayFollow(from, broker_epoch, request.session)) return false;
   const Offset end = log_.end();
   EndCopying(from);

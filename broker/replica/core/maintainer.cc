@@ -24,9 +24,11 @@ void Maintainer::TakeTurn(bool scrubbing) {
   storage::PartitionLog& log = *replica_.log;
   turned_away_ = scrubbing;
   if (replica_.maintaining() || log.lacks_producers()) return;
+  const bool retains = !replica_.partition.tier;  // otherwise the tier says what can go
   // Jobs that free space come first, but not twice in a row, so that checkpoints get a turn.
   if (!std::exchange(made_room_, false)) {
-    if (Leader* leader = AsLeader(role_); leader != nullptr && replica_.is_replicated()) {
+    if (Leader* leader = AsLeader(role_);
+        leader != nullptr && retains && replica_.is_replicated()) {
       const auto start = log.RetentionStart(replica_.now.wall, replica_.high_watermark);
       if (start.has_value()) leader->DeleteBefore(*start);
     }
@@ -35,8 +37,8 @@ void Maintainer::TakeTurn(bool scrubbing) {
     made_room_ = replica_.maintaining();
     if (made_room_) return;
   }
-  std::optional<storage::MaintenanceJob> job =
-      log.TakeMaintenance(replica_.now.wall, replica_.high_watermark, !replica_.is_replicated());
+  std::optional<storage::MaintenanceJob> job = log.TakeMaintenance(
+      replica_.now.wall, replica_.high_watermark, retains && !replica_.is_replicated());
   if (job.has_value()) return replica_.StartJob(JobKind::kRoutine, *std::move(job));
   if (replica_.config.log.compact || log.compacting()) MaybeCompact();
 }

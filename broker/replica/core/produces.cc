@@ -145,7 +145,7 @@ void Produces::Add(ProduceCommand&& command) {
     ProduceOutcome outcome;
     outcome.appended = {.base_offset = Offset(-1), .last_offset = Offset(-1)};
     outcome.leader_epoch = replica_.epoch();
-    outcome.log_start = log_.log_start();
+    outcome.log_start = replica_.StartFor(log_.log_start());
     replica_.Answer([reply = std::move(command.reply), outcome]() mutable { reply(outcome); });
     command.reply = nullptr;
   }
@@ -312,7 +312,7 @@ void Produces::Acknowledge(PendingAck& waiter) {
                              : waiter.epoch;
   outcome.replicas_written = 1 + in_sync_.CountWritten(end);
   outcome.replicas_synced = (log_.synced_end() >= end ? 1 : 0) + in_sync_.CountSynced(end);
-  outcome.log_start = log_.log_start();
+  outcome.log_start = replica_.StartFor(log_.log_start());
   replica_.Answer([reply = std::move(waiter.reply), outcome]() mutable { reply(outcome); });
 }
 

@@ -34,7 +34,24 @@ std::optional<storage::EpochStart> FindParting(const storage::PartitionLog& log,
   return parting;
 }
 
+absl::Status TierEndsEarly(const std::string& partition, Offset end, Offset local_start) {
+  return MakeError(
+      Reason::kCorruptLog,
+      absl::StrCat("The offsets ", end.value(), " to ", local_start.value() - 1, " of ", partition,
+                   " have left the disks, but the metadata doesn't have their upload. 'catamaran "
+                   "tier repair' looks for them in the bucket."));
+}
+
 }  // namespace
+
+absl::Status DivergedError(const storage::EpochStart& parting, Offset offset) {
+  const std::string at = absl::StrCat(parting.start_offset.value());
+  return MakeError(
+      Reason::kOffsetOutOfRange,
+      absl::StrCat("The log was truncated after the client read it: records from offset ", at,
+                   " to ", offset.value() - 1, " were lost. Resume at offset ", at, "."),
+      {{"diverged_at", at}, {"diverged_epoch", absl::StrCat(parting.epoch.value())}});
+}
 
 int64_t ReadBudget::Take(int64_t wanted) {
   int64_t left = left_.load(std::memory_order_relaxed);
@@ -52,8 +69,7 @@ PartitionView Readers::view() const {
   view.leader_epoch = replica_.epoch();
   if (replica_.log == nullptr) return view;
   const Leader* leader = AsLeader(role_);
-  view.log_start = replica_.log->log_start();
-  if (leader != nullptr) view.log_start = std::max(view.log_start, leader->inherited_log_start());
+  view.log_start = replica_.StartFor(LocalStart());
   view.high_watermark = replica_.high_watermark;
   const storage::StableEnd stable = replica_.log->LastStable(replica_.high_watermark);
   view.last_stable = std::clamp(view.log_start, stable.offset, view.high_watermark);
@@ -65,6 +81,17 @@ PartitionView Readers::view() const {
   return view;
 }
 
+Offset Readers::LocalStart() const {
+  const Leader* leader = AsLeader(role_);
+  return std::max(replica_.log->log_start(),
+                  leader != nullptr ? leader->inherited_log_start() : Offset(0));
+}
+
+bool Readers::IsInBucket(Offset offset) const {
+  const metadata::TierRef& tier = replica_.partition.tier;
+  return tier && AsLeader(role_) != nullptr && offset >= tier->start && offset < tier->end();
+}
+
 Offset Readers::ReadLimit(bool read_committed) const {
   return read_committed ? replica_.last_stable() : replica_.high_watermark;
 }
@@ -73,6 +100,9 @@ Offset Readers::ReadLimit(bool read_committed) const {
 // deleted. Clients don't see the new log start offset until then (P15 in docs/invariants.md).
 bool Readers::IsStartKnown() const {
   const Offset start = view().log_start;
+  if (const metadata::TierRef& tier = replica_.partition.tier; tier && start <= tier->start) {
+    return start == tier->start;
+  }
   return !replica_.leading() || start == Offset(0) || InSyncOf(role_).AllBeginAt(start);
 }
 
@@ -82,6 +112,12 @@ absl::Status Readers::WhyNotReadable(Offset offset, const absl::Status& why) con
   if (!replica_.leading()) return replica_.NotLeading();
   if (ReasonOf(why) != Reason::kOffsetOutOfRange) return why;
   const PartitionView bounds = view();
+  const metadata::TierRef& tier = replica_.partition.tier;
+  if (tier && offset >= bounds.log_start && offset <= bounds.high_watermark) {  // B5
+    const bool is_lost = offset >= tier->end() && offset < LocalStart();
+    return is_lost ? TierEndsEarly(replica_.name(), tier->end(), LocalStart())
+                   : replica_.AboutToLead();
+  }
   const bool deleted = offset < bounds.log_start;
   if (!(deleted ? IsStartKnown() : bounds.end_known)) return replica_.AboutToLead();
   if (!deleted) return why;
@@ -106,12 +142,7 @@ absl::Status Readers::CheckLastRead(Offset offset, LeaderEpoch epoch) const {
   if (!replica_.leading()) return replica_.NotLeading();
   // An epoch can begin within a hole.
   if (replica_.has_holes()) return replica_.RetryLater("has to be read from another replica first");
-  const std::string at = absl::StrCat(parting->start_offset.value());
-  return MakeError(
-      Reason::kOffsetOutOfRange,
-      absl::StrCat("The log was truncated after the client read it: records from offset ", at,
-                   " to ", offset.value() - 1, " were lost. Resume at offset ", at, "."),
-      {{"diverged_at", at}, {"diverged_epoch", absl::StrCat(parting->epoch.value())}});
+  return DivergedError(*parting, offset);
 }
 
 // ---- reads ----
@@ -136,9 +167,10 @@ void Readers::ServeRead(ReadCommand command) {
     Answer(command, status);
     return;
   }
-  if (const Leader* leader = AsLeader(role_); leader != nullptr &&
-                                              command.offset >= replica_.log->log_start() &&
-                                              command.offset < leader->inherited_log_start()) {
+  const metadata::TierRef& tier = replica_.partition.tier;
+  const bool is_cold = command.offset < LocalStart() && IsInBucket(command.offset);
+  if (!is_cold && command.offset >= replica_.log->log_start() &&
+      command.offset < std::max(LocalStart(), tier ? tier->start : Offset(0))) {
     Answer(command, WhyNotReadable(command.offset, MakeError(Reason::kOffsetOutOfRange, "")));
     return;
   }
@@ -165,6 +197,7 @@ void Readers::ServeRead(ReadCommand command) {
     parked_.push_back(std::move(command));
     return;
   }
+  if (is_cold && command.offset < limit) return ReadCold(std::move(command));
   int64_t reserved = 0;
   size_t bytes_max = command.bytes_max;
   if (command.budget != nullptr && command.offset < limit) {
@@ -198,6 +231,8 @@ void Readers::FinishRead(ReplicaOutput::Read read, absl::StatusOr<storage::ReadR
   if (!result.ok()) {
     if (command.budget != nullptr) command.budget->GiveBack(read.reserved);
     absl::Status status = scrubber_.RepairAfterRead(command.offset, result.status());
+    // It was released meanwhile, or this copy is damaged.
+    if (replica_.serving() && IsInBucket(command.offset)) return ReadCold(std::move(command));
     if (ReasonOf(status) == Reason::kOffsetOutOfRange) {  // it was deleted meanwhile
       status = WhyNotReadable(command.offset, status);
     }
@@ -209,6 +244,31 @@ void Readers::FinishRead(ReplicaOutput::Read read, absl::StatusOr<storage::ReadR
   }
   if (result->from_disk) scrubber_.OnReadFromDisk(command.offset, result->next_offset);
   Answer(command, absl::OkStatus(), *std::move(result));
+}
+
+void Readers::ReadCold(ReadCommand command) {
+  const Offset limit = ReadLimit(command.read_committed);
+  replica_.Out().cold_reads.push_back({replica_.partition.tier, limit, std::move(command)});
+}
+
+// Nothing has kept the log as it was, so the answer's bounds might not fit the batches.
+void Readers::FinishColdRead(ColdRead read, absl::StatusOr<storage::ReadResult> result) {
+  ReadCommand& command = read.command;
+  if (replica_.serving() && ReasonOf(result.status()) == Reason::kCorruptLog &&
+      command.offset >= LocalStart() && !scrubber_.unreadable().has_value()) {
+    result = replica_.RetryLater("has to be read from another replica");
+  }
+  if (replica_.serving() && IsInBucket(command.offset) &&
+      read.limit <= ReadLimit(command.read_committed)) {
+    return result.ok() ? Answer(command, absl::OkStatus(), *std::move(result))
+                       : Answer(command, result.status());
+  }
+  if (result.ok() && command.budget != nullptr)
+    command.budget->GiveBack(static_cast<int64_t>(result->bytes));
+  const bool is_deleted = replica_.serving() && command.offset < view().log_start;
+  Answer(command,
+         WhyNotReadable(command.offset, is_deleted ? MakeError(Reason::kOffsetOutOfRange, "")
+                                                   : replica_.AboutToLead()));
 }
 
 void Readers::NoteParked(const ReadCommand& read) {
@@ -314,8 +374,44 @@ void Readers::ServeOffset(OffsetCommand command) {
   if (command.end_of != kNoLeaderEpoch && replica_.has_holes()) {  // as in CheckLastRead()
     return replica_.Refuse(command, replica_.AboutToLead());
   }
+  const metadata::TierRef& tier = replica_.partition.tier;
+  const bool is_older = command.end_of.value() >= 0 &&
+                        replica_.log->EndOfEpoch(command.end_of).epoch == kNoLeaderEpoch;
+  if (tier && tier->has_begun && tier->start < LocalStart() && (command.at_or_after || is_older)) {
+    replica_.Out().cold_lookups.push_back({tier, LocalStart(), std::move(command)});
+    return;
+  }
+  ServeLocalOffset(std::move(command));
+}
+
+void Readers::FinishColdLookup(ColdLookup lookup, LookupResult result) {
+  OffsetCommand& command = lookup.command;
+  if (!replica_.serving() || AsLeader(role_) == nullptr) {
+    return replica_.Refuse(command, WhyNotReadable(Offset(0), replica_.AboutToLead()));
+  }
+  if (!result.ok()) return replica_.Refuse(command, result.status());
+  const std::optional<storage::OffsetAndTimestamp>& found = *result;
+  const bool is_outdated = found ? found->offset < view().log_start : lookup.limit != LocalStart();
+  if (is_outdated || !view().end_known) return ServeOffset(std::move(command));
+  if (!command.at_or_after.has_value() && found.has_value()) {
+    ServeLocalOffset(std::move(command), {{found->leader_epoch, found->offset}});
+  } else if (found.has_value()) {
+    FinishLookup({nullptr, std::move(command.reply)}, std::move(result));
+  } else if (command.at_or_after.has_value() && lookup.state->end() < lookup.limit) {
+    replica_.Refuse(command, TierEndsEarly(replica_.name(), lookup.state->end(), lookup.limit));
+  } else {
+    ServeLocalOffset(std::move(command));
+  }
+}
+
+void Readers::ServeLocalOffset(OffsetCommand command,
+                               std::optional<storage::EpochStart> end_of_epoch) {
+  const metadata::TierRef& tier = replica_.partition.tier;
   if (!command.at_or_after.has_value()) {
-    OffsetAnswer answer{view(), std::nullopt, replica_.log->EndOfEpoch(command.end_of)};
+    OffsetAnswer answer{view(), std::nullopt,
+                        end_of_epoch.value_or(replica_.log->EndOfEpoch(command.end_of))};
+    answer.local_start = std::max(LocalStart(), answer.view.log_start);
+    if (tier && !tier->is_empty()) answer.uploaded = tier->uploaded;
     if (command.wants_producers) answer.producers = replica_.log->DescribeProducers();
     replica_.Answer([reply = std::move(command.reply), answer = std::move(answer)]() mutable {
       reply(std::move(answer));
@@ -324,13 +420,16 @@ void Readers::ServeOffset(OffsetCommand command) {
   }
   ++replica_.reads_in_flight;
   replica_.Out().lookups.push_back(
-      {replica_.log->PlanTimestampLookup(*command.at_or_after, ReadLimit(command.read_committed)),
+      {replica_.log->PlanTimestampLookup(*command.at_or_after, ReadLimit(command.read_committed),
+                                         view().log_start),
        std::move(command.reply)});
 }
 
 void Readers::FinishLookup(ReplicaOutput::Lookup lookup,
                            absl::StatusOr<std::optional<storage::OffsetAndTimestamp>> result) {
-  if (!result.ok()) {
+  if (replica_.partition.tier && ReasonOf(result.status()) == Reason::kOffsetOutOfRange) {
+    replica_.Refuse(lookup, replica_.AboutToLead());  // the segment was released meanwhile
+  } else if (!result.ok()) {
     // The lookup doesn't report where it found damage, so it can be anywhere.
     const Offset from = replica_.log->log_start();
     replica_.Refuse(lookup, scrubber_.RepairAfterRead(from, result.status(), /*anywhere=*/true));

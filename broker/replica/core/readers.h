@@ -25,6 +25,8 @@ class Readers {
   void FinishRead(ReplicaOutput::Read read, absl::StatusOr<storage::ReadResult> result);
   void FinishLookup(ReplicaOutput::Lookup lookup,
                     absl::StatusOr<std::optional<storage::OffsetAndTimestamp>> result);
+  void FinishColdRead(ColdRead read, absl::StatusOr<storage::ReadResult> result);
+  void FinishColdLookup(ColdLookup lookup, LookupResult result);
   void Answer(ReadCommand& command, const absl::Status& status, storage::ReadResult data = {});
 
   // Answers the reads of this token with no bytes: the parked ones, or those in `reads`.
@@ -52,10 +54,16 @@ class Readers {
   void NoteParked(const ReadCommand& read);
   void WakeParked();
   std::array<Offset, 3> Bounds() const {
-    return {replica_.log->log_start(), replica_.last_stable(), replica_.high_watermark};
+    return {replica_.StartFor(replica_.log->log_start()), replica_.last_stable(),
+            replica_.high_watermark};
   }
   bool Arm(const std::shared_ptr<ReadWatch>& watch);  // false: there are too many
   void FireWatches();
+  Offset LocalStart() const;
+  bool IsInBucket(Offset offset) const;  // and this replica can read it there
+  void ReadCold(ReadCommand command);
+  void ServeLocalOffset(OffsetCommand command,
+                        std::optional<storage::EpochStart> end_of_epoch = {});
   bool IsStartKnown() const;
   absl::Status WhyNotReadable(Offset offset, const absl::Status& why) const;
   absl::Status CheckLastRead(Offset offset, LeaderEpoch epoch) const;

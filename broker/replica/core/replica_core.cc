@@ -214,6 +214,14 @@ void ReplicaCore::OnLookupDone(Output::Lookup lookup,
   event->readers.FinishLookup(std::move(lookup), std::move(result));
 }
 
+void ReplicaCore::OnColdRead(ColdRead read, absl::StatusOr<storage::ReadResult> result) {
+  parts_->readers.FinishColdRead(std::move(read), std::move(result));
+}
+
+void ReplicaCore::OnColdLookup(ColdLookup lookup, LookupResult result) {
+  parts_->readers.FinishColdLookup(std::move(lookup), std::move(result));
+}
+
 void ReplicaCore::OnCopyRead(Output::CopyRead read, absl::StatusOr<storage::ReadResult> result,
                              const Times& now) {
   const auto event = parts_->At(now);
@@ -293,6 +301,7 @@ const storage::LogIdentity& ReplicaCore::identity() const { return parts_->repli
 const ReplicaConfig& ReplicaCore::config() const { return parts_->replica.config; }
 PartitionView ReplicaCore::view() const { return parts_->readers.view(); }
 const storage::PartitionLog* ReplicaCore::log() const { return parts_->replica.log.get(); }
+const metadata::TierRef& ReplicaCore::tier() const { return parts_->replica.partition.tier; }
 size_t ReplicaCore::parked_reads() const { return parts_->readers.parked(); }
 int64_t ReplicaCore::produced_records() const { return parts_->produced_records; }
 bool ReplicaCore::removed() const { return parts_->removes; }

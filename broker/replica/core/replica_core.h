@@ -88,6 +88,8 @@ class ReplicaCore {
   void OnLookupDone(Output::Lookup lookup,
                     absl::StatusOr<std::optional<storage::OffsetAndTimestamp>> result,
                     const Times& now);
+  void OnColdRead(ColdRead read, absl::StatusOr<storage::ReadResult> result);
+  void OnColdLookup(ColdLookup lookup, LookupResult result);
   void OnMaintenanceDone(storage::MaintenanceJob job, const Times& now);
   void OnCopyRead(Output::CopyRead read, absl::StatusOr<storage::ReadResult> result,
                   const Times& now);
@@ -156,6 +158,7 @@ class ReplicaCore {
   const storage::LogIdentity& identity() const;
   const ReplicaConfig& config() const;
   PartitionView view() const;
+  const metadata::TierRef& tier() const;
   const storage::PartitionLog* log() const;  // null unless open
   size_t parked_reads() const;
   int64_t produced_records() const;

@@ -12,6 +12,7 @@
 #include "broker/replica/core/commands.h"
 #include "broker/replica/core/in_sync.h"
 #include "broker/replica/core/peer_messages.h"
+#include "broker/replica/core/tier_messages.h"
 #include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
@@ -39,6 +40,10 @@ struct ReplicaOutput {
     OffsetReply reply;
   };
   std::vector<Lookup> lookups;
+  // For the TierSink, then OnColdRead and OnColdLookup. A close doesn't wait for them.
+  std::unique_ptr<LedLog> led_log;
+  std::vector<ColdRead> cold_reads;
+  std::vector<ColdLookup> cold_lookups;
   // Answers; call each. They're final.
   std::vector<absl::AnyInvocable<void()>> answers;
   int memory_reads = 0;  // answered from the tail cache, for the counters

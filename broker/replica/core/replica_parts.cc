@@ -18,7 +18,9 @@ void ReplicaParts::Advance() {
   if (replica.serving() && replica.has_holes() && !FillHoles()) return;
   if (replica.serving() && replica.ends_at.has_value() && EndLogAtDamage()) return;
   if (std::holds_alternative<Idle>(role) && replica.serving()) BeginRole();
+  if (replica.truncating()) return;
   if (replica.serving() && !replica.log->health().ok() && ReloadIfFilesAreLost()) return;
+  tier.Advance();
   if (Leader* leads = AsLeader(role)) leads->Advance();
   if (Follower* follows = AsFollower(role)) follows->Advance();
   if (replica.truncating()) return;
@@ -117,6 +119,7 @@ void ReplicaParts::BeginRole() {
     if (replica.log->ServeDamaged()) scrubber.SuspectAll();
   } else if (replica.leading()) {
     if (replica.log->health().ok() && reporter.MustStepDown()) return;
+    if (!tier.JoinTier()) return;
     replica.kept_aside_from.reset();  // the copy will lack what this leader commits
     role.emplace<Leader>(replica, scrubber, maintainer.deleting_to());
   } else if (replica.following()) {
@@ -170,10 +173,10 @@ void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::stri
 void ReplicaParts::SetConfig(const ReplicaConfig& config) {
   Leader* leads = AsLeader(role);
   if (leads != nullptr && replica.config.sync && !config.sync) leads->OnAsyncNow();
+  if (config.flush_after != replica.config.flush_after) syncer.OnConfigChanged();
   replica.config = config;
   if (!replica.serving()) return;
   replica.log->SetConfig(config.log);
-  syncer.OnConfigChanged();
   if (leads != nullptr) leads->ReconsiderInSync();  // a lower minimum: others needn't be eligible
 }
 
@@ -293,6 +296,7 @@ void ReplicaParts::Maintain() {
       replica.has_made_way = replica.might_be_last_copy = false;
     }
   }
+  tier.Report();
   const bool scrubbing = replica.job == JobKind::kScrub;
   scrubber.MaybeVerifyForMove();
   maintainer.TakeTurn(scrubbing);

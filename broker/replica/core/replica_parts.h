@@ -19,6 +19,7 @@
 #include "broker/replica/core/role.h"
 #include "broker/replica/core/scrubber.h"
 #include "broker/replica/core/syncer.h"
+#include "broker/replica/core/tier_link.h"
 
 namespace catamaran::broker {
 
@@ -86,6 +87,7 @@ struct ReplicaParts {
   Rebuilder rebuilder{replica};
   HoleFiller filler{replica};
   Reporter reporter{replica, role, scrubber};
+  TierLink tier{replica, role, scrubber, syncer};
   int64_t produced_records = 0;  // that this replica has appended as the leader
   bool removes = false;          // the close deletes the directory
   bool might_lose_tail = false;  // from the opening on, until a clean close

@@ -66,6 +66,12 @@ struct ReplicaState {
   }
   // The log start offset, also if the log has lost a deletion. At most the high watermark.
   Offset KnownLogStart() const;
+  // The log start offset for clients, if the disk has the records from `local` on.
+  Offset StartFor(Offset local) const {
+    if (!partition.tier) return local;
+    const Offset start = std::min(partition.tier->start, high_watermark);
+    return partition.tier->has_begun ? start : std::max(start, local);
+  }
   Offset DeletedBefore() const;  // as the metadata and this broker's memory say
   // Raises the high watermark to what is known of it, but not into a hole.
   void RestoreHighWatermark();

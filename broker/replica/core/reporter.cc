@@ -19,6 +19,13 @@ Offset CertainEpochEnd(const storage::PartitionLog& log, Offset end) {
   return end;
 }
 
+// What is in the bucket was committed, too.
+LogMark CommittedWithTier(const ReplicaState& replica) {
+  const metadata::TierRef& tier = replica.partition.tier;
+  const bool counts = tier && tier->uploaded.epoch >= replica.partition.unclean_epoch;
+  return std::max(replica.Committed(), counts ? tier->uploaded : LogMark());
+}
+
 }  // namespace
 
 // A batch behind a gap that might be the log's end can be a record's value, with any epoch. So a
@@ -62,7 +69,7 @@ bool Reporter::MustStepDown() const {
   if (!replica_.config.seeks_intact_copies) return false;
   if (replica_.must_be_compared) return true;
   metadata::PartitionState state = replica_.partition;
-  metadata::ReportBounds(replica_.Committed(), Offset(0), state);
+  metadata::ReportBounds(CommittedWithTier(replica_), Offset(0), state);
   return metadata::LacksCommitted(Describe(), state);
 }
 
@@ -104,7 +111,7 @@ std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_wai
                 .is_cut = end.is_cut,
                 .is_damaged = end.is_damaged,
                 .has_made_way = end.is_damaged && replica_.has_made_way,
-                .committed = replica_.Committed()};
+                .committed = CommittedWithTier(replica_)};
   if (state.leader == kNoBroker) {
     const bool is_busy = is_open || replica_.phase < ReplicaPhase::kServing;
     const bool might_pass =

@@ -20,6 +20,7 @@ class Syncer {
     replica_.log->FinishSync(target, status);
   }
   void OnConfigChanged() { flush_at_ = kNever; }
+  void SyncBefore(Offset end) { flush_before_ = std::max(flush_before_, end); }
   void OnTruncated() { flush_before_ = std::min(flush_before_, replica_.log->end()); }
 
   void Advance(bool role_wants_sync) {

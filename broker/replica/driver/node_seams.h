@@ -18,6 +18,7 @@
 namespace catamaran::broker {
 
 class ClockWatch;
+class TierSink;
 
 // The interfaces that a node is built from. All must outlive the node and everything that it has
 // submitted.
@@ -29,6 +30,7 @@ struct NodeSeams {
   metadata::MetadataService* metadata = nullptr;
   Counters* counters = nullptr;
   PeerSender* peers = nullptr;  // null: there are no other brokers
+  TierSink* tier = nullptr;     // the node sets it
   // Decides whether data can be deleted by age. Null: always.
   std::shared_ptr<const ClockWatch> clocks;
   // Called with what an operator should know, e.g. that a log failed. Thread-safe; can be empty.

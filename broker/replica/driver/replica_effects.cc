@@ -40,6 +40,7 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
       StartCopyRead(replica, std::move(read));
     for (ReplicaCore::Output::ReadTask& task : out.read_tasks)
       StartReadTask(replica, std::move(task));
+    if (seams_.tier != nullptr) AskTier(replica, out);
     if (out.scrubbed_bytes > 0 || out.damages_found > 0 || out.damages_repaired > 0) {
       CountScrub(replica->core, out);
     }

@@ -142,6 +142,7 @@ void ReplicaShard::CancelReads(TopicPartitionId partition, uint64_t token) {
     ReplicaRef replica = it->second;
     self->CancelWaitingReads(replica, token);
     replica->core.CancelReads(token);
+    if (replica->cold_requests > 0) self->seams_.tier->CancelReads(token);
     self->Drain(replica);
   });
 }
@@ -248,6 +249,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   ReplicaConfig config = ToReplicaConfig(topic, state);
   config.replica_lag_max = replica_lag_max_;
   config.throttle = throttle_;
+  if (seams_.tier != nullptr) seams_.tier->Complete(&config.tier);
   const metadata::ImageRef image = seams_.metadata->image();
   config.keeps_aside = image->feature_level() >= metadata::kFeatureLevelOfAside;
   config.seeks_intact_copies = image->feature_level() >= metadata::kFeatureLevelOfIntactCopies;

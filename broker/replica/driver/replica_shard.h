@@ -117,6 +117,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     bool awaits_mark = false;         // it's in marking_
     std::pair<Offset, Offset> marked{0, 0};  // core.committed_offsets() when it was last there
     std::optional<storage::DiskScheduler::Ticket> job;  // until it has ended or was hurried
+    size_t cold_requests = 0;                           // that the tier has
     // The replica's current part of the gauges.
     int64_t parked_reads = 0;
     bool open = false;
@@ -174,6 +175,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void SubmitRead(const ReplicaRef& replica, ReplicaCore::Output::Read read,
                   ReadWindow::Credit credit);
   void StartLookup(const ReplicaRef& replica, ReplicaCore::Output::Lookup lookup);
+  void AskTier(const ReplicaRef& replica, ReplicaCore::Output& out);
   void StartReadTask(const ReplicaRef& replica, ReplicaCore::Output::ReadTask task);
   void CountScrub(const ReplicaCore& core, const ReplicaCore::Output& output) const;
   void StartCopyRead(const ReplicaRef& replica, ReplicaCore::Output::CopyRead read);

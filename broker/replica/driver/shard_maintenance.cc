@@ -13,10 +13,16 @@ void ReplicaShard::StartMaintenance(const ReplicaRef& replica, storage::Maintena
   replica->job = disk_->Submit(
       running.get(),
       [running, tell = seams_.on_deleted, partition = replica->core.identity().directory,
-       leads = replica->core.leading()]() {
+       leads = replica->core.leading(), tier = replica->core.tier()]() {
         running->Run();
         if (!running->status().ok() || !tell) return;
-        for (const auto& segment : running->deleted_segments()) tell(partition, segment, leads);
+        for (storage::DeletedSegment segment : running->deleted_segments()) {
+          if (tier) {
+            segment.reason = segment.last >= tier->start ? storage::DeletionReason::kInBucket
+                                                         : storage::DeletionReason::kTierStart;
+          }
+          tell(partition, segment, leads);
+        }
       },
       executor_,
       [weak = weak_from_this(), replica, running]() {

@@ -48,7 +48,7 @@ ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
   replica.log.retention_bytes = config.retention_bytes;
   replica.log.retention_ms = config.retention_ms;
   replica.log.delete_old_segments = config.delete_old_segments;
-  replica.log.compact = config.compact;
+  replica.log.compact = config.compact && !partition.tier;  // whatever a broker's defaults say
   replica.log.min_cleanable_dirty_ratio = config.min_cleanable_dirty_ratio;
   replica.log.delete_retention_ms = config.delete_retention_ms;
   replica.log.min_compaction_lag_ms = config.min_compaction_lag_ms;
@@ -66,6 +66,11 @@ ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
   if (config.flush_ms < kYearMs) replica.flush_after = std::chrono::milliseconds(config.flush_ms);
   replica.min_insync_replicas =
       metadata::MinInSync(config.min_insync_replicas, metadata::SettledReplicas(partition).size());
+  replica.tier = {.is_wanted = config.wants_tier() && !topic.topic->internal,
+                  .ends = config.ends_tier,
+                  .uploads = !config.pauses_uploads && !config.ends_tier,
+                  .local_retention_ms = config.local_retention_ms,
+                  .local_retention_bytes = config.local_retention_bytes};
   return replica;
 }
 

@@ -244,8 +244,8 @@ Results JudgeSettings(const DoctorInputs& inputs) {
     std::vector<std::string> noted;
     bool is_async = false;
     bool flushes = false;
-    for (const metadata::DescribedConfig& setting :
-         metadata::DescribeTopic(*topic, inputs.defaults, of_cluster)) {
+    for (const metadata::DescribedConfig& setting : metadata::DescribeTopic(
+             *topic, inputs.defaults, of_cluster, static_cast<bool>(inputs.image.bucket()))) {
       is_async |= setting.name == "durability" && setting.value == "async";
       flushes |=
           setting.name == "flush.messages" && setting.origin != metadata::ConfigOrigin::kDefault;

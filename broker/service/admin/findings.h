@@ -51,6 +51,9 @@ enum class HealthKind : uint8_t {
   kQueueHeldUp,
   kQueueHasDeadRecords,
   kTransactionOpenLong,
+  kTierStalled,
+  kTierDamaged,
+  kBucketContested,
 };
 // Such findings leave the cluster's status as it is, since rolling restarts wait for that.
 constexpr bool IsAboutApplications(HealthKind kind) {

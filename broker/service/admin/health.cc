@@ -75,6 +75,8 @@ const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kDeadLettersStuck) return "Some queues can't write their dead letters.";
   if (kind == HealthKind::kQueueHeldUp) return "Some queues are held up.";
   if (kind == HealthKind::kTransactionOpenLong) return "An open transaction holds up readers.";
+  if (kind == HealthKind::kTierStalled) return "Some tiered partitions can't use the bucket.";
+  if (kind == HealthKind::kTierDamaged) return "Some objects in the bucket are missing or damaged.";
   if (kind != HealthKind::kCommittedDataMissing) return nullptr;
   return "A broker has set aside committed data that the cluster lacks.";
 }

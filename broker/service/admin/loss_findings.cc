@@ -46,6 +46,12 @@ std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition,
                "' lets them continue without the offsets that they committed up to the damage. "
                "Set those with 'catamaran group reset-offsets' before you start their consumers.");
   }
+  if (metadata::IsTiered(topic)) {
+    return Cat(
+        "Check whether the disk is failing. If the bucket has these records, consumers get them "
+        "from there. Otherwise uploads wait, and 'catamaran tier repair ",
+        where, " --accept-loss' gives up only these records.");
+  }
   return Cat(
       "To let a group continue after these records, stop it and run 'catamaran group reset-offsets "
       "GROUP --topic ",

@@ -89,9 +89,10 @@ std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& con
                                                        const metadata::TopicState& topic) {
   if (!context.authorizer->May(caller, Operation::kDescribeConfigs, TopicNamed(topic.name)))
     return {};
-  return metadata::DescribeTopic(
-      topic, context.topic_defaults,
-      metadata::ClusterTopicDefaults(context.metadata->image()->configs()));
+  const metadata::ImageRef image = context.metadata->image();
+  return metadata::DescribeTopic(topic, context.topic_defaults,
+                                 metadata::ClusterTopicDefaults(image->configs()),
+                                 static_cast<bool>(image->bucket()));
 }
 
 }  // namespace catamaran::broker

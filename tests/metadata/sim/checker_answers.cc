@@ -47,6 +47,8 @@ struct Namer {
   const char* operator()(const metadata::RegisterSchemaCommand&) { return "register schema"; }
   const char* operator()(const metadata::DeleteSchemasCommand&) { return "delete schemas"; }
   const char* operator()(const metadata::UpdateSchemaSettingsCommand&) { return "set schema rule"; }
+  const char* operator()(const metadata::UpdateTierCommand&) { return "update tier"; }
+  const char* operator()(const metadata::UpdateBucketCommand&) { return "update bucket"; }
 };
 
 std::vector<BrokerId> Sorted(std::vector<BrokerId> ids) {

@@ -55,6 +55,8 @@ QueuePlan::QueuePlan(const Plan& plan) {
                                    {"errors.deadletterqueue.group.enable", "true"},
                                    {"message.timestamp.after.max.ms", absl::StrCat(INT64_MAX)},
                                    {"retention.ms", "-1"}}};
+  for (TopicPlan& topic : topics) plan.MakeTiered(&topic);
+  plan.MakeTiered(&dead_letter_topic);
   burst_max = is_large ? 120 : random.Between(1, 10);
   keys = is_large ? 200 : random.Between(4, 30);
   poison_chance = random.Unit() * (is_large ? 0.01 : 0.08);

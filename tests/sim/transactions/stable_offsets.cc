@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "tests/sim/replica_checker.h"
 
 namespace catamaran::sim {
 
@@ -16,6 +17,7 @@ void StableOffsets::Check() {
       if (core.phase() != broker::ReplicaPhase::kServing) continue;
       const Replica replica{partition.id, broker.id(), broker.starts()};
       Seen now{absl::StrCat(partition.name(), " of ", broker.host()), ledger_->Now(), core.view()};
+      now.view.log_start = LocalStartOf(core);
       Compare(partition, replica, now);
       serving.emplace(replica, std::move(now));
     }

@@ -9,6 +9,7 @@
 #include "broker/front/api/batch/append_convert.h"
 #include "broker/front/api/data_convert.h"
 #include "broker/routing/wire_error.h"
+#include "broker/service/cold_offset.h"
 #include "broker/service/read.h"
 #include "broker/service/streams/held_rights.h"
 
@@ -200,7 +201,7 @@ void FetchSession::OnRead(const Key& key, uint64_t serial, absl::Status status,
   data->set_topic_id(key.first);
   data->set_partition(key.second);
   ToProto(absl::OkStatus(), outcome, data);
-  if (partition.target.preferred != kNoBroker) {
+  if (partition.target.preferred != kNoBroker && !IsCold(partition.target, partition.next)) {
     data->set_preferred_read_replica(partition.target.preferred.value());
   }
   response.set_generation(partition.generation);

@@ -125,6 +125,7 @@ class LedFetch : public std::enable_shared_from_this<LedFetch> {
   void Read(ReadCommand command) {
     command.offset = limits_.from;
     command.read_committed = read_committed_;
+    command.wants_only_time = call_.caller.is_broker && limits_.bytes_max == 1;  // group_lag.h
     command.reply = [self = shared_from_this()](absl::Status status, ReadOutcome outcome) {
       self->OnRead(status, std::move(outcome));
     };

@@ -1,124 +1,130 @@
-// TierApi: the broker that gets the call writes a probe, and all brokers then check the bucket.
-#include "base/join.h"
+// TierApi: the calls that change something.
 #include "broker/front/api/handlers.h"
 #include "broker/service/access.h"
-#include "broker/tier/bucket_check.h"
+#include "broker/service/admin/audited.h"
+#include "broker/service/admin/tier_findings.h"
+#include "broker/tier/tier.h"
+#include "metadata/image/tier_records.h"
 
 namespace catamaran::broker {
 namespace {
 
-static_assert(static_cast<int>(BucketStep::kDelete) == v1::BucketStep_MAX);
+constexpr int kTierExamplesMax = 100;
 
-v1::BucketCheck BucketCheckOf(BrokerId broker, const ObjectStore* store,
-                              const BucketVerdict& verdict) {
-  v1::BucketCheck check;
-  check.set_broker_id(broker.value());
-  if (store != nullptr) check.set_url(store->url());
-  check.set_failed_step(static_cast<v1::BucketStep>(verdict.failed));
-  check.set_problem(verdict.trouble.problem);
-  check.set_provider_code(verdict.trouble.provider_code);
-  check.set_advice(verdict.trouble.advice);
-  return check;
+void FinishEnabling(const ServiceContext& context, const Caller& caller, bool validate_only,
+                    const v1::CheckBucketResponse& checks, Reply<v1::EnableTieringResponse> reply) {
+  const metadata::ImageRef image = context.metadata->image();
+  v1::EnableTieringResponse response;
+  *response.mutable_brokers() = checks.brokers();
+  response.set_enabled(static_cast<bool>(image->bucket()));
+  for (const metadata::TopicRef& topic : TopicsFor(context, *image, BrokerItself())) {
+    if (!WantsTier(context, *topic)) continue;
+    response.set_topic_count(response.topic_count() + 1);
+    if (response.topics_size() < kTierExamplesMax &&
+        MayDescribe(context, *image, caller, topic->id))
+      response.add_topics(topic->name);
+  }
+  const auto has_failed = [](const v1::BucketCheck& check) {
+    return check.failed_step() != v1::BUCKET_STEP_UNSPECIFIED;
+  };
+  if (validate_only || std::any_of(checks.brokers().begin(), checks.brokers().end(), has_failed))
+    return reply(response);
+  response.set_enabled(true);
+  reply =
+      Audited(context.security.audit, caller, {{"enable_tiering", "cluster"}}, std::move(reply));
+  context.tier->Enable([response, reply = std::move(reply)](const absl::Status& status) mutable {
+    status.ok() ? reply(response) : reply(status);
+  });
 }
 
-class BucketRound : public std::enable_shared_from_this<BucketRound> {
- public:
-  BucketRound(const ServiceContext& context, metadata::ImageRef image, Caller caller,
-              Reply<v1::CheckBucketResponse> reply)
-      : context_(context),
-        image_(std::move(image)),
-        caller_(std::move(caller)),
-        reply_(std::move(reply)) {}
+absl::StatusOr<CatalogTopicRef> TopicToRepair(const ServiceContext& context, const Caller& caller,
+                                              const v1::RepairTierRequest& request) {
+  CATAMARAN_RETURN_IF_ERROR(ImageFor(context, caller, Operation::kAlter).status());
+  return FindTopic(context, caller,
+                   request.accept_loss() ? Operation::kDelete : Operation::kDescribe,
+                   request.topic());
+}
 
-  void CheckHere(uint64_t shared) {
-    checker_.Check(probe_, shared, [this, self = shared_from_this()](BucketVerdict verdict) {
-      Answer({{context_.self, Own(verdict)}});
-    });
+v1::RepairTierResponse RepairToProto(const TierRepair& repair) {
+  v1::RepairTierResponse response;
+  response.set_finished(repair.is_finished);
+  response.set_changed(repair.has_changed);
+  for (const storage::DamagedRange& range : repair.lost) {
+    if (response.lost_size() == kTierExamplesMax) break;
+    v1::LostOffsets* lost = response.add_lost();
+    lost->set_first_offset(range.from.value());
+    lost->set_last_offset(range.to.value() - 1);
   }
+  return response;
+}
 
-  void CheckEverywhere() {
-    checker_.WriteProbe(
-        probe_, [self = shared_from_this()](BucketVerdict written) { self->AskAll(written); });
+void RepairHere(const ServiceContext* context, const Caller& caller,
+                const v1::RepairTierRequest& request, Reply<v1::RepairTierResponse> reply) {
+  const absl::StatusOr<CatalogTopicRef> topic = TopicToRepair(*context, caller, request);
+  if (!topic.ok()) return reply(topic.status());
+  const TopicPartitionId id{(*topic)->topic->id, PartitionIndex(request.partition())};
+  const metadata::ImageRef image = context->metadata->image();
+  const metadata::PartitionState* state = image->FindPartition(id);
+  if (state == nullptr || !state->tier) {
+    return reply(MakeError(
+        Reason::kInvalidArgument,
+        Cat("Partition ", PartitionName(request.topic(), id.partition),
+            " has nothing in the bucket. 'catamaran tier describe' lists the tiered topics.")));
   }
-
- private:
-  using Checks = std::map<BrokerId, v1::BucketCheck>;
-  using Add = std::function<void(const v1::BucketCheck&)>;
-
-  uint64_t NewProbe() const { return 1 + context_.random->Below(UINT64_MAX); }
-  v1::BucketCheck Own(const BucketVerdict& verdict) const {
-    return BucketCheckOf(context_.self, context_.bucket, verdict);
-  }
-
-  void AskAll(const BucketVerdict& written) {
-    const bool has_probe = written.failed == BucketStep::kNone;
-    std::vector<BrokerId> others;
-    for (const auto& [broker, info] : image_->brokers()) {
-      if (context_.router.IsRemote(broker)) others.push_back(broker);
-    }
-    const auto self = shared_from_this();
-    const auto join = Join<Checks>::Of(others.size() + 1, {}, [self, has_probe](Checks checks) {
-      has_probe ? self->DeleteProbeAndAnswer(std::move(checks)) : self->Answer(checks);
-    });
-    const Add add = [join](const v1::BucketCheck& check) {
-      join->Add([&check](Checks& checks) { checks[BrokerId(check.broker_id())] = check; });
-    };
-    for (const BrokerId broker : others) Ask(broker, has_probe ? probe_ : 0, add);
-    if (!has_probe) return add(Own(written));
-    checker_.Check(NewProbe(), 0, [self, add](BucketVerdict verdict) { add(self->Own(verdict)); });
-  }
-
-  void Ask(BrokerId broker, uint64_t shared, const Add& add) const {
-    v1::CheckBucketRequest request;
-    request.set_probe_id(shared);
-    context_.router.Call<v1::CheckBucketResponse>(
-        broker, Method::kCheckBucket, caller_, request,
-        context_.router.Now() + 2 * kBucketCheckTime + kRemoteAnswerGrace,
-        [broker, add](absl::StatusOr<v1::CheckBucketResponse> answer) {
-          if (answer.ok() && answer->brokers_size() == 1 &&
-              answer->brokers(0).broker_id() == broker.value()) {
-            return add(answer->brokers(0));
-          }
-          StoreTrouble trouble = StoreTroubleOf(answer.ok() ? MalformedAnswer() : answer.status());
-          trouble.advice = Cat(
-              "Repeat the check when broker ", broker.value(),
-              ReasonOf(answer.status()) == Reason::kNotSupported ? " is upgraded." : " answers.");
-          add(BucketCheckOf(broker, nullptr, {BucketStep::kAsk, trouble}));
-        });
-  }
-
-  void DeleteProbeAndAnswer(Checks found) {
-    checker_.DeleteProbe(probe_, [this, self = shared_from_this(),
-                                  checks = std::move(found)](BucketVerdict deleted) mutable {
-      v1::BucketCheck& own = checks[context_.self];
-      if (own.failed_step() == v1::BUCKET_STEP_UNSPECIFIED) own = Own(deleted);
-      Answer(checks);
-    });
-  }
-
-  void Answer(const Checks& checks) {
-    v1::CheckBucketResponse response;
-    for (const auto& [broker, check] : checks) *response.add_brokers() = check;
-    reply_(std::move(response));
-  }
-
-  const ServiceContext& context_;
-  const metadata::ImageRef image_;
-  const Caller caller_;
-  Reply<v1::CheckBucketResponse> reply_;
-  const BucketChecker checker_{context_.bucket, context_.clock, image_->cluster_id()};
-  const uint64_t probe_ = NewProbe();
-};
+  const std::string detail =
+      Cat("partition ", request.partition(), request.accept_loss() ? ", accepting loss" : "");
+  reply = Audited(context->security.audit, caller,
+                  {{"repair_tier", "topic", request.topic(), detail}}, std::move(reply));
+  context->tier->Repair(
+      id, request.accept_loss(),
+      [reply = std::move(reply)](const absl::StatusOr<TierRepair>& repair) mutable {
+        repair.ok() ? reply(RepairToProto(*repair)) : reply(repair.status());
+      });
+}
 
 }  // namespace
 
-void TierApi::CheckBucket(const CallContext& call, v1::CheckBucketRequest request,
-                          Reply<v1::CheckBucketResponse> reply) {
+void TierApi::EnableTiering(const CallContext& call, v1::EnableTieringRequest request,
+                            Reply<v1::EnableTieringResponse> reply) {
   const auto image = ImageFor(*context_, call.caller, Operation::kAlter);
   if (!image.ok()) return reply(image.status());
-  const auto round =
-      std::make_shared<BucketRound>(*context_, *image, call.caller, std::move(reply));
-  call.forwarded ? round->CheckHere(request.probe_id()) : round->CheckEverywhere();
+  if (absl::Status level = metadata::CheckTiersLevel(**image); !level.ok()) return reply(level);
+  CheckBucket(
+      call, {},
+      [context = context_, caller = call.caller, request,
+       reply = std::move(reply)](const absl::StatusOr<v1::CheckBucketResponse>& checks) mutable {
+        if (!checks.ok()) return reply(checks.status());
+        FinishEnabling(*context, caller, request.validate_only(), *checks, std::move(reply));
+      });
+}
+
+void TierApi::RepairTier(const CallContext& call, v1::RepairTierRequest request,
+                         Reply<v1::RepairTierResponse> reply) {
+  LeaderCall<v1::RepairTierRequest, v1::RepairTierResponse> parts;
+  parts.method = Method::kRepairTier;
+  parts.find = [context = context_, call, request]() -> absl::StatusOr<BrokerId> {
+    CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef topic,
+                               TopicToRepair(*context, call.caller, request));
+    return context->router.FindLeader(call, *topic, PartitionIndex(request.partition()));
+  };
+  parts.request = [request] { return request; };
+  parts.here = std::bind_front(RepairHere, context_, call.caller);
+  parts.deadline = context_->router.DeadlineOf(call, Duration(0));
+  context_->router.AtLeader(call, std::move(parts), std::move(reply));
+}
+
+void TierApi::ConfirmBucket(const CallContext& call, v1::ConfirmBucketRequest,
+                            Reply<v1::ConfirmBucketResponse> reply) {
+  const auto image = ImageFor(*context_, call.caller, Operation::kAlter);
+  if (!image.ok()) return reply(image.status());
+  reply = Audited(context_->security.audit, call.caller, {{"confirm_bucket", "cluster"}},
+                  std::move(reply));
+  context_->tier->Confirm([reply = std::move(reply)](const absl::StatusOr<bool>& changed) mutable {
+    if (!changed.ok()) return reply(changed.status());
+    v1::ConfirmBucketResponse response;
+    response.set_changed(*changed);
+    reply(response);
+  });
 }
 
 }  // namespace catamaran::broker

@@ -8,17 +8,22 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-// What ListOffsets asks for in the place of a time. Lower numbers are about tiered storage.
+// What ListOffsets asks for in the place of a time.
 constexpr int64_t kEarliest = -2;
 constexpr int64_t kMaxTimestamp = -3;
 constexpr int64_t kEarliestLocal = -4;
+constexpr int64_t kLatestTiered = -5;
+constexpr int64_t kEarliestPendingUpload = -6;
 
 void FindAskedOffset(const Call& call, OffsetQuery query, int64_t asked, Reply<FoundOffset> reply) {
   const ServiceContext& service = *call.context->service;
-  if (asked < kEarliestLocal) return reply(FoundOffset());
+  if (asked < kEarliestPendingUpload) return reply(FoundOffset());
   if (asked == kMaxTimestamp) return FindYoungest(service, call.caller, query, std::move(reply));
   if (asked >= 0) query.at_or_after = TimestampMs(asked);
-  query.earliest = asked == kEarliest || asked == kEarliestLocal;
+  query.earliest = asked <= kEarliest;
+  if (asked == kEarliestLocal) query.place = OffsetQuery::Place::kLocal;
+  if (asked == kLatestTiered) query.place = OffsetQuery::Place::kUploaded;
+  if (asked == kEarliestPendingUpload) query.place = OffsetQuery::Place::kPending;
   FindOffset(service, call.caller, query, std::move(reply));
 }
 

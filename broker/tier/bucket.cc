@@ -1,0 +1,199 @@
+#include "broker/tier/bucket.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/tier/store/object_store.h"
+
+namespace catamaran::broker::tier {
+namespace {
+
+constexpr size_t kBytesPerSecondMin = 256 << 10;
+
+std::string MarkerKey(uint64_t marker) {
+  return Cat("marker/", absl::Hex(marker, absl::kZeroPad16));
+}
+
+bool IsGone(const absl::Status& error) {
+  return absl::IsNotFound(error) || ReasonOf(error) == Reason::kCorruptLog;
+}
+
+absl::Status StatusOf(const absl::Status& status) { return status; }
+absl::Status StatusOf(const auto& result) { return result.status(); }
+
+}  // namespace
+
+std::optional<storage::DamagedRange> LossOf(const absl::Status& error) {
+  const int64_t to = NumberIn(error, "lost_to");
+  if (to <= 0) return std::nullopt;
+  return storage::DamagedRange{Offset(NumberIn(error, "lost_from")), Offset(to)};
+}
+
+bool IsRecordLost(const absl::Status& error, Offset offset) {
+  return LossOf(error).has_value() && offset.value() >= NumberIn(error, "records_from");
+}
+
+std::string Explain(const absl::Status& error) {
+  const StoreTrouble trouble = StoreTroubleOf(error);
+  return Cat(trouble.problem, trouble.advice.empty() ? "" : " ", trouble.advice);
+}
+
+std::string FolderOf(const TopicPartitionId& partition) {
+  return Cat(partition.topic.uuid.ToString(), "/", partition.partition.value(), "/");
+}
+
+const StoredObject* FindObject(const StoredObjects& objects, const ObjectName& name) {
+  const auto it = std::partition_point(objects.begin(), objects.end(),
+                                       [&name](const auto& each) { return each.name < name; });
+  return it != objects.end() && it->name == name ? &*it : nullptr;
+}
+
+template <class Answer, class Send>
+void Bucket::Request(const std::string& key, size_t bytes, Send send,
+                     absl::AnyInvocable<void(Answer)> done) const {
+  home_->counters->Add(Counter::kTierRequests);
+  ObjectStore::Done<Answer> answered =
+      home_->Then([home = home_, done = std::move(done)](Answer answer) mutable {
+        if (!StatusOf(answer).ok()) home->counters->Add(Counter::kTierErrors);
+        done(std::move(answer));
+      });
+  if (home_->store == nullptr) {
+    return answered(StoreError({.problem = Cat("Broker ", home_->self.value(), " has no bucket."),
+                                .advice = "Set 'tier.url' in its configuration, and restart it."}));
+  }
+  const Duration time =
+      home_->options.request_timeout + std::chrono::seconds(bytes / kBytesPerSecondMin);
+  send(Cat(home_->metadata->image()->cluster_id().uuid.ToString(), "/", key), home_->Now() + time,
+       std::move(answered));
+}
+
+void Bucket::Get(const std::string& key, std::optional<ObjectRange> range,
+                 Result<Buffer> done) const {
+  Request<absl::StatusOr<Buffer>>(
+      key, range ? range->length : 0,
+      [&](std::string whole, auto... rest) { home_->store->Get(whole, range, std::move(rest)...); },
+      [home = home_, done = std::move(done)](absl::StatusOr<Buffer> bytes) mutable {
+        if (bytes.ok()) home->counters->Add(Counter::kTierDownloadedBytes, std::ssize(*bytes));
+        done(std::move(bytes));
+      });
+}
+
+void Bucket::Delete(const std::string& key, Done done) const {
+  Request<absl::Status>(
+      key, 0, [this](auto... all) { home_->store->Delete(std::move(all)...); },
+      [home = home_, done = std::move(done)](const absl::Status& status) mutable {
+        if (status.ok()) home->counters->Add(Counter::kTierDeletions);
+        done(status);
+      });
+}
+
+void Bucket::List(const std::string& folder, std::function<void(const ListedObject&)> visit,
+                  Done done, std::string page) const {
+  Request<absl::StatusOr<ObjectPage>>(
+      folder, 0,
+      [&](std::string whole, auto... rest) { home_->store->List(whole, page, std::move(rest)...); },
+      [*this, folder, visit,
+       done = std::move(done)](const absl::StatusOr<ObjectPage>& listed) mutable {
+        if (!listed.ok()) return done(listed.status());
+        for (const auto& [key, size] : listed->objects) {
+          visit({key.substr(key.find('/') + 1 + folder.size()), size});
+        }
+        if (listed->next.empty()) return done(absl::OkStatus());
+        List(folder, visit, std::move(done), listed->next);
+      });
+}
+
+void Bucket::ListObjects(const TopicPartitionId& partition, Result<StoredObjects> done) const {
+  const auto objects = std::make_shared<StoredObjects>();
+  const auto add = [objects](const ListedObject& object) {
+    if (const auto name = ObjectName::Parse(object.key)) objects->push_back({*name, object.size});
+  };
+  List(FolderOf(partition), add,
+       [objects, done = std::move(done)](const absl::Status& status) mutable {
+         if (!status.ok()) return done(status);
+         std::sort(objects->begin(), objects->end(),
+                   [](const auto& a, const auto& b) { return a.name < b.name; });
+         done(std::move(*objects));
+       });
+}
+
+void Bucket::PutAndCompare(const std::string& key, Buffer bytes, Done done) const {
+  const absl::Status differs = StoreError(
+      {.problem = Cat("The bucket took the object ", key, ", but doesn't return the same bytes."),
+       .advice = "Check the store, and any proxy before it."});
+  const auto compare = [home = home_, bytes, differs](const absl::StatusOr<Buffer>& stored,
+                                                      Done then) {
+    if (!stored.ok()) return then(IsGone(stored.status()) ? differs : stored.status());
+    home->Compute([=] { return stored->view() == bytes.view() ? absl::OkStatus() : differs; },
+                  std::move(then));
+  };
+  Request<absl::Status>(
+      key, bytes.size(),
+      [&](std::string whole, auto... rest) { home_->store->Put(whole, bytes, std::move(rest)...); },
+      [*this, key, size = bytes.size(), compare,
+       done = std::move(done)](const absl::Status& status) mutable {
+        if (!status.ok()) return done(status);
+        home_->counters->Add(Counter::kTierUploadedBytes, static_cast<int64_t>(size));
+        Get(key, ObjectRange{0, size},
+            [compare, then = std::move(done)](const auto& stored) mutable {
+              compare(stored, std::move(then));
+            });
+      });
+}
+
+void Bucket::Store(const std::string& key, Buffer bytes, Done done) const {
+  CheckMarker([*this, key, bytes, done = std::move(done)](const absl::Status& status) mutable {
+    status.ok() ? PutAndCompare(key, bytes, std::move(done)) : done(status);
+  });
+}
+
+void Bucket::StoreMarker(uint64_t marker, Done done) const {
+  PutAndCompare(MarkerKey(marker),
+                Buffer::Copy("Catamaran recognizes its bucket by this object.\n"), std::move(done));
+}
+
+void Bucket::CheckMarker(Done done) const {
+  const std::string key = MarkerKey(home_->metadata->image()->bucket()->marker);
+  Get(key, std::nullopt, [home = home_, key, done = std::move(done)](const auto& marker) mutable {
+    if (!absl::IsNotFound(marker.status())) return done(marker.status());
+    done(StoreError(
+        {.problem = Cat("The bucket of broker ", home->self.value(),
+                        " lacks this cluster's object ", key, "."),
+         .advice =
+             "Check its 'tier.url', and that a folder is mounted. If the bucket is the right one, "
+             "find out what deletes its objects, and run 'catamaran tier enable' again."}));
+  });
+}
+
+absl::Status Bucket::LossError(const TopicPartitionId& partition, const Row& row,
+                               bool is_missing) const {
+  return MakeError(Reason::kCorruptLog,
+                   Cat("The offsets ", row.base.value(), " to ", row.end.value() - 1,
+                       " can't be read: the object ", FolderOf(partition), row.object.ToString(),
+                       is_missing ? " is missing from the bucket" : " in the bucket is damaged",
+                       ". 'catamaran cluster health' says what to do."),
+                   {{"lost_from", Cat(row.base.value())},
+                    {"lost_to", Cat(row.end.value())},
+                    {"records_from", Cat(row.is_leaf() ? 0 : row.object.base.value())}});
+}
+
+void Bucket::Load(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done,
+                  bool is_repeated) const {
+  Result<PieceRef> judge = [=, *this,
+                            done = std::move(done)](absl::StatusOr<PieceRef> piece) mutable {
+    if (piece.ok() ? *piece != nullptr : !IsGone(piece.status())) return done(std::move(piece));
+    if (is_repeated) return done(LossError(partition, row, absl::IsNotFound(piece.status())));
+    CheckMarker(
+        [*this, partition, row, then = std::move(done)](const absl::Status& status) mutable {
+          status.ok() ? Load(partition, row, std::move(then), /*is_repeated=*/true) : then(status);
+        });
+  };
+  Get(FolderOf(partition) + row.object.ToString(), ObjectRange{row.position, row.length},
+      [home = home_, row, judge = std::move(judge)](const absl::StatusOr<Buffer>& bytes) mutable {
+        if (!bytes.ok()) return judge(bytes.status());
+        home->Compute([row, bytes] { return DecodePiece(row, *bytes); }, std::move(judge));
+      });
+}
+
+}  // namespace catamaran::broker::tier

@@ -1,0 +1,53 @@
+// Catalogs are copies of the tiered topics' metadata in the bucket. The metadata has each one's
+// name before the bucket does, so another name reveals a copy of the cluster, or a rollback.
+#pragma once
+
+#include <set>
+
+#include "broker/tier/bucket.h"
+
+namespace catamaran::broker::tier {
+
+struct Catalogs {
+  metadata::BucketState state;  // after the listing
+  std::set<uint64_t> listed;
+  std::vector<uint64_t> foreign;
+};
+// Also checks the marker.
+void ListCatalogs(Home* home, Result<Catalogs> done);
+
+// Stores a new marker, which enables tiering.
+void MarkBucket(Home* home, Done done);
+// Takes the foreign catalogs as this cluster's. False: there was nothing to confirm.
+void ConfirmCatalogs(Home* home, Result<bool> done);
+
+// While this broker is the controller: looks for foreign catalogs, stores one after each change,
+// and deletes the oldest.
+class CatalogKeeper : public Steps<CatalogKeeper> {
+ public:
+  explicit CatalogKeeper(Home* home) : home_(home) {}
+
+  void OnTick();
+  void Fail(const absl::Status& error);
+  const absl::Status& error() const { return error_; }  // of the bucket, in the last round
+
+ private:
+  void OnListed(Catalogs catalogs);
+  void OnEncoded(std::string content);
+  void OnNamed();
+  void OnStored();
+  void DeleteOldest();
+
+  Home* const home_;
+  MonotonicTime again_;  // kNever during a round
+  absl::Status error_;
+  Catalogs catalogs_;
+  std::vector<uint64_t> oldest_;  // to delete
+  // The last one that this broker has made.
+  uint64_t name_ = 0;
+  uint32_t content_crc_ = 0;
+  MonotonicTime made_at_;
+  Buffer unstored_;
+};
+
+}  // namespace catamaran::broker::tier

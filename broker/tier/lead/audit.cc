@@ -1,0 +1,97 @@
+// The scrub and the sweep. No other code deletes an object with records.
+#include "base/join.h"
+#include "broker/tier/catalog.h"
+#include "broker/tier/lead/jobs.h"
+
+namespace catamaran::broker::tier {
+namespace {
+
+constexpr size_t kDeletedAtATime = 16;
+
+class Auditor : public Steps<Auditor> {
+ public:
+  Auditor(Home* home, const LedLog& log, const Sweep& sweep, Result<bool> done)
+      : home_(home), log_(log), sweep_(sweep), done_(std::move(done)) {}
+
+  void Start() { bucket_.ListObjects(log_.partition, Step(&Auditor::OnListed)); }
+  void Fail(const absl::Status& error) { done_(error); }
+
+ private:
+  void OnListed(StoredObjects objects) {
+    objects_ = std::move(objects);
+    is_named_.resize(objects_.size());
+    cursor_->Next(std::bind_front(&Auditor::Compare, this), Step(&Auditor::OnCompared));
+  }
+
+  // Takes a leaf that the listing lacks.
+  Visit Compare(const Row& row) {
+    const StoredObject* object = FindObject(objects_, row.object);
+    if (object != nullptr) is_named_[static_cast<size_t>(object - objects_.data())] = true;
+    if (!row.is_leaf()) return Visit::kEnter;
+    if (object == nullptr || object->size < uint64_t{row.position} + row.length)
+      return Visit::kTake;
+    if (home_->random.OneIn(++leaves_)) sample_ = row;
+    return Visit::kSkip;
+  }
+
+  void OnCompared(std::optional<Row> unlisted) {
+    if (unlisted.has_value()) return cursor_->Load(*unlisted, Step(&Auditor::OnUnlisted));
+    sample_.has_value() ? cursor_->Load(*sample_, Step(&Auditor::OnSample)) : OnScrubbed();
+  }
+
+  void OnUnlisted(PieceRef) {
+    Fail(StoreError({.problem = "The bucket's listing lacks an object that the bucket has.",
+                     .advice = "Tiering needs a store whose listings are consistent."}));
+  }
+
+  void OnSample(PieceRef piece) {
+    if (piece->rows.empty()) return OnScrubbed();
+    cursor_->Load(piece->rows[home_->random.Below(piece->rows.size())], Step(&Auditor::OnSample));
+  }
+
+  void OnScrubbed() {
+    for (size_t i = objects_.size(); i-- > 0;) {
+      if (!is_named_[i] && sweep_.Takes(objects_[i].name, log_))
+        doomed_.push_back(objects_[i].name);
+    }
+    objects_ = {};
+    if (doomed_.empty() && !sweep_.takes_all) return done_(true);
+    ListCatalogs(home_, Step(&Auditor::OnCatalogs));
+  }
+
+  void OnCatalogs(Catalogs catalogs) { catalogs.foreign.empty() ? DeleteMore() : done_(false); }
+
+  void DeleteMore() {
+    if (home_->metadata->image()->bucket()->is_contested) return done_(false);
+    if (doomed_.empty()) return done_(true);
+    const size_t count = std::min(doomed_.size(), kDeletedAtATime);
+    const auto join = Join<absl::Status>::Of(count, {}, Step(&Auditor::DeleteMore));
+    for (size_t i = 0; i < count; ++i, doomed_.pop_back()) {
+      bucket_.Delete(FolderOf(log_.partition) + doomed_.back().ToString(),
+                     [join](const absl::Status& status) {
+                       join->Add([&status](absl::Status& first) { first.Update(status); });
+                     });
+    }
+  }
+
+  Home* const home_;
+  const LedLog log_;
+  const Sweep sweep_;
+  const Bucket bucket_{home_};
+  const std::shared_ptr<Cursor> cursor_ =
+      std::make_shared<Cursor>(home_, nullptr, log_.partition, *log_.state);
+  Result<bool> done_;
+  StoredObjects objects_;
+  std::vector<bool> is_named_;  // by their index
+  uint64_t leaves_ = 0;
+  std::optional<Row> sample_;
+  std::vector<ObjectName> doomed_;  // the oldest last
+};
+
+}  // namespace
+
+void Audit(Home* home, const LedLog& log, const Sweep& sweep, Result<bool> done) {
+  std::make_shared<Auditor>(home, log, sweep, std::move(done))->Start();
+}
+
+}  // namespace catamaran::broker::tier

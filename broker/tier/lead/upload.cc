@@ -1,0 +1,197 @@
+// The jobs that move records: into the bucket, off the disks, and out of the manifest.
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/join.h"
+#include "broker/tier/lead/jobs.h"
+#include "storage/compaction/clean_history.h"
+
+namespace catamaran::broker::tier {
+namespace {
+
+constexpr size_t kChunksPerObjectMax = 1'024;
+constexpr int kVerifiedAtATime = 16;  // leaves
+constexpr size_t kChunksAtATime = 8;
+
+class Uploader : public Steps<Uploader> {
+ public:
+  Uploader(Home* home, const LedLog& log, size_t bytes_max,
+           std::optional<storage::DamagedRange> given_up, Result<Upload> done)
+      : home_(home),
+        log_(log),
+        bytes_max_(bytes_max),
+        given_up_(given_up),
+        done_(std::move(done)) {}
+
+  void Start() {
+    if (!dates_.is_dated(log_.now.wall)) dates_.appended = storage::kUndated;
+    if (log_.state->is_empty()) return ReadNext();
+    Bucket(home_).Load(log_.partition, DecodeRow(log_.state->manifest).value(),
+                       Step(&Uploader::OnHead));
+  }
+  void Fail(const absl::Status& error) { done_(error); }
+
+ private:
+  void OnHead(PieceRef head) {
+    rows_ = head->rows;
+    std::erase_if(rows_, [this](const Row& row) { return row.end <= log_.state->start; });
+    ReadNext();
+  }
+
+  void ReadNext() {
+    if (next_ >= limit_ || writer_.size() >= bytes_max_ || chunks_.size() == kChunksPerObjectMax)
+      return Finish();
+    home_->read_log(log_.partition,
+                    {.offset = next_,
+                     .bytes_max = std::min(home_->options.chunk_bytes, bytes_max_),
+                     .expected_epoch = log_.epoch,
+                     .reply = home_->Then(std::bind_front(&Uploader::OnRead, shared_from_this()))});
+  }
+
+  void OnRead(const absl::Status& status, ReadOutcome outcome) {
+    if (status.ok()) {
+      return home_->Compute(
+          [this, self = shared_from_this(), read = std::move(outcome.data)] {
+            return writer_.AddChunk(next_, read, limit_, dates_);
+          },
+          Step(&Uploader::OnChunk));
+    }
+    const bool is_given_up = ReasonOf(status) == Reason::kCorruptLog && given_up_ &&
+                             next_ >= given_up_->from && next_ < given_up_->to;
+    if (!is_given_up) return chunks_.empty() ? Fail(status) : Finish();
+    const Offset end = std::min(given_up_->to, limit_);
+    OnChunk(writer_.AddGap(next_, end, EpochBefore(log_, end), dates_));
+  }
+
+  void OnChunk(std::optional<Row> chunk) {
+    if (!chunk.has_value()) return Finish();
+    chunks_.push_back(*chunk);
+    next_ = chunk->end;
+    ReadNext();
+  }
+
+  void Finish() {
+    if (chunks_.empty())
+      return Fail(MakeError(Reason::kOverloaded, "The log returned no records to upload."));
+    writer_.SetName({chunks_.front().base, next_, log_.epoch, home_->NewName()});
+    rows_.push_back(writer_.AddLeaf(chunks_));
+    StoreObject(home_, log_, std::move(writer_), rows_, rows_.back(), Step(&Uploader::OnStored));
+  }
+
+  void OnStored(Row head) {
+    done_(Upload{log_.state->manifest, rows_.back(), head, dates_.appended != storage::kUndated});
+  }
+
+  Home* const home_;
+  const LedLog log_;
+  const size_t bytes_max_;
+  const std::optional<storage::DamagedRange> given_up_;
+  const Offset limit_ = std::min(log_.stable, log_.pending.dated_end);
+  Result<Upload> done_;
+  storage::RecordDates dates_ = log_.pending.dates;
+  Offset next_ = log_.state->end();
+  ObjectWriter writer_{std::min(bytes_max_, static_cast<size_t>(log_.pending.bytes)) +
+                       2 * home_->options.chunk_bytes};
+  std::vector<Row> rows_;  // of the new head
+  std::vector<Row> chunks_;
+};
+
+class Verifier : public Steps<Verifier> {
+ public:
+  Verifier(Home* home, const LedLog& log, Offset wanted, Result<Offset> done)
+      : cursor_(std::make_shared<Cursor>(home, nullptr, log.partition, *log.state)),
+        wanted_(wanted),
+        verified_(log.state->released),
+        done_(std::move(done)) {}
+
+  void Next() {
+    if (verified_ >= wanted_ || left_-- == 0) return done_(std::min(verified_, wanted_));
+    const auto visit = [this](const Row& row) {
+      if (row.end <= verified_) return Visit::kSkip;
+      return row.is_leaf() ? Visit::kTake : Visit::kEnter;
+    };
+    cursor_->Next(visit, Step(&Verifier::OnRow));
+  }
+  void Fail(const absl::Status& error) { done_(error); }
+
+ private:
+  void OnRow(std::optional<Row> leaf) { cursor_->Load(leaf.value(), Step(&Verifier::OnLeaf)); }
+  void OnLeaf(PieceRef leaf) {
+    chunks_.assign(leaf->rows.rbegin(), leaf->rows.rend());
+    std::erase_if(chunks_,
+                  [this](const Row& row) { return row.end <= verified_ || row.base >= wanted_; });
+    LoadChunks();
+  }
+  void LoadChunks() {
+    if (chunks_.empty()) {
+      verified_ = cursor_->row().end;
+      return Next();
+    }
+    const size_t count = std::min(chunks_.size(), kChunksAtATime);
+    const auto join = Join<absl::Status>::Of(count, {}, Step(&Verifier::LoadChunks));
+    for (size_t i = 0; i < count; ++i, chunks_.pop_back()) {
+      cursor_->Load(chunks_.back(), [join](const absl::StatusOr<PieceRef>& chunk) {
+        join->Add([&chunk](absl::Status& first) { first.Update(chunk.status()); });
+      });
+    }
+  }
+
+  const std::shared_ptr<Cursor> cursor_;
+  const Offset wanted_;
+  Offset verified_;
+  std::vector<Row> chunks_;  // of the current leaf, the next one last
+  int left_ = kVerifiedAtATime;
+  Result<Offset> done_;
+};
+
+}  // namespace
+
+void UploadObject(Home* home, const LedLog& log, int64_t bytes_max,
+                  std::optional<storage::DamagedRange> given_up, Result<Upload> done) {
+  std::make_shared<Uploader>(home, log, static_cast<size_t>(bytes_max), given_up, std::move(done))
+      ->Start();
+}
+
+void StoreObject(Home* home, const LedLog& log, ObjectWriter writer, std::vector<Row> rows,
+                 std::optional<Row> leaf, Result<Row> done) {
+  const metadata::TopicRef topic = home->metadata->image()->FindTopic(log.partition.topic);
+  if (topic == nullptr) return done(MakeError(Reason::kUnknownTopic, "The topic was deleted."));
+  auto finish = [trailer = Trailer{log.partition, topic->name, {}, leaf},
+                 writer = std::move(writer), rows = std::move(rows),
+                 page_rows = home->options.page_rows]() mutable {
+    trailer.head = writer.AddHead(rows, page_rows);
+    return std::pair(trailer.head, writer.Finish(trailer));
+  };
+  home->Compute(std::move(finish), [home, folder = FolderOf(log.partition), done = std::move(done)](
+                                       const std::pair<Row, Buffer>& object) mutable {
+    Bucket(home).Store(
+        folder + object.first.object.ToString(), object.second,
+        [head = object.first, then = std::move(done)](const absl::Status& status) mutable {
+          status.ok() ? then(head) : then(status);
+        });
+  });
+}
+
+void VerifyObjects(Home* home, const LedLog& log, Offset wanted, Result<Offset> done) {
+  std::make_shared<Verifier>(home, log, wanted, std::move(done))->Next();
+}
+
+void FindKept(Home* home, const LedLog& log, Result<Kept> done) {
+  const auto cursor = std::make_shared<Cursor>(home, nullptr, log.partition, *log.state);
+  const auto kept = std::make_shared<Kept>(Kept{log.state->start});
+  const auto visit = [log, kept, at = cursor.get()](const Row& row) {
+    if (!row.is_leaf()) return Visit::kEnter;
+    const Expiry expiry = ExpiryOf(row, at->bytes_left() - row.bytes, log);
+    if (expiry == Expiry::kExpired) {
+      *kept = {row.end};
+    } else if (!kept->first.has_value()) {
+      *kept = {kept->start, at->bytes_left(), row};
+    }
+    return expiry == Expiry::kKept ? Visit::kEnd : Visit::kSkip;
+  };
+  cursor->Next(visit, [kept, done = std::move(done)](const auto& end) mutable {
+    end.ok() ? done(*kept) : done(end.status());
+  });
+}
+
+}  // namespace catamaran::broker::tier

@@ -1,0 +1,242 @@
+#include "broker/tier/read/cold_reader.h"
+
+#include <algorithm>
+
+#include "base/error.h"
+#include "base/text.h"
+#include "broker/tier/read/lookups.h"
+
+namespace catamaran::broker::tier {
+namespace {
+
+constexpr int kChunksAheadMax = 32;
+constexpr Duration kTimeWaitMax = std::chrono::seconds(1);
+
+absl::Status RetryError(std::string_view why) {
+  return MakeError(Reason::kOverloaded,
+                   Cat("These records are in the bucket, and can't be read at the moment. ", why),
+                   {{"retry_delay_ms", "500"}});
+}
+
+absl::Status LateError() {
+  return RetryError("Their download continues. Retry after a short pause.");
+}
+
+// See ReadCommand::wants_only_time.
+storage::ReadResult StandIn(Offset offset, TimestampMs time) {
+  BatchBuilder builder({});
+  builder.Add(time, std::nullopt, std::nullopt);
+  std::string batch = builder.Build().value();
+  PatchBaseOffset(batch.data(), offset);
+  return {{Buffer::Copy(batch)}, batch.size(), /*from_disk=*/true, offset + 1};
+}
+
+}  // namespace
+
+// Loads the chunk with an offset, and checks the reader's last epoch as Readers::CheckLastRead
+// does.
+class ColdReader::Search : public Steps<Search> {
+ public:
+  Search(ColdReader* reader, Wish wish, metadata::TierRef state)
+      : reader_(*reader), wish_(wish), state_(std::move(state)) {}
+
+  void Start() {
+    const auto visit = [this](const Row& row) {
+      if (row.end > wish_.offset) return Visit::kEnter;
+      epoch_before_ = row.last_epoch;
+      return Visit::kSkip;
+    };
+    NewCursor()->Next(visit, Step(&Search::OnRow));
+  }
+  void Fail(const absl::Status& error) {
+    reader_.OnSearched(wish_, reader_.ForClient(wish_.partition, wish_.offset, error));
+  }
+
+ private:
+  std::shared_ptr<Cursor> NewCursor() const {
+    return std::make_shared<Cursor>(reader_.home_, reader_.cache_, wish_.partition, *state_);
+  }
+
+  void OnRow(std::optional<Row> row) {
+    chunk_.row = row.value();
+    // At the end, there might be only markers and aborted records.
+    if (wish_.wants_only_time && row->end < state_->end()) return reader_.OnSearched(wish_, chunk_);
+    reader_.cache_->Load(wish_.partition, *row, Step(&Search::OnChunk));
+  }
+
+  void OnChunk(PieceRef piece) {
+    chunk_.piece = piece;
+    if (wish_.offset > chunk_.row.base) {
+      const size_t before = piece->IndexOf(wish_.offset - 1);
+      const bool is_gap = piece->BytesOf(before).size() == kBatchHeaderBytes;
+      epoch_before_ = is_gap ? wish_.last_read_epoch : piece->batches[before].epoch;
+    }
+    const LeaderEpoch theirs = wish_.last_read_epoch;
+    // After a gap, only the next batch has a true epoch.
+    if (theirs.value() < 0 || wish_.offset == state_->start || theirs == epoch_before_ ||
+        theirs == piece->batches[piece->IndexOf(wish_.offset)].epoch) {
+      return reader_.OnSearched(wish_, chunk_);
+    }
+    const LeaderEpoch common = std::min(theirs, LeaderEpoch(epoch_before_.value() - 1));
+    FindEpochEnd(NewCursor(), common, state_->start, wish_.offset, Step(&Search::OnParting));
+  }
+
+  void OnParting(Found parting) {
+    if (!parting || parting->offset >= wish_.offset) return reader_.OnSearched(wish_, chunk_);
+    reader_.OnSearched(wish_,
+                       DivergedError({parting->leader_epoch, parting->offset}, wish_.offset));
+  }
+
+  ColdReader& reader_;
+  const Wish wish_;
+  const metadata::TierRef state_;
+  Chunk chunk_;
+  LeaderEpoch epoch_before_ = kNoLeaderEpoch;  // of the record before the offset
+};
+
+absl::Status ColdReader::Admit() const {
+  if (!*home_->running)
+    return MakeError(Reason::kShuttingDown,
+                     "This broker is shutting down. Retry after a short pause.");
+  if (std::max({reads_.size(), searches_.size(), running_lookups_}) < kColdRequestsMax)
+    return absl::OkStatus();
+  return RetryError(Cat("Too many reads wait for it (limit ", kColdRequestsMax, ")."));
+}
+
+// No failure of the bucket lets a consumer skip (B5).
+absl::Status ColdReader::ForClient(const TopicPartitionId& partition, Offset offset,
+                                   const absl::Status& error) const {
+  on_error_(partition, error);
+  return IsRecordLost(error, offset) ? error : RetryError(FromAbsl(error.message()));
+}
+
+// ---- reads ----
+
+void ColdReader::Read(TopicPartitionId partition, ColdRead read, TierSink::ReadDone done) {
+  if (absl::Status refusal = Admit(); !refusal.ok()) return done(std::move(read), refusal);
+  const ReadCommand& command = read.command;
+  const ReadId id{command.token, ++last_id_};
+  const Wish wish{partition, command.offset, command.last_read_epoch, command.wants_only_time};
+  const bool can_wait = command.deadline != MonotonicTime();
+  const MonotonicTime until =
+      std::min(can_wait ? command.deadline : kNever,
+               home_->Now() + (wish.wants_only_time ? kTimeWaitMax : kColdWaitMax));
+  const metadata::TierRef state = read.state;
+  reads_.emplace(id, WaitingRead{wish, std::move(read), std::move(done), can_wait});
+  const auto [search, is_new] = searches_.try_emplace(wish);
+  search->second.insert(id);
+  if (is_new) std::make_shared<Search>(this, wish, state)->Start();
+  if (const auto it = reads_.find(id); it != reads_.end()) {
+    it->second.timer =
+        home_->executor->PostAt(until, home_->Then([this, id] { GiveUp(id, /*is_late=*/true); }));
+  }
+}
+
+void ColdReader::OnSearched(const Wish& wish, const absl::StatusOr<Chunk>& chunk) {
+  const auto search = searches_.extract(wish);
+  for (const ReadId& id : search.mapped()) {
+    WaitingRead& waiting = reads_.at(id);
+    if (wish.wants_only_time && (!chunk.ok() || chunk->piece == nullptr)) {
+      Finish(id, StandIn(wish.offset, chunk.ok() ? chunk->row.max_timestamp : kNoTimestamp));
+    } else if (chunk.ok()) {
+      Finish(id, Take(waiting, *chunk));
+    } else if (waiting.can_wait && IsRetriable(ReasonOf(chunk.status()))) {
+      waiting.error = chunk.status();
+    } else {
+      Finish(id, chunk.status());
+    }
+  }
+}
+
+storage::ReadResult ColdReader::Take(const WaitingRead& waiting, const Chunk& chunk) {
+  const ReadCommand& command = waiting.read.command;
+  auto allowed = static_cast<int64_t>(command.bytes_max);
+  if (command.budget != nullptr && (allowed = command.budget->Take(allowed)) == 0) return {};
+  storage::ReadResult result = chunk.piece->Read(command.offset, static_cast<size_t>(allowed),
+                                                 waiting.read.limit, command.read_committed);
+  if (command.budget != nullptr)
+    command.budget->GiveBack(allowed - static_cast<int64_t>(result.bytes));
+  if (result.next_offset == chunk.row.end || command.bytes_max <= 1) cache_->MarkRead(chunk.row);
+  if (result.next_offset == chunk.row.end)
+    ReadAhead(waiting.wish.partition, *waiting.read.state, chunk.row);
+  return result;
+}
+
+// A look at a few records costs one chunk. A reader that goes on gets twice as many each time.
+void ColdReader::ReadAhead(const TopicPartitionId& partition, const metadata::TierState& state,
+                           const Row& read) {
+  const auto run = runs_.extract({partition, read.base});
+  int left = run.empty() ? 0 : run.mapped();
+  if (runs_.size() >= kColdRequestsMax) runs_.clear();
+  runs_[{partition, read.end}] = std::clamp(2 * left, 2, kChunksAheadMax);
+  const auto visit = [this, partition, left, from = read.end,
+                      to = state.released](const Row& row) mutable {
+    if (row.end <= from) return Visit::kSkip;
+    if (left == 0 || row.base >= to) return Visit::kEnd;
+    if (!row.is_chunk()) return Visit::kEnter;
+    --left;
+    return cache_->LoadAhead(partition, row) ? Visit::kSkip : Visit::kEnd;
+  };
+  std::make_shared<Cursor>(home_, cache_, partition, state)->Next(visit, [](const auto&) {});
+}
+
+void ColdReader::GiveUp(ReadId id, bool is_late) {
+  const auto it = reads_.find(id);
+  if (it == reads_.end()) return;
+  const WaitingRead& waiting = it->second;
+  if (waiting.wish.wants_only_time) return Finish(id, StandIn(waiting.wish.offset, kNoTimestamp));
+  if (!waiting.error.ok()) return Finish(id, waiting.error);
+  if (is_late && !waiting.can_wait) return Finish(id, LateError());
+  Finish(id, storage::ReadResult());
+}
+
+void ColdReader::Cancel(uint64_t token) {
+  for (auto it = reads_.lower_bound({token, 0}); it != reads_.end() && it->first.first == token;) {
+    GiveUp(it++->first, /*is_late=*/false);
+  }
+}
+
+void ColdReader::Finish(ReadId id, absl::StatusOr<storage::ReadResult> result) {
+  WaitingRead waiting = std::move(reads_.extract(id).mapped());
+  if (waiting.timer != kNoTimer) home_->executor->Cancel(waiting.timer);
+  if (const auto search = searches_.find(waiting.wish); search != searches_.end())
+    search->second.erase(id);
+  waiting.done(std::move(waiting.read), std::move(result));
+}
+
+// ---- look-ups ----
+
+void ColdReader::Lookup(TopicPartitionId partition, ColdLookup lookup, TierSink::LookupDone done) {
+  if (absl::Status refusal = Admit(); !refusal.ok()) return done(std::move(lookup), refusal);
+  const uint64_t id = ++last_id_;
+  const TimerId timer = home_->executor->PostAt(
+      home_->Now() + kColdWaitMax, home_->Then([this, id] { FinishLookup(id, LateError()); }));
+  const ColdLookup& asked =
+      lookups_.emplace(id, WaitingLookup{std::move(lookup), std::move(done), timer})
+          .first->second.lookup;
+  const auto cursor = std::make_shared<Cursor>(home_, cache_, partition, *asked.state);
+  ++running_lookups_;
+  const auto found = [this, id, partition](const LookupResult& result) {
+    --running_lookups_;
+    FinishLookup(id, result.ok() ? result : ForClient(partition, Offset(0), result.status()));
+  };
+  if (const std::optional<TimestampMs> time = asked.command.at_or_after) {
+    FindTime(home_, cursor, *time, asked.state->start, asked.limit, found);
+  } else {
+    FindEpochEnd(cursor, asked.command.end_of, asked.state->start, asked.limit, found);
+  }
+}
+
+void ColdReader::FinishLookup(uint64_t id, LookupResult result) {
+  auto waiting = lookups_.extract(id);
+  if (waiting.empty()) return;
+  home_->executor->Cancel(waiting.mapped().timer);
+  waiting.mapped().done(std::move(waiting.mapped().lookup), std::move(result));
+}
+
+void ColdReader::Stop() {
+  while (!reads_.empty()) Finish(reads_.begin()->first, Admit());
+  while (!lookups_.empty()) FinishLookup(lookups_.begin()->first, Admit());
+}
+
+}  // namespace catamaran::broker::tier

@@ -1,0 +1,82 @@
+// Serves the replicas' reads and look-ups from the bucket.
+#pragma once
+
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "broker/replica/core/tier_messages.h"
+#include "broker/tier/cursor.h"
+
+namespace catamaran::broker::tier {
+
+// Then a read gets no bytes. One without a deadline, and a look-up, get an error that says to
+// retry.
+inline constexpr Duration kColdWaitMax = std::chrono::seconds(4);
+inline constexpr size_t kColdRequestsMax = 20'000;
+
+class ColdReader {
+ public:
+  using OnError = std::function<void(const TopicPartitionId&, const absl::Status&)>;
+  ColdReader(Home* home, PieceCache* cache, OnError on_error)
+      : home_(home), cache_(cache), on_error_(std::move(on_error)) {}
+
+  // What is in memory is answered at once, so that no cancel can overtake it.
+  void Read(TopicPartitionId partition, ColdRead read, TierSink::ReadDone done);
+  void Cancel(uint64_t token);
+  void Lookup(TopicPartitionId partition, ColdLookup lookup, TierSink::LookupDone done);
+  void Stop();  // after Home::running is false
+
+ private:
+  // Reads that ask the same share a search, which a consumer's next fetch finds under way.
+  struct Wish {
+    TopicPartitionId partition;
+    Offset offset;
+    LeaderEpoch last_read_epoch;
+    bool wants_only_time;
+    auto operator<=>(const Wish&) const = default;
+  };
+  struct Chunk {
+    Row row;
+    PieceRef piece;
+  };
+  class Search;
+  using ReadId = std::pair<uint64_t, uint64_t>;  // its token first
+  struct WaitingRead {
+    Wish wish;
+    ColdRead read;
+    TierSink::ReadDone done;
+    bool can_wait = false;
+    TimerId timer = kNoTimer;
+    absl::Status error = {};  // held back, so that the reader doesn't ask again without a pause
+  };
+  struct WaitingLookup {
+    ColdLookup lookup;
+    TierSink::LookupDone done;
+    TimerId timer;
+  };
+
+  absl::Status Admit() const;
+  absl::Status ForClient(const TopicPartitionId& partition, Offset offset,
+                         const absl::Status& error) const;
+  void OnSearched(const Wish& wish, const absl::StatusOr<Chunk>& chunk);
+  storage::ReadResult Take(const WaitingRead& waiting, const Chunk& chunk);
+  void ReadAhead(const TopicPartitionId& partition, const metadata::TierState& state,
+                 const Row& read);
+  void GiveUp(ReadId id, bool is_late);
+  void Finish(ReadId id, absl::StatusOr<storage::ReadResult> result);
+  void FinishLookup(uint64_t id, LookupResult result);
+
+  Home* const home_;
+  PieceCache* const cache_;
+  const OnError on_error_;
+  uint64_t last_id_ = 0;
+  std::map<ReadId, WaitingRead> reads_;
+  std::map<Wish, std::set<ReadId>> searches_;
+  std::map<uint64_t, WaitingLookup> lookups_;
+  size_t running_lookups_ = 0;  // also those that were answered without their result
+  // Where readers have finished a chunk, and how many to load ahead when they finish the next.
+  std::map<std::pair<TopicPartitionId, Offset>, int> runs_;
+};
+
+}  // namespace catamaran::broker::tier

@@ -1,0 +1,185 @@
+#include "broker/tier/tier.h"
+
+#include <map>
+
+#include "base/error.h"
+#include "base/mutex.h"
+#include "base/periodic.h"
+#include "broker/tier/catalog.h"
+#include "broker/tier/lead/led_tier.h"
+#include "broker/tier/read/cold_reader.h"
+
+namespace catamaran::broker {
+namespace tier {
+namespace {
+
+constexpr Duration kTick = std::chrono::seconds(1);
+// A leader without a state reports only while its topic asks for one.
+constexpr Duration kFirstCommitWait = std::chrono::seconds(10);
+
+class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl> {
+ public:
+  TierImpl(TierSeams seams, TierOptions options, Random random)
+      : home_{std::move(seams), options, random} {}
+
+  void Start() override {
+    if (home_.store != nullptr) Post([this] { KeepTicking(); });
+  }
+  void Stop() override {
+    Post([this] {
+      *home_.running = false;
+      reader_.Stop();
+      for (auto& [id, end] : std::exchange(served_, {})) {
+        end(MakeError(Reason::kOutcomeUnknown,
+                      "The broker stopped during the request. Repeat it."));
+      }
+      for (const auto& [id, led] : std::exchange(led_, {})) led->Close();
+    });
+  }
+
+  void Complete(TierConfig* config) const override {
+    config->object_bytes = home_.options.object_bytes;
+    config->upload_after = home_.options.upload_after;
+  }
+  void Report(LedLog log) override {
+    if (!log.state && !home_.metadata->image()->bucket()) return;
+    Post([this, log = std::move(log)]() mutable { OnReport(std::move(log)); });
+  }
+  void Read(TopicPartitionId partition, ColdRead read, ReadDone done) override {
+    Post([this, partition, read = std::move(read), done = std::move(done)]() mutable {
+      reader_.Read(partition, std::move(read), std::move(done));
+    });
+  }
+  void CancelReads(uint64_t token) override {
+    Post([this, token] { reader_.Cancel(token); });
+  }
+  void Lookup(TopicPartitionId partition, ColdLookup lookup, LookupDone done) override {
+    Post([this, partition, lookup = std::move(lookup), done = std::move(done)]() mutable {
+      reader_.Lookup(partition, std::move(lookup), std::move(done));
+    });
+  }
+
+  void Enable(Done done) override { Serve(std::move(done), std::bind_front(MarkBucket, &home_)); }
+  void Confirm(Result<bool> done) override {
+    Serve(std::move(done), std::bind_front(ConfirmCatalogs, &home_));
+  }
+  void Repair(TopicPartitionId partition, bool accepts_loss, Result<TierRepair> done) override {
+    Serve(std::move(done), [this, partition, accepts_loss](Result<TierRepair> then) {
+      const auto it = led_.find(partition);
+      if (it != led_.end() && it->second->log().state)
+        return it->second->AskForRepair(accepts_loss, std::move(then));
+      then(
+          MakeError(Reason::kLeaderUnknown,
+                    "The partition's leader isn't ready for a repair. Retry after a short pause."));
+    });
+  }
+  std::shared_ptr<const TierStatus> status() const override {
+    MutexLock lock(&mu_);
+    return status_;
+  }
+
+ private:
+  void Post(Task task) {
+    home_.executor->Post([self = shared_from_this(), task = std::move(task)]() mutable { task(); });
+  }
+  template <class Reply, class Begin>
+  void Serve(Reply done, Begin begin) {
+    Post([this, begin, done = std::move(done)]() mutable {
+      if (!*home_.running)
+        return done(MakeError(Reason::kShuttingDown,
+                              "This broker is shutting down. Retry at another one."));
+      const auto reply = std::make_shared<Reply>(std::move(done));
+      served_[++last_served_] = [reply](const absl::Status& error) { (*reply)(error); };
+      begin(Reply([this, reply, id = last_served_](auto result) {
+        if (served_.erase(id) > 0) (*reply)(std::move(result));
+      }));
+    });
+  }
+
+  void OnReport(LedLog log) {
+    if (!*home_.running) return;
+    KeepTicking();
+    std::shared_ptr<LedTier>& led = led_[log.partition];
+    if (led != nullptr && (led->log().epoch != log.epoch || (led->log().state && !log.state)))
+      std::exchange(led, nullptr)->Close();
+    if (led == nullptr) led = std::make_shared<LedTier>(&home_, &gates_, log);
+    led->OnReport(std::move(log));
+  }
+
+  void OnReadFailed(const TopicPartitionId& partition, const absl::Status& error) {
+    if (const auto it = led_.find(partition); it != led_.end()) it->second->OnReadFailed(error);
+  }
+
+  void KeepTicking() {
+    if (std::exchange(is_ticking_, true)) return;
+    home_.executor->PostAt(NextPeriod(home_.Now(), kTick), home_.Then([this] { OnTick(); }));
+  }
+
+  void OnTick() {
+    is_ticking_ = false;
+    KeepTicking();
+    cache_.OnTick();
+    catalogs_->OnTick();
+    const metadata::ImageRef image = home_.metadata->image();
+    auto status = std::make_shared<TierStatus>();
+    std::erase_if(led_, [&](const auto& entry) {
+      LedTier& led = *entry.second;
+      const metadata::PartitionState* now = image->FindPartition(entry.first);
+      const bool is_over =
+          now == nullptr || now->leader_epoch != led.log().epoch ||
+          (!now->tier && (led.log().state || home_.Now() > led.log().now.mono + kFirstCommitWait));
+      is_over ? led.Close() : led.Advance();
+      if (!is_over && led.log().state) status->led.push_back(led.status());
+      return is_over;
+    });
+    if (!catalogs_->error().ok()) status->catalog_stall = Explain(catalogs_->error());
+    SetGauges(*status, image->bucket() && image->bucket()->is_contested);
+    MutexLock lock(&mu_);
+    status_ = std::move(status);
+  }
+
+  void SetGauges(const TierStatus& status, bool is_contested) const {
+    using enum Gauge;
+    std::array<int64_t, kGaugeCount> levels = {};
+    const auto of = [&levels](Gauge gauge) -> int64_t& {
+      return levels[static_cast<size_t>(gauge)];
+    };
+    of(kTierContested) = is_contested;
+    for (const LedTierStatus& led : status.led) {
+      of(kTierBytes) += led.state->bytes;
+      of(kTierPendingBytes) += led.pending_bytes;
+      of(kTierLag) = std::max(of(kTierLag), led.lag / std::chrono::seconds(1));
+      of(kTierStalled) += !led.stall.empty();
+      of(kTierDamaged) += led.state->is_damaged();
+    }
+    if (!status.catalog_stall.empty() && of(kTierStalled) == 0)
+      of(kTierStalled) = std::ssize(status.led);
+    for (Gauge gauge :
+         {kTierContested, kTierBytes, kTierPendingBytes, kTierLag, kTierStalled, kTierDamaged}) {
+      home_.counters->Change(gauge, of(gauge) - home_.counters->Get(gauge));
+    }
+  }
+
+  // Owned by the executor.
+  Home home_;
+  PieceCache cache_{&home_};
+  ColdReader reader_{&home_, &cache_, std::bind_front(&TierImpl::OnReadFailed, this)};
+  Gates gates_{&home_};
+  const std::shared_ptr<CatalogKeeper> catalogs_ = std::make_shared<CatalogKeeper>(&home_);
+  std::map<TopicPartitionId, std::shared_ptr<LedTier>> led_;
+  std::map<uint64_t, Done> served_;  // requests that a stop must answer
+  uint64_t last_served_ = 0;
+  bool is_ticking_ = false;
+
+  mutable Mutex mu_;
+  std::shared_ptr<const TierStatus> status_ ABSL_GUARDED_BY(mu_) = std::make_shared<TierStatus>();
+};
+
+}  // namespace
+}  // namespace tier
+
+std::shared_ptr<Tier> Tier::Create(TierSeams seams, TierOptions options, Random random) {
+  return std::make_shared<tier::TierImpl>(std::move(seams), options, random);
+}
+
+}  // namespace catamaran::broker

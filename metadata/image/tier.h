@@ -1,0 +1,76 @@
+// What the metadata knows of the bucket, and the commands that change it (broker/tier/README.md).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/log_mark.h"
+#include "metadata/image/shared_value.h"
+
+namespace catamaran::metadata {
+
+// A partition's records in the bucket. While it exists, only its changes delete records.
+// Invariant: start <= released <= end(). `start` and `released` never fall.
+struct TierState {
+  Offset end() const { return uploaded.end; }
+  bool is_empty() const { return start == end(); }
+  bool is_damaged() const { return std::max(damaged_from, start) < damaged_to; }
+
+  int64_t revision = 0;  // rises with each change, for compare-and-set
+  // False until the leader knows how far replicas had deleted before. It uploads nothing till then.
+  bool has_begun = false;
+  Offset origin{0};      // the start when it began. Earlier objects belong to another history
+  Offset start{0};       // the partition's log start offset
+  Offset released{0};    // the disks can delete the records below it
+  LogMark uploaded;      // its epoch can be unknown
+  std::string manifest;  // where its head is (broker/tier/format.h). Invariant: empty if is_empty()
+  int64_t bytes = 0;     // of the batches. After a deletion, it can be too high for a moment
+  // A confirmed time after all uploads that had none. kNoTimestamp: there was none since.
+  TimestampMs dated_at{0};
+  // The last audit, and the bounds then. The next one deletes what was already useless then.
+  TimestampMs audited_at = kNoTimestamp;
+  Offset audited_start{0};
+  Offset audited_end{0};
+  // Offsets that the bucket has lost. There can be more of them.
+  Offset damaged_from{0};
+  Offset damaged_to{0};
+  bool operator==(const TierState&) const = default;
+};
+using TierRef = SharedValue<TierState>;
+
+inline constexpr size_t kTierManifestBytesMax = 256;
+inline constexpr size_t kCatalogsMax = 4'096;
+
+// The cluster's use of its bucket.
+struct BucketState {
+  int64_t revision = 0;            // as in TierState
+  uint64_t marker = 0;             // names an object that only the right bucket has
+  std::vector<uint64_t> catalogs;  // that this cluster might have stored, the oldest first
+  bool is_contested = false;       // the bucket had another catalog, and nobody has confirmed since
+  bool operator==(const BucketState&) const = default;
+};
+using BucketRef = SharedValue<BucketState>;
+
+// A leader replaces its partition's TierState. kUnknownPartition, kFencedEpoch, kVersionMismatch,
+// kInvalidArgument.
+struct UpdateTierCommand {
+  TopicPartitionId partition;
+  LeaderEpoch leader_epoch{0};
+  int64_t revision = 0;            // of the state that it replaces. 0: there is none
+  std::optional<TierState> state;  // nullopt removes an empty one
+};
+
+// The first one enables tiering. kUnsupportedVersion, kVersionMismatch, kInvalidArgument.
+struct UpdateBucketCommand {
+  BucketState state;  // with the revision of the one that it replaces
+};
+
+struct TierAnswer {
+  int64_t revision = 0;
+};
+
+}  // namespace catamaran::metadata

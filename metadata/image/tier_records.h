@@ -1,0 +1,26 @@
+// The states of tier.h as records.
+#pragma once
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "catamaran/internal/v1/metadata_records.pb.h"
+#include "metadata/image/image.h"
+
+namespace catamaran::metadata {
+
+void WriteTier(const TierState& state, internal::v1::TierStateRecord* record);
+TierState ReadTier(const internal::v1::TierStateRecord& record);
+void WriteBucket(const BucketState& state, internal::v1::BucketRecord* record);
+BucketState ReadBucket(const internal::v1::BucketRecord& record);
+
+// kUnsupportedVersion while older brokers might run.
+absl::Status CheckTiersLevel(const MetadataImage& image);
+// Whether the invariants hold that stand on TierState. Either can be null.
+bool CanFollow(const TierRef& before, const TierRef& after);
+
+// A MetadataSnapshotPart with the tiered topics, the cluster's settings and the schemas. It has no
+// users and no secret. Equal content gives equal bytes.
+std::string EncodeCatalog(const MetadataImage& image);
+
+}  // namespace catamaran::metadata

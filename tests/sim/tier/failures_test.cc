@@ -1,0 +1,200 @@
+// A bucket that refuses or loses objects, and metadata that has gone back.
+#include "tests/sim/stored_log.h"
+#include "tests/sim/tier/fixture.h"
+
+namespace catamaran::sim {
+namespace {
+
+class TierFailuresTest : public TieringFixture {
+ protected:
+  void ChangeObject(int64_t offset, size_t position) {
+    Buffer& object = bucket_.s3.objects.at(KeyWith(offset));
+    object = Buffer::FromString(std::string(object.view()).replace(position, 1, "!"));
+    is_checked_ = false;
+  }
+};
+
+TEST_F(TierFailuresTest, WhileTheBucketIsReadOnlyNoRecordLeavesTheDisks) {
+  Create({{"local.retention.bytes", "-2"}});
+  WriteAndWait(100);
+  refuses_ = [](const HttpCall& call) { return call.method == "PUT"; };
+  WriteAndWait(100);
+  Set({{"local.retention.bytes", "0"}});
+  Run(20s);
+  EXPECT_EQ(LocalStart(1), 0);
+  EXPECT_THAT(Findings(), HasSubstr("AccessDenied"));
+  EXPECT_GT(At(1).counters().Get(broker::Gauge::kTierLag), 30);
+  refuses_ = [](const HttpCall&) { return false; };
+  Run(20s);
+  EXPECT_EQ(LocalStart(1), 180);
+  EXPECT_EQ(Findings(), "");
+}
+
+TEST_F(TierFailuresTest, AnEmptyBucketInThePlaceOfOursIsNoLoss) {
+  Create();
+  WriteAndWait(100);
+  const auto serve = std::exchange(
+      bucket_.serve, [this](BrokerId, const HttpCall& call) { return bucket_.other.Serve(call); });
+  WriteAndWait(100);
+  EXPECT_EQ(ReadFrom(0), "OVERLOADED");
+  EXPECT_THAT(Findings(), HasSubstr("that a folder is mounted"));
+  EXPECT_THAT(Repair(true), HasSubstr("lacks this cluster's object"));
+  EXPECT_FALSE(Call(&broker::TierApi::EnableTiering, {}).ok());
+  EXPECT_THAT(bucket_.other.objects, testing::IsEmpty());
+  bucket_.serve = serve;
+  EXPECT_EQ(ReadFrom(0), "0-199");
+}
+
+TEST_F(TierFailuresTest, WhatTheDisksStillHaveIsUploadedAgain) {
+  Create({{"local.retention.bytes", "-2"}});
+  WriteAndWait(200);
+  checker_.Destroy(KeyWith(70));
+  checker_.Destroy(KeyWith(199));  // with the head
+  Set({{"local.retention.bytes", "0"}});
+  Run(30s);
+  EXPECT_EQ(LocalStart(1), 180);
+  PassDays(3);
+  EXPECT_EQ(checker_.Unsettled(true) + Findings(), "");
+  EXPECT_EQ(ReadFrom(0), "0-199");
+}
+
+TEST_F(TierFailuresTest, AChangedChunkIsReplacedAndNoLaterRepairTakesItBack) {
+  Create({{"local.retention.bytes", "-2"}});
+  WriteAndWait(40);
+  ChangeObject(20, 15'000);
+  Set({{"local.retention.ms", "1000"}});
+  Run(30s);
+  ASSERT_EQ(LocalStart(1), 40);
+  Set({{"local.retention.ms", "-2"}});
+  WriteAndWait(20);
+  bucket_.s3.objects.erase(Keys().back());  // with the head
+  EXPECT_EQ(Repair(false), "");
+  PassDays(3);
+  EXPECT_EQ(ReadFrom(0), "0-59");
+}
+
+TEST_F(TierFailuresTest, AStopAnswersAConfirmationThatWaits) {
+  bucket_.on_send = [](BrokerId, const HttpCall&) { return 20s; };
+  const auto confirmed = Await<bool>([this](auto done) {
+    At(1).broker_node()->context().tier->Confirm(done);
+    At(1).StopCleanly([] {});
+  });
+  EXPECT_EQ(ReasonOf(confirmed.status()), Reason::kOutcomeUnknown);
+}
+
+TEST_F(TierFailuresTest, TheScrubMissesAnObjectAndNothingIsDeletedUntilItIsBack) {
+  Create();
+  WriteAndWait(200);
+  DeleteBefore(40);
+  PassDays(1);
+  const auto lost = *bucket_.s3.objects.find(KeyWith(60));
+  checker_.Destroy(lost.first);
+  PassDays(2);
+  EXPECT_EQ(Keys().size(), 9u);
+  LeadAt(2);
+  WriteAndWait(100);
+  EXPECT_THAT(Findings(), HasSubstr("offsets 60 to 79 of t-0"));
+  EXPECT_EQ(LocalStart(2), 180);
+  EXPECT_EQ(ReadFrom(40), "40-59 CORRUPT_LOG");
+  bucket_.s3.objects.insert(lost);
+  Run(90s);
+  EXPECT_EQ(Findings(), "");
+  EXPECT_EQ(ReadFrom(40), "40-299");
+}
+
+TEST_F(TierFailuresTest, APersonGivesUpOnlyWhatIsLost) {
+  Create();
+  WriteAndWait(400);
+  ChangeObject(80, 5'000);
+  EXPECT_EQ(ReadFrom(60), "60-79 CORRUPT_LOG");
+  Run(5s);
+  checker_.Destroy(KeyWith(0));
+  checker_.Destroy(KeyWith(170));  // with the pages for all before it
+  EXPECT_EQ(Repair(false), "0-19 80-89 160-179");
+  EXPECT_EQ(Earliest(), 0);
+  EXPECT_EQ(Repair(true), "0-19 80-89 160-179");
+  WriteAndWait(100);
+  PassDays(3);
+  LeadAt(2);
+  EXPECT_EQ(ReadFrom(Earliest()), "20-79 90-159 180-499");
+  EXPECT_EQ(Findings() + Repair(false), "");
+}
+
+TEST_F(TierFailuresTest, UploadsWaitAtABatchThatNoReplicaHas) {
+  Create({{"local.retention.bytes", "-2"}}, {2});
+  WriteAndWait(20);
+  Set({{"remote.log.copy.disable", "true"}});
+  WriteAndWait(180);
+  At(2).StopCleanly([] {});
+  Run(10s);
+  for (const auto& [name, bytes] : StoredLog::Read(At(2).disk(), "t-0").files) {
+    if (!name.ends_with("000.log")) continue;
+    const auto file = At(2).disk().Open("t-0/" + name, OpenMode::kCreate).value();
+    ASSERT_TRUE(file->WriteAt(15'000, "!").ok() && file->WriteAt(45'000, "!").ok());
+  }
+  StartAll();
+  Set({{"remote.log.copy.disable", "false"}});
+  Run(20s);
+  EXPECT_EQ(State().end(), Offset(40));
+  EXPECT_EQ(ReadFrom(0), "0-39 CORRUPT_LOG") << "the bucket has the first damaged batch";
+  Run(5s);
+  checker_.Destroy(KeyWith(30));  // the disk still has these
+  is_checked_ = false;
+  EXPECT_EQ(Repair(true), "40-49");
+  Run(20s);
+  EXPECT_EQ(ReadFrom(0), "0-39 50-199");
+}
+
+TEST_F(TierFailuresTest, BesideACopyOfTheClusterNothingIsDeleted) {
+  Create();
+  WriteAndWait(200);
+  DeleteBefore(100);
+  PassDays(1);
+  // It appears during the audit, so the controller hasn't seen it.
+  bucket_.on_send = [this](BrokerId, const HttpCall& call) {
+    if (KeyOf(call).ends_with("/0/"))
+      bucket_.s3.objects[KeyOf(call).substr(0, 36) + "/catalog/0123456789abcdef"] =
+          Buffer::Copy("theirs");
+    return Duration(0);
+  };
+  PassDays(3);
+  bucket_.on_send = [](BrokerId, const HttpCall&) { return Duration(0); };
+  Set({{"retention.bytes", "150000"}});
+  WriteAndWait(100);
+  EXPECT_THAT(Findings(), HasSubstr("A copy of the cluster"));
+  EXPECT_EQ(Cat(Keys().size(), " ", Earliest(), " ", LocalStart(1)), "15 100 180");
+  EXPECT_TRUE(Call(&broker::TierApi::ConfirmBucket, {}).value().changed());
+  PassDays(3);
+  EXPECT_EQ(Cat(Keys().size(), " ", Earliest(), " ", LocalStart(1)), "8 140 240");
+  EXPECT_EQ(Findings(), "");
+}
+
+class TierRollbackTest : public TieringFixture {
+ protected:
+  TierRollbackTest() : TieringFixture(1) { is_checked_ = false; }
+};
+
+TEST_F(TierRollbackTest, ARepairAdoptsTheUploadsThatTheMetadataHasLost) {
+  Create({}, {1});
+  WriteAndWait(100);
+  const raft::SimStoreDisk older = At(1).metadata_disk();
+  WriteAndWait(200);
+  Kill(1);
+  At(1).metadata_disk() = older;
+  At(1).metadata_disk().Restart();
+  StartAll();
+  EXPECT_THAT(Findings(),
+              testing::AllOf(HasSubstr("rolled back"), HasSubstr("offsets 100 to 239")));
+  EXPECT_EQ(ReadFrom(0), "0-99 CORRUPT_LOG");
+  EXPECT_TRUE(Call(&broker::TierApi::ConfirmBucket, {}).value().changed());
+  PassDays(3);
+  EXPECT_EQ(Keys().size(), 15u);
+  EXPECT_EQ(Repair(false), "");
+  WriteAndWait(100);
+  PassDays(3);
+  EXPECT_EQ(ReadFrom(0), "0-399");
+  EXPECT_EQ(Findings(), "");
+}
+
+}  // namespace
+}  // namespace catamaran::sim
