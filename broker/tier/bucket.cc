@@ -19,6 +19,14 @@ bool IsGone(const absl::Status& error) {
   return absl::IsNotFound(error) || ReasonOf(error) == Reason::kCorruptLog;
 }
 
+// Ends at the first error.
+void InTurn(std::vector<std::function<void(Done)>> steps, Done done) {
+  if (steps.empty()) return done(absl::OkStatus());
+  steps.front()([steps, done = std::move(done)](const absl::Status& status) mutable {
+    status.ok() ? InTurn({steps.begin() + 1, steps.end()}, std::move(done)) : done(status);
+  });
+}
+
 absl::Status StatusOf(const absl::Status& status) { return status; }
 absl::Status StatusOf(const auto& result) { return result.status(); }
 
@@ -118,39 +126,44 @@ void Bucket::ListObjects(const TopicPartitionId& partition, Result<StoredObjects
        });
 }
 
-void Bucket::PutAndCompare(const std::string& key, Buffer bytes, Done done) const {
-  const absl::Status differs = StoreError(
-      {.problem = Cat("The bucket took the object ", key, ", but doesn't return the same bytes."),
-       .advice = "Check the store, and any proxy before it."});
-  const auto compare = [home = home_, bytes, differs](const absl::StatusOr<Buffer>& stored,
-                                                      Done then) {
-    if (!stored.ok()) return then(IsGone(stored.status()) ? differs : stored.status());
-    home->Compute([=] { return stored->view() == bytes.view() ? absl::OkStatus() : differs; },
-                  std::move(then));
-  };
+void Bucket::Put(const std::string& key, Buffer bytes, Done done) const {
   Request<absl::Status>(
       key, bytes.size(),
       [&](std::string whole, auto... rest) { home_->store->Put(whole, bytes, std::move(rest)...); },
-      [*this, key, size = bytes.size(), compare,
+      [home = home_, size = std::ssize(bytes),
        done = std::move(done)](const absl::Status& status) mutable {
-        if (!status.ok()) return done(status);
-        home_->counters->Add(Counter::kTierUploadedBytes, static_cast<int64_t>(size));
-        Get(key, ObjectRange{0, size},
-            [compare, then = std::move(done)](const auto& stored) mutable {
-              compare(stored, std::move(then));
-            });
+        if (status.ok()) home->counters->Add(Counter::kTierUploadedBytes, size);
+        done(status);
       });
 }
 
+void Bucket::Compare(const std::string& key, Buffer bytes, Done done) const {
+  const absl::Status differs = StoreError(
+      {.problem = Cat("The bucket took the object ", key, ", but doesn't return the same bytes."),
+       .advice = "Check the store, and any proxy before it."});
+  Get(key, ObjectRange{0, bytes.size()},
+      [home = home_, bytes, differs,
+       done = std::move(done)](const absl::StatusOr<Buffer>& stored) mutable {
+        if (!stored.ok()) return done(IsGone(stored.status()) ? differs : stored.status());
+        home->Compute([=] { return stored->view() == bytes.view() ? absl::OkStatus() : differs; },
+                      std::move(done));
+      });
+}
+
+// A folder can be unmounted and back within an upload. With the marker between them, the write and
+// the read can't both fall into that time.
 void Bucket::Store(const std::string& key, Buffer bytes, Done done) const {
-  CheckMarker([*this, key, bytes, done = std::move(done)](const absl::Status& status) mutable {
-    status.ok() ? PutAndCompare(key, bytes, std::move(done)) : done(status);
-  });
+  const auto check = std::bind_front(&Bucket::CheckMarker, *this);
+  InTurn({check, std::bind_front(&Bucket::Put, *this, key, bytes), check,
+          std::bind_front(&Bucket::Compare, *this, key, bytes)},
+         std::move(done));
 }
 
 void Bucket::StoreMarker(uint64_t marker, Done done) const {
-  PutAndCompare(MarkerKey(marker),
-                Buffer::Copy("Catamaran recognizes its bucket by this object.\n"), std::move(done));
+  const Buffer text = Buffer::Copy("Catamaran recognizes its bucket by this object.\n");
+  InTurn({std::bind_front(&Bucket::Put, *this, MarkerKey(marker), text),
+          std::bind_front(&Bucket::Compare, *this, MarkerKey(marker), text)},
+         std::move(done));
 }
 
 void Bucket::CheckMarker(Done done) const {
@@ -168,14 +181,16 @@ void Bucket::CheckMarker(Done done) const {
 
 absl::Status Bucket::LossError(const TopicPartitionId& partition, const Row& row,
                                bool is_missing) const {
-  return MakeError(Reason::kCorruptLog,
-                   Cat("The offsets ", row.base.value(), " to ", row.end.value() - 1,
-                       " can't be read: the object ", FolderOf(partition), row.object.ToString(),
-                       is_missing ? " is missing from the bucket" : " in the bucket is damaged",
-                       ". 'catamaran cluster health' says what to do."),
-                   {{"lost_from", Cat(row.base.value())},
-                    {"lost_to", Cat(row.end.value())},
-                    {"records_from", Cat(row.is_leaf() ? 0 : row.object.base.value())}});
+  return MakeError(
+      Reason::kCorruptLog,
+      Cat("The offsets ", row.base.value(), " to ", row.end.value() - 1,
+          " can't be read: the object ", home_->metadata->image()->cluster_id().uuid.ToString(),
+          "/", FolderOf(partition), row.object.ToString(),
+          is_missing ? " is missing from the bucket" : " in the bucket is damaged",
+          ". 'catamaran cluster health' says what to do."),
+      {{"lost_from", Cat(row.base.value())},
+       {"lost_to", Cat(row.end.value())},
+       {"records_from", Cat(row.is_leaf() ? 0 : row.object.base.value())}});
 }
 
 void Bucket::Load(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done,

@@ -54,7 +54,8 @@ class Bucket {
   template <class Answer, class Send>
   void Request(const std::string& key, size_t bytes, Send send,
                absl::AnyInvocable<void(Answer)> done) const;
-  void PutAndCompare(const std::string& key, Buffer bytes, Done done) const;
+  void Put(const std::string& key, Buffer bytes, Done done) const;
+  void Compare(const std::string& key, Buffer bytes, Done done) const;
   absl::Status LossError(const TopicPartitionId& partition, const Row& row, bool is_missing) const;
 
   Home* home_;

@@ -65,6 +65,7 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
   }
   void Repair(TopicPartitionId partition, bool accepts_loss, Result<TierRepair> done) override {
     Serve(std::move(done), [this, partition, accepts_loss](Result<TierRepair> then) {
+      cache_.ForgetErrors();
       const auto it = led_.find(partition);
       if (it != led_.end() && it->second->log().state)
         return it->second->AskForRepair(accepts_loss, std::move(then));

@@ -428,8 +428,11 @@ void Scrubber::NoteDamage() {
 
 // Finds out which offsets a reader can't get here, for the operator.
 void Scrubber::Survey(Offset at) {
-  const bool is_known =
-      unreadable_.has_value() && at >= unreadable_->from && unreadable_->to > log().log_start();
+  // The bucket has the records below its end, so later damage counts first.
+  const Offset uploaded = replica_.partition.tier ? replica_.partition.tier->end() : Offset(0);
+  const auto rank = [uploaded](Offset offset) { return std::pair(offset < uploaded, offset); };
+  const bool is_known = unreadable_.has_value() && rank(at) >= rank(unreadable_->from) &&
+                        unreadable_->to > log().log_start();
   if (is_known || !replica_.serving() || replica_.truncating() || !log().health().ok()) return;
   if (std::exchange(surveying_, true)) return;
   auto found = std::make_shared<std::optional<storage::DamagedRange>>();

@@ -139,13 +139,14 @@ class Rebuilder : public Steps<Rebuilder> {
     candidates_.pop_back();
     if (is_its_own &&
         (leaf->end <= log_.local_start || leaf->last_epoch == EpochBefore(log_, leaf->end))) {
-      // An earlier repair might have replaced it, or a part of it.
+      // It might be an upload that was never read back, or one that a repair has replaced.
       const auto is_rival = [&leaf](const StoredObject& other) {
         return other.name.base >= leaf->base && other.name.base < leaf->end;
       };
       const bool has_rival = std::any_of(candidates_.begin(), candidates_.end(), is_rival) ||
                              (listed_ < objects_.size() && is_rival(objects_[listed_]));
-      items_.push_front({*leaf, has_rival || ItemOf(*leaf).is_suspect});
+      const bool is_at_edge = next_ == state_.start || leaf->end > log_.local_start;
+      items_.push_front({*leaf, has_rival || is_at_edge || ItemOf(*leaf).is_suspect});
     }
     Advance();
   }

@@ -104,6 +104,7 @@ class Verifier : public Steps<Verifier> {
         verified_(log.state->released),
         done_(std::move(done)) {}
 
+  void Start(Home* home) { Bucket(home).CheckMarker(Step(&Verifier::Next)); }
   void Next() {
     if (verified_ >= wanted_ || left_-- == 0) return done_(std::min(verified_, wanted_));
     const auto visit = [this](const Row& row) {
@@ -173,7 +174,7 @@ void StoreObject(Home* home, const LedLog& log, ObjectWriter writer, std::vector
 }
 
 void VerifyObjects(Home* home, const LedLog& log, Offset wanted, Result<Offset> done) {
-  std::make_shared<Verifier>(home, log, wanted, std::move(done))->Next();
+  std::make_shared<Verifier>(home, log, wanted, std::move(done))->Start(home);
 }
 
 void FindKept(Home* home, const LedLog& log, Result<Kept> done) {

@@ -16,7 +16,8 @@ constexpr Duration kErrorKeptFor = std::chrono::seconds(1);
 PieceRef PieceCache::Find(const Row& row) {
   const auto it = entries_.find(KeyOf(row));
   if (it == entries_.end() || !it->second.loaded.has_value()) return nullptr;
-  if (it->second.used.has_value()) used_.splice(used_.end(), used_, *it->second.used);
+  std::list<Key>& keys = UsedOf(row).keys;
+  if (it->second.used.has_value()) keys.splice(keys.end(), keys, *it->second.used);
   return it->second.loaded->value_or(nullptr);
 }
 
@@ -48,10 +49,14 @@ void PieceCache::StartDownloads() {
     Download(queue.front());
     queue.pop_front();
   }
-  // The last quarter stays, since a fresh chunk is found only through its pages.
-  while (used_bytes_ > std::max(capacity - fresh_bytes_, capacity / 4)) {
-    used_bytes_ -= entries_.extract(used_.front()).mapped().cost;
-    used_.pop_front();
+  // No chunk evicts a page, since a fresh chunk is found only through its pages.
+  Evict(pages_, capacity / 4);
+  Evict(chunks_, capacity - fresh_bytes_ - pages_.bytes);
+}
+
+void PieceCache::Evict(Used& used, int64_t bytes_max) {
+  for (; used.bytes > std::max<int64_t>(bytes_max, 0); used.keys.pop_front()) {
+    used.bytes -= entries_.extract(used.keys.front()).mapped().cost;
   }
 }
 
@@ -85,13 +90,21 @@ void PieceCache::Release(Key key) {
     return;
   }
   fresh_bytes_ -= entry.cost;
-  used_bytes_ += entry.cost;
-  entry.used = used_.insert(used_.end(), key);
+  Used& used = UsedOf(entry.row);
+  used.bytes += entry.cost;
+  entry.used = used.keys.insert(used.keys.end(), key);
 }
 
 void PieceCache::MarkRead(const Row& row) {
   Release(KeyOf(row));
   StartDownloads();
+}
+
+void PieceCache::ForgetErrors() {
+  for (auto& [key, until] : expiring_) {
+    if (!entries_.at(key).loaded->ok()) until = {};
+  }
+  OnTick();
 }
 
 void PieceCache::OnTick() {

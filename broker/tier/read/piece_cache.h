@@ -25,6 +25,7 @@ class PieceCache {
   bool LoadAhead(const TopicPartitionId& partition, const Row& row);
   void MarkRead(const Row& row);
   void OnTick();
+  void ForgetErrors();
 
  private:
   using Key = std::tuple<uint64_t, uint32_t, uint32_t>;
@@ -36,9 +37,15 @@ class PieceCache {
     std::vector<Result<PieceRef>> waiting;
     std::optional<std::list<Key>::iterator> used;  // none: it waits or is fresh
   };
+  struct Used {
+    std::list<Key> keys;  // the next one to evict first
+    int64_t bytes = 0;
+  };
+  Used& UsedOf(const Row& row) { return row.is_chunk() ? chunks_ : pages_; }
   static Key KeyOf(const Row& row) { return {row.object.random, row.position, row.crc}; }
 
   void StartDownloads();
+  void Evict(Used& used, int64_t bytes_max);
   void Download(Key key);
   void OnLoaded(Key key, absl::StatusOr<PieceRef> piece);
   void Release(Key key);
@@ -48,9 +55,9 @@ class PieceCache {
   std::deque<Key> waiting_pages_;
   std::deque<Key> waiting_chunks_;
   std::map<Key, MonotonicTime> expiring_;  // errors, and loaded chunks that are fresh
-  std::list<Key> used_;                    // the next one to evict first
+  Used pages_;
+  Used chunks_;
   int64_t fresh_bytes_ = 0;
-  int64_t used_bytes_ = 0;
   size_t downloads_ = 0;
 };
 

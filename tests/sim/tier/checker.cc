@@ -66,7 +66,9 @@ void TierChecker::Walk(const tier::Row& row, Partition* partition) {
   const bool is_destroyed = destroyed_.contains(key);
   if (!is_destroyed && !objects_.contains(key))
     return violate_(Cat("B1: the bucket lacks the committed object ", key));
-  if (!read_back_.contains(key))
+  // A repair can take single chunks of an orphan.
+  const std::string range = Cat("bytes=", row.position, "-", row.position + row.length - 1);
+  if (!read_back_.contains(key) && !(row.is_chunk() && read_back_.contains(key + range)))
     return violate_(Cat("B3: ", key, " was committed without being read back"));
   partition->named.insert(key);
   named_until_[key] = kNever;
@@ -74,7 +76,7 @@ void TierChecker::Walk(const tier::Row& row, Partition* partition) {
   if (is_new) {
     const Buffer& object = (is_destroyed ? written_ : objects_).at(key);
     const tier::PieceRef piece = tier::DecodePiece(row, object.Sub(row.position, row.length));
-    if (piece == nullptr || object.view() != written_.at(key).view())
+    if (piece == nullptr || (!row.is_chunk() && object.view() != written_.at(key).view()))
       return violate_(Cat("B3: the committed object ", key, " is damaged"));
     known->second = piece->rows;
   }
@@ -121,6 +123,7 @@ void TierChecker::OnArrival(const HttpCall& call) {
   } else if (call.headers.contains("Range") && objects_.contains(key) && written_.contains(key)) {
     const std::string& range = call.headers.at("Range");
     if (range == Cat("bytes=0-", written_.at(key).size() - 1)) read_back_.insert(key);
+    read_back_.insert(key + range);
     const auto trailer = tier::DecodeTrailer(written_.at(key).view());
     if (!trailer || !trailer->leaf) return;
     // A leaf can be split into its chunks, which come before it.

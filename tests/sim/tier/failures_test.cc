@@ -45,6 +45,20 @@ TEST_F(TierFailuresTest, AnEmptyBucketInThePlaceOfOursIsNoLoss) {
   EXPECT_EQ(ReadFrom(0), "0-199");
 }
 
+TEST_F(TierFailuresTest, AnUploadDuringAShortUnmountDoesNotCount) {
+  Create();
+  int left = 2;  // requests, from the first upload on
+  bucket_.serve = [&, serve = bucket_.serve](BrokerId broker, const HttpCall& call) {
+    if (left == 0 || (left == 2 && KeyOf(call).find("/0/") == std::string::npos))
+      return serve(broker, call);
+    --left;
+    return bucket_.other.Serve(call);
+  };
+  WriteAndWait(20);
+  EXPECT_EQ(bucket_.other.objects.size(), 1u);
+  EXPECT_EQ(Keys(), std::vector{KeyWith(0)});
+}
+
 TEST_F(TierFailuresTest, WhatTheDisksStillHaveIsUploadedAgain) {
   Create({{"local.retention.bytes", "-2"}});
   WriteAndWait(200);

@@ -27,7 +27,7 @@ class TieringFixture : public testing::Test {
     plan_.snapshot_after_bytes = 4 << 10;
     plan_.tier = {.object_bytes = 16 << 10,
                   .upload_after = 1s,
-                  .cache_bytes = 256 << 10,
+                  .cache_bytes = 512 << 10,
                   .chunk_bytes = 12 << 10,
                   .page_rows = 3,
                   .catalog_interval = 5s,
@@ -122,9 +122,11 @@ class TieringFixture : public testing::Test {
     ASSERT_EQ(Partition().leader, BrokerId(id));
   }
   TopicPartitionId Id(int partition = 0) {
-    return {Running().newest_image()->FindTopic("t")->id, PartitionIndex(partition)};
+    return {Running().metadata()->image()->FindTopic("t")->id, PartitionIndex(partition)};
   }
-  metadata::PartitionState Partition() { return *Running().newest_image()->FindPartition(Id()); }
+  metadata::PartitionState Partition() {
+    return *Running().metadata()->image()->FindPartition(Id());
+  }
   metadata::TierState State() {
     return Partition().tier ? *Partition().tier : metadata::TierState();
   }
@@ -245,7 +247,7 @@ class TieringFixture : public testing::Test {
     broker::StorageTrouble trouble;
     for (const auto& each : brokers_) {
       if (broker::BrokerNode* node = each->broker_node())
-        AddTierFindings(*node->context().tier->status(), *each->newest_image(), each->id(),
+        AddTierFindings(*node->context().tier->status(), *each->metadata()->image(), each->id(),
                         &trouble);
     }
     std::string text;

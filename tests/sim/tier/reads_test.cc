@@ -30,7 +30,7 @@ class TierReadsTest : public TieringFixture {
 TEST_F(TierReadsTest, NothingIsOutOfRangeWhileSegmentsLeaveTheDisks) {
   Create({{"local.retention.bytes", "-2"}});
   WriteAndWait(600);
-  Set({{"local.retention.bytes", "0"}});
+  ASSERT_TRUE(Try(metadata::UpdateTopicConfigCommand{"t", {{"local.retention.bytes", "0"}}}).ok());
   ASSERT_EQ(LocalStart(1), 0);
   int wrong = 0;
   for (int i = 0; LocalStart(1) < 540; ++i) {
@@ -124,7 +124,7 @@ TEST_F(TierReadsTest, FiftyColdPartitionsAdvanceBesideAHotOneThatNeverWaits) {
     Run(300ms);
   }
   for (const auto& each : request.partitions)
-    EXPECT_EQ(each.offset.value(), ends_[each.partition.partition.value()]);
+    ASSERT_EQ(each.offset.value(), ends_[each.partition.partition.value()]);
   EXPECT_LT(Downloaded() - downloaded, kCold * 100'000);
 }
 

@@ -130,6 +130,10 @@ void TierTrial::MakeTrouble() {
     return;
   }
   trouble_ = static_cast<Trouble>(random_.Between(1, 4));
+  if (trouble_ == Trouble::kWrongBucket &&
+      now < std::exchange(misleads_again_, now + seconds(15))) {
+    trouble_ = Trouble::kNone;  // no check can see it twice within one upload
+  }
   trouble_until_ = now + milliseconds(random_.Between(500, 5'000));
   troubled_ = brokers_[random_.Below(brokers_.size())]->id();
   shared_.world->Trace(Cat("! the bucket has trouble ", static_cast<int>(trouble_)));

@@ -41,6 +41,7 @@ class TierTrial {
   Trouble trouble_ = Trouble::kNone;
   MonotonicTime trouble_until_;
   BrokerId troubled_ = kNoBroker;
+  MonotonicTime misleads_again_;
   std::map<std::string, bool> is_changed_;  // by key: all its PUTs are, or none
   // Another cluster's catalog is there once, until the operator begins to confirm.
   std::optional<MonotonicTime> confirms_at_;
