@@ -372,7 +372,10 @@ std::string_view NameOfKind(HealthKind kind) {
                                                 "budget_reached",
                                                 "queue_held_up",
                                                 "queue_has_dead_records",
-                                                "transaction_open_long"};
+                                                "transaction_open_long",
+                                                "tier_stalled",
+                                                "tier_damaged",
+                                                "bucket_contested"};
   const auto number = static_cast<size_t>(kind);
   return kNames[number < std::size(kNames) ? number : 0];
 }
