@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
+#include "base/thread_executor.h"
 #include "catamaran/v1/tier_service.pb.h"
 #include "tests/cluster/transfers.h"
 

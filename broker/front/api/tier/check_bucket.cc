@@ -1,5 +1,6 @@
 // CheckBucket: the broker that gets the call writes a probe, and all brokers then check the bucket.
 #include "base/join.h"
+#include "base/text.h"
 #include "broker/front/api/handlers.h"
 #include "broker/service/access.h"
 #include "broker/tier/bucket_check.h"

@@ -1,6 +1,7 @@
 // DescribeTier: the metadata has the offsets, and each leader adds what only it knows.
 #include <algorithm>
 
+#include "base/text.h"
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/proto_convert.h"
 #include "broker/service/access.h"

@@ -1,4 +1,5 @@
 // TierApi: the calls that change something.
+#include "base/text.h"
 #include "broker/front/api/handlers.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
