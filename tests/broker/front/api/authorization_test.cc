@@ -566,6 +566,8 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
   Allow(operations.at(info.operation), resource, name);
   if (info.resource == Resource::kGroup) Allow(AclOperation::kRead, AclResource::kTopic, "cars");
   if (info.method == Method::kCreateQueue) Allow(AclOperation::kRead, resource, name);
+  if (info.method == Method::kRepairTier)
+    Allow(AclOperation::kDescribe, AclResource::kTopic, "cars");
   const std::string answer = Ask(info.method, kValidRequests.at(info.method));
   const bool needs_more = !info.is_public() || info.method == Method::kExportPasswordHashes;
   EXPECT_EQ(IsDenial(answer) || IsUnknownId(answer), needs_more) << answer;
