@@ -97,6 +97,7 @@ class WithoutAServer(Case):
             self.assertEqual(broker.stop(), 0)
         self.assertNotEqual(check.result().returncode, 0)
         self.assertRegex(request, rb"Authorization: AWS4-HMAC-SHA256 Credential=writer/\d+/us-east-1/s3/")
+        self.assertRegex(request, rb"SignedHeaders=\S*x-amz-checksum-crc32c")
 
     def test_a_file_that_hangs_holds_up_neither_the_answer_nor_the_exit(self):
         keys = self.directory / "keys"

@@ -3,8 +3,10 @@
 #include <openssl/sha.h>
 
 #include "absl/strings/escaping.h"
+#include "base/crc32c.h"
 #include "base/http/url.h"
 #include "base/text.h"
+#include "base/varint.h"
 #include "broker/tier/store/s3_replies.h"
 
 namespace catamaran::broker {
@@ -19,24 +21,32 @@ std::string Sha256Of(const Buffer& bytes) {
   std::string hash(SHA256_DIGEST_LENGTH, '\0');
   SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
          reinterpret_cast<unsigned char*>(hash.data()));
-  return hash;
+  return absl::BytesToHexString(hash);
+}
+
+std::string ChecksumOf(const Buffer& bytes) {
+  std::string crc;
+  AppendBigEndian(&crc, Crc32c(bytes.view()));
+  return absl::Base64Escape(crc);
 }
 
 // It takes long for a large object. Valid keys and prefixes need no escapes in a path.
 HttpCall CallFor(const BucketAddress& bucket, const StoreRequest& request) {
   const std::string key = bucket.prefix + request.key;
-  const std::string hash = Sha256Of(request.bytes);
+  // Where nobody can change a body on its way, its hash would only cost time, on both sides.
+  const bool signs_body = request.bytes.empty() || !IsPrivateUrl(bucket.url);
+  const std::string hash = signs_body ? Sha256Of(request.bytes) : "UNSIGNED-PAYLOAD";
   HttpCall call = {.url = Cat(bucket.url, "/", key),
-                   .headers = {{"x-amz-content-sha256", absl::BytesToHexString(hash)}},
+                   .headers = {{"x-amz-content-sha256", hash}},
                    .connect_timeout = kConnectTimeout,
                    .silence_max = kSilenceMax};
   switch (request.verb) {
     case StoreRequest::Verb::kPut:
       call.method = "PUT";
       call.headers["Content-Type"] = "application/octet-stream";
-      // A bucket with Object Lock requires a checksum besides the signature's.
-      call.headers["x-amz-sdk-checksum-algorithm"] = "SHA256";
-      call.headers["x-amz-checksum-sha256"] = absl::Base64Escape(hash);
+      // A bucket with Object Lock requires a checksum.
+      call.headers["x-amz-sdk-checksum-algorithm"] = "CRC32C";
+      call.headers["x-amz-checksum-crc32c"] = ChecksumOf(request.bytes);
       call.body = request.bytes;
       break;
     case StoreRequest::Verb::kGet:

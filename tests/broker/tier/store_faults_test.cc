@@ -206,5 +206,22 @@ TEST(StoreFaults, AnObjectWithoutALengthMightBeCut) {
   EXPECT_TRUE(ReadS3Reply({.key = "a"}, "", reply).ok());
 }
 
+TEST(StoreSigning, ABodyIsHashedWhereOthersCouldChangeIt) {
+  for (const auto& [url, hash] :
+       {std::pair("https://s3.invalid/bucket", "UNSIGNED-PAYLOAD"),
+        {"http://s3.invalid/bucket",
+         "15e2b0d3c33891ebb0f1ef609ec419420c20e320ce94c65fbc8c3312448eb225"}}) {
+    SimStoreRig rig(SimStoreRig::kKeysFile, 1, url);
+    HttpCall sent;
+    rig.server = [&sent](const HttpCall& call) {
+      sent = call;
+      return sim::S3Refusal(403, "AccessDenied");
+    };
+    rig.Put("a", "123456789").IgnoreError();
+    EXPECT_EQ(sent.headers["x-amz-content-sha256"], hash);
+    EXPECT_EQ(sent.headers["x-amz-checksum-crc32c"], "4waSgw==");  // 0xe3069283
+  }
+}
+
 }  // namespace
 }  // namespace catamaran::broker

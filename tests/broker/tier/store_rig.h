@@ -70,9 +70,11 @@ class SimStoreRig : public StoreRig {
   enum Kind { kKeysFile, kWebIdentity, kFolder };
   static constexpr char kPrefix[] = "our/";
 
-  explicit SimStoreRig(Kind kind = kKeysFile, uint64_t seed = 1)
+  explicit SimStoreRig(Kind kind = kKeysFile, uint64_t seed = 1,
+                       const char* url = sim::kSimBucketUrl)
       : world(seed),
-        store_("sim", MakeBackend(kind), &node.clock(), executor.get(), world.random().Fork()) {}
+        store_("sim", MakeBackend(kind, url), &node.clock(), executor.get(),
+               world.random().Fork()) {}
 
   ObjectStore& store() override { return store_; }
   Clock& clock() override { return node.clock(); }
@@ -98,7 +100,7 @@ class SimStoreRig : public StoreRig {
   std::optional<std::string> token_file = s3.web_token;
 
  private:
-  std::unique_ptr<StoreBackend> MakeBackend(Kind kind) {
+  std::unique_ptr<StoreBackend> MakeBackend(Kind kind, const char* url) {
     if (kind == kFolder) {
       return MakeFolderBackend(
           {[this] { return disk; }, pool.get(), executor.get(), /*page_objects=*/37});
@@ -108,7 +110,7 @@ class SimStoreRig : public StoreRig {
                                          .clock = &node.clock(),
                                          .executor = executor.get()};
     return MakeS3Backend(
-        {.address = ParseBucketAddress(Cat(sim::kSimBucketUrl, "/", kPrefix), "").value(),
+        {.address = ParseBucketAddress(Cat(url, "/", kPrefix), "").value(),
          .keys = kind == kKeysFile ? MakeFileKeys() : MakeWebIdentity(identity),
          .read_secret = [this, kind] { return kind == kKeysFile ? keys_file : token_file; },
          .http = &http,
