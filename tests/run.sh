@@ -241,9 +241,12 @@ stage_benchmarks() { build release catamaran_benchmarks; }
 
 stage_buckets() {
   tests/buckets/fetch.sh
-  build release catamarand catamaran tier_test
+  build release catamarand catamaran tier_test cluster_faults
   python3 tests/buckets/buckets_test.py --catamarand build/release/broker/catamarand \
     --catamaran build/release/client/cli/catamaran
+  # 77: it needs root.
+  build/release/tests/cluster/cluster_faults fault_storm build/release/broker/catamarand --tier --minutes=2 ||
+    (($? == 77))
 }
 
 stage_upgrade() {

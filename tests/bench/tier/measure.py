@@ -1,6 +1,6 @@
 """Measures tiered storage with three brokers, MinIO on loopback, and records of 1 KiB. Each row has a new cluster.
 
-  writers     1.5 GB go to three partitions at full speed, without and with tiering
+  writers     1.5 GB go to three partitions at full speed: untiered, uploaded, and also deleted locally
   reader      one consumer reads 1 GB from the bucket, with 50 ms added to each request
   neighbors   2,000 records per second are written, alone and beside four consumers that each read 500 MB of their
               own from the bucket, again and again: with the 50 ms, and without
@@ -30,7 +30,9 @@ import tiered
 import usage
 
 DELAY_SECONDS = 0.05
-OBJECT_MB = 67.1  # the default
+# The defaults, which shrink with --percent.
+OBJECT_MB = 67.1
+CACHE_MB = 268.4
 STEADY_RATE = 2000
 COLD_READERS = 4
 
@@ -41,6 +43,7 @@ class Rig(brokers.Workspace):
     def __init__(self, options: argparse.Namespace) -> None:
         super().__init__(options.data)
         self.options = options
+        self.object_bytes = self.bytes(OBJECT_MB)
         self.figures: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
 
     def start(self) -> None:
@@ -49,14 +52,16 @@ class Rig(brokers.Workspace):
         self.store = self.enter_context(stores.Minio(port=port, parent=self.directory))
         self.distant_url = f"http://127.0.0.1:{self.enter_context(proxy.delaying(port, DELAY_SECONDS))}/logs"
         self.system = systems.Catamaran(self.options.build, self.directory, f"--tier.url={self.store.url}",
-                                        f"--tier.keys_file={self.store.keys}", *self.options.flag, kafka=False)
+                                        f"--tier.keys_file={self.store.keys}",
+                                        f"--tier.object_bytes={self.object_bytes}",
+                                        f"--tier.cache_bytes={self.bytes(CACHE_MB)}", *self.options.flag, kafka=False)
         self.cluster = self.system.cluster
         for broker in self.cluster.brokers:
             broker.console = broker.reserve_address()
         self.enter_context(self.system)
         tiered.enable(self.cluster)
 
-    def bytes(self, mb: int) -> int:
+    def bytes(self, mb: float) -> int:
         return int(mb * 10_000 * self.options.percent)
 
     def records(self, mb: int) -> int:
@@ -112,7 +117,7 @@ class Rig(brokers.Workspace):
 
 def writers(rig: Rig) -> None:
     records = rig.records(1500)
-    waiting = systems.BROKERS * OBJECT_MB * 1e6 / systems.RECORD_BYTES
+    waiting = systems.BROKERS * rig.object_bytes / systems.RECORD_BYTES
 
     def write(topic: tiered.Topic, is_tiered: bool) -> dict[str, float]:
         began = time.monotonic()
@@ -121,15 +126,18 @@ def writers(rig: Rig) -> None:
         if is_tiered:
             figures["uploaded at the last write, %"] = 100 * topic.offset("uploaded") / records
             brokers.wait_for("the uploads", lambda: topic.offset("uploaded") >= records - waiting)
-            figures["uploaded records/s"] = topic.offset("uploaded") / (time.monotonic() - began)
+        stored = topic.offset("uploaded") if is_tiered else records
+        figures["records/s with their upload"] = stored / (time.monotonic() - began)
         return figures
 
     report.note("A run of tiered writers lasts until one object per partition is left to upload.")
-    for is_tiered in loads.in_turns((False, True), rig.options.rounds):
+    for case in loads.in_turns(("untiered", "uploaded", "also deleted locally"), rig.options.rounds):
+        is_tiered = case != "untiered"
         with loads.leaving_no_data(rig.system.directory):
             topic = tiered.Topic(rig.cluster, "written", f"remote.storage.enable={str(is_tiered).lower()}",
-                                 f"segment.bytes={1 << 30}", shape=f"--partitions={systems.BROKERS}")
-            with rig.run("tiered" if is_tiered else "untiered") as figures:
+                                 f"local.retention.bytes={-2 if case == 'uploaded' else 1}",
+                                 f"segment.bytes={2 * rig.object_bytes}", shape=f"--partitions={systems.BROKERS}")
+            with rig.run(case) as figures:
                 figures |= write(topic, is_tiered)
             rig.system.delete_topic(topic.name)
 
@@ -198,17 +206,21 @@ def objects(options: argparse.Namespace) -> None:
         tiered.enable(cluster)
         topic = tiered.Topic(cluster, "small", f"segment.bytes={step << 12}")
         report.note("The metadata's folder includes Raft's log, which grows until the next snapshot.")
-        report.table(["objects", "resident, MiB", "the metadata's folder, MiB"])
+        report.table(["objects", "resident, MiB", "after a repair, MiB", "the metadata's folder, MiB"])
         for goal in range(step, 11 * step, step):
             cluster.run("bench", "produce", topic.name, "--records", step, "--size", 64 << 10, "--batch-bytes=1024")
             while (count := topic.offset("uploaded")) < goal:
                 brokers.wait_for("uploads", lambda: topic.offset("uploaded") > count)
             topic.wait_until_released()
+            resident, repaired = report.shown(broker.resident_mib()), ""
+            if goal in (step, 10 * step):  # like the daily check, it lists all objects
+                cluster.run("tier", "repair", topic.name, "--partition=0")
+                repaired = report.shown(broker.resident_mib())
             size = 0
             for file in (broker.data / "metadata").iterdir():
                 with contextlib.suppress(FileNotFoundError):
                     size += file.stat().st_size
-            report.row(f"{tiered.metric(cluster, 'uploads_total'):,.0f}", report.shown(broker.resident_mib()),
+            report.row(f"{tiered.metric(cluster, 'uploads_total'):,.0f}", resident, repaired,
                        report.shown(size / 2**20))
 
 
@@ -220,7 +232,7 @@ def add_options(parser: arguments.Parser) -> None:
     parser.seconds(8)
     parser.rounds(1)
     parser.option("rows", arguments.some_of([*ROWS, "objects"]), ",".join(ROWS), "what to measure")
-    parser.option("percent", arguments.number(1, 1000), 100, "scales the amounts of data, and the number of objects")
+    parser.option("percent", arguments.number(20, 100), 100, "scales the data, the objects and the cache")
     parser.flag()
 
 
