@@ -37,7 +37,7 @@ class Tier(ConsoleTest):
 
         self.assertTrue(api.call("TierService/EnableTiering")["enabled"])
         brokers.wait_for(lambda: f"local retention: {self.partition()}",
-                         lambda: int(self.partition()["local_start_offset"]) >= RECORDS - 4)
+                         lambda: int(self.partition()["local_start_offset"]) == RECORDS - 3)
         state = self.partition()
         local_start, kib = int(state["local_start_offset"]), int(state["usage"]["bucket_bytes"]) / 1024
         tab.open("topics/trips/partitions")
@@ -66,6 +66,8 @@ class Tier(ConsoleTest):
         tab.open("topics/trips/partitions")
         tab.see("Tiering needs attention", "The folder doesn't exist.", "tiering problem")
         self.assertEqual(tab.accessibility_problems(), [])
+        tab.click("Delete")
+        tab.see("objects stay in the bucket", api.call("TierService/DescribeTier")["topics"][0]["folder"])
 
 
 if __name__ == "__main__":

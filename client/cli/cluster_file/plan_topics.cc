@@ -27,13 +27,15 @@ bool KeepsFewerRecords(const Settings& before, const Settings& after) {
          falls("compact", "delete.retention.ms") || falls("compact", "min.compaction.lag.ms");
 }
 
+bool HasValue(const Settings& settings, const char* name, const char* value) {
+  return settings.contains(name) &&
+         absl::EqualsIgnoreCase(Cat(StripSpaces(settings.at(name))), value);
+}
+
 // Of a topic's own settings, since no default ends its tiering.
 bool EndsTiering(const Settings& settings) {
-  const auto has = [&settings](const char* name, const char* value) {
-    return settings.contains(name) &&
-           absl::EqualsIgnoreCase(Cat(StripSpaces(settings.at(name))), value);
-  };
-  return has("remote.storage.enable", "false") && has("remote.log.delete.on.disable", "true");
+  return HasValue(settings, "remote.storage.enable", "false") &&
+         HasValue(settings, "remote.log.delete.on.disable", "true");
 }
 
 class TopicPlanner {
@@ -106,9 +108,13 @@ class TopicPlanner {
     const std::set<std::string> used = TopicsOfQueues();
     for (const auto& [name, facts] : now_.topics) {
       if (file_.topics->contains(name) || used.contains(name)) continue;
-      plan_->AddDeletion({Stage::kDeleteTopics,
-                          DeleteTopic{name, facts.id},
-                          {{Change::Verb::kDelete, "topic", name, {"with all its records"}}}});
+      Change change{Change::Verb::kDelete, "topic", name, {"with all its records"}};
+      if (now_.model.topics->at(name).settings.contains("remote.storage.enable") ||
+          HasValue(now_.effective, "topic.remote.storage.enable", "true")) {
+        change.details.push_back(
+            Cat("any objects stay in the bucket, in CLUSTER_ID/", facts.id.uuid.ToString(), "/"));
+      }
+      plan_->AddDeletion({Stage::kDeleteTopics, DeleteTopic{name, facts.id}, {change}});
     }
   }
 

@@ -247,6 +247,11 @@ absl::Status DevStarter::PrepareTier() {
                        Cat("This cluster has its objects in ", Printable(cluster_.tier), "."),
                        "Leave out --tier, or first move that folder to the new path.");
   }
+  if (Cat(folder, "/").starts_with(Cat(directory_, "/"))) {
+    return MakeFailure(absl::StatusCode::kInvalidArgument, "NO_DIRECTORY",
+                       Cat("The folder ", Printable(folder), " is within the cluster's data."),
+                       "Pass another one with --tier.");
+  }
   fs::create_directories(folder, error);
   if (error) {
     return MakeFailure(

@@ -288,6 +288,7 @@ class OneBrokerTest(DevTest):
         refused = self.dev("start", "--tier", str(moved), "--catamarand", brokers.CATAMARAND, "-o", "json", code=4)
         self.assertEqual(brokers.error_of(refused)["reason"], "OTHER_TIER_FOLDER")
         bucket.rename(moved)
+        self.dev("start", "--tier", str(self.directory / "bucket"), "--catamarand", brokers.CATAMARAND, code=2)
         self.start("--tier", str(moved), "--secure")
         self.dev("stop")
         self.assertIn(f"objects stay in {moved}", self.dev("reset", "--yes").stderr.decode())

@@ -100,6 +100,7 @@ class TierTest(unittest.TestCase):
         self.cli("topic create bikes")
         self.assertIn(name, self.cli("topic delete cars", code=2))
         self.assertIn(name, self.cli("topic delete cars --dry-run"))
+        self.assertIn(f"/{folder.name}/", self.cli("cluster apply - --delete --dry-run", '{"topics": {"bikes": {}}}'))
         deleted = self.document("topic delete bikes cars --yes")["topics"]
         self.assertEqual([topic.get("tier_folder") for topic in deleted], [None, name])
         self.assertTrue(list(folder.glob("0/*")))

@@ -72,7 +72,15 @@ class TopicDelete : public AdminCommand {
       request.set_topic(outcomes->front().name);
     }
     const auto response = admin_->Call<v1::DescribeTierResponse>(request);
-    if (!response.ok()) return;
+    if (!response.ok()) {
+      for (const TopicOutcome& outcome : *outcomes) {
+        if (!outcome.topic.has_value() || absl::IsUnimplemented(response.status())) continue;
+        console_->Warn(Cat("If ", outcome.name,
+                           " is tiered, its objects stay in the bucket, in CLUSTER_ID/",
+                           outcome.topic->topic_id.uuid.ToString(), "/."));
+      }
+      return;
+    }
     for (const v1::TieredTopic& tiered : response->topics()) {
       for (TopicOutcome& outcome : *outcomes) {
         if (outcome.name == tiered.topic()) outcome.tier_folder = tiered.folder();

@@ -9,6 +9,7 @@ import { Action } from "../../ui/action";
 import { Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
 import { ReaderTable, useReaders } from "./readers";
+import { useTier } from "./tier";
 
 const PARTITIONS_MAX = 10_000;
 const CLEANUP_POLICIES = {
@@ -111,6 +112,7 @@ export function AddPartitions({ topic: { name, partitions } }: { topic: Topic })
 
 export function DeleteTopic({ topic: { name, topic_id } }: { topic: Topic }) {
   const readers = useReaders(name);
+  const tier = useTier(name);
   return (
     <Action
       title={`Delete ${name}`}
@@ -123,6 +125,11 @@ export function DeleteTopic({ topic: { name, topic_id } }: { topic: Topic }) {
       next={link(["topics"])}
     >
       <p>This deletes the topic and all its records permanently, also those that its readers haven't finished.</p>
+      {tier && (
+        <Notice tone="warning">
+          Its objects stay in the bucket until you delete the folder <code>{tier.folder}</code>.
+        </Notice>
+      )}
       <ReaderTable from={readers} />
     </Action>
   );
