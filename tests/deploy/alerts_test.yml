@@ -555,10 +555,10 @@ tests:
         values: 0x4 1x25 0x30
     promql_expr_test:
       - expr: ALERTS{alertname="CatamaranTierDamaged", alertstate="firing"}
-        eval_time: 4m
+        eval_time: 6m
         exp_samples: []
       - expr: ALERTS{alertname="CatamaranTierDamaged", alertstate="firing"}
-        eval_time: 5m
+        eval_time: 7m
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranTierDamaged", alertstate="firing", severity="critical", instance="a:7401", job="catamaran"}'
             value: 1

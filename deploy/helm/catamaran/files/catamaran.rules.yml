@@ -324,6 +324,7 @@ groups:
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarantierstalled
       - alert: CatamaranTierDamaged
         expr: catamaran_tier_partitions_damaged > 0
+        for: 2m
         labels:
           severity: critical
         annotations:
