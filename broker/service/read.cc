@@ -76,7 +76,9 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
         part.target = *std::move(target);
         part.token = context_->replicas->NextReadToken();
         if (PartitionRead* earlier = request_.partitions[i].earlier) TakeOver(earlier, &part);
-        if (IsCold(part.target, part.next)) part.target.preferred = kNoBroker;
+        const bool checks_last = part.last_epoch.value() >= 0 && part.next > Offset(0);
+        if (IsCold(part.target, checks_last ? part.next - 1 : part.next))
+          part.target.preferred = kNoBroker;
         if (request_.follows_redirects && part.target.preferred != kNoBroker) Complete();
       } else {
         part.status = target.status();

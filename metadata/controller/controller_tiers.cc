@@ -16,6 +16,13 @@ absl::Status CheckTierRevision(int64_t given, int64_t present) {
                    "request. Retry it.");
 }
 
+// Its settings can have changed since the leader asked. A broker's own default isn't known here.
+bool RulesOutTier(const TopicState& topic, const MetadataImage& image) {
+  const TopicConfig config =
+      EffectiveTopicConfig(topic.configs, ClusterTopicDefaults(image.configs()));
+  return config.compact || (topic.configs.contains(kTieredName) && !config.asks_for_tier);
+}
+
 }  // namespace
 
 absl::StatusOr<Decision> Decide(const UpdateTierCommand& command, const MetadataImage& image,
@@ -30,10 +37,8 @@ absl::StatusOr<Decision> Decide(const UpdateTierCommand& command, const Metadata
   CATAMARAN_RETURN_IF_ERROR(CheckTierRevision(command.revision, before ? before->revision : 0));
   TierState state = command.state.value_or(TierState());
   state.revision = image.revision().value() + 1;
-  const bool is_compacted = !before && EffectiveTopicConfig(image.FindTopic(topic)->configs,
-                                                            ClusterTopicDefaults(image.configs()))
-                                           .compact;
-  if (!image.bucket() || is_compacted || !CanFollow(before, command.state ? state : TierRef())) {
+  const bool is_unwanted = !before && RulesOutTier(*image.FindTopic(topic), image);
+  if (!image.bucket() || is_unwanted || !CanFollow(before, command.state ? state : TierRef())) {
     return MakeError(Reason::kInvalidArgument, "The partition's tier can't get this state.");
   }
   Decision decision{.answer = TierAnswer{state.revision}};

@@ -119,7 +119,8 @@ constexpr ConfigDefinition kDefinitions[] = {
      "the bucket has. Both must be set in the topic."},
     {"remote.storage.enable", kBool, "false", 0, 0, "", true,
      "Whether records are uploaded to the bucket, once 'catamaran tier enable' has run. Compacted "
-     "topics can't be tiered."},
+     "topics can't be tiered. With remote.log.delete.on.disable=true, false permanently deletes "
+     "the records that only the bucket has."},
     {"retention.bytes", kLong, "-1", -kMaxLong - 1, kMaxLong, "", true,
      "Size of a partition above which its oldest segments are deleted, in bytes. -1 or less: no "
      "limit."},

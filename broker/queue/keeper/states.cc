@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "broker/queue/keeper/keeper.h"
+#include "broker/queue/unknown_start.h"
 
 namespace catamaran::broker {
 namespace {
@@ -112,6 +113,11 @@ absl::Status QueueKeeper::CheckLoad(const Queue& queue, const QueueLoad& load) c
     }
     if (load.leader_epoch >= head.leader_epoch) return absl::OkStatus();
     return StateIsFenced(queue.name, load.partition, "a later leader has loaded it");
+  }
+  if (load.start == kUnknownQueueStart) {
+    return MakeError(Reason::kOverloaded,
+                     "Its first records are in the bucket, and can't be read. 'catamaran cluster "
+                     "health' says why.");
   }
   if (!WasRemoved(topic)) return CheckRoomForStates(queue, !queue.value.topics.contains(topic), 1);
   return MakeError(Reason::kUnknownTopic,

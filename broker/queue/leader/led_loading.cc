@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "broker/queue/leader/led_partition.h"
+#include "broker/queue/unknown_start.h"
 
 namespace catamaran::broker {
 
@@ -17,18 +18,25 @@ void LedPartition::Load() {
   }));
 }
 
-void LedPartition::FindStart() {
+void LedPartition::FindStart(bool asks_bucket) {
   OffsetCommand command = {
       .read_committed = config_->read_committed, .wants_end = true, .expected_epoch = epoch_};
-  if (config_->starts_at_age_ms.has_value()) {
+  if (config_->starts_at_age_ms.has_value() && asks_bucket) {
     command.at_or_after = std::max(TimestampMs(0), now_.wall - *config_->starts_at_age_ms);
   }
-  command.reply = Then([this](const absl::StatusOr<OffsetAnswer>& answer) { OnStart(answer); });
+  command.reply = Then([this, asks_bucket](const absl::StatusOr<OffsetAnswer>& answer) {
+    OnStart(asks_bucket, answer);
+  });
   home_->seams->ListOffset(id_, std::move(command));
 }
 
-void LedPartition::OnStart(const absl::StatusOr<OffsetAnswer>& answer) {
+void LedPartition::OnStart(bool has_asked_bucket, const absl::StatusOr<OffsetAnswer>& answer) {
   const absl::StatusOr<metadata::TopicRef> topic = home_->seams->FindLed(id_);
+  const Reason reason = ReasonOf(answer.status());
+  if (has_asked_bucket && (reason == Reason::kOverloaded || reason == Reason::kCorruptLog) &&
+      topic.ok() && (*topic)->partitions[static_cast<size_t>(id_.partition.value())].tier) {
+    return FindStart(/*asks_bucket=*/false);
+  }
   if (!answer.ok() || !topic.ok()) return StartOver(answer.ok() ? topic.status() : answer.status());
   session_.view = answer->view;
   session_.id = ++last_session_;
@@ -40,6 +48,7 @@ void LedPartition::OnStart(const absl::StatusOr<OffsetAnswer>& answer) {
                    .start = config_->starts_at_earliest ? answer->view.log_start
                             : answer->found.has_value() ? answer->found->offset
                                                         : readable_end()};
+  if (!has_asked_bucket) session_.load->start = kUnknownQueueStart;
   const metadata::ImageRef image = home_->seams->image();
   session_.load->awaits_handover =
       image->feature_level() >= metadata::kFeatureLevelOfLastingLocks &&

@@ -317,6 +317,11 @@ absl::Status LedPartition::Limit() const {
     return MakeError(Reason::kOverloaded, Cat("The queue has ", count, " records of ", topic_, "-",
                                               id_.partition.value(), what));
   };
+  if (session_.blocked_at >= session_.core->start() && now_.mono < session_.blocked_until) {
+    return MakeError(Reason::kLeaderUnknown,
+                     Cat("The queue can't read ", topic_, "-", id_.partition.value(), " at offset ",
+                         session_.blocked_at.value(), ". ", session_.blocked_by.message()));
+  }
   if (runs.count(RecordPhase::kDying) >= kDyingRecordsMax) {
     return limit(kDyingRecordsMax,
                  " that wait for their dead letters, and delivers no more. "

@@ -106,8 +106,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
 
   // ---- led_loading.cc ----
   void Load();
-  void FindStart();
-  void OnStart(const absl::StatusOr<OffsetAnswer>& answer);
+  void FindStart(bool asks_bucket = true);
+  void OnStart(bool has_asked_bucket, const absl::StatusOr<OffsetAnswer>& answer);
   void OnEnd(LoadedQueue loaded, const absl::StatusOr<OffsetAnswer>& answer);
   // Discards the session and all changes that aren't stored. The partition is loaded again when
   // it's needed, or closed if the error is permanent.
@@ -190,6 +190,9 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
     bool is_watched = false;  // the watch hasn't fired since that read began
     bool is_reading = false;
     MonotonicTime read_at;
+    Offset blocked_at{-1};  // the last read for a delivery has failed there
+    absl::Status blocked_by;
+    MonotonicTime blocked_until;
     std::vector<KeptWindow> windows;
     Offset probed{-1};  // the offset that `probed_timestamp` was read for
     std::optional<TimestampMs> probed_timestamp;

@@ -18,6 +18,8 @@ constexpr size_t kQueueReadBytes = 16 << 20;
 
 // Producers change the bounds all the time.
 constexpr Duration kBoundsInterval = std::chrono::milliseconds(100);
+// Without workers, no read shows that its cause has ended.
+constexpr Duration kFailedReadKnownFor = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -179,6 +181,8 @@ void LedPartition::OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogW
   session_.is_reading = false;
   pause_.OnSuccess();
   if (!session_.writing.has_value()) last_error_ = absl::OkStatus();
+  if (purpose == Purpose::kDelivery || window->Covers(session_.blocked_at))
+    session_.blocked_at = Offset(-1);
   core.Verify(window->extents());
   const std::optional<Offset> next = core.NextToLearn(!session_.is_over_memory_limit);
   // The settings can have changed during the read.
@@ -218,6 +222,13 @@ void LedPartition::OnReadFailed(Offset offset, Purpose purpose, const absl::Stat
     for (PendingInspection& pending : inspections_) {
       pending.has_probed |= pending.inspection.redrive_first >= pending.inspection.redrive_end;
     }
+    if (absl::c_all_of(inspections_, std::mem_fn(&PendingInspection::has_probed))) return;
+  }
+  if (purpose == Purpose::kDelivery &&
+      (reason == Reason::kOverloaded || reason == Reason::kCorruptLog)) {
+    session_.blocked_at = offset;
+    session_.blocked_by = status;
+    session_.blocked_until = now_.mono + kFailedReadKnownFor;
   }
   last_error_ = status;
   pause_.OnFailure(now_.mono);

@@ -27,7 +27,9 @@ std::string WhyHeldUp(const InspectedQueue& queue, const QueueTotals& totals) {
                  " min. 'catamaran transaction list' shows it, and 'catamaran transaction abort' "
                  "ends it.");
     }
-    if (!report.limit.ok() && report.counts.oldest_age_ms >= kHeldUpAfterMs) {
+    // Records that can't be read have no known age.
+    const bool is_unreadable = ReasonOf(report.limit) == Reason::kLeaderUnknown;
+    if (is_unreadable || (!report.limit.ok() && report.counts.oldest_age_ms >= kHeldUpAfterMs)) {
       return std::string(FromAbsl(report.limit.message()));
     }
   }

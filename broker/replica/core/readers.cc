@@ -92,6 +92,23 @@ bool Readers::IsInBucket(Offset offset) const {
   return tier && AsLeader(role_) != nullptr && offset >= tier->start && offset < tier->end();
 }
 
+bool Readers::HasLeftDisks(LeaderEpoch epoch) const {
+  const metadata::TierRef& tier = replica_.partition.tier;
+  return tier && tier->has_begun && tier->start < LocalStart() && epoch.value() >= 0 &&
+         replica_.log->EndOfEpoch(epoch).epoch == kNoLeaderEpoch;
+}
+
+// The local epochs would let the reader resume at the local start, and skip what came before it.
+bool Readers::MustBucketCheckLastRead(const ReadCommand& command) const {
+  const LeaderEpoch theirs = command.last_read_epoch;
+  if (!HasLeftDisks(theirs) || theirs >= replica_.epoch() || replica_.has_holes()) return false;
+  const bool might_be_lost = !replica_.config.sync || theirs < replica_.partition.unclean_epoch;
+  if (command.offset == LocalStart() && !might_be_lost) return false;
+  const LogMark& last = replica_.partition.tier->uploaded;
+  if (std::min(command.offset, last.end) < LocalStart()) return false;
+  return command.offset != last.end || (last.epoch != theirs && last.epoch != kNoLeaderEpoch);
+}
+
 Offset Readers::ReadLimit(bool read_committed) const {
   return read_committed ? replica_.last_stable() : replica_.high_watermark;
 }
@@ -162,6 +179,10 @@ void Readers::ServeRead(ReadCommand command) {
   if (absl::Status status = replica_.CheckEpoch(command.expected_epoch); !status.ok()) {
     Answer(command, status);
     return;
+  }
+  if (MustBucketCheckLastRead(command)) {
+    return AsLeader(role_) != nullptr ? ReadCold(std::move(command))
+                                      : Answer(command, replica_.NotLeading());
   }
   if (absl::Status status = CheckLastRead(command.offset, command.last_read_epoch); !status.ok()) {
     Answer(command, status);
@@ -258,7 +279,7 @@ void Readers::FinishColdRead(ColdRead read, absl::StatusOr<storage::ReadResult> 
       command.offset >= LocalStart() && !scrubber_.unreadable().has_value()) {
     result = replica_.RetryLater("has to be read from another replica");
   }
-  if (replica_.serving() && IsInBucket(command.offset) &&
+  if (replica_.serving() && IsInBucket(std::min(command.offset, read.state->end() - 1)) &&
       read.limit <= ReadLimit(command.read_committed)) {
     return result.ok() ? Answer(command, absl::OkStatus(), *std::move(result))
                        : Answer(command, result.status());
@@ -375,9 +396,13 @@ void Readers::ServeOffset(OffsetCommand command) {
     return replica_.Refuse(command, replica_.AboutToLead());
   }
   const metadata::TierRef& tier = replica_.partition.tier;
-  const bool is_older = command.end_of.value() >= 0 &&
-                        replica_.log->EndOfEpoch(command.end_of).epoch == kNoLeaderEpoch;
-  if (tier && tier->has_begun && tier->start < LocalStart() && (command.at_or_after || is_older)) {
+  const bool is_older = HasLeftDisks(command.end_of);
+  // A reader that has caught up with an idle partition doesn't depend on the bucket.
+  if (is_older && !command.at_or_after && tier->end() == LocalStart() &&
+      tier->uploaded.epoch != kNoLeaderEpoch && tier->uploaded.epoch <= command.end_of) {
+    return ServeLocalOffset(std::move(command), {{tier->uploaded.epoch, tier->end()}});
+  }
+  if (is_older || (command.at_or_after && tier && tier->has_begun && tier->start < LocalStart())) {
     replica_.Out().cold_lookups.push_back({tier, LocalStart(), std::move(command)});
     return;
   }

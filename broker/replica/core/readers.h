@@ -60,7 +60,9 @@ class Readers {
   bool Arm(const std::shared_ptr<ReadWatch>& watch);  // false: there are too many
   void FireWatches();
   Offset LocalStart() const;
-  bool IsInBucket(Offset offset) const;  // and this replica can read it there
+  bool IsInBucket(Offset offset) const;        // and this replica can read it there
+  bool HasLeftDisks(LeaderEpoch epoch) const;  // and older records are in the bucket
+  bool MustBucketCheckLastRead(const ReadCommand& command) const;
   void ReadCold(ReadCommand command);
   void ServeLocalOffset(OffsetCommand command,
                         std::optional<storage::EpochStart> end_of_epoch = {});

@@ -34,7 +34,10 @@ void Audit(Home* home, const LedLog& log, const Sweep& sweep, Result<bool> done)
 
 struct RepairTerms {
   bool adopts = false;  // objects whose commits the metadata has lost
-  bool accepts_loss = false;
+  std::vector<storage::DamagedRange>
+      accepted;  // a person has seen that they are lost, and gives them up
+
+  bool Accepts(const std::vector<storage::DamagedRange>& lost) const;  // both are sorted
 };
 void Rebuild(Home* home, const LedLog& log, RepairTerms terms, Result<Rebuilt> done);
 

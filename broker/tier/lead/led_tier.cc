@@ -95,7 +95,8 @@ void LedTier::End(Job& job, const absl::Status& status) {
   if (job.failures == 1 && ReasonOf(status) == Reason::kStorageFailed)
     Warn(Cat("can't use the bucket. ", Explain(status)));
   if (LossOf(status).has_value()) OnReadFailed(status);
-  if (&job == &repair_ && asked_ && asked_->has_begun && !asked_->outcome) asked_->outcome = status;
+  if (&job == &repair_ && asked_ && asked_->has_begun && !asked_->outcome)
+    asked_->outcome = MakeError(ReasonOf(status), Explain(status));
 }
 
 void LedTier::Commit(std::function<bool(TierState&)> change, Committer::Ended ended) {
@@ -278,6 +279,8 @@ void LedTier::AnswerRepair() {
   const bool is_late = home_->Now() >= asked_->until;
   if (!is_late && (!asked_->outcome || asked_->waiting.empty())) return;
   asked_->until = home_->Now() + kRepairWait;
+  if (asked_->outcome && asked_->outcome->ok() && !asked_->waiting.empty())
+    shown_ = (*asked_->outcome)->lost;
   for (auto& done : std::exchange(asked_->waiting, {}))
     done(asked_->outcome.value_or(TierRepair()));
   if (asked_->outcome) asked_.reset();
@@ -289,7 +292,8 @@ bool LedTier::IsRepairDue() const {
 
 void LedTier::RunRepair() {
   const bool is_asked = asked_ && !std::exchange(asked_->has_begun, true);
-  const RepairTerms terms{is_asked, is_asked && asked_->accepts_loss};
+  RepairTerms terms{is_asked};
+  if (is_asked && asked_->accepts_loss) terms.accepted = shown_;
   Rebuild(
       home_, log_, terms,
       After<Rebuilt>(repair_, std::bind_front(&LedTier::OnRebuilt, this, terms, state().manifest)));
@@ -299,15 +303,15 @@ void LedTier::OnRebuilt(RepairTerms terms, const std::string& manifest, const Re
   TierRepair repair{.is_finished = true, .lost = rebuilt.lost};
   if (log_.unreadable && log_.unreadable->to > state().end()) {
     repair.lost.push_back({std::max(log_.unreadable->from, state().end()), log_.unreadable->to});
-    if (terms.accepts_loss) given_up_ = log_.unreadable;
+    if (terms.Accepts(repair.lost)) given_up_ = log_.unreadable;
   }
-  if (!rebuilt.lost.empty() && !rebuilt.is_new) {
+  const bool is_accepted = terms.Accepts(repair.lost);
+  if (!rebuilt.lost.empty() && !is_accepted) {
     NoteLoss(rebuilt.lost.front());
     if (terms.adopts) asked_->outcome = repair;
     return End(repair_, MakeError(Reason::kCorruptLog, "Records are lost."));
   }
-  repair.has_changed =
-      rebuilt.is_new || state().is_damaged() || (terms.accepts_loss && !repair.lost.empty());
+  repair.has_changed = repair.lost.empty() ? rebuilt.is_new || state().is_damaged() : is_accepted;
   const auto replace = [this, manifest, rebuilt](TierState& next) {
     if (next.manifest != manifest) return false;
     next.damaged_from = next.damaged_to = Offset(0);
@@ -320,7 +324,7 @@ void LedTier::OnRebuilt(RepairTerms terms, const std::string& manifest, const Re
     if (terms.adopts) asked_->outcome = repair;
     if (is_new) sweep_.reset();
     kept_.reset();
-    if (repair.has_changed) Warn("is repaired in the bucket");
+    if (repair.has_changed || is_new) Warn("is repaired in the bucket");
     if (is_new || terms.adopts) upload_.again = release_.again = retention_.again = {};
     End(repair_);
   });

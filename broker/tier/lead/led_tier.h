@@ -90,6 +90,7 @@ class LedTier : public std::enable_shared_from_this<LedTier> {
   bool plans_sweep_ = false;
   std::optional<storage::DamagedRange> given_up_;  // of the log
   std::optional<AskedRepair> asked_;
+  std::vector<storage::DamagedRange> shown_;  // lost, by the last answer to a repair
   absl::Status read_error_;
   MonotonicTime read_error_until_;
 };

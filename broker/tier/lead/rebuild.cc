@@ -181,7 +181,7 @@ class Rebuilder : public Steps<Rebuilder> {
                     "later ones that the bucket has. Nothing was changed, and consumers can read "
                     "both. Put the object back, or copy the records to another topic."));
     }
-    rebuilt_.is_new &= rebuilt_.lost.empty() || terms_.accepts_loss;
+    rebuilt_.is_new &= terms_.Accepts(rebuilt_.lost);
     if (!rebuilt_.is_new || rows_.empty()) return done_(rebuilt_);
     writer_.SetName({rebuilt_.start, next_, log_.epoch, home_->NewName()});
     StoreObject(home_, log_, std::move(writer_), std::move(rows_), std::nullopt,
@@ -213,6 +213,14 @@ class Rebuilder : public Steps<Rebuilder> {
 };
 
 }  // namespace
+
+bool RepairTerms::Accepts(const std::vector<storage::DamagedRange>& lost) const {
+  auto shown = accepted.begin();
+  return std::all_of(lost.begin(), lost.end(), [&](const storage::DamagedRange& range) {
+    while (shown != accepted.end() && shown->to < range.to) ++shown;
+    return shown != accepted.end() && shown->from <= range.from;
+  });
+}
 
 void Rebuild(Home* home, const LedLog& log, RepairTerms terms, Result<Rebuilt> done) {
   std::make_shared<Rebuilder>(home, log, terms, std::move(done))->Start();

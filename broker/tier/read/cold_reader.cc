@@ -34,13 +34,21 @@ storage::ReadResult StandIn(Offset offset, TimestampMs time) {
 }  // namespace
 
 // Loads the chunk with an offset, and checks the reader's last epoch as Readers::CheckLastRead
-// does.
+// does. An offset from the tier's end on comes only from a reader whose records were replaced.
 class ColdReader::Search : public Steps<Search> {
  public:
   Search(ColdReader* reader, Wish wish, metadata::TierRef state)
       : reader_(*reader), wish_(wish), state_(std::move(state)) {}
 
   void Start() {
+    if (wish_.offset == state_->end()) return FindParting(state_->uploaded.epoch);
+    if (wish_.offset > state_->end()) return FindParting(LeaderEpoch(INT32_MAX));
+    if (const auto known = reader_.unclaimed_.extract(wish_);
+        !known.empty() && known.mapped().state->manifest == state_->manifest) {
+      chunk_.row = known.mapped().row;
+      chunk_.piece = reader_.cache_->Find(chunk_.row);
+      if (chunk_.piece != nullptr) return reader_.OnSearched(wish_, chunk_);
+    }
     const auto visit = [this](const Row& row) {
       if (row.end > wish_.offset) return Visit::kEnter;
       epoch_before_ = row.last_epoch;
@@ -66,23 +74,40 @@ class ColdReader::Search : public Steps<Search> {
 
   void OnChunk(PieceRef piece) {
     chunk_.piece = piece;
-    if (wish_.offset > chunk_.row.base) {
-      const size_t before = piece->IndexOf(wish_.offset - 1);
-      const bool is_gap = piece->BytesOf(before).size() == kBatchHeaderBytes;
-      epoch_before_ = is_gap ? wish_.last_read_epoch : piece->batches[before].epoch;
-    }
     const LeaderEpoch theirs = wish_.last_read_epoch;
+    const bool is_first = wish_.offset <= chunk_.row.base;
     // After a gap, only the next batch has a true epoch.
-    if (theirs.value() < 0 || wish_.offset == state_->start || theirs == epoch_before_ ||
+    if (theirs.value() < 0 || wish_.offset == state_->start ||
+        (is_first && theirs == epoch_before_) ||
         theirs == piece->batches[piece->IndexOf(wish_.offset)].epoch) {
       return reader_.OnSearched(wish_, chunk_);
     }
-    const LeaderEpoch common = std::min(theirs, LeaderEpoch(epoch_before_.value() - 1));
+    if (!is_first) return OnLastRead(piece);
+    NewCursor()->Next(
+        [this](const Row& row) { return row.end < wish_.offset ? Visit::kSkip : Visit::kEnter; },
+        Step(&Search::OnRowBefore));
+  }
+
+  void OnRowBefore(std::optional<Row> row) {
+    reader_.cache_->Load(wish_.partition, row.value(), Step(&Search::OnLastRead));
+  }
+
+  void OnLastRead(PieceRef piece) {
+    const size_t last = piece->IndexOf(wish_.offset - 1);
+    const LeaderEpoch ours = piece->batches[last].epoch;
+    const bool is_gap = piece->BytesOf(last).size() == kBatchHeaderBytes;
+    is_gap || ours == wish_.last_read_epoch ? reader_.OnSearched(wish_, chunk_) : FindParting(ours);
+  }
+
+  void FindParting(LeaderEpoch ours) {
+    const LeaderEpoch common = std::min(wish_.last_read_epoch, LeaderEpoch(ours.value() - 1));
     FindEpochEnd(NewCursor(), common, state_->start, wish_.offset, Step(&Search::OnParting));
   }
 
   void OnParting(Found parting) {
-    if (!parting || parting->offset >= wish_.offset) return reader_.OnSearched(wish_, chunk_);
+    if (chunk_.piece != nullptr && (!parting || parting->offset >= wish_.offset))
+      return reader_.OnSearched(wish_, chunk_);
+    if (!parting) parting = {state_->end(), kNoTimestamp, state_->uploaded.epoch};
     reader_.OnSearched(wish_,
                        DivergedError({parting->leader_epoch, parting->offset}, wish_.offset));
   }
@@ -90,8 +115,8 @@ class ColdReader::Search : public Steps<Search> {
   ColdReader& reader_;
   const Wish wish_;
   const metadata::TierRef state_;
-  Chunk chunk_;
-  LeaderEpoch epoch_before_ = kNoLeaderEpoch;  // of the record before the offset
+  Chunk chunk_{.state = state_};
+  LeaderEpoch epoch_before_ = kNoLeaderEpoch;  // of the record before the chunk
 };
 
 absl::Status ColdReader::Admit() const {
@@ -134,6 +159,10 @@ void ColdReader::Read(TopicPartitionId partition, ColdRead read, TierSink::ReadD
 
 void ColdReader::OnSearched(const Wish& wish, const absl::StatusOr<Chunk>& chunk) {
   const auto search = searches_.extract(wish);
+  if (search.mapped().empty() && chunk.ok()) {
+    if (unclaimed_.size() >= kColdRequestsMax) unclaimed_.clear();
+    unclaimed_[wish] = {chunk->row, nullptr, chunk->state};
+  }
   for (const ReadId& id : search.mapped()) {
     WaitingRead& waiting = reads_.at(id);
     if (wish.wants_only_time && (!chunk.ok() || chunk->piece == nullptr)) {

@@ -39,6 +39,7 @@ class ColdReader {
   struct Chunk {
     Row row;
     PieceRef piece;
+    metadata::TierRef state;  // that it was found in
   };
   class Search;
   using ReadId = std::pair<uint64_t, uint64_t>;  // its token first
@@ -73,6 +74,9 @@ class ColdReader {
   uint64_t last_id_ = 0;
   std::map<ReadId, WaitingRead> reads_;
   std::map<Wish, std::set<ReadId>> searches_;
+  // What searches found after their reads had ended, without the pieces. With many partitions, the
+  // pages that lead there leave the cache before the next fetch comes.
+  std::map<Wish, Chunk> unclaimed_;
   std::map<uint64_t, WaitingLookup> lookups_;
   size_t running_lookups_ = 0;  // also those that were answered without their result
   // Where readers have finished a chunk, and how many to load ahead when they finish the next.

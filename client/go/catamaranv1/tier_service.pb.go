@@ -755,7 +755,8 @@ type RepairTierRequest struct {
 	// From 0.
 	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// Gives up the records that neither the bucket nor a replica has, permanently. Consumers then
-	// pass their offsets without an error.
+	// pass their offsets without an error. It has no effect if more is lost than the leader's last
+	// repair has reported, so ask without it first.
 	AcceptLoss    bool `protobuf:"varint,3,opt,name=accept_loss,json=acceptLoss,proto3" json:"accept_loss,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -817,7 +818,7 @@ type RepairTierResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False: the repair continues, and the other fields aren't set.
 	Finished bool `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
-	// Whether something was wrong, and is now repaired or given up.
+	// Whether something was wrong, and is now repaired. With `lost`: whether those are given up.
 	Changed bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
 	// The first 100 ranges of lost records. Without accept_loss, they prevent the repair.
 	Lost          []*LostOffsets `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`

@@ -38,7 +38,7 @@ TEST_F(TierFailuresTest, AnEmptyBucketInThePlaceOfOursIsNoLoss) {
   WriteAndWait(100);
   EXPECT_EQ(ReadFrom(0), "OVERLOADED");
   EXPECT_THAT(Findings(), HasSubstr("that a folder is mounted"));
-  EXPECT_THAT(Repair(true), HasSubstr("lacks this cluster's object"));
+  EXPECT_THAT(Repair(true), HasSubstr("that a folder is mounted"));
   EXPECT_FALSE(Call(&broker::TierApi::EnableTiering, {}).ok());
   EXPECT_THAT(bucket_.other.objects, testing::IsEmpty());
   bucket_.serve = serve;
@@ -122,11 +122,13 @@ TEST_F(TierFailuresTest, APersonGivesUpOnlyWhatIsLost) {
   ChangeObject(80, 5'000);
   EXPECT_EQ(ReadFrom(60), "60-79 CORRUPT_LOG");
   Run(5s);
+  EXPECT_EQ(Repair(false), "80-89");
   checker_.Destroy(KeyWith(0));
   checker_.Destroy(KeyWith(170));  // with the pages for all before it
+  EXPECT_EQ(Repair(true), "0-19 80-89 160-179") << "nobody has seen the new losses";
   EXPECT_EQ(Repair(false), "0-19 80-89 160-179");
   EXPECT_EQ(Earliest(), 0);
-  EXPECT_EQ(Repair(true), "0-19 80-89 160-179");
+  EXPECT_EQ(Repair(true), "0-19 80-89 160-179 given up");
   WriteAndWait(100);
   PassDays(3);
   LeadAt(2);
@@ -154,7 +156,9 @@ TEST_F(TierFailuresTest, UploadsWaitAtABatchThatNoReplicaHas) {
   Run(5s);
   checker_.Destroy(KeyWith(30));  // the disk still has these
   is_checked_ = false;
-  EXPECT_EQ(Repair(true), "40-49");
+  EXPECT_EQ(Repair(true), "40-49") << "nobody has seen the loss";
+  EXPECT_EQ(State().end(), Offset(40));
+  EXPECT_EQ(Repair(true), "40-49 given up");
   Run(20s);
   EXPECT_EQ(ReadFrom(0), "0-39 50-199");
 }
@@ -181,6 +185,24 @@ TEST_F(TierFailuresTest, BesideACopyOfTheClusterNothingIsDeleted) {
   PassDays(3);
   EXPECT_EQ(Cat(Keys().size(), " ", Earliest(), " ", LocalStart(1)), "8 140 240");
   EXPECT_EQ(Findings(), "");
+}
+
+TEST_F(TierFailuresTest, ALateCommandTiersNoTopicThatNoLongerAsksForIt) {
+  Create({{"remote.storage.enable", "false"}});
+  EXPECT_EQ(ReasonOf(Try(metadata::UpdateTierCommand{.partition = Id(),
+                                                     .leader_epoch = Partition().leader_epoch,
+                                                     .state = metadata::TierState()})),
+            Reason::kInvalidArgument);
+}
+
+TEST_F(TierFailuresTest, CommitsOfTheTierDoNotPutOffTheSyncsOfAFollower) {
+  Create({{"durability", "async"}, {"flush.ms", "8000"}, {"segment.bytes", "10000000"}});
+  for (int second = 0; second < 12; ++second) {
+    Write(10);
+    Run(1s);
+  }
+  ASSERT_GT(State().end(), Offset(0));
+  EXPECT_GT(LogAt(2)->synced_end(), Offset(0));
 }
 
 class TierRollbackTest : public TieringFixture {

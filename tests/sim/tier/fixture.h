@@ -27,7 +27,7 @@ class TieringFixture : public testing::Test {
     plan_.snapshot_after_bytes = 4 << 10;
     plan_.tier = {.object_bytes = 16 << 10,
                   .upload_after = 1s,
-                  .cache_bytes = 512 << 10,
+                  .cache_bytes = 256 << 10,
                   .chunk_bytes = 12 << 10,
                   .page_rows = 3,
                   .catalog_interval = 5s,
@@ -133,15 +133,16 @@ class TieringFixture : public testing::Test {
   const broker::ServiceContext& Leader() {
     return At(Partition().leader.value()).broker_node()->context();
   }
-  int64_t LocalStart(int id) {
-    int64_t start = -1;
+  const storage::PartitionLog* LogAt(int id) {
+    const storage::PartitionLog* log = nullptr;
     for (const auto& shard : At(id).broker_node()->replicas().shards()) {
       shard->ForEachReplica([&](const broker::ReplicaCore& core) {
-        if (core.identity().partition == Id()) start = core.log()->log_start().value();
+        if (core.identity().partition == Id()) log = core.log();
       });
     }
-    return start;
+    return log;
   }
+  int64_t LocalStart(int id) { return LogAt(id) == nullptr ? -1 : LogAt(id)->log_start().value(); }
 
   // ---- records ----
   void Append(std::string batch, int partition = 0, TransactionNumber transaction = {}) {
@@ -240,6 +241,7 @@ class TieringFixture : public testing::Test {
     std::string text;
     for (const v1::LostOffsets& lost : repair->lost())
       text += Cat(lost.first_offset(), "-", lost.last_offset(), " ");
+    if (!text.empty() && repair->changed()) text += "given up";
     Run(5s);
     return Cat(StripSpaces(text));
   }

@@ -101,7 +101,7 @@ TEST_F(TierReadsTest, AConsumerThatWaitsLessThanADownloadTakesAdvances) {
   EXPECT_EQ(ReadFrom(0, request), "0-99");
 }
 
-// Their chunks don't fit into the cache together.
+// Neither their chunks nor their pages fit into the cache together.
 TEST_F(TierReadsTest, FiftyColdPartitionsAdvanceBesideAHotOneThatNeverWaits) {
   constexpr int kCold = 50;
   Create({}, {1}, kCold + 1);
@@ -141,25 +141,72 @@ TEST_F(TierReadsTest, EveryTimeIsFoundInEitherTier) {
 }
 
 TEST_F(TierReadsTest, AReaderLearnsWhereItsEpochHasEnded) {
-  Create();
+  Create({{"durability", "async"}});  // which can lose records that were read
   Write(30);
   LeadAt(2);
   WriteAndWait(170);
   v1::FetchRequest request;
   request.set_last_read_epoch(0);
   EXPECT_EQ(Fetch(30, request).status(), absl::OkStatus());
-  EXPECT_EQ(NumberIn(Fetch(75, request).status(), "diverged_at"), 30);
+  Set({{"remote.log.copy.disable", "true"}});
+  Write(20);
+  ASSERT_EQ(Cat(LocalStart(2), " ", State().end().value()), "180 200");
+  for (const int64_t offset : {75, 180, 190, 200, 210, 999})
+    EXPECT_EQ(NumberIn(Fetch(offset, request).status(), "diverged_at"), 30) << offset;
   const auto end = Await<broker::FoundOffset>(
       [&](auto done) { FindEndOfEpoch(Leader(), {}, {Id().topic}, LeaderEpoch(0), done); });
   EXPECT_EQ(end.value().offset, Offset(30));
+}
+
+TEST_F(TierReadsTest, AReaderAtTheEndOfAnIdlePartitionNeedsNoBucket) {
+  Create({{"local.retention.ms", "1000"}});
+  WriteAndWait(30);
+  refuses_ = [](const HttpCall&) { return true; };
+  MoveTo({1});
+  Run(10s);
+  MoveTo({1, 2, 3});
+  Run(10s);
+  LeadAt(2);  // which has never had a record of the first epoch
+  Write(10);
+  ASSERT_EQ(LocalStart(2), 30);
+  v1::FetchRequest request;
+  request.set_last_read_epoch(0);
+  EXPECT_EQ(ReadFrom(30, request), "30-39");
+  const auto end = Await<broker::FoundOffset>(
+      [&](auto done) { FindEndOfEpoch(Leader(), {}, {Id().topic}, LeaderEpoch(0), done); });
+  EXPECT_EQ(end.value().offset, Offset(30));
+  Set({{"local.retention.ms", "-2"}});
+  refuses_ = [](const HttpCall&) { return false; };
+  EXPECT_EQ(NumberIn(Fetch(35, request).status(), "diverged_at"), 30);
+  Run(20s);
+  ASSERT_EQ(Cat(LocalStart(2), " ", State().end().value()), "30 40");
+  refuses_ = [](const HttpCall&) { return true; };
+  EXPECT_EQ(ReadFrom(30, request), "30-39");
+}
+
+TEST_F(TierReadsTest, AReaderOfRecordsThatWereGivenUpKeepsItsPlace) {
+  Create();
+  WriteAndWait(20);
+  LeadAt(2);
+  WriteAndWait(20);
+  v1::FetchRequest request;
+  request.set_last_read_epoch(Partition().leader_epoch.value());
+  LeadAt(3);
+  WriteAndWait(100);
+  checker_.Destroy(KeyWith(20));
+  is_checked_ = false;
+  EXPECT_EQ(Repair(false), "20-39");
+  EXPECT_EQ(Repair(true), "20-39 given up");
+  for (const int64_t offset : {30, 40})
+    EXPECT_EQ(Fetch(offset, request).status(), absl::OkStatus());
 }
 
 TEST_F(TierReadsTest, AKafkaFetchIsNeitherSentToAFollowerNorHeldUp) {
   Create();
   WriteAndWait(200);
   DelayRequests(2s);
-  const auto preferred = [this](int64_t offset) {
-    const broker::ReadRequest request{.partitions = {{{Id().topic}, Offset(offset)}},
+  const auto preferred = [this](int64_t offset, LeaderEpoch last = kNoLeaderEpoch) {
+    const broker::ReadRequest request{.partitions = {{{Id().topic}, Offset(offset), 1 << 20, last}},
                                       .rack = BrokerRack(2),
                                       .needs_records = true,
                                       .follows_redirects = true};
@@ -172,6 +219,7 @@ TEST_F(TierReadsTest, AKafkaFetchIsNeitherSentToAFollowerNorHeldUp) {
   EXPECT_EQ(preferred(0), kNoBroker);
   EXPECT_LT(world_.Now() - before, 100ms);
   EXPECT_EQ(preferred(180), BrokerId(2));
+  EXPECT_EQ(preferred(180, LeaderEpoch(0)), kNoBroker);
 }
 
 TEST_F(TierReadsTest, ALastMarkerIsNoLag) {

@@ -40,7 +40,8 @@ void FinishEnabling(const ServiceContext& context, const Caller& caller, bool va
 
 absl::StatusOr<CatalogTopicRef> TopicToRepair(const ServiceContext& context, const Caller& caller,
                                               const v1::RepairTierRequest& request) {
-  CATAMARAN_RETURN_IF_ERROR(ImageFor(context, caller, Operation::kAlter).status());
+  CATAMARAN_ASSIGN_OR_RETURN(const auto image, ImageFor(context, caller, Operation::kAlter));
+  CATAMARAN_RETURN_IF_ERROR(metadata::CheckTiersLevel(*image));
   return FindTopic(context, caller,
                    request.accept_loss() ? Operation::kDelete : Operation::kDescribe,
                    request.topic());

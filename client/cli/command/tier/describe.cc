@@ -96,7 +96,7 @@ class TierDescribe : public AdminCommand {
     row.insert(row.end(), {Bytes("BUCKET", "bucket_bytes", usage.bucket_bytes()),
                            Bytes("LOCAL", "local_bytes", usage.local_bytes()),
                            Column("BEHIND", "lag_ms", usage.lag_ms()).As(lag),
-                           Bytes("PENDING", "pending_bytes", usage.pending_bytes()).Wide(),
+                           Bytes("PENDING", "pending_bytes", usage.pending_bytes()),
                            Field("problem", usage.problem())});
     return row;
   }

@@ -66,8 +66,8 @@ class TierEnable : public AdminCommand {
 
   static std::string Question(const v1::EnableTieringResponse& response) {
     if (response.enabled()) {
-      return "Tiering is already enabled. If the brokers now have another bucket, the objects that "
-             "it lacks will count as lost. Mark the bucket again as this cluster's?";
+      return "Tiering is already enabled. The objects that the bucket lacks will count as lost. "
+             "Mark the bucket again as this cluster's?";
     }
     return Cat("Every broker can write, read, list and delete. ", TopicsSentence(response),
                " After a tiered topic's local retention, the bucket has the only copy of its "

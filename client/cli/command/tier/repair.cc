@@ -22,7 +22,8 @@ class TierRepair : public AdminCommand {
   Outcome Run() override {
     name_ = Cat(Printable(topic_), "-", partition_);
     CATAMARAN_ASSIGN_OR_RETURN(auto response, Repair(/*accepts_loss=*/false));
-    if (!response.lost().empty()) {
+    // The broker gives up only what it has named before.
+    while (!response.lost().empty() && !response.changed()) {
       const std::string loss = Cat("Neither the bucket nor a replica has these offsets of ", name_,
                                    ": ", LostText(response), ".");
       if (!accepts_loss_) {
