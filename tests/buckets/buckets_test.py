@@ -72,7 +72,8 @@ class WithoutAServer(Case):
         third.flags.append(f"--tier.url=file://{other}")
         self.enterContext(cluster)
         brokers.wait_for("all brokers", lambda: len(self.check(first)) == 3)
-        self.assertIn(b"Brokers 1, 2, 3: The folder doesn't exist.", brokers.run(first.client, "tier", "check").stdout)
+        self.assertIn(b"Brokers 1, 2, 3: The bucket's folder doesn't exist.",
+                      brokers.run(first.client, "tier", "check").stdout)
         folder.mkdir()
         other.symlink_to(folder)
         self.assertEqual(self.check(first), [PASSED] * 3)

@@ -64,7 +64,7 @@ class Tier(ConsoleTest):
         tab.click("Show topics")
         tab.see("tiering problem")
         tab.open("topics/trips/partitions")
-        tab.see("Tiering needs attention", "The folder doesn't exist.", "tiering problem")
+        tab.see("Tiering needs attention", "The bucket's folder doesn't exist.", "tiering problem")
         self.assertEqual(tab.accessibility_problems(), [])
         tab.click("Delete")
         tab.see("objects stay in the bucket", api.call("TierService/DescribeTier")["topics"][0]["folder"])

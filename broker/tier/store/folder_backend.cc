@@ -73,7 +73,7 @@ class FolderBackend final : public StoreBackend {
     const absl::StatusOr<std::shared_ptr<FileSystem>> fs = options_.open();
     if (!fs.ok()) {
       return StoreError(
-          {.problem = absl::IsNotFound(fs.status()) ? "The folder doesn't exist."
+          {.problem = absl::IsNotFound(fs.status()) ? "The bucket's folder doesn't exist."
                                                     : "The folder can't be opened.",
            .advice = "Create or mount it for the broker's user, or correct tier.url."});
     }

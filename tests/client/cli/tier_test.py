@@ -82,6 +82,22 @@ class TierTest(unittest.TestCase):
         self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,2,")
         self.assertEqual(self.document(repair)["outcome"], "unchanged")
 
+    def test_a_queue_that_waits_at_a_loss_does_not_look_empty(self) -> None:
+        folder = self.upload(3)
+        brokers.wait_for("the local deletion", lambda: self.partition()["local_start_offset"] >= 2)
+        min((folder / "0").iterdir()).unlink()
+        self.cli("queue create work --topic cars")
+        done = brokers.run(self.broker.client, *"--timeout 5s queue receive work --wait 100ms".split())
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(b"is missing from the bucket", done.stderr)
+
+    def test_a_pause_and_the_end_are_shown(self) -> None:
+        self.upload(1)
+        self.cli("topic alter cars --set remote.log.copy.disable=true")
+        self.assertIn("Uploads are paused", self.cli("tier describe cars"))
+        self.cli("topic alter cars --set remote.storage.enable=false --set remote.log.delete.on.disable=true")
+        self.assertIn("Tiering has ended", self.cli("tier describe cars"))
+
     def test_a_contested_bucket_needs_a_confirmation(self) -> None:
         self.cli("tier enable --yes")
         self.assertIn("nothing to confirm", self.cli("tier confirm --yes"))

@@ -1,6 +1,7 @@
 #include <deque>
 
 #include "base/mutex.h"
+#include "catamaran/v1/queue_service.pb.h"
 #include "client/cli/command/command.h"
 #include "client/cli/command/template_flag.h"
 #include "client/cli/record/record_decoder.h"
@@ -18,6 +19,8 @@ class QueueReceive : public Command {
   static constexpr Duration kOutputPause = std::chrono::milliseconds(5);
   // A lock outlasts --timeout by this, so that the cause of the failure is stored.
   static constexpr Duration kLockMargin = std::chrono::seconds(10);
+  // A broker tells its workers within this time why records don't come.
+  static constexpr Duration kTroubleKnownAfter = std::chrono::seconds(12);
 
   // A record that is in the output, and not accepted yet.
   struct Printed {
@@ -48,7 +51,9 @@ class QueueReceive : public Command {
       return time > Duration(0) && time <= client::kQueueDurationMax ? time : std::nullopt;
     };
     constexpr char kExpected[] = "duration: use one from 1ms to 12h, such as 30s";
-    flags.Parsed("--wait", "DURATION", &wait_, parse, "Stop when there was no record for this long",
+    flags.Parsed("--wait", "DURATION", &wait_, parse,
+                 "Stop when there was no record for this long. If the queue can't deliver its "
+                 "records, fail after the global --timeout",
                  kExpected);
     const Flag format =
         DefineTemplate(flags, &format_, "Format of a printed record. Default: '%v\\n'");
@@ -123,9 +128,41 @@ class QueueReceive : public Command {
     MutexLock lock(&mu_);
     in_hand_ += change;
     active_at_ = troubled_at_ = SystemClock().Now();
+    stays_until_.reset();
   }
 
+  // A queue that is being loaded, or can't read its records, must not look like an empty one.
   bool ShouldStop() {
+    if (!HasWaitedEnough()) return false;
+    {
+      MutexLock lock(&mu_);
+      if (Interrupted() || !failure_.ok() || wait_ >= kTroubleKnownAfter) return true;
+      if (stays_until_.has_value()) return SystemClock().Now() >= *stays_until_;
+      stays_until_ = kNever;  // so that only one thread asks
+    }
+    const bool has_records = MightHaveRecords();
+    MutexLock lock(&mu_);
+    if (stays_until_.has_value())
+      stays_until_ = std::max(DeadlineIn(kTick), active_at_ + has_records * kTroubleKnownAfter);
+    return false;
+  }
+
+  bool MightHaveRecords() const {
+    const auto admin = OpenAdmin(global_);
+    if (!admin.ok()) return false;
+    v1::DescribeQueueRequest request;
+    request.set_queue(options_.queue);
+    const auto queue = (*admin)->Call<v1::DescribeQueueResponse>(request);
+    if (!queue.ok()) return IsRetriable(ReasonOf(queue.status()));
+    return std::any_of(queue->partitions().begin(), queue->partitions().end(),
+                       [this](const v1::QueuePartition& each) {
+                         return (options_.topics.empty() || IsIn(options_.topics, each.topic())) &&
+                                (each.has_error() ||
+                                 each.counts().waiting() > each.counts().behind_transactions());
+                       });
+  }
+
+  bool HasWaitedEnough() {
     const absl::Status trouble = consumer_->trouble();
     const MonotonicTime now = SystemClock().Now();
     MutexLock lock(&mu_);
@@ -284,7 +321,8 @@ class QueueReceive : public Command {
   Mutex mu_;
   int in_hand_ ABSL_GUARDED_BY(mu_) = 0;
   MonotonicTime active_at_ ABSL_GUARDED_BY(mu_);
-  MonotonicTime troubled_at_ ABSL_GUARDED_BY(mu_);  // or active
+  MonotonicTime troubled_at_ ABSL_GUARDED_BY(mu_);                 // or active
+  std::optional<MonotonicTime> stays_until_ ABSL_GUARDED_BY(mu_);  // once --wait has passed
   bool told_to_wait_ ABSL_GUARDED_BY(mu_) = false;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 

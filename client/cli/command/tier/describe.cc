@@ -1,3 +1,4 @@
+#include "absl/strings/match.h"
 #include "catamaran/v1/tier_service.pb.h"
 #include "client/cli/command/command.h"
 
@@ -26,6 +27,7 @@ class TierDescribe : public AdminCommand {
       for (const v1::TieredTopic& topic : topics) AddProblem(topic.usage(), topic.topic());
     } else {
       ShowPartitions(topics.front(), &report);
+      if (const std::string why = WhyNoUploads(); !why.empty()) report.Append({.table = why});
     }
     for (const auto& [problem, names] : names_by_problem_) {
       report.Append({.table = Printable(Cat(topic_.empty() ? "Topic" : "Partition",
@@ -70,6 +72,19 @@ class TierDescribe : public AdminCommand {
     report->document.array()->front().Add("partitions", partitions.document);
     report->table = partitions.table;
     report->wide = Cat(partitions.wide, "\nFolder: ", Printable(topic.folder()), "\n");
+  }
+
+  // Empty also if the caller can't read the topic's settings.
+  std::string WhyNoUploads() const {
+    const auto topic = admin_->DescribeTopic(topic_);
+    if (!topic.ok()) return "";
+    std::map<std::string, bool> is_on;
+    for (const client::ConfigValue& each : topic->configs)
+      is_on[each.name] = absl::EqualsIgnoreCase(each.value, "true");
+    if (!is_on["remote.storage.enable"] && is_on["remote.log.delete.on.disable"])
+      return "Tiering has ended. The objects are deleted about a day later.\n";
+    return is_on["remote.log.copy.disable"] ? "Uploads are paused by remote.log.copy.disable.\n"
+                                            : "";
   }
 
   void AddProblem(const v1::TierUsage& usage, const std::string& name) {
