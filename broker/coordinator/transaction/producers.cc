@@ -26,6 +26,9 @@ absl::Status EndedOtherwise(const std::string& id) {
   return WrongState(id, "has no open transaction, and its last one didn't end with this result.");
 }
 
+// To Flink, epoch 0 means an unused id.
+ProducerPair FirstPairOf(ProducerId replacement) { return {replacement, ProducerEpoch(1)}; }
+
 // A participant must get the markers of a producer in order, and no batch before them.
 bool AwaitsMarker(const IdState& state, const Participants& participants) {
   for (const Transaction& ending : state.ending) {
@@ -72,7 +75,7 @@ bool TransactionCoordinator::AnswerWithPair(Id& id, TransactionReply<ProducerPai
   if (producer.current.epoch >= options_.epoch_max) {
     const std::optional<ProducerId> next = NewProducerId(id.first);
     if (!next.has_value()) return false;
-    producer.current = {*next, ProducerEpoch(1)};  // to Flink, epoch 0 means an unused id
+    producer.current = FirstPairOf(*next);
     Store(id);
   }
   return Answer(reply, producer.current);
@@ -211,6 +214,13 @@ bool TransactionCoordinator::Decide(EndTransactionCommand& command) {
   if (!is_open && (command.commits || !command.raises_epoch)) {
     return Answer(command.reply, EndedOtherwise(command.id));
   }
+  // A commit that waited for its next pair after the decision could be answered as fenced (X3).
+  std::optional<ProducerId> next;
+  if (command.raises_epoch && command.commits &&
+      producer->current.epoch.value() + 1 >= options_.epoch_max.value()) {
+    next = NewProducerId(command.id);
+    if (!next.has_value()) return false;
+  }
   if (command.raises_epoch) {
     RaiseEpoch(*producer);
     producer->previous_committed = command.commits;
@@ -218,6 +228,7 @@ bool TransactionCoordinator::Decide(EndTransactionCommand& command) {
   }
   producer->last_committed = command.commits;
   if (is_open) End(*id, command.commits);
+  if (next.has_value()) producer->current = FirstPairOf(*next);
   Store(*id);
   return AnswerWithPair(*id, command.reply);
 }

@@ -289,6 +289,17 @@ TEST_F(TransactionCoreTest, ACommitAtTheLastEpochGivesANewProducerId) {
   EXPECT_EQ(Said(Permit(next, {kFirst})), "OK");
 }
 
+TEST_F(TransactionCoreTest, ACommitThatIsFencedWhileItWaitsForAProducerIdIsAborted) {
+  const ProducerPair last = OpenAtLastEpoch();
+  has_producer_ids = false;
+  const auto commit = End(last, kCommit);
+  EXPECT_EQ(Said(commit), "waits");
+  const auto rival = Init();
+  Pass(10ms);
+  EXPECT_EQ(Said(commit), "PRODUCER_FENCED");
+  EXPECT_EQ(sent.back().order.marker.commits, kAbort);
+}
+
 // KAFKA-20090
 TEST_F(TransactionCoreTest, ATimeoutAtTheLastEpochNeedsNoProducerId) {
   const ProducerPair last = OpenAtLastEpoch();
