@@ -170,8 +170,11 @@ Duration TierTrial::OnSend(BrokerId broker, const HttpCall& call) {
 HttpReply TierTrial::Serve(BrokerId broker, HttpCall call) {
   if (trouble_ == Trouble::kDown) return S3Refusal(503, "ServiceUnavailable");
   if (trouble_ == Trouble::kReadOnly && call.method != "GET") return S3Refusal(403, "AccessDenied");
-  if (trouble_ == Trouble::kWrongBucket && broker == troubled_) {
+  // It was sent to the right bucket, before any trouble began.
+  const bool is_late_marker = call.method == "PUT" && call.url.find("/marker/") != call.url.npos;
+  if (trouble_ == Trouble::kWrongBucket && broker == troubled_ && !is_late_marker) {
     Count("a broker had the wrong bucket");
+    shared_.world->Trace(Cat("! the wrong bucket gets ", call.method, " ", KeyOf(call)));
     return bucket_.other.Serve(call);
   }
   checker_.OnArrival(call);
