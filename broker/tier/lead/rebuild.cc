@@ -124,11 +124,14 @@ class Rebuilder : public Steps<Rebuilder> {
     std::sort(candidates_.begin(), candidates_.end(), [](const auto& a, const auto& b) {
       return std::tie(a.name.epoch, a.name) < std::tie(b.name.epoch, b.name);
     });
-    const auto [name, size] = candidates_.back();
-    const uint64_t length = std::min<uint64_t>(size, kTrailerBytesMax);
-    bucket_.Get(FolderOf(log_.partition) + name.ToString(), ObjectRange{size - length, length},
-                Step(&Rebuilder::OnTrailer));
+    GetTrailer(candidates_.back(), Step(&Rebuilder::OnTrailer));
     return true;
+  }
+
+  void GetTrailer(const StoredObject& object, Result<Buffer> done) const {
+    const uint64_t length = std::min<uint64_t>(object.size, kTrailerBytesMax);
+    bucket_.Get(FolderOf(log_.partition) + object.name.ToString(),
+                ObjectRange{object.size - length, length}, std::move(done));
   }
 
   void OnTrailer(Buffer bytes) {
@@ -146,9 +149,36 @@ class Rebuilder : public Steps<Rebuilder> {
       const bool has_rival = std::any_of(candidates_.begin(), candidates_.end(), is_rival) ||
                              (listed_ < objects_.size() && is_rival(objects_[listed_]));
       const bool is_at_edge = next_ == state_.start || leaf->end > log_.local_start;
-      items_.push_front({*leaf, has_rival || is_at_edge || ItemOf(*leaf).is_suspect});
+      items_.push_front({*leaf, /*is_suspect=*/true});
+      const auto later =
+          std::partition_point(objects_.begin(), objects_.end(),
+                               [&leaf](const auto& each) { return each.name.base < leaf->end; });
+      if (!has_rival && !is_at_edge && !ItemOf(*leaf).is_suspect && later != objects_.end() &&
+          later->size > 0)
+        return GetTrailer(*later, Step(&Rebuilder::OnLaterTrailer));
     }
     Advance();
+  }
+
+  // A leaf in a later object's manifest was committed, and so read back. That spares its download.
+  void OnLaterTrailer(Buffer bytes) {
+    const std::optional<Trailer> trailer = DecodeTrailer(bytes.view());
+    if (!trailer.has_value()) return Advance();
+    TierState later;
+    later.start = next_;
+    later.uploaded.end = trailer->head.end;
+    later.manifest = EncodeRow(trailer->head);
+    std::make_shared<Cursor>(home_, nullptr, log_.partition, later)
+        ->Next([](const Row& row) { return row.is_leaf() ? Visit::kTake : Visit::kEnter; },
+               [this, self = shared_from_this()](const absl::StatusOr<std::optional<Row>>& named) {
+                 if (!named.ok() && !LossOf(named.status()).has_value())
+                   return Fail(named.status());
+                 const Row row = named.value_or(std::nullopt).value_or(Row());
+                 Item& item = items_.front();
+                 item.is_suspect =
+                     row.object != item.row.object || row.position != item.row.position;
+                 Advance();
+               });
   }
 
   void Lose(Offset to) {

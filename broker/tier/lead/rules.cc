@@ -113,7 +113,11 @@ Expiry ExpiryOf(const Row& leaf, int64_t bytes_after, const LedLog& log) {
 bool Sweep::Takes(const ObjectName& object, const LedLog& log) const {
   if (object.epoch > log.epoch || object.end <= log.state->origin) return false;
   const bool is_orphan = object.end > log.state->start && object.end <= end;
-  return takes_all || is_orphan || object.end <= start;
+  // A repair's object begins at the start. An upload replaces its head, and retention its pages.
+  const bool might_have_been_named =
+      object.base <= log.state->start &&
+      (start < log.state->start || (object.end == end && end < log.state->end()));
+  return takes_all || (is_orphan && !might_have_been_named) || object.end <= start;
 }
 
 }  // namespace catamaran::broker::tier

@@ -87,6 +87,43 @@ TEST_F(TierFailuresTest, AChangedChunkIsReplacedAndNoLaterRepairTakesItBack) {
   EXPECT_EQ(ReadFrom(0), "0-59");
 }
 
+TEST_F(TierFailuresTest, ARepairDownloadsAnOrphanButNotWhatWasCommitted) {
+  Create();
+  WriteAndWait(40);
+  bool changes = true;
+  bucket_.serve = [&, serve = bucket_.serve](BrokerId broker, HttpCall call) {
+    if (call.body.size() > 20'000 && std::exchange(changes, false))
+      call.body = Buffer::FromString(std::string(call.body.view()).replace(5'000, 1, "!"));
+    return serve(broker, call);
+  };
+  WriteAndWait(360);
+  is_checked_ = false;
+  checker_.Destroy(KeyWith(40));   // only its changed twin is left
+  checker_.Destroy(KeyWith(399));  // with the head
+  std::set<std::string> downloaded;
+  bucket_.on_send = [&](BrokerId, const HttpCall& call) {
+    if (call.headers.contains("Range") && call.headers.at("Range").starts_with("bytes=0-"))
+      downloaded.insert(KeyOf(call));
+    return Duration(0);
+  };
+  EXPECT_EQ(Repair(false), "40-49");
+  EXPECT_LE(downloaded.size(), 6u) << "of 19";
+}
+
+TEST_F(TierFailuresTest, ARepairsManifestStaysForADayAfterAnUploadHasReplacedIt) {
+  Create({{"local.retention.ms", "1000"}});
+  WriteAndWait(60);
+  checker_.Destroy(KeyWith(0));
+  EXPECT_EQ(Repair(false), "0-19");
+  EXPECT_EQ(Repair(true), "0-19 given up");
+  PassDays(2);
+  WriteAndWait(20);
+  PassDays(1);
+  EXPECT_EQ(Keys().size(), 4u);
+  PassDays(1);
+  EXPECT_EQ(Keys().size(), 3u);
+}
+
 TEST_F(TierFailuresTest, AStopAnswersAConfirmationThatWaits) {
   bucket_.on_send = [](BrokerId, const HttpCall&) { return 20s; };
   const auto confirmed = Await<bool>([this](auto done) {
