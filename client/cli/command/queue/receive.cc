@@ -143,17 +143,17 @@ class QueueReceive : public Command {
     const bool has_records = MightHaveRecords();
     MutexLock lock(&mu_);
     if (stays_until_.has_value())
-      stays_until_ = std::max(DeadlineIn(kTick), active_at_ + has_records * kTroubleKnownAfter);
+      stays_until_ = std::max(DeadlineIn(kTick), troubled_at_ + has_records * kTroubleKnownAfter);
     return false;
   }
 
   bool MightHaveRecords() const {
-    const auto admin = OpenAdmin(global_);
-    if (!admin.ok()) return false;
+    const auto admin = OpenImpatientAdmin(global_, std::chrono::seconds(2));
+    if (!admin.ok()) return true;
     v1::DescribeQueueRequest request;
     request.set_queue(options_.queue);
     const auto queue = (*admin)->Call<v1::DescribeQueueResponse>(request);
-    if (!queue.ok()) return IsRetriable(ReasonOf(queue.status()));
+    if (!queue.ok()) return !absl::IsPermissionDenied(queue.status());
     return std::any_of(queue->partitions().begin(), queue->partitions().end(),
                        [this](const v1::QueuePartition& each) {
                          return (options_.topics.empty() || IsIn(options_.topics, each.topic())) &&
@@ -173,6 +173,7 @@ class QueueReceive : public Command {
     if (trouble.ok()) return now - troubled_at_ >= *wait_;
     // A queue that can't be reached must not look like an empty one.
     troubled_at_ = now;
+    stays_until_.reset();
     if (now - active_at_ >= *wait_ + global_.timeout) failure_ = trouble;
     return !failure_.ok();
   }

@@ -79,9 +79,14 @@ class TierDescribe : public AdminCommand {
     const auto topic = admin_->DescribeTopic(topic_);
     if (!topic.ok()) return "";
     std::map<std::string, bool> is_on;
-    for (const client::ConfigValue& each : topic->configs)
+    std::map<std::string, bool> is_own;
+    for (const client::ConfigValue& each : topic->configs) {
       is_on[each.name] = absl::EqualsIgnoreCase(each.value, "true");
-    if (!is_on["remote.storage.enable"] && is_on["remote.log.delete.on.disable"])
+      is_own[each.name] = each.origin == client::ConfigOrigin::kTopic;
+    }
+    constexpr char kEnables[] = "remote.storage.enable";
+    constexpr char kDeletes[] = "remote.log.delete.on.disable";
+    if (is_own[kEnables] && !is_on[kEnables] && is_own[kDeletes] && is_on[kDeletes])
       return "Tiering has ended. The objects are deleted about a day later.\n";
     return is_on["remote.log.copy.disable"] ? "Uploads are paused by remote.log.copy.disable.\n"
                                             : "";
