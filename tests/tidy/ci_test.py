@@ -73,6 +73,10 @@ class CiTest(unittest.TestCase):
         self.assertEqual(code, 0, output)
         self.assertNotIn("SKIPPED", output)
 
+    def test_the_fuzzers_fit_at_the_end_of_a_slow_machine(self):
+        _, output = run_ci(seconds_gone=75 * 60, test_seconds=25 * 60)
+        self.assertIn("ran --only fuzz.", output)
+
     def test_with_a_warm_cache_a_skipped_sanitizer_fails_the_run(self):
         code, output = run_ci(seconds_gone=70 * 60, test_seconds=15 * 60, build_seconds=60)
         self.assertEqual(code, 1, output)
