@@ -87,7 +87,7 @@ class TierTest(unittest.TestCase):
         brokers.wait_for("the local deletion", lambda: self.partition()["local_start_offset"] >= 2)
         min((folder / "0").iterdir()).unlink()
         self.cli("queue create work --topic cars")
-        done = brokers.run(self.broker.client, *"--timeout 5s queue receive work --wait 100ms".split())
+        done = brokers.run(self.broker.client, "--timeout", "5s", "queue", "receive", "work", "--wait", "100ms")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn(b"is missing from the bucket", done.stderr)
 
