@@ -78,9 +78,13 @@ class CiTest(unittest.TestCase):
         self.assertIn("ran --only fuzz.", output)
 
     def test_with_a_warm_cache_a_skipped_sanitizer_fails_the_run(self):
-        code, output = run_ci(seconds_gone=70 * 60, test_seconds=15 * 60, build_seconds=60)
+        code, output = run_ci(seconds_gone=80 * 60, build_seconds=60)
         self.assertEqual(code, 1, output)
-        self.assertIn("asan: no time to run it, although the compiler cache was warm", output)
+        self.assertIn("asan: no time to compile it, although the compiler cache was warm", output)
+
+    def test_with_a_warm_cache_no_estimate_skips_a_sanitizer(self):
+        _, output = run_ci(seconds_gone=70 * 60, test_seconds=15 * 60, build_seconds=60)
+        self.assertIn("ran --only asan.", output)
 
 
 if __name__ == "__main__":
