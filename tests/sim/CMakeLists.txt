@@ -51,3 +51,6 @@ else()
   catamaran_sim_check(sim_tier --tier --start=1 --seeds=40 --coverage)
   catamaran_sim_check(sim_tier_twins --tier --brokers=3 --start=1 --seeds=2 --twin)
 endif()
+# A copy whose last batch has a damaged epoch must not be the only one that the faults leave.
+catamaran_check(NAME sim_damaged_epoch LABELS sim TIMEOUT 300
+  COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=141661014 --queues --brokers=4 --moves)

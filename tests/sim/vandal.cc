@@ -205,6 +205,15 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     const StoredLog log = StoredLog::Read(other.disk(), victim.directory);
     const std::set<StoredBatch> intact = log.IntactBatches(victim.id);
     if (victim.is_compacted) {
+      // If a power failure took its bind entry, recovery has bound a batch with its damaged epoch.
+      const auto wrong = absl::c_find_if(
+          intact, [&state](const StoredBatch& batch) { return batch.epoch > state.leader_epoch; });
+      if (wrong != intact.end()) {
+        world_->Trace(absl::StrCat("! ", other.host(), " keeps no copy of ", victim.directory,
+                                   ": offset ", wrong->next.value() - 1, " has epoch ",
+                                   wrong->epoch.value()));
+        continue;
+      }
       const bool can_lead = metadata::Holds(state.in_sync_replicas, id) ||
                             metadata::Holds(state.eligible_leader_replicas, id);
       if (can_lead && !HasReplacedTail(intact, lost) &&
