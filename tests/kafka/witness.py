@@ -9,6 +9,7 @@ from confluent_kafka import admin
 import harness
 
 CLIENT_ID = "witness"
+METADATA_SECONDS = 10
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]  # by their number in a batch
 # A cluster's first group can get these, and librdkafka retries only a few times.
 COORDINATOR_NOT_READY = {"NOT_COORDINATOR", "COORDINATOR_NOT_AVAILABLE", "COORDINATOR_LOAD_IN_PROGRESS", "_WAIT_COORD"}
@@ -49,9 +50,21 @@ class Witness:
         harness.wait_for(f"the topic {topic}", lambda: all(
             name in self._request(address.split(":"), 3, 1, all_topics) for address in self._addresses))
 
+    def _metadata(self):
+        """librdkafka retries at the broker that it has chosen, even if that was just killed."""
+        def attempt():
+            try:
+                return self._admin.list_topics(timeout=METADATA_SECONDS)
+            except client.KafkaException as error:
+                if error.args[0].name() not in ("_TIMED_OUT", "_TRANSPORT"):
+                    raise
+                return None
+
+        return harness.wait_for("metadata", attempt)
+
     def partitions(self, topic):
         """By index. None of a topic that doesn't exist."""
-        found = self._admin.list_topics(timeout=harness.WAIT_SECONDS_MAX).topics.get(topic)
+        found = self._metadata().topics.get(topic)
         return found.partitions if found else {}
 
     def setting(self, topic, name):
@@ -124,7 +137,7 @@ class Witness:
 
     def batches(self, topic):
         """Base offset, codec and number of records of each batch in partition 0, which no client library shows."""
-        metadata = self._admin.list_topics(timeout=harness.WAIT_SECONDS_MAX)
+        metadata = self._metadata()
         leader = metadata.brokers[metadata.topics[topic].partitions[0].leader]
         # Fetch, version 10: no wait and no session; one topic; one partition from offset 0; no forgotten topics.
         body = (struct.pack(">iiiibii", -1, 0, 0, 1 << 24, 0, 0, -1) + struct.pack(">ih", 1, len(topic)) +
