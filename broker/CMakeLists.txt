@@ -95,7 +95,7 @@ catamaran_library(
   NAME catamaran_broker_node
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc
           replica/driver/replica_shard.cc replica/driver/replica_sweep.cc replica/driver/shard_maintenance.cc
-          replica/driver/shard_opening.cc replica/driver/shard_tier.cc
+          replica/driver/shard_opening.cc replica/driver/shard_tier.cc replica/driver/shard_topics.cc
           replica/driver/shard_peers.cc replica/driver/shard_reports.cc replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc

@@ -2,6 +2,7 @@
 // brokers in virtual time.
 #include <gtest/gtest.h>
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -11,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/replica/driver/replica_shard.h"
 #include "broker/service/streams/stream.h"
 #include "tests/sim/sim_broker.h"
 #include "tests/sim/sim_network.h"
@@ -54,10 +56,10 @@ class StartStopTest : public testing::Test {
     for (int id = 1; id <= 3; ++id) Start(id);
     ASSERT_TRUE(AwaitUp());
   }
-  void CreateTopic() {
+  void CreateTopic(int32_t partitions = kStartedPartitions) {
     metadata::CreateTopicCommand create;
     create.name = kStartedTopic;
-    create.partition_count = kStartedPartitions;
+    create.partition_count = partitions;
     create.replication_factor = 3;
     std::optional<absl::Status> created;
     At(1).metadata()->Submit(
@@ -250,6 +252,79 @@ TEST_F(StartStopTest, OnlyABrokerThatReachesNoOtherIsCutOff) {
     world_.RunFor(seconds(30));
     EXPECT_FALSE(cut_off(id));
   }
+}
+
+// Broker 3 is cut off, and then gets a snapshot.
+class SnapshotTest : public StartStopTest {
+ protected:
+  SnapshotTest() {
+    plan_.snapshot_after_bytes = 256;
+    StartAll();
+    world_.RunFor(seconds(10));
+  }
+  void Change(metadata::Command command) {
+    At(1).metadata()->Submit(std::move(command), {}, [](const auto&) {});
+    world_.RunFor(seconds(1));
+  }
+  void CopyMajority() {
+    for (const int id : {1, 2}) copies_[id] = At(id).CopyDisks();
+  }
+  // With the copies, if there are any.
+  void RestartMajorityAlone() {
+    for (const int id : {1, 2}) {
+      network_.Cut(At(id).host(), At(3).host());
+      network_.Cut(At(3).host(), At(id).host());
+      At(id).Die(SimBroker::Death::kPowerLoss);
+      if (copies_.contains(id)) At(id).PutBack(copies_[id]);
+      Start(id);
+    }
+    ASSERT_TRUE(AwaitUp());
+  }
+  void CompactAndHeal() {
+    for (int i = 0; i < 30; ++i) {
+      Change(metadata::CreateTopicCommand{.name = "other", .replication_factor = 1});
+      Change(metadata::DeleteTopicCommand{"other"});
+    }
+    network_.HealAll();
+    world_.RunFor(seconds(30));
+    ASSERT_EQ(At(3).newest_image()->revision(), At(1).newest_image()->revision());
+  }
+
+  std::map<int, SimBroker::DiskCopy> copies_;
+};
+
+TEST_F(SnapshotTest, ADeletedTopicLeavesTheDisk) {
+  CreateTopic();
+  Produce();
+  RestartMajorityAlone();
+  Change(metadata::DeleteTopicCommand{kStartedTopic});
+  CompactAndHeal();
+  EXPECT_FALSE(At(3).disk().Stat("t-0").ok());
+}
+
+TEST_F(SnapshotTest, ALostTopicStaysOnTheDisk) {
+  CopyMajority();
+  CreateTopic();
+  Produce();
+  RestartMajorityAlone();
+  CompactAndHeal();
+  EXPECT_TRUE(At(3).disk().Stat("t-0").ok()) << "the last copy";
+  CreateTopic();
+  EXPECT_TRUE(At(3).disk().Stat("stray.0").ok());
+}
+
+TEST_F(SnapshotTest, ALostPartitionIsClosedAndStaysOnTheDisk) {
+  CreateTopic(kStartedPartitions - 1);
+  CopyMajority();
+  Change(metadata::CreatePartitionsCommand{kStartedTopic, kStartedPartitions});
+  Produce();
+  RestartMajorityAlone();
+  CompactAndHeal();
+  EXPECT_TRUE(At(3).disk().Stat("t-5").ok());
+  int open = 0;
+  for (const auto& shard : At(3).broker_node()->replicas().shards())
+    shard->ForEachReplica([&open](const broker::ReplicaCore&) { ++open; });
+  EXPECT_EQ(open, kStartedPartitions - 1);
 }
 
 // The stop counts as clean only once all logs are closed.

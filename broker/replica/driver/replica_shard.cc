@@ -1,7 +1,6 @@
 #include "broker/replica/driver/replica_shard.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,8 +9,6 @@
 #include "base/error.h"
 #include "base/periodic.h"
 #include "broker/clocks/clock_watch.h"
-#include "metadata/image/kafka_settings.h"
-#include "metadata/image/list_changes.h"
 #include "metadata/image/transactions_topic.h"
 
 namespace catamaran::broker {
@@ -28,6 +25,10 @@ absl::Status StorageFull() {
                    "The broker's free disk space is down to storage.free_bytes_reserve. The "
                    "records were rejected. Delete records or topics, lower retention.ms or use a "
                    "larger disk. Writes then work again automatically.");
+}
+
+bool HasPartition(const absl::StatusOr<CatalogTopicRef>& topic, PartitionIndex index) {
+  return topic.ok() && static_cast<size_t>(index.value()) < (*topic)->topic->partitions.size();
 }
 
 }  // namespace
@@ -210,12 +211,13 @@ absl::StatusOr<ReplicaShard::ReplicaRef> ReplicaShard::FindOrCreate(TopicPartiti
   return Create(*topic, partition.partition);
 }
 
-// Closes and removes the log of an older topic with the same name. This shard might not have
+// Closes the log of an older topic with the same name. This shard might not have
 // received the older topic's deletion yet.
 void ReplicaShard::CloseFormer(const CatalogTopic& topic, TopicPartitionId partition) {
   const auto it = by_directory_.find(PartitionName(topic.topic->name, partition.partition));
   if (it == by_directory_.end()) return;
-  CloseReplica(it->second, /*remove=*/true,
+  const TopicId former = it->second->core.identity().partition.topic;
+  CloseReplica(it->second, /*remove=*/catalog_->service()->image()->WasRemoved(former),
                MakeError(Reason::kUnknownTopic,
                          absl::StrCat("Topic '", topic.topic->name,
                                       "' was deleted and recreated. Refresh the metadata."),
@@ -269,7 +271,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
 void ReplicaShard::Refresh(const ReplicaRef& replica) {
   const TopicPartitionId& id = replica->core.identity().partition;
   const absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(id.topic);
-  if (topic.ok()) Update(replica, **topic);
+  if (HasPartition(topic, id.partition)) Update(replica, **topic);
 }
 
 void ReplicaShard::Update(const ReplicaRef& replica, const CatalogTopic& topic) {
@@ -307,118 +309,12 @@ void ReplicaShard::Start(std::shared_ptr<const std::vector<std::string>> directo
   });
 }
 
-void ReplicaShard::ApplyDelta(const metadata::ImageRef& image,
-                              const metadata::MetadataDelta& delta) {
-  if (stopping_) return;
-  for (const metadata::TopicRef& removed : delta.topics_removed) {
-    applied_.erase(removed->id);
-    for (size_t i = 0; i < removed->partitions.size(); ++i) {
-      auto it = replicas_.find({removed->id, PartitionIndex(static_cast<int32_t>(i))});
-      if (it == replicas_.end()) continue;
-      CloseReplica(
-          it->second, /*remove=*/true,
-          MakeError(Reason::kUnknownTopic, absl::StrCat("Topic '", removed->name, "' was deleted."),
-                    {{"topic", removed->name}}));
-    }
-  }
-  for (const metadata::TopicRef& updated : delta.topics_updated) {
-    // The image can be newer than the delta. Then a later delta has the change, and this one is
-    // outdated.
-    if (image->FindTopic(updated->id) == nullptr) continue;
-    absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(updated->id);
-    if (topic.ok()) ApplyTopic(**topic);
-  }
-  if (delta.configs != nullptr) {
-    throttle_->SetRate(metadata::MoveBytesPerSecond(*delta.configs, catalog_->self()));
-  }
-  const bool is_upgraded =
-      std::exchange(feature_level_, image->feature_level()) != image->feature_level();
-  if (started_ && (!delta.configs_changed.empty() || is_upgraded)) ReapplyTopics();
-  const bool somebody_serves_now =
-      std::any_of(delta.brokers_updated.begin(), delta.brokers_updated.end(),
-                  [](const metadata::BrokerInfo& broker) { return !broker.fenced; });
-  if (started_ && somebody_serves_now) {  // its replicas can now get in sync
-    for (const auto& [id, replica] : replicas_) {
-      replica->core.ReconsiderInSync(Now());
-      if (replica->core.has_output()) Drain(replica);
-      Arm(replica);
-    }
-  }
-  if (!delta.brokers_updated.empty()) OnBrokersChanged(*image);
-  if (!started_) {
-    started_ = true;
-    SweepDirectories(image);
-    directories_ = nullptr;
-    if (opening_at_start_ == 0 && ready_ != nullptr) std::exchange(ready_, nullptr)();
-  }
-}
-
-// The defaults for topic settings might have changed.
-void ReplicaShard::ReapplyTopics() {
-  applied_.clear();
-  std::set<TopicId> ids;
-  for (const auto& [id, replica] : replicas_) ids.insert(id.topic);
-  for (TopicId id : ids) {
-    absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(id);
-    if (topic.ok()) ApplyTopic(**topic);
-  }
-}
-
-// Creates this broker's replicas of the topic. If a partition has several replicas, they are
-// created immediately, since they depend on each other. A single replica is created by its first
-// request, unless it has had records: recovery, retention and health must not wait for a request.
-void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
-  const metadata::TopicState& now = *topic.topic;
-  metadata::TopicRef& applied = applied_[now.id];
-  const bool same_settings = applied != nullptr && applied->version == now.version;
-  const metadata::ChunkedList<metadata::PartitionState> none;
-  const auto& current = same_settings ? applied->partitions : none;
-  for (size_t i : metadata::ChangedIndexes(current, now.partitions)) {
-    const metadata::PartitionState& state = now.partitions[i];
-    const PartitionIndex index(static_cast<int32_t>(i));
-    const auto it = replicas_.find({now.id, index});
-    if (!metadata::Holds(state.replicas, catalog_->self())) {
-      if (it == replicas_.end()) continue;
-      // First update its state, so that it knows the partition's new replicas. They might have
-      // records that this one has stored but not acknowledged.
-      const ReplicaRef replica = it->second;
-      Update(replica, topic);
-      CloseReplica(replica, /*remove=*/true, catalog_->CheckLeader(topic, index));
-    } else if (it != replicas_.end()) {
-      HurryOldReads(it->second);
-      Update(it->second, topic);
-    } else if (slot_.Owns(ShardKey(now.name, index))) {
-      MaybeOpen(topic, index);
-    }
-  }
-  applied = topic.topic;
-}
-
-void ReplicaShard::MaybeOpen(const CatalogTopic& topic, PartitionIndex index) {
-  const metadata::PartitionState& state =
-      topic.topic->partitions[static_cast<size_t>(index.value())];
-  const std::string directory = PartitionName(topic.topic->name, index);
-  const bool there = directories_ != nullptr &&
-                     std::binary_search(directories_->begin(), directories_->end(), directory);
-  const bool was_there =
-      !state.log_ends.empty() || marks_->Find({topic.topic->id, index}).end != LogMark();
-  if (!there && !was_there && state.replicas.size() < 2) return;
-  CloseFormer(topic, {topic.topic->id, index});
-  const ReplicaRef replica = Create(topic, index);
-  if (there) {
-    replica->opening_at_start = true;
-    ++opening_at_start_;
-  }
-  replica->core.Open();
-  Drain(replica);
-}
-
 // Deletes a damaged log and copies it again: the in-sync replicas have all of its records
 // (protocol-aware recovery, S3 in docs/invariants.md).
 void ReplicaShard::Rebuild(const ReplicaRef& replica) {
   const TopicPartitionId id = replica->core.identity().partition;
   const absl::StatusOr<CatalogTopicRef> topic = catalog_->FindById(id.topic);
-  if (!topic.ok()) return;
+  if (!HasPartition(topic, id.partition)) return;
   Update(replica, **topic);
   if (!replica->core.needs_rebuild()) return;  // it might be the leader by now
   const bool is_kept = replica->core.might_be_last_copy();
