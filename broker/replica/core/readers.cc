@@ -159,6 +159,9 @@ absl::Status Readers::CheckLastRead(Offset offset, LeaderEpoch epoch) const {
   if (!replica_.leading()) return replica_.NotLeading();
   // An epoch can begin within a hole.
   if (replica_.has_holes()) return replica_.RetryLater("has to be read from another replica first");
+  if (const metadata::TierRef& tier = replica_.partition.tier;
+      HasLeftDisks(epoch) && tier->end() < LocalStart())
+    return TierEndsEarly(replica_.name(), tier->end(), LocalStart());
   return DivergedError(*parting, offset);
 }
 
@@ -422,7 +425,7 @@ void Readers::FinishColdLookup(ColdLookup lookup, LookupResult result) {
     ServeLocalOffset(std::move(command), {{found->leader_epoch, found->offset}});
   } else if (found.has_value()) {
     FinishLookup({nullptr, std::move(command.reply)}, std::move(result));
-  } else if (command.at_or_after.has_value() && lookup.state->end() < lookup.limit) {
+  } else if (lookup.state->end() < lookup.limit) {
     replica_.Refuse(command, TierEndsEarly(replica_.name(), lookup.state->end(), lookup.limit));
   } else {
     ServeLocalOffset(std::move(command));

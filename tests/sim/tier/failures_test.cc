@@ -247,6 +247,31 @@ class TierRollbackTest : public TieringFixture {
   TierRollbackTest() : TieringFixture(1) { is_checked_ = false; }
 };
 
+TEST_F(TierRollbackTest, AReaderOfAnOldEpochSkipsNoLostUpload) {
+  Create({}, {1});
+  WriteAndWait(110);
+  Set({{"remote.log.copy.disable", "true"}});
+  Write(40);
+  const LeaderEpoch epoch = Partition().leader_epoch;
+  Kill(1);
+  StartAll();
+  const raft::SimStoreDisk older = At(1).metadata_disk();
+  Set({{"remote.log.copy.disable", "false"}});
+  WriteAndWait(150);
+  Kill(1);
+  At(1).metadata_disk() = older;
+  At(1).metadata_disk().Restart();
+  StartAll();
+  v1::FetchRequest request;
+  request.set_last_read_epoch(epoch.value());
+  const auto find_end = [&](auto done) { FindEndOfEpoch(Leader(), {}, {Id().topic}, epoch, done); };
+  EXPECT_EQ(ReasonOf(Fetch(290, request).status()), Reason::kCorruptLog);
+  EXPECT_EQ(ReasonOf(Await<broker::FoundOffset>(find_end).status()), Reason::kCorruptLog);
+  EXPECT_EQ(Repair(false), "");
+  EXPECT_EQ(NumberIn(Fetch(290, request).status(), "diverged_at"), 150);
+  EXPECT_EQ(Await<broker::FoundOffset>(find_end).value().offset, Offset(150));
+}
+
 TEST_F(TierRollbackTest, ARepairAdoptsTheUploadsThatTheMetadataHasLost) {
   Create({}, {1});
   WriteAndWait(100);
