@@ -34,8 +34,8 @@ void Audit(Home* home, const LedLog& log, const Sweep& sweep, Result<bool> done)
 
 struct RepairTerms {
   bool adopts = false;  // objects whose commits the metadata has lost
-  std::vector<storage::DamagedRange>
-      accepted;  // a person has seen that they are lost, and gives them up
+  // A person has seen that they are lost, and gives them up.
+  std::vector<storage::DamagedRange> accepted;
 
   bool Accepts(const std::vector<storage::DamagedRange>& lost) const;  // both are sorted
 };
