@@ -80,6 +80,8 @@ struct QueueLoad {
   Offset start{0};
   bool awaits_handover = false;  // it's refused until an earlier leader's last write is stored
 };
+// As QueueLoad::start, while the bucket can't say it. The load fails if there is no state yet.
+inline constexpr Offset kUnknownQueueStart{INT64_MAX};
 
 struct LoadedQueue {
   // Never 0. The epoch changes at each reset, and when the queue is recreated.

@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "broker/queue/keeper/keeper.h"
-#include "broker/queue/unknown_start.h"
 
 namespace catamaran::broker {
 namespace {

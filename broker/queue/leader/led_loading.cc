@@ -4,7 +4,6 @@
 
 #include "base/error.h"
 #include "broker/queue/leader/led_partition.h"
-#include "broker/queue/unknown_start.h"
 
 namespace catamaran::broker {
 
