@@ -90,6 +90,15 @@ catamaran_library(
        tier/read/piece_cache.cc tier/tier.cc
   DEPS catamaran_broker_base catamaran_object_store catamaran_replica
   GRPC)
+catamaran_library(
+  NAME catamaran_mirror
+  COLD mirror/check.cc mirror/rights.cc mirror/selection.cc mirror/source/allowed_hosts.cc mirror/source/link.cc
+       mirror/source/sasl_client.cc mirror/sources.cc mirror/visits.cc
+  DEPS catamaran_kafka_wire catamaran_security)
+catamaran_library(
+  NAME catamaran_real_sources
+  COLD mirror/real_sources.cc mirror/source/source_file.cc
+  DEPS catamaran_broker_config catamaran_mirror catamaran_peer)
 # One broker, put together from seams, with its API but without gRPC: the server process and the simulation link it.
 catamaran_library(
   NAME catamaran_broker_node
@@ -102,7 +111,7 @@ catamaran_library(
   COLD node/group_metrics.cc node/node.cc observe/quorum_state.cc process/broker.cc process/quorum_watch.cc
        process/registration.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
-       catamaran_tier catamaran_transaction
+       catamaran_mirror catamaran_tier catamaran_transaction
   GRPC)
 # The node's services and its API. Each part is a unit of its own, so that a change of one compiles little.
 function(catamaran_node_part name level)
@@ -165,6 +174,7 @@ catamaran_node_part(
   front/api/config/config_api.cc front/api/health_convert.cc front/api/partition/partition_api.cc
   front/api/proto_convert.cc front/api/quorum/quorum_api.cc front/api/schema/schema_api.cc
   front/api/security/budget_list.cc front/api/security/security_api.cc front/api/topic/topic_api.cc)
+catamaran_node_part(catamaran_api_mirror COLD front/api/mirror/check_source.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(
@@ -211,7 +221,7 @@ catamaran_library(
        config/quorum_setup.cc process/web_front.cc process/grpc_front.cc observe/peer_tls_log.cc
        observe/budget_state.cc observe/metrics_login.cc observe/security_state.cc
   DEPS catamaran_broker_rpc catamaran_web catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
-       prometheus-cpp::core
+       catamaran_real_sources prometheus-cpp::core
   GRPC)
 set_source_files_properties(process/version.cc PROPERTIES COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")
 # jemalloc is the broker's alone: libraries and clients leave the choice to their program.

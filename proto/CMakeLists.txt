@@ -63,7 +63,7 @@ catamaran_proto_library(catamaran_proto
   COLD catamaran/v1/topic_service catamaran/v1/cluster_service catamaran/v1/broker_service catamaran/v1/quorum
        catamaran/v1/config_service catamaran/v1/partition_service catamaran/v1/security_service
        catamaran/v1/activity_service catamaran/v1/transaction_service catamaran/v1/schema_service
-       catamaran/v1/tier_service google/rpc/status google/rpc/error_details
+       catamaran/v1/tier_service catamaran/v1/mirror_service google/rpc/status google/rpc/error_details
   DEPS gRPC::grpc++ protobuf::libprotobuf)
 if(NOT CATAMARAN_CLIENT_ONLY)
   catamaran_proto_library(catamaran_internal_proto

@@ -271,6 +271,8 @@ class TlsHandshake : public std::enable_shared_from_this<TlsHandshake> {
     SSL_set_verify(ssl, SSL_get_verify_mode(ssl), [](int, X509_STORE_CTX*) { return 1; });
   }
 
+  void TakeNameAsHost() { is_host_ = true; }
+
   // `server_name`: null on the server's side.
   void Start(const char* server_name, MonotonicTime deadline) {
     timer_ =
@@ -296,9 +298,14 @@ class TlsHandshake : public std::enable_shared_from_this<TlsHandshake> {
     }
     SSL_set_connect_state(ssl);
     SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
-    SSL_set_hostflags(ssl, kExactName);
     // OpenSSL takes an empty name for any name, and one with a dot in front for any below it.
-    return *server_name != '\0' && *server_name != '.' && SSL_set1_host(ssl, server_name) == 1;
+    if (*server_name == '\0' || *server_name == '.') return false;
+    if (is_host_ && X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), server_name) == 1)
+      return true;
+    SSL_set_hostflags(ssl, is_host_ ? 0 : kExactName);
+    return SSL_set1_host(ssl, server_name) == 1 &&
+           (!is_host_ || SSL_ctrl(ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
+                                  const_cast<char*>(server_name)) == 1);
   }
 
   void Step() {
@@ -333,6 +340,7 @@ class TlsHandshake : public std::enable_shared_from_this<TlsHandshake> {
   WatchedChannel watched_;
   Secured done_;
   TimerId timer_ = kNoTimer;
+  bool is_host_ = false;
 };
 
 void AcceptTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
@@ -347,6 +355,14 @@ void ConnectTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const Tl
                 std::string name, MonotonicTime deadline, Secured done) {
   std::make_shared<TlsHandshake>(loop, std::move(connection), *context, std::move(done))
       ->Start(name.c_str(), deadline);
+}
+
+void ConnectTlsToHost(EventLoop& loop, Descriptor connection, const TlsContext& context,
+                      const std::string& host, MonotonicTime deadline, Secured done) {
+  const auto handshake =
+      std::make_shared<TlsHandshake>(loop, std::move(connection), context, std::move(done));
+  handshake->TakeNameAsHost();
+  handshake->Start(host.substr(0, host.find_last_not_of('.') + 1).c_str(), deadline);
 }
 
 }  // namespace catamaran

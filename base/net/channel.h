@@ -70,5 +70,9 @@ void AcceptTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const Tls
 // The server's certificate must have exactly the DNS name `name`; a wildcard doesn't count.
 void ConnectTls(EventLoop& loop, Descriptor connection, std::shared_ptr<const TlsContext> context,
                 std::string name, MonotonicTime deadline, Secured done);
+// As Kafka's clients do: the certificate can also have a wildcard or an IP address for `host`, or
+// only a common name. The server learns a DNS name (SNI).
+void ConnectTlsToHost(EventLoop& loop, Descriptor connection, const TlsContext& context,
+                      const std::string& host, MonotonicTime deadline, Secured done);
 
 }  // namespace catamaran

@@ -133,21 +133,38 @@ bool SetPolicy(SSL_CTX* native) {
 
 absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::Make(TlsMaterial material,
                                                                    TimestampMs now) {
-  ERR_clear_error();
   auto made = std::make_shared<TlsContext>();
-  made->native_.reset(SSL_CTX_new(TLS_method()), SSL_CTX_free);
-  SSL_CTX* const native = made->native();
-  if (native == nullptr || !SetPolicy(native)) {
+  CATAMARAN_RETURN_IF_ERROR(made->Load(std::move(material), /*has_certificate=*/true, now));
+  return std::shared_ptr<const TlsContext>(std::move(made));
+}
+
+absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::MakeForClient(TlsMaterial material,
+                                                                            TimestampMs now) {
+  const bool has_certificate = !material.certificate.empty() || !material.key.empty();
+  auto made = std::make_shared<TlsContext>();
+  CATAMARAN_RETURN_IF_ERROR(made->Load(std::move(material), has_certificate, now));
+  if (made->material_.authorities.empty() && SSL_CTX_set_default_verify_paths(made->native()) != 1)
+    return Unusable(Cat("The system's CA certificates can't be used (", TakeOpenSslError(), ")."));
+  return std::shared_ptr<const TlsContext>(std::move(made));
+}
+
+absl::Status TlsContext::Load(TlsMaterial material, bool has_certificate, TimestampMs now) {
+  ERR_clear_error();
+  material_ = std::move(material);
+  native_.reset(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+  if (native_ == nullptr || !SetPolicy(native())) {
     return Unusable(Cat("OpenSSL can't be set up (", TakeOpenSslError(), ")."));
   }
-  CATAMARAN_ASSIGN_OR_RETURN(made->expires_, UseChain(native, material.certificate, now));
-  CATAMARAN_RETURN_IF_ERROR(UseKey(native, material.key));
-  if (!material.authorities.empty()) {
-    CATAMARAN_ASSIGN_OR_RETURN(const TimestampMs until, Trust(native, material.authorities, now));
-    made->expires_ = std::min(made->expires_, until);
+  if (has_certificate) {
+    CATAMARAN_ASSIGN_OR_RETURN(expires_, UseChain(native(), material_.certificate, now));
+    CATAMARAN_RETURN_IF_ERROR(UseKey(native(), material_.key));
   }
-  made->material_ = std::move(material);
-  return std::shared_ptr<const TlsContext>(std::move(made));
+  if (!material_.authorities.empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(const TimestampMs until,
+                               Trust(native(), material_.authorities, now));
+    expires_ = std::min(expires_, until);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckForMutualTls(const TlsContext& context, const std::string& name,

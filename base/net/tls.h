@@ -33,6 +33,10 @@ class TlsContext {
   // valid at `now`.
   static absl::StatusOr<std::shared_ptr<const TlsContext>> Make(TlsMaterial material,
                                                                 TimestampMs now);
+  // For ConnectTlsToHost. It needs no certificate and key. Without authorities, it has the
+  // system's.
+  static absl::StatusOr<std::shared_ptr<const TlsContext>> MakeForClient(TlsMaterial material,
+                                                                         TimestampMs now);
 
   const TlsMaterial& material() const { return material_; }
   // When the first certificate of the chain expires, or the last of the authorities if earlier.
@@ -40,8 +44,10 @@ class TlsContext {
   ssl_ctx_st* native() const { return native_.get(); }
 
  private:
+  absl::Status Load(TlsMaterial material, bool has_certificate, TimestampMs now);
+
   TlsMaterial material_;
-  TimestampMs expires_{0};
+  TimestampMs expires_{INT64_MAX};
   std::shared_ptr<ssl_ctx_st> native_;
 };
 

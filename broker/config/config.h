@@ -145,6 +145,8 @@ struct BrokerConfig {
   int64_t tier_object_bytes = 0;
   int64_t tier_upload_after_ms = 0;
   int64_t tier_cache_bytes = 0;
+  // mirror
+  std::string mirror_sources;  // empty: none
   // groups
   int64_t groups_offsets_retention_ms = 0;
   // startup, shutdown

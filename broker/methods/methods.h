@@ -160,6 +160,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(TierService, DescribeTier, Unary, tier, Together, kDescribe, kTopic) \
   X(TierService, RepairTier, Unary, tier, Together, kAlter, kCluster)    \
   X(TierService, ConfirmBucket, Unary, tier, Together, kAlter, kCluster)
+#define CATAMARAN_MIRROR_SERVICE(X) \
+  X(MirrorService, CheckSource, Unary, mirrors, Together, kAlter, kCluster)
 // Only for brokers, on their own port (transactions.proto and queues.proto in
 // proto/catamaran/internal/v1).
 #define CATAMARAN_PEER_SERVICE(X)                                         \
@@ -191,6 +193,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   CATAMARAN_SCHEMA_SERVICE(X)      \
   CATAMARAN_QUEUE_SERVICE(X)       \
   CATAMARAN_TIER_SERVICE(X)        \
+  CATAMARAN_MIRROR_SERVICE(X)      \
   CATAMARAN_PEER_SERVICE(X)
 
 enum class Method : uint8_t {

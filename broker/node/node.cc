@@ -106,6 +106,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                .quorum = options.quorum,
                .bucket = options.bucket,
                .tier = tier_.get(),
+               .sources = options.sources,
                .voters = options.voters,
                .own_trouble = options.own_trouble},
       groups_(std::make_shared<GroupCoordinators>(
@@ -153,6 +154,7 @@ ApiHandlers BrokerNode::handlers() {
           .schemas = &schema_api_,
           .queues = &queue_api_,
           .tier = &tier_api_,
+          .mirrors = &mirror_api_,
           .peers = &peer_api_};
 }
 

@@ -56,6 +56,7 @@ struct NodeOptions {
   metadata::ConfigValues own_config;
   Quorum* quorum = nullptr;
   ObjectStore* bucket = nullptr;
+  Sources* sources = nullptr;
   TierOptions tier;
   std::function<std::vector<BrokerId>()> voters;
   std::function<StorageTrouble()> own_trouble;
@@ -138,6 +139,7 @@ class BrokerNode {
   SchemaApi schema_api_{&context_};
   QueueApi queue_api_{&context_};
   TierApi tier_api_{&context_};
+  MirrorApi mirror_api_{&context_};
   PeerApi peer_api_{context_.self, transaction_manager_.get(), queue_manager_.get()};
 };
 

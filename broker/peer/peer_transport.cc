@@ -38,7 +38,11 @@ class PeerTransport final : public Transport {
 
   std::unique_ptr<Connection> Connect(const std::string& endpoint, Executor* executor,
                                       ConnectionEvents events) override {
-    return ConnectByTcp(EventLoop::Of(executor), loop_, options_, endpoint, std::move(events));
+    const auto open = [this, endpoint](MonotonicTime deadline, Secured done) {
+      DialPeer(loop_, options_.tls, endpoint, deadline, std::move(done));
+    };
+    return ConnectByTcp(EventLoop::Of(executor), loop_, options_, endpoint, open,
+                        std::move(events));
   }
 
  private:

@@ -7,7 +7,6 @@
 #include "base/error.h"
 #include "base/mutex.h"
 #include "base/net/frame_stream.h"
-#include "broker/peer/dial_peer.h"
 #include "broker/peer/opening.h"
 
 namespace catamaran::broker {
@@ -48,7 +47,7 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
     if (!closed_) events_ = std::make_shared<ConnectionEvents>(std::move(events));
   }
 
-  void Connect(EventLoop& dialing, const PeerTls& tls, MonotonicTime deadline) {
+  void Connect(EventLoop& dialing, OpenChannel open, MonotonicTime deadline) {
     const auto way_back = std::make_shared<WayBack>(&loop_);
     // Only the timer has `closer`, so the way closes before `loop_` is gone.
     std::shared_ptr<void> closer(nullptr, [way_back](void*) { way_back->Close(); });
@@ -60,8 +59,8 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
         if (const auto self = weak.lock()) self->OnDialed(std::move(channel));
       });
     };
-    dialing.Post([&dialing, &tls, to = peer_, deadline, dialed = std::move(dialed)]() mutable {
-      DialPeer(dialing, tls, to, deadline, std::move(dialed));
+    dialing.Post([open = std::move(open), deadline, dialed = std::move(dialed)]() mutable {
+      open(deadline, std::move(dialed));
     });
   }
   void Accept(Channel channel) {
@@ -191,10 +190,11 @@ class TcpConnection final : public Connection {
 
 std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, EventLoop& dialing,
                                          const PeerTransportOptions& options,
-                                         const std::string& endpoint, ConnectionEvents events) {
-  auto side = std::make_shared<TcpSide>(loop, options, endpoint);
+                                         const std::string& peer, OpenChannel open,
+                                         ConnectionEvents events) {
+  auto side = std::make_shared<TcpSide>(loop, options, peer);
   side->SetEvents(std::move(events));
-  side->Connect(dialing, options.tls, loop.Now() + options.connect_timeout);
+  side->Connect(dialing, std::move(open), loop.Now() + options.connect_timeout);
   return std::make_unique<TcpConnection>(std::move(side), nullptr);
 }
 

@@ -10,10 +10,13 @@
 
 namespace catamaran::broker {
 
-// `dialing` opens the connection, and must end before `options`.
+using OpenChannel = absl::AnyInvocable<void(MonotonicTime deadline, Secured done)>;
+
+// `open` runs on `dialing`. `peer` names the other side in errors.
 std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, EventLoop& dialing,
                                          const PeerTransportOptions& options,
-                                         const std::string& endpoint, ConnectionEvents events);
+                                         const std::string& peer, OpenChannel open,
+                                         ConnectionEvents events);
 
 // Answers the opening that was read from `socket`, and gives the connection to `acceptor`. The
 // connection keeps `place` until it's destroyed.

@@ -125,6 +125,7 @@ std::unique_ptr<BrokerNode> Broker::MakeNode(NodeOptions options) {
   options.group_executor = seams_.groups;
   options.remote_calls = seams_.remote_calls;
   options.bucket = seams_.bucket;
+  options.sources = seams_.sources;
   options.first_start = seams_.directory->was_empty();
   options.quorum = &quorum_service_;
   options.voters = [this] { return VotersOf(quorum()); };

@@ -65,6 +65,7 @@ struct BrokerSeams {
   Transport* replication_transport = nullptr;
   RemoteCalls* remote_calls = nullptr;
   ObjectStore* bucket = nullptr;  // null: none
+  Sources* sources = nullptr;     // null: none
   Front* front = nullptr;
   Counters* counters = nullptr;
   ServingState* state = nullptr;

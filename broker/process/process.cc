@@ -20,6 +20,7 @@
 #include "broker/front/grpc/forwarded_server.h"
 #include "broker/front/grpc/remote_channels.h"
 #include "broker/front/http/http.h"
+#include "broker/mirror/real_sources.h"
 #include "broker/observe/budget_state.h"
 #include "broker/observe/deletion_log.h"
 #include "broker/observe/fencing_log.h"
@@ -158,7 +159,8 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<ForwardedServer> forwarded_server_;
   std::unique_ptr<Transport> replication_transport_;
   std::unique_ptr<RemoteChannels> remote_calls_;
-  std::unique_ptr<RealStore> bucket_;  // null without tier.url
+  std::unique_ptr<RealStore> bucket_;     // null without tier.url
+  std::unique_ptr<RealSources> sources_;  // null without mirror.sources
   LeadershipLog leadership_log_{&SystemClock(), &counters_};
   std::unique_ptr<Broker> broker_;
   std::unique_ptr<MetricsExport> metrics_;
@@ -324,6 +326,7 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
   seams.replication_transport = replication_transport_.get();
   seams.remote_calls = remote_calls_.get();
   if (bucket_ != nullptr) seams.bucket = bucket_->store();
+  if (sources_ != nullptr) seams.sources = sources_->sources();
   seams.front = this;
   seams.counters = &counters_;
   seams.state = &state_;
@@ -377,6 +380,8 @@ absl::Status BrokerProcessImpl::MakeBroker() {
         bucket_, RealStore::Open(StoreSettingsOf(config_), Cat("catamaran-", config_.node_id),
                                  random_.Fork()));
   }
+  if (!config_.mirror_sources.empty())
+    sources_ = std::make_unique<RealSources>(config_.mirror_sources);
   BrokerOptions options;
   options.node = MakeNodeOptions(config_);
   options.metadata = MakeMetadataOptions();
@@ -509,10 +514,11 @@ void BrokerProcessImpl::Open() {
   grpc_.SetServing(true);
 }
 
-// Blocks the steps' executor. Calls to the bucket and to other brokers are first, since client
-// calls can be waiting for their answers.
+// Blocks the steps' executor. Calls to the bucket, to sources and to other brokers are first,
+// since client calls can be waiting for their answers.
 void BrokerProcessImpl::Shutdown(MonotonicTime deadline, Task done) {
   if (bucket_ != nullptr) bucket_->Stop();
+  if (sources_ != nullptr) sources_->Stop();
   remote_calls_->Shutdown(RpcGrace(deadline));
   kafka_.Stop();
   web_.Stop(SystemClock().Now() + RpcGrace(deadline));
@@ -549,6 +555,7 @@ bool BrokerProcessImpl::Stop(Duration timeout) {
           Cat("The journal stays until the next start: ", cleared.message()));
     }
     if (bucket_ != nullptr) bucket_->Close();
+    if (sources_ != nullptr) sources_->Close();
     stopped->Set();
   });
   return stopped->WaitUntil(deadline).ok();

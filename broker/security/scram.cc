@@ -34,14 +34,20 @@ ScramCredential CredentialFromPassword(ScramHash hash, std::string_view password
                                 kScramIterationsMin);
 }
 
-ScramCredential CredentialFromPassword(ScramHash hash, std::string_view password, std::string salt,
-                                       int32_t iterations) {
+std::string SaltedPassword(ScramHash hash, std::string_view password, std::string_view salt,
+                           int32_t iterations) {
   std::string salted(HashBytes(hash), '\0');
   const int done =
       PKCS5_PBKDF2_HMAC(password.data(), static_cast<int>(password.size()), Octets(salt),
                         static_cast<int>(salt.size()), iterations, AlgorithmOf(hash),
                         static_cast<int>(salted.size()), OctetsToFill(salted));
   CATAMARAN_CHECK(done == 1, "OpenSSL computes PBKDF2");
+  return salted;
+}
+
+ScramCredential CredentialFromPassword(ScramHash hash, std::string_view password, std::string salt,
+                                       int32_t iterations) {
+  std::string salted = SaltedPassword(hash, password, salt, iterations);
   ScramCredential credential =
       CredentialFromSaltedPassword(hash, salted, std::move(salt), iterations);
   Wipe(salted);

@@ -29,6 +29,8 @@ ScramCredential CredentialFromPassword(ScramHash hash, std::string_view password
 ScramCredential CredentialFromSaltedPassword(ScramHash hash, std::string_view salted_password,
                                              std::string salt, int32_t iterations);
 
+std::string SaltedPassword(ScramHash hash, std::string_view password, std::string_view salt,
+                           int32_t iterations);
 std::string SecureRandomBytes(size_t count);
 std::string Digest(ScramHash hash, std::string_view bytes);
 std::string Hmac(ScramHash hash, std::string_view key, std::string_view bytes);

@@ -33,6 +33,7 @@ class Queues;
 class Quorum;
 class SchemaCache;
 class SchemaWork;
+class Sources;
 class TallyCache;
 class Tier;
 class Transactions;
@@ -96,6 +97,7 @@ struct ServiceContext {
   Quorum* quorum = nullptr;
   ObjectStore* bucket = nullptr;  // null: this broker has none
   Tier* tier = nullptr;
+  Sources* sources = nullptr;  // null: this broker has none
   // Both are thread-safe and quick, and can be empty. No voters: they aren't known.
   std::function<std::vector<BrokerId>()> voters;
   std::function<StorageTrouble()> own_trouble;

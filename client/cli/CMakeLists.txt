@@ -57,6 +57,7 @@ catamaran_library(
        command/queue/reset.cc command/reset_command.cc
        command/cluster/apply.cc command/cluster/export.cc command/tier/bucket_report.cc command/tier/check.cc
        command/tier/confirm.cc command/tier/describe.cc command/tier/enable.cc command/tier/repair.cc
+       command/mirror/check.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

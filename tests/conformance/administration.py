@@ -15,6 +15,7 @@ READS: list[tuple[str, Json, str]] = [
     ("BrokerService/ListBrokers", {}, "brokers"),
     ("ClusterService/DiagnoseCluster", {}, "results"),
     ("ConfigService/GetClusterConfig", {}, "config"),
+    ("MirrorService/CheckSource", {"source": "old", "selection": {"topics": ["*"]}}, "problems"),
     ("PartitionService/ListReplicaSizes", {}, "replicas"),
     ("SchemaService/GetSchemaSettings", {}, "effective"),
     ("SecurityService/CheckAccess", {"operation": "ACL_OPERATION_READ", "resource": "ACL_RESOURCE_TOPIC", "name": "t"},

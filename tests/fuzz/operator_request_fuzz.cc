@@ -83,6 +83,10 @@ class Fuzzed {
   void OfTier(const std::string& bytes) {
     Call<kMethod>(*broker_.node().handlers().tier, kMethod, bytes);
   }
+  template <auto kMethod>
+  void OfMirrors(const std::string& bytes) {
+    Call<kMethod>(*broker_.node().handlers().mirrors, kMethod, bytes);
+  }
 
   using Method = void (Fuzzed::*)(const std::string& bytes);
   // The corpus names them by their place: add at the end.
@@ -120,6 +124,7 @@ class Fuzzed {
       &Fuzzed::OfTier<&TierApi::DescribeTier>,
       &Fuzzed::OfTier<&TierApi::RepairTier>,
       &Fuzzed::OfTier<&TierApi::ConfirmBucket>,
+      &Fuzzed::OfMirrors<&MirrorApi::CheckSource>,
   };
 
   SimBroker broker_{1};

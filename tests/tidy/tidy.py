@@ -50,6 +50,10 @@ ARROWS = {
     "broker/security": ["broker/methods", "broker/metrics", "broker/runtime", "broker/service", *METADATA, *BASE],
     "broker/tier/store": ["broker/runtime", *BASE],
     "broker/tier": ["broker/tier/store", "broker/metrics", "broker/replica/core", *METADATA, "storage", *BASE],
+    "broker/mirror": [
+        "broker/config", "broker/front/kafka/wire", "broker/peer", "broker/runtime", "broker/security",
+        "metadata/image", *BASE
+    ],
     "broker/config": [
         "broker/runtime", "broker/security", "broker/tier/store", *METADATA, "storage", "raft/store", "raft/driver",
         *BASE
@@ -76,7 +80,7 @@ ARROWS = {
     "broker/front": ["broker/metrics", "broker/security", *SERVICES, *BASE],
     "broker/front/api": [
         *SERVICES, *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member",
-        "broker/security", "broker/tier", "schema", "proto", *BASE
+        "broker/mirror", "broker/security", "broker/tier", "schema", "proto", *BASE
     ],
     "broker/front/grpc": [
         "broker/metrics", *SERVICES, "broker/front", "broker/front/api", "broker/runtime",
@@ -110,7 +114,8 @@ ARROWS = {
         "broker/config", "broker/disks", "broker/front", "broker/front/api", "broker/front/grpc", "broker/front/http",
         "broker/node", "broker/observe", "broker/runtime", *SERVICES, *REPLICA, *GROUPS,
         "broker/front/kafka", *METADATA, "storage", "raft/core", "raft/store", "raft/driver", "raft/recovery", "proto",
-        "broker/front/console", "broker/front/registry", "broker/front/web", "broker/security", "broker/tier", *BASE
+        "broker/front/console", "broker/front/registry", "broker/front/web", "broker/security", "broker/tier",
+        "broker/mirror", *BASE
     ],
     "client": BASE,
     "client/member": ["client", *BASE],
@@ -172,7 +177,7 @@ BANNED_INCLUDES = [
 DETERMINISTIC = [
     "base/batch", "raft/core", "raft/driver", "storage", "metadata", "broker/replica", "broker/coordinator",
     "broker/routing", "broker/service", "broker/queue", "broker/front/api", "broker/node", "broker/tier", "client",
-    "tests/sim"
+    "broker/mirror", "tests/sim"
 ]
 
 # Requests get from a topic's name to the topic in one place, where the caller's permissions are checked.

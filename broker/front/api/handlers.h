@@ -16,6 +16,7 @@
 #include "catamaran/v1/config_service.pb.h"
 #include "catamaran/v1/consumer_service.pb.h"
 #include "catamaran/v1/group_service.pb.h"
+#include "catamaran/v1/mirror_service.pb.h"
 #include "catamaran/v1/partition_service.pb.h"
 #include "catamaran/v1/producer_service.pb.h"
 #include "catamaran/v1/queue_service.pb.h"
@@ -59,6 +60,7 @@ CATAMARAN_STATELESS_API(TransactionApi, CATAMARAN_TRANSACTION_SERVICE);
 CATAMARAN_STATELESS_API(SchemaApi, CATAMARAN_SCHEMA_SERVICE);
 CATAMARAN_STATELESS_API(QueueApi, CATAMARAN_QUEUE_SERVICE);
 CATAMARAN_STATELESS_API(TierApi, CATAMARAN_TIER_SERVICE);
+CATAMARAN_STATELESS_API(MirrorApi, CATAMARAN_MIRROR_SERVICE);
 
 class ClusterApi : Handlers {
  public:
@@ -110,6 +112,7 @@ struct ApiHandlers {
   SchemaApi* schemas = nullptr;
   QueueApi* queues = nullptr;
   TierApi* tier = nullptr;
+  MirrorApi* mirrors = nullptr;
   PeerApi* peers = nullptr;
 };
 

@@ -16,5 +16,5 @@ target_include_directories(catamaran_kafka_headers INTERFACE ${PROJECT_BINARY_DI
 catamaran_library(
   NAME catamaran_kafka_wire
   SOURCES codec.cc ${folder}/discovery.cc ${folder}/records.cc ${folder}/shares.cc
-  COLD ${folder}/admin.cc ${folder}/groups.cc ${folder}/transactions.cc
+  COLD client_frames.cc ${folder}/admin.cc ${folder}/groups.cc ${folder}/transactions.cc
   DEPS catamaran_base catamaran_kafka_headers)

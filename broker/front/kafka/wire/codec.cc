@@ -20,10 +20,11 @@ constexpr size_t kSharedBytesMin = 1 << 10;
 
 absl::Status WireReader::status() const {
   if (failed_at_ == nullptr) return absl::OkStatus();
-  return MakeError(Reason::kInvalidArgument,
-                   entries_ > kEntriesMax
-                       ? Cat("The lists of the request have more than ", kEntriesMax, " entries.")
-                       : Cat("The request is cut off or damaged at its field ", failed_at_, "."));
+  return MakeError(
+      Reason::kInvalidArgument,
+      entries_ > limits_.entries_max
+          ? Cat("The lists of the request have more than ", limits_.entries_max, " entries.")
+          : Cat("The request is cut off or damaged at its field ", failed_at_, "."));
 }
 
 void WireReader::Fail() {
@@ -67,12 +68,12 @@ bool WireReader::IsNull(Prefix prefix, bool) {
 
 size_t WireReader::Count(size_t, size_t element_bytes) {
   const auto count = static_cast<size_t>(Length(Prefix::kLength));
-  if (count > in_.remaining() || (entries_ += count) > kEntriesMax) {
-    Fail();
-    return 0;
+  if (count <= in_.remaining() && (entries_ += count) <= limits_.entries_max &&
+      (decoded_bytes_ += count * element_bytes) <= limits_.decoded_bytes_max) {
+    return count;
   }
-  decoded_bytes_ += count * element_bytes;
-  return count;
+  Fail();
+  return 0;
 }
 
 void WireReader::Value(Uuid& value) { value = Uuid::FromBytes(Take(16)).value_or(Uuid()); }

@@ -14,13 +14,22 @@ namespace catamaran::broker::kafka {
 // memory, and more in the answer.
 inline constexpr size_t kEntriesMax = 250'000;
 
+struct ListLimits {
+  size_t entries_max = kEntriesMax;
+  size_t decoded_bytes_max = SIZE_MAX;
+};
+
 class WireReader final : public Wire {
  public:
-  WireReader(Buffer bytes, int16_t version, bool flexible)
-      : Wire(version, flexible), bytes_(std::move(bytes)), in_(bytes_.view()) {}
+  WireReader(Buffer bytes, int16_t version, bool flexible, ListLimits limits = {})
+      : Wire(version, flexible), limits_(limits), bytes_(std::move(bytes)), in_(bytes_.view()) {}
 
   // kInvalidArgument, with the first field that couldn't be read. Later fields are then empty.
   absl::Status status() const;
+  const char* failed_at() const { return failed_at_; }  // that field, or null
+  bool exceeds_limits() const {
+    return entries_ > limits_.entries_max || decoded_bytes_ > limits_.decoded_bytes_max;
+  }
   Buffer rest() const { return bytes_.Sub(bytes_.size() - in_.remaining()); }
   // The memory of the lists that were read.
   size_t decoded_bytes() const { return decoded_bytes_; }
@@ -41,6 +50,7 @@ class WireReader final : public Wire {
   int64_t Length(Prefix prefix);  // -1: null
   void Fail();
 
+  const ListLimits limits_;
   const Buffer bytes_;
   ByteReader in_;
   const char* failed_at_ = nullptr;

@@ -2444,6 +2444,106 @@ class FetchResponse(Message):
         open_transaction: OpenTransaction | None = ...,
     ) -> None: ...
 
+class SourceSelection(Message):
+    @property
+    def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    acls: bool
+    def __init__(
+        self,
+        *,
+        topics: Iterable[str] | None = ...,
+        groups: Iterable[str] | None = ...,
+        acls: bool | None = ...,
+    ) -> None: ...
+
+class CheckSourceRequest(Message):
+    _method: str
+    _response: type[CheckSourceResponse]
+    _idempotency: str
+    source: str
+    @property
+    def selection(self) -> SourceSelection: ...
+    def __init__(
+        self,
+        *,
+        source: str | None = ...,
+        selection: SourceSelection | None = ...,
+    ) -> None: ...
+
+class CheckSourceResponse(Message):
+    @property
+    def brokers(self) -> RepeatedCompositeFieldContainer[SourceCheck]: ...
+    @property
+    def missing_rights(self) -> RepeatedCompositeFieldContainer[MissingRight]: ...
+    @property
+    def problems(self) -> RepeatedCompositeFieldContainer[SourceProblem]: ...
+    truncated: bool
+    def __init__(
+        self,
+        *,
+        brokers: Iterable[SourceCheck] | None = ...,
+        missing_rights: Iterable[MissingRight] | None = ...,
+        problems: Iterable[SourceProblem] | None = ...,
+        truncated: bool | None = ...,
+    ) -> None: ...
+
+class SourceCheck(Message):
+    broker_id: int
+    passed: bool
+    cluster_id: str
+    source_broker_count: int
+    topic_count: int
+    partition_count: int
+    group_count: int
+    def __init__(
+        self,
+        *,
+        broker_id: int | None = ...,
+        passed: bool | None = ...,
+        cluster_id: str | None = ...,
+        source_broker_count: int | None = ...,
+        topic_count: int | None = ...,
+        partition_count: int | None = ...,
+        group_count: int | None = ...,
+    ) -> None: ...
+
+class MissingRight(Message):
+    resource: str
+    name: str
+    is_pattern: bool
+    operation: str
+    @property
+    def broker_ids(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        resource: str | None = ...,
+        name: str | None = ...,
+        is_pattern: bool | None = ...,
+        operation: str | None = ...,
+        broker_ids: Iterable[int] | None = ...,
+    ) -> None: ...
+
+class SourceProblem(Message):
+    message: str
+    is_warning: bool
+    @property
+    def subjects(self) -> RepeatedScalarFieldContainer[str]: ...
+    subject_count: int
+    @property
+    def broker_ids(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        message: str | None = ...,
+        is_warning: bool | None = ...,
+        subjects: Iterable[str] | None = ...,
+        subject_count: int | None = ...,
+        broker_ids: Iterable[int] | None = ...,
+    ) -> None: ...
+
 class PartitionAssignment(Message):
     topic: str
     topic_id: bytes

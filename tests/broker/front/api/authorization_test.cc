@@ -124,6 +124,7 @@ const std::map<Method, std::string> kValidRequests = {
     {Method::kDescribeTier, "topic: 'cars'"},
     {Method::kRepairTier, "topic: 'cars'"},
     {Method::kConfirmBucket, ""},
+    {Method::kCheckSource, "source: 'old' selection { topics: '*' }"},
     {Method::kPermit, "id: 'mover' producer { id: 1 } participants { groups: 'readers' }"},
     {Method::kWritePart,
      "producer { id: 1 } number: 1 offsets { group: 'readers' offsets { topic_id: $ID } }"},

@@ -6,38 +6,22 @@
 #include <string>
 
 #include "base/transport.h"
+#include "broker/front/kafka/wire/client_frames.h"
 #include "broker/front/kafka/wire/codec.h"
 
 namespace catamaran::broker::kafka {
 
 inline constexpr char kTestClientId[] = "tester";
 
-using TransferBody = absl::FunctionRef<void(Wire&)>;
-
 inline Buffer EncodeRequestOf(const Api& api, int32_t correlation_id, int16_t version,
                               TransferBody body) {
-  WireWriter header(version, /*flexible=*/false);
-  int16_t key = api.key;
-  std::string client_id = kTestClientId;
-  header.Field("request_api_key", key);
-  header.Field("request_api_version", version);
-  header.Field("correlation_id", correlation_id);
-  header.Field("client_id", client_id);
-  WireWriter out(version, version >= api.flexible_from);
-  out.EndStruct({});  // of the header
-  body(out);
-  return JoinParts({JoinParts(header.Finish()), JoinParts(out.Finish())});
+  return WriteRequestFrame({api, version, correlation_id}, kTestClientId, body);
 }
 
 // False: the frame answers another request, or isn't exactly one response in this version.
 inline bool DecodeResponseOf(const Api& api, const Buffer& frame, int32_t correlation_id,
                              int16_t version, TransferBody body) {
-  WireReader in(frame, version, version >= api.flexible_from);
-  int32_t answered = 0;
-  in.Field("correlation_id", answered);
-  if (api.name != "ApiVersions") in.EndStruct({});
-  body(in);
-  return answered == correlation_id && in.status().ok() && in.rest().empty();
+  return ReadResponseFrame({api, version, correlation_id}, frame, SIZE_MAX, body).ok();
 }
 
 template <class Request>

@@ -1,0 +1,173 @@
+// CheckSource: all brokers check the source, and the one that got the call merges their answers.
+#include "base/join.h"
+#include "base/text.h"
+#include "broker/front/api/handlers.h"
+#include "broker/mirror/sources.h"
+#include "broker/service/access.h"
+
+namespace catamaran::broker {
+namespace {
+
+using SourceAnswer = v1::CheckSourceResponse;
+using SourceAnswers = std::map<BrokerId, SourceAnswer>;  // each of one broker
+
+constexpr int kShownSubjectsMax = 10;
+
+absl::StatusOr<mirror::Selection> SelectionOf(const v1::CheckSourceRequest& request) {
+  using enum mirror::SourceResource;
+  CATAMARAN_RETURN_IF_ERROR(CheckSourceName(request.source()));
+  const auto& topics = request.selection().topics();
+  const auto& groups = request.selection().groups();
+  if (topics.empty())
+    return MakeError(Reason::kInvalidArgument, "Select topics, or all of them with \"*\".");
+  mirror::Selection selection{.acls = request.selection().acls()};
+  CATAMARAN_ASSIGN_OR_RETURN(selection.topics,
+                             mirror::NameChoice::Of(kTopic, {topics.begin(), topics.end()}));
+  CATAMARAN_ASSIGN_OR_RETURN(selection.groups,
+                             mirror::NameChoice::Of(kGroup, {groups.begin(), groups.end()}));
+  return selection;
+}
+
+SourceAnswer SourceAnswerOf(const mirror::Verdict& verdict) {
+  SourceAnswer answer;
+  answer.set_truncated(verdict.is_truncated);
+  v1::SourceCheck* check = answer.add_brokers();
+  check->set_passed(verdict.passes());
+  check->set_cluster_id(verdict.cluster_id);
+  check->set_source_broker_count(verdict.brokers);
+  check->set_topic_count(verdict.topics);
+  check->set_partition_count(verdict.partitions);
+  check->set_group_count(verdict.groups);
+  for (const mirror::MissingRight& right : verdict.missing) {
+    v1::MissingRight* out = answer.add_missing_rights();
+    out->set_resource(std::string(NameOf(right.resource)));
+    out->set_name(right.name);
+    out->set_is_pattern(!right.is_name);
+    out->set_operation(std::string(right.operation));
+  }
+  for (const auto& [problem, subjects] : verdict.problems) {
+    v1::SourceProblem* out = answer.add_problems();
+    out->set_message(problem.message);
+    out->set_is_warning(problem.is_warning);
+    out->set_subject_count(static_cast<int32_t>(subjects.size()));
+    for (auto it = subjects.begin();
+         it != subjects.end() && out->subjects_size() < kShownSubjectsMax; ++it)
+      out->add_subjects(*it);
+  }
+  return answer;
+}
+
+SourceAnswer NotChecked(std::string why) {
+  mirror::Verdict verdict;
+  verdict.Fail(std::move(why));
+  return SourceAnswerOf(verdict);
+}
+
+// Equal findings of several brokers become one.
+template <class Finding>
+class MergedFindings {
+ public:
+  MergedFindings(google::protobuf::RepeatedPtrField<Finding>* out, size_t size_max)
+      : out_(out), size_max_(size_max) {}
+
+  // False: there is no room.
+  bool Add(BrokerId broker, Finding finding) {
+    finding.clear_broker_ids();
+    const std::string key = finding.SerializeAsString();
+    if (!known_.contains(key)) {
+      if (known_.size() == size_max_) return false;
+      *(known_[key] = out_->Add()) = std::move(finding);
+    }
+    known_[key]->add_broker_ids(broker.value());
+    return true;
+  }
+
+ private:
+  google::protobuf::RepeatedPtrField<Finding>* const out_;
+  const size_t size_max_;
+  std::map<std::string, Finding*> known_;
+};
+
+void CompareClusters(SourceAnswers* answers) {
+  std::set<std::string> clusters;
+  for (const auto& [broker, answer] : *answers) clusters.insert(answer.brokers(0).cluster_id());
+  clusters.erase("");
+  if (clusters.size() < 2) return;
+  for (auto& [broker, answer] : *answers) {
+    answer.mutable_brokers(0)->set_passed(false);
+    answer.add_problems()->set_message(
+        "The brokers reach different clusters. Give all of them the same file.");
+  }
+}
+
+SourceAnswer Merge(SourceAnswers answers) {
+  CompareClusters(&answers);
+  SourceAnswer all;
+  MergedFindings rights(all.mutable_missing_rights(), mirror::kMissingRightsMax);
+  MergedFindings problems(all.mutable_problems(), mirror::kProblemsMax);
+  bool is_whole = true;
+  for (auto& [broker, answer] : answers) {
+    answer.mutable_brokers(0)->set_broker_id(broker.value());
+    *all.add_brokers() = answer.brokers(0);
+    is_whole &= !answer.truncated();
+    for (const v1::MissingRight& right : answer.missing_rights())
+      is_whole &= rights.Add(broker, right);
+  }
+  for (const bool warnings : {false, true}) {
+    for (const auto& [broker, answer] : answers) {
+      for (const v1::SourceProblem& problem : answer.problems()) {
+        if (problem.is_warning() == warnings) is_whole &= problems.Add(broker, problem);
+      }
+    }
+  }
+  all.set_truncated(!is_whole);
+  return all;
+}
+
+SourceAnswer OfOtherBroker(absl::StatusOr<SourceAnswer> answer) {
+  if (answer.ok() && answer->brokers_size() == 1) return *std::move(answer);
+  const absl::Status error = answer.ok() ? MalformedAnswer() : answer.status();
+  if (ReasonOf(error) == Reason::kNotSupported)
+    return NotChecked("The broker's version has no sources. Upgrade it.");
+  return NotChecked(Cat("The broker didn't check the source. ", Shown(FromAbsl(error.message()))));
+}
+
+}  // namespace
+
+void MirrorApi::CheckSource(const CallContext& call, v1::CheckSourceRequest request,
+                            Reply<v1::CheckSourceResponse> reply) {
+  const auto image = ImageFor(*context_, call.caller, Operation::kAlter);
+  if (!image.ok()) return reply(image.status());
+  absl::StatusOr<mirror::Selection> selection = SelectionOf(request);
+  if (!selection.ok()) return reply(selection.status());
+  const Router& router = context_->router;
+  std::vector<BrokerId> others;
+  for (const auto& [broker, info] : (*image)->brokers()) {
+    if (!call.forwarded && router.IsRemote(broker)) others.push_back(broker);
+  }
+  const auto join = Join<SourceAnswers>::Of(
+      others.size() + 1, {}, [reply = std::move(reply)](SourceAnswers answers) mutable {
+        reply(Merge(std::move(answers)));
+      });
+  const auto add = [join](BrokerId broker, SourceAnswer answer) {
+    join->Add([&](SourceAnswers& answers) { answers[broker] = std::move(answer); });
+  };
+  for (const BrokerId broker : others) {
+    router.Call<SourceAnswer>(broker, Method::kCheckSource, call.caller, request,
+                              router.Now() + kSourceCheckTime + 3 * kRemoteAnswerGrace,
+                              [add, broker](absl::StatusOr<SourceAnswer> answer) {
+                                add(broker, OfOtherBroker(std::move(answer)));
+                              });
+  }
+  const BrokerId self = context_->self;
+  if (context_->sources == nullptr)
+    return add(
+        self,
+        NotChecked(
+            "The broker has no sources. Start it with mirror.sources, the folder of their files."));
+  context_->sources->Check(
+      request.source(), *std::move(selection), (*image)->cluster_id(),
+      [add, self](const mirror::Verdict& verdict) { add(self, SourceAnswerOf(verdict)); });
+}
+
+}  // namespace catamaran::broker

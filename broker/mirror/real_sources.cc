@@ -1,0 +1,83 @@
+#include "broker/mirror/real_sources.h"
+
+#include <filesystem>
+
+#include "base/error.h"
+#include "base/net/dial.h"
+#include "base/secret_file.h"
+#include "base/text.h"
+#include "base/thread_executor.h"
+#include "broker/mirror/source/link.h"
+#include "broker/mirror/source/source_file.h"
+#include "broker/mirror/sources.h"
+#include "broker/peer/tcp_connection.h"
+#include "broker/runtime/latch.h"
+
+namespace catamaran::broker {
+namespace {
+
+struct SourceDialer {
+  std::unique_ptr<Connection> operator()(const HostPort& to, size_t bytes_max, Executor* executor,
+                                         ConnectionEvents events) const {
+    EventLoop& loop = EventLoop::Of(executor);
+    const PeerTransportOptions options = {
+        .message_bytes_max = bytes_max,
+        .send_bytes_max = bytes_max,
+        .connect_timeout = mirror::kGreetingTimeMax + std::chrono::milliseconds(100),
+        .close_linger = Duration(0)};
+    return ConnectByTcp(loop, loop, options, "the source",
+                        std::bind_front(&SourceDialer::Open, *this, &loop, to), std::move(events));
+  }
+
+  void Open(EventLoop* loop, const HostPort& to, MonotonicTime deadline, Secured done) const {
+    Dial(*loop, to.host, to.port, deadline,
+         [=, context = tls, name = server_name.empty() ? to.host : server_name,
+          done = std::move(done)](absl::StatusOr<Descriptor> socket) mutable {
+           if (!socket.ok()) return done(socket.status());
+           if (context == nullptr) return done(Channel(*std::move(socket)));
+           ConnectTlsToHost(*loop, *std::move(socket), *context, name, deadline, std::move(done));
+         });
+  }
+
+  std::string server_name;
+  std::shared_ptr<const TlsContext> tls;  // null: none
+};
+
+absl::StatusOr<mirror::Source> OpenSource(const std::filesystem::path& folder,
+                                          const std::string& name) {
+  const auto read = [&folder](const std::string& path) {
+    std::error_code error;  // A pipe would block.
+    return is_regular_file(folder / path, error) ? ReadSecretFile(folder / path) : std::nullopt;
+  };
+  CATAMARAN_ASSIGN_OR_RETURN(mirror::SourceFile file, mirror::ReadSourceFile(name, read));
+  SourceDialer dialer{file.tls_server_name};
+  if (file.source.has_tls) {
+    const auto tls = TlsContext::MakeForClient(file.tls, SystemClock().WallNow());
+    if (!tls.ok())
+      return MakeError(Reason::kInvalidConfig, Cat(name, ".toml: ", tls.status().message()));
+    dialer.tls = *tls;
+  }
+  file.source.connect = dialer;
+  return std::move(file.source);
+}
+
+}  // namespace
+
+RealSources::RealSources(const std::string& folder)
+    : loop_(std::make_unique<EventLoop>("mirror", SystemClock())),
+      reader_(MakeThreadExecutor("mirror-files", SystemClock())) {
+  sources_ = std::make_unique<Sources>(Sources::Seams{.open = std::bind_front(OpenSource, folder),
+                                                      .clock = &SystemClock(),
+                                                      .reader = reader_.get(),
+                                                      .executor = loop_.get()});
+}
+
+RealSources::~RealSources() = default;
+
+void RealSources::Stop() {
+  const auto stopped = std::make_shared<Latch>();
+  sources_->Stop([stopped] { stopped->Set(); });
+  stopped->WaitUntil(kNever).IgnoreError();
+}
+
+}  // namespace catamaran::broker

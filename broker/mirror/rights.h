@@ -1,0 +1,28 @@
+// Tries rights at one broker of a source with the requests that need them. They return no records.
+// Kafka decides about a right before it looks for the topic or group, so that needn't exist.
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "broker/mirror/verdict.h"
+#include "broker/mirror/visits.h"
+
+namespace catamaran::broker::mirror {
+
+// A topic or group.
+struct Subject {
+  std::string name;
+  std::string pattern;   // whose example the name is, or empty
+  bool is_here = false;  // the broker leads `partition`, or coordinates the group
+  int32_t partition = 0;
+};
+
+// `verdict` must outlive the visit.
+void TryTopics(Visits::Visit& visit, std::span<const Subject> topics, Verdict* verdict);
+void TryGroup(Visits::Visit& visit, const Subject& group, Verdict* verdict);
+
+// For an error that is no denial.
+std::string UnexpectedError(const kafka::Api& api, kafka::ErrorCode code);
+
+}  // namespace catamaran::broker::mirror

@@ -1,0 +1,91 @@
+// One connection to one broker of a source.
+//
+//   greeting --ApiVersions--> logging in --SASL, if the source has a login--> open
+//
+// The first failure in any state ends it. All calls, also later ones, get that error.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "broker/front/kafka/wire/client_frames.h"
+#include "broker/front/kafka/wire/discovery.h"
+#include "broker/mirror/source/source.h"
+
+namespace catamaran::broker::mirror {
+
+inline constexpr Duration kGreetingTimeMax = std::chrono::seconds(5);
+inline constexpr Duration kAnswerTimeMax = std::chrono::seconds(10);
+
+// Use it on the site's executor, and don't destroy it within an answer. No answer comes within
+// Call(), or after the destructor.
+class Link {
+ public:
+  // `site` must outlive it.
+  Link(const Site* site, const HostPort& address, size_t answer_bytes_max);
+  ~Link();
+  Link(const Link&) = delete;
+  Link& operator=(const Link&) = delete;
+
+  bool Offers(const kafka::Api& api) const { return offered_.contains(api.key); }  // once it's open
+
+  // `done` gets an absl::StatusOr of the response. Answers keep the order of the calls, whose
+  // number the caller bounds.
+  template <class Request, class Done>
+  void Call(Request request, Done done) {
+    waiting_.push_back(MakeExchange(std::move(request), std::move(done)));
+    SendWaiting();
+  }
+
+ private:
+  enum class State : uint8_t { kGreeting, kLoggingIn, kOpen };
+  struct Exchange {
+    kafka::SentRequest header;
+    std::function<void(kafka::Wire&)> write;
+    std::function<void(kafka::Wire&)> read;
+    std::function<void(const absl::Status&)> done;
+  };
+
+  template <class Request, class Done>
+  static Exchange MakeExchange(Request request, Done done) {
+    using Response = typename Request::Response;
+    const auto response = std::make_shared<Response>();
+    return {{Request::kApi},
+            [request = std::move(request)](kafka::Wire& out) mutable { request.Transfer(out); },
+            [response](kafka::Wire& in) { response->Transfer(in); },
+            [response, done = std::move(done)](const absl::Status& status) {
+              done(status.ok() ? absl::StatusOr<Response>(std::move(*response)) : status);
+            }};
+  }
+
+  template <class Request>
+  void SendFirst(Request request, void (Link::*next)(const typename Request::Response&));
+  void OnVersions(const kafka::ApiVersionsResponse& response);
+  void OnHandshake(const kafka::SaslHandshakeResponse& response);
+  void OnChallenge(const kafka::SaslAuthenticateResponse& response);
+
+  void SendWaiting();
+  void Send(Exchange exchange);
+  void OnFrame(const Buffer& frame);
+  void OnBroken(std::string_view why);
+  void Fail(const absl::Status& why);
+  void WakeAfter(Duration time);
+  void OnTimer();
+
+  const Site& site_;
+  const SourceLogin& login_ = site_.source.login;
+  const size_t answer_bytes_max_;
+  SaslClient sasl_;
+  State state_ = State::kGreeting;
+  absl::Status failure_;
+  std::unique_ptr<Connection> connection_;                         // null after a failure
+  std::map<int16_t, kafka::ApiVersionsResponse::ApiKey> offered_;  // by key
+  std::deque<Exchange> waiting_;
+  std::deque<Exchange> sent_;
+  int32_t last_id_ = 0;
+  bool has_served_ = false;  // it has answered a call
+  TimerId timer_ = kNoTimer;
+};
+
+}  // namespace catamaran::broker::mirror

@@ -1,0 +1,56 @@
+// The sources of one broker, and its checks of them.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+
+#include "base/ids.h"
+#include "broker/mirror/source/source.h"
+#include "broker/mirror/verdict.h"
+
+namespace catamaran::broker {
+
+inline constexpr Duration kSourceCheckTime = std::chrono::seconds(20);
+inline constexpr size_t kSourceChecksMax = 4;
+
+// kInvalidArgument unless it can only name a file in the folder itself.
+absl::Status CheckSourceName(std::string_view name);
+
+// Thread-safe. Stop it, and end both executors, before the destructor.
+class Sources {
+ public:
+  struct Seams {
+    // Reads the source's files, on `reader` and for each check. So a change needs no restart.
+    std::function<absl::StatusOr<mirror::Source>(const std::string& name)> open;
+    Clock* clock = nullptr;
+    Executor* reader = nullptr;  // it can block
+    Executor* executor = nullptr;
+  };
+  using Checked = absl::AnyInvocable<void(mirror::Verdict)>;
+
+  explicit Sources(Seams seams);
+  ~Sources();
+
+  // `done` runs on the executor within kSourceCheckTime. `name` has passed CheckSourceName.
+  void Check(std::string name, mirror::Selection selection, ClusterId own, Checked done);
+  // Checks, also later ones, fail at once. `done` runs when they have ended.
+  void Stop(Task done);
+
+ private:
+  struct Run;
+
+  void Begin(std::unique_ptr<Run> run);
+  void OpenNext();
+  void OnOpened(uint64_t id, absl::StatusOr<mirror::Source> source);
+  void End(uint64_t id, std::string_view problem = "");
+
+  const Seams seams_;
+  // On the executor.
+  std::map<uint64_t, std::unique_ptr<Run>> runs_;
+  uint64_t last_id_ = 0;
+  bool is_opening_ = false;  // one at a time, so nothing piles up behind a folder that hangs
+  bool is_stopped_ = false;
+};
+
+}  // namespace catamaran::broker
