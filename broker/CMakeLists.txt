@@ -87,7 +87,7 @@ catamaran_library(
   SOURCES tier/format.cc
   COLD tier/bucket.cc tier/catalog.cc tier/cursor.cc tier/lead/audit.cc tier/lead/committer.cc tier/lead/led_tier.cc
        tier/lead/rebuild.cc tier/lead/rules.cc tier/lead/upload.cc tier/read/cold_reader.cc tier/read/lookups.cc
-       tier/read/piece_cache.cc tier/tier.cc
+       tier/read/piece_cache.cc tier/stored/extent.cc tier/stored/inventory.cc tier/stored/reader.cc tier/tier.cc
   DEPS catamaran_broker_base catamaran_object_store catamaran_replica
   GRPC)
 catamaran_library(
@@ -95,7 +95,7 @@ catamaran_library(
   COLD mirror/check.cc mirror/rights.cc mirror/selection.cc mirror/source/allowed_hosts.cc mirror/source/link.cc
        mirror/source/sasl_client.cc mirror/sources.cc mirror/visits.cc mirror/source/bounds.cc mirror/source/client.cc
        mirror/source/survey.cc mirror/rules/copy.cc mirror/rules/settings.cc mirror/rules/acls.cc
-       mirror/rules/log_comparison.cc mirror/source/listing.cc
+       mirror/rules/log_comparison.cc mirror/source/listing.cc mirror/return/answers.cc mirror/rules/adoption.cc
   DEPS catamaran_kafka_wire catamaran_security)
 catamaran_library(
   NAME catamaran_real_sources
@@ -179,7 +179,7 @@ catamaran_node_part(
 catamaran_node_part(
   catamaran_api_mirror COLD
   front/api/mirror/check_source.cc front/api/mirror/describe_mirrors.cc front/api/mirror/mirror_api.cc
-  front/api/mirror/comparisons.cc)
+  front/api/mirror/comparisons.cc front/api/mirror/return_mirror.cc)
 catamaran_node_part(
   catamaran_mirror_service COLD
   mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/service/calls.cc mirror/service/mirrors.cc
@@ -190,6 +190,16 @@ catamaran_node_part(
   catamaran_mirror_schemas COLD
   mirror/schemas/check.cc mirror/schemas/copier.cc mirror/schemas/pass.cc mirror/schemas/plan.cc
   mirror/schemas/reader.cc)
+catamaran_node_part(
+  catamaran_mirror_return COLD
+  mirror/return/partitions.cc mirror/return/requests.cc mirror/return/return.cc mirror/return/review.cc
+  mirror/return/scan.cc mirror/service/returns.cc)
+target_link_libraries(catamaran_mirror_return PRIVATE catamaran_mirror)
+catamaran_node_part(
+  catamaran_restore COLD
+  mirror/restore/batches.cc mirror/restore/opening.cc mirror/restore/plan.cc mirror/restore/refill.cc
+  mirror/restore/restores.cc mirror/restore/subjects.cc front/api/tier/restore_topic.cc)
+target_link_libraries(catamaran_restore PRIVATE catamaran_mirror)
 target_link_libraries(catamaran_api_mirror PRIVATE catamaran_mirror)
 target_link_libraries(catamaran_mirror_service PRIVATE catamaran_mirror)
 

@@ -10,6 +10,7 @@ catamaran_library(
           service/service_disks.cc service/service_moves.cc service/service_refresh.cc service/service_sessions.cc
           service/watch_hub.cc image/security_records.cc image/security_rules.cc
           image/schema_records.cc image/schema_rules.cc controller/controller_schemas.cc
-          image/tier_records.cc controller/controller_tiers.cc image/mirror_records.cc controller/controller_mirrors.cc
+          image/tier_records.cc controller/controller_tiers.cc image/mirror_records.cc
+          image/descent.cc controller/controller_mirrors.cc
   DEPS catamaran_batch catamaran_internal_proto catamaran_raft_driver
   GRPC)

@@ -154,12 +154,14 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(QueueService, DeleteQueue, Unary, queues, Together, kDelete, kGroup)       \
   X(QueueService, ResetQueue, Unary, queues, Together, kRead, kGroup)          \
   X(QueueService, RedriveQueue, Unary, queues, Together, kRead, kGroup)
-#define CATAMARAN_TIER_SERVICE(X)                                        \
-  X(TierService, CheckBucket, Unary, tier, Together, kAlter, kCluster)   \
-  X(TierService, EnableTiering, Unary, tier, Together, kAlter, kCluster) \
-  X(TierService, DescribeTier, Unary, tier, Together, kDescribe, kTopic) \
-  X(TierService, RepairTier, Unary, tier, Together, kAlter, kCluster)    \
-  X(TierService, ConfirmBucket, Unary, tier, Together, kAlter, kCluster)
+#define CATAMARAN_TIER_SERVICE(X)                                           \
+  X(TierService, CheckBucket, Unary, tier, Together, kAlter, kCluster)      \
+  X(TierService, EnableTiering, Unary, tier, Together, kAlter, kCluster)    \
+  X(TierService, DescribeTier, Unary, tier, Together, kDescribe, kTopic)    \
+  X(TierService, RepairTier, Unary, tier, Together, kAlter, kCluster)       \
+  X(TierService, ConfirmBucket, Unary, tier, Together, kAlter, kCluster)    \
+  X(TierService, ListStoredTopics, Unary, tier, Together, kAlter, kCluster) \
+  X(TierService, RestoreTopic, Unary, tier, Together, kAlter, kCluster)
 #define CATAMARAN_MIRROR_SERVICE(X)                                               \
   X(MirrorService, CheckSource, Unary, mirrors, Together, kAlter, kCluster)       \
   X(MirrorService, PreviewMirrorAcls, Unary, mirrors, Together, kAlter, kCluster) \
@@ -169,7 +171,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(MirrorService, DescribeMirrors, Unary, mirrors, Together, kAlter, kCluster)   \
   X(MirrorService, VerifyMirror, Unary, mirrors, Together, kAlter, kCluster)      \
   X(MirrorService, ResumeMirror, Unary, mirrors, Together, kAlter, kCluster)      \
-  X(MirrorService, PromoteMirror, Unary, mirrors, Together, kAlter, kCluster)
+  X(MirrorService, PromoteMirror, Unary, mirrors, Together, kAlter, kCluster)     \
+  X(MirrorService, ReturnMirror, Unary, mirrors, Together, kAlter, kCluster)
 // Only for brokers, on their own port (transactions.proto, queues.proto and mirrors.proto in
 // proto/catamaran/internal/v1).
 #define CATAMARAN_PEER_SERVICE(X)                                            \
@@ -184,7 +187,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(PeerService, InspectQueues, Unary, peers, Together, kAlter, kCluster)    \
   X(PeerService, ListQueueWorkers, Unary, peers, Together, kAlter, kCluster) \
   X(PeerService, ReportMirror, Unary, peers, Together, kAlter, kCluster)     \
-  X(PeerService, CopyOffsets, Unary, peers, Together, kAlter, kCluster)
+  X(PeerService, CopyOffsets, Unary, peers, Together, kAlter, kCluster)      \
+  X(PeerService, ReturnRecords, Unary, peers, Together, kAlter, kCluster)
 
 #define CATAMARAN_METHODS(X)       \
   CATAMARAN_PRODUCER_SERVICE(X)    \

@@ -193,7 +193,10 @@ void Check::OnGroups(Visit& visit, const kafka::ListGroupsResponse& listing) {
   ++group_listings_;
   for (const auto& group : listing.groups) {
     if (Take(group.group_id, selection_.groups, &groups_))
-      TryGroup(visit, {.name = group.group_id, .is_here = true}, &verdict_);
+      TryGroup(
+          visit,
+          {.name = group.group_id, .is_here = true, .is_queue = group.protocol_type == "share"},
+          &verdict_);
   }
 }
 

@@ -4,6 +4,7 @@
 #include "broker/front/kafka/wire/admin.h"
 #include "broker/front/kafka/wire/groups.h"
 #include "broker/front/kafka/wire/records.h"
+#include "broker/mirror/rules/settings.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -136,6 +137,13 @@ void TryGroup(Visits::Visit& visit, const Subject& group, Verdict* verdict) {
     Judge(kafka::OffsetFetchRequest::kApi, response.error_code, SourceResource::kGroup, group,
           "Describe", verdict);
   });
+  if (!group.is_queue) return;
+  visit.Ask(kafka::DescribeConfigsRequest{.resources = {{kGroupSettings, group.name}}},
+            [=](const kafka::DescribeConfigsResponse& response) {
+              for (const auto& result : response.results)
+                Judge(kafka::DescribeConfigsRequest::kApi, result.error_code,
+                      SourceResource::kGroup, group, "DescribeConfigs", verdict);
+            });
 }
 
 std::string UnexpectedError(const kafka::Api& api, ErrorCode code) {

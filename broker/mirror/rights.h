@@ -16,6 +16,7 @@ struct Subject {
   std::string pattern;   // whose example the name is, or empty
   bool is_here = false;  // the broker leads `partition`, or coordinates the group
   int32_t partition = 0;
+  bool is_queue = false;
 };
 
 // `verdict` must outlive the visit.

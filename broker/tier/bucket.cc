@@ -57,6 +57,11 @@ const StoredObject* FindObject(const StoredObjects& objects, const ObjectName& n
   return it != objects.end() && it->name == name ? &*it : nullptr;
 }
 
+std::string Bucket::WholeKey(const std::string& key) const {
+  const Uuid cluster = cluster_.is_nil() ? home_->metadata->image()->cluster_id().uuid : cluster_;
+  return Cat(cluster.ToString(), "/", key);
+}
+
 template <class Answer, class Send>
 void Bucket::Request(const std::string& key, size_t bytes, Send send,
                      absl::AnyInvocable<void(Answer)> done) const {
@@ -72,8 +77,7 @@ void Bucket::Request(const std::string& key, size_t bytes, Send send,
   }
   const Duration time =
       home_->options.request_timeout + std::chrono::seconds(bytes / kBytesPerSecondMin);
-  send(Cat(home_->metadata->image()->cluster_id().uuid.ToString(), "/", key), home_->Now() + time,
-       std::move(answered));
+  send(WholeKey(key), home_->Now() + time, std::move(answered));
 }
 
 void Bucket::Get(const std::string& key, std::optional<ObjectRange> range,
@@ -126,6 +130,21 @@ void Bucket::ListObjects(const TopicPartitionId& partition, Result<StoredObjects
        });
 }
 
+void Bucket::LoadTrailer(const TopicPartitionId& partition, const StoredObject& object,
+                         Result<std::optional<Trailer>> done) const {
+  const uint64_t size = std::max<uint64_t>(object.size, 1);
+  const uint64_t length = std::min<uint64_t>(size, kTrailerBytesMax);
+  Get(FolderOf(partition) + object.name.ToString(), ObjectRange{size - length, length},
+      [partition, name = object.name,
+       done = std::move(done)](const absl::StatusOr<Buffer>& bytes) mutable {
+        if (!bytes.ok() && !IsGone(bytes.status())) return done(bytes.status());
+        const std::optional<Trailer> trailer = DecodeTrailer(bytes.ok() ? bytes->view() : "");
+        const bool is_its_own = trailer && trailer->partition == partition &&
+                                trailer->head.object == name && trailer->head.end == name.end;
+        done(is_its_own ? trailer : std::nullopt);
+      });
+}
+
 void Bucket::Put(const std::string& key, Buffer bytes, Done done) const {
   Request<absl::Status>(
       key, bytes.size(),
@@ -167,6 +186,7 @@ void Bucket::StoreMarker(uint64_t marker, Done done) const {
 }
 
 void Bucket::CheckMarker(Done done) const {
+  if (!cluster_.is_nil()) return Bucket(home_).CheckMarker(std::move(done));
   const std::string key = MarkerKey(home_->metadata->image()->bucket()->marker);
   Get(key, std::nullopt, [home = home_, key, done = std::move(done)](const auto& marker) mutable {
     if (!absl::IsNotFound(marker.status())) return done(marker.status());
@@ -184,8 +204,7 @@ absl::Status Bucket::LossError(const TopicPartitionId& partition, const Row& row
   return MakeError(
       Reason::kCorruptLog,
       Cat("The offsets ", row.base.value(), " to ", row.end.value() - 1,
-          " can't be read: the object ", home_->metadata->image()->cluster_id().uuid.ToString(),
-          "/", FolderOf(partition), row.object.ToString(),
+          " can't be read: the object ", WholeKey(FolderOf(partition)), row.object.ToString(),
           is_missing ? " is missing from the bucket" : " in the bucket is damaged",
           ". 'catamaran cluster health' says what to do."),
       {{"lost_from", Cat(row.base.value())},

@@ -31,7 +31,8 @@ const StoredObject* FindObject(const StoredObjects& objects, const ObjectName& n
 // A value. Keys are relative to the cluster's folder. No result comes before its method returns.
 class Bucket {
  public:
-  explicit Bucket(Home* home) : home_(home) {}
+  // `cluster` names another cluster's folder, which is only read.
+  explicit Bucket(Home* home, Uuid cluster = {}) : home_(home), cluster_(cluster) {}
 
   // Succeeds only if the right bucket returns the same bytes (B3).
   void Store(const std::string& key, Buffer bytes, Done done) const;
@@ -49,8 +50,12 @@ class Bucket {
   void Load(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done,
             bool is_repeated = false) const;
   void ListObjects(const TopicPartitionId& partition, Result<StoredObjects> done) const;
+  // nullopt: it's missing or damaged, or it's another object's.
+  void LoadTrailer(const TopicPartitionId& partition, const StoredObject& object,
+                   Result<std::optional<Trailer>> done) const;
 
  private:
+  std::string WholeKey(const std::string& key) const;
   template <class Answer, class Send>
   void Request(const std::string& key, size_t bytes, Send send,
                absl::AnyInvocable<void(Answer)> done) const;
@@ -59,6 +64,7 @@ class Bucket {
   absl::Status LossError(const TopicPartitionId& partition, const Row& row, bool is_missing) const;
 
   Home* home_;
+  Uuid cluster_;
 };
 
 }  // namespace catamaran::broker::tier

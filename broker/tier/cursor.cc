@@ -6,7 +6,7 @@ namespace catamaran::broker::tier {
 
 Cursor::Cursor(Home* home, PieceCache* cache, TopicPartitionId partition,
                const metadata::TierState& state)
-    : home_(home), cache_(cache), partition_(partition), start_(state.start) {
+    : bucket_(home), cache_(cache), partition_(partition), start_(state.start) {
   if (state.is_empty()) return;
   const std::optional<Row> head = DecodeRow(state.manifest);
   CATAMARAN_CHECK(head.has_value() && head->end == state.end(), "a leader commits its head's row");
@@ -14,9 +14,18 @@ Cursor::Cursor(Home* home, PieceCache* cache, TopicPartitionId partition,
   path_.emplace_back(std::make_shared<Piece>(Piece{{*head}}), 0);
 }
 
+Cursor::Cursor(Bucket bucket, TopicPartitionId partition, const Row& head, Offset start)
+    : bucket_(bucket),
+      cache_(nullptr),
+      partition_(partition),
+      start_(start),
+      bytes_left_(head.bytes) {
+  path_.emplace_back(std::make_shared<Piece>(Piece{{head}}), 0);
+}
+
 void Cursor::Load(const Row& row, Result<PieceRef> done) {
   if (cache_ != nullptr) return cache_->Load(partition_, row, std::move(done));
-  Bucket(home_).Load(partition_, row, std::move(done));
+  bucket_.Load(partition_, row, std::move(done));
 }
 
 void Cursor::Next(Visitor visitor, Result<std::optional<Row>> done) {

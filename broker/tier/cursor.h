@@ -20,6 +20,7 @@ class Cursor : public std::enable_shared_from_this<Cursor> {
   // Without a cache, each page proves that the bucket still has it.
   Cursor(Home* home, PieceCache* cache, TopicPartitionId partition,
          const metadata::TierState& state);
+  Cursor(Bucket bucket, TopicPartitionId partition, const Row& head, Offset start);
 
   // The next row that the visitor takes. nullopt: the end. `done` can run at once. After an error,
   // the next call continues behind the page row().
@@ -31,7 +32,7 @@ class Cursor : public std::enable_shared_from_this<Cursor> {
   int64_t bytes_left() const { return bytes_left_; }  // for a visitor: with those of its row
 
  private:
-  Home* const home_;
+  const Bucket bucket_;
   PieceCache* const cache_;
   const TopicPartitionId partition_;
   const Offset start_;

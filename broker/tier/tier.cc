@@ -22,6 +22,10 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
   TierImpl(TierSeams seams, TierOptions options, Random random)
       : home_{std::move(seams), options, random} {}
 
+  Home* ShareHome(Task on_stop) override {
+    on_stop_ = std::move(on_stop);
+    return &home_;
+  }
   void Start() override {
     if (home_.store != nullptr) Post([this] { KeepTicking(); });
   }
@@ -29,6 +33,7 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
     Post([this] {
       *home_.running = false;
       reader_.Stop();
+      on_stop_();
       for (auto& [id, end] : std::exchange(served_, {})) {
         end(MakeError(Reason::kOutcomeUnknown,
                       "The broker stopped during the request. Repeat it."));
@@ -163,6 +168,7 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
 
   // Owned by the executor.
   Home home_;
+  Task on_stop_ = [] {};
   PieceCache cache_{&home_};
   ColdReader reader_{&home_, &cache_, std::bind_front(&TierImpl::OnReadFailed, this)};
   Gates gates_{&home_};

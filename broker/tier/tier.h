@@ -14,6 +14,8 @@ class Tier : public TierSink {
  public:
   static std::shared_ptr<Tier> Create(TierSeams seams, TierOptions options, Random random);
 
+  // For the restores, before Start(). `on_stop` runs on the executor when the home's tasks end.
+  virtual tier::Home* ShareHome(Task on_stop) = 0;
   virtual void Start() = 0;
   // Answers the waiting reads, and begins nothing more.
   virtual void Stop() = 0;

@@ -57,9 +57,10 @@ catamaran_library(
        command/queue/reset.cc command/reset_command.cc
        command/cluster/apply.cc command/cluster/export.cc command/tier/bucket_report.cc command/tier/check.cc
        command/tier/confirm.cc command/tier/describe.cc command/tier/enable.cc command/tier/repair.cc
+       command/tier/list.cc command/tier/restore.cc
        command/mirror/alter.cc command/mirror/check.cc command/mirror/check_report.cc command/mirror/create.cc
        command/mirror/delete.cc command/mirror/describe.cc command/mirror/mirror_command.cc command/mirror/pause.cc
-       command/mirror/promote.cc command/mirror/resume.cc command/mirror/verify.cc
+       command/mirror/promote.cc command/mirror/resume.cc command/mirror/return.cc command/mirror/rewind.cc command/mirror/verify.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
 set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -1,4 +1,5 @@
 // Commands about mirrors.
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
@@ -39,17 +40,127 @@ absl::Status CheckRemovable(const Mirror& mirror, const MetadataImage& image) {
 std::vector<Command> CommandsFor(const MirrorTopicCommand& command, int32_t present) {
   if (present == 0)
     return {CreateTopicCommand{command.name, command.partition_count, 0, command.set}};
-  std::vector<Command> commands = {UpdateTopicConfigCommand{command.name, command.set}};
+  UpdateTopicConfigCommand settings{command.name, command.set};
+  if (!command.feeds.empty()) settings.remove = {kWritesName};  // the fence of an adoption
+  std::vector<Command> commands = {settings};
   if (command.partition_count > present)
     commands.push_back(
         CreatePartitionsCommand{command.name, command.partition_count, {}, /*of_mirror=*/true});
   return commands;
 }
 
+absl::Status CheckCurrent(const MirrorTopicCommand& command, const TopicState* topic,
+                          const MetadataImage& image) {
+  CATAMARAN_RETURN_IF_ERROR(CheckMirrorsLevel(image));
+  bool is_current = command.partition_count >= 1 &&
+                    command.version == (topic == nullptr ? MetadataRevision(0) : topic->version);
+  if (command.state.is_restore()) {
+    is_current &= topic == nullptr && std::ssize(command.feeds) == command.partition_count;
+  } else {
+    CATAMARAN_ASSIGN_OR_RETURN(const Mirror mirror, FindMirror(image, command.state.mirror));
+    const bool adds = !mirror.is_promoted && !mirror.is_paused;
+    is_current &= command.state.IsOf(mirror);
+    is_current &= topic == nullptr        ? adds
+                  : command.feeds.empty() ? topic->mirror && topic->mirror->follows()
+                                          : adds && mirror.adopts_since > 0 && IsSealed(*topic) &&
+                                                command.feeds.size() == topic->partitions.size();
+  }
+  return is_current ? absl::OkStatus() : MirrorHasChanged();
+}
+
+// The topic might have a longer history than the source, so its retention can only grow. Its own
+// batches end with this leader epoch.
+void Adopt(const TopicState& topic, const MetadataImage& image, const ControllerLimits& limits,
+           MirrorTopicCommand* command, std::vector<Record>* records) {
+  for (const DescribedConfig& setting : DescribeTopicConfig(topic.configs, limits.topic_defaults)) {
+    const std::string name(setting.name);
+    if (name == "cleanup.policy" || name.starts_with("retention."))
+      command->set[name] = command->state.copied[name] = setting.value;
+  }
+  for (size_t i = 0; i < topic.partitions.size(); ++i) {
+    const LeaderEpoch next(topic.partitions[i].leader_epoch.value() + 1);
+    command->feeds[i].parted.epoch = next;
+    const auto renew = [next](const TopicState&, int32_t, PartitionState& state) {
+      if (state.leader != kNoBroker) state.leader_epoch = next;
+      return Election::kUnchanged;
+    };
+    ChangePartition(topic, i, image, limits, renew, records);
+  }
+}
+
+// As after an unclean election, a replica can lead again only when it has followed this leader.
+absl::Status BeginCut(const TopicPartitionId& id, const MetadataImage& image,
+                      const ControllerLimits& limits, FeedState* feed,
+                      std::vector<Record>* records) {
+  const TopicRef topic = image.FindTopic(id.topic);
+  const PartitionState& partition = *image.FindPartition(id);
+  const std::string name = Cat("Partition ", topic->name, "-", id.partition.value());
+  if (!topic->mirror->follows()) return MirrorHasChanged();
+  if (partition.leader == kNoBroker)
+    return MakeError(Reason::kLeaderUnknown,
+                     Cat(name, " has no leader. Rewind it when it has one."));
+  if (partition.tier && partition.tier->end() > feed->parted.end)
+    return MakeError(Reason::kInvalidArgument,
+                     Cat(name, " can't be rewound, since it's tiered up to offset ",
+                         partition.tier->end().value() - 1,
+                         ". Save the records that the source lacks, and delete the topic here to "
+                         "copy it again. Its objects stay in the bucket."));
+  feed->parted.epoch = LeaderEpoch(partition.leader_epoch.value() + 1);
+  const auto isolate = [feed](const TopicState&, int32_t, PartitionState& state) {
+    state.unclean_epoch = state.leader_epoch = feed->parted.epoch;
+    state.in_sync_replicas = {state.leader};
+    state.eligible_leader_replicas.clear();
+    state.last_known_eligible.clear();
+    state.committed = {};
+    state.log_start = Offset(0);
+    return Election::kUnchanged;
+  };
+  ChangePartition(*topic, static_cast<size_t>(id.partition.value()), image, limits, isolate,
+                  records);
+  return absl::OkStatus();
+}
+
+// nullopt: the change is outdated. After the seal, only a return changes something.
+std::optional<FeedState> FeedAfter(const UpdateFeedsCommand::Change& change,
+                                   const MetadataImage& image) {
+  const PartitionState* partition = image.FindPartition(change.partition);
+  if (partition == nullptr || !image.FindTopic(change.partition.topic)->mirror) return std::nullopt;
+  FeedState state{.promoted_start = Offset(0),
+                  .promoted_stable = Offset(0),
+                  .promoted_end = Offset(0),
+                  .is_sealed = true};
+  if (partition->feed) state = *partition->feed;  // or it was added after the promotion
+  if (change.leader_epoch.value_or(partition->leader_epoch) != partition->leader_epoch ||
+      change.state.revision != state.revision)
+    return std::nullopt;
+  if (state.is_sealed) {
+    if (change.is_note) return std::nullopt;
+    state.returned = change.state.returned;
+  } else if (change.is_note) {
+    state.complete_at = change.state.complete_at;
+    state.source_end = change.state.source_end;
+  } else {
+    state = change.state;
+  }
+  if (!change.is_note) state.revision = image.revision().value() + 1;
+  return state;
+}
+
+void AddPromotion(const TopicState& topic, MirrorPhase phase, TimestampMs now,
+                  std::vector<Record>* records) {
+  TopicMirror state = *topic.mirror;
+  state.phase = phase;
+  state.promoted_at = now;
+  WriteTopicMirror(topic.id, state, &records->emplace_back());
+}
+
 }  // namespace
 
 absl::Status CheckNotFollowing(const TopicState& topic) {
   if (!topic.mirror || !topic.mirror->follows()) return absl::OkStatus();
+  if (topic.mirror->is_restore())
+    return MakeError(Reason::kInvalidArgument,
+                     Cat("Topic '", topic.name, "' is being restored. Add the partitions later."));
   return MakeError(Reason::kInvalidArgument,
                    Cat("Topic '", topic.name, "' follows the mirror '", topic.mirror->mirror,
                        "'. Add the partitions at the source, or promote the topic."));
@@ -76,44 +187,57 @@ absl::StatusOr<Decision> Decide(const UpdateMirrorCommand& command, const Metada
   return MirrorDecision(std::move(records));
 }
 
-absl::StatusOr<Decision> Decide(const MirrorTopicCommand& command, const MetadataImage& image,
+absl::StatusOr<Decision> Decide(const MirrorTopicCommand& asked, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random) {
-  CATAMARAN_ASSIGN_OR_RETURN(const Mirror mirror, FindMirror(image, command.state.mirror));
-  const TopicRef topic = image.FindTopic(command.name);
-  const bool is_current =
-      topic == nullptr
-          ? command.version == MetadataRevision(0) && !mirror.is_promoted && !mirror.is_paused
-          : command.version == topic->version && topic->mirror && topic->mirror->follows();
-  if (!is_current || !command.state.IsOf(mirror) || command.partition_count < 1)
-    return MirrorHasChanged();
+  const TopicRef topic = image.FindTopic(asked.name);
+  CATAMARAN_RETURN_IF_ERROR(CheckCurrent(asked, topic.get(), image));
   const int32_t present = topic == nullptr ? 0 : static_cast<int32_t>(topic->partitions.size());
+  const bool adopts = present > 0 && !asked.feeds.empty();
+  MirrorTopicCommand command = asked;
   std::vector<Record> records;
+  if (adopts) Adopt(*topic, image, limits, &command, &records);
   TopicId id;
   for (const Command& part : CommandsFor(command, present)) {
     CATAMARAN_ASSIGN_OR_RETURN(const Decision decided, Handle(part, {}, image, limits, random));
-    records.insert(records.end(), decided.records.begin(), decided.records.end());
+    for (const Record& record : decided.records) {  // a decision changes each partition once
+      if (!adopts || !record.has_partition_change()) records.push_back(record);
+    }
     id = decided.topic;
   }
   WriteTopicMirror(id, command.state, &records.emplace_back());
+  int32_t index = command.feeds.empty() ? present : 0;
+  for (FeedState& feed : command.feeds) {
+    feed.revision = image.revision().value() + 1;
+    WriteFeed({id, PartitionIndex(index++)}, feed, &records.emplace_back());
+  }
   const FeedState first{.origin = Offset(present > 0 ? 0 : -1)};  // all of an added one is wanted
-  for (int32_t index = present; index < command.partition_count; ++index)
+  for (; index < command.partition_count; ++index)
     WriteFeed({id, PartitionIndex(index)}, first, &records.emplace_back());
   return MirrorDecision(std::move(records));
 }
 
 absl::StatusOr<Decision> Decide(const UpdateFeedsCommand& command, const MetadataImage& image,
-                                const ControllerLimits&, Random&) {
+                                const ControllerLimits& limits, Random&) {
   std::vector<Record> records;
+  std::map<TopicId, std::pair<int64_t, TimestampMs>> restored;  // so many more, and when
   for (const UpdateFeedsCommand::Change& change : command.changes) {
-    const PartitionState* partition = image.FindPartition(change.partition);
-    if (partition == nullptr || !partition->is_fed()) continue;
-    if (change.leader_epoch.value_or(partition->leader_epoch) != partition->leader_epoch) continue;
-    if (change.state.revision != partition->feed->revision) continue;
-    FeedState state = change.is_note ? *partition->feed : change.state;
-    state.complete_at = change.state.complete_at;
-    state.source_end = change.state.source_end;
-    if (!change.is_note) state.revision = image.revision().value() + 1;
-    WriteFeed(change.partition, state, &records.emplace_back());
+    std::optional<FeedState> state = FeedAfter(change, image);
+    if (!state.has_value()) continue;
+    const SharedValue<FeedState>& before = image.FindPartition(change.partition)->feed;
+    if (state->joining == Joining::kCutting && before->joining != Joining::kCutting)
+      CATAMARAN_RETURN_IF_ERROR(BeginCut(change.partition, image, limits, &*state, &records));
+    if (before && state->is_restored != before->is_restored) {
+      auto& [count, time] = restored[change.partition.topic];
+      count += state->is_restored ? 1 : -1;
+      time = state->complete_at;
+    }
+    WriteFeed(change.partition, *state, &records.emplace_back());
+  }
+  for (const auto& [id, more] : restored) {
+    const TopicRef topic = image.FindTopic(id);
+    const auto is_left = [](const PartitionState& each) { return !each.feed->is_restored; };
+    if (topic->mirror->follows() && absl::c_count_if(topic->partitions, is_left) == more.first)
+      AddPromotion(*topic, MirrorPhase::kForced, more.second, &records);
   }
   return MirrorDecision(std::move(records));
 }
@@ -132,10 +256,8 @@ absl::StatusOr<Decision> Decide(const PromoteTopicsCommand& command, const Metad
     if (!topic->mirror->follows() || !(is_named || command.is_whole)) continue;
     if (!command.is_forced && (!is_named || named[topic->id] != CountChanges(*topic)))
       return MirrorHasChanged();
-    TopicMirror state = *topic->mirror;
-    state.phase = command.is_forced ? MirrorPhase::kForced : MirrorPhase::kPromoted;
-    state.promoted_at = command.now;
-    WriteTopicMirror(topic->id, state, &records.emplace_back());
+    AddPromotion(*topic, command.is_forced ? MirrorPhase::kForced : MirrorPhase::kPromoted,
+                 command.now, &records);
   }
   if (command.is_whole && !std::exchange(mirror.is_promoted, true))
     AddMirrorRecord({mirror}, image, &records);

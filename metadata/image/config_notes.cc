@@ -102,6 +102,11 @@ std::vector<DescribedConfig> DescribeTopic(const TopicState& topic, const TopicD
     } else if (setting.name == "min.insync.replicas") {
       setting.value = Cat(DefaultMinInSync(replicas));
     }
+    if (setting.name == kWritesName && topic.mirror && topic.mirror->follows())
+      setting.note = topic.mirror->is_restore()
+                         ? "The topic is read-only until it's restored from the bucket."
+                         : Cat("The topic is read-only while it follows the mirror '",
+                               topic.mirror->mirror, "'.");
   }
   return all;
 }

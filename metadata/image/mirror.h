@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/log_mark.h"
 #include "metadata/image/config_values.h"
 
 namespace catamaran::metadata {
@@ -26,6 +27,8 @@ struct Mirror {
   bool is_promoted = false;  // as a whole, so it adds no topics
   bool copies_acls = false;
   std::vector<std::string> subjects;  // names and patterns, in the source's schema registry
+  // It adopts topics, but none that was promoted here after this revision. 0: it adopts none.
+  int64_t adopts_since = 0;
   bool operator==(const Mirror&) const = default;
 };
 
@@ -34,7 +37,7 @@ enum class MirrorPhase : uint8_t { kFollowing, kPromoted, kForced };
 
 // It outlasts the promotion and the mirror.
 struct TopicMirror {
-  std::string mirror;
+  std::string mirror;  // empty: it's restored from the bucket
   std::string cluster_id;
   TopicId source_id;  // nil: the source has none
   MirrorPhase phase = MirrorPhase::kFollowing;
@@ -42,7 +45,10 @@ struct TopicMirror {
   bool follows_deletions = false;
   ConfigValues copied;     // as the mirror has last set them here
   ConfigValues differing;  // the source's values that it hasn't set
+  TimestampMs adopted_at = kNoTimestamp;
+  std::string stored_name;  // of a restore: the name that the topic had
 
+  bool is_restore() const { return mirror.empty(); }
   bool follows() const { return phase == MirrorPhase::kFollowing; }
   bool IsOf(const Mirror& one) const { return mirror == one.name && cluster_id == one.cluster_id; }
   bool operator==(const TopicMirror&) const = default;
@@ -61,6 +67,25 @@ struct SourceEpoch {
   LeaderEpoch epoch{0};
   Offset start{0};
   bool operator==(const SourceEpoch&) const = default;
+};
+
+// How far a log that has records of its own has joined the source's. Persisted, never renumber.
+enum class Joining : uint8_t {
+  kDone,
+  kComparing,  // it's adopted. `epochs` are ours, and `parted` is a bound, as the source says
+  kCutting,    // its leader sets the records from `parted` on aside, and removes them
+};
+
+// What `mirror return` writes to the source.
+struct ReturnState {
+  int64_t producer = -1;  // the source's id for its writes. -1: it hasn't begun
+  Offset end{-1};         // ours
+  // Of the committed records from the promotion to `end`, as this broker has read them.
+  int64_t records = 0;
+  uint32_t digest = 0;
+  BrokerId reader = kNoBroker;
+  bool is_done = false;
+  bool operator==(const ReturnState&) const = default;
 };
 
 // One partition of a mirrored topic. An offset of -1 isn't known yet.
@@ -87,6 +112,17 @@ struct FeedState {
   int32_t aborted = 0;     // its open transactions
   bool is_sealed = false;  // from then on, clients write
 
+  Joining joining = Joining::kDone;
+  // Past this offset, no batch from before this epoch of ours is the source's.
+  LogMark parted;
+  Offset cut_to{-1};  // what a rewind keeps of a log that has diverged
+
+  std::string manifest;      // of a restore, as in TierState. It ends at `source_end`
+  bool is_restored = false;  // the log has all of it
+
+  ReturnState returned;
+
+  bool can_rewind() const { return stop == FeedStop::kDiverged && cut_to >= Offset(0); }
   bool can_skip() const { return stop >= FeedStop::kOvertaken && stop_to > stop_from; }
   bool operator==(const FeedState&) const = default;
 };
@@ -98,13 +134,14 @@ struct UpdateMirrorCommand {
   bool removes = false;
 };
 
-// Creates a topic that follows, or changes it.
+// Creates a topic that follows, changes it, or adopts it.
 struct MirrorTopicCommand {
   std::string name;
   MetadataRevision version{0};  // of the topic; 0: it's new
   int32_t partition_count = 0;  // at least
   TopicMirror state;
   ConfigValues set;
+  std::vector<FeedState> feeds;  // by index, of a topic that is restored or adopted
 };
 
 // An outdated change is left out, so the sender reads the result from the image.

@@ -33,6 +33,7 @@ void MapMirror(FieldMap<internal::v1::MirrorRecord> map, UpdateMirrorCommand& ch
   map(state.is_promoted, CATAMARAN_FIELD(is_promoted));
   map(state.copies_acls, CATAMARAN_FIELD(copies_acls));
   map(state.subjects, CATAMARAN_FIELD(subjects));
+  map(state.adopts_since, CATAMARAN_FIELD(adopts_since));
 }
 
 void MapTopicMirror(FieldMap<internal::v1::TopicMirrorRecord> map, TopicMirror& state) {
@@ -44,6 +45,8 @@ void MapTopicMirror(FieldMap<internal::v1::TopicMirrorRecord> map, TopicMirror& 
   map(state.follows_deletions, CATAMARAN_FIELD(follows_deletions));
   MapSourceSettings(map, state.copied, CATAMARAN_FIELD(copied));
   MapSourceSettings(map, state.differing, CATAMARAN_FIELD(differing));
+  map(state.adopted_at, CATAMARAN_FIELD(adopted_at_ms));
+  map(state.stored_name, CATAMARAN_FIELD(stored_name));
   map.Require(state.phase <= MirrorPhase::kForced);
 }
 
@@ -69,6 +72,19 @@ void MapFeed(FieldMap<internal::v1::FeedRecord> map, FeedState& state) {
   map(state.begun_leader, CATAMARAN_FIELD(begun_leader));
   map(state.trusted_before, CATAMARAN_FIELD(trusted_offset));
   map(state.keeps_open, CATAMARAN_FIELD(keeps_open));
+  map(state.joining, CATAMARAN_FIELD(joining));
+  map(state.parted.epoch, CATAMARAN_FIELD(parted_epoch));
+  map(state.parted.end, CATAMARAN_FIELD(parted_offset));
+  map(state.cut_to, CATAMARAN_FIELD(cut_to_offset));
+  map(state.manifest, CATAMARAN_FIELD(manifest));
+  map(state.is_restored, CATAMARAN_FIELD(is_restored));
+  map(state.returned.producer, CATAMARAN_FIELD(return_producer_id));
+  map(state.returned.end, CATAMARAN_FIELD(return_end_offset));
+  map(state.returned.records, CATAMARAN_FIELD(return_count));
+  map(state.returned.digest, CATAMARAN_FIELD(return_digest));
+  map(state.returned.reader, CATAMARAN_FIELD(return_reader));
+  map(state.returned.is_done, CATAMARAN_FIELD(is_returned));
+  map.Require(state.joining <= Joining::kCutting);
   map.Require(state.stop <= FeedStop::kInDoubt && state.epochs.size() <= kSourceEpochsKept);
 }
 

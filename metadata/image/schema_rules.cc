@@ -265,6 +265,7 @@ absl::Status CheckSubjectWritable(const SchemaState& state, std::string_view sub
 
 absl::Status CheckSchemaMode(const SchemaState& state, const RegisterSchemaCommand& command) {
   CATAMARAN_RETURN_IF_ERROR(CheckSubjectWritable(state, command.subject));
+  if (command.schema.id != 0 && command.is_restored) return absl::OkStatus();
   const bool imports = EffectiveSettings(state, command.subject).mode == SchemaMode::kImport;
   if (imports == (command.schema.id != 0)) return absl::OkStatus();
   return SchemaError(

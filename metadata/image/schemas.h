@@ -160,6 +160,7 @@ struct RegisterSchemaCommand {
   int64_t registered_at_ms = 0;
   // The text is a better spelling of the stored one with this fingerprint, and replaces it.
   bool replaces_text = false;
+  bool is_restored = false;  // from the bucket, with its id. That needs no mode IMPORT
 };
 
 struct DeleteSchemasCommand {

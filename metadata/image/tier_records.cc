@@ -82,7 +82,9 @@ std::string EncodeCatalog(const MetadataImage& image) {
   bool is_tiered = false;  // the topic whose records these are
   VisitSnapshotRecords(image, &record, [&] {
     if (record.has_topic()) is_tiered = IsTiered(*image.FindTopic(record.topic().name()));
-    const bool of_topic = record.has_topic() || record.has_partition() ||
+    const bool is_being_restored =
+        !record.topic_mirror().stored_name().empty() && record.topic_mirror().phase() == 0;
+    const bool of_topic = is_being_restored || record.has_topic() || record.has_partition() ||
                           record.has_topic_config() || record.has_tier();
     if ((of_topic && is_tiered) || record.has_cluster() || record.has_feature_level() ||
         record.has_cluster_config() || record.has_schema() || record.has_schema_version() ||

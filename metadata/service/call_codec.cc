@@ -276,6 +276,7 @@ void MapRegisterSchema(FieldMap<wire::RegisterSchemaCall> map, RegisterSchemaCom
   map(command.basis, CATAMARAN_FIELD(basis));
   map(command.registered_at_ms, CATAMARAN_FIELD(registered_at_ms));
   map(command.replaces_text, CATAMARAN_FIELD(replaces_text));
+  map(command.is_restored, CATAMARAN_FIELD(is_restored));
 }
 
 void MapDeleteSchemas(FieldMap<wire::DeleteSchemasCall> map, DeleteSchemasCommand& command) {
@@ -309,6 +310,7 @@ void MapMirrorTopic(FieldMap<wire::MirrorTopicCall> map, MirrorTopicCommand& com
   map(command.version, CATAMARAN_FIELD(version));
   map(command.partition_count, CATAMARAN_FIELD(partition_count));
   map(command.state, CATAMARAN_FIELD(state), MapTopicMirror);
+  map(command.feeds, CATAMARAN_FIELD(feeds), MapFeed);
   MapByKey(map, command.set, CATAMARAN_FIELD(set), MapConfigValue);
 }
 

@@ -154,7 +154,8 @@ std::optional<MaintenanceJob> PartitionLog::TakeCompaction(TimestampMs now,
   // The prepared segment was written while the clock was still confirmed.
   const bool forgets =
       compaction.swap() != nullptr && compaction.swap()->missing_before > Offset(0);
-  if (!impl.config.compact || (forgets && !impl.may_age) || impl.state.segments.empty() ||
+  const bool is_off = !impl.config.compact || impl.config.min_compaction_lag_ms == INT64_MAX;
+  if (is_off || (forgets && !impl.may_age) || impl.state.segments.empty() ||
       !compaction.GoOnFrom(impl.state.segments.front())) {
     compaction.Abandon();
   }

@@ -230,6 +230,11 @@ class TieredWithMinio(TieredCase):
         away.rename(self.store.data / "logs")
         self.expect_recovery()
 
+    def test_a_deleted_topic_is_restored(self):
+        self.cluster.run("topic", "delete", "cars", "--yes")
+        self.cluster.run("tier", "restore", "cars")
+        self.topic.check_records()
+
     def test_a_full_bucket(self):
         with self.assertRaises(OSError):
             (self.store.data / "filler").write_bytes(bytes(50 << 20))

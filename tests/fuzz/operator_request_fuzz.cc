@@ -124,6 +124,8 @@ class Fuzzed {
       &Fuzzed::OfTier<&TierApi::DescribeTier>,
       &Fuzzed::OfTier<&TierApi::RepairTier>,
       &Fuzzed::OfTier<&TierApi::ConfirmBucket>,
+      &Fuzzed::OfTier<&TierApi::ListStoredTopics>,
+      &Fuzzed::OfTier<&TierApi::RestoreTopic>,
       &Fuzzed::OfMirrors<&MirrorApi::CheckSource>,
       &Fuzzed::OfMirrors<&MirrorApi::CreateMirror>,
       &Fuzzed::OfMirrors<&MirrorApi::UpdateMirror>,
@@ -133,6 +135,7 @@ class Fuzzed {
       &Fuzzed::OfMirrors<&MirrorApi::PromoteMirror>,
       &Fuzzed::OfMirrors<&MirrorApi::PreviewMirrorAcls>,
       &Fuzzed::OfMirrors<&MirrorApi::VerifyMirror>,
+      &Fuzzed::OfMirrors<&MirrorApi::ReturnMirror>,
   };
 
   SimBroker broker_{1};

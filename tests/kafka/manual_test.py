@@ -68,6 +68,8 @@ class MoveFromKafka(unittest.TestCase):
         acls = self.target.run("acl", "list")
         self.assertRegex(acls, "shop.*orders|orders.*shop")
         self.assertNotIn("deny", acls.lower())
+        returned = Witness(self.source, self.source.login()).read("orders")
+        self.assertEqual([each.value() for each in returned[3:]], [b"order-4"])
 
 
 if __name__ == "__main__":

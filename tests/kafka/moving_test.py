@@ -164,7 +164,6 @@ class Move(unittest.TestCase):
         self.here.write("plain", [{"value": "new"}])
         rest = self.read_as_group({"bootstrap.servers": self.target.bootstrap}, len(self.load.plain) + 1 - 500)
         self.assertCountEqual(self.billed + rest, [*self.load.plain, b"new"])
-        self.assertTrue(self.mirror("delete")["changed"])
 
     def check_a_loss_and_force(self):
         self.there.create("t")
@@ -211,6 +210,7 @@ class FromCatamaran(Move):
         self.follow_through_crashes()
         self.promote()
         self.check_moved()
+        self.assertTrue(self.mirror("delete")["changed"])
 
     def test_a_loss_and_force(self):
         self.start_target(1, tls="false")
@@ -282,12 +282,51 @@ class FromKafka(streams_test.Posts, Move):
         self.promote()
         self.cluster, self.witness = self.target, self.here
         self.post()
-        self.count("second", {})
+        application = self.count("second", {})
         self.target.run("group", "describe", "hashtags", f"--exit-when-read={WAIT_SECONDS_MAX}s")
-        eventually(self.counts, dict(self.expected))
-        outputs = collections.Counter((each.key(), each.value()) for each in self.here.read("counts"))
-        self.assertEqual(max(outputs.values()), 1)
+        self.check_counts()
+        self.assertIn("has members here", "".join(self.mirror("return", "--dry-run")["obstacles"]))
+        self.post(500)
+        application.kill()
+        self.post(500)
         self.check_moved()
+        self.here.write("plain", [{"value": "unread"}])
+        self.go_back()
+        self.assertEqual(self.read_as_group(self.settings, 1), [b"unread"])
+        self.cluster, self.witness = self.source, self.there
+        self.post(500)
+        self.count("third", self.source.java_login())
+        self.check_counts()
+        self.assertTrue(self.mirror("return", "--yes")["returned"])
+
+    def check_counts(self):
+        eventually(self.counts, dict(self.expected))
+        outputs = collections.Counter((each.key(), each.value()) for each in self.witness.read("counts"))
+        self.assertEqual(max(outputs.values()), 1)
+
+    def go_back(self):
+        """Does what the command says, and kills a broker while it writes."""
+        def check():
+            obstacles = self.mirror("return", "--dry-run")["obstacles"]
+            for command in re.findall(f"  {self.TOOL} (.*)", "\n".join(obstacles)):
+                self.run_tool(shlex.split(command))
+            return obstacles
+
+        def without_offsets(witness, topic):
+            return [(each[0], *each[2:]) for each in content(witness, topic)]
+
+        eventually(check, [])
+        self.mirror("alter", "--rate=1KiB")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            first = pool.submit(brokers.run, self.target.addresses, "mirror", "return", "old", "--yes")
+            self.expect_description("partly returned")
+            self.assertFalse(first.done())
+            self.target.brokers[2].kill()
+            self.target.brokers[2].start()
+            self.mirror("alter", "--rate=0")
+        eventually(lambda: self.mirror("return", "--yes")["obstacles"], [])
+        for topic in ("plain", "posts", "counts"):
+            self.assertTrue(without_offsets(self.there, topic) == without_offsets(self.here, topic), topic)
 
     def test_a_loss_and_force(self):
         self.start_both(1)

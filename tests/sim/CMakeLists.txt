@@ -32,7 +32,7 @@ catamaran_test(NAME mirroring_test FOLDERS mirror DEPS catamaran_two_clusters GR
 catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_queues jemalloc GRPC)
 catamaran_binary(
   NAME catamaran_mirror_sim
-  SOURCES mirror/checker.cc mirror/load.cc mirror/main.cc
+  SOURCES mirror/checker.cc mirror/load.cc mirror/main.cc mirror/way_back.cc
   LEVEL COLD
   DEPS catamaran_campaign catamaran_two_clusters jemalloc
   GRPC)
@@ -60,6 +60,7 @@ else()
   catamaran_sim_check(sim_tier --tier --start=1 --seeds=40 --coverage)
   catamaran_sim_check(sim_tier_twins --tier --brokers=3 --start=1 --seeds=2 --twin)
   catamaran_check(NAME sim_mirror COMMAND catamaran_mirror_sim --start=1 --seeds=40 --coverage TIMEOUT 300 LABELS sim)
+  catamaran_check(NAME sim_mirror_back COMMAND catamaran_mirror_sim --back --start=1 --seeds=20 --coverage TIMEOUT 300 LABELS sim)
   catamaran_check(NAME sim_mirror_twins COMMAND catamaran_mirror_sim --target=3 --start=1 --seeds=1 --twin TIMEOUT 300 LABELS sim)
   # A copied batch arrives after a forced promotion has stored the log's end.
   catamaran_check(NAME sim_late_copy COMMAND catamaran_mirror_sim --seed=500518 TIMEOUT 300 LABELS sim)

@@ -25,7 +25,8 @@ GROUPS = [
     "broker/queue/keeper"
 ]
 SERVICES = ["broker/methods", "broker/routing", "broker/service", "broker/queue/service"]
-MIRRORS = [f"broker/mirror{part}" for part in ("", "/feed", "/schemas", "/service", "/steward", "/verify")]
+MIRRORS = [f"broker/mirror{part}"
+           for part in ("", "/feed", "/restore", "/return", "/schemas", "/service", "/steward", "/verify")]
 BELOW_SERVICES = [
     "broker/runtime", "broker/security", *REPLICA, *GROUPS, *METADATA, "schema", "storage", "proto", *BASE
 ]
@@ -56,6 +57,7 @@ ARROWS = {
         "metadata/image", *BASE
     ],
     **{part: [*MIRRORS, "broker/front/kafka/wire", *SERVICES, *BELOW_SERVICES] for part in MIRRORS[1:]},
+    "broker/mirror/restore": [*MIRRORS, "broker/tier", *SERVICES, *BELOW_SERVICES],
     "broker/config": [
         "broker/runtime", "broker/security", "broker/tier/store", *METADATA, "storage", "raft/store", "raft/driver",
         *BASE
@@ -81,7 +83,7 @@ ARROWS = {
     "broker/queue/service": [*SERVICES, *BELOW_SERVICES, "broker/queue/leader"],
     "broker/front": ["broker/metrics", "broker/security", *SERVICES, *BASE],
     "broker/front/api": [
-        *SERVICES, *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member",
+        *SERVICES, *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member", "broker/mirror/restore",
         "broker/mirror", "broker/mirror/schemas", "broker/mirror/service", "broker/security", "broker/tier", "schema",
         "proto", *BASE
     ],

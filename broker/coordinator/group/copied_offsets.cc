@@ -20,6 +20,19 @@ const StoredOffset* OffsetIn(const Group* group, const TopicPartitionId& partiti
                                                                 : nullptr;
 }
 
+// An offset from before the topic's adoption doesn't count. Clocks can be wrong, so a later one
+// also needs members, or the epoch of a copied record.
+const StoredOffset* CurrentOffset(const Group* group, const TopicPartitionId& partition,
+                                  const metadata::MetadataImage& image) {
+  const StoredOffset* const stored = OffsetIn(group, partition);
+  const metadata::PartitionState* state = image.FindPartition(partition);
+  if (stored == nullptr || stored->is_copied() || state == nullptr) return stored;
+  const TimestampMs adopted_at = image.FindTopic(partition.topic)->mirror->adopted_at;
+  const bool is_used = MemberCount(*group) > 0 || stored->leader_epoch >= state->feed->parted.epoch;
+  return adopted_at == kNoTimestamp || (is_used && stored->committed_at > adopted_at) ? stored
+                                                                                      : nullptr;
+}
+
 absl::Status CheckKnown(const metadata::MetadataImage& image, const TopicPartitionId& partition) {
   if (image.FindPartition(partition) != nullptr) return absl::OkStatus();
   return MakeError(Reason::kUnknownPartition, "Its coordinator doesn't know a partition yet.");
@@ -48,7 +61,7 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
   for (const CopiedOffset& copy : copies.offsets) {
     if (is_promoted(copy.partition.topic)) continue;
     const bool is_same = HasCopy(copy);
-    const StoredOffset* const stored = OffsetIn(Find(copy.group), copy.partition);
+    const StoredOffset* const stored = CurrentOffset(Find(copy.group), copy.partition, *image_);
     if (copies.only_compares || (stored != nullptr && !stored->is_copied())) {
       if (!is_same) AddOnce(copy.group, &answer.kept);
     } else if (copy.is_queue) {

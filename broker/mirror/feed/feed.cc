@@ -3,6 +3,7 @@
 #include "base/batch/marker.h"
 #include "base/text.h"
 #include "broker/mirror/feed/feeds.h"
+#include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/settings.h"
 
 namespace catamaran::broker::mirror {
@@ -118,11 +119,29 @@ void Feed::OnLoaded(const absl::StatusOr<OffsetAnswer>& answer) {
     report_.complete_at = kNoTimestamp;  // it might be that of a longer log
   if (!topic().mirror->follows()) return Seal(view.last_stable, state_.promoted_end);
   if (state_.stop != FeedStop::kNone) return;
+  if (!HasJoined(*answer)) return;
   if (const FeedState next = WithinConsent(state_, tail_.end); next != state_)
     return Commit(next, [this] { Restart(); });
   if (std::ssize(here.in_sync_replicas) < ToReplicaConfig(*topic_, here).min_insync_replicas)
     return Retry(absl::UnavailableError("It has too few in-sync replicas here."));
   tail_.end > std::max(answer->local_start, state_.skip_to) ? LoadLast() : Seek();
+}
+
+// False: the attempt has ended.
+bool Feed::HasJoined(const OffsetAnswer& log) {
+  if (state_.joining == metadata::Joining::kCutting && tail_.end > state_.parted.end) {
+    Retry(absl::UnavailableError(
+        "The rewind can't set the records aside, or remove them. The leader's disk needs room for "
+        "a copy of them. See 'catamaran cluster health'."));
+    return false;
+  }
+  std::vector<metadata::SourceEpoch> epochs;
+  for (const auto& [epoch, start] : log.epochs) epochs.push_back({epoch, start});
+  const FeedState next =
+      FindParting(state_, log.local_start, log.view.last_stable, tail_.end, epochs);
+  if (next == state_) return true;
+  Commit(next, [this] { Restart(); });
+  return false;
 }
 
 void Feed::LoadLast() {
@@ -234,27 +253,35 @@ bool Feed::TrustsHoles() const {
          std::abs(WallNow() - since) < TombstoneLifeMs(*topic().mirror);
 }
 
+bool Feed::Compacts() const {
+  return topic_->config.compact || topic().mirror->differing.contains("cleanup.policy");
+}
+
 void Feed::OnFetched(std::string_view batches, Offset start, Offset end, TimestampMs asked_at,
                      bool is_crowded) {
   report_.source_start = start;
   report_.source_end = end;
   if (!batches.empty() || tail_.end < state_.skip_to) {
-    Copy copy = PlanCopy(state_, tail_, {batches, end, source_.epoch, TrustsHoles(), WallNow()});
+    Copy copy = PlanCopy(state_, tail_,
+                         {batches, end, source_.epoch, TrustsHoles(), WallNow(), Compacts()});
     if (copy.is_refused || copy.state.stop != FeedStop::kNone) {
       if (++bad_answers_ < kBadAnswersMax) return;
+      if (copy.state.stop == FeedStop::kDiverged)
+        copy.state.cut_to = std::max(start, Offset(0));  // any batch can differ
       if (!copy.is_refused) return Commit(copy.state, [] {});
       return Retry(absl::UnavailableError("The source sends batches that it hasn't committed."));
     }
     bad_answers_ = 0;
-    if (copy.has_compared) tail_.last.reset();
+    if (copy.has_compared) {
+      tail_.last.reset();
+      copy.state.cut_to = Offset(-1);
+    }
     if (copy.state != state_) {
       return Commit(copy.state, [this] { step_ = Step::kFetching; });
     }
     if (!copy.batches.empty()) Append(std::move(copy));
   } else if (!is_crowded && end >= tail_.end) {
-    const bool compacts =
-        topic_->config.compact || topic().mirror->differing.contains("cleanup.policy");
-    if (compacts || (tail_.last && tail_.last->record_count == 0))
+    if (Compacts() || (tail_.last && tail_.last->record_count == 0))
       tail_.last.reset();  // it can be gone there
     if (end > tail_.end)
       report_.trouble =
@@ -320,6 +347,24 @@ void Feed::Commit(FeedState next, std::function<void()> then) {
   next.complete_at = report_.complete_at;
   next.source_end = report_.source_end;
   if (next.stop != FeedStop::kNone) report_.source_epoch.reset();
+  const bool diverges = next.stop == FeedStop::kDiverged && state_.stop == FeedStop::kNone;
+  diverges ? StoreWithCut(next) : Store(next, std::move(then));
+}
+
+// A rewind removes whole batches, and compaction might have removed older records for those.
+void Feed::StoreWithCut(FeedState next) {
+  const Offset at =
+      next.cut_to < Offset(0) ? next.stop_from : std::min(next.cut_to, next.stop_from);
+  const auto store = [this, next](Offset cut) {
+    FeedState stopped = next;
+    stopped.cut_to = Compacts() || cut <= start_ ? Offset(0) : cut;
+    Store(stopped, [] {});
+  };
+  if (at <= start_ || at >= tail_.end) return store(at);
+  ReadAt(at, [store](const BatchHeader& header, std::string_view) { store(header.base_offset); });
+}
+
+void Feed::Store(const FeedState& next, std::function<void()> then) {
   all_.Commit({report_.partition, report_.leader_epoch, next}, attempt_.Bind([this, next, then] {
     state_ = next;
     state_.revision = stored().revision;

@@ -52,12 +52,16 @@ class Feed {
   void Restart(Duration pause = Duration(0));
   void Load();
   void OnLoaded(const absl::StatusOr<OffsetAnswer>& answer);
+  bool HasJoined(const OffsetAnswer& log);
   void LoadLast();
   void Seal(Offset stable, Offset unread);
   void ReadAt(Offset offset, std::function<void(const BatchHeader&, std::string_view)> then);
   void Seek();
   bool TrustsHoles() const;
+  bool Compacts() const;
   void Commit(metadata::FeedState next, std::function<void()> then);
+  void StoreWithCut(metadata::FeedState next);
+  void Store(const metadata::FeedState& next, std::function<void()> then);
   void Append(Copy copy);
   void NoteProgress();
   void MoveStart();

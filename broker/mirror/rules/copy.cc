@@ -57,6 +57,9 @@ class CopyBuilder {
  private:
   Offset wanted() const { return std::max(copy_.end, copy_.state.skip_to); }
 
+  // Of a promotion or restore at the source, whose answers leave empty batches out.
+  bool IsForcedGap(Offset to) const { return !fetched_.compacts && to - wanted() >= kForcedGap; }
+
   // The batches before a stop are stored first, and the next fetch meets it again.
   bool Stop(FeedStop why, Offset from, Offset to = Offset(-1)) {
     from = std::min(from, std::max(copy_.end, copy_.state.origin));
@@ -107,12 +110,16 @@ class CopyBuilder {
   bool Take(const BatchHeader& header, std::string_view batch) {
     if (tail_.last && Contradicts(*tail_.last, header))
       return Stop(FeedStop::kDiverged, header.base_offset, copy_.end);
+    if (tail_.last && header.next_offset() == tail_.end && copy_.state.epochs.empty()) {
+      copy_.state.epochs = {{header.leader_epoch, header.base_offset}};  // of an adopted log
+      return false;
+    }
     if (header.next_offset() <= wanted()) return true;
     if (header.base_offset < copy_.end && !IsGap(header))
       return Stop(FeedStop::kDiverged, header.base_offset, copy_.end);
     const Offset hole_end = IsThinned(header) ? header.next_offset() : header.base_offset;
     if (hole_end > std::max(wanted(), copy_.state.trusted_before) && !fetched_.trusts_holes &&
-        tail_.end > copy_.state.origin)
+        tail_.end > copy_.state.origin && (IsThinned(header) || !IsForcedGap(hole_end)))
       return Stop(FeedStop::kInDoubt, wanted(), fetched_.high_watermark);
     // A hole counts for the epoch after it, which can begin there.
     const metadata::SourceEpoch epoch{header.leader_epoch, copy_.end};
@@ -139,7 +146,7 @@ class CopyBuilder {
       AbortOpen();
     }
     AddGap(std::min(to, copy_.state.skip_to), MakeSkipBatch);
-    AddGap(to, MakeGapBatch);
+    AddGap(to, IsForcedGap(to) ? MakeSkipBatch : MakeGapBatch);
     return true;
   }
 
@@ -257,8 +264,13 @@ std::string ExplainStop(const FeedState& state, std::string_view mirror, std::st
     case FeedStop::kNone:
       break;
     case FeedStop::kDiverged:
-      return Cat("The source has lost or replaced the ", offsets,
-                 ", so this can be their last copy.", kAgain);
+      return Cat(state.joining == metadata::Joining::kComparing
+                     ? "The source was promoted without the "
+                     : "The source has lost or replaced the ",
+                 offsets,
+                 ", so this can be their last copy. To set them aside and follow the source, run "
+                 "'catamaran mirror rewind ",
+                 mirror, " ", topic, "'. To keep them, promote the topic by force.");
     case FeedStop::kOvertaken:
       return Cat("The source has deleted the ", offsets, " before they were copied.", skip);
     case FeedStop::kUnreadable:

@@ -37,6 +37,7 @@ struct Fetched {
   LeaderEpoch source_epoch{0};  // that the fetch has named
   bool trusts_holes = true;     // no tombstone or marker after our end can be gone yet
   TimestampMs now{0};
+  bool compacts = true;  // either side
 };
 
 // Either a new state or batches. So an epoch is stored before its batches, which are fetched again.

@@ -27,6 +27,8 @@ inline constexpr const char* kCopiedSettings[] = {"cleanup.policy",
                                                   "segment.bytes",
                                                   "segment.ms"};
 
+inline constexpr int8_t kGroupSettings = 32;  // a resource type of DescribeConfigs
+
 // Before Kafka 3.6, it stands for both limits.
 inline constexpr char kOldTimestampLimit[] = "message.timestamp.difference.max.ms";
 

@@ -59,12 +59,33 @@ void MapCopiedGroups(FieldMap<internal::v1::CopyOffsetsResponse> map, CopiedGrou
   map(groups.problems, CATAMARAN_FIELD(problems));
 }
 
+void MapPartitionOrder(FieldMap<internal::v1::ReturnRecordsRequest> map, PartitionOrder& order) {
+  map(order.mirror, CATAMARAN_FIELD(mirror));
+  map(order.partition.topic, CATAMARAN_FIELD(topic_id));
+  map(order.partition.partition, CATAMARAN_FIELD(partition));
+  map(order.only_checks, CATAMARAN_FIELD(only_checks));
+  map(order.offsets, CATAMARAN_FIELD(offsets));
+  map(order.attempt, CATAMARAN_FIELD(attempt));
+  map.Require(absl::c_is_sorted(order.offsets));
+}
+
+void MapPartitionOutcome(FieldMap<internal::v1::ReturnRecordsResponse> map,
+                         PartitionOutcome& outcome) {
+  map(outcome.is_finished, CATAMARAN_FIELD(finished));
+  map(outcome.obstacles, CATAMARAN_FIELD(obstacles));
+  map(outcome.records, CATAMARAN_FIELD(record_count));
+  map(outcome.offsets, CATAMARAN_FIELD(offsets));
+  map(outcome.notes, CATAMARAN_FIELD(notes));
+}
+
 }  // namespace
 
 constinit decltype(kReportMirrorCall) kReportMirrorCall = {Method::kReportMirror, MapMirrorName,
                                                            MapMirrorReport};
 constinit decltype(kCopyOffsetsCall) kCopyOffsetsCall = {Method::kCopyOffsets, MapOffsetCopies,
                                                          MapCopiedGroups};
+constinit decltype(kReturnRecordsCall) kReturnRecordsCall = {
+    Method::kReturnRecords, MapPartitionOrder, MapPartitionOutcome};
 
 const FeedReport& MirrorReport::Of(const metadata::TopicState& topic, size_t partition) const {
   static const auto* const kAbsent = new FeedReport{

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/coordinator/group/commands.h"
+#include "broker/mirror/service/returns.h"
 #include "broker/routing/peer_call.h"
 #include "catamaran/internal/v1/mirrors.pb.h"
 
@@ -39,5 +40,8 @@ extern const PeerCall<std::string, internal::v1::ReportMirrorRequest, MirrorRepo
 extern const PeerCall<OffsetCopies, internal::v1::CopyOffsetsRequest, CopiedGroups,
                       internal::v1::CopyOffsetsResponse>
     kCopyOffsetsCall;
+extern const PeerCall<PartitionOrder, internal::v1::ReturnRecordsRequest, PartitionOutcome,
+                      internal::v1::ReturnRecordsResponse>
+    kReturnRecordsCall;
 
 }  // namespace catamaran::broker::mirror

@@ -1,5 +1,6 @@
 #include "broker/mirror/service/changes.h"
 
+#include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/schemas/copier.h"
 #include "broker/service/access.h"
 
@@ -29,7 +30,7 @@ Commands PlanUpdate(const metadata::UpdateMirrorCommand& change,
   return commands;
 }
 
-Resumption PlanResumption(const metadata::TopicState& topic, int64_t accepted_revision,
+Resumption PlanResumption(const metadata::TopicState& topic, Consent consent,
                           std::optional<bool> follows_deletions) {
   Resumption plan;
   if (follows_deletions.has_value()) {
@@ -38,11 +39,17 @@ Resumption PlanResumption(const metadata::TopicState& topic, int64_t accepted_re
     plan.commands.push_back(command);
   }
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
+    if (!topic.partitions[i].is_fed()) continue;
     metadata::FeedState state = *topic.partitions[i].feed;
     if (state.stop == metadata::FeedStop::kNone) continue;
-    if (state.can_skip() && state.revision <= accepted_revision)
+    if (state.can_skip() && state.revision <= consent.to_losses)
       (state.stop == metadata::FeedStop::kInDoubt ? state.trusted_before : state.skip_to) =
           state.stop_to;
+    if (state.can_rewind() && state.revision <= consent.to_rewinds) {
+      state = Rewound(state);
+    } else if (consent.to_rewinds > 0 && consent.to_losses == 0) {
+      continue;
+    }
     state.stop = metadata::FeedStop::kNone;
     if (plan.partitions++ % metadata::kFeedChangesMax == 0)
       plan.commands.push_back(metadata::UpdateFeedsCommand());

@@ -21,8 +21,12 @@ struct Resumption {
   Commands commands;
   size_t partitions = 0;
 };
-// Of a topic that follows. It skips only the losses that were known at `accepted_revision` (N5).
-Resumption PlanResumption(const metadata::TopicState& topic, int64_t accepted_revision,
+// It covers only the stops that were known at these revisions (N5).
+struct Consent {
+  int64_t to_losses = 0;
+  int64_t to_rewinds = 0;
+};
+Resumption PlanResumption(const metadata::TopicState& topic, Consent consent,
                           std::optional<bool> follows_deletions);
 
 }  // namespace catamaran::broker::mirror

@@ -2,6 +2,8 @@
 
 #include "broker/coordinator/group_coordinators.h"
 #include "broker/mirror/feed/feeds.h"
+#include "broker/mirror/restore/restores.h"
+#include "broker/mirror/return/partitions.h"
 #include "broker/mirror/steward/steward.h"
 #include "broker/mirror/verify/records.h"
 
@@ -34,11 +36,13 @@ struct Mirrors::Running {
   mirror::Steward steward;
   mirror::SourceClient verifier{feeds.context.sources, feeds.mirror, feeds.life};
   mirror::Verifications verifications{feeds.life};
+  mirror::PartitionReturns returns{&feeds};
   Duration troubled_for{0};  // its rounds
 
   void AnswerCallers() {
     steward.Resign();
     verifications.EndAll();
+    returns.EndAll();
   }
 };
 
@@ -63,7 +67,9 @@ Mirrors::Mirrors(const ServiceContext* context, GroupCoordinators* groups, Execu
       groups_(groups),
       executor_(context->sources != nullptr ? context->sources->executor() : executor),
       warn_(std::move(warn)),
-      life_(executor_, context->clock) {}
+      life_(executor_, context->clock),
+      restores_(std::make_unique<mirror::Restores>(
+          context, life_.Bind(std::bind_front(&Mirrors::OnRefills, this)))) {}
 
 Mirrors::~Mirrors() = default;
 
@@ -87,6 +93,7 @@ void Mirrors::Stop(Task done) {
 }
 
 void Mirrors::OnImage(const metadata::MetadataImage& image, const metadata::MetadataDelta& delta) {
+  restores_->OnImage(delta);
   std::erase_if(running_, [&](const auto& entry) {
     const auto now = image.mirrors().find(entry.first);
     if (now != image.mirrors().end() &&
@@ -110,6 +117,11 @@ void Mirrors::OnImage(const metadata::MetadataImage& image, const metadata::Meta
   if (!is_watching_ && !running_.empty()) Watch();
 }
 
+void Mirrors::OnRefills(std::vector<mirror::RefillStatus> refills) {
+  refills_ = std::move(refills);
+  if (!is_watching_) Watch();
+}
+
 void Mirrors::Watch() {
   mirror::Standing standing;
   for (const auto& [name, one] : running_) {
@@ -119,6 +131,7 @@ void Mirrors::Watch() {
     one->troubled_for = problems.empty() ? Duration(0) : one->troubled_for + kMirrorWatchInterval;
     if (one->troubled_for > mirror::kMirrorPatience) standing.AddProblem(name, problems.front());
   }
+  for (const mirror::RefillStatus& refill : refills_) standing.AddRefill(refill);
   standing.Publish(context_.counters);
   is_watching_ = !running_.empty();
   if (is_watching_) life_.After(kMirrorWatchInterval, [this] { Watch(); });
@@ -155,8 +168,12 @@ void Mirrors::Report(std::string name, Reply<MirrorReport> reply) {
   executor_->Post(
       [self = shared_from_this(), name = std::move(name), reply = std::move(reply)]() mutable {
         const auto one = self->running_.find(name);
-        if (one == self->running_.end()) return reply(MirrorReport());
-        MirrorReport report = one->second->steward.report();
+        MirrorReport report;
+        if (name.empty()) {
+          for (const auto& refill : self->refills_) report.feeds.push_back(refill.report);
+        }
+        if (one == self->running_.end()) return reply(std::move(report));
+        report = one->second->steward.report();
         for (const auto& [id, feed] : one->second->feeds.all())
           report.feeds.push_back(feed.report());
         self->AddOffsets(std::move(report), std::move(reply));
@@ -205,6 +222,27 @@ void Mirrors::Promote(std::string name, mirror::PromotionRequest request,
     const auto one = self->running_.find(name);
     if (one == self->running_.end()) return reply(mirror::StewardChanges());
     one->second->steward.Promote(std::move(request), std::move(reply));
+  });
+}
+
+void Mirrors::Return(std::string name, mirror::ReturnRequest request, mirror::ReadLocalGroups read,
+                     Reply<mirror::ReturnResult> reply) {
+  executor_->Post([=, self = shared_from_this(), reply = std::move(reply)]() mutable {
+    if (!self->running_.contains(name)) return reply(mirror::StewardChanges());
+    self->running_.at(name)->steward.Return(request, read, std::move(reply));
+  });
+}
+
+void Mirrors::ReturnRecords(BrokerId leader, mirror::PartitionOrder order,
+                            Reply<mirror::PartitionOutcome> reply) {
+  if (context_.router.IsRemote(leader)) {
+    mirror::kReturnRecordsCall.Send(context_.router, leader, std::move(order), kForwardTime,
+                                    kAnyAnswer, std::move(reply));
+    return;
+  }
+  executor_->Post([self = shared_from_this(), order, reply = std::move(reply)]() mutable {
+    if (!self->running_.contains(order.mirror)) return reply(mirror::StewardChanges());
+    self->running_.at(order.mirror)->returns.Ask(order, std::move(reply));
   });
 }
 

@@ -14,6 +14,8 @@ class GroupCoordinators;
 
 namespace mirror {
 
+class Restores;
+
 // As in mirror_service.proto.
 struct PromotionRequest {
   std::set<std::string> topics;  // empty: all
@@ -52,18 +54,23 @@ class Mirrors : public std::enable_shared_from_this<Mirrors> {
   void Start();
   void Stop(Task done);
 
-  // The reports of all brokers that answer in time, as one.
+  // The reports of all brokers that answer in time, as one. The restores have the empty name.
   void Gather(const std::string& name, absl::AnyInvocable<void(mirror::MirrorReport)> done);
   void Report(std::string name, Reply<mirror::MirrorReport> reply);
+  void ReturnRecords(BrokerId leader, mirror::PartitionOrder order,
+                     Reply<mirror::PartitionOutcome> reply);
   void CopyOffsets(BrokerId coordinator, OffsetCopies copies, Reply<CopiedGroups> reply);
   // On the controller.
   void Promote(std::string name, mirror::PromotionRequest request,
                Reply<mirror::PromotionResult> reply);
+  void Return(std::string name, mirror::ReturnRequest request, mirror::ReadLocalGroups read,
+              Reply<mirror::ReturnResult> reply);
   // On the partition's leader, or else on the controller.
   void Verify(std::string name, mirror::VerifyRequest request, Reply<mirror::VerifyResult> reply);
   // Its commands add all ACLs that `planned` would have. What can't be read is a problem.
   void PreviewAcls(metadata::Mirror planned, Reply<mirror::AclPlan> reply);
   void AddFindings(StorageTrouble* trouble) const;
+  mirror::Restores& restores() { return *restores_; }
 
  private:
   struct Running;
@@ -72,6 +79,7 @@ class Mirrors : public std::enable_shared_from_this<Mirrors> {
 
   void OnImage(const metadata::MetadataImage& image, const metadata::MetadataDelta& delta);
   void Watch();
+  void OnRefills(std::vector<mirror::RefillStatus> refills);
   void AddOffsets(mirror::MirrorReport report, Reply<mirror::MirrorReport> reply);
 
   const ServiceContext& context_;
@@ -82,6 +90,8 @@ class Mirrors : public std::enable_shared_from_this<Mirrors> {
   mirror::Standing standing_ ABSL_GUARDED_BY(mu_);
   // On the executor.
   mirror::Lifeline life_;
+  const std::unique_ptr<mirror::Restores> restores_;  // thread-safe
+  std::vector<mirror::RefillStatus> refills_;
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::vector<std::shared_ptr<Pending>> reports_;
   std::vector<std::unique_ptr<Preview>> previews_;

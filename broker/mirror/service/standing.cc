@@ -36,6 +36,23 @@ void Standing::AddFeed(const Feed& feed, bool is_paused) {
   }
 }
 
+void Standing::AddRefill(const RefillStatus& refill) {
+  const FeedReport& report = refill.report;
+  if (report.end >= Offset(0))
+    lag_records_ = std::min(lag_records_, INT64_MAX / 2) + (report.source_end - report.end);
+  lag_seconds_ = std::max<int64_t>(lag_seconds_, refill.stalled_for / std::chrono::seconds(1));
+  if (!refill.has_stopped && refill.stalled_for <= kMirrorPatience) return;
+  HealthFinding* first =
+      Count(refill.has_stopped ? HealthKind::kMirrorStopped : HealthKind::kMirrorBehind, "");
+  if (first == nullptr) return;
+  first->message =
+      Cat("The restore of ", PartitionName(refill.topic, report.partition.partition),
+          refill.has_stopped ? " has stopped. " : " doesn't advance. ", report.trouble);
+  first->action =
+      "Repeat its 'catamaran tier restore' to see all partitions. To cancel it, delete the new "
+      "topic.";
+}
+
 void Standing::AddProblem(const std::string& mirror, const std::string& problem) {
   if (HealthFinding* first = Count(HealthKind::kMirrorDiffers, mirror))
     first->message = Cat("Mirror '", mirror, "': ", problem);

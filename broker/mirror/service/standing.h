@@ -2,6 +2,7 @@
 #pragma once
 
 #include "broker/metrics/metrics.h"
+#include "broker/mirror/service/calls.h"
 #include "broker/service/admin/findings.h"
 
 namespace catamaran::broker::mirror {
@@ -11,9 +12,18 @@ class Feed;
 // Shorter troubles are no findings.
 inline constexpr Duration kMirrorPatience = std::chrono::seconds(60);
 
+// A partition that is restored from the bucket.
+struct RefillStatus {
+  FeedReport report;
+  std::string topic;
+  bool has_stopped = false;
+  Duration stalled_for{0};
+};
+
 class Standing {
  public:
   void AddFeed(const Feed& feed, bool is_paused);
+  void AddRefill(const RefillStatus& refill);
   void AddProblem(const std::string& mirror, const std::string& problem);
 
   void Publish(Counters* counters) const;

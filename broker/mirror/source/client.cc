@@ -79,8 +79,8 @@ void SourceClient::Learn(const kafka::MetadataResponse& listing) {
 SourceClient::Line* SourceClient::LineTo(const HostPort& address, bool fetches) {
   std::unique_ptr<Line>& known = lines_[{JoinHostPort(address), fetches}];
   if (known != nullptr && (known->failure.ok() || known->awaited > 0)) return known.get();
-  known.reset(
-      new Line{site_, Link(site_.get(), address, kLineAnswerBytesMax), JoinHostPort(address)});
+  known.reset(new Line{site_, Link(site_.get(), address, kLineAnswerBytesMax, use_),
+                       JoinHostPort(address)});
   kafka::MetadataRequest greeting{.allow_auto_topic_creation = false};
   greeting.topics.emplace();
   known->link.Call(
@@ -92,6 +92,7 @@ SourceClient::Line* SourceClient::LineTo(const HostPort& address, bool fetches) 
         NoteFailure(
             line, absl::UnavailableError(Cat("This is the cluster ", id, ", and the mirror copies ",
                                              *cluster_id_, ". Check ", name_, ".toml.")));
+        line->link.Fail(line->failure);
       });
   return known.get();
 }

@@ -18,11 +18,16 @@ class SourceClient {
   using Listed = std::function<void(absl::StatusOr<kafka::MetadataResponse>)>;
 
   // Without `sources`, everything fails.
-  SourceClient(Sources* sources, const metadata::Mirror& mirror, const Lifeline& life)
+  SourceClient(Sources* sources, const metadata::Mirror& mirror, const Lifeline& life,
+               SourceUse use = SourceUse::kReads)
       : sources_(sources),
+        use_(use),
         name_(mirror.name),
         cluster_id_(mirror.revision == 0 ? std::nullopt : std::optional(mirror.cluster_id)),
         life_(life.Branch()) {}
+
+  // For advice. Empty: it isn't known.
+  std::string user() const { return site_ != nullptr ? site_->source.login.user : ""; }
 
   // Asks the brokers in turn, and learns their addresses. After any failure, it reads the source's
   // files again, and asks at one of their addresses. nullopt: all topics.
@@ -67,6 +72,7 @@ class SourceClient {
   void Learn(const kafka::MetadataResponse& listing);
 
   Sources* const sources_;
+  const SourceUse use_;
   const std::string name_;
   const std::optional<std::string> cluster_id_;  // nullopt: the mirror is only planned
   Lifeline life_;

@@ -16,11 +16,12 @@ constexpr size_t kSentMax = 32;
 constexpr size_t kDecodedBytesPerByte = 3;
 constexpr size_t kNonceBytes = 24;
 
-// All that a source is asked. None changes it, and Kafka 2.1 has each lower version.
+// All that a source is asked. Kafka 2.1 has each lower version.
 struct UsedApi {
   std::string_view name;
   int16_t version_min;
   int16_t version_max;
+  SourceUse needs = SourceUse::kReads;
 };
 constexpr UsedApi kUsedApis[] = {
     {"ApiVersions", 0, 0},
@@ -37,6 +38,10 @@ constexpr UsedApi kUsedApis[] = {
     {"OffsetForLeaderEpoch", 2, 4},
     {"SaslAuthenticate", 0, 2},
     {"SaslHandshake", 1, 1},
+    {"AlterShareGroupOffsets", 0, 0, SourceUse::kWrites},  // since Kafka 4.1
+    {"InitProducerId", 0, 4, SourceUse::kWrites},
+    {"OffsetCommit", 2, 8, SourceUse::kWrites},
+    {"Produce", 3, 9, SourceUse::kWrites},
 };
 
 }  // namespace
@@ -48,9 +53,10 @@ void Link::SendFirst(Request request, void (Link::*next)(const typename Request:
   }));
 }
 
-Link::Link(const Site* site, const HostPort& address, size_t answer_bytes_max)
+Link::Link(const Site* site, const HostPort& address, size_t answer_bytes_max, SourceUse use)
     : site_(*site),
       answer_bytes_max_(answer_bytes_max),
+      use_(use),
       sasl_(&login_, absl::BytesToHexString(SecureRandomBytes(kNonceBytes))) {
   if (!site_.source.hosts.Allows(address.host)) {
     Fail(MakeError(Reason::kPermissionDenied,
@@ -118,7 +124,8 @@ void Link::OnChallenge(const kafka::SaslAuthenticateResponse& response) {
 
 void Link::SendWaiting() {
   if (!failure_.ok()) return WakeAfter(Duration(0));
-  for (; failure_.ok() && state_ == State::kOpen && !waiting_.empty() && sent_.size() < kSentMax;
+  const size_t sent_max = use_ == SourceUse::kWrites && !has_served_ ? 1 : kSentMax;
+  for (; failure_.ok() && state_ == State::kOpen && !waiting_.empty() && sent_.size() < sent_max;
        waiting_.pop_front())
     Send(std::move(waiting_.front()));
 }
@@ -128,7 +135,7 @@ void Link::Send(Exchange exchange) {
   kafka::SentRequest& header = sent_.emplace_back(std::move(exchange)).header;
   const UsedApi* used =
       absl::c_find_if(kUsedApis, [&](const UsedApi& api) { return api.name == header.api.name; });
-  CATAMARAN_CHECK(used != std::end(kUsedApis), "a source is only read");
+  CATAMARAN_CHECK(used != std::end(kUsedApis) && used->needs <= use_, "a source is only read");
   const auto offer = offered_.find(header.api.key);
   if (offer != offered_.end())
     header.version =

@@ -20,12 +20,17 @@ inline constexpr Duration kAnswerTimeMax = std::chrono::seconds(10);
 // Later versions have only the ids of topics.
 inline constexpr int16_t kLastFetchByName = 12;
 
+// Only a return writes (N6 in docs/invariants.md).
+enum class SourceUse : uint8_t { kReads, kWrites };
+
 // Use it on the site's executor, and don't destroy it within an answer. No answer comes within
 // Call(), or after the destructor.
 class Link {
  public:
-  // `site` must outlive it.
-  Link(const Site* site, const HostPort& address, size_t answer_bytes_max);
+  // `site` must outlive it. One that writes sends its first call alone, so that the caller can
+  // Fail() it at the wrong cluster.
+  Link(const Site* site, const HostPort& address, size_t answer_bytes_max,
+       SourceUse use = SourceUse::kReads);
   ~Link();
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
@@ -40,6 +45,7 @@ class Link {
     waiting_.back().version_max = version_max;
     SendWaiting();
   }
+  void Fail(const absl::Status& why);
 
  private:
   enum class State : uint8_t { kGreeting, kLoggingIn, kOpen };
@@ -73,13 +79,13 @@ class Link {
   void Send(Exchange exchange);
   void OnFrame(const Buffer& frame);
   void OnBroken(std::string_view why);
-  void Fail(const absl::Status& why);
   void WakeAfter(Duration time);
   void OnTimer();
 
   const Site& site_;
   const SourceLogin& login_ = site_.source.login;
   const size_t answer_bytes_max_;
+  const SourceUse use_;
   SaslClient sasl_;
   State state_ = State::kGreeting;
   absl::Status failure_;

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "base/text.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/descent.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::broker::mirror {
@@ -183,7 +184,6 @@ void Survey::OnOffsets(const std::string& name, const kafka::OffsetFetchResponse
 }
 
 void Survey::ReadQueue(int32_t broker, const std::string& name) {
-  constexpr int8_t kGroupSettings = 32;
   Ask(broker, kafka::DescribeShareGroupOffsetsRequest{.groups = {{.group_id = name}}},
       std::bind_front(&Survey::OnStarts, this, name));
   Ask(broker, kafka::DescribeConfigsRequest{.resources = {{kGroupSettings, name}}},
@@ -276,13 +276,16 @@ void Survey::ReadSettings() {
   std::vector<std::string> keys(std::begin(kCopiedSettings), std::end(kCopiedSettings));
   keys.insert(keys.end(), {kOldTimestampLimit, metadata::kWritesName});
   std::map<int32_t, std::vector<kafka::DescribeConfigsRequest>> requests;
-  for (const auto& [name, topic] : picture_.topics) {
+  for (auto& [name, topic] : picture_.topics) {
     if (scope_.promoted.contains(name)) continue;
+    topic.has_descent = scope_.adoptable.contains(name);
     for (const int32_t leader :
          scope_.wants_fences ? topic.unfenced : std::set{*topic.unfenced.rbegin()}) {
       auto& list = requests[leader];
       if (list.empty() || list.back().resources.size() == kSettingsPerRequest) list.emplace_back();
       list.back().resources.push_back({static_cast<int8_t>(SourceResource::kTopic), name, keys});
+      if (topic.has_descent)
+        list.back().resources.back().configuration_keys->push_back(metadata::kDescentName);
     }
   }
   for (const auto& [leader, list] : requests) {

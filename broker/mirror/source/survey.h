@@ -20,6 +20,7 @@ struct SourceTopic {
   std::vector<Bounds> partitions;  // by index
   metadata::ConfigValues settings;
   std::set<int32_t> unfenced;  // the leaders that aren't known to refuse writes
+  bool has_descent = false;    // it was asked for, among the settings
 };
 
 struct SourceGroup {
@@ -44,6 +45,7 @@ struct Picture {
 struct SurveyScope {
   Selection selection;
   std::set<std::string> promoted;  // their errors are no gaps
+  std::set<std::string> adoptable;
   // For a promotion: all bounds, and only stable offsets.
   bool is_thorough = false;
   bool wants_fences = false;

@@ -2,7 +2,9 @@
 
 #include "absl/algorithm/container.h"
 #include "base/text.h"
+#include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/mirror_records.h"
 
@@ -27,6 +29,28 @@ std::vector<metadata::Acl> OrphanedAcls(const metadata::Mirror& mirror,
       orphans.push_back(acl);
   }
   return orphans;
+}
+
+// Its settings follow in the next round.
+absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> AsAdoption(
+    metadata::MirrorTopicCommand command, const SourceTopic& theirs,
+    const metadata::MetadataImage& image) {
+  const metadata::TopicRef ours = image.FindTopic(command.name);
+  CATAMARAN_ASSIGN_OR_RETURN(command.feeds, ReadDescent(*ours, theirs.settings));
+  if (metadata::EffectiveTopicConfig(ours->configs, ClusterTopicDefaults(image.configs()))
+          .takes_writes)
+    return absl::FailedPreconditionError(
+        Cat("To adopt it, stop its clients here, and run 'catamaran topic alter ", ours->name,
+            " --set writes=off'."));
+  command.version = ours->version;
+  for (size_t i = 0; i < std::min(command.feeds.size(), theirs.partitions.size()); ++i) {
+    CATAMARAN_RETURN_IF_ERROR(theirs.partitions[i].status);
+    command.feeds[i].source_end = theirs.partitions[i].end;  // a forced gap begins there
+  }
+  for (const char* name : kCopiedSettings) {
+    if (ours->configs.contains(name)) command.state.copied[name] = ours->configs.at(name);
+  }
+  return command;
 }
 
 }  // namespace
@@ -71,7 +95,11 @@ SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImag
     selection.topics = NameChoice::Of(SourceResource::kTopic, mirror.topics).value_or(NameChoice());
     selection.groups = NameChoice::Of(SourceResource::kGroup, mirror.groups).value_or(NameChoice());
   }
+  for (const auto& [name, topic] : image.topics()) {
+    if (Adopts(mirror, *topic) && selection.topics.Matches(name)) scope.adoptable.insert(name);
+  }
   for (const metadata::TopicRef& topic : TopicsOf(mirror, image)) {
+    if (scope.adoptable.contains(topic->name)) continue;
     selection.topics.names.insert(topic->name);
     if (!topic->mirror->follows()) scope.promoted.insert(topic->name);
   }
@@ -86,19 +114,25 @@ metadata::TopicRef Comparison::CopyOf(const std::string& name) const {
   return is_copy && ours->mirror->follows() ? ours : nullptr;
 }
 
+bool Comparison::AwaitsAdoption(const std::string& name) const {
+  const metadata::TopicRef ours = image->FindTopic(name);
+  return ours != nullptr && source.topics.at(name).has_descent && Adopts(mirror, *ours);
+}
+
 absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopic(
     const std::string& name) const {
   const SourceTopic& theirs = source.topics.at(name);
   const metadata::TopicRef ours = image->FindTopic(name);
-  if (ours != nullptr && !(ours->mirror && ours->mirror->IsOf(mirror)))
-    return absl::AlreadyExistsError(
-        "This cluster has its own topic with that name. Delete that, or leave it out with '!NAME' "
-        "in --topics.");
-  if (ours != nullptr ? CopyOf(name) == nullptr : mirror.is_promoted) return std::nullopt;
   metadata::MirrorTopicCommand command{
       .name = name,
       .partition_count = static_cast<int32_t>(theirs.partitions.size()),
       .state = {mirror.name, mirror.cluster_id, theirs.id}};
+  if (AwaitsAdoption(name)) return AsAdoption(command, theirs, *image);
+  if (ours != nullptr && !(ours->mirror && ours->mirror->IsOf(mirror)))
+    return absl::AlreadyExistsError(
+        "This cluster has its own topic with that name. Delete that, or leave it out with '!NAME' "
+        "in --topics. If the source has promoted a copy of it, use --adopt.");
+  if (ours != nullptr ? CopyOf(name) == nullptr : mirror.is_promoted) return std::nullopt;
   if (ours != nullptr) {
     command.version = ours->version;
     command.state = *ours->mirror;
@@ -145,7 +179,8 @@ std::optional<OffsetSet> Comparison::Offsets(Remarks* remarks) const {
   for (const auto& [name, theirs] : source.topics) {
     const metadata::TopicRef ours = CopyOf(name);
     const metadata::TopicRef any = image->FindTopic(name);
-    if (any != nullptr && any->mirror && any->mirror->IsOf(mirror) && !any->mirror->follows())
+    if (any != nullptr && any->mirror && any->mirror->IsOf(mirror) && !any->mirror->follows() &&
+        !AwaitsAdoption(name))
       continue;
     for (const Bounds& bounds : theirs.partitions) {
       if (ours == nullptr || ours->partitions.size() < theirs.partitions.size() ||
@@ -236,10 +271,13 @@ void Comparison::FindStrays(Remarks* remarks) const {
   for (const auto& [name, theirs] : source.topics) {
     const metadata::TopicRef ours = image->FindTopic(name);
     if (ours == nullptr || !IsFrom(*ours, mirror, theirs) || ours->mirror->follows()) continue;
+    if (AwaitsAdoption(name)) continue;
+    if (IsReturned(*ours)) continue;
     for (const Bounds& bounds : theirs.partitions) {
       const metadata::PartitionState* here =
           image->FindPartition({ours->id, PartitionIndex(bounds.partition)});
-      const Offset end = here != nullptr && here->feed ? here->feed->promoted_end : Offset(0);
+      const Offset end =
+          here != nullptr && here->feed ? ExpectedSourceEnd(*ours, *here->feed) : Offset(0);
       if (!bounds.status.ok() || end < Offset(0) || bounds.end <= end) continue;
       remarks->Add(Cat("The source has the offsets ", end.value(), " to ", bounds.end.value() - 1,
                        " of ", name, "-", bounds.partition,

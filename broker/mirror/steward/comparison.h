@@ -26,6 +26,8 @@ SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImag
 struct Comparison {
   // The topic here that follows this one of the source, or null.
   metadata::TopicRef CopyOf(const std::string& name) const;
+  // Whether the topic here with this name of the source is yet to be adopted.
+  bool AwaitsAdoption(const std::string& name) const;
   // The command that brings it up to date. nullopt: none is needed.
   absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> PlanTopic(
       const std::string& name) const;

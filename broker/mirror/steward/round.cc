@@ -37,7 +37,8 @@ void Rounds::UpdateTopics(const std::string& after) {
   for (auto it = picture_.topics.upper_bound(after);
        it != picture_.topics.end() && commands.size() < kTopicCommandsAtOnce; ++it) {
     // Its records might be read with the wrong schemas.
-    if (office_.schemas.last().has_conflict && comparison.image->FindTopic(it->first) == nullptr) {
+    if (office_.schemas.last().has_conflict && (comparison.image->FindTopic(it->first) == nullptr ||
+                                                comparison.AwaitsAdoption(it->first))) {
       problems_.Add("New topics wait until each selected subject is read without a conflict.");
       continue;
     }
@@ -47,7 +48,8 @@ void Rounds::UpdateTopics(const std::string& after) {
   }
   if (commands.empty()) return UpdateQueues();
   const auto awaited = std::make_shared<size_t>(commands.size());
-  for (const metadata::MirrorTopicCommand& command : commands) {
+  for (metadata::MirrorTopicCommand& command : commands) {
+    if (!command.feeds.empty()) command.state.adopted_at = office_.context.clock->WallNow();
     office_.context.metadata->Submit(
         command, {},
         life_.Bind([this, note, awaited, name = command.name,

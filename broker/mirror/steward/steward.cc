@@ -56,6 +56,7 @@ void Steward::Tick() {
 void Steward::Resign() {
   EndPromotion(StewardChanges());
   verifications_.EndAll();
+  returns_.EndAll(StewardChanges());
   rounds_.reset();
   office_.reset();
 }
@@ -64,6 +65,17 @@ void Steward::Verify(const VerifyRequest& request, Reply<VerifyResult> reply) {
   if (office_ == nullptr) return reply(StewardChanges());
   verifications_.Ask(request, std::bind_front(VerifyState, office_.get(), std::cref(life_)),
                      std::move(reply));
+}
+
+void Steward::Return(const ReturnRequest& request, ReadLocalGroups read,
+                     Reply<ReturnResult> reply) {
+  if (office_ == nullptr) return reply(StewardChanges());
+  if (!returns_.Has(request))
+    returns_.EndAll(
+        MakeError(Reason::kCancelled, "Another return of this mirror has replaced this one."));
+  returns_.Ask(request,
+               std::bind_front(BeginReturn, office_.get(), std::cref(life_), request, read),
+               std::move(reply));
 }
 
 void Steward::Promote(PromotionRequest request, Reply<PromotionResult> reply) {

@@ -1,6 +1,7 @@
-// Runs the rounds and the promotions of one mirror, while this broker is the controller.
+// Runs the rounds, promotions and returns of one mirror, while this broker is the controller.
 #pragma once
 
+#include "broker/mirror/return/return.h"
 #include "broker/mirror/steward/promotion.h"
 #include "broker/mirror/steward/round.h"
 #include "broker/mirror/verify/verifications.h"
@@ -19,6 +20,7 @@ class Steward {
   MirrorReport report() const { return rounds_.has_value() ? rounds_->report() : MirrorReport(); }
   void Promote(PromotionRequest request, Reply<PromotionResult> reply);
   void Verify(const VerifyRequest& request, Reply<VerifyResult> reply);
+  void Return(const ReturnRequest& request, ReadLocalGroups read, Reply<ReturnResult> reply);
   // Answers the callers. The destructor doesn't.
   void Resign();
 
@@ -37,6 +39,7 @@ class Steward {
   std::optional<Rounds> rounds_;
   std::optional<Promotion> promotion_;
   Verifications verifications_{life_};
+  Polled<ReturnRequest, ReturnResult> returns_{life_, {"returns", 1, std::chrono::seconds(8)}};
   std::vector<Reply<PromotionResult>> callers_;
 };
 

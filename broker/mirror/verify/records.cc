@@ -40,6 +40,10 @@ class RecordsVerification : public Verification {
     if (!found.ok()) return done_(found.status());
     topic_ = *found;
     if (!feed()) return Finish();  // it was added here, after the promotion
+    if (topic_->config.compact && HasBegun(feed()->returned)) {
+      result_.notes.Add("It isn't compared, since the source has got later records by a return.");
+      return Finish();
+    }
     if (topic_->config.compact && !topic().mirror->follows() &&
         context_.clock->WallNow() - topic().mirror->promoted_at >
             topic_->config.delete_retention_ms) {
@@ -82,6 +86,7 @@ class RecordsVerification : public Verification {
   void CompareEnds() {
     const bool follows = feed()->promoted_end < Offset(0);
     const Offset end = follows ? ours_.end : feed()->promoted_end;
+    if (!follows && source_.end <= ExpectedSourceEnd(topic(), *feed())) wanted_end_ = end;
     wanted_end_ = std::min(wanted_end_, source_.end);
     if (follows && (end < wanted_end_ || end > source_.end) && looks_ < kLooksForEndsMax)
       return life_.After(10ms * (1 << looks_++), [this] { Look(); });

@@ -3,40 +3,15 @@
 #pragma once
 
 #include "broker/mirror/service/mirrors.h"
+#include "broker/mirror/service/polled.h"
 
 namespace catamaran::broker::mirror {
 
-// It writes to the result as it goes. The destructor ends it.
-class Verification {
+using Verification = PolledWork;
+
+class Verifications : public Polled<VerifyRequest, VerifyResult> {
  public:
-  using Done = std::function<void(absl::Status)>;
-  virtual ~Verification() = default;
-};
-
-class Verifications {
- public:
-  using Begin = absl::FunctionRef<std::unique_ptr<Verification>(VerifyResult*, Verification::Done)>;
-
-  explicit Verifications(const Lifeline& life) : life_(life.Branch()) {}
-
-  void Ask(const VerifyRequest& request, Begin begin, Reply<VerifyResult> reply);
-  // Answers the callers. The destructor doesn't.
-  void EndAll();
-
- private:
-  struct Run {
-    Lifeline life;
-    Lifeline timers;
-    VerifyResult result;
-    absl::Status status;
-    std::unique_ptr<Verification> work;
-    Reply<VerifyResult> caller;
-  };
-
-  void Answer(const VerifyRequest& request);
-
-  Lifeline life_;
-  std::map<VerifyRequest, std::unique_ptr<Run>> runs_;
+  explicit Verifications(const Lifeline& life);
 };
 
 }  // namespace catamaran::broker::mirror

@@ -167,7 +167,8 @@ struct OffsetAnswer {
   storage::EpochStart end_of_epoch = {};                     // see PartitionLog::EndOfEpoch
   std::vector<storage::ProducerDescription> producers = {};  // by id
   Offset local_start{0};
-  std::optional<LogMark> uploaded = {};  // the end of the records in the bucket
+  std::optional<LogMark> uploaded = {};          // the end of the records in the bucket
+  std::vector<storage::EpochStart> epochs = {};  // with the producers
 };
 using OffsetReply = absl::AnyInvocable<void(absl::StatusOr<OffsetAnswer>)>;
 

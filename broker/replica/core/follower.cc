@@ -5,6 +5,7 @@
 
 #include "broker/replica/core/readers.h"
 #include "broker/replica/core/replica_limits.h"
+#include "broker/replica/core/rewind.h"
 #include "broker/replica/core/scrubber.h"
 #include "storage/segment/binding.h"
 
@@ -122,7 +123,8 @@ void Follower::MaybeTruncate() {
                                                     ? log_.ResetTo(to, replica_.now.wall)
                                                     : log_.TruncateTo(to, replica_.now.wall);
   if (!job.ok()) return FollowAgain(kFollowAgainAfterDamage);
-  if (agreement.next < replica_.high_watermark) ++replica_.Out().cuts_below_high_watermark;
+  if (agreement.next < replica_.high_watermark && !PrecedesRewind(replica_))
+    ++replica_.Out().cuts_below_high_watermark;
   readers_.RejectParked(replica_.NotLeading());
   replica_.StartJob(JobKind::kTruncation, *std::move(job));
 }
@@ -134,10 +136,14 @@ bool Follower::MustKeepAside() const {
   if (!replica_.config.keeps_aside) return false;
   if (replica_.kept_aside_from.has_value() && *replica_.kept_aside_from <= from) return false;
   const bool is_disputed = replica_.disputed.has_value() && from <= *replica_.disputed;
-  if ((replica_.might_be_last_copy || is_disputed) && from < log_.end()) return true;
+  if ((replica_.might_be_last_copy || is_disputed || PrecedesRewind(replica_)) && from < log_.end())
+    return true;
   // A log that starts over at a later offset, or for missed tombstones, is only behind.
   const bool is_behind = session_.agreement.next >= log_.log_start() || replica_.config.log.compact;
   if ((session_.agreement.reset && is_behind) || from >= replica_.high_watermark) return false;
+  const auto& feed = replica_.partition.feed;  // a rewind gives up nothing below its cut
+  if (feed && feed->parted.epoch == replica_.partition.unclean_epoch && from < feed->parted.end)
+    return true;
   const LeaderEpoch before(replica_.partition.unclean_epoch.value() - 1);
   return log_.EndOfEpoch(before).start_offset < replica_.high_watermark;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/replica/core/rewind.h"
 #include "broker/replica/core/role.h"
 
 namespace catamaran::broker {
@@ -24,7 +25,8 @@ void Maintainer::TakeTurn(bool scrubbing) {
   storage::PartitionLog& log = *replica_.log;
   turned_away_ = scrubbing;
   if (replica_.maintaining() || log.lacks_producers()) return;
-  const bool retains = !replica_.partition.tier;  // otherwise the tier says what can go
+  const bool retains =
+      !replica_.partition.tier && !MightBeRewound(replica_);  // a tier has its own rules
   // Jobs that free space come first, but not twice in a row, so that checkpoints get a turn.
   if (!std::exchange(made_room_, false)) {
     if (Leader* leader = AsLeader(role_);

@@ -15,13 +15,18 @@ absl::Status Produces::CheckWriter(const ProduceCommand& command) const {
                   : MakeError(Reason::kFencedEpoch, "The partition is promoted.");
   if (!is_fed && (replica_.config.takes_writes || ParseMarker(command.batch)))
     return absl::OkStatus();
-  // A marker, too, means that the topic is promoted: no transaction gets its partitions before.
+  // An adopted log that waits for a rewind still ends its own transactions.
+  const auto& feed = replica_.partition.feed;
+  if (is_fed && replica_.config.follows_mirror && feed->joining == metadata::Joining::kComparing &&
+      feed->can_rewind() && ParseMarker(command.batch))
+    return absl::OkStatus();
+  // Any other marker comes just after a promotion or an adoption.
   if (is_fed && (!replica_.config.follows_mirror || ParseMarker(command.batch)))
     return replica_.AboutToLead();
   return ReadOnlyError(Cat("Partition ", replica_.name()), is_fed);
 }
 
-// The queue has only the mirror's commands. Those that continue the log share one write.
+// The mirror's commands that continue the log share one write.
 void Produces::StageMirrored() {
   absl::Status refusal;
   if (replica_.config.follows_mirror && log_.stats().producers > storage::kProducersWithMarkersMax)

@@ -51,7 +51,8 @@ absl::Status ReadOnlyError(const std::string& subject, bool follows_mirror) {
       Reason::kPermissionDenied,
       subject + " is read-only, so the records were rejected. " +
           (follows_mirror
-               ? "It follows a mirror. Write to the source, or run 'catamaran mirror promote'."
+               ? "It follows a mirror. Write to the source, or run 'catamaran mirror promote'. "
+                 "If it's being restored from the bucket, wait for 'catamaran tier restore'."
                : "Its topic has the setting writes=off."),
       {{"resource", "topic"}, {"read_only", "true"}});
 }

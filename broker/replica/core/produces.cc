@@ -208,7 +208,10 @@ absl::Status Produces::CheckSuccessors(const ProduceCommand& command,
 }
 
 void Produces::Stage() {
-  if (replica_.partition.is_fed()) return StageMirrored();
+  const auto is_copy = [](const ProduceCommand& command) { return command.mirrored.has_value(); };
+  if (replica_.partition.is_fed() &&
+      std::any_of(queue_.commands.begin(), queue_.commands.end(), is_copy))
+    return StageMirrored();
   std::vector<ProduceCommand>& queue = queue_.commands;
   size_t count = 0;
   size_t bytes = 0;

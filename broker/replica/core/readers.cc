@@ -452,7 +452,11 @@ void Readers::ServeLocalOffset(OffsetCommand command,
                         end_of_epoch.value_or(replica_.log->EndOfEpoch(command.end_of))};
     answer.local_start = std::max(LocalStart(), answer.view.log_start);
     if (tier && !tier->is_empty()) answer.uploaded = tier->uploaded;
-    if (command.wants_producers) answer.producers = replica_.log->DescribeProducers();
+    if (command.wants_producers) {
+      answer.producers = replica_.log->DescribeProducers();
+      answer.epochs = replica_.log->epochs();
+      answer.view.tombstones_from = replica_.log->tombstones_complete_from();  // by any policy
+    }
     replica_.Answer([reply = std::move(command.reply), answer = std::move(answer)]() mutable {
       reply(std::move(answer));
     });

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "broker/replica/core/replica_parts.h"
+#include "broker/replica/core/rewind.h"
 
 namespace catamaran::broker {
 
@@ -340,7 +341,7 @@ bool ReplicaCore::is_idle() const {
   if (!replica.serving() || !log()->health().ok() || replica.partition.move) return false;
   if (replica.writing() || replica.maintaining() || !parts_->maintainer.is_idle()) return false;
   if (replica.partition.in_sync_replicas.size() != replica.partition.replicas.size()) return false;
-  if (replica.high_watermark != log()->end()) return false;
+  if (replica.high_watermark != log()->end() || HasToCut(replica)) return false;
   return parts_->leader() != nullptr ? parts_->leader()->is_idle() : copying();
 }
 

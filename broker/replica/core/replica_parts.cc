@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/replica/core/not_leading.h"
+#include "broker/replica/core/rewind.h"
 
 namespace catamaran::broker {
 
@@ -17,6 +18,7 @@ void ReplicaParts::Advance() {
   if (!open || replica.truncating() || replica.job == JobKind::kClose) return;
   if (replica.serving() && replica.has_holes() && !FillHoles()) return;
   if (replica.serving() && replica.ends_at.has_value() && EndLogAtDamage()) return;
+  if (replica.serving() && HasToCut(replica) && RewindLog()) return;
   if (std::holds_alternative<Idle>(role) && replica.serving()) BeginRole();
   if (replica.truncating()) return;
   if (replica.serving() && !replica.log->health().ok() && ReloadIfFilesAreLost()) return;
@@ -65,6 +67,27 @@ bool ReplicaParts::EndLogAtDamage() {
   if (!log.health().ok()) return false;
   replica.must_be_compared = true;  // not earlier: a new epoch would cancel the cut
   absl::StatusOr<storage::MaintenanceJob> job = log.TruncateTo(end, replica.now.wall);
+  if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
+  return job.ok();
+}
+
+// Returns true while nothing else can go on. After a failure, it leads without followers for a
+// while, so that the log can be read and repaired.
+bool ReplicaParts::RewindLog() {
+  storage::PartitionLog& log = *replica.log;
+  if (replica.has_holes() || !log.health().ok()) return false;
+  if (replica.now.mono < replica.keep_aside_again) return false;
+  EndRoleForRepair();
+  if (replica.writing() || replica.maintaining()) return true;
+  if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
+  const Offset end = replica.partition.feed->parted.end;
+  if (log.log_start() < log.end() && replica.kept_aside_from != end) {
+    replica.KeepAside(end);
+    return true;
+  }
+  absl::StatusOr<storage::MaintenanceJob> job = end <= log.log_start()
+                                                    ? log.ResetTo(end, replica.now.wall)
+                                                    : log.TruncateTo(end, replica.now.wall);
   if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
   return job.ok();
 }
@@ -120,7 +143,7 @@ void ReplicaParts::BeginRole() {
   } else if (replica.leading()) {
     if (replica.log->health().ok() && reporter.MustStepDown()) return;
     if (!tier.JoinTier()) return;
-    replica.kept_aside_from.reset();  // the copy will lack what this leader commits
+    if (!HasToCut(replica)) replica.kept_aside_from.reset();  // it will lack what is committed now
     role.emplace<Leader>(replica, scrubber, maintainer.deleting_to());
   } else if (replica.following()) {
     role.emplace<Follower>(replica, readers, scrubber);
@@ -225,6 +248,8 @@ void ReplicaParts::OnMaintenanceDone(storage::MaintenanceJob job) {
     if (status.ok() && replica.kept_aside_from.value_or(remembered) < remembered)
       replica.remembered = {};
     if (status.ok()) OnLoaded();
+    if (!status.ok() && HasToCut(replica))
+      replica.keep_aside_again = replica.now.mono + kKeepAsideAgainAfter;
   } else if (kind == JobKind::kKeepAside) {
     replica.Out().kept_aside = status.ok();
     replica.Out().kept_in_doubt =

@@ -96,6 +96,7 @@ struct ReplicaParts {
   void Advance();
   bool FillHoles();
   bool EndLogAtDamage();
+  bool RewindLog();
   bool ReloadIfFilesAreLost();
   void OnLoaded();
   bool WantsSync() const;

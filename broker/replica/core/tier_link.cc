@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/replica/core/rewind.h"
 #include "broker/replica/core/role.h"
 #include "broker/replica/core/scrubber.h"
 #include "broker/replica/core/syncer.h"
@@ -88,6 +89,7 @@ void TierLink::Describe(const Leader& leader, LedLog* report) {
   report->joins = Joins();
 
   storage::LogConfig rules = replica_.config.log;
+  rules.delete_old_segments &= !MightBeRewound(replica_);
   const auto first_kept = [&] {
     return log.RetentionStart(replica_.now.wall, replica_.high_watermark, &rules)
         .value_or(Offset(0));
@@ -108,7 +110,7 @@ void TierLink::Describe(const Leader& leader, LedLog* report) {
   // Behind an open transaction, a few stable records don't make an object.
   const int64_t ready = report->pending.bytes - log.PartFrom(decided, 0).bytes;
   report->is_upload_due =
-      decided > tier.end() && config.uploads &&
+      decided > tier.end() && config.uploads && !MightBeRewound(replica_) &&
       (ready >= config.object_bytes || report->lag >= config.upload_after ||
        (report->expired_locally > tier.end() && report->lag >= kUploadAfterMin));
   if (const auto unreadable = scrubber_.unreadable()) report->unreadable = unreadable->range;

@@ -57,7 +57,10 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
     if (out.kept_aside) {
       losses_->NoteAside();
       const std::string& name = replica->core.identity().directory;
-      Warn(out.kept_in_doubt
+      Warn(replica->core.config().follows_mirror
+               ? absl::StrCat("records of the mirrored partition ", name,
+                              " are set aside. 'catamaran cluster health' says what to do.")
+           : out.kept_in_doubt
                ? absl::StrCat("the log of ", name,
                               " ends at a damaged batch that no other replica has. Its rest is set "
                               "aside. 'catamaran cluster health' says what to do.")

@@ -77,8 +77,8 @@ const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kTransactionOpenLong) return "An open transaction holds up readers.";
   if (kind == HealthKind::kTierStalled) return "Some tiered partitions can't use the bucket.";
   if (kind == HealthKind::kTierDamaged) return "Some objects in the bucket are missing or damaged.";
-  if (kind == HealthKind::kMirrorStopped) return "Some mirrored partitions have stopped.";
-  if (kind == HealthKind::kMirrorBehind) return "Some mirrored partitions are behind.";
+  if (kind == HealthKind::kMirrorStopped) return "Some mirrors or restores have stopped.";
+  if (kind == HealthKind::kMirrorBehind) return "Some mirrors or restores are behind.";
   if (kind == HealthKind::kMirrorDiffers) return "Some mirrors differ from their sources.";
   if (kind != HealthKind::kCommittedDataMissing) return nullptr;
   return "A broker has set aside committed data that the cluster lacks.";

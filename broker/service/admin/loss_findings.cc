@@ -151,7 +151,8 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
       Cat("Broker ", self.value(),
           " has set aside committed data that the cluster lacks: ", Enumerated(items), ".");
   finding.action =
-      "Another broker has lost data, or runs on an older copy of its directory. On the broker's "
+      "Another broker has lost data or runs on an older copy of its directory, or a mirror was "
+      "rewound. On the broker's "
       "machine, 'catamarand aside list DATA_DIRECTORY' shows what was kept, and 'catamarand aside "
       "read' prints its records. Then confirm the loss with 'catamarand aside confirm "
       "DATA_DIRECTORY'.";

@@ -24,6 +24,13 @@ absl::Status ProducerIdWasUsed() {
   return MakeError(Reason::kProducerFenced, "Another client has used the producer id.");
 }
 
+bool CopiesMarkers(const ServiceContext& context, const TopicPartitionId& id) {
+  const metadata::ImageRef image = context.metadata->image();
+  const metadata::PartitionState* state = image->FindPartition(id);
+  return state != nullptr && state->is_fed() && state->feed->joining == metadata::Joining::kDone &&
+         image->FindTopic(id.topic)->mirror->follows();
+}
+
 // Appends the batches of a part. Those that find no room in their partition are sent again, since a
 // refusal would abort what the other partitions have stored, and its retry would add to the load.
 class PartAppend : public std::enable_shared_from_this<PartAppend> {
@@ -171,8 +178,10 @@ void TransactionManager::WritePart(BrokerId broker, TransactionPart part,
 
 void TransactionManager::AppendMarker(const PartitionAddress& address, const Marker& marker,
                                       std::optional<Offset> orphan_at, ProduceReply reply) {
-  const auto found = FindLedPartition(*context_, BrokerItself(), Operation::kWrite, address);
+  // The replica decides whether a mirrored topic takes it.
+  const auto found = FindLedPartition(*context_, BrokerItself(), Operation::kDescribe, address);
   if (!found.ok()) return reply(found.status());
+  if (found->topic->topic->internal) return reply(CheckNotInternal(*found->topic->topic));
   context_->replicas->Produce(*found->topic, found->partition,
                               {.batch = EncodeMarker(marker, context_->clock->WallNow()),
                                .raise_to_sync = true,
@@ -192,14 +201,22 @@ void TransactionManager::WriteMarkers(BrokerId broker, MarkerOrder order,
   const Marker& marker = order.marker;
   const auto join = Join<Participants>::Of(order.participants.all.size(), {}, std::move(reply));
   for (const Participant& participant : order.participants.all) {
-    const auto done = [join, participant](const auto& outcome) {
+    const auto ended = [join, participant](bool is_marked) {
       join->Add([&](Participants& marked) {
-        if (outcome.ok()) marked.all.insert(participant);
+        if (is_marked) marked.all.insert(participant);
       });
     };
+    const auto done = [ended](const auto& outcome) { ended(outcome.ok()); };
     if (const auto* partition = std::get_if<TopicPartitionId>(&participant)) {
       permits_.Remove({marker.producer.id, *partition}, marker.number);
-      AppendMarker({partition->topic, partition->partition}, marker, std::nullopt, done);
+      if (!CopiesMarkers(*context_, *partition)) {
+        AppendMarker({partition->topic, partition->partition}, marker, std::nullopt, done);
+        continue;
+      }
+      // It was adopted meanwhile, and has no open records of ours. Or it was just promoted.
+      context_->metadata->Refresh([context = context_, id = *partition, ended](bool is_current) {
+        ended(is_current && CopiesMarkers(*context, id));
+      });
     } else {
       const std::string& group = std::get<std::string>(participant);
       groups().Submit(

@@ -693,7 +693,10 @@ type CreateMirrorRequest struct {
 	// That each broker fetches at most, from 1,024 on. 0: no limit.
 	BytesPerSecond int64 `protobuf:"varint,3,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
 	// Each partition begins at its first record of this time or later. Absent: at its start.
-	FromMs        *int64 `protobuf:"varint,4,opt,name=from_ms,json=fromMs,proto3,oneof" json:"from_ms,omitempty"`
+	FromMs *int64 `protobuf:"varint,4,opt,name=from_ms,json=fromMs,proto3,oneof" json:"from_ms,omitempty"`
+	// A topic that exists here follows, too, if it has writes=off, and the source has promoted its
+	// copy of it. A partition with records that the source lacks stops until it's rewound.
+	Adopt         bool `protobuf:"varint,5,opt,name=adopt,proto3" json:"adopt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -754,6 +757,13 @@ func (x *CreateMirrorRequest) GetFromMs() int64 {
 		return *x.FromMs
 	}
 	return 0
+}
+
+func (x *CreateMirrorRequest) GetAdopt() bool {
+	if x != nil {
+		return x.Adopt
+	}
+	return false
 }
 
 // The result.
@@ -821,7 +831,9 @@ type UpdateMirrorRequest struct {
 	// As in CreateMirrorRequest.
 	BytesPerSecond *int64 `protobuf:"varint,3,opt,name=bytes_per_second,json=bytesPerSecond,proto3,oneof" json:"bytes_per_second,omitempty"`
 	// Whether nothing is copied.
-	Paused        *bool `protobuf:"varint,4,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	Paused *bool `protobuf:"varint,4,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	// As in CreateMirrorRequest. Topics that are adopted keep following.
+	Adopt         *bool `protobuf:"varint,5,opt,name=adopt,proto3,oneof" json:"adopt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -880,6 +892,13 @@ func (x *UpdateMirrorRequest) GetBytesPerSecond() int64 {
 func (x *UpdateMirrorRequest) GetPaused() bool {
 	if x != nil && x.Paused != nil {
 		return *x.Paused
+	}
+	return false
+}
+
+func (x *UpdateMirrorRequest) GetAdopt() bool {
+	if x != nil && x.Adopt != nil {
+		return *x.Adopt
 	}
 	return false
 }
@@ -1156,7 +1175,9 @@ type Mirror struct {
 	// When the stored group offsets were read. Absent: the current controller has stored none.
 	OffsetsAsOfMs *int64 `protobuf:"varint,10,opt,name=offsets_as_of_ms,json=offsetsAsOfMs,proto3,oneof" json:"offsets_as_of_ms,omitempty"`
 	// The number of their groups.
-	GroupCount    int32 `protobuf:"varint,11,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"`
+	GroupCount int32 `protobuf:"varint,11,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"`
+	// As in CreateMirrorRequest.
+	Adopt         bool `protobuf:"varint,12,opt,name=adopt,proto3" json:"adopt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1266,6 +1287,13 @@ func (x *Mirror) GetGroupCount() int32 {
 		return x.GroupCount
 	}
 	return 0
+}
+
+func (x *Mirror) GetAdopt() bool {
+	if x != nil {
+		return x.Adopt
+	}
+	return false
 }
 
 // One topic.
@@ -1378,7 +1406,9 @@ type MirroredPartition struct {
 	// The source's end, when it was last seen.
 	SourceEndOffset int64 `protobuf:"varint,7,opt,name=source_end_offset,json=sourceEndOffset,proto3" json:"source_end_offset,omitempty"`
 	// It has stopped at a loss or a doubt that a person can accept.
-	CanSkip       bool `protobuf:"varint,8,opt,name=can_skip,json=canSkip,proto3" json:"can_skip,omitempty"`
+	CanSkip bool `protobuf:"varint,8,opt,name=can_skip,json=canSkip,proto3" json:"can_skip,omitempty"`
+	// It has stopped, since it has records that the source lacks.
+	Rewind        *MirrorRewind `protobuf:"bytes,9,opt,name=rewind,proto3" json:"rewind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1469,6 +1499,77 @@ func (x *MirroredPartition) GetCanSkip() bool {
 	return false
 }
 
+func (x *MirroredPartition) GetRewind() *MirrorRewind {
+	if x != nil {
+		return x.Rewind
+	}
+	return nil
+}
+
+// What a rewind sets aside, and removes from a partition.
+type MirrorRewind struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first offset. Above the last one: all are deleted already.
+	FirstOffset int64 `protobuf:"varint,1,opt,name=first_offset,json=firstOffset,proto3" json:"first_offset,omitempty"`
+	// The last one.
+	LastOffset int64 `protobuf:"varint,2,opt,name=last_offset,json=lastOffset,proto3" json:"last_offset,omitempty"`
+	// The first one that the source is known to lack, or to have with another outcome.
+	DifferingOffset int64 `protobuf:"varint,3,opt,name=differing_offset,json=differingOffset,proto3" json:"differing_offset,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *MirrorRewind) Reset() {
+	*x = MirrorRewind{}
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MirrorRewind) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MirrorRewind) ProtoMessage() {}
+
+func (x *MirrorRewind) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MirrorRewind.ProtoReflect.Descriptor instead.
+func (*MirrorRewind) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *MirrorRewind) GetFirstOffset() int64 {
+	if x != nil {
+		return x.FirstOffset
+	}
+	return 0
+}
+
+func (x *MirrorRewind) GetLastOffset() int64 {
+	if x != nil {
+		return x.LastOffset
+	}
+	return 0
+}
+
+func (x *MirrorRewind) GetDifferingOffset() int64 {
+	if x != nil {
+		return x.DifferingOffset
+	}
+	return 0
+}
+
 // How far a copy is.
 type MirrorProgress struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1488,7 +1589,7 @@ type MirrorProgress struct {
 
 func (x *MirrorProgress) Reset() {
 	*x = MirrorProgress{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1500,7 +1601,7 @@ func (x *MirrorProgress) String() string {
 func (*MirrorProgress) ProtoMessage() {}
 
 func (x *MirrorProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1513,7 +1614,7 @@ func (x *MirrorProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirrorProgress.ProtoReflect.Descriptor instead.
 func (*MirrorProgress) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{19}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MirrorProgress) GetState() MirrorState {
@@ -1568,7 +1669,7 @@ type VerifyMirrorRequest struct {
 
 func (x *VerifyMirrorRequest) Reset() {
 	*x = VerifyMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1681,7 @@ func (x *VerifyMirrorRequest) String() string {
 func (*VerifyMirrorRequest) ProtoMessage() {}
 
 func (x *VerifyMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1694,7 @@ func (x *VerifyMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyMirrorRequest.ProtoReflect.Descriptor instead.
 func (*VerifyMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{20}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *VerifyMirrorRequest) GetSource() string {
@@ -1643,7 +1744,7 @@ type VerifyMirrorResponse struct {
 
 func (x *VerifyMirrorResponse) Reset() {
 	*x = VerifyMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1655,7 +1756,7 @@ func (x *VerifyMirrorResponse) String() string {
 func (*VerifyMirrorResponse) ProtoMessage() {}
 
 func (x *VerifyMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1668,7 +1769,7 @@ func (x *VerifyMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyMirrorResponse.ProtoReflect.Descriptor instead.
 func (*VerifyMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{21}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *VerifyMirrorResponse) GetFinished() bool {
@@ -1719,13 +1820,16 @@ type ResumeMirrorRequest struct {
 	// Whether the topic deletes and skips all that the source deletes, from now on and without
 	// asking. Absent: as before.
 	FollowsDeletions *bool `protobuf:"varint,4,opt,name=follows_deletions,json=followsDeletions,proto3,oneof" json:"follows_deletions,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// Sets aside and removes the offsets that a DescribeMirrorsResponse with this revision has named
+	// as `rewind`. Without accept_loss_revision, other partitions then stay stopped. 0: none.
+	RewindRevision int64 `protobuf:"varint,5,opt,name=rewind_revision,json=rewindRevision,proto3" json:"rewind_revision,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ResumeMirrorRequest) Reset() {
 	*x = ResumeMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1737,7 +1841,7 @@ func (x *ResumeMirrorRequest) String() string {
 func (*ResumeMirrorRequest) ProtoMessage() {}
 
 func (x *ResumeMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1750,7 +1854,7 @@ func (x *ResumeMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMirrorRequest.ProtoReflect.Descriptor instead.
 func (*ResumeMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{22}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ResumeMirrorRequest) GetSource() string {
@@ -1781,6 +1885,13 @@ func (x *ResumeMirrorRequest) GetFollowsDeletions() bool {
 	return false
 }
 
+func (x *ResumeMirrorRequest) GetRewindRevision() int64 {
+	if x != nil {
+		return x.RewindRevision
+	}
+	return 0
+}
+
 // The result.
 type ResumeMirrorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1792,7 +1903,7 @@ type ResumeMirrorResponse struct {
 
 func (x *ResumeMirrorResponse) Reset() {
 	*x = ResumeMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1915,7 @@ func (x *ResumeMirrorResponse) String() string {
 func (*ResumeMirrorResponse) ProtoMessage() {}
 
 func (x *ResumeMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1928,7 @@ func (x *ResumeMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMirrorResponse.ProtoReflect.Descriptor instead.
 func (*ResumeMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{23}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ResumeMirrorResponse) GetResumedCount() int32 {
@@ -1845,7 +1956,7 @@ type PromoteMirrorRequest struct {
 
 func (x *PromoteMirrorRequest) Reset() {
 	*x = PromoteMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1857,7 +1968,7 @@ func (x *PromoteMirrorRequest) String() string {
 func (*PromoteMirrorRequest) ProtoMessage() {}
 
 func (x *PromoteMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1870,7 +1981,7 @@ func (x *PromoteMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMirrorRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{24}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PromoteMirrorRequest) GetSource() string {
@@ -1917,7 +2028,7 @@ type PromoteMirrorResponse struct {
 
 func (x *PromoteMirrorResponse) Reset() {
 	*x = PromoteMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1929,7 +2040,7 @@ func (x *PromoteMirrorResponse) String() string {
 func (*PromoteMirrorResponse) ProtoMessage() {}
 
 func (x *PromoteMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1942,7 +2053,7 @@ func (x *PromoteMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMirrorResponse.ProtoReflect.Descriptor instead.
 func (*PromoteMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{25}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *PromoteMirrorResponse) GetFinished() bool {
@@ -1964,6 +2075,170 @@ func (x *PromoteMirrorResponse) GetNotes() []string {
 		return x.Notes
 	}
 	return nil
+}
+
+// What to return. It ends a different request that is still running.
+type ReturnMirrorRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The mirror.
+	Source string `protobuf:"bytes,1,opt,name=source,proto3" json:"source,omitempty"`
+	// Names of its promoted topics. Empty: all of those.
+	Topics []string `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
+	// Only looks for obstacles, and changes nothing on either side.
+	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Names and patterns of the groups whose offsets are written. Empty: all in these topics.
+	Groups        []string `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReturnMirrorRequest) Reset() {
+	*x = ReturnMirrorRequest{}
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReturnMirrorRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReturnMirrorRequest) ProtoMessage() {}
+
+func (x *ReturnMirrorRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReturnMirrorRequest.ProtoReflect.Descriptor instead.
+func (*ReturnMirrorRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *ReturnMirrorRequest) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *ReturnMirrorRequest) GetTopics() []string {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *ReturnMirrorRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *ReturnMirrorRequest) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+// The result.
+type ReturnMirrorResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False: it continues. Repeat the request.
+	Finished bool `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
+	// What has to be done first, at most 100. If it has finished without any, the source has all.
+	Obstacles []string `protobuf:"bytes,2,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
+	// What isn't returned, or differs at the source, at most 100.
+	Notes []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
+	// The records since the promotion that the source has so far.
+	RecordCount int64 `protobuf:"varint,4,opt,name=record_count,json=recordCount,proto3" json:"record_count,omitempty"`
+	// The groups whose offsets it has.
+	GroupCount int32 `protobuf:"varint,5,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"`
+	// The number of the topics.
+	TopicCount    int32 `protobuf:"varint,6,opt,name=topic_count,json=topicCount,proto3" json:"topic_count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReturnMirrorResponse) Reset() {
+	*x = ReturnMirrorResponse{}
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReturnMirrorResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReturnMirrorResponse) ProtoMessage() {}
+
+func (x *ReturnMirrorResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReturnMirrorResponse.ProtoReflect.Descriptor instead.
+func (*ReturnMirrorResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ReturnMirrorResponse) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+func (x *ReturnMirrorResponse) GetObstacles() []string {
+	if x != nil {
+		return x.Obstacles
+	}
+	return nil
+}
+
+func (x *ReturnMirrorResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *ReturnMirrorResponse) GetRecordCount() int64 {
+	if x != nil {
+		return x.RecordCount
+	}
+	return 0
+}
+
+func (x *ReturnMirrorResponse) GetGroupCount() int32 {
+	if x != nil {
+		return x.GroupCount
+	}
+	return 0
+}
+
+func (x *ReturnMirrorResponse) GetTopicCount() int32 {
+	if x != nil {
+		return x.TopicCount
+	}
+	return 0
 }
 
 var File_catamaran_v1_mirror_service_proto protoreflect.FileDescriptor
@@ -2017,24 +2292,27 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x19PreviewMirrorAclsResponse\x12\x12\n" +
 	"\x04acls\x18\x01 \x03(\tR\x04acls\x12\x1b\n" +
 	"\tacl_count\x18\x02 \x01(\x05R\baclCount\x12\x14\n" +
-	"\x05notes\x18\x03 \x03(\tR\x05notes\"\xbe\x01\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"\xd4\x01\n" +
 	"\x13CreateMirrorRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12;\n" +
 	"\tselection\x18\x02 \x01(\v2\x1d.catamaran.v1.SourceSelectionR\tselection\x12(\n" +
 	"\x10bytes_per_second\x18\x03 \x01(\x03R\x0ebytesPerSecond\x12\x1c\n" +
-	"\afrom_ms\x18\x04 \x01(\x03H\x00R\x06fromMs\x88\x01\x01B\n" +
+	"\afrom_ms\x18\x04 \x01(\x03H\x00R\x06fromMs\x88\x01\x01\x12\x14\n" +
+	"\x05adopt\x18\x05 \x01(\bR\x05adoptB\n" +
 	"\n" +
 	"\b_from_ms\"i\n" +
 	"\x14CreateMirrorResponse\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x127\n" +
-	"\x05check\x18\x02 \x01(\v2!.catamaran.v1.CheckSourceResponseR\x05check\"\xd6\x01\n" +
+	"\x05check\x18\x02 \x01(\v2!.catamaran.v1.CheckSourceResponseR\x05check\"\xfb\x01\n" +
 	"\x13UpdateMirrorRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12;\n" +
 	"\tselection\x18\x02 \x01(\v2\x1d.catamaran.v1.SourceSelectionR\tselection\x12-\n" +
 	"\x10bytes_per_second\x18\x03 \x01(\x03H\x00R\x0ebytesPerSecond\x88\x01\x01\x12\x1b\n" +
-	"\x06paused\x18\x04 \x01(\bH\x01R\x06paused\x88\x01\x01B\x13\n" +
+	"\x06paused\x18\x04 \x01(\bH\x01R\x06paused\x88\x01\x01\x12\x19\n" +
+	"\x05adopt\x18\x05 \x01(\bH\x02R\x05adopt\x88\x01\x01B\x13\n" +
 	"\x11_bytes_per_secondB\t\n" +
-	"\a_paused\"0\n" +
+	"\a_pausedB\b\n" +
+	"\x06_adopt\"0\n" +
 	"\x14UpdateMirrorResponse\x12\x18\n" +
 	"\achanged\x18\x01 \x01(\bR\achanged\"-\n" +
 	"\x13DeleteMirrorRequest\x12\x16\n" +
@@ -2046,7 +2324,7 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\"e\n" +
 	"\x17DescribeMirrorsResponse\x12.\n" +
 	"\amirrors\x18\x01 \x03(\v2\x14.catamaran.v1.MirrorR\amirrors\x12\x1a\n" +
-	"\brevision\x18\x02 \x01(\x03R\brevision\"\xb9\x03\n" +
+	"\brevision\x18\x02 \x01(\x03R\brevision\"\xcf\x03\n" +
 	"\x06Mirror\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x1d\n" +
 	"\n" +
@@ -2061,7 +2339,8 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x10offsets_as_of_ms\x18\n" +
 	" \x01(\x03H\x01R\roffsetsAsOfMs\x88\x01\x01\x12\x1f\n" +
 	"\vgroup_count\x18\v \x01(\x05R\n" +
-	"groupCountB\n" +
+	"groupCount\x12\x14\n" +
+	"\x05adopt\x18\f \x01(\bR\x05adoptB\n" +
 	"\n" +
 	"\b_from_msB\x13\n" +
 	"\x11_offsets_as_of_ms\"\x9f\x03\n" +
@@ -2076,7 +2355,7 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"partitions\x1aD\n" +
 	"\x16DifferingSettingsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xc9\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xfd\x02\n" +
 	"\x11MirroredPartition\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x128\n" +
 	"\bprogress\x18\x02 \x01(\v2\x1c.catamaran.v1.MirrorProgressR\bprogress\x12!\n" +
@@ -2086,7 +2365,13 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"end_offset\x18\x05 \x01(\x03R\tendOffset\x12.\n" +
 	"\x13source_start_offset\x18\x06 \x01(\x03R\x11sourceStartOffset\x12*\n" +
 	"\x11source_end_offset\x18\a \x01(\x03R\x0fsourceEndOffset\x12\x19\n" +
-	"\bcan_skip\x18\b \x01(\bR\acanSkip\"\xe5\x01\n" +
+	"\bcan_skip\x18\b \x01(\bR\acanSkip\x122\n" +
+	"\x06rewind\x18\t \x01(\v2\x1a.catamaran.v1.MirrorRewindR\x06rewind\"}\n" +
+	"\fMirrorRewind\x12!\n" +
+	"\ffirst_offset\x18\x01 \x01(\x03R\vfirstOffset\x12\x1f\n" +
+	"\vlast_offset\x18\x02 \x01(\x03R\n" +
+	"lastOffset\x12)\n" +
+	"\x10differing_offset\x18\x03 \x01(\x03R\x0fdifferingOffset\"\xe5\x01\n" +
 	"\x0eMirrorProgress\x12/\n" +
 	"\x05state\x18\x01 \x01(\x0e2\x19.catamaran.v1.MirrorStateR\x05state\x12\x15\n" +
 	"\x03lag\x18\x02 \x01(\x03H\x00R\x03lag\x88\x01\x01\x12.\n" +
@@ -2106,12 +2391,13 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x05notes\x18\x03 \x03(\tR\x05notes\x12!\n" +
 	"\frecord_count\x18\x04 \x01(\x03R\vrecordCount\x12\x1f\n" +
 	"\vgroup_count\x18\x05 \x01(\x05R\n" +
-	"groupCount\"\xbd\x01\n" +
+	"groupCount\"\xe6\x01\n" +
 	"\x13ResumeMirrorRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x120\n" +
 	"\x14accept_loss_revision\x18\x03 \x01(\x03R\x12acceptLossRevision\x120\n" +
-	"\x11follows_deletions\x18\x04 \x01(\bH\x00R\x10followsDeletions\x88\x01\x01B\x14\n" +
+	"\x11follows_deletions\x18\x04 \x01(\bH\x00R\x10followsDeletions\x88\x01\x01\x12'\n" +
+	"\x0frewind_revision\x18\x05 \x01(\x03R\x0erewindRevisionB\x14\n" +
 	"\x12_follows_deletions\";\n" +
 	"\x14ResumeMirrorResponse\x12#\n" +
 	"\rresumed_count\x18\x01 \x01(\x05R\fresumedCount\"\x85\x01\n" +
@@ -2123,7 +2409,21 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x15PromoteMirrorResponse\x12\x1a\n" +
 	"\bfinished\x18\x01 \x01(\bR\bfinished\x12\x1c\n" +
 	"\tobstacles\x18\x02 \x03(\tR\tobstacles\x12\x14\n" +
-	"\x05notes\x18\x03 \x03(\tR\x05notes*\xe5\x01\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"\x82\x01\n" +
+	"\x13ReturnMirrorRequest\x12\x16\n" +
+	"\x06source\x18\x01 \x01(\tR\x06source\x12\x16\n" +
+	"\x06topics\x18\x02 \x03(\tR\x06topics\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x16\n" +
+	"\x06groups\x18\x04 \x03(\tR\x06groups\"\xcb\x01\n" +
+	"\x14ReturnMirrorResponse\x12\x1a\n" +
+	"\bfinished\x18\x01 \x01(\bR\bfinished\x12\x1c\n" +
+	"\tobstacles\x18\x02 \x03(\tR\tobstacles\x12\x14\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\x12!\n" +
+	"\frecord_count\x18\x04 \x01(\x03R\vrecordCount\x12\x1f\n" +
+	"\vgroup_count\x18\x05 \x01(\x05R\n" +
+	"groupCount\x12\x1f\n" +
+	"\vtopic_count\x18\x06 \x01(\x05R\n" +
+	"topicCount*\xe5\x01\n" +
 	"\vMirrorState\x12\x1c\n" +
 	"\x18MIRROR_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15MIRROR_STATE_PROMOTED\x10\x01\x12\x17\n" +
@@ -2132,7 +2432,7 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x16MIRROR_STATE_FOLLOWING\x10\x04\x12\x17\n" +
 	"\x13MIRROR_STATE_PAUSED\x10\x05\x12\x19\n" +
 	"\x15MIRROR_STATE_RETRYING\x10\x06\x12\x18\n" +
-	"\x14MIRROR_STATE_STOPPED\x10\a2\xe3\x06\n" +
+	"\x14MIRROR_STATE_STOPPED\x10\a2\xbf\a\n" +
 	"\rMirrorService\x12W\n" +
 	"\vCheckSource\x12 .catamaran.v1.CheckSourceRequest\x1a!.catamaran.v1.CheckSourceResponse\"\x03\x90\x02\x02\x12i\n" +
 	"\x11PreviewMirrorAcls\x12&.catamaran.v1.PreviewMirrorAclsRequest\x1a'.catamaran.v1.PreviewMirrorAclsResponse\"\x03\x90\x02\x01\x12Z\n" +
@@ -2142,7 +2442,8 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x0fDescribeMirrors\x12$.catamaran.v1.DescribeMirrorsRequest\x1a%.catamaran.v1.DescribeMirrorsResponse\"\x03\x90\x02\x01\x12Z\n" +
 	"\fVerifyMirror\x12!.catamaran.v1.VerifyMirrorRequest\x1a\".catamaran.v1.VerifyMirrorResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\fResumeMirror\x12!.catamaran.v1.ResumeMirrorRequest\x1a\".catamaran.v1.ResumeMirrorResponse\"\x03\x90\x02\x02\x12]\n" +
-	"\rPromoteMirror\x12\".catamaran.v1.PromoteMirrorRequest\x1a#.catamaran.v1.PromoteMirrorResponse\"\x03\x90\x02\x02BW\n" +
+	"\rPromoteMirror\x12\".catamaran.v1.PromoteMirrorRequest\x1a#.catamaran.v1.PromoteMirrorResponse\"\x03\x90\x02\x02\x12Z\n" +
+	"\fReturnMirror\x12!.catamaran.v1.ReturnMirrorRequest\x1a\".catamaran.v1.ReturnMirrorResponse\"\x03\x90\x02\x02BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (
@@ -2158,7 +2459,7 @@ func file_catamaran_v1_mirror_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_mirror_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_mirror_service_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
+var file_catamaran_v1_mirror_service_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_catamaran_v1_mirror_service_proto_goTypes = []any{
 	(MirrorState)(0),                  // 0: catamaran.v1.MirrorState
 	(*SourceSelection)(nil),           // 1: catamaran.v1.SourceSelection
@@ -2180,14 +2481,17 @@ var file_catamaran_v1_mirror_service_proto_goTypes = []any{
 	(*Mirror)(nil),                    // 17: catamaran.v1.Mirror
 	(*MirroredTopic)(nil),             // 18: catamaran.v1.MirroredTopic
 	(*MirroredPartition)(nil),         // 19: catamaran.v1.MirroredPartition
-	(*MirrorProgress)(nil),            // 20: catamaran.v1.MirrorProgress
-	(*VerifyMirrorRequest)(nil),       // 21: catamaran.v1.VerifyMirrorRequest
-	(*VerifyMirrorResponse)(nil),      // 22: catamaran.v1.VerifyMirrorResponse
-	(*ResumeMirrorRequest)(nil),       // 23: catamaran.v1.ResumeMirrorRequest
-	(*ResumeMirrorResponse)(nil),      // 24: catamaran.v1.ResumeMirrorResponse
-	(*PromoteMirrorRequest)(nil),      // 25: catamaran.v1.PromoteMirrorRequest
-	(*PromoteMirrorResponse)(nil),     // 26: catamaran.v1.PromoteMirrorResponse
-	nil,                               // 27: catamaran.v1.MirroredTopic.DifferingSettingsEntry
+	(*MirrorRewind)(nil),              // 20: catamaran.v1.MirrorRewind
+	(*MirrorProgress)(nil),            // 21: catamaran.v1.MirrorProgress
+	(*VerifyMirrorRequest)(nil),       // 22: catamaran.v1.VerifyMirrorRequest
+	(*VerifyMirrorResponse)(nil),      // 23: catamaran.v1.VerifyMirrorResponse
+	(*ResumeMirrorRequest)(nil),       // 24: catamaran.v1.ResumeMirrorRequest
+	(*ResumeMirrorResponse)(nil),      // 25: catamaran.v1.ResumeMirrorResponse
+	(*PromoteMirrorRequest)(nil),      // 26: catamaran.v1.PromoteMirrorRequest
+	(*PromoteMirrorResponse)(nil),     // 27: catamaran.v1.PromoteMirrorResponse
+	(*ReturnMirrorRequest)(nil),       // 28: catamaran.v1.ReturnMirrorRequest
+	(*ReturnMirrorResponse)(nil),      // 29: catamaran.v1.ReturnMirrorResponse
+	nil,                               // 30: catamaran.v1.MirroredTopic.DifferingSettingsEntry
 }
 var file_catamaran_v1_mirror_service_proto_depIdxs = []int32{
 	1,  // 0: catamaran.v1.CheckSourceRequest.selection:type_name -> catamaran.v1.SourceSelection
@@ -2201,34 +2505,37 @@ var file_catamaran_v1_mirror_service_proto_depIdxs = []int32{
 	17, // 8: catamaran.v1.DescribeMirrorsResponse.mirrors:type_name -> catamaran.v1.Mirror
 	1,  // 9: catamaran.v1.Mirror.selection:type_name -> catamaran.v1.SourceSelection
 	18, // 10: catamaran.v1.Mirror.topics:type_name -> catamaran.v1.MirroredTopic
-	20, // 11: catamaran.v1.MirroredTopic.progress:type_name -> catamaran.v1.MirrorProgress
-	27, // 12: catamaran.v1.MirroredTopic.differing_settings:type_name -> catamaran.v1.MirroredTopic.DifferingSettingsEntry
+	21, // 11: catamaran.v1.MirroredTopic.progress:type_name -> catamaran.v1.MirrorProgress
+	30, // 12: catamaran.v1.MirroredTopic.differing_settings:type_name -> catamaran.v1.MirroredTopic.DifferingSettingsEntry
 	19, // 13: catamaran.v1.MirroredTopic.partitions:type_name -> catamaran.v1.MirroredPartition
-	20, // 14: catamaran.v1.MirroredPartition.progress:type_name -> catamaran.v1.MirrorProgress
-	0,  // 15: catamaran.v1.MirrorProgress.state:type_name -> catamaran.v1.MirrorState
-	2,  // 16: catamaran.v1.MirrorService.CheckSource:input_type -> catamaran.v1.CheckSourceRequest
-	7,  // 17: catamaran.v1.MirrorService.PreviewMirrorAcls:input_type -> catamaran.v1.PreviewMirrorAclsRequest
-	9,  // 18: catamaran.v1.MirrorService.CreateMirror:input_type -> catamaran.v1.CreateMirrorRequest
-	11, // 19: catamaran.v1.MirrorService.UpdateMirror:input_type -> catamaran.v1.UpdateMirrorRequest
-	13, // 20: catamaran.v1.MirrorService.DeleteMirror:input_type -> catamaran.v1.DeleteMirrorRequest
-	15, // 21: catamaran.v1.MirrorService.DescribeMirrors:input_type -> catamaran.v1.DescribeMirrorsRequest
-	21, // 22: catamaran.v1.MirrorService.VerifyMirror:input_type -> catamaran.v1.VerifyMirrorRequest
-	23, // 23: catamaran.v1.MirrorService.ResumeMirror:input_type -> catamaran.v1.ResumeMirrorRequest
-	25, // 24: catamaran.v1.MirrorService.PromoteMirror:input_type -> catamaran.v1.PromoteMirrorRequest
-	3,  // 25: catamaran.v1.MirrorService.CheckSource:output_type -> catamaran.v1.CheckSourceResponse
-	8,  // 26: catamaran.v1.MirrorService.PreviewMirrorAcls:output_type -> catamaran.v1.PreviewMirrorAclsResponse
-	10, // 27: catamaran.v1.MirrorService.CreateMirror:output_type -> catamaran.v1.CreateMirrorResponse
-	12, // 28: catamaran.v1.MirrorService.UpdateMirror:output_type -> catamaran.v1.UpdateMirrorResponse
-	14, // 29: catamaran.v1.MirrorService.DeleteMirror:output_type -> catamaran.v1.DeleteMirrorResponse
-	16, // 30: catamaran.v1.MirrorService.DescribeMirrors:output_type -> catamaran.v1.DescribeMirrorsResponse
-	22, // 31: catamaran.v1.MirrorService.VerifyMirror:output_type -> catamaran.v1.VerifyMirrorResponse
-	24, // 32: catamaran.v1.MirrorService.ResumeMirror:output_type -> catamaran.v1.ResumeMirrorResponse
-	26, // 33: catamaran.v1.MirrorService.PromoteMirror:output_type -> catamaran.v1.PromoteMirrorResponse
-	25, // [25:34] is the sub-list for method output_type
-	16, // [16:25] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	21, // 14: catamaran.v1.MirroredPartition.progress:type_name -> catamaran.v1.MirrorProgress
+	20, // 15: catamaran.v1.MirroredPartition.rewind:type_name -> catamaran.v1.MirrorRewind
+	0,  // 16: catamaran.v1.MirrorProgress.state:type_name -> catamaran.v1.MirrorState
+	2,  // 17: catamaran.v1.MirrorService.CheckSource:input_type -> catamaran.v1.CheckSourceRequest
+	7,  // 18: catamaran.v1.MirrorService.PreviewMirrorAcls:input_type -> catamaran.v1.PreviewMirrorAclsRequest
+	9,  // 19: catamaran.v1.MirrorService.CreateMirror:input_type -> catamaran.v1.CreateMirrorRequest
+	11, // 20: catamaran.v1.MirrorService.UpdateMirror:input_type -> catamaran.v1.UpdateMirrorRequest
+	13, // 21: catamaran.v1.MirrorService.DeleteMirror:input_type -> catamaran.v1.DeleteMirrorRequest
+	15, // 22: catamaran.v1.MirrorService.DescribeMirrors:input_type -> catamaran.v1.DescribeMirrorsRequest
+	22, // 23: catamaran.v1.MirrorService.VerifyMirror:input_type -> catamaran.v1.VerifyMirrorRequest
+	24, // 24: catamaran.v1.MirrorService.ResumeMirror:input_type -> catamaran.v1.ResumeMirrorRequest
+	26, // 25: catamaran.v1.MirrorService.PromoteMirror:input_type -> catamaran.v1.PromoteMirrorRequest
+	28, // 26: catamaran.v1.MirrorService.ReturnMirror:input_type -> catamaran.v1.ReturnMirrorRequest
+	3,  // 27: catamaran.v1.MirrorService.CheckSource:output_type -> catamaran.v1.CheckSourceResponse
+	8,  // 28: catamaran.v1.MirrorService.PreviewMirrorAcls:output_type -> catamaran.v1.PreviewMirrorAclsResponse
+	10, // 29: catamaran.v1.MirrorService.CreateMirror:output_type -> catamaran.v1.CreateMirrorResponse
+	12, // 30: catamaran.v1.MirrorService.UpdateMirror:output_type -> catamaran.v1.UpdateMirrorResponse
+	14, // 31: catamaran.v1.MirrorService.DeleteMirror:output_type -> catamaran.v1.DeleteMirrorResponse
+	16, // 32: catamaran.v1.MirrorService.DescribeMirrors:output_type -> catamaran.v1.DescribeMirrorsResponse
+	23, // 33: catamaran.v1.MirrorService.VerifyMirror:output_type -> catamaran.v1.VerifyMirrorResponse
+	25, // 34: catamaran.v1.MirrorService.ResumeMirror:output_type -> catamaran.v1.ResumeMirrorResponse
+	27, // 35: catamaran.v1.MirrorService.PromoteMirror:output_type -> catamaran.v1.PromoteMirrorResponse
+	29, // 36: catamaran.v1.MirrorService.ReturnMirror:output_type -> catamaran.v1.ReturnMirrorResponse
+	27, // [27:37] is the sub-list for method output_type
+	17, // [17:27] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_mirror_service_proto_init() }
@@ -2239,8 +2546,8 @@ func file_catamaran_v1_mirror_service_proto_init() {
 	file_catamaran_v1_mirror_service_proto_msgTypes[8].OneofWrappers = []any{}
 	file_catamaran_v1_mirror_service_proto_msgTypes[10].OneofWrappers = []any{}
 	file_catamaran_v1_mirror_service_proto_msgTypes[16].OneofWrappers = []any{}
-	file_catamaran_v1_mirror_service_proto_msgTypes[19].OneofWrappers = []any{}
-	file_catamaran_v1_mirror_service_proto_msgTypes[22].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[20].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -2249,7 +2556,7 @@ func file_catamaran_v1_mirror_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_mirror_service_proto_rawDesc), len(file_catamaran_v1_mirror_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   27,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

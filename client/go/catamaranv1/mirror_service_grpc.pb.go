@@ -31,6 +31,7 @@ const (
 	MirrorService_VerifyMirror_FullMethodName      = "/catamaran.v1.MirrorService/VerifyMirror"
 	MirrorService_ResumeMirror_FullMethodName      = "/catamaran.v1.MirrorService/ResumeMirror"
 	MirrorService_PromoteMirror_FullMethodName     = "/catamaran.v1.MirrorService/PromoteMirror"
+	MirrorService_ReturnMirror_FullMethodName      = "/catamaran.v1.MirrorService/ReturnMirror"
 )
 
 // MirrorServiceClient is the client API for MirrorService service.
@@ -63,6 +64,10 @@ type MirrorServiceClient interface {
 	// Ends the copy, and makes the topics writable. It answers within 10 seconds. Repeat the same
 	// request until it has finished.
 	PromoteMirror(ctx context.Context, in *PromoteMirrorRequest, opts ...grpc.CallOption) (*PromoteMirrorResponse, error)
+	// Turns the writes of promoted topics off here, and writes their committed records since the
+	// promotion, and their groups' offsets, to the source. It's the only call that changes a source.
+	// It answers within 10 seconds. Repeat the same request until it has finished.
+	ReturnMirror(ctx context.Context, in *ReturnMirrorRequest, opts ...grpc.CallOption) (*ReturnMirrorResponse, error)
 }
 
 type mirrorServiceClient struct {
@@ -163,6 +168,16 @@ func (c *mirrorServiceClient) PromoteMirror(ctx context.Context, in *PromoteMirr
 	return out, nil
 }
 
+func (c *mirrorServiceClient) ReturnMirror(ctx context.Context, in *ReturnMirrorRequest, opts ...grpc.CallOption) (*ReturnMirrorResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReturnMirrorResponse)
+	err := c.cc.Invoke(ctx, MirrorService_ReturnMirror_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // MirrorServiceServer is the server API for MirrorService service.
 // All implementations must embed UnimplementedMirrorServiceServer
 // for forward compatibility.
@@ -193,6 +208,10 @@ type MirrorServiceServer interface {
 	// Ends the copy, and makes the topics writable. It answers within 10 seconds. Repeat the same
 	// request until it has finished.
 	PromoteMirror(context.Context, *PromoteMirrorRequest) (*PromoteMirrorResponse, error)
+	// Turns the writes of promoted topics off here, and writes their committed records since the
+	// promotion, and their groups' offsets, to the source. It's the only call that changes a source.
+	// It answers within 10 seconds. Repeat the same request until it has finished.
+	ReturnMirror(context.Context, *ReturnMirrorRequest) (*ReturnMirrorResponse, error)
 	mustEmbedUnimplementedMirrorServiceServer()
 }
 
@@ -229,6 +248,9 @@ func (UnimplementedMirrorServiceServer) ResumeMirror(context.Context, *ResumeMir
 }
 func (UnimplementedMirrorServiceServer) PromoteMirror(context.Context, *PromoteMirrorRequest) (*PromoteMirrorResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method PromoteMirror not implemented")
+}
+func (UnimplementedMirrorServiceServer) ReturnMirror(context.Context, *ReturnMirrorRequest) (*ReturnMirrorResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ReturnMirror not implemented")
 }
 func (UnimplementedMirrorServiceServer) mustEmbedUnimplementedMirrorServiceServer() {}
 func (UnimplementedMirrorServiceServer) testEmbeddedByValue()                       {}
@@ -413,6 +435,24 @@ func _MirrorService_PromoteMirror_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _MirrorService_ReturnMirror_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReturnMirrorRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(MirrorServiceServer).ReturnMirror(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: MirrorService_ReturnMirror_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(MirrorServiceServer).ReturnMirror(ctx, req.(*ReturnMirrorRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // MirrorService_ServiceDesc is the grpc.ServiceDesc for MirrorService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -455,6 +495,10 @@ var MirrorService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "PromoteMirror",
 			Handler:    _MirrorService_PromoteMirror_Handler,
+		},
+		{
+			MethodName: "ReturnMirror",
+			Handler:    _MirrorService_ReturnMirror_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -1015,6 +1015,516 @@ func (x *ConfirmBucketResponse) GetChanged() bool {
 	return false
 }
 
+// What to list.
+type ListStoredTopicsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name of a cluster's folder below tier.url. Empty: this cluster's.
+	ClusterId     string `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListStoredTopicsRequest) Reset() {
+	*x = ListStoredTopicsRequest{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStoredTopicsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStoredTopicsRequest) ProtoMessage() {}
+
+func (x *ListStoredTopicsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStoredTopicsRequest.ProtoReflect.Descriptor instead.
+func (*ListStoredTopicsRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *ListStoredTopicsRequest) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+// What the bucket has.
+type ListStoredTopicsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False: the search continues. Repeat the request.
+	Finished bool `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
+	// Sorted by name, and then the newest first.
+	Topics []*StoredTopic `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
+	// What couldn't be read or was left out, at most 100.
+	Notes         []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListStoredTopicsResponse) Reset() {
+	*x = ListStoredTopicsResponse{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListStoredTopicsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListStoredTopicsResponse) ProtoMessage() {}
+
+func (x *ListStoredTopicsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListStoredTopicsResponse.ProtoReflect.Descriptor instead.
+func (*ListStoredTopicsResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *ListStoredTopicsResponse) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+func (x *ListStoredTopicsResponse) GetTopics() []*StoredTopic {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *ListStoredTopicsResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+// A topic in the bucket.
+type StoredTopic struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name that it had.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// As in TieredTopic.
+	Folder string `protobuf:"bytes,2,opt,name=folder,proto3" json:"folder,omitempty"`
+	// The number of its partitions.
+	PartitionCount int32 `protobuf:"varint,3,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	// Of its record batches.
+	BucketBytes int64 `protobuf:"varint,4,opt,name=bucket_bytes,json=bucketBytes,proto3" json:"bucket_bytes,omitempty"`
+	// When the last catalog with it was made. Absent: none has it.
+	CatalogAtMs *int64 `protobuf:"varint,5,opt,name=catalog_at_ms,json=catalogAtMs,proto3,oneof" json:"catalog_at_ms,omitempty"`
+	// The highest timestamp of its records. Absent: it has none.
+	NewestRecordMs *int64 `protobuf:"varint,6,opt,name=newest_record_ms,json=newestRecordMs,proto3,oneof" json:"newest_record_ms,omitempty"`
+	// The newest catalog lacks it, or this cluster has deleted it.
+	Deleted       bool `protobuf:"varint,7,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoredTopic) Reset() {
+	*x = StoredTopic{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredTopic) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredTopic) ProtoMessage() {}
+
+func (x *StoredTopic) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredTopic.ProtoReflect.Descriptor instead.
+func (*StoredTopic) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *StoredTopic) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *StoredTopic) GetFolder() string {
+	if x != nil {
+		return x.Folder
+	}
+	return ""
+}
+
+func (x *StoredTopic) GetPartitionCount() int32 {
+	if x != nil {
+		return x.PartitionCount
+	}
+	return 0
+}
+
+func (x *StoredTopic) GetBucketBytes() int64 {
+	if x != nil {
+		return x.BucketBytes
+	}
+	return 0
+}
+
+func (x *StoredTopic) GetCatalogAtMs() int64 {
+	if x != nil && x.CatalogAtMs != nil {
+		return *x.CatalogAtMs
+	}
+	return 0
+}
+
+func (x *StoredTopic) GetNewestRecordMs() int64 {
+	if x != nil && x.NewestRecordMs != nil {
+		return *x.NewestRecordMs
+	}
+	return 0
+}
+
+func (x *StoredTopic) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
+// What to restore.
+type RestoreTopicRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name that the topic had.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Where it is below tier.url: "CLUSTER_ID" or "CLUSTER_ID/TOPIC_ID". Empty: this cluster's.
+	Folder string `protobuf:"bytes,2,opt,name=folder,proto3" json:"folder,omitempty"`
+	// Of the new topic. Empty: `topic`.
+	NewName string `protobuf:"bytes,3,opt,name=new_name,json=newName,proto3" json:"new_name,omitempty"`
+	// Leaves out the objects whose records are all older. Absent: none.
+	FromMs *int64 `protobuf:"varint,4,opt,name=from_ms,json=fromMs,proto3,oneof" json:"from_ms,omitempty"`
+	// Settings that the new topic gets instead of the stored ones.
+	Configs map[string]string `protobuf:"bytes,5,rep,name=configs,proto3" json:"configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// Leaves the registry as it is, though the records might need the stored schemas.
+	SkipSchemas bool `protobuf:"varint,6,opt,name=skip_schemas,json=skipSchemas,proto3" json:"skip_schemas,omitempty"`
+	// Only describes what would be restored, or how far the restore is.
+	ValidateOnly bool `protobuf:"varint,7,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Skips the offsets that a response with this revision has named as lost. 0: none.
+	AcceptLossRevision int64 `protobuf:"varint,8,opt,name=accept_loss_revision,json=acceptLossRevision,proto3" json:"accept_loss_revision,omitempty"`
+	// The new topic has at least so many partitions. Without a catalog, empty ones aren't known.
+	PartitionCount int32 `protobuf:"varint,9,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *RestoreTopicRequest) Reset() {
+	*x = RestoreTopicRequest{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreTopicRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreTopicRequest) ProtoMessage() {}
+
+func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreTopicRequest.ProtoReflect.Descriptor instead.
+func (*RestoreTopicRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *RestoreTopicRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *RestoreTopicRequest) GetFolder() string {
+	if x != nil {
+		return x.Folder
+	}
+	return ""
+}
+
+func (x *RestoreTopicRequest) GetNewName() string {
+	if x != nil {
+		return x.NewName
+	}
+	return ""
+}
+
+func (x *RestoreTopicRequest) GetFromMs() int64 {
+	if x != nil && x.FromMs != nil {
+		return *x.FromMs
+	}
+	return 0
+}
+
+func (x *RestoreTopicRequest) GetConfigs() map[string]string {
+	if x != nil {
+		return x.Configs
+	}
+	return nil
+}
+
+func (x *RestoreTopicRequest) GetSkipSchemas() bool {
+	if x != nil {
+		return x.SkipSchemas
+	}
+	return false
+}
+
+func (x *RestoreTopicRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *RestoreTopicRequest) GetAcceptLossRevision() int64 {
+	if x != nil {
+		return x.AcceptLossRevision
+	}
+	return 0
+}
+
+func (x *RestoreTopicRequest) GetPartitionCount() int32 {
+	if x != nil {
+		return x.PartitionCount
+	}
+	return 0
+}
+
+// How far a restore is.
+type RestoreTopicResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic has all, and is writable. Without `created`: the description is complete.
+	Finished bool `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
+	// Absent while it's searched.
+	Stored *StoredTopic `protobuf:"bytes,2,opt,name=stored,proto3" json:"stored,omitempty"`
+	// In order.
+	Partitions []*RestoredPartition `protobuf:"bytes,3,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	// What differs from the stored topic, at most 100.
+	Notes []string `protobuf:"bytes,4,rep,name=notes,proto3" json:"notes,omitempty"`
+	// Of the metadata that this answer shows.
+	Revision int64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The new topic exists.
+	Created       bool `protobuf:"varint,6,opt,name=created,proto3" json:"created,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreTopicResponse) Reset() {
+	*x = RestoreTopicResponse{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreTopicResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreTopicResponse) ProtoMessage() {}
+
+func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreTopicResponse.ProtoReflect.Descriptor instead.
+func (*RestoreTopicResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *RestoreTopicResponse) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
+func (x *RestoreTopicResponse) GetStored() *StoredTopic {
+	if x != nil {
+		return x.Stored
+	}
+	return nil
+}
+
+func (x *RestoreTopicResponse) GetPartitions() []*RestoredPartition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *RestoreTopicResponse) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *RestoreTopicResponse) GetRevision() int64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *RestoreTopicResponse) GetCreated() bool {
+	if x != nil {
+		return x.Created
+	}
+	return false
+}
+
+// One partition of a restore.
+type RestoredPartition struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// From 0.
+	Partition int32 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	// The first offset that is restored.
+	StartOffset int64 `protobuf:"varint,2,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
+	// One past the last.
+	EndOffset int64 `protobuf:"varint,3,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
+	// One past the last that is copied so far. -1: not known.
+	CopiedOffset int64 `protobuf:"varint,4,opt,name=copied_offset,json=copiedOffset,proto3" json:"copied_offset,omitempty"`
+	// What is wrong, and what to do. Can be empty.
+	Problem string `protobuf:"bytes,5,opt,name=problem,proto3" json:"problem,omitempty"`
+	// It has stopped, since the bucket lacks these offsets.
+	Lost          *LostOffsets `protobuf:"bytes,6,opt,name=lost,proto3" json:"lost,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoredPartition) Reset() {
+	*x = RestoredPartition{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoredPartition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoredPartition) ProtoMessage() {}
+
+func (x *RestoredPartition) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoredPartition.ProtoReflect.Descriptor instead.
+func (*RestoredPartition) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *RestoredPartition) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *RestoredPartition) GetStartOffset() int64 {
+	if x != nil {
+		return x.StartOffset
+	}
+	return 0
+}
+
+func (x *RestoredPartition) GetEndOffset() int64 {
+	if x != nil {
+		return x.EndOffset
+	}
+	return 0
+}
+
+func (x *RestoredPartition) GetCopiedOffset() int64 {
+	if x != nil {
+		return x.CopiedOffset
+	}
+	return 0
+}
+
+func (x *RestoredPartition) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
+func (x *RestoredPartition) GetLost() *LostOffsets {
+	if x != nil {
+		return x.Lost
+	}
+	return nil
+}
+
 var File_catamaran_v1_tier_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_tier_service_proto_rawDesc = "" +
@@ -1081,7 +1591,56 @@ const file_catamaran_v1_tier_service_proto_rawDesc = "" +
 	"lastOffset\"\x16\n" +
 	"\x14ConfirmBucketRequest\"1\n" +
 	"\x15ConfirmBucketResponse\x12\x18\n" +
-	"\achanged\x18\x01 \x01(\bR\achanged*\xcb\x01\n" +
+	"\achanged\x18\x01 \x01(\bR\achanged\"8\n" +
+	"\x17ListStoredTopicsRequest\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\"\x7f\n" +
+	"\x18ListStoredTopicsResponse\x12\x1a\n" +
+	"\bfinished\x18\x01 \x01(\bR\bfinished\x121\n" +
+	"\x06topics\x18\x02 \x03(\v2\x19.catamaran.v1.StoredTopicR\x06topics\x12\x14\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"\xa0\x02\n" +
+	"\vStoredTopic\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x16\n" +
+	"\x06folder\x18\x02 \x01(\tR\x06folder\x12'\n" +
+	"\x0fpartition_count\x18\x03 \x01(\x05R\x0epartitionCount\x12!\n" +
+	"\fbucket_bytes\x18\x04 \x01(\x03R\vbucketBytes\x12'\n" +
+	"\rcatalog_at_ms\x18\x05 \x01(\x03H\x00R\vcatalogAtMs\x88\x01\x01\x12-\n" +
+	"\x10newest_record_ms\x18\x06 \x01(\x03H\x01R\x0enewestRecordMs\x88\x01\x01\x12\x18\n" +
+	"\adeleted\x18\a \x01(\bR\adeletedB\x10\n" +
+	"\x0e_catalog_at_msB\x13\n" +
+	"\x11_newest_record_ms\"\xb1\x03\n" +
+	"\x13RestoreTopicRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x16\n" +
+	"\x06folder\x18\x02 \x01(\tR\x06folder\x12\x19\n" +
+	"\bnew_name\x18\x03 \x01(\tR\anewName\x12\x1c\n" +
+	"\afrom_ms\x18\x04 \x01(\x03H\x00R\x06fromMs\x88\x01\x01\x12H\n" +
+	"\aconfigs\x18\x05 \x03(\v2..catamaran.v1.RestoreTopicRequest.ConfigsEntryR\aconfigs\x12!\n" +
+	"\fskip_schemas\x18\x06 \x01(\bR\vskipSchemas\x12#\n" +
+	"\rvalidate_only\x18\a \x01(\bR\fvalidateOnly\x120\n" +
+	"\x14accept_loss_revision\x18\b \x01(\x03R\x12acceptLossRevision\x12'\n" +
+	"\x0fpartition_count\x18\t \x01(\x05R\x0epartitionCount\x1a:\n" +
+	"\fConfigsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
+	"\n" +
+	"\b_from_ms\"\xf2\x01\n" +
+	"\x14RestoreTopicResponse\x12\x1a\n" +
+	"\bfinished\x18\x01 \x01(\bR\bfinished\x121\n" +
+	"\x06stored\x18\x02 \x01(\v2\x19.catamaran.v1.StoredTopicR\x06stored\x12?\n" +
+	"\n" +
+	"partitions\x18\x03 \x03(\v2\x1f.catamaran.v1.RestoredPartitionR\n" +
+	"partitions\x12\x14\n" +
+	"\x05notes\x18\x04 \x03(\tR\x05notes\x12\x1a\n" +
+	"\brevision\x18\x05 \x01(\x03R\brevision\x12\x18\n" +
+	"\acreated\x18\x06 \x01(\bR\acreated\"\xe1\x01\n" +
+	"\x11RestoredPartition\x12\x1c\n" +
+	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12!\n" +
+	"\fstart_offset\x18\x02 \x01(\x03R\vstartOffset\x12\x1d\n" +
+	"\n" +
+	"end_offset\x18\x03 \x01(\x03R\tendOffset\x12#\n" +
+	"\rcopied_offset\x18\x04 \x01(\x03R\fcopiedOffset\x12\x18\n" +
+	"\aproblem\x18\x05 \x01(\tR\aproblem\x12-\n" +
+	"\x04lost\x18\x06 \x01(\v2\x19.catamaran.v1.LostOffsetsR\x04lost*\xcb\x01\n" +
 	"\n" +
 	"BucketStep\x12\x1b\n" +
 	"\x17BUCKET_STEP_UNSPECIFIED\x10\x00\x12\x13\n" +
@@ -1091,14 +1650,16 @@ const file_catamaran_v1_tier_service_proto_rawDesc = "" +
 	"\x10BUCKET_STEP_READ\x10\x04\x12\x14\n" +
 	"\x10BUCKET_STEP_LIST\x10\x05\x12\x15\n" +
 	"\x11BUCKET_STEP_SHARE\x10\x06\x12\x16\n" +
-	"\x12BUCKET_STEP_DELETE\x10\a2\xd6\x03\n" +
+	"\x12BUCKET_STEP_DELETE\x10\a2\x9a\x05\n" +
 	"\vTierService\x12W\n" +
 	"\vCheckBucket\x12 .catamaran.v1.CheckBucketRequest\x1a!.catamaran.v1.CheckBucketResponse\"\x03\x90\x02\x02\x12]\n" +
 	"\rEnableTiering\x12\".catamaran.v1.EnableTieringRequest\x1a#.catamaran.v1.EnableTieringResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\fDescribeTier\x12!.catamaran.v1.DescribeTierRequest\x1a\".catamaran.v1.DescribeTierResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
 	"RepairTier\x12\x1f.catamaran.v1.RepairTierRequest\x1a .catamaran.v1.RepairTierResponse\"\x03\x90\x02\x02\x12]\n" +
-	"\rConfirmBucket\x12\".catamaran.v1.ConfirmBucketRequest\x1a#.catamaran.v1.ConfirmBucketResponse\"\x03\x90\x02\x02BW\n" +
+	"\rConfirmBucket\x12\".catamaran.v1.ConfirmBucketRequest\x1a#.catamaran.v1.ConfirmBucketResponse\"\x03\x90\x02\x02\x12f\n" +
+	"\x10ListStoredTopics\x12%.catamaran.v1.ListStoredTopicsRequest\x1a&.catamaran.v1.ListStoredTopicsResponse\"\x03\x90\x02\x01\x12Z\n" +
+	"\fRestoreTopic\x12!.catamaran.v1.RestoreTopicRequest\x1a\".catamaran.v1.RestoreTopicResponse\"\x03\x90\x02\x02BW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (
@@ -1114,24 +1675,31 @@ func file_catamaran_v1_tier_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_tier_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_tier_service_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_catamaran_v1_tier_service_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_catamaran_v1_tier_service_proto_goTypes = []any{
-	(BucketStep)(0),               // 0: catamaran.v1.BucketStep
-	(*CheckBucketRequest)(nil),    // 1: catamaran.v1.CheckBucketRequest
-	(*CheckBucketResponse)(nil),   // 2: catamaran.v1.CheckBucketResponse
-	(*BucketCheck)(nil),           // 3: catamaran.v1.BucketCheck
-	(*EnableTieringRequest)(nil),  // 4: catamaran.v1.EnableTieringRequest
-	(*EnableTieringResponse)(nil), // 5: catamaran.v1.EnableTieringResponse
-	(*DescribeTierRequest)(nil),   // 6: catamaran.v1.DescribeTierRequest
-	(*DescribeTierResponse)(nil),  // 7: catamaran.v1.DescribeTierResponse
-	(*TieredTopic)(nil),           // 8: catamaran.v1.TieredTopic
-	(*TierUsage)(nil),             // 9: catamaran.v1.TierUsage
-	(*TieredPartition)(nil),       // 10: catamaran.v1.TieredPartition
-	(*RepairTierRequest)(nil),     // 11: catamaran.v1.RepairTierRequest
-	(*RepairTierResponse)(nil),    // 12: catamaran.v1.RepairTierResponse
-	(*LostOffsets)(nil),           // 13: catamaran.v1.LostOffsets
-	(*ConfirmBucketRequest)(nil),  // 14: catamaran.v1.ConfirmBucketRequest
-	(*ConfirmBucketResponse)(nil), // 15: catamaran.v1.ConfirmBucketResponse
+	(BucketStep)(0),                  // 0: catamaran.v1.BucketStep
+	(*CheckBucketRequest)(nil),       // 1: catamaran.v1.CheckBucketRequest
+	(*CheckBucketResponse)(nil),      // 2: catamaran.v1.CheckBucketResponse
+	(*BucketCheck)(nil),              // 3: catamaran.v1.BucketCheck
+	(*EnableTieringRequest)(nil),     // 4: catamaran.v1.EnableTieringRequest
+	(*EnableTieringResponse)(nil),    // 5: catamaran.v1.EnableTieringResponse
+	(*DescribeTierRequest)(nil),      // 6: catamaran.v1.DescribeTierRequest
+	(*DescribeTierResponse)(nil),     // 7: catamaran.v1.DescribeTierResponse
+	(*TieredTopic)(nil),              // 8: catamaran.v1.TieredTopic
+	(*TierUsage)(nil),                // 9: catamaran.v1.TierUsage
+	(*TieredPartition)(nil),          // 10: catamaran.v1.TieredPartition
+	(*RepairTierRequest)(nil),        // 11: catamaran.v1.RepairTierRequest
+	(*RepairTierResponse)(nil),       // 12: catamaran.v1.RepairTierResponse
+	(*LostOffsets)(nil),              // 13: catamaran.v1.LostOffsets
+	(*ConfirmBucketRequest)(nil),     // 14: catamaran.v1.ConfirmBucketRequest
+	(*ConfirmBucketResponse)(nil),    // 15: catamaran.v1.ConfirmBucketResponse
+	(*ListStoredTopicsRequest)(nil),  // 16: catamaran.v1.ListStoredTopicsRequest
+	(*ListStoredTopicsResponse)(nil), // 17: catamaran.v1.ListStoredTopicsResponse
+	(*StoredTopic)(nil),              // 18: catamaran.v1.StoredTopic
+	(*RestoreTopicRequest)(nil),      // 19: catamaran.v1.RestoreTopicRequest
+	(*RestoreTopicResponse)(nil),     // 20: catamaran.v1.RestoreTopicResponse
+	(*RestoredPartition)(nil),        // 21: catamaran.v1.RestoredPartition
+	nil,                              // 22: catamaran.v1.RestoreTopicRequest.ConfigsEntry
 }
 var file_catamaran_v1_tier_service_proto_depIdxs = []int32{
 	3,  // 0: catamaran.v1.CheckBucketResponse.brokers:type_name -> catamaran.v1.BucketCheck
@@ -1142,21 +1710,30 @@ var file_catamaran_v1_tier_service_proto_depIdxs = []int32{
 	10, // 5: catamaran.v1.TieredTopic.partitions:type_name -> catamaran.v1.TieredPartition
 	9,  // 6: catamaran.v1.TieredPartition.usage:type_name -> catamaran.v1.TierUsage
 	13, // 7: catamaran.v1.RepairTierResponse.lost:type_name -> catamaran.v1.LostOffsets
-	1,  // 8: catamaran.v1.TierService.CheckBucket:input_type -> catamaran.v1.CheckBucketRequest
-	4,  // 9: catamaran.v1.TierService.EnableTiering:input_type -> catamaran.v1.EnableTieringRequest
-	6,  // 10: catamaran.v1.TierService.DescribeTier:input_type -> catamaran.v1.DescribeTierRequest
-	11, // 11: catamaran.v1.TierService.RepairTier:input_type -> catamaran.v1.RepairTierRequest
-	14, // 12: catamaran.v1.TierService.ConfirmBucket:input_type -> catamaran.v1.ConfirmBucketRequest
-	2,  // 13: catamaran.v1.TierService.CheckBucket:output_type -> catamaran.v1.CheckBucketResponse
-	5,  // 14: catamaran.v1.TierService.EnableTiering:output_type -> catamaran.v1.EnableTieringResponse
-	7,  // 15: catamaran.v1.TierService.DescribeTier:output_type -> catamaran.v1.DescribeTierResponse
-	12, // 16: catamaran.v1.TierService.RepairTier:output_type -> catamaran.v1.RepairTierResponse
-	15, // 17: catamaran.v1.TierService.ConfirmBucket:output_type -> catamaran.v1.ConfirmBucketResponse
-	13, // [13:18] is the sub-list for method output_type
-	8,  // [8:13] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	18, // 8: catamaran.v1.ListStoredTopicsResponse.topics:type_name -> catamaran.v1.StoredTopic
+	22, // 9: catamaran.v1.RestoreTopicRequest.configs:type_name -> catamaran.v1.RestoreTopicRequest.ConfigsEntry
+	18, // 10: catamaran.v1.RestoreTopicResponse.stored:type_name -> catamaran.v1.StoredTopic
+	21, // 11: catamaran.v1.RestoreTopicResponse.partitions:type_name -> catamaran.v1.RestoredPartition
+	13, // 12: catamaran.v1.RestoredPartition.lost:type_name -> catamaran.v1.LostOffsets
+	1,  // 13: catamaran.v1.TierService.CheckBucket:input_type -> catamaran.v1.CheckBucketRequest
+	4,  // 14: catamaran.v1.TierService.EnableTiering:input_type -> catamaran.v1.EnableTieringRequest
+	6,  // 15: catamaran.v1.TierService.DescribeTier:input_type -> catamaran.v1.DescribeTierRequest
+	11, // 16: catamaran.v1.TierService.RepairTier:input_type -> catamaran.v1.RepairTierRequest
+	14, // 17: catamaran.v1.TierService.ConfirmBucket:input_type -> catamaran.v1.ConfirmBucketRequest
+	16, // 18: catamaran.v1.TierService.ListStoredTopics:input_type -> catamaran.v1.ListStoredTopicsRequest
+	19, // 19: catamaran.v1.TierService.RestoreTopic:input_type -> catamaran.v1.RestoreTopicRequest
+	2,  // 20: catamaran.v1.TierService.CheckBucket:output_type -> catamaran.v1.CheckBucketResponse
+	5,  // 21: catamaran.v1.TierService.EnableTiering:output_type -> catamaran.v1.EnableTieringResponse
+	7,  // 22: catamaran.v1.TierService.DescribeTier:output_type -> catamaran.v1.DescribeTierResponse
+	12, // 23: catamaran.v1.TierService.RepairTier:output_type -> catamaran.v1.RepairTierResponse
+	15, // 24: catamaran.v1.TierService.ConfirmBucket:output_type -> catamaran.v1.ConfirmBucketResponse
+	17, // 25: catamaran.v1.TierService.ListStoredTopics:output_type -> catamaran.v1.ListStoredTopicsResponse
+	20, // 26: catamaran.v1.TierService.RestoreTopic:output_type -> catamaran.v1.RestoreTopicResponse
+	20, // [20:27] is the sub-list for method output_type
+	13, // [13:20] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_tier_service_proto_init() }
@@ -1164,6 +1741,8 @@ func file_catamaran_v1_tier_service_proto_init() {
 	if File_catamaran_v1_tier_service_proto != nil {
 		return
 	}
+	file_catamaran_v1_tier_service_proto_msgTypes[17].OneofWrappers = []any{}
+	file_catamaran_v1_tier_service_proto_msgTypes[18].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -1172,7 +1751,7 @@ func file_catamaran_v1_tier_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_tier_service_proto_rawDesc), len(file_catamaran_v1_tier_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   15,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

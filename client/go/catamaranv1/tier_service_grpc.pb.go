@@ -21,11 +21,13 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	TierService_CheckBucket_FullMethodName   = "/catamaran.v1.TierService/CheckBucket"
-	TierService_EnableTiering_FullMethodName = "/catamaran.v1.TierService/EnableTiering"
-	TierService_DescribeTier_FullMethodName  = "/catamaran.v1.TierService/DescribeTier"
-	TierService_RepairTier_FullMethodName    = "/catamaran.v1.TierService/RepairTier"
-	TierService_ConfirmBucket_FullMethodName = "/catamaran.v1.TierService/ConfirmBucket"
+	TierService_CheckBucket_FullMethodName      = "/catamaran.v1.TierService/CheckBucket"
+	TierService_EnableTiering_FullMethodName    = "/catamaran.v1.TierService/EnableTiering"
+	TierService_DescribeTier_FullMethodName     = "/catamaran.v1.TierService/DescribeTier"
+	TierService_RepairTier_FullMethodName       = "/catamaran.v1.TierService/RepairTier"
+	TierService_ConfirmBucket_FullMethodName    = "/catamaran.v1.TierService/ConfirmBucket"
+	TierService_ListStoredTopics_FullMethodName = "/catamaran.v1.TierService/ListStoredTopics"
+	TierService_RestoreTopic_FullMethodName     = "/catamaran.v1.TierService/RestoreTopic"
 )
 
 // TierServiceClient is the client API for TierService service.
@@ -50,6 +52,11 @@ type TierServiceClient interface {
 	// Confirms that no other copy of this cluster needs the bucket. Deletions then resume, and remove
 	// the objects that only such a copy has written.
 	ConfirmBucket(ctx context.Context, in *ConfirmBucketRequest, opts ...grpc.CallOption) (*ConfirmBucketResponse, error)
+	// Lists the topics that have objects in a cluster's folder, also deleted ones.
+	ListStoredTopics(ctx context.Context, in *ListStoredTopicsRequest, opts ...grpc.CallOption) (*ListStoredTopicsResponse, error)
+	// Copies a topic from the bucket into a new topic with the same offsets, which is read-only until
+	// it has all. Repeat the same request to see how far it is. Deleting the new topic cancels it.
+	RestoreTopic(ctx context.Context, in *RestoreTopicRequest, opts ...grpc.CallOption) (*RestoreTopicResponse, error)
 }
 
 type tierServiceClient struct {
@@ -110,6 +117,26 @@ func (c *tierServiceClient) ConfirmBucket(ctx context.Context, in *ConfirmBucket
 	return out, nil
 }
 
+func (c *tierServiceClient) ListStoredTopics(ctx context.Context, in *ListStoredTopicsRequest, opts ...grpc.CallOption) (*ListStoredTopicsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListStoredTopicsResponse)
+	err := c.cc.Invoke(ctx, TierService_ListStoredTopics_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *tierServiceClient) RestoreTopic(ctx context.Context, in *RestoreTopicRequest, opts ...grpc.CallOption) (*RestoreTopicResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RestoreTopicResponse)
+	err := c.cc.Invoke(ctx, TierService_RestoreTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // TierServiceServer is the server API for TierService service.
 // All implementations must embed UnimplementedTierServiceServer
 // for forward compatibility.
@@ -132,6 +159,11 @@ type TierServiceServer interface {
 	// Confirms that no other copy of this cluster needs the bucket. Deletions then resume, and remove
 	// the objects that only such a copy has written.
 	ConfirmBucket(context.Context, *ConfirmBucketRequest) (*ConfirmBucketResponse, error)
+	// Lists the topics that have objects in a cluster's folder, also deleted ones.
+	ListStoredTopics(context.Context, *ListStoredTopicsRequest) (*ListStoredTopicsResponse, error)
+	// Copies a topic from the bucket into a new topic with the same offsets, which is read-only until
+	// it has all. Repeat the same request to see how far it is. Deleting the new topic cancels it.
+	RestoreTopic(context.Context, *RestoreTopicRequest) (*RestoreTopicResponse, error)
 	mustEmbedUnimplementedTierServiceServer()
 }
 
@@ -156,6 +188,12 @@ func (UnimplementedTierServiceServer) RepairTier(context.Context, *RepairTierReq
 }
 func (UnimplementedTierServiceServer) ConfirmBucket(context.Context, *ConfirmBucketRequest) (*ConfirmBucketResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ConfirmBucket not implemented")
+}
+func (UnimplementedTierServiceServer) ListStoredTopics(context.Context, *ListStoredTopicsRequest) (*ListStoredTopicsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method ListStoredTopics not implemented")
+}
+func (UnimplementedTierServiceServer) RestoreTopic(context.Context, *RestoreTopicRequest) (*RestoreTopicResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method RestoreTopic not implemented")
 }
 func (UnimplementedTierServiceServer) mustEmbedUnimplementedTierServiceServer() {}
 func (UnimplementedTierServiceServer) testEmbeddedByValue()                     {}
@@ -268,6 +306,42 @@ func _TierService_ConfirmBucket_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _TierService_ListStoredTopics_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListStoredTopicsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TierServiceServer).ListStoredTopics(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TierService_ListStoredTopics_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TierServiceServer).ListStoredTopics(ctx, req.(*ListStoredTopicsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _TierService_RestoreTopic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreTopicRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TierServiceServer).RestoreTopic(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TierService_RestoreTopic_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TierServiceServer).RestoreTopic(ctx, req.(*RestoreTopicRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // TierService_ServiceDesc is the grpc.ServiceDesc for TierService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -294,6 +368,14 @@ var TierService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ConfirmBucket",
 			Handler:    _TierService_ConfirmBucket_Handler,
+		},
+		{
+			MethodName: "ListStoredTopics",
+			Handler:    _TierService_ListStoredTopics_Handler,
+		},
+		{
+			MethodName: "RestoreTopic",
+			Handler:    _TierService_RestoreTopic_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -59,6 +59,12 @@ TEST_F(SourceCheck, TellsWhatIsHiddenFromWhatIsAbsent) {
                                     "*\nDescribe group *\n: An ACL at the source might hide"));
 }
 
+TEST_F(SourceCheck, NeedsTheSettingsOfAQueue) {
+  groups["queue"] = 1;
+  denies = [](const std::string& right) { return right.starts_with("DescribeConfigs group"); };
+  EXPECT_EQ(Failure(), "DescribeConfigs group queue\n");
+}
+
 TEST_F(SourceCheck, FindsWhatAnAclHidesFromAPattern) {
   acls = {{2, "a", 3}, {2, "b", 3}, {2, "b.", 4}, {2, "*", 3}, {3, "bills", 3}};
   denies = [](const std::string& right) {

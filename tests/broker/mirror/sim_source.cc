@@ -171,8 +171,11 @@ class SimSource::Session {
 
   DescribeConfigsResponse Answer(const DescribeConfigsRequest& request) const {
     DescribeConfigsResponse response;
-    for (const auto& [type, topic, keys] : request.resources)
-      response.results.push_back({CodeOf("DescribeConfigs", topic), "", type, topic});
+    for (const auto& [type, topic, keys] : request.resources) {
+      const ErrorCode code =
+          type == 2 ? CodeOf("DescribeConfigs", topic) : CodeOfGroup(topic, "DescribeConfigs");
+      response.results.push_back({code, "", type, topic});
+    }
     return response;
   }
 
@@ -181,8 +184,8 @@ class SimSource::Session {
     return {.resources = source_.acls};
   }
 
-  ErrorCode CodeOfGroup(const std::string& group) const {
-    if (source_.denies("Describe group " + group)) return kGroupAuthorizationFailed;
+  ErrorCode CodeOfGroup(const std::string& group, const char* operation = "Describe") const {
+    if (source_.denies(Cat(operation, " group ", group))) return kGroupAuthorizationFailed;
     return source_.groups.contains(group) && source_.groups[group] == self_ ? kNone
                                                                             : kNotCoordinator;
   }
@@ -191,7 +194,7 @@ class SimSource::Session {
     ListGroupsResponse response;
     for (const auto& [group, coordinator] : source_.groups) {
       if (coordinator == self_ && (lists_all || CodeOfGroup(group) == kNone))
-        response.groups.push_back({group});
+        response.groups.push_back({group, group == "queue" ? "share" : ""});
     }
     return response;
   }

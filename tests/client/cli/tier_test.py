@@ -121,6 +121,47 @@ class TierTest(unittest.TestCase):
         self.assertEqual([topic.get("tier_folder") for topic in deleted], [None, name])
         self.assertTrue(list(folder.glob("0/*")))
 
+    def test_a_deleted_topic_comes_back_without_what_is_given_up(self) -> None:
+        folder = self.upload(3)
+        self.assertIn("with --as", self.cli("tier restore cars", code=4))
+        self.cli("topic delete cars --yes")
+        [stored] = self.document("tier list")["topics"]
+        self.assertEqual((stored["topic"], stored["deleted"], self.bucket / stored["folder"]), ("cars", True, folder))
+        self.assertIn("36 characters", self.cli("tier restore cars --folder production", code=2))
+        self.assertIn("no objects of a topic 'boats'", self.cli("tier restore boats", code=2))
+        self.assertEqual(self.document("tier restore cars --dry-run")["partitions"][0]["end_offset"], 3)
+        self.cli("topic describe cars", code=3)
+        sorted((folder / "0").iterdir())[1].unlink()
+        self.assertIn("1 to 1 of partition 0", self.cli("tier restore cars --yes", code=10))
+        self.assertIn("Continue without them?", self.cli("tier restore cars --accept-loss", code=2))
+        self.assertIn("Restored cars.", self.cli("tier restore cars --accept-loss --yes"))
+        self.cli("produce cars", "new")
+        self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,2,1000000003,")
+        self.assertIn("has begun earlier", self.cli("tier restore cars"))
+
+    def register(self, subject: str, kind: str) -> int:
+        file = self.bucket.parent / "schema.avsc"
+        file.write_text(json.dumps(kind))
+        return self.document(f"schema register {subject} {file}")["id"]
+
+    def test_a_topic_of_a_lost_cluster_comes_back_with_its_schemas(self) -> None:
+        lost = self.upload(2).parent
+        ids = [self.register("bikes-value", "string"), self.register("cars-value", "int")]
+        self.broker.stop()
+        self.broker.start()  # a new controller stores a catalog
+        brokers.wait_for("the catalog",
+                         lambda: any(b"cars-value" in each.read_bytes() for each in lost.glob("catalog/" + 16 * "?")))
+        self.broker.stop()
+        self.broker = self.enterContext(brokers.Broker(f"--tier.url=file://{self.bucket}"))
+        self.assertIn("tier enable", self.cli("tier restore cars", code=2))
+        self.cli("tier enable --yes")
+        self.assertIn("directly below tier.url", self.cli("tier restore cars", code=2))
+        self.assertEqual(self.cli(f"-q tier list --cluster {lost.name} -o name"), "cars\n")
+        self.assertIn("retention.ms=-1 instead of 604800000", self.cli(f"tier restore cars --folder {lost.name}"))
+        self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,1,")
+        self.assertEqual(self.register("cars-value", "int"), ids[1])
+        self.assertGreater(self.register("cars-value", "long"), max(ids) + 1_000_000)
+
     def test_a_file_that_ends_tiering_needs_a_flag(self) -> None:
         self.cli(CREATE)
         ended = {"remote.storage.enable": "false", "remote.log.delete.on.disable": "true"}

@@ -5,9 +5,6 @@
 #include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::sim {
-namespace {
-
-using Texts = std::map<int64_t, std::string>;
 
 Texts Within(const Texts& all, int64_t from, int64_t to) {
   return from < to ? Texts(all.lower_bound(from), all.lower_bound(to)) : Texts();
@@ -18,8 +15,6 @@ std::map<std::string, std::string> LastValues(const Texts& records) {
   for (const auto& [offset, record] : records) values[record.substr(0, record.find('='))] = record;
   return values;
 }
-
-}  // namespace
 
 struct MirrorChecker::Pair {
   const PartitionKey& key;

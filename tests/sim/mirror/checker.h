@@ -5,6 +5,10 @@
 
 namespace catamaran::sim {
 
+using Texts = std::map<int64_t, std::string>;  // as in LogContent
+Texts Within(const Texts& all, int64_t from, int64_t to = INT64_MAX);
+std::map<std::string, std::string> LastValues(const Texts& records);  // by key
+
 class MirrorChecker {
  public:
   MirrorChecker(TwoClusters* both, MirrorLoad* load,

@@ -2,6 +2,8 @@
 
 #include "absl/strings/str_join.h"
 #include "broker/replica/core/hidden_batches.h"
+#include "storage/aside.h"
+#include "storage/aside_log.h"
 
 namespace catamaran::sim {
 namespace {
@@ -117,6 +119,29 @@ absl::StatusOr<LogContent> SimCluster::Read(const std::string& topic, int partit
   return log;
 }
 
+std::multimap<int64_t, std::string> SimCluster::ReadAside(const std::string& topic, int partition) {
+  std::multimap<int64_t, std::string> all;
+  for (const auto& each : brokers) {
+    const storage::Aside aside = storage::ListAside(each->disk()).value();
+    for (const storage::AsideLog& kept : aside.logs) {
+      if (kept.name != Cat(topic, "-", partition) || !kept.damage.ok()) continue;
+      const auto log =
+          storage::OpenAsideLog(each->disk(), {kept.directory, kept.partition}).value();
+      LogContent content{{.log_start = kept.start}};
+      for (Offset at = kept.start; at < kept.end;) {
+        auto job = log->PlanRead(at, 1, kept.end, /*lists_aborted=*/true);
+        const absl::StatusOr<storage::ReadResult> read = job.ok() ? job->Run() : job.status();
+        if (read.ok()) AddContent(*read, /*is_committed=*/true, &content);
+        at = read.ok()
+                 ? read->next_offset
+                 : log->PlanDamageSurvey(at)().value_or(storage::DamagedRange{at, kept.end}).to;
+      }
+      all.merge(content.visible);
+    }
+  }
+  return all;
+}
+
 absl::StatusOr<std::string> SimCluster::OffsetsOf(const std::string& group) {
   v1::FetchOffsetsRequest request;
   request.set_group(group);
@@ -132,9 +157,19 @@ TwoClusters::TwoClusters(Plan of_source, Plan of_target)
     : world(of_source.seed),
       source(&world, AsSource(std::move(of_source))),
       target(&world, std::move(of_target)) {
-  const auto open = [this](Transport* transport) -> absl::StatusOr<broker::mirror::Source> {
+  ConnectTo(&source);
+}
+
+void TwoClusters::Reverse() {
+  follower = &source;
+  ConnectTo(&target);
+}
+
+void TwoClusters::ConnectTo(SimCluster* followed) {
+  const auto open = [this,
+                     followed](Transport* transport) -> absl::StatusOr<broker::mirror::Source> {
     broker::mirror::Source file;
-    for (int id = 1; id <= source.plan.brokers; ++id) {
+    for (int id = 1; id <= followed->plan.brokers; ++id) {
       file.brokers.push_back(broker::ParseHostPort(KafkaAddress(id)).value());
       if (!file.hosts.Add(BrokerHost(id))) return absl::InternalError("A host has a wrong name.");
     }
@@ -145,7 +180,7 @@ TwoClusters::TwoClusters(Plan of_source, Plan of_target)
     CATAMARAN_RETURN_IF_ERROR(edit_file(&file));
     return file;
   };
-  for (const auto& each : target.brokers) each->UseSource(&source.network, open);
+  for (const auto& each : follower->brokers) each->UseSource(&followed->network, open);
 }
 
 absl::Status TwoClusters::Create(v1::CreateMirrorRequest request) {
@@ -155,7 +190,7 @@ absl::Status TwoClusters::Create(v1::CreateMirrorRequest request) {
     request.mutable_selection()->add_groups("*");
   }
   CATAMARAN_ASSIGN_OR_RETURN(const auto response,
-                             target.Call(&broker::MirrorApi::CreateMirror, request));
+                             follower->Call(&broker::MirrorApi::CreateMirror, request));
   return response.created() ? absl::OkStatus()
                             : absl::FailedPreconditionError(response.ShortDebugString());
 }
@@ -164,13 +199,21 @@ absl::StatusOr<v1::DescribeMirrorsResponse> TwoClusters::Describe(const std::str
   v1::DescribeMirrorsRequest request;
   request.set_source(kMirrorName);
   request.set_topic(topic);
-  return target.Call(&broker::MirrorApi::DescribeMirrors, request);
+  return follower->Call(&broker::MirrorApi::DescribeMirrors, request);
+}
+
+absl::Status TwoClusters::Rewind(const std::string& topic, int64_t revision) {
+  v1::ResumeMirrorRequest request;
+  request.set_source(kMirrorName);
+  request.set_topic(topic);
+  request.set_rewind_revision(revision);
+  return follower->Call(&broker::MirrorApi::ResumeMirror, request).status();
 }
 
 absl::StatusOr<v1::PromoteMirrorResponse> TwoClusters::Promote(v1::PromoteMirrorRequest request) {
   request.set_source(kMirrorName);
   for (int calls = 0; calls < 20; ++calls) {
-    const auto response = target.Call(&broker::MirrorApi::PromoteMirror, request);
+    const auto response = follower->Call(&broker::MirrorApi::PromoteMirror, request);
     if (!response.ok() || response->finished()) return response;
   }
   return absl::DeadlineExceededError("the promotion doesn't finish");

@@ -59,6 +59,8 @@ class SimCluster {
   }
   absl::Status Change(metadata::Command command);
   absl::StatusOr<LogContent> Read(const std::string& topic, int partition = 0);
+  // What its brokers have set aside of a partition, as LogContent::visible.
+  std::multimap<int64_t, std::string> ReadAside(const std::string& topic, int partition = 0);
   // "t-0:5 t-1:7"
   absl::StatusOr<std::string> OffsetsOf(const std::string& group);
 
@@ -74,9 +76,13 @@ class SimCluster {
 struct TwoClusters {
   TwoClusters(Plan of_source, Plan of_target);
 
+  // The source becomes the follower, from its next start on. The target's plan needs `is_source`.
+  void Reverse();
+
   absl::Status Create(v1::CreateMirrorRequest request = {});  // default: all topics and groups
   absl::StatusOr<v1::DescribeMirrorsResponse> Describe(const std::string& topic = "");
   absl::StatusOr<v1::PromoteMirrorResponse> Promote(v1::PromoteMirrorRequest request = {});
+  absl::Status Rewind(const std::string& topic, int64_t revision);
 
   World world;
   SimCluster source;
@@ -85,6 +91,10 @@ struct TwoClusters {
     return absl::OkStatus();
   };
   SimCluster target;
+  SimCluster* follower = &target;  // which the calls above go to
+
+ private:
+  void ConnectTo(SimCluster* followed);
 };
 
 }  // namespace catamaran::sim

@@ -20,7 +20,8 @@ class MirroringFixture : public testing::Test, public TwoClusters {
                     {.seed = 100,
                      .brokers = targets,
                      .snapshot_after_bytes = 1 << 10,
-                     .feature_level = level}) {
+                     .feature_level = level,
+                     .is_source = true}) {
     source.StartAll();
     target.StartAll();
     Change(source, metadata::CreateTopicCommand{.name = "t", .partition_count = 2});
@@ -35,7 +36,7 @@ class MirroringFixture : public testing::Test, public TwoClusters {
     Change(side, metadata::UpdateTopicConfigCommand{"t", configs});
   }
   std::string Setting(const std::string& name) {
-    return target.image()->FindTopic("t")->configs.at(name);
+    return follower->image()->FindTopic("t")->configs.at(name);
   }
   void Restart(SimCluster& side) {
     side.KillAll();
@@ -77,9 +78,9 @@ class MirroringFixture : public testing::Test, public TwoClusters {
     });
     EXPECT_EQ(start.status(), absl::OkStatus());
   }
-  // What read_committed shows at the target: "0a 1b".
+  // What read_committed shows at the follower: "0a 1b".
   std::string Copied(int partition = 0) {
-    const absl::StatusOr<LogContent> log = target.Read("t", partition);
+    const absl::StatusOr<LogContent> log = follower->Read("t", partition);
     if (!log.ok()) return log.status().ToString();
     return absl::StrJoin(log->visible, " ", [](std::string* out, const auto& one) {
       *out += Cat(one.first, one.second.substr(0, 1));
@@ -98,7 +99,7 @@ class MirroringFixture : public testing::Test, public TwoClusters {
     EXPECT_EQ(side.Call(&broker::GroupApi::CommitOffsets, request).status(), absl::OkStatus());
   }
   std::string Offsets(const std::string& group = "g") {
-    return target.OffsetsOf(group).value_or("?");
+    return follower->OffsetsOf(group).value_or("?");
   }
 
   // ---- the mirror ----
@@ -108,7 +109,7 @@ class MirroringFixture : public testing::Test, public TwoClusters {
   }
   void Update(v1::UpdateMirrorRequest request) {
     request.set_source(kMirrorName);
-    EXPECT_EQ(target.Call(&broker::MirrorApi::UpdateMirror, request).status(), absl::OkStatus());
+    EXPECT_EQ(follower->Call(&broker::MirrorApi::UpdateMirror, request).status(), absl::OkStatus());
     Run(2s);
   }
   void WhilePaused(const std::function<void()>& act) {
@@ -128,7 +129,7 @@ class MirroringFixture : public testing::Test, public TwoClusters {
     request.set_topic("t");
     request.set_accept_loss_revision(accepted_revision);
     if (follows_deletions) request.set_follows_deletions(*follows_deletions);
-    EXPECT_EQ(target.Call(&broker::MirrorApi::ResumeMirror, request).status(), absl::OkStatus());
+    EXPECT_EQ(follower->Call(&broker::MirrorApi::ResumeMirror, request).status(), absl::OkStatus());
     Run();
   }
   void AcceptLoss() { Resume(Describe().value().revision()); }

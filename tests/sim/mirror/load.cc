@@ -27,8 +27,8 @@ void MirrorLoad::Begin() {
 void MirrorLoad::Every(int64_t mean_ms, std::function<void()> act) {
   both_.world.Schedule(
       both_.world.Now() + std::chrono::milliseconds(random_.Between(1, 2 * mean_ms)), "load",
-      [=, this] {
-        if (is_stopped_) return;
+      [=, this, stops = stops_] {
+        if (stops != stops_) return;
         act();
         Every(mean_ms, act);
       });

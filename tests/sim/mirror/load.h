@@ -18,7 +18,10 @@ class MirrorLoad {
   static metadata::CreateTopicCommand TopicNamed(const std::string& name);
   void Begin();
   void StopJob() { runs_job_ = false; }
-  void Stop() { is_stopped_ = true; }
+  void Stop() { ++stops_; }
+  void ResumeAtTarget() {
+    Every(100, [this] { Write(&both_.target); });
+  }
 
   // By offset, as in LogContent.
   std::map<PartitionKey, std::map<int64_t, std::string>> acknowledged;
@@ -36,7 +39,7 @@ class MirrorLoad {
   int64_t written_ = 0;
   int64_t step_ = 1;
   bool runs_job_ = true;
-  bool is_stopped_ = false;
+  int stops_ = 0;
 };
 
 }  // namespace catamaran::sim

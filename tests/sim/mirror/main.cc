@@ -6,6 +6,7 @@
 #include "tests/sim/harness/campaign.h"
 #include "tests/sim/mirror/checker.h"
 #include "tests/sim/mirror/verify.h"
+#include "tests/sim/mirror/way_back.h"
 #include "tests/sim/replica_checker.h"
 #include "tests/sim/sim_mover.h"
 #include "tests/sim/vandal.h"
@@ -25,10 +26,14 @@ constexpr std::string_view kMustBeSeenOfMirrors[] = {"mirror: promoted cleanly",
                                                      "mirror: offsets copied",
                                                      "mirror: the target took a write"};
 
-Plan PlanOfSide(uint64_t seed, int brokers) {
+constexpr std::string_view kMustBeSeenOnWayBack[] = {
+    "mirror: rewound", "mirror: a record set aside", "mirror: promoted cleanly"};
+
+Plan PlanOfSide(uint64_t seed, int brokers, bool is_source = true) {
   Plan plan = MakePlan(seed, Sabotage::kNone, brokers);
   plan.topics.clear();
   plan.kafka.members = 0;
+  plan.is_source = is_source;
   return plan;
 }
 
@@ -66,10 +71,16 @@ struct SideFaults {
     for (const auto& driver : drivers) driver->End();
     side.network.EndSpikes();
   }
+  void AfterEvent() {
+    for (const auto& driver : drivers) driver->AfterEvent();
+  }
   void CheckReplicas() {
     if (const std::string wrong = side.plan.brokers > 1 ? replicas.Check(side.brokers, vandal) : "";
         !wrong.empty())
       history.Violate(wrong);
+    CheckShards();
+  }
+  void CheckShards() {
     for (const auto& each : side.brokers) {
       if (each->broker_node() == nullptr) continue;
       for (const auto& shard : each->broker_node()->replicas().shards()) shard->CheckInvariants();
@@ -86,15 +97,18 @@ struct SideFaults {
 
 class MirrorRun {
  public:
-  MirrorRun(uint64_t seed, int sources, int targets, bool verbose)
+  MirrorRun(uint64_t seed, int sources, int targets, bool goes_back, bool verbose)
       : random_(seed),
-        both_(PlanOfSide(seed, sources), PlanOfSide(seed ^ (uint64_t{1} << 62), targets)) {
+        goes_back_(goes_back),
+        both_(PlanOfSide(seed, sources),
+              PlanOfSide(seed ^ (uint64_t{1} << 62), targets, goes_back)) {
     if (verbose) world_.SetTraceSink([](std::string_view line) { std::puts(Cat(line).c_str()); });
     world_.AddObserver([this] {
-      for (SideFaults* faults : {&of_source_, &of_target_}) {
-        for (const auto& driver : faults->drivers) driver->AfterEvent();
-      }
-      if (world_.events_run() % 1'024 == 0) of_target_.CheckReplicas();
+      for (SideFaults& faults : later_faults_) faults.AfterEvent();
+      const bool checks = world_.events_run() % 1'024 == 0;
+      if (!later_faults_.empty()) return checks ? of_source_.CheckShards() : void();
+      for (SideFaults* faults : {&of_source_, &of_target_}) faults->AfterEvent();
+      if (checks) of_target_.CheckReplicas();
       checker_.Observe();
     });
   }
@@ -114,6 +128,7 @@ class MirrorRun {
     load_.Stop();
     Require("the comparison", [this] { return Compare(); });
     if (!load_.intruded[{"latest", 0}].empty()) ++coverage_["mirror: the target took a write"];
+    if (goes_back_ && violation().empty()) GoBack();
     for (SimCluster* side : {&both_.target, &both_.source}) side->KillAll();
     return {violation(), world_.trace_hash(), world_.events_run(), world_.Now().since_start, {},
             coverage_};
@@ -121,7 +136,9 @@ class MirrorRun {
 
  private:
   std::string violation() const {
-    return of_source_.history.violation() + of_target_.history.violation();
+    std::string all = of_source_.history.violation() + of_target_.history.violation();
+    for (const SideFaults& faults : later_faults_) all += faults.history.violation();
+    return all;
   }
   void Violate(const std::string& what) { of_target_.history.Violate(what); }
 
@@ -260,38 +277,75 @@ class MirrorRun {
     return absl::OkStatus();
   }
 
-  std::vector<std::string> MirrorHosts() const {
+  // Until all replicas have followed a rewind, they differ as after an unclean election.
+  void GoBack() {
+    WayBack back(&both_, &coverage_, std::bind_front(&MirrorRun::Violate, this));
+    Require("the recovery", [this] { return AwaitReplicas(); });
+    Require("the preparation", [&] { return back.Prepare(); });
+    both_.Reverse();
+    load_.ResumeAtTarget();
+    later_faults_.emplace_back(&world_, &both_.source, &coverage_,
+                               std::vector<std::string>{"nobody"});
+    later_faults_.emplace_back(&world_, &both_.target, &coverage_, MirrorHosts(both_.source));
+    for (SideFaults& faults : later_faults_) faults.Begin();
+    for (const MonotonicTime end = world_.Now() + both_.source.plan.safety + 20s;
+         world_.Now() < end; world_.RunFor(1s))
+      back.Tend().IgnoreError();
+    for (SideFaults& faults : later_faults_) faults.End();
+    Require("the second promotion", [&] { return back.Promote(); });
+    load_.Stop();
+    Require("the second recovery", [this] { return AwaitReplicas(); });
+    Require("the second comparison", [&] { return back.Compare(); });
+    for (SideFaults& faults : later_faults_) faults.CheckReplicas();
+  }
+
+  absl::Status AwaitReplicas() {
+    const std::string left = ReplicaChecker::Incomplete(both_.source.brokers) +
+                             ReplicaChecker::Incomplete(both_.target.brokers);
+    return left.empty() ? absl::OkStatus() : absl::UnavailableError(left);
+  }
+
+  static std::vector<std::string> MirrorHosts(const SimCluster& follower) {
     std::vector<std::string> hosts;
-    for (int id = 1; id <= both_.target.plan.brokers; ++id) hosts.push_back(MirrorHost(id));
+    for (int id = 1; id <= follower.plan.brokers; ++id) hosts.push_back(MirrorHost(id));
     return hosts;
   }
 
   Random random_;
-  const bool is_forced_ = random_.OneIn(3);
+  const bool goes_back_;
+  const bool is_forced_ = random_.OneIn(3) != goes_back_;
   TwoClusters both_;
   World& world_ = both_.world;
   Coverage coverage_;
-  SideFaults of_source_{&world_, &both_.source, &coverage_, MirrorHosts()};
+  SideFaults of_source_{&world_, &both_.source, &coverage_, MirrorHosts(both_.target)};
   SideFaults of_target_{&world_, &both_.target, &coverage_, {"nobody"}};
+  std::deque<SideFaults> later_faults_;  // on the way back
   MirrorLoad load_{&both_, random_.Next()};
   MirrorChecker checker_{&both_, &load_, std::bind_front(&MirrorRun::Violate, this)};
 };
 
 int RunMirrorSeeds(int argc, char** argv) {
   std::map<std::string_view, int> sizes = {{"--source", 1}, {"--target", 1}};
-  campaign::Simulation simulation{.name = "catamaran_mirror_sim",
-                                  .usage =
-                                      "  --source=1..5     its brokers (default 1). With more than "
-                                      "3, partitions move\n  --target=1..5     likewise\n",
-                                  .must_be_seen = kMustBeSeenOfMirrors};
-  simulation.take_flag = [&sizes](std::string_view flag) {
+  campaign::Simulation simulation{
+      .name = "catamaran_mirror_sim",
+      .usage =
+          "  --source=1..5     its brokers (default 1). With more than "
+          "3, partitions move\n  --target=1..5     likewise\n"
+          "  --back            the source then adopts its topics, and is promoted\n",
+      .must_be_seen = kMustBeSeenOfMirrors};
+  bool goes_back = false;
+  simulation.take_flag = [&](std::string_view flag) {
+    if (flag == "--back") {
+      simulation.must_be_seen = kMustBeSeenOnWayBack;
+      return goes_back = true;
+    }
     const std::vector<std::string_view> parts = Split(flag, '=');
     if (parts.size() != 2 || !sizes.contains(parts[0])) return false;
     const int size = sizes[parts[0]] = ParseNumber<int>(parts[1]).value_or(0);
     return size >= 1 && size <= 5;
   };
-  simulation.run = [&sizes](uint64_t seed, bool verbose) {
-    return MirrorRun(seed, sizes["--source"], sizes["--target"], verbose).Run();
+  simulation.run = [&](uint64_t seed, bool verbose) {
+    return MirrorRun(seed, sizes["--source"], sizes["--target"], goes_back, verbose).Run();
   };
   return campaign::Run(simulation, {argv + 1, argv + argc});
 }

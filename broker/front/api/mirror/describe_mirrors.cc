@@ -48,6 +48,19 @@ v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
   progress.set_problem(has_stopped ? mirror::ExplainStop(state, mirror.name, topic.name)
                                    : feed.trouble);
   out.set_can_skip(has_stopped && state.can_skip());
+  if (has_stopped && state.can_rewind()) {
+    std::string& problem = *progress.mutable_problem();
+    if (feed.start > state.stop_from)
+      problem += Cat(" The offsets below ", feed.start.value(), " are deleted here already.");
+    if (const auto& tier = topic.partitions[index].tier; tier && tier->end() > state.cut_to)
+      problem +=
+          " A rewind is refused, since some are tiered. Save them, and delete the topic here to "
+          "copy it again.";
+    v1::MirrorRewind& rewind = *out.mutable_rewind();
+    rewind.set_first_offset(std::max(state.cut_to, feed.start).value());
+    rewind.set_last_offset(std::max(state.stop_to, feed.end).value() - 1);
+    rewind.set_differing_offset(state.stop_from.value());
+  }
   return out;
 }
 
@@ -81,6 +94,8 @@ v1::MirroredTopic DescribeMirrored(const metadata::Mirror& mirror,
     AddProgress(partition, out.mutable_progress());
     if (with_partitions) *out.add_partitions() = partition;
   }
+  if (out.progress().problem().empty())
+    out.mutable_progress()->set_problem(mirror::DescribeReturn(topic));
   return out;
 }
 
@@ -98,6 +113,7 @@ v1::Mirror DescribeMirror(const metadata::Mirror& mirror, const metadata::Metada
   if (mirror.from != kNoTimestamp) out.set_from_ms(mirror.from.value());
   out.set_paused(mirror.is_paused);
   out.set_promoted(mirror.is_promoted);
+  out.set_adopt(mirror.adopts_since > 0);
   for (const metadata::TopicRef& topic : TopicsOf(mirror, image)) {
     if (only.empty() || only == topic->name)
       *out.add_topics() = DescribeMirrored(mirror, *topic, report, !only.empty());

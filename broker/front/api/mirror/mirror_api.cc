@@ -67,6 +67,8 @@ absl::Status CreateChecked(const CallContext& call, const ServiceContext& contex
   if (request.from_ms() < 0)
     return MakeError(Reason::kInvalidArgument, "`from_ms` can't be negative.");
   if (request.has_from_ms()) state.from = TimestampMs(request.from_ms());
+  if (request.adopt())
+    state.adopts_since = known.adopts_since > 0 ? known.adopts_since : image.revision().value();
   v1::CreateMirrorResponse response;
   response.set_created(true);
   if (known.revision != 0) {
@@ -99,13 +101,15 @@ absl::Status UpdateKnown(const CallContext& call, const ServiceContext& context,
                          const v1::UpdateMirrorRequest& request,
                          Reply<v1::UpdateMirrorResponse>& reply) {
   CATAMARAN_ASSIGN_OR_RETURN(metadata::Mirror state, FindMirror(image, request.source()));
-  if (request.has_selection() && state.is_promoted)
+  if ((request.has_selection() || request.adopt()) && state.is_promoted)
     return MakeError(Reason::kInvalidArgument,
                      "The mirror is promoted. To copy more, delete it and create it again.");
   if (request.has_selection()) CATAMARAN_RETURN_IF_ERROR(SetSelection(request.selection(), &state));
   if (request.has_bytes_per_second())
     CATAMARAN_RETURN_IF_ERROR(SetRate(request.bytes_per_second(), &state));
   if (request.has_paused()) state.is_paused = request.paused();
+  if (request.has_adopt() && request.adopt() != (state.adopts_since > 0))
+    state.adopts_since = request.adopt() ? image.revision().value() : 0;
   v1::UpdateMirrorResponse response;
   response.set_changed(state != image.mirrors().at(state.name));
   return SubmitForMirror(context, call, mirror::PlanUpdate({state}, image), response, reply);
@@ -134,7 +138,7 @@ absl::Status ResumeTopic(const CallContext& call, const ServiceContext& context,
   if (!topic->mirror->follows())
     return MakeError(Reason::kInvalidArgument, Cat("Topic '", topic->name, "' is promoted."));
   const mirror::Resumption plan = mirror::PlanResumption(
-      *topic, request.accept_loss_revision(),
+      *topic, {request.accept_loss_revision(), request.rewind_revision()},
       request.has_follows_deletions() ? std::optional(request.follows_deletions()) : std::nullopt);
   v1::ResumeMirrorResponse response;
   response.set_resumed_count(static_cast<int32_t>(plan.partitions));
@@ -227,6 +231,12 @@ void MirrorApi::PromoteMirror(const CallContext& call, v1::PromoteMirrorRequest 
                               Reply<v1::PromoteMirrorResponse> reply) {
   ServeMirrorChange(context_, call, "promote_mirror", std::move(request), std::move(reply),
                     PromoteAtController);
+}
+
+void MirrorApi::ReturnMirror(const CallContext& call, v1::ReturnMirrorRequest request,
+                             Reply<v1::ReturnMirrorResponse> reply) {
+  ServeMirrorChange(context_, call, "return_mirror", std::move(request), std::move(reply),
+                    ReturnAtController);
 }
 
 void PeerApi::ReportMirror(const CallContext& call, internal::v1::ReportMirrorRequest request,

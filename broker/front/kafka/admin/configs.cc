@@ -9,6 +9,7 @@
 #include "broker/front/kafka/admin/settings.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/settings.h"
+#include "metadata/image/descent.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/mirror_records.h"
@@ -92,6 +93,10 @@ DescribeConfigsResponse::Result DescribeResource(const Call& call,
           {.name = metadata::kWritesName,
            .value = (*topic)->config.takes_writes || !IsSealed(*owner->topic) ? "on" : "off",
            .config_source = 0});
+  }
+  if (owner->topic != nullptr && std::count(keys.begin(), keys.end(), metadata::kDescentName) > 0) {
+    for (const auto& [name, value] : DescribeDescent(*owner->topic))
+      result.configs.push_back({.name = name, .value = value, .config_source = 0});
   }
   return result;
 }

@@ -12,16 +12,20 @@ class MirrorAlter : public MirrorCommand {
     DefineSelection(flags, "as before", "as before");
     flags.Switch("--no-acls", &ends_acls_, "Stop copying ACLs. Those that are here stay");
     DefineRate(flags);
+    DefineAdoption(flags);
+    flags.Switch("--no-adopt", &ends_adoption_, "Adopt no more topics");
     flags.Yes(&yes_);
   }
 
   absl::Status Validate() override {
+    if (adopts_ && ends_adoption_) return WrongUsage("Use --adopt or --no-adopt.");
     return acls_ && ends_acls_ ? WrongUsage("Use --acls or --no-acls.") : MirrorCommand::Validate();
   }
 
   Outcome Run() override {
     v1::UpdateMirrorRequest request;
     if (rate_.has_value()) request.set_bytes_per_second(*rate_);
+    if (adopts_ || ends_adoption_) request.set_adopt(adopts_);
     if (!topics_.empty() || !groups_.empty() || !subjects_.empty() || acls_ || ends_acls_) {
       CATAMARAN_ASSIGN_OR_RETURN(const auto before, Describe());
       for (const v1::Mirror& mirror : before.mirrors())
@@ -34,6 +38,7 @@ class MirrorAlter : public MirrorCommand {
   }
 
   bool ends_acls_ = false;
+  bool ends_adoption_ = false;
 };
 
 template std::unique_ptr<Command> New<MirrorAlter>();

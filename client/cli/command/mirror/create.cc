@@ -14,6 +14,7 @@ class MirrorCreate : public MirrorCommand {
     flags.Argument("SOURCE", &source_);
     DefineSelection(flags, "*", "none");
     DefineRate(flags);
+    DefineAdoption(flags);
     const auto parse = [now = flags.now(), rule = flags.AnyTime()](std::string_view word) {
       return ParseTimeOrAgo(word, now, rule());
     };
@@ -28,6 +29,7 @@ class MirrorCreate : public MirrorCommand {
     Select(request.mutable_selection());
     CATAMARAN_RETURN_IF_ERROR(ConfirmAcls(request.selection()));
     request.set_bytes_per_second(rate_.value_or(0));
+    request.set_adopt(adopts_);
     if (from_.has_value()) request.set_from_ms(from_->value());
     CATAMARAN_ASSIGN_OR_RETURN(const auto response,
                                admin_->Call<v1::CreateMirrorResponse>(request));

@@ -39,6 +39,7 @@ class MirrorDescribe : public MirrorCommand {
          Column("Selected groups", "selected_groups", VectorOf(mirror.selection().groups())),
          Column("Selected subjects", "selected_subjects", VectorOf(mirror.selection().subjects())),
          Column("Copies ACLs", "copies_acls", mirror.selection().acls()),
+         Column("Adopts topics", "adopts", mirror.adopt()).If(mirror.adopt()),
          Bytes("Rate per second", "bytes_per_second", mirror.bytes_per_second())
              .If(mirror.bytes_per_second() > 0),
          Time("From", "from_ms", true, mirror.from_ms()).If(mirror.has_from_ms()),

@@ -33,6 +33,12 @@ void MirrorCommand::DefineRate(Flags& flags) {
                "size, such as 20MiB", "BYTES");
 }
 
+void MirrorCommand::DefineAdoption(Flags& flags) {
+  flags.Switch("--adopt", &adopts_,
+               "Let topics that exist here follow, if they have writes=off and the source has "
+               "promoted its copies of them");
+}
+
 absl::Status MirrorCommand::Validate() {
   if (IsUtf8(Cat(source_, ",", topic_, ",", Join(topics_, ","), ",", Join(groups_, ","), ",",
                  Join(subjects_, ","))))

@@ -10,6 +10,7 @@ class MirrorCommand : public AdminCommand {
  protected:
   void DefineSelection(Flags& flags, std::string_view usual_topics, std::string_view usual_others);
   void DefineRate(Flags& flags);
+  void DefineAdoption(Flags& flags);
   absl::Status Validate() override;
 
   // Replaces the lists whose flags were given. Without any topics, it selects all.
@@ -26,6 +27,7 @@ class MirrorCommand : public AdminCommand {
   std::vector<std::string> groups_;
   std::vector<std::string> subjects_;
   bool acls_ = false;
+  bool adopts_ = false;
   std::optional<int64_t> rate_;
 };
 

@@ -89,9 +89,10 @@ class TopicDelete : public AdminCommand {
   }
 
   static std::string TierSentence(const TopicOutcome& outcome) {
-    return Cat("The objects of ", outcome.name, " stay in the bucket until you delete the folder ",
-               Printable(outcome.tier_folder),
-               " below tier.url. No command restores the topic from them.");
+    return Cat(
+        "The objects of ", outcome.name, " stay in the bucket until you delete the folder ",
+        Printable(outcome.tier_folder),
+        " below tier.url. 'catamaran tier restore' brings back the records that were uploaded.");
   }
 
   // Only if every partition has a leader: otherwise this would wait for a failed broker.

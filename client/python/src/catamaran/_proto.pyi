@@ -2596,6 +2596,7 @@ class CreateMirrorRequest(Message):
     def selection(self) -> SourceSelection: ...
     bytes_per_second: int
     from_ms: int
+    adopt: bool
     def __init__(
         self,
         *,
@@ -2603,6 +2604,7 @@ class CreateMirrorRequest(Message):
         selection: SourceSelection | None = ...,
         bytes_per_second: int | None = ...,
         from_ms: int | None = ...,
+        adopt: bool | None = ...,
     ) -> None: ...
 
 class CreateMirrorResponse(Message):
@@ -2625,6 +2627,7 @@ class UpdateMirrorRequest(Message):
     def selection(self) -> SourceSelection: ...
     bytes_per_second: int
     paused: bool
+    adopt: bool
     def __init__(
         self,
         *,
@@ -2632,6 +2635,7 @@ class UpdateMirrorRequest(Message):
         selection: SourceSelection | None = ...,
         bytes_per_second: int | None = ...,
         paused: bool | None = ...,
+        adopt: bool | None = ...,
     ) -> None: ...
 
 class UpdateMirrorResponse(Message):
@@ -2700,6 +2704,7 @@ class Mirror(Message):
     def problems(self) -> RepeatedScalarFieldContainer[str]: ...
     offsets_as_of_ms: int
     group_count: int
+    adopt: bool
     def __init__(
         self,
         *,
@@ -2714,6 +2719,7 @@ class Mirror(Message):
         problems: Iterable[str] | None = ...,
         offsets_as_of_ms: int | None = ...,
         group_count: int | None = ...,
+        adopt: bool | None = ...,
     ) -> None: ...
 
 class MirroredTopic(Message):
@@ -2747,6 +2753,8 @@ class MirroredPartition(Message):
     source_start_offset: int
     source_end_offset: int
     can_skip: bool
+    @property
+    def rewind(self) -> MirrorRewind: ...
     def __init__(
         self,
         *,
@@ -2758,6 +2766,19 @@ class MirroredPartition(Message):
         source_start_offset: int | None = ...,
         source_end_offset: int | None = ...,
         can_skip: bool | None = ...,
+        rewind: MirrorRewind | None = ...,
+    ) -> None: ...
+
+class MirrorRewind(Message):
+    first_offset: int
+    last_offset: int
+    differing_offset: int
+    def __init__(
+        self,
+        *,
+        first_offset: int | None = ...,
+        last_offset: int | None = ...,
+        differing_offset: int | None = ...,
     ) -> None: ...
 
 class MirrorProgress(Message):
@@ -2819,6 +2840,7 @@ class ResumeMirrorRequest(Message):
     topic: str
     accept_loss_revision: int
     follows_deletions: bool
+    rewind_revision: int
     def __init__(
         self,
         *,
@@ -2826,6 +2848,7 @@ class ResumeMirrorRequest(Message):
         topic: str | None = ...,
         accept_loss_revision: int | None = ...,
         follows_deletions: bool | None = ...,
+        rewind_revision: int | None = ...,
     ) -> None: ...
 
 class ResumeMirrorResponse(Message):
@@ -2866,6 +2889,45 @@ class PromoteMirrorResponse(Message):
         finished: bool | None = ...,
         obstacles: Iterable[str] | None = ...,
         notes: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class ReturnMirrorRequest(Message):
+    _method: str
+    _response: type[ReturnMirrorResponse]
+    _idempotency: str
+    source: str
+    @property
+    def topics(self) -> RepeatedScalarFieldContainer[str]: ...
+    validate_only: bool
+    @property
+    def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        source: str | None = ...,
+        topics: Iterable[str] | None = ...,
+        validate_only: bool | None = ...,
+        groups: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class ReturnMirrorResponse(Message):
+    finished: bool
+    @property
+    def obstacles(self) -> RepeatedScalarFieldContainer[str]: ...
+    @property
+    def notes(self) -> RepeatedScalarFieldContainer[str]: ...
+    record_count: int
+    group_count: int
+    topic_count: int
+    def __init__(
+        self,
+        *,
+        finished: bool | None = ...,
+        obstacles: Iterable[str] | None = ...,
+        notes: Iterable[str] | None = ...,
+        record_count: int | None = ...,
+        group_count: int | None = ...,
+        topic_count: int | None = ...,
     ) -> None: ...
 
 class PartitionAssignment(Message):
@@ -4955,6 +5017,119 @@ class ConfirmBucketResponse(Message):
         self,
         *,
         changed: bool | None = ...,
+    ) -> None: ...
+
+class ListStoredTopicsRequest(Message):
+    _method: str
+    _response: type[ListStoredTopicsResponse]
+    _idempotency: str
+    cluster_id: str
+    def __init__(
+        self,
+        *,
+        cluster_id: str | None = ...,
+    ) -> None: ...
+
+class ListStoredTopicsResponse(Message):
+    finished: bool
+    @property
+    def topics(self) -> RepeatedCompositeFieldContainer[StoredTopic]: ...
+    @property
+    def notes(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        finished: bool | None = ...,
+        topics: Iterable[StoredTopic] | None = ...,
+        notes: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class StoredTopic(Message):
+    topic: str
+    folder: str
+    partition_count: int
+    bucket_bytes: int
+    catalog_at_ms: int
+    newest_record_ms: int
+    deleted: bool
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        folder: str | None = ...,
+        partition_count: int | None = ...,
+        bucket_bytes: int | None = ...,
+        catalog_at_ms: int | None = ...,
+        newest_record_ms: int | None = ...,
+        deleted: bool | None = ...,
+    ) -> None: ...
+
+class RestoreTopicRequest(Message):
+    _method: str
+    _response: type[RestoreTopicResponse]
+    _idempotency: str
+    topic: str
+    folder: str
+    new_name: str
+    from_ms: int
+    @property
+    def configs(self) -> MutableMapping[str, str]: ...
+    skip_schemas: bool
+    validate_only: bool
+    accept_loss_revision: int
+    partition_count: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        folder: str | None = ...,
+        new_name: str | None = ...,
+        from_ms: int | None = ...,
+        configs: Mapping[str, str] | None = ...,
+        skip_schemas: bool | None = ...,
+        validate_only: bool | None = ...,
+        accept_loss_revision: int | None = ...,
+        partition_count: int | None = ...,
+    ) -> None: ...
+
+class RestoreTopicResponse(Message):
+    finished: bool
+    @property
+    def stored(self) -> StoredTopic: ...
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[RestoredPartition]: ...
+    @property
+    def notes(self) -> RepeatedScalarFieldContainer[str]: ...
+    revision: int
+    created: bool
+    def __init__(
+        self,
+        *,
+        finished: bool | None = ...,
+        stored: StoredTopic | None = ...,
+        partitions: Iterable[RestoredPartition] | None = ...,
+        notes: Iterable[str] | None = ...,
+        revision: int | None = ...,
+        created: bool | None = ...,
+    ) -> None: ...
+
+class RestoredPartition(Message):
+    partition: int
+    start_offset: int
+    end_offset: int
+    copied_offset: int
+    problem: str
+    @property
+    def lost(self) -> LostOffsets: ...
+    def __init__(
+        self,
+        *,
+        partition: int | None = ...,
+        start_offset: int | None = ...,
+        end_offset: int | None = ...,
+        copied_offset: int | None = ...,
+        problem: str | None = ...,
+        lost: LostOffsets | None = ...,
     ) -> None: ...
 
 TRANSACTION_STATE_UNSPECIFIED: int

@@ -63,6 +63,7 @@ const MirrorCard = ({ mirror, topic }: { mirror: Mirror; topic?: MirroredTopic }
       <Facts
         of={{
           "Source cluster": mirror.cluster_id,
+          "Adopts topics": mirror.adopt && "yes",
           "Limit per broker": Number(mirror.bytes_per_second) > 0 && byteRate(mirror.bytes_per_second),
           "Committed offsets":
             mirror.offsets_as_of_ms &&

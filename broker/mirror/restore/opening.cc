@@ -1,0 +1,108 @@
+#include "broker/mirror/restore/opening.h"
+
+#include "base/join.h"
+
+namespace catamaran::broker::mirror {
+namespace {
+
+constexpr size_t kExtentsAtATime = 8;
+
+class Opening : public tier::Steps<Opening> {
+ public:
+  Opening(tier::Home* home, RestoreOrder order, metadata::ConfigValues defaults,
+          tier::Result<Opened> done)
+      : home_(home),
+        order_(std::move(order)),
+        defaults_(std::move(defaults)),
+        done_(std::move(done)) {}
+
+  void Start() { TakeInventory(home_, order_.folder, order_.topic, Step(&Opening::OnInventory)); }
+  // Another broker can have served the same order.
+  void Fail(const absl::Status& error) {
+    const metadata::TopicRef topic = home_->metadata->image()->FindTopic(order_.new_name);
+    topic != nullptr ? done_(Opened{.is_finished = true}) : done_(error);
+  }
+
+ private:
+  void OnInventory(tier::Inventory inventory) {
+    inventory_ = std::move(inventory);
+    if (order_.topic.empty()) return Finish();
+    if (const absl::Status one = CheckChoice(order_, inventory_); !one.ok()) return Fail(one);
+    extents_.resize(static_cast<size_t>(
+        std::max(inventory_.topics[0].partition_count, order_.partition_count)));
+    FindExtents();
+  }
+
+  void FindExtents() {
+    const size_t count = std::min(extents_.size() - asked_, kExtentsAtATime);
+    if (count == 0) return Plan();
+    const auto join = Join<absl::Status>::Of(count, {}, Step(&Opening::FindExtents));
+    const tier::StoredTopic& topic = inventory_.topics[0];
+    for (const size_t end = asked_ + count; asked_ < end; ++asked_) {
+      const auto index = static_cast<int32_t>(asked_);
+      std::optional<metadata::TierState> known;
+      if (topic.catalog_at != kNoTimestamp)
+        known = topic.tiers.contains(index) ? topic.tiers.at(index) : metadata::TierState();
+      FindExtent(tier::Bucket(home_, topic.folder.cluster),
+                 {topic.folder.topic, PartitionIndex(index)}, known, order_.from,
+                 [join, extent = &extents_[asked_]](const absl::StatusOr<tier::Extent>& found) {
+                   if (found.ok()) *extent = *found;
+                   join->Add([&found](absl::Status& first) { first.Update(found.status()); });
+                 });
+    }
+  }
+
+  void Plan() {
+    TimestampMs& newest = inventory_.topics[0].newest_record;
+    for (const tier::Extent& extent : extents_) {
+      if (extent.head) newest = std::max(newest, extent.head->max_timestamp);
+    }
+    home_->Compute(
+        [this, self = shared_from_this(), image = home_->metadata->image()] {
+          return PlanRestore(order_, inventory_, extents_, *image, defaults_);
+        },
+        Step(&Opening::OnPlanned));
+  }
+
+  // No schema is registered for a topic that can't be created.
+  void OnPlanned(RestorePlan plan) {
+    plan_ = std::move(plan);
+    const metadata::MirrorTopicCommand& topic = plan_.creation;
+    home_->metadata->Submit(
+        metadata::CreateTopicCommand{topic.name, topic.partition_count, 0, topic.set},
+        {.validate_only = true}, home_->Then(Step(&Opening::SubmitNext)));
+  }
+
+  void SubmitNext(metadata::Answer) {
+    if (order_.only_describes) return Finish();
+    if (plan_.schemas.empty())
+      return home_->metadata->Submit(plan_.creation, {}, home_->Then(Step(&Opening::OnCreated)));
+    home_->metadata->Submit(std::move(plan_.schemas.front()), {},
+                            home_->Then(Step(&Opening::SubmitNext)));
+    plan_.schemas.pop_front();
+  }
+
+  void OnCreated(metadata::Answer) { Finish(); }
+  void Finish() {
+    plan_.notes.AddAll(inventory_.notes);
+    done_(Opened{true, std::move(inventory_.topics), std::move(plan_.creation.feeds), plan_.notes});
+  }
+
+  tier::Home* const home_;
+  const RestoreOrder order_;
+  const metadata::ConfigValues defaults_;
+  tier::Result<Opened> done_;
+  tier::Inventory inventory_;
+  std::vector<tier::Extent> extents_;
+  size_t asked_ = 0;  // so many of them
+  RestorePlan plan_;
+};
+
+}  // namespace
+
+void OpenRestore(tier::Home* home, RestoreOrder order, metadata::ConfigValues defaults,
+                 tier::Result<Opened> done) {
+  std::make_shared<Opening>(home, std::move(order), std::move(defaults), std::move(done))->Start();
+}
+
+}  // namespace catamaran::broker::mirror

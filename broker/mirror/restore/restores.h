@@ -1,0 +1,48 @@
+// The restores on one broker: the openings that it was asked for, and the partitions that it leads.
+#pragma once
+
+#include <set>
+
+#include "broker/mirror/restore/opening.h"
+#include "broker/mirror/restore/refill.h"
+
+namespace catamaran::broker::mirror {
+
+// Thread-safe. It runs on the tier's executor, and stops with the tier. The caller checks rights.
+class Restores {
+ public:
+  // It gets all partitions twice a second, and an empty list after the last.
+  using Publish = std::function<void(std::vector<RefillStatus>)>;
+
+  Restores(const ServiceContext* context, Publish publish);
+
+  void OnImage(const metadata::MetadataDelta& delta);
+  // Repeat it until it's finished. If a topic has the new name, it's finished without a search.
+  void Open(const Caller& caller, RestoreOrder order, Reply<Opened> reply);
+
+ private:
+  struct Asked {
+    std::vector<Reply<Opened>> callers;
+    MonotonicTime since;  // the first of them waits, or the outcome does
+    std::optional<absl::StatusOr<Opened>> outcome;
+  };
+
+  void Ask(const Caller& caller, const RestoreOrder& order, Reply<Opened> reply);
+  void AnswerCallers();
+  void KeepTicking();
+  void OnTick();
+  void SubmitStates();
+
+  const ServiceContext& context_;
+  const Publish publish_;
+  tier::Home* const home_;
+  // On the executor.
+  tier::Gate gate_;
+  std::map<RestoreOrder, Asked> asked_;
+  std::set<TopicId> topics_;  // that aren't sealed
+  std::map<std::pair<TopicPartitionId, LeaderEpoch>, std::shared_ptr<Refill>> refills_;
+  bool is_ticking_ = false;
+  bool is_submitting_ = false;
+};
+
+}  // namespace catamaran::broker::mirror

@@ -1,0 +1,52 @@
+// How much a return does at a time, and for how long it retries.
+#pragma once
+
+#include <functional>
+#include <optional>
+
+#include "broker/mirror/lifeline.h"
+
+namespace catamaran::broker::mirror {
+
+inline constexpr size_t kReturnedAtOnce = 16;  // partitions, groups or commands
+
+class Retries {
+ public:
+  // The pause before the next try. nullopt: the failures have lasted for 30 s.
+  std::optional<Duration> Next(MonotonicTime now) {
+    using namespace std::chrono_literals;
+    if (last_ == kNever || now - last_ > 60s) since_ = now;
+    last_ = now;
+    if (now - since_ > 30s) return std::nullopt;
+    return std::clamp<Duration>(now - since_, 20ms, 1s);
+  }
+
+ private:
+  MonotonicTime last_ = kNever;  // failure
+  MonotonicTime since_;
+};
+
+using TurnEnd = std::function<void()>;
+
+// Calls `begin(item, end)` for kReturnedAtOnce items at a time, and `done` when all have ended.
+template <class Item, class Begin>
+void InTurns(const Lifeline& life, std::vector<Item> items, Begin begin, TurnEnd done) {
+  struct Turns {
+    static void Next(const std::shared_ptr<Turns>& all) {
+      if (all->begun < all->items.size())
+        return all->begin(all->items[all->begun++], all->life.Bind([all] { Next(all); }));
+      if (++all->idle == kReturnedAtOnce) all->done();
+    }
+    const Lifeline& life;
+    std::vector<Item> items;
+    Begin begin;
+    TurnEnd done;
+    size_t begun = 0;
+    size_t idle = 0;
+  };
+  const auto all =
+      std::make_shared<Turns>(Turns{life, std::move(items), std::move(begin), std::move(done)});
+  for (size_t i = 0; i < kReturnedAtOnce; ++i) Turns::Next(all);
+}
+
+}  // namespace catamaran::broker::mirror

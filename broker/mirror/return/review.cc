@@ -1,0 +1,119 @@
+#include "broker/mirror/return/review.h"
+
+#include "absl/strings/str_join.h"
+#include "absl/types/span.h"
+#include "base/text.h"
+#include "broker/mirror/rules/settings.h"
+#include "metadata/image/topic_config.h"
+
+namespace catamaran::broker::mirror {
+namespace {
+
+std::string ValueIn(const metadata::ConfigValues& settings, const std::string& name) {
+  return settings.contains(name) ? settings.at(name) : "the default";
+}
+
+bool WouldExpire(const metadata::ConfigValues& settings, int64_t age_ms) {
+  const int64_t kept = ParseNumber<int64_t>(ValueIn(settings, "retention.ms")).value_or(-1);
+  return ValueIn(settings, "cleanup.policy") != "compact" && kept >= 0 && kept < age_ms;
+}
+
+void NoteNewSchemas(const ReturnedTopics& topics, const metadata::MetadataImage& image,
+                    Remarks* notes) {
+  TimestampMs since(INT64_MAX);
+  for (const auto& [name, topic] : topics) since = std::min(since, topic->mirror->promoted_at);
+  std::vector<std::string> added;
+  for (const auto& [key, version] : image.schemas().versions) {
+    if (version->registered_at_ms >= since.value())
+      added.push_back(Cat(version->id, " (", version->subject, ")"));
+  }
+  if (!added.empty())
+    notes->Add(
+        Cat("These schemas were registered here since the promotion. Records with their ids are "
+            "unreadable at the source until its registry has the same ids: ",
+            SomeOf(added), "."));
+}
+
+}  // namespace
+
+std::string SomeOf(const std::vector<std::string>& names, const char* separator) {
+  constexpr size_t kNamedMax = 50;
+  return Cat(absl::StrJoin(absl::MakeSpan(names).subspan(0, kNamedMax), separator),
+             names.size() > kNamedMax ? Cat(" # and ", names.size() - kNamedMax, " more") : "");
+}
+
+TopicFence::TopicFence(const metadata::TopicState& topic)
+    : set{{metadata::kWritesName, "off"}, {"retention.ms", "-1"}, {"retention.bytes", "-1"}} {
+  if (ValueIn(topic.configs, "cleanup.policy") != "delete")
+    set["min.compaction.lag.ms"] = set["max.compaction.lag.ms"] = Cat(INT64_MAX);
+  std::erase_if(set,
+                [&](const auto& one) { return ValueIn(topic.configs, one.first) == one.second; });
+  for (const auto& [name, value] : set)
+    text += Cat(text.empty() ? "" : ", ", name, "=", value,
+                " (before: ", ValueIn(topic.configs, name), ")");
+}
+
+void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups,
+                         const Picture& source, TimestampMs now, Remarks* obstacles) {
+  obstacles->AddAll(source.gaps);
+  if (!source.has_all_topics) return;
+  for (const auto& [name, ours] : topics) {
+    const auto theirs = source.topics.find(name);
+    const TopicId id = ours->mirror->source_id;
+    if (theirs == source.topics.end() || (!id.uuid.is_nil() && id != theirs->second.id)) {
+      obstacles->Add(Cat("The source has deleted topic '", name, "'. Name only the other topics."));
+    } else if (theirs->second.partitions.size() < ours->partitions.size()) {
+      obstacles->Add(Cat(
+          "Topic '", name,
+          "' has more partitions here. Run at the source:\n  kafka-topics.sh ... --alter --topic ",
+          name, " --partitions ", ours->partitions.size()));
+    } else if (const int64_t age = now - ours->mirror->promoted_at;
+               WouldExpire(theirs->second.settings, age)) {
+      obstacles->Add(Cat("The source would delete returned records of '", name,
+                         "' at once. Raise its retention.ms there well above ", age, "."));
+    } else if (ValueIn(theirs->second.settings, metadata::kWritesName) == "off") {
+      obstacles->Add(
+          Cat("The source refuses writes. Keep its clients stopped, and run there:\n  catamaran "
+              "--brokers ... topic alter ",
+              name, " --set writes=on"));
+    }
+  }
+  for (const auto& [name, group] : groups) {
+    if (group.has_members || (source.groups.contains(name) && source.groups.at(name).has_consumers))
+      obstacles->Add(Cat("Group '", name, "' has members ",
+                         group.has_members ? "here" : "at the source",
+                         ". Stop them, and wait until their sessions have ended."));
+  }
+}
+
+void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups, const Picture& source,
+                   const metadata::MetadataImage& image, Remarks* notes) {
+  notes->Add(
+      "Records since the promotion can have other offsets at the source. Delete the local state of "
+      "Kafka Streams. Offsets that applications store themselves, as Flink does, are wrong there.");
+  notes->Add(
+      "Topics, settings, users, ACLs and schemas that were added or changed here aren't returned.");
+  NoteNewSchemas(topics, image, notes);
+  std::map<std::string, std::vector<std::string>> named;  // by the note
+  for (const auto& [name, ours] : topics) {
+    if (const TopicFence fence(*ours); !fence.set.empty())
+      named[Cat("The return sets ", fence.text, " here, for")].push_back(name);
+    const SourceTopic& theirs = source.topics.at(name);
+    if (ValueIn(theirs.settings, "message.timestamp.type") == "LogAppendTime")
+      named["The source replaces the timestamps, since it has LogAppendTime for"].push_back(name);
+    if (theirs.partitions.size() > ours->partitions.size())
+      named["The source has more partitions, so keys move, in"].push_back(name);
+    for (const char* key : kCopiedSettings) {
+      if (!HasWritesOff(*ours) && theirs.settings.contains(key) && ours->configs.contains(key) &&
+          theirs.settings.at(key) != ours->configs.at(key))
+        named[Cat("The source has another ", key, " for")].push_back(name);
+    }
+  }
+  for (const auto& [name, group] : groups) {
+    if (group.is_queue)
+      named["Records after the first unfinished one can come again in the queues"].push_back(name);
+  }
+  for (const auto& [note, names] : named) notes->Add(Cat(note, ": ", SomeOf(names), "."));
+}
+
+}  // namespace catamaran::broker::mirror

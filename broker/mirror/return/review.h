@@ -1,0 +1,26 @@
+// What stands against a return, and what a person has to know before it. Pure.
+#pragma once
+
+#include "broker/mirror/service/returns.h"
+#include "broker/mirror/source/survey.h"
+
+namespace catamaran::broker::mirror {
+
+using ReturnedTopics = std::map<std::string, metadata::TopicRef>;
+
+// The settings that stop a topic's log from changing, as far as it lacks them.
+struct TopicFence {
+  explicit TopicFence(const metadata::TopicState& topic);
+
+  metadata::ConfigValues set;
+  std::string text;  // with the old values
+};
+
+void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups,
+                         const Picture& source, TimestampMs now, Remarks* obstacles);
+void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups, const Picture& source,
+                   const metadata::MetadataImage& image, Remarks* notes);
+// Names the first 50.
+std::string SomeOf(const std::vector<std::string>& names, const char* separator = ", ");
+
+}  // namespace catamaran::broker::mirror
