@@ -117,7 +117,9 @@ class Failback(unittest.TestCase):
         self.begin_payment(west)()
         billed = west.run("consume", "plain", "--group=billing", "--num=100").split()
 
-        east.start()
+        for broker in east.brokers:
+            broker.spawn()
+        east.wait_until_healthy()
         fence(east)
         mirror(west, "delete")
         self.assertTrue(mirror(east, "create", "--groups=*", "--adopt")["changed"])

@@ -133,6 +133,8 @@ absl::StatusOr<RestorePlan> PlanRestore(const RestoreOrder& order, const tier::I
                    .set = RestoredSettings(
                        order, stored, WithClusterDefaults(image.configs(), defaults), &plan.notes)};
   if (!order.skips_schemas) CATAMARAN_RETURN_IF_ERROR(PlanSubjects(inventory, image, &plan));
+  if (absl::c_all_of(extents, [](const tier::Extent& each) { return each.start == each.end(); }))
+    plan.notes.Add("The new topic gets no records: all were deleted, or are before --from.");
   CATAMARAN_RETURN_IF_ERROR(PlanFeeds(extents, &plan));
   return plan;
 }

@@ -64,7 +64,8 @@ absl::Status CheckEachOffset(const kafka::Api& api, const auto& topics, size_t c
 absl::Status ForeignRecords(Offset from) {
   return absl::FailedPreconditionError(
       Cat("The source has records at or after offset ", from.value(),
-          " that aren't known to be the return's, so the topic can't be returned. Copy it with "
+          " that aren't known to be the return's, so the topic can't be returned. Some of ours can "
+          "be among them. Copy the rest with "
           "another tool, and name only the other topics."));
 }
 

@@ -33,7 +33,8 @@ std::string DescribeReturn(const metadata::TopicState& topic) {
   if (IsReturned(topic)) return "It was returned to the source, and is read-only here.";
   for (const metadata::PartitionState& each : topic.partitions) {
     if (each.feed && HasBegun(each.feed->returned))
-      return "It's partly returned to the source. 'catamaran mirror return' continues.";
+      return "It's partly returned to the source. 'catamaran mirror return' continues, or says why "
+             "it can't.";
   }
   return "";
 }

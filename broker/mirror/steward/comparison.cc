@@ -130,8 +130,9 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopi
   if (AwaitsAdoption(name)) return AsAdoption(command, theirs, *image);
   if (ours != nullptr && !(ours->mirror && ours->mirror->IsOf(mirror)))
     return absl::AlreadyExistsError(
-        "This cluster has its own topic with that name. Delete that, or leave it out with '!NAME' "
-        "in --topics. If the source has promoted a copy of it, use --adopt.");
+        "This cluster has its own topic with that name. If the source has promoted a copy of it, "
+        "use 'catamaran mirror alter --adopt'. Otherwise leave it out with '!NAME' in --topics, or "
+        "delete it.");
   if (ours != nullptr ? CopyOf(name) == nullptr : mirror.is_promoted) return std::nullopt;
   if (ours != nullptr) {
     command.version = ours->version;

@@ -204,7 +204,9 @@ void Promotion::Review(const metadata::TopicState& topic) {
     notes_.Add(Cat("Topic '", topic.name, "' doesn't have the source's ", name, "=", value, "."));
   const absl::StatusOr<CatalogTopicRef> known = office_.context.catalog->FindById(topic.id);
   if (known.ok() && !(*known)->config.takes_writes)
-    notes_.Add(Cat("Topic '", topic.name, "' has writes=off here."));
+    obstacles_.Add(Cat(
+        "Topic '", topic.name, "' is promoted, but ",
+        IsReturned(topic) ? "was returned to the source." : "has writes=off here. Set writes=on."));
 }
 
 // A group's first commit in a partition might not have arrived. Its members would start at the end.

@@ -79,6 +79,7 @@ class Stocktaker : public Steps<Stocktaker> {
     int32_t partition_count = 0;
     int64_t bytes = 0;
     std::vector<std::pair<PartitionIndex, StoredObject>> samples;
+    std::map<int32_t, StoredObject> newest;  // by partition, for a list of all topics
   };
 
   void ListTopics() {
@@ -100,6 +101,8 @@ class Stocktaker : public Steps<Stocktaker> {
     Found& found = found_[TopicId{*id}];
     found.partition_count = std::max(found.partition_count, index + 1);
     found.bytes += static_cast<int64_t>(std::min(size, kObjectBytesMax));
+    if (name_.empty() && name->end > found.newest[index].name.end)
+      found.newest[index] = {*name, size};
     if (found.samples.size() == kNameSamplesMax) found.samples.erase(found.samples.begin());
     found.samples.push_back({PartitionIndex(index), {*name, size}});
   }
@@ -154,7 +157,7 @@ class Stocktaker : public Steps<Stocktaker> {
       const auto found = found_.find(topic.folder.topic);
       if (found == found_.end()) continue;
       rank.first |= topic.name == name_;
-      if (topic.name != name_) topic.tiers.clear();
+      if (!name_.empty() && topic.name != name_) topic.tiers.clear();
       StoredTopic& known = found->second.topic;
       if (std::tie(known.revision, known.catalog_at) < std::tie(topic.revision, catalog.time))
         known = std::move(topic);
@@ -172,6 +175,12 @@ class Stocktaker : public Steps<Stocktaker> {
         const auto& [index, object] = found.samples.back();
         return bucket_.LoadTrailer({id, index}, object, Step(&Stocktaker::OnTrailer));
       }
+      while (!found.newest.empty()) {  // it can be younger than the catalogs
+        const auto last = found.newest.extract(found.newest.begin());
+        if (last.mapped().name.end > found.topic.tiers[last.key()].end())
+          return bucket_.LoadTrailer({id, PartitionIndex(last.key())}, last.mapped(),
+                                     Step(&Stocktaker::OnNewest));
+      }
       AddTopic(id, std::move(found));
     }
     absl::c_stable_sort(result_.topics, [](const StoredTopic& a, const StoredTopic& b) {
@@ -185,6 +194,12 @@ class Stocktaker : public Steps<Stocktaker> {
     found.samples.pop_back();
     if (trailer)
       found.topic = {.name = trailer->topic, .newest_record = trailer->head.max_timestamp};
+    NameTopics();
+  }
+
+  void OnNewest(std::optional<Trailer> trailer) {
+    TimestampMs& newest = found_.begin()->second.topic.newest_record;
+    if (trailer) newest = std::max(newest, trailer->head.max_timestamp);
     NameTopics();
   }
 

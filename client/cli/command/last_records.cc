@@ -11,7 +11,8 @@
 namespace catamaran::cli {
 namespace {
 
-// Poll doesn't return early when it passes offsets without records.
+// Poll doesn't return early when it passes offsets without records, and a seek waits for the
+// fetch at the log's end. A forced promotion's gap takes 30 seeks.
 constexpr Duration kSearchPollTime = std::chrono::milliseconds(5);
 
 using BackwardSearches = std::map<PartitionIndex, BackwardSearch>;
@@ -65,7 +66,8 @@ absl::StatusOr<std::vector<Offset>> FindLastRecords(const GlobalOptions& global,
   if (!assignments.empty()) {
     CATAMARAN_ASSIGN_OR_RETURN(
         const auto consumer,
-        client::Consumer::Create(MakeClientOptions(global), {.isolation_level = isolation}));
+        client::Consumer::Create(MakeClientOptions(global), {.isolation_level = isolation,
+                                                             .fetch_wait_max = kSearchPollTime}));
     CATAMARAN_RETURN_IF_ERROR(consumer->Assign(std::move(assignments)));
     CATAMARAN_RETURN_IF_ERROR(RunSearches(*consumer, topic, global.timeout, searches));
   }

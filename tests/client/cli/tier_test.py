@@ -133,10 +133,12 @@ class TierTest(unittest.TestCase):
         self.cli("topic describe cars", code=3)
         sorted((folder / "0").iterdir())[1].unlink()
         self.assertIn("1 to 1 of partition 0", self.cli("tier restore cars --yes", code=10))
+        self.assertIn("read-only until it's restored", str(self.document("topic describe cars")))
         self.assertIn("Continue without them?", self.cli("tier restore cars --accept-loss", code=2))
         self.assertIn("Restored cars.", self.cli("tier restore cars --accept-loss --yes"))
         self.cli("produce cars", "new")
         self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,2,1000000003,")
+        self.assertEqual(self.cli("-q consume cars --offset -2:end -f %o,"), "2,1000000003,")
         self.assertIn("has begun earlier", self.cli("tier restore cars"))
 
     def register(self, subject: str, kind: str) -> int:

@@ -101,6 +101,7 @@ TEST_F(ReturnTest, WritesTheCommittedRecordsAndTranslatesOffsets) {
     EXPECT_EQ(OffsetsThere(Cat("at", here)), Cat("t-0:", there[here])) << "N11";
   EXPECT_FALSE(Append(target, Batch("z")).ok());
   EXPECT_THAT(notes_, HasSubstr("retention.ms=-1 (before: 604800000)"));
+  EXPECT_THAT(TryPromotion(), HasSubstr("was returned to the source"));
 }
 
 TEST_F(ReturnTest, KeepsHeadersNullsAndTimestamps) {

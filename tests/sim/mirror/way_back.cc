@@ -5,19 +5,13 @@
 #include "tests/sim/mirror/checker.h"
 
 namespace catamaran::sim {
-namespace {
-
-absl::Status FenceAll(SimCluster& side) {
-  return side.Change(metadata::UpdateConfigCommand{.set = {{"topic.writes", "off"}}});
-}
-
-}  // namespace
 
 absl::Status WayBack::Prepare() {
-  CATAMARAN_RETURN_IF_ERROR(FenceAll(both_.source));
   const metadata::ImageRef image = both_.target.image();
   for (const auto& [name, copy] : image->topics()) {
     if (copy->internal) continue;
+    CATAMARAN_RETURN_IF_ERROR(
+        both_.source.Change(metadata::UpdateTopicConfigCommand{name, {{"writes", "off"}}}));
     const auto count = static_cast<int>(both_.source.image()->FindTopic(name)->partitions.size());
     if (count > std::ssize(copy->partitions))
       CATAMARAN_RETURN_IF_ERROR(
@@ -74,7 +68,10 @@ absl::Status WayBack::TendTopic(const std::string& name) {
 
 absl::Status WayBack::Promote() {
   CATAMARAN_RETURN_IF_ERROR(Tend());
-  CATAMARAN_RETURN_IF_ERROR(FenceAll(both_.target));
+  for (const auto& [side, writes] :
+       {std::pair(&both_.target, "off"), std::pair(&both_.source, "on")})
+    CATAMARAN_RETURN_IF_ERROR(
+        side->Change(metadata::UpdateConfigCommand{.set = {{"topic.writes", writes}}}));
   CATAMARAN_ASSIGN_OR_RETURN(const auto response, both_.Promote());
   const std::string obstacles = absl::StrJoin(response.obstacles(), " ");
   return obstacles.empty() ? absl::OkStatus() : absl::UnavailableError(obstacles);

@@ -100,6 +100,8 @@ TEST_F(TierRestoreTest, BeginsAtTheCatalogsStartAndEndsAfterIt) {
   StopCatalogs();
   Upload(2);
   Delete();
+  const auto listed = Call(&broker::TierApi::ListStoredTopics, v1::ListStoredTopicsRequest());
+  EXPECT_EQ(listed.value().topics().at(0).newest_record_ms(), began_.value() + 99);
   EXPECT_EQ(Restore(), "25-99");
   EXPECT_EQ(response_.partitions_size(), 2);
   Write(10);

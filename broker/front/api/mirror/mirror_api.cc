@@ -73,9 +73,9 @@ absl::Status CreateChecked(const CallContext& call, const ServiceContext& contex
   response.set_created(true);
   if (known.revision != 0) {
     if (state == known) return SubmitForMirror(context, call, {}, response, reply);
-    return MakeError(
-        Reason::kInvalidArgument,
-        Cat("The mirror '", state.name, "' exists already. 'catamaran mirror describe' shows it."));
+    return MakeError(Reason::kInvalidArgument, Cat("The mirror '", state.name,
+                                                   "' exists already. 'catamaran mirror describe' "
+                                                   "shows it, and 'mirror alter' changes it."));
   }
   v1::CheckSourceRequest check;
   check.set_source(request.source());

@@ -47,7 +47,7 @@ class MirrorPromote : public MirrorCommand {
       notes.insert(notes.begin(), losses.begin(), losses.end());
       if (!losses.empty())
         notes.push_back(
-            "Offsets continue 1,000,000,000 later. Lag counts that gap until a group has passed "
+            "Offsets continue 1,000,000,000 later. Lag can count that gap until a group has passed "
             "it.");
     }
     Report report{Members({{"source", source_},
@@ -77,7 +77,7 @@ class MirrorPromote : public MirrorCommand {
             progress.has_complete_as_of_ms()
                 ? " can lack what the source got after " +
                       FormatTimestamp(TimestampMs(progress.complete_as_of_ms()))
-                : " was never known to be complete",
+                : " has no stored time at which its copy was complete",
             progress.lag() > 0 ? Cat(", and lacks at least ", Plural(progress.lag(), "offset"), ".")
                                : ".",
             progress.aborted_count() > 0

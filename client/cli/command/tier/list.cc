@@ -24,10 +24,11 @@ class TierList : public AdminCommand {
     const std::vector<v1::StoredTopic> topics(response.topics().begin(), response.topics().end());
     Report report = Tabulate(topics, TopicRow);
     if (topics.empty())
-      report = {.document = Value::Array(),
-                .table =
-                    "The cluster's folder has no topics. For another cluster, pass --cluster with "
-                    "the name of its folder directly below tier.url.\n"};
+      report = {
+          .document = Value::Array(),
+          .table =
+              "That folder has no topics, or doesn't exist. A cluster's id, for --cluster, is "
+              "the name of its folder directly below tier.url.\n"};
     report.document = Members({{"topics", report.document}});
     return Show(report);
   }
@@ -41,7 +42,7 @@ class TierList : public AdminCommand {
         Column("TOPIC", "topic", topic.topic()),
         Column("PARTITIONS", "partition_count", topic.partition_count()),
         Bytes("BUCKET", "bucket_bytes", topic.bucket_bytes()),
-        Column("DELETED", "deleted", topic.deleted()).As(topic.deleted() ? "yes" : "no"),
+        Column("DELETED", "deleted", topic.deleted()).As(topic.deleted() ? "yes" : "-"),
         time("NEWEST RECORD", "newest_record_ms", topic.has_newest_record_ms(),
              topic.newest_record_ms()),
         time("CATALOG", "catalog_at_ms", topic.has_catalog_at_ms(), topic.catalog_at_ms()).Wide(),

@@ -83,7 +83,10 @@ class TierRestore : public AdminCommand {
   }
 
   absl::Status Ask() {
-    CATAMARAN_ASSIGN_OR_RETURN(response_, admin_->Call<v1::RestoreTopicResponse>(request_));
+    auto answer = admin_->Call<v1::RestoreTopicResponse>(request_);
+    if (ReasonOf(answer.status()) == Reason::kTopicExists)
+      return WithHint(answer.status(), "catamaran tier list shows the stored topics.");
+    CATAMARAN_ASSIGN_OR_RETURN(response_, std::move(answer));
     for (const std::string& note : response_.notes()) AddNote(note);
     return absl::OkStatus();
   }
