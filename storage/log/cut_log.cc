@@ -25,6 +25,14 @@ absl::Status CopyFile(FileSystem& fs, File& from, const std::string& path) {
   }
 }
 
+// Otherwise each try of a large copy would fill the disk for all other logs.
+absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes) {
+  constexpr uint64_t kSpareBytesMax = uint64_t{1} << 30;
+  CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, fs.GetFreeSpace());
+  if (space.free_bytes >= bytes + std::min(bytes, kSpareBytesMax)) return absl::OkStatus();
+  return MakeError(Reason::kStorageFull, "The disk has no room for the records to set aside.");
+}
+
 }  // namespace
 
 MaintenanceJob PartitionLog::KeepAside(Offset from) {
@@ -42,6 +50,9 @@ MaintenanceJob PartitionLog::KeepAside(Offset from) {
 
 // The identity is written last: without it, the copy counts as incomplete.
 absl::Status MaintenanceJob::State::RunKeepAside() {
+  uint64_t bytes = 0;
+  for (const auto& files : to_sync) bytes += files->log.Size().value_or(0);
+  CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(*fs, bytes));
   CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(*fs, identity.directory));
   const absl::Status copied = [&]() -> absl::Status {
     CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(*fs, place));

@@ -66,6 +66,9 @@ else()
   catamaran_check(NAME sim_late_copy COMMAND catamaran_mirror_sim --seed=500518 TIMEOUT 300 LABELS sim)
   # A write is acknowledged while the checker reads its log.
   catamaran_check(NAME sim_late_write COMMAND catamaran_mirror_sim --seed=7105177 TIMEOUT 300 LABELS sim)
+  # A forced gap after abort markers, and a deletion that only a follower had applied.
+  catamaran_check(NAME sim_short_gap COMMAND catamaran_mirror_sim --seed=8012009 --back --source=4 --target=3 TIMEOUT 300 LABELS sim)
+  catamaran_check(NAME sim_late_deletion COMMAND catamaran_mirror_sim --seed=8021004 --back --source=3 TIMEOUT 300 LABELS sim)
   # A Kafka group reads 2 MB from the bucket in small chunks.
   catamaran_check(NAME sim_small_chunks COMMAND catamaran_sim_run --seed=7120098 --tier TIMEOUT 300 LABELS sim)
   # A new partition has only a broker in sync that is about to start on an older copy.

@@ -57,8 +57,9 @@ class CopyBuilder {
  private:
   Offset wanted() const { return std::max(copy_.end, copy_.state.skip_to); }
 
-  // Of a promotion or restore at the source, whose answers leave empty batches out.
-  bool IsForcedGap(Offset to) const { return !fetched_.compacts && to - wanted() >= kForcedGap; }
+  // Of a promotion or restore at the source, whose answers leave empty batches out. Its abort
+  // markers have taken some of the offsets.
+  bool IsForcedGap(Offset to) const { return !fetched_.compacts && to - wanted() > kForcedGap / 2; }
 
   // The batches before a stop are stored first, and the next fetch meets it again.
   bool Stop(FeedStop why, Offset from, Offset to = Offset(-1)) {

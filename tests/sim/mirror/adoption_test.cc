@@ -110,9 +110,16 @@ TEST_F(AdoptionTest, TheRolesChangeAgainWithoutACopy) {
 TEST_F(AdoptionTest, TheForcedGapIsNoSignOfCompaction) {
   Set(source, {{"delete.retention.ms", "1000"}});
   Write("a");
+  Write("b", 7);
   FailOver([] {});
   Adopt();
-  EXPECT_EQ(Copied(), "0a 1000000001z");
+  Cut();
+  EXPECT_EQ(Copied(), "0a 1000000002z");
+  const auto log = source.Await<broker::OffsetAnswer>([&](auto&, auto done) {
+    source.AtLeader(&broker::ReplicaManager::ListOffset, "t", 0,
+                    {.wants_producers = true, .reply = done});
+  });
+  EXPECT_EQ(log.value().view.tombstones_from, Offset(0));
 }
 
 TEST_F(AdoptionTest, ItNeedsTheFenceAllPartitionsAndACopyOfThisTopic) {

@@ -108,6 +108,7 @@ void MirrorLoad::Administer() {
   const auto& purged = acknowledged[{"purged", 0}];
   if (purged.empty() || random_.OneIn(2)) return;
   const Offset before(std::max<int64_t>(0, purged.rbegin()->first + 1 - random_.Between(0, 6)));
+  purged_before = std::max(purged_before, before);
   both_.source.AtLeader(&broker::ReplicaManager::DeleteRecords, "purged", 0,
                         {before, kNever, ignore});
 }

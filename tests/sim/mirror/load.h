@@ -26,6 +26,7 @@ class MirrorLoad {
   // By offset, as in LogContent.
   std::map<PartitionKey, std::map<int64_t, std::string>> acknowledged;
   std::map<PartitionKey, std::map<int64_t, std::string>> intruded;
+  Offset purged_before{0};  // as asked. A deletion without an answer can show under a later leader
 
  private:
   void Every(int64_t mean_ms, std::function<void()> act);

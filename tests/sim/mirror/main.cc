@@ -281,7 +281,7 @@ class MirrorRun {
   void GoBack() {
     WayBack back(&both_, &coverage_, std::bind_front(&MirrorRun::Violate, this));
     Require("the recovery", [this] { return AwaitReplicas(); });
-    Require("the preparation", [&] { return back.Prepare(); });
+    Require("the preparation", [&] { return back.Prepare(load_.purged_before); });
     both_.Reverse();
     load_.ResumeAtTarget();
     later_faults_.emplace_back(&world_, &both_.source, &coverage_,

@@ -6,7 +6,7 @@
 
 namespace catamaran::sim {
 
-absl::Status WayBack::Prepare() {
+absl::Status WayBack::Prepare(Offset purged_before) {
   const metadata::ImageRef image = both_.target.image();
   for (const auto& [name, copy] : image->topics()) {
     if (copy->internal) continue;
@@ -19,6 +19,7 @@ absl::Status WayBack::Prepare() {
     for (int i = 0; i < count; ++i) {
       Past& past = pasts_[{name, i}];
       CATAMARAN_ASSIGN_OR_RETURN(past.log, both_.source.Read(name, i));
+      if (name == "purged") past.log.visible = Within(past.log.visible, purged_before.value());
       const metadata::PartitionState* state = image->FindPartition({copy->id, PartitionIndex(i)});
       if (state != nullptr && state->feed) past.copied_end = state->feed->promoted_stable.value();
     }

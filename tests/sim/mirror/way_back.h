@@ -12,8 +12,8 @@ class WayBack {
   WayBack(TwoClusters* both, Coverage* coverage, std::function<void(const std::string&)> violate)
       : both_(*both), coverage_(*coverage), violate_(std::move(violate)) {}
 
-  absl::Status Prepare();  // both sides are at rest
-  absl::Status Tend();     // as a person would
+  absl::Status Prepare(Offset purged_before);  // both sides are at rest
+  absl::Status Tend();                         // as a person would
   absl::Status Promote();
   absl::Status Compare();
 

@@ -56,6 +56,8 @@ TEST_F(LossesTest, AFullDiskKeepsNoHalfCopyAndFailsNoLog) {
   EXPECT_EQ(ReasonOf(KeepAside(Offset(0))), Reason::kStorageFull);
   EXPECT_TRUE(h_.log().health().ok());
   EXPECT_TRUE(ListAside(disk_)->empty());
+  disk_.SetCapacity(disk_.used_bytes() + 19 * batch_bytes_);
+  EXPECT_EQ(ReasonOf(KeepAside(Offset(0))), Reason::kStorageFull) << "it leaves room for others";
 }
 
 TEST_F(LossesTest, AllThatIsMovedIsComparedByItsEpochs) {
