@@ -12,7 +12,7 @@ namespace catamaran::cli {
 namespace {
 
 // Poll doesn't return early when it passes offsets without records, and a seek waits for the
-// fetch at the log's end. A forced promotion's gap takes 30 seeks.
+// fetch at the log's end.
 constexpr Duration kSearchPollTime = std::chrono::milliseconds(5);
 
 using BackwardSearches = std::map<PartitionIndex, BackwardSearch>;
