@@ -27,7 +27,7 @@ absl::Status CopyFile(FileSystem& fs, File& from, const std::string& path) {
 
 // Otherwise each try of a large copy would fill the disk for all other logs.
 absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes) {
-  constexpr uint64_t kSpareBytesMax = uint64_t{1} << 30;
+  constexpr uint64_t kSpareBytesMax = 64 << 20;
   CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, fs.GetFreeSpace());
   if (space.free_bytes >= bytes + std::min(bytes, kSpareBytesMax)) return absl::OkStatus();
   return MakeError(Reason::kStorageFull, "The disk has no room for the records to set aside.");

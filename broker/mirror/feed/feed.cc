@@ -108,6 +108,7 @@ void Feed::OnLoaded(const absl::StatusOr<OffsetAnswer>& answer) {
   if (view.high_watermark < view.log_end)
     return Retry(absl::UnavailableError("The copied records wait for in-sync replicas here."));
   start_ = view.log_start;
+  was_compacted_ = view.tombstones_from.has_value();
   const bool is_first = std::exchange(committed_, view.log_end) == Offset(0);
   tail_ = {report_.leader_epoch, view.log_end};
   for (const storage::ProducerDescription& each : answer->producers) {
@@ -357,7 +358,7 @@ void Feed::StoreWithCut(FeedState next) {
       next.cut_to < Offset(0) ? next.stop_from : std::min(next.cut_to, next.stop_from);
   const auto store = [this, next](Offset cut) {
     FeedState stopped = next;
-    stopped.cut_to = Compacts() || cut <= start_ ? Offset(0) : cut;
+    stopped.cut_to = Compacts() || was_compacted_ || cut <= start_ ? Offset(0) : cut;
     Store(stopped, [] {});
   };
   if (at <= start_ || at >= tail_.end) return store(at);

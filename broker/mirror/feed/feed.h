@@ -84,6 +84,7 @@ class Feed {
   Tail tail_;  // with the pending appends
   Offset start_{0};
   Offset committed_{0};
+  bool was_compacted_ = false;
   Bounds source_;
   std::optional<std::pair<Offset, TimestampMs>> goal_;  // the source's end at that time
   int bad_answers_ = 0;                                 // in a row

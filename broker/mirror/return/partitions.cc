@@ -172,7 +172,7 @@ class PartitionReturns::One : public PolledWork {
     if (source_.stable < source_.end || source_.epoch_end > source_.end)
       return Retry(
           absl::UnavailableError("The source has an open transaction or unfinished writes."));
-    if (count < 0 || feed_.stop == metadata::FeedStop::kDiverged ||
+    if (count < 0 || feed_.cut_to >= Offset(0) || feed_.joining != metadata::Joining::kDone ||
         (source_.end_of != kNoLeaderEpoch && source_.epoch_end < feed_.promoted_end))
       return Stop(
           "The source has lost records from before the promotion. Copy the topic with another "

@@ -203,10 +203,12 @@ void Promotion::Review(const metadata::TopicState& topic) {
   for (const auto& [name, value] : topic.mirror->differing)
     notes_.Add(Cat("Topic '", topic.name, "' doesn't have the source's ", name, "=", value, "."));
   const absl::StatusOr<CatalogTopicRef> known = office_.context.catalog->FindById(topic.id);
+  const bool is_earlier = command_.is_whole && !topics_.empty() && !topics_.contains(topic.name);
   if (known.ok() && !(*known)->config.takes_writes)
-    obstacles_.Add(Cat(
-        "Topic '", topic.name, "' is promoted, but ",
-        IsReturned(topic) ? "was returned to the source." : "has writes=off here. Set writes=on."));
+    (is_earlier ? notes_ : obstacles_)
+        .Add(Cat("Topic '", topic.name, "' is promoted, but ",
+                 IsReturned(topic) ? "was returned to the source."
+                                   : "has writes=off here. Set writes=on."));
 }
 
 // A group's first commit in a partition might not have arrived. Its members would start at the end.

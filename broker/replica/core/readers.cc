@@ -455,7 +455,8 @@ void Readers::ServeLocalOffset(OffsetCommand command,
     if (command.wants_producers) {
       answer.producers = replica_.log->DescribeProducers();
       answer.epochs = replica_.log->epochs();
-      answer.view.tombstones_from = replica_.log->tombstones_complete_from();  // by any policy
+      if (replica_.log->is_compacted())  // also by an earlier policy
+        answer.view.tombstones_from = replica_.log->tombstones_complete_from();
     }
     replica_.Answer([reply = std::move(command.reply), answer = std::move(answer)]() mutable {
       reply(std::move(answer));

@@ -197,6 +197,9 @@ void ReplicaParts::SetConfig(const ReplicaConfig& config) {
   Leader* leads = AsLeader(role);
   if (leads != nullptr && replica.config.sync && !config.sync) leads->OnAsyncNow();
   if (config.flush_after != replica.config.flush_after) syncer.OnConfigChanged();
+  // A promotion cancels a rewind, whose copy lacks what comes now.
+  if (leads != nullptr && replica.config.follows_mirror && !config.follows_mirror)
+    replica.kept_aside_from.reset();
   replica.config = config;
   if (!replica.serving()) return;
   replica.log->SetConfig(config.log);

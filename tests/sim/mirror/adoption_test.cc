@@ -119,7 +119,7 @@ TEST_F(AdoptionTest, TheForcedGapIsNoSignOfCompaction) {
     source.AtLeader(&broker::ReplicaManager::ListOffset, "t", 0,
                     {.wants_producers = true, .reply = done});
   });
-  EXPECT_EQ(log.value().view.tombstones_from, Offset(0));
+  EXPECT_EQ(log.value().view.tombstones_from, std::nullopt);
 }
 
 TEST_F(AdoptionTest, ItNeedsTheFenceAllPartitionsAndACopyOfThisTopic) {
@@ -219,6 +219,7 @@ TEST_F(AdoptionTest, ACompactedLogStartsOver) {
     Run(60s);
   });
   ASSERT_EQ(Copied(), "1b 2a 3c");
+  for (SimCluster* side : {&source, &target}) Set(*side, {{"cleanup.policy", "delete"}});
   Adopt();
   EXPECT_EQ(Named(), "0 2 3");
   Cut();
