@@ -88,7 +88,7 @@ void Adopt(const TopicState& topic, const MetadataImage& image, const Controller
   }
 }
 
-// As after an unclean election, a replica can lead again only when it has followed this leader.
+// As after an unclean election, nothing counts as committed. Whichever replica leads cuts its log.
 absl::Status BeginCut(const TopicPartitionId& id, const MetadataImage& image,
                       const ControllerLimits& limits, FeedState* feed,
                       std::vector<Record>* records) {
@@ -106,18 +106,29 @@ absl::Status BeginCut(const TopicPartitionId& id, const MetadataImage& image,
                          ". Save the records that the source lacks, and delete the topic here to "
                          "copy it again. Its objects stay in the bucket."));
   feed->parted.epoch = LeaderEpoch(partition.leader_epoch.value() + 1);
-  const auto isolate = [feed](const TopicState&, int32_t, PartitionState& state) {
+  const auto forget = [feed](const TopicState&, int32_t, PartitionState& state) {
     state.unclean_epoch = state.leader_epoch = feed->parted.epoch;
-    state.in_sync_replicas = {state.leader};
-    state.eligible_leader_replicas.clear();
-    state.last_known_eligible.clear();
     state.committed = {};
     state.log_start = Offset(0);
     return Election::kUnchanged;
   };
-  ChangePartition(*topic, static_cast<size_t>(id.partition.value()), image, limits, isolate,
+  ChangePartition(*topic, static_cast<size_t>(id.partition.value()), image, limits, forget,
                   records);
   return absl::OkStatus();
+}
+
+// The leader has cut its log. Another replica can lead again only when it has followed that.
+void EndCut(const TopicPartitionId& id, const MetadataImage& image, const ControllerLimits& limits,
+            std::vector<Record>* records) {
+  const auto isolate = [](const TopicState&, int32_t, PartitionState& state) {
+    state.leader_epoch = LeaderEpoch(state.leader_epoch.value() + 1);
+    state.in_sync_replicas = {state.leader};
+    state.eligible_leader_replicas.clear();
+    state.last_known_eligible.clear();
+    return Election::kUnchanged;
+  };
+  ChangePartition(*image.FindTopic(id.topic), static_cast<size_t>(id.partition.value()), image,
+                  limits, isolate, records);
 }
 
 // nullopt: the change is outdated. After the seal, only a return changes something.
@@ -226,6 +237,8 @@ absl::StatusOr<Decision> Decide(const UpdateFeedsCommand& command, const Metadat
     const SharedValue<FeedState>& before = image.FindPartition(change.partition)->feed;
     if (state->joining == Joining::kCutting && before->joining != Joining::kCutting)
       CATAMARAN_RETURN_IF_ERROR(BeginCut(change.partition, image, limits, &*state, &records));
+    if (before && before->joining == Joining::kCutting && state->joining == Joining::kDone)
+      EndCut(change.partition, image, limits, &records);
     if (before && state->is_restored != before->is_restored) {
       auto& [count, time] = restored[change.partition.topic];
       count += state->is_restored ? 1 : -1;

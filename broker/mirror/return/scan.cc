@@ -1,6 +1,7 @@
 #include "broker/mirror/return/scan.h"
 
 #include "base/crc32c.h"
+#include "base/error.h"
 #include "base/varint.h"
 #include "broker/mirror/return/answers.h"
 #include "broker/replica/core/hidden_batches.h"

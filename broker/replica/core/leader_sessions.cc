@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/periodic.h"
 #include "broker/replica/core/leader.h"
-#include "broker/replica/core/rewind.h"
 #include "broker/replica/core/scrubber.h"
 #include "storage/segment/binding.h"
 
@@ -92,8 +91,7 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
   // A request from another epoch isn't told where the logs diverge: only the leader of that epoch
   // can answer it (KIP-320, P7 in docs/invariants.md).
   const bool same_epoch = request.leader_epoch == replica_.epoch();
-  const bool leads =
-      same_epoch && log_.health().ok() && !replica_.has_holes() && !HasToCut(replica_);
+  const bool leads = same_epoch && log_.health().ok() && !replica_.has_holes();
   const FollowerState* follower = in_sync().Find(from);
   const bool knows =
       follower != nullptr &&

@@ -71,8 +71,8 @@ bool ReplicaParts::EndLogAtDamage() {
   return job.ok();
 }
 
-// Returns true while nothing else can go on. After a failure, it leads without followers for a
-// while, so that the log can be read and repaired.
+// Returns true while nothing else can go on. After a failure, it leads for a while, so that the
+// log can be read and repaired, or another replica can take over.
 bool ReplicaParts::RewindLog() {
   storage::PartitionLog& log = *replica.log;
   if (replica.has_holes() || !log.health().ok()) return false;

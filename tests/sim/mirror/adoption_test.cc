@@ -287,6 +287,18 @@ class ClusterAdoptionTest : public AdoptionTest {
   metadata::PartitionState State() { return source.image()->FindTopic("t")->partitions[0]; }
 };
 
+TEST_F(ClusterAdoptionTest, ALeaderThatHasLostAFileLetsAnotherOneCut) {
+  Write("ab");
+  FailOver([&] { Write("c"); });
+  Adopt();
+  ASSERT_TRUE(source.At(State().leader.value()).disk().Remove("t-0/00000000000000000000.log").ok());
+  Cut();
+  Run(60s);
+  EXPECT_EQ(Copied(), "0a 1b 1000000002z");
+  EXPECT_THAT(Aside(), HasSubstr("2c 2c"));
+  EXPECT_EQ(State().in_sync_replicas.size(), 3u);
+}
+
 TEST_F(ClusterAdoptionTest, AReplicaThatMissedTheRewindFollowsItBeforeItLeads) {
   Write("ab");
   FailOver([&] { Write("c"); });
@@ -297,6 +309,7 @@ TEST_F(ClusterAdoptionTest, AReplicaThatMissedTheRewindFollowsItBeforeItLeads) {
   const int64_t revision = Describe().value().revision();
   source.At(absent).Die(SimBroker::Death::kPowerLoss);
   EXPECT_EQ(Rewind("t", revision), absl::OkStatus());
+  Run(1s);
   EXPECT_FALSE(metadata::Holds(State().in_sync_replicas, BrokerId(absent)));
   Run();
   source.StartAll();
