@@ -107,9 +107,11 @@ absl::Status BeginCut(const TopicPartitionId& id, const MetadataImage& image,
                          "copy it again. Its objects stay in the bucket."));
   feed->parted.epoch = LeaderEpoch(partition.leader_epoch.value() + 1);
   const auto forget = [feed](const TopicState&, int32_t, PartitionState& state) {
-    state.unclean_epoch = state.leader_epoch = feed->parted.epoch;
+    // The leader of that very epoch would give up holes without waiting for other replicas.
+    state.unclean_epoch = feed->parted.epoch;
+    state.leader_epoch = LeaderEpoch(state.unclean_epoch.value() + 1);
     state.committed = {};
-    state.log_start = Offset(0);
+    state.log_start = std::min(state.log_start, feed->parted.end);
     return Election::kUnchanged;
   };
   ChangePartition(*topic, static_cast<size_t>(id.partition.value()), image, limits, forget,

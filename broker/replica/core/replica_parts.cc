@@ -72,7 +72,7 @@ bool ReplicaParts::EndLogAtDamage() {
 }
 
 // Returns true while nothing else can go on. After a failure, it leads for a while, so that the
-// log can be read and repaired, or another replica can take over.
+// log can be read and repaired, or given up for another replica's.
 bool ReplicaParts::RewindLog() {
   storage::PartitionLog& log = *replica.log;
   if (replica.has_holes() || !log.health().ok()) return false;

@@ -68,6 +68,11 @@ metadata::LogEnd Reporter::Describe() const {
 bool Reporter::MustStepDown() const {
   if (!replica_.config.seeks_intact_copies) return false;
   if (replica_.must_be_compared) return true;
+  // A rewind has voided the marks, but all below its cut was committed.
+  const auto& feed = replica_.partition.feed;
+  if (replica_.config.follows_mirror && feed && feed->joining == metadata::Joining::kCutting &&
+      replica_.log->end() < feed->parted.end && replica_.partition.in_sync_replicas.size() > 1)
+    return true;
   metadata::PartitionState state = replica_.partition;
   metadata::ReportBounds(CommittedWithTier(replica_), Offset(0), state);
   return metadata::LacksCommitted(Describe(), state);
