@@ -368,8 +368,10 @@ absl::StatusOr<bool> Loader::ScanSegment(size_t index) {
       state_.end = next;
       before_gap_ = index + 1;
     } else if ((zeroes && next == state_.end) || HasReachedNext(index)) {
-      // The file was extended before its data was written, or has lost it.
-      const bool had_more = scan.size > bytes || scan.old.size() > scan.scanned.size();
+      // The file was extended before its data was written, or has lost it. A part of a bind
+      // entry counts, too: if it came back, it would refute the same batch of a later epoch.
+      const uint64_t bound = (scan.from_ordinal + scan.scanned.size()) * kBindEntryBytes;
+      const bool had_more = scan.size > bytes || FileSize(files->name, kBindSuffix) > bound;
       if (last && had_more) CATAMARAN_RETURN_IF_ERROR(NoteCut());
       if (scan.size > bytes) CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(bytes));
     } else {

@@ -41,6 +41,8 @@ struct Found {
   LogMark mark = {};                 // after its first record
   bool is_followed = false;          // by the next offset, or by the end of the file
   bool follows_zeros = false;        // a record's value follows its length
+  bool is_placed =
+      false;  // its entry or its successor confirms its offset, which no checksum covers
 };
 
 // Searches one segment for valid batches after a damaged place.
@@ -51,6 +53,7 @@ class Searcher {
         size_(segment.log_size),
         expected_(expected),
         bind_(MapOf(segment.bind)),
+        last_entry_(segment.bind.empty() ? BindEntry() : segment.bind.back()),
         scanner_(segment.files->log, 0, segment.log_size, BatchScanner::Check::kCrc) {}
 
   // Returns the first valid batch at or after `from`.
@@ -93,12 +96,18 @@ class Searcher {
         it != bind_.end() && BindEntryMatches(it->second, partition_, header)) {
       found.entry = &it->second;
     }
+    const bool is_moved = last_entry_.base_offset > expected_ &&
+                          last_entry_.base_offset != header.base_offset &&
+                          last_entry_.binding == BindingOf(partition_, last_entry_.base_offset,
+                                                           header.leader_epoch, header.crc);
     found.mark = {header.leader_epoch, header.base_offset + 1};
     const Offset next = header.next_offset();
     CATAMARAN_ASSIGN_OR_RETURN(const std::string_view after,
                                scanner_.Peek(found.next, sizeof(int64_t)));
     found.is_followed = after.empty() || (after.size() == sizeof(int64_t) &&
                                           LoadBigEndian<int64_t>(after.data()) == next.value());
+    found.is_placed = found.entry != nullptr || (found.is_followed && !after.empty());
+    if (!found.is_placed && after.empty() && is_moved) return std::nullopt;
     if (!found.is_followed && position >= kBatchHeaderBytes) {
       CATAMARAN_ASSIGN_OR_RETURN(const std::string_view before,
                                  scanner_.Peek(position - kBatchHeaderBytes, kBatchHeaderBytes));
@@ -111,6 +120,7 @@ class Searcher {
   const uint64_t size_;
   const Offset expected_;
   const BindMap bind_;
+  const BindEntry last_entry_;
   BatchScanner scanner_;
 };
 
@@ -214,7 +224,8 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
   std::optional<uint64_t> first_here;
   bool found_any = false;
   TailDamage damage;
-  TailDamage behind_zeros;  // less certain, since a value can have zeros before a batch
+  TailDamage behind_zeros;    // less certain, since a value can have zeros before a batch
+  uint64_t unplaced_end = 0;  // of the batch in `damage`, while its offset is in doubt
   for (size_t i = 0; i < tail.size(); ++i) {
     Searcher searcher(partition, tail[i], expected);
     uint64_t from = i == 0 ? position + 1 : 0;
@@ -233,10 +244,19 @@ absl::StatusOr<std::optional<TailDamage>> FindTailDamage(const TopicPartitionId&
       const bool is_next = i == 0 && found->position == bad.extent_end();
       const bool is_no_value = found->entry != nullptr || found->is_followed || is_next;
       const TailDamage here{found->mark, i == 0 ? std::optional(found->position) : std::nullopt};
-      if (damage.next.end == Offset(0) && is_no_value) damage = here;
+      if (unplaced_end > 0 && found->is_placed) {
+        const bool is_neighbor = i == 0 && found->position == unplaced_end;
+        if (is_neighbor || (found->entry != nullptr && found->mark.end <= damage.next.end))
+          damage = here;
+        unplaced_end = 0;
+      }
+      if (damage.next.end == Offset(0) && is_no_value) {
+        damage = here;
+        if (!found->is_placed) unplaced_end = found->next;
+      }
       if (behind_zeros.next.end == Offset(0) && found->follows_zeros) behind_zeros = here;
       was_synced |= found->entry != nullptr && found->entry->synced_end > expected;
-      if (was_synced && damage.next.end > Offset(0)) return damage;
+      if (was_synced && damage.next.end > Offset(0) && unplaced_end == 0) return damage;
       if (i == 0 && !first_here.has_value()) first_here = found->position;
       found_any = true;
       from = found->next;

@@ -66,6 +66,11 @@ else()
   catamaran_check(NAME sim_late_copy COMMAND catamaran_mirror_sim --seed=500518 TIMEOUT 300 LABELS sim)
   # A write is acknowledged while the checker reads its log.
   catamaran_check(NAME sim_late_write COMMAND catamaran_mirror_sim --seed=7105177 TIMEOUT 300 LABELS sim)
+  # A damaged offset behind a damaged batch, and a write that was in flight at the fence.
+  catamaran_check(NAME sim_misplaced_batch COMMAND catamaran_mirror_sim --seed=8400006 --back --source=3 TIMEOUT 300 LABELS sim)
+  catamaran_check(NAME sim_write_at_fence COMMAND catamaran_mirror_sim --seed=8210127 --back TIMEOUT 300 LABELS sim)
+  # A torn bind entry comes back.
+  catamaran_check(NAME sim_torn_entry COMMAND catamaran_mirror_sim --seed=8320135 TIMEOUT 300 LABELS sim)
   # A forced gap after abort markers, and a deletion that only a follower had applied.
   catamaran_check(NAME sim_short_gap COMMAND catamaran_mirror_sim --seed=8012009 --back --source=4 --target=3 TIMEOUT 300 LABELS sim)
   catamaran_check(NAME sim_late_deletion COMMAND catamaran_mirror_sim --seed=8021004 --back --source=3 TIMEOUT 300 LABELS sim)

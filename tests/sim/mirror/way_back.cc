@@ -114,7 +114,9 @@ std::string WayBack::OfCopy(const PartitionKey& key, const LogContent& theirs,
 std::string WayBack::OfPast(const PartitionKey& key, const LogContent& ours) {
   const Past& past = pasts_.at(key);
   const auto aside = both_.source.ReadAside(key.first, key.second);
-  const auto last_values = LastValues(past.log.visible);
+  Texts written = past.log.visible;  // and what was in flight at the fence
+  written.insert(aside.lower_bound(past.log.view.high_watermark.value()), aside.end());
+  const auto last_values = LastValues(written);
   for (const auto& one : past.log.visible) {
     const auto& [offset, record] = one;
     if (ours.visible.contains(offset) && ours.visible.at(offset) == record) continue;

@@ -108,6 +108,40 @@ struct TwoLogs {
   LogHarness bad{disk, config};
 };
 
+TEST(TornBindEntryTest, ItDoesNotComeBackToRefuteARetry) {
+  for (uint64_t seed = 0; seed < 40; ++seed) {
+    sim::SimFileSystem disk(seed);
+    LogHarness log(disk, {.opens_damaged = true});
+    ASSERT_TRUE(log.Open().ok() && log.Append(BatchSpec(), LeaderEpoch(1)).ok() &&
+                log.Append(BatchSpec(), LeaderEpoch(1)).ok());
+    const Offset end = log.log().end();
+    log.Drop();
+    for (const auto& [suffix, size] :
+         {std::pair(kLogSuffix, MakeBatch({}).size()), {kBindSuffix, 2 * kBindEntryBytes - 2}}) {
+      const auto file = *disk.Open(TwoLogs::PathOf(0, suffix), OpenMode::kReadWrite);
+      ASSERT_TRUE(file->Truncate(size).ok() && file->SyncData().ok());
+    }
+    ASSERT_TRUE(log.Open().ok() && log.Append(BatchSpec(), LeaderEpoch(2)).ok() && log.Sync().ok());
+    log.Drop();
+    disk.Restart(sim::SimCrash::kPowerLoss);
+    ASSERT_TRUE(log.Open().ok());
+    EXPECT_EQ(log.log().end(), end) << seed;
+  }
+}
+
+TEST(MisplacedBatchTest, ADamagedOffsetDoesNotEndAHole) {
+  for (uint64_t first = 0; first < 4; ++first) {
+    for (const auto& [byte, bit] : {std::pair(4u, 1), {7u, 0}, {7u, 1}}) {
+      SCOPED_TRACE(testing::Message() << first << " " << byte << " " << bit);
+      TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+      const uint64_t size = logs.good.ReadBatches(Offset(75))->front().size();
+      ASSERT_TRUE(logs.disk.FlipBit(logs.PathOf(75), first * size + 100, 0));
+      ASSERT_TRUE(logs.disk.FlipBit(logs.PathOf(75), (first + 1) * size + byte, bit));
+      logs.ExpectToHeal();
+    }
+  }
+}
+
 TEST(SalvageTest, EachHarmOfEachFileHeals) {
   using Harm = std::function<void(TwoLogs&, const std::string&, uint64_t)>;
   const std::map<std::string, Harm> harms = {
