@@ -487,10 +487,11 @@ absl::Status WriteJob::State::Undo() {
       }
       CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
     } else {
-      CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(extents[i].position));
-      CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
+      // The entries first: one that outlives its batch would refute a retry in a later epoch.
       CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(extents[i].bind_position));
       CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
+      CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(extents[i].position));
+      CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
     }
   }
   return absl::OkStatus();

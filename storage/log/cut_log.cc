@@ -169,10 +169,11 @@ absl::Status MaintenanceJob::State::RunTruncate() {
     for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix, kAbortedSuffix}) {
       CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.PathOf(suffix)));
     }
-    CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(cut.position));
-    CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
+    // The entries first: one that outlives its batch would refute a retry in a later epoch.
     CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(cut.ordinal * kBindEntryBytes));
     CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
+    CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(cut.position));
+    CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
     break;
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));

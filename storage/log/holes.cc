@@ -152,6 +152,7 @@ absl::Status MaintenanceJob::State::RunFillHole() {
     AppendBindEntry(MakeBindEntry(identity.partition, *ParseBatchHeader(filling.bytes), Offset(0)),
                     &entry);
     CATAMARAN_RETURN_IF_ERROR(files->bind.WriteAt(*ordinal * kBindEntryBytes, entry));
+    CATAMARAN_RETURN_IF_ERROR(files->bind.SyncData());
   }
   hole.from = is_renamed ? hole.to : filling.next;  // the reload finds what is still missing
   hole.position += size;

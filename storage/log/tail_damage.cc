@@ -86,6 +86,18 @@ class Searcher {
             bind_.contains(header->base_offset));  // gaps span more
   }
 
+  // At another offset, and not as one of a few equal batches that follow that entry's.
+  bool BelongsToLastEntry(const BatchHeader& header) const {
+    constexpr int64_t kRepeatsMax = 1'000;
+    const Offset base = last_entry_.base_offset;
+    if (base <= expected_ ||
+        last_entry_.binding != BindingOf(partition_, base, header.leader_epoch, header.crc))
+      return false;
+    const int64_t distance = header.base_offset - base;
+    const int64_t offsets = header.next_offset() - header.base_offset;
+    return distance < 0 || distance % offsets != 0 || distance / offsets > kRepeatsMax;
+  }
+
   absl::StatusOr<std::optional<Found>> Try(uint64_t position) {
     scanner_.Seek(position);
     CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner_.Next());
@@ -96,10 +108,7 @@ class Searcher {
         it != bind_.end() && BindEntryMatches(it->second, partition_, header)) {
       found.entry = &it->second;
     }
-    const bool is_moved = last_entry_.base_offset > expected_ &&
-                          last_entry_.base_offset != header.base_offset &&
-                          last_entry_.binding == BindingOf(partition_, last_entry_.base_offset,
-                                                           header.leader_epoch, header.crc);
+    const bool is_moved = BelongsToLastEntry(header);
     found.mark = {header.leader_epoch, header.base_offset + 1};
     const Offset next = header.next_offset();
     CATAMARAN_ASSIGN_OR_RETURN(const std::string_view after,
