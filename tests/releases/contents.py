@@ -27,11 +27,41 @@ def has_security(version: str) -> bool:
     return version not in ("0.1.0", "0.2.0")
 
 
+def has_bucket_and_mirror(version: str) -> bool:
+    return has_security(version) and version != "0.3.0"
+
+
+def add_bucket_and_source(cluster: brokers.Cluster) -> brokers.Cluster:
+    """Gives a stopped cluster its folder `bucket`, and a mirror's source `old`. Returns the source, not started."""
+    bucket, sources = cluster.directory / "bucket", cluster.directory / "sources"
+    bucket.mkdir(exist_ok=True)
+    sources.mkdir()
+    source = cluster.push(brokers.Cluster(1, kafka=True))
+    source.brokers[0].data = cluster.directory / "source"
+    (sources / "old.toml").write_text(f'brokers = "{source.brokers[0].kafka}"\ntls = false\n')
+    for broker in cluster.brokers:
+        broker.flags += [f"--tier.url=file://{bucket}", "--tier.upload_after_ms=1s", f"--mirror.sources={sources}"]
+    return source
+
+
+def tier_of(cluster: brokers.Cluster) -> Any:
+    return cluster.ask("tier", "describe", "tiered")["topics"][0]["partitions"][0]
+
+
+def mirror_of(cluster: brokers.Cluster) -> Any:
+    return cluster.ask("mirror", "describe", "old")["mirrors"][0]
+
+
 def records_of(cluster: brokers.Cluster, topic: str) -> list[str]:
     lines = cluster.run("consume", topic, "--offset", "start:end", "-f", "%p %k %o %T %v\\n").splitlines()
     if topic == "compacted":  # compaction can run at any time
         lines = list({tuple(line.split()[:2]): line for line in lines}.values())
     return sorted(lines)
+
+
+def offsets_of(cluster: brokers.Cluster, group: str) -> list[list[Any]]:
+    offsets = cluster.ask("group", "describe", group)["groups"][0]["offsets"]
+    return sorted([each["topic"], each["partition"], each["offset"]] for each in offsets)
 
 
 def logs_in(cluster: brokers.Cluster) -> bool:
@@ -49,12 +79,17 @@ def observe(cluster: brokers.Cluster, version: str) -> dict[str, Any]:
             "id": topic["topic_id"],
             "settings": {each["name"]: each["value"] for each in topic["configs"] if each["origin"] != "default"},
             "records": records_of(cluster, topic["name"])}
-    offsets = cluster.ask("group", "describe", "billing")["groups"][0]["offsets"]
-    seen["group"] = sorted([each["topic"], each["partition"], each["offset"]] for each in offsets)
+    seen["group"] = offsets_of(cluster, "billing")
     if has_security(version):
         brokers.wait_for("the login of the stored user", lambda: logs_in(cluster))
         seen["waiting"] = cluster.ask("queue", "list")["queues"][0]["waiting"]
         for words in ("user list", "acl list", "quota list", "schema get avro", "schema get protobuf",
                       "schema get json"):
             seen[words] = cluster.ask(*words.split())
+    if has_bucket_and_mirror(version):
+        seen["uploaded"] = tier_of(cluster)["uploaded_offset"]
+        mirror = mirror_of(cluster)
+        seen["mirror"] = {name: mirror[name] for name in ("cluster_id", "selected_topics", "selected_groups")}
+        seen["is promoted"] = {each["topic"]: each["state"] == "promoted" for each in mirror["topics"]}
+        seen["copied group"] = offsets_of(cluster, "copied")
     return seen

@@ -6,6 +6,7 @@
 Needs confluent_kafka.
 """
 
+import contextlib
 import json
 import pathlib
 import sys
@@ -26,7 +27,7 @@ BATCH_LENGTH = slice(8, 12)  # of what follows it
 
 
 def create(cluster: brokers.Cluster, topic: str, *settings: str, partitions: int = 1) -> None:
-    cluster.run("topic", "create", topic, "--partitions", partitions, "--replication-factor", 3,
+    cluster.run("topic", "create", topic, "--partitions", partitions, "--replication-factor", cluster.size,
                 *(f"--config={each}" for each in ("retention.ms=-1", *settings)))
 
 
@@ -46,6 +47,41 @@ def fill(cluster: brokers.Cluster) -> None:
     create(cluster, "trimmed", "durability=async")
     write(cluster, "trimmed", 10)
     cluster.run("topic", "delete-records", "trimmed", "--partition", 0, "--before", 4, "--yes")
+
+
+def fill_bucket(cluster: brokers.Cluster) -> None:
+    """The first records of 'tiered' leave all disks. Its last ones aren't uploaded."""
+    cluster.run("tier", "enable", "--yes")
+    create(cluster, "tiered", "remote.storage.enable=true", "segment.bytes=64KiB", "local.retention.bytes=64KiB")
+    names = ["only-in-the-bucket", "second", "third", "fourth", "fifth"]
+    for name in names:  # a segment each
+        cluster.run("produce", "tiered", "--compression", "none", "--value", name.ljust(40_000, "."))
+    brokers.wait_for("the uploads", lambda: contents.tier_of(cluster)["uploaded_offset"] == len(names))
+    first_segments = [broker.data / f"tiered-0/{0:020}.log" for broker in cluster.brokers]
+    brokers.wait_for("local retention", lambda: not any(each.exists() for each in first_segments))
+    cluster.run("topic", "alter", "tiered", "--set", "remote.log.copy.disable=true")
+    write(cluster, "tiered", 3)
+    for broker in cluster.brokers:  # a new controller stores a catalog at once, instead of after 5 minutes
+        broker.stop()
+        broker.start()
+        cluster.wait_until_healthy()
+    brokers.wait_for("a catalog with the topic", lambda: any(
+        b"tiered" in each.read_bytes() for each in cluster.directory.glob("bucket/*/catalog/*")))
+
+
+def fill_mirror(cluster: brokers.Cluster, source: brokers.Cluster) -> None:
+    source.start()
+    for topic in ("following", "promoted"):
+        create(source, topic)
+        write(source, topic, 10)
+        source.run("group", "reset-offsets", "copied", "--topic", topic, "--to-offset", 4, "--yes")
+    source.run("topic", "alter", "promoted", "--set", "writes=off")
+    cluster.run("mirror", "create", "old", "--groups", "copied")
+    # The offsets are copied after the records.
+    brokers.wait_for("the copied group", lambda: "copied" in cluster.run("group", "list", "-o", "name").split())
+    cluster.run("mirror", "promote", "old", "promoted")
+    write(cluster, "promoted", 3)
+    source.brokers[0].stop()
 
 
 def fill_secured(cluster: brokers.Cluster) -> None:
@@ -96,7 +132,12 @@ def anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo | None:
 def main(version: str, programs: str) -> None:
     brokers.use(f"{programs}/catamarand", f"{programs}/catamaran")
     is_secured = contents.has_security(version)
-    with brokers.Cluster(3, *contents.flags_of(version), kafka=is_secured) as cluster:
+    with contextlib.closing(brokers.Cluster(3, *contents.flags_of(version), kafka=is_secured)) as cluster:
+        source = contents.add_bucket_and_source(cluster) if contents.has_bucket_and_mirror(version) else None
+        cluster.start()
+        if source:
+            fill_bucket(cluster)
+            fill_mirror(cluster, source)
         fill(cluster)
         if is_secured:
             fill_secured(cluster)
@@ -110,6 +151,9 @@ def main(version: str, programs: str) -> None:
             archive.add(seen, seen.name)
             for broker in cluster.brokers:
                 archive.add(broker.data, f"broker-{broker.node}", filter=anonymous)
+            if source:
+                for name in ("bucket", "source"):
+                    archive.add(cluster.directory / name, name, filter=anonymous)
 
 
 if __name__ == "__main__":

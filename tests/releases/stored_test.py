@@ -16,6 +16,9 @@ import brokers
 import contents
 import namespaces
 
+# The mirror's source is down at first, so that it can't replace what the cluster has lost.
+EXPECTED_FINDINGS = ("permissions_not_enforced", "mirror_behind", "mirror_differs")
+
 
 def restricted(found, like):
     """`found` without the fields that were added since `like` was printed."""
@@ -35,7 +38,7 @@ class Stored(unittest.TestCase):
         for broker in cluster.brokers:
             broker.wait_until_ready()
         brokers.wait_for("a healthy cluster", lambda: all(
-            each["severity"] == "info" or each["kind"] == "permissions_not_enforced" for each in
+            each["severity"] == "info" or each["kind"] in EXPECTED_FINDINGS for each in
             json.loads(brokers.run(cluster.addresses, "cluster", "health", "-o", "json").stdout)["findings"]))
 
     def opens(self, version):
@@ -46,6 +49,7 @@ class Stored(unittest.TestCase):
         for broker in cluster.brokers:
             (cluster.directory / f"broker-{broker.node}").rename(broker.data)
         stored = json.loads((cluster.directory / "contents.json").read_text())
+        source = contents.add_bucket_and_source(cluster) if contents.has_bucket_and_mirror(version) else None
         self.start(cluster)
         self.assertEqual(restricted(contents.observe(cluster, version), stored), stored)
 
@@ -58,6 +62,26 @@ class Stored(unittest.TestCase):
         records = found["topic plain"]["records"]
         records.remove(next(each for each in records if each.endswith(" new")))
         self.assertEqual(restricted(found, stored), stored)
+        if source:
+            self.uploads_resume(cluster)
+            self.mirror_resumes(cluster, source)
+
+    def uploads_resume(self, cluster: brokers.Cluster) -> None:
+        self.assertGreater(contents.tier_of(cluster)["local_start_offset"], 0, "no record is only in the bucket")
+        records = cluster.records("tiered")
+        cluster.run("topic", "alter", "tiered", "--unset", "remote.log.copy.disable")
+        brokers.wait_for("an upload", lambda: contents.tier_of(cluster)["uploaded_offset"] == len(records))
+        cluster.run("tier", "restore", "tiered", "--as", "restored")  # reads both versions' objects, and no disk
+        self.assertEqual(contents.records_of(cluster, "restored"), contents.records_of(cluster, "tiered"))
+
+    def mirror_resumes(self, cluster: brokers.Cluster, source: brokers.Cluster) -> None:
+        cluster.run("produce", "promoted", "--value", "new")
+        with self.assertRaisesRegex(AssertionError, "read-only"):
+            cluster.run("produce", "following", "--value", "refused")
+        source.start()
+        source.run("produce", "following", "--value", "new")
+        records = contents.records_of(source, "following")
+        brokers.wait_for("the source's new record", lambda: contents.records_of(cluster, "following") == records)
 
 
 for release in contents.releases():
