@@ -13,7 +13,7 @@ shift
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 readonly build work=$build/kubernetes-node
 readonly IMAGE=localhost/catamaran:test
-readonly OLD_CHART=6fbee3a  # 0.3.0
+readonly OLD_CHART=6fbee3a  # 0.3.0, the last chart without a rollout guard
 readonly VOLUMES=50  # each claim of each case needs a fresh one
 
 # need REASON COMMAND...

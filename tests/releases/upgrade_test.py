@@ -113,7 +113,9 @@ class Upgrade(unittest.TestCase):
 
         ids = register()
         cluster.run("topic", "create", "cars")
-        values = [b"\0" + each.to_bytes(4, "big") + b"\4\0\2\x08\7" for each in ids]  # Sold, after the map's entry
+        # Sold comes after the map's entry, except in Java's normalized form (schema/protobuf/README.md).
+        indexes = [b"\4\0\2"] * 3 + [b"\4\0\0"]
+        values = [b"\0" + each.to_bytes(4, "big") + index + b"\x08\7" for each, index in zip(ids, indexes, strict=True)]
         cluster.run("produce", "cars", "--json", stdin="\n".join(
             json.dumps({"value_base64": base64.b64encode(each).decode()}) for each in values))
         sold = ['{"price":7}'] * len(ids)
