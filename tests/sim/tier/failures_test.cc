@@ -1,4 +1,5 @@
 // A bucket that refuses or loses objects, and metadata that has gone back.
+#include "storage/segment/cache_pool.h"
 #include "tests/sim/stored_log.h"
 #include "tests/sim/tier/fixture.h"
 
@@ -70,6 +71,23 @@ TEST_F(TierFailuresTest, WhatTheDisksStillHaveIsUploadedAgain) {
   PassDays(3);
   EXPECT_EQ(checker_.Unsettled(true) + Findings(), "");
   EXPECT_EQ(ReadFrom(0), "0-199");
+}
+
+TEST_F(TierFailuresTest, AReaderRetriesADisksErrorIfTheBucketHasLostItsRecords) {
+  Create({{"local.retention.bytes", "-2"}}, {1});
+  WriteAndWait(60);
+  checker_.Destroy(KeyWith(0));
+  const auto fetch_while_the_disk_fails = [this](int64_t offset) {
+    storage::TailPool().EvictAll();
+    At(1).disk().SetFaults({.read_error = 1});
+    const absl::Status status = Fetch(offset).status();
+    At(1).disk().SetFaults({});
+    Run(5s);
+    return status.ok() ? "OK" : Cat(ReasonName(ReasonOf(status)));
+  };
+  EXPECT_EQ(fetch_while_the_disk_fails(40), "OK") << "the bucket has these";
+  EXPECT_EQ(fetch_while_the_disk_fails(0), "STORAGE_FAILED");
+  EXPECT_EQ(ReadFrom(0), "0-59");
 }
 
 TEST_F(TierFailuresTest, AChangedChunkIsReplacedAndNoLaterRepairTakesItBack) {
