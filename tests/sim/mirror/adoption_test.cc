@@ -285,6 +285,29 @@ class ClusterAdoptionTest : public AdoptionTest {
  protected:
   ClusterAdoptionTest() : AdoptionTest(3) {}
   metadata::PartitionState State() { return source.image()->FindTopic("t")->partitions[0]; }
+  // As the leader does while too few replicas are in sync. All records are of the first epoch.
+  void ReportLogStart() {
+    const broker::PartitionView view = source.Read("t").value().view;
+    const metadata::ImageRef image = source.image();
+    const BrokerId leader = State().leader;
+    const metadata::ReportLogEndsCommand::Log log{
+        .partition = {image->FindTopic("t")->id, PartitionIndex(0)},
+        .start = view.log_start,
+        .committed = {LeaderEpoch(0), view.high_watermark}};
+    Change(source,
+           metadata::ReportLogEndsCommand{leader, image->brokers().at(leader).epoch, {log}});
+  }
+  // Begins a rewind, and returns the state in which a leader cuts its log.
+  metadata::PartitionState BeginCut() {
+    v1::ResumeMirrorRequest request;
+    request.set_source(kMirrorName);
+    request.set_topic("t");
+    request.set_rewind_revision(Describe().value().revision());
+    source.Any()->handlers().mirrors->ResumeMirror({}, request, [](auto) {});
+    EXPECT_TRUE(world.RunUntil(
+        [this] { return State().feed->joining == metadata::Joining::kCutting; }, 10s));
+    return State();
+  }
 };
 
 TEST_F(ClusterAdoptionTest, ALeaderThatHasLostAFileLetsAnotherOneCut) {
@@ -319,6 +342,47 @@ TEST_F(ClusterAdoptionTest, AReplicaThatMissedTheRewindFollowsItBeforeItLeads) {
   EXPECT_EQ(Copied(), "0a 1b 1000000002z");
   EXPECT_EQ(Aside(), "2c 2c 2c");
   EXPECT_EQ(source.At(absent).counters().Get(broker::Counter::kLogCutsBelowHighWatermark), 0);
+}
+
+// In the epoch of an unclean election, a leader gives up the holes that absent replicas could fill.
+TEST_F(ClusterAdoptionTest, TheLeaderOfARewindDoesNotCountAsElectedUncleanly) {
+  Write("ab");
+  FailOver([&] { Write("c"); });
+  Adopt();
+  const LeaderEpoch before = State().leader_epoch;
+  const metadata::PartitionState cutting = BeginCut();
+  EXPECT_GT(cutting.unclean_epoch, before) << "the old marks still count";
+  EXPECT_GT(cutting.leader_epoch, cutting.unclean_epoch) << "it leads uncleanly";
+}
+
+// A replica that has lost its log start learns it from the metadata.
+TEST_F(ClusterAdoptionTest, ARewindKeepsADeletionBelowItsCut) {
+  Write("a");
+  Write("b");
+  FailOver([&] {
+    Write("c");
+    Purge(1);
+  });
+  Adopt();
+  ReportLogStart();
+  ASSERT_EQ(State().log_start, Offset(1));
+  EXPECT_EQ(BeginCut().log_start, Offset(1)) << "the deletion is forgotten";
+  Run(20s);
+  EXPECT_EQ(Copied(), "1b 1000000002z");
+}
+
+TEST_F(ClusterAdoptionTest, ARewindForgetsADeletionPastItsCut) {
+  Write("ab");
+  FailOver([&] {
+    Write("cd");
+    Purge(3);
+  });
+  Adopt();
+  ReportLogStart();
+  ASSERT_EQ(State().log_start, Offset(3));
+  EXPECT_EQ(BeginCut().log_start, Offset(0)) << "the deletion would take the new copy";
+  Run(20s);
+  EXPECT_EQ(Copied(), "0a 1b 1000000002z");
 }
 
 }  // namespace

@@ -67,6 +67,7 @@ class Pair {
     unclean_epoch_ = leader_epoch_ + 1;
     Lead(leader);
   }
+  LeaderEpoch PassUncleanEpoch() { return LeaderEpoch(unclean_epoch_ = ++leader_epoch_); }
   // Both are in sync, under the same leader.
   void Admit() { Tell(leader_, true); }
   void SetMinimum(int32_t in_sync) {
@@ -83,6 +84,7 @@ class Pair {
       state.unclean_epoch = LeaderEpoch(unclean_epoch_);
       state.partition_epoch = epoch_;
       state.committed = committed;
+      state.feed = feed;
       state.replicas = {kFirst, kSecond};
       for (BrokerId other : absent) state.replicas.push_back(other);
       state.in_sync_replicas = {leader};
@@ -211,6 +213,8 @@ class Pair {
   LogMark committed;                      // as the metadata has it
   bool remembers = true;                  // in RestartBoth()
   bool can_wait = false;                  // of the next produces
+  // Of a mirrored partition, as the metadata has it.
+  metadata::SharedValue<metadata::FeedState> feed;
   // Messages arrive with the next step of Run().
   bool far_apart = false;
   // Followers go while batches are read from disk for them.
