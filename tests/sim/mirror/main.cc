@@ -266,13 +266,14 @@ class MirrorRun {
   }
 
   // The checker has compared the logs. So only the ends can differ, unless the source has lost
-  // some.
+  // some. No note excuses ends that differ: verify skips a partition only after a return or after
+  // delete.retention.ms, and no run gets that far.
   absl::Status CheckVerify(const metadata::TopicState& copy, int index, const LogContent& theirs) {
     const bool has_all = copy.partitions[static_cast<size_t>(index)].feed->promoted_end ==
                          theirs.view.high_watermark;
     const bool is_clean = copy.mirror->phase == metadata::MirrorPhase::kPromoted;
     CATAMARAN_ASSIGN_OR_RETURN(const auto verified, Verify(both_, copy.name, index));
-    if (verified.differences().empty() ? !has_all && verified.notes().empty() : is_clean)
+    if (verified.differences().empty() ? !has_all : is_clean)
       Violate(Cat("N8: verify says of ", copy.name, "-", index, ": ", verified.ShortDebugString()));
     return absl::OkStatus();
   }
