@@ -7,7 +7,7 @@ catamaran_test(
   NAME broker_threads_test
   FOLDERS front/http peer
   SOURCES observe/metrics_test.cc process/threads_test.cc process/transaction_threads_test.cc
-          security/certificates_test.cc
+          process/mirror_threads_test.cc process/tier_threads_test.cc security/certificates_test.cc
   DEPS catamaran_broker_process catamaran_raft_sim_store catamaran_sim cpp-httplib
   LABELS threads
   GRPC)

@@ -8,9 +8,11 @@
 #include "base/latched_file_system.h"
 #include "base/net/event_loop.h"
 #include "base/thread_executor.h"
+#include "broker/mirror/real_sources.h"
 #include "broker/peer/peer_transport.h"
 #include "broker/process/kafka_front.h"
 #include "broker/runtime/latch.h"
+#include "broker/tier/store/real_store.h"
 #include "tests/broker/process/loopback.h"
 #include "tests/raft/store/sim_store.h"
 
@@ -20,6 +22,8 @@ namespace catamaran::broker {
 struct BrokerMachine {
   BrokerId id = kNoBroker;
   std::string directory;
+  std::string bucket_folder;   // empty: none
+  std::string sources_folder;  // empty: none
   raft::SimStoreDisk store{1};
   ReservedPort peer, replication, kafka;
   Counters counters;
@@ -42,6 +46,11 @@ class ThreadedBroker final : private Front {
     disk_watch_ = std::make_unique<DiskWatch>(
         DiskWatchOptions{.clock = &SystemClock(), .pool = pool_.get(), .fs = disk_.get()});
     sync_ = storage::MakeSyncService(storage::SyncStrategy::kFdatasync, *fs_, *disk_watch_->pool());
+    if (!machine_.bucket_folder.empty())
+      bucket_ = RealStore::Open({.url = "file://" + machine_.bucket_folder}, "test", random_.Fork())
+                    .value();
+    if (!machine_.sources_folder.empty())
+      sources_ = std::make_unique<RealSources>(machine_.sources_folder);
     broker_ = std::make_unique<Broker>(Seams(), Options(std::move(founders)), random_.Fork());
     broker_->Start([this](absl::Status status) { ready_.Set(std::move(status)); });
   }
@@ -63,8 +72,13 @@ class ThreadedBroker final : private Front {
   }
   // `patience`: for handing partitions over, and for recording the stop.
   void Stop(Duration patience) {
-    broker_->Stop(SystemClock().Now() + patience, [this] { stopped_.Set(); });
+    broker_->Stop(SystemClock().Now() + patience, [this] {
+      if (bucket_ != nullptr) bucket_->Close();
+      if (sources_ != nullptr) sources_->Close();
+      stopped_.Set();
+    });
   }
+  Broker& broker() { return *broker_; }
 
  private:
   static constexpr Duration kStepMax = std::chrono::minutes(1);
@@ -86,6 +100,8 @@ class ThreadedBroker final : private Front {
             .groups = groups_.get(),
             .quorum_transport = quorum_transport_.get(),
             .replication_transport = replication_transport_.get(),
+            .bucket = bucket_ != nullptr ? bucket_->store() : nullptr,
+            .sources = sources_ != nullptr ? sources_->sources() : nullptr,
             .front = this,
             .counters = &machine_.counters,
             .state = &state_,
@@ -95,6 +111,9 @@ class ThreadedBroker final : private Front {
   BrokerOptions Options(std::vector<raft::FounderSeed> founders) {
     BrokerOptions options;
     options.node.replicas.free_bytes_min = 0;
+    // So small that a few records make several objects, and push each other out of the cache.
+    options.node.tier = {
+        .object_bytes = 128 << 10, .cache_bytes = 512 << 10, .chunk_bytes = 32 << 10};
     raft::RaftNodeOptions& quorum = options.metadata.quorum;
     const storage::DirectoryIdentity identity = directory_->identity();
     quorum.listen_endpoint = machine_.peer.address();
@@ -121,6 +140,8 @@ class ThreadedBroker final : private Front {
   void Leave() override { admission_->Leave(); }
   void AnnounceStop() override {}
   void Shutdown(MonotonicTime, Task done) override {
+    if (bucket_ != nullptr) bucket_->Stop();
+    if (sources_ != nullptr) sources_->Stop();
     kafka_.Stop();
     done();
   }
@@ -144,6 +165,8 @@ class ThreadedBroker final : private Front {
   std::unique_ptr<Executor> shards_[2] = {Loop("shard-0"), Loop("shard-1")};
   std::unique_ptr<Transport> quorum_transport_ = MakePeerTransport();
   std::unique_ptr<Transport> replication_transport_ = MakePeerTransport();
+  std::unique_ptr<RealStore> bucket_;
+  std::unique_ptr<RealSources> sources_;
   std::unique_ptr<Broker> broker_;
   KafkaFront kafka_;
 };
