@@ -12,7 +12,7 @@ HttpLoginCheck MakeMetricsLogin(ListenerOptions listener, Authenticator* authent
   if (listener.login == LoginMode::kOff) return nullptr;
   CATAMARAN_CHECK(authenticator != nullptr, "a login needs an authenticator");
   return [port = std::move(listener), authenticator, authorizer](
-             const HttpClient& client, std::string_view header) -> absl::Status {
+             const HttpCaller& client, std::string_view header) -> absl::Status {
     const Arrival arrival = {.listener = &port,
                              .address = client.address,
                              .encrypted = client.encrypted,

@@ -35,7 +35,7 @@ std::string PlainAddress(std::string address) {
   return address;
 }
 
-void Acceptor::Open(std::vector<Descriptor> sockets) {
+void GrpcAcceptor::Open(std::vector<Descriptor> sockets) {
   parts_.loop->Call([&] {
     for (Descriptor& socket : sockets) {
       accepting_.emplace_back(*parts_.loop, std::move(socket),
@@ -45,11 +45,11 @@ void Acceptor::Open(std::vector<Descriptor> sockets) {
   });
 }
 
-void Acceptor::Close() {
+void GrpcAcceptor::Close() {
   parts_.loop->Call([this] { accepting_.clear(); });
 }
 
-void Acceptor::OnAccepted(Descriptor socket) {
+void GrpcAcceptor::OnAccepted(Descriptor socket) {
   const std::string address = PlainAddress(PeerAddressOf(socket));
   const ConnectionLimits& limits = parts_.limiter->limits();
   // So that a client at its limit can replace a connection at once.
@@ -71,7 +71,7 @@ void Acceptor::OnAccepted(Descriptor socket) {
                 });
 }
 
-void Acceptor::OnFirstByte(const std::string& address, Descriptor socket, char byte) {
+void GrpcAcceptor::OnFirstByte(const std::string& address, Descriptor socket, char byte) {
   if (accepting_.empty()) return;
   const bool encrypted = byte == kTlsFirstByte;
   Handover* const handover = encrypted ? parts_.encrypted.get() : parts_.plain.get();
@@ -89,7 +89,7 @@ void Acceptor::OnFirstByte(const std::string& address, Descriptor socket, char b
   handover->HandleNewConnection(&parameters);
 }
 
-void Acceptor::WarnOfMismatch(const std::string& address, bool encrypted) {
+void GrpcAcceptor::WarnOfMismatch(const std::string& address, bool encrypted) {
   parts_.counters->Add(Counter::kTlsFailures);
   const MonotonicTime now = parts_.loop->Now();
   if (now < warn_from_) return;
@@ -105,14 +105,14 @@ void Acceptor::WarnOfMismatch(const std::string& address, bool encrypted) {
       {{"from", address}, {"listener", parts_.listener.listen}});
 }
 
-bool Acceptor::IsStranger(const std::string& address) {
+bool GrpcAcceptor::IsStranger(const std::string& address) {
   MutexLock lock(&mu_);
   const auto [begin, end] = connections_.equal_range(address);
   return std::any_of(begin, end,
                      [](const auto& each) { return each.second.stage != Stage::kIdentified; });
 }
 
-absl::Status Acceptor::Identified(const Caller& caller) {
+absl::Status GrpcAcceptor::Identified(const Caller& caller) {
   if (!has_strangers() && caller.expires == TimestampMs(0)) return absl::OkStatus();
   MutexLock lock(&mu_);
   for (auto [it, end] = connections_.equal_range(caller.address); it != end; ++it) {
@@ -130,31 +130,31 @@ absl::Status Acceptor::Identified(const Caller& caller) {
   return absl::OkStatus();
 }
 
-void Acceptor::Refused(const std::string& address) {
+void GrpcAcceptor::Refused(const std::string& address) {
   MutexLock lock(&mu_);
   for (auto [it, end] = connections_.equal_range(address); it != end; ++it) {
     it->second.was_refused = true;
   }
 }
 
-bool Acceptor::HasLoginEnded(const Connection& connection) const {
+bool GrpcAcceptor::HasLoginEnded(const Connection& connection) const {
   return connection.stage == Stage::kIdentified && parts_.authenticator != nullptr &&
          absl::IsUnauthenticated(parts_.authenticator->CheckStillValid(connection.caller));
 }
 
-void Acceptor::Identify(Connection& connection) {
+void GrpcAcceptor::Identify(Connection& connection) {
   if (std::exchange(connection.stage, Stage::kIdentified) == Stage::kIdentified) return;
   connection.pass->Identified();
   AllowAllReads(connection.descriptor, connection.socket);
   --strangers_;
 }
 
-void Acceptor::SweepRegularly() {
+void GrpcAcceptor::SweepRegularly() {
   Sweep("");
   parts_.loop->PostAt(parts_.loop->Now() + kSweepInterval, [this] { SweepRegularly(); });
 }
 
-void Acceptor::Sweep(const std::string& prefix) {
+void GrpcAcceptor::Sweep(const std::string& prefix) {
   const MonotonicTime now = parts_.loop->Now();
   MutexLock lock(&mu_);
   auto it = connections_.lower_bound(prefix);

@@ -31,7 +31,7 @@ namespace catamaran::broker {
 inline constexpr size_t kGrpcBytesBeforeLoginMax = 80 << 10;
 
 // Thread-safe. Destroy the loop first.
-class Acceptor {
+class GrpcAcceptor {
  public:
   using Handover = grpc::experimental::ExternalConnectionAcceptor;
   struct Parts {
@@ -45,7 +45,7 @@ class Acceptor {
     std::unique_ptr<Handover> encrypted;
   };
 
-  explicit Acceptor(Parts parts) : parts_(std::move(parts)) {}
+  explicit GrpcAcceptor(Parts parts) : parts_(std::move(parts)) {}
 
   // Call Open after the server has started, and Close before it shuts down. Both block briefly.
   void Open(std::vector<Descriptor> sockets);

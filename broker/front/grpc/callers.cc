@@ -4,10 +4,10 @@
 
 namespace catamaran::broker {
 
-Caller CallerOf(const grpc::ServerContextBase& context, Listener listener) {
+Caller CallerOf(const grpc::ServerContextBase& context, ListenerKind listener) {
   Caller caller;
   caller.address = context.peer();
-  if (listener != Listener::kBrokers) return caller;
+  if (listener != ListenerKind::kBrokers) return caller;
   const auto& metadata = context.client_metadata();
   const auto named = metadata.find(kCallerKey);
   internal::v1::Caller original;

@@ -9,7 +9,7 @@
 namespace catamaran::broker {
 
 // Which listener accepted a connection.
-enum class Listener : uint8_t {
+enum class ListenerKind : uint8_t {
   kClients,
   kBrokers,  // calls that other brokers forward; they name the original caller
 };
@@ -18,7 +18,7 @@ enum class Listener : uint8_t {
 // only.
 inline constexpr char kCallerKey[] = "catamaran-caller-bin";
 
-Caller CallerOf(const grpc::ServerContextBase& context, Listener listener);
+Caller CallerOf(const grpc::ServerContextBase& context, ListenerKind listener);
 // The value for kCallerKey.
 std::string EncodeCaller(const Caller& caller);
 

@@ -35,7 +35,7 @@ constexpr std::pair<const char*, int> kForwardedServerArguments[] = {
 class ForwardedServerImpl final : public ForwardedServer {
  public:
   ForwardedServerImpl(const RpcParts& parts, size_t message_bytes_max)
-      : services_(MakeServices(parts, Listener::kBrokers)) {
+      : services_(MakeServices(parts, ListenerKind::kBrokers)) {
     StartGrpcPollers();
     grpc::ServerBuilder builder;
     acceptor_ = builder.experimental().AddExternalConnectionAcceptor(

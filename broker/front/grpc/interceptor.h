@@ -19,7 +19,7 @@
 
 namespace catamaran::broker {
 
-class Acceptor;
+class GrpcAcceptor;
 
 inline constexpr char kAuthorizationKey[] = "authorization";
 inline constexpr char kClientIdKey[] = "catamaran-client-id";
@@ -32,8 +32,8 @@ class Interceptor : public std::enable_shared_from_this<Interceptor> {
   struct Parts {
     ListenerOptions listener;
     const ServiceContext* service = nullptr;
-    Executor* checks = nullptr;    // null: neither logins nor rights can end
-    Acceptor* acceptor = nullptr;  // null: gRPC accepts the connections
+    Executor* checks = nullptr;        // null: neither logins nor rights can end
+    GrpcAcceptor* acceptor = nullptr;  // null: gRPC accepts the connections
   };
   explicit Interceptor(Parts parts);
 

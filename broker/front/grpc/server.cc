@@ -79,7 +79,7 @@ class RpcServerImpl final : public RpcServer {
     } else {
       builder.AddListeningPort(options.listen_address, grpc::InsecureServerCredentials(), &port_);
     }
-    services_ = MakeServices(parts, Listener::kClients,
+    services_ = MakeServices(parts, ListenerKind::kClients,
                              {.listener = options.listener,
                               .service = parts.service,
                               .checks = rechecks ? loop_.get() : nullptr,
@@ -124,11 +124,11 @@ class RpcServerImpl final : public RpcServer {
           grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
           std::move(credentials));
     };
-    Acceptor::Parts parts = {.listener = listener,
-                             .loop = loop_.get(),
-                             .counters = counters,
-                             .limiter = security.limiter,
-                             .authenticator = security.authenticator};
+    GrpcAcceptor::Parts parts = {.listener = listener,
+                                 .loop = loop_.get(),
+                                 .counters = counters,
+                                 .limiter = security.limiter,
+                                 .authenticator = security.authenticator};
     if (parts.limiter == nullptr)
       parts.limiter = std::make_shared<ConnectionLimiter>(ConnectionLimits(), counters);
     if (listener.tls != TlsMode::kRequired) {
@@ -140,7 +140,7 @@ class RpcServerImpl final : public RpcServer {
     builder->AddChannelArgument(
         GRPC_ARG_SERVER_HANDSHAKE_TIMEOUT_MS,
         static_cast<int>(parts.limiter->limits().login_timeout / std::chrono::milliseconds(1)));
-    acceptor_ = std::make_unique<Acceptor>(std::move(parts));
+    acceptor_ = std::make_unique<GrpcAcceptor>(std::move(parts));
   }
 
   static void Configure(const RpcOptions& options, const AdmissionOptions& limits,
@@ -176,8 +176,8 @@ class RpcServerImpl final : public RpcServer {
     builder->SetSyncServerOption(grpc::ServerBuilder::SyncServerOption::MAX_POLLERS, 1);
   }
 
-  std::unique_ptr<Acceptor> acceptor_;  // null: gRPC accepts the connections
-  std::unique_ptr<EventLoop> loop_;     // of the acceptor and the interceptor's checks; can be null
+  std::unique_ptr<GrpcAcceptor> acceptor_;  // null: gRPC accepts the connections
+  std::unique_ptr<EventLoop> loop_;  // of the acceptor and the interceptor's checks; can be null
   std::vector<std::unique_ptr<grpc::Service>> services_;
   std::unique_ptr<HealthService> health_;
   std::unique_ptr<grpc::Server> server_;  // after the services: it ends first

@@ -91,7 +91,8 @@ class BytesService final : public grpc::Service {
     services.push_back(std::move(added));                \
   }
 
-std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, Listener listener,
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts,
+                                                         ListenerKind listener,
                                                          Interceptor::Parts interceptor) {
   const ApiHandlers& handlers = parts.handlers;
   const auto shared = std::make_shared<const RpcShared>(
@@ -120,7 +121,7 @@ std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, 
   CATAMARAN_ADD_SERVICE(CATAMARAN_QUEUE_SERVICE)
   CATAMARAN_ADD_SERVICE(CATAMARAN_TIER_SERVICE)
   CATAMARAN_ADD_SERVICE(CATAMARAN_MIRROR_SERVICE)
-  if (listener == Listener::kBrokers) {
+  if (listener == ListenerKind::kBrokers) {
     CATAMARAN_ADD_SERVICE(CATAMARAN_PEER_SERVICE)
   }
   return services;

@@ -12,7 +12,8 @@
 namespace catamaran::broker {
 
 // Returns the services for which `parts` has all handlers. Each must live as long as the server.
-std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts, Listener listener,
+std::vector<std::unique_ptr<grpc::Service>> MakeServices(const RpcParts& parts,
+                                                         ListenerKind listener,
                                                          Interceptor::Parts interceptor = {});
 
 }  // namespace catamaran::broker

@@ -40,7 +40,7 @@ struct RpcShared {
   Counters* counters = nullptr;
   ApiHandlers handlers;
   std::shared_ptr<Admission> admission;
-  Listener listener = Listener::kClients;
+  ListenerKind listener = ListenerKind::kClients;
   std::shared_ptr<Interceptor> interceptor;
   std::shared_ptr<StreamHandOver> hand_over;
   // Of the calls of kWritePart in progress.
@@ -48,7 +48,7 @@ struct RpcShared {
 
   // Brokers forward no streams: on their listener, one would outlast the calls at a stop.
   absl::StatusOr<Admission::Ticket> AdmitStream(const Sender& connection) const {
-    if (listener == Listener::kClients) return admission->AdmitStream(connection);
+    if (listener == ListenerKind::kClients) return admission->AdmitStream(connection);
     return MakeError(Reason::kNotSupported,
                      "This port is for other brokers, and takes no streams. Use the port for "
                      "clients.");
@@ -60,7 +60,7 @@ struct RpcShared {
   absl::Status Identify(grpc::ServerContextBase& context, CallContext* call) const {
     call->deadline = DeadlineOf(context, *clock);
     call->caller = CallerOf(context, listener);
-    call->forwarded = listener == Listener::kBrokers;
+    call->forwarded = listener == ListenerKind::kBrokers;
     return call->forwarded ? absl::OkStatus() : interceptor->Identify(context, &call->caller);
   }
 };

@@ -63,22 +63,22 @@ class HttpServerImpl final : public HttpServer {
   using Probe = decltype(HttpSources::live);
 
   static HttpRoute ProbeRoute(std::string path, const Probe* probe) {
-    return {"GET", std::move(path), [probe](const HttpClient&, HttpRequest, HttpReply reply) {
+    return {"GET", std::move(path), [probe](const HttpCaller&, HttpRequest, HttpResponder reply) {
               reply(AnswerProbe((*probe)()));
             }};
   }
 
   HttpRoute MetricsRoute(std::string path, const Metrics* metrics) {
     return {"GET", std::move(path),
-            [this, metrics](const HttpClient& client, HttpRequest request, HttpReply reply) {
+            [this, metrics](const HttpCaller& client, HttpRequest request, HttpResponder reply) {
               if (logins_ == nullptr) return reply(AnswerMetrics((*metrics)()));
               ScrapeAfterLogin(metrics, client, std::move(request), std::move(reply));
             }};
   }
 
   // On a thread of its own, so that no probe waits for the check of a password.
-  void ScrapeAfterLogin(const Metrics* metrics, const HttpClient& client, HttpRequest request,
-                        HttpReply reply) {
+  void ScrapeAfterLogin(const Metrics* metrics, const HttpCaller& client, HttpRequest request,
+                        HttpResponder reply) {
     if (logins_waiting_ >= kHttpLoginsWaitingMax) {
       return reply({"503 Service Unavailable", "Too many logins are waiting. Retry later.\n"});
     }

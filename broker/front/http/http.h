@@ -32,7 +32,7 @@ struct ProbeCheck {
 
 // Whether a client with this "authorization" header can read the metrics. It can compute for
 // milliseconds.
-using HttpLoginCheck = absl::AnyInvocable<absl::Status(const HttpClient&, std::string_view) const>;
+using HttpLoginCheck = absl::AnyInvocable<absl::Status(const HttpCaller&, std::string_view) const>;
 
 // Called on the server's threads. They must be thread-safe, and never wait for a disk.
 struct HttpSources {

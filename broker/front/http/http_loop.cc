@@ -96,7 +96,7 @@ class HttpLoopImpl final : public HttpLoop {
     Channel channel;
     Socket watch;  // waits for that descriptor, and doesn't own it
     TimerId deadline = kNoTimer;
-    HttpClient client;
+    HttpCaller client;
     HttpParser parser;
 
     // Of the current request.

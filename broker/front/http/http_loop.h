@@ -37,7 +37,7 @@ inline constexpr Duration kHttpPieceTimeout = std::chrono::seconds(60);
 inline constexpr Duration kHttpLingerTimeout = std::chrono::seconds(1);
 
 // What the connection shows about its client.
-struct HttpClient {
+struct HttpCaller {
   std::string address;  // as Caller::address
   bool encrypted = false;
   PeerCertificate certificate;
@@ -49,13 +49,13 @@ struct HttpClient {
 };
 
 // Call it once, on any thread. It does nothing if the connection or the server has ended.
-using HttpReply = absl::AnyInvocable<void(HttpResponse)>;
+using HttpResponder = absl::AnyInvocable<void(HttpResponse)>;
 
 struct HttpRoute {
   std::string method;  // "GET" also serves HEAD
   std::string path;    // a '*' at its end stands for any rest
   // Called on the server's thread: it must not block.
-  absl::AnyInvocable<void(const HttpClient&, HttpRequest, HttpReply) const> handler;
+  absl::AnyInvocable<void(const HttpCaller&, HttpRequest, HttpResponder) const> handler;
   size_t body_bytes_max = 0;  // more: 413
 };
 

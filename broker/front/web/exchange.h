@@ -53,9 +53,9 @@ using WebRef = std::shared_ptr<WebContext>;
 // A request and the way to answer it. Only one thread at a time uses an exchange.
 struct Exchange {
   WebRef web;
-  HttpClient client;
+  HttpCaller client;
   HttpRequest request;
-  HttpReply reply;
+  HttpResponder reply;
   Caller caller;  // set by Identify (identity.h). The routes for logins run without that
 
   // Without a login, only a caller on the broker's machine can make changes (W4 in README.md).

@@ -19,7 +19,7 @@ Authenticator* AuthenticatorOf(const Exchange& exchange) {
 }
 
 Arrival ArrivalOf(const Exchange& exchange) {
-  const HttpClient& client = exchange.client;
+  const HttpCaller& client = exchange.client;
   return {.listener = &exchange.web->listener,
           .address = client.address,
           .encrypted = client.encrypted || IsFromLoopback(client),

@@ -73,11 +73,11 @@ bool HasJsonType(const HttpRequest& request) {
          type == "application/jsonl";
 }
 
-bool IsFromLoopback(const HttpClient& client) {
+bool IsFromLoopback(const HttpCaller& client) {
   return IsLoopbackHost(std::string(HostOfCaller(client.address)));
 }
 
-bool IsLocalRequest(const HttpClient& client, const HttpRequest& request) {
+bool IsLocalRequest(const HttpCaller& client, const HttpRequest& request) {
   return IsFromLoopback(client) && IsLoopbackHost(HostOfAuthority(LowerHeader(request, "host"))) &&
          !request.headers.contains("forwarded") && !request.headers.contains("x-forwarded-for") &&
          !request.headers.contains("x-real-ip");

@@ -26,8 +26,8 @@ absl::Status CheckOrigin(const HttpRequest& request, const HostNames& advertised
 bool HasJsonType(const HttpRequest& request);
 
 // Whether the connection comes from this machine.
-bool IsFromLoopback(const HttpClient& client);
+bool IsFromLoopback(const HttpCaller& client);
 // Whether the connection and Host are loopback, and the request has no header of a proxy.
-bool IsLocalRequest(const HttpClient& client, const HttpRequest& request);
+bool IsLocalRequest(const HttpCaller& client, const HttpRequest& request);
 
 }  // namespace catamaran::broker

@@ -59,7 +59,7 @@ size_t WebServer::BodiesBytesMax() const {
 }
 
 std::vector<HttpRoute> WebServer::MakeRoutes() {
-  const auto receive = [this](const HttpClient& client, HttpRequest request, HttpReply reply) {
+  const auto receive = [this](const HttpCaller& client, HttpRequest request, HttpResponder reply) {
     Exchange exchange = {site_.web, client, std::move(request), std::move(reply)};
     if (!site_.screen(&exchange)) return;
     if (HasCompressedBody(exchange.request)) {

@@ -79,7 +79,7 @@ void Deliveries::Add(int64_t record, int64_t line,
                      const absl::StatusOr<client::Delivery>& delivery) {
   MutexLock lock(&mutex_);
   if (!delivery.ok()) {
-    bool unknown = OutcomeOf(delivery.status()) == Outcome::kUnknown;
+    bool unknown = OutcomeOf(delivery.status()) == catamaran::Outcome::kUnknown;
     ++(unknown ? counts_.unknown : counts_.rejected);
     InputPlace& first = counts_.first_failed;
     if (first.record == 0 || record < first.record) first = {record, line};

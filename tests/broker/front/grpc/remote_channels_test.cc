@@ -193,7 +193,7 @@ TEST(RemoteChannelsTest, ThePartsOfATransactionTakeTheirRoomTogether) {
 
 TEST(RemoteChannelsTest, ClientsDoNotCrowdOutThePartOfATransaction) {
   RealBroker other(AdmissionOptions{.inflight_bytes_max = 10'000});
-  const auto services = MakeServices(other.parts(), Listener::kBrokers);
+  const auto services = MakeServices(other.parts(), ListenerKind::kBrokers);
   int port = 0;
   grpc::ServerBuilder builder;
   builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);

@@ -373,7 +373,7 @@ TEST_F(RpcTest, CallsPastTheLimitAreRefusedAndTheOthersLive) {
 class ListenerForBrokers {
  public:
   explicit ListenerForBrokers(RealBroker& broker)
-      : services_(MakeServices(broker.parts(), Listener::kBrokers)) {
+      : services_(MakeServices(broker.parts(), ListenerKind::kBrokers)) {
     grpc::ServerBuilder builder;
     int port = 0;
     builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);

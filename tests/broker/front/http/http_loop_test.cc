@@ -41,21 +41,22 @@ class HttpLoopTest : public ::testing::Test {
   void Start() {
     std::vector<HttpRoute> routes;
     routes.push_back({"POST", "/echo/*",
-                      [this](const HttpClient&, HttpRequest request, HttpReply reply) {
+                      [this](const HttpCaller&, HttpRequest request, HttpResponder reply) {
                         worker_->Post(
                             [text = Cat("<", request.path, " ", request.body, ">"),
                              done = std::move(reply)]() mutable { done({.body = text}); });
                       },
                       10});
-    routes.push_back({"GET", "/large", [](const HttpClient&, HttpRequest, HttpReply reply) {
+    routes.push_back({"GET", "/large", [](const HttpCaller&, HttpRequest, HttpResponder reply) {
                         reply({.body = std::string(kLargeAnswerBytes, 'x') + "end"});
                       }});
-    routes.push_back({"GET", "/kept", [this](const HttpClient&, HttpRequest, HttpReply reply) {
+    routes.push_back({"GET", "/kept", [this](const HttpCaller&, HttpRequest, HttpResponder reply) {
                         kept_ = std::move(reply);
                       }});
-    routes.push_back({"GET", "/stream", [this](const HttpClient&, HttpRequest, HttpReply reply) {
-                        reply({.stream = stream_});
-                      }});
+    routes.push_back(
+        {"GET", "/stream", [this](const HttpCaller&, HttpRequest, HttpResponder reply) {
+           reply({.stream = stream_});
+         }});
     server_ = *HttpLoop::Start(options_, std::move(routes));
   }
 
@@ -73,7 +74,7 @@ class HttpLoopTest : public ::testing::Test {
   static constexpr std::string_view kExpect = "Expect: 100-continue\r\n";
   static constexpr std::string_view kClose = "Connection: close\r\n";
   HttpOptions options_;
-  HttpReply kept_;
+  HttpResponder kept_;
   const std::shared_ptr<ScriptedStream> stream_ = std::make_shared<ScriptedStream>();
   std::unique_ptr<Executor> worker_ = MakeThreadExecutor("worker", SystemClock());
   std::unique_ptr<HttpLoop> server_;

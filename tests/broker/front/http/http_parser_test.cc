@@ -10,7 +10,7 @@ namespace catamaran::broker {
 namespace {
 
 // The body of the first request, or the status code of its refusal. A body can have 10 bytes.
-std::string OutcomeOf(std::string_view bytes, size_t piece) {
+std::string ParsedAs(std::string_view bytes, size_t piece) {
   HttpParser parser;
   for (size_t at = 0; at < bytes.size(); at += piece) {
     parser.Add(bytes.substr(at, piece));
@@ -60,7 +60,7 @@ TEST(HttpParser, FindsTheBodyOrRefusesInWhateverPiecesARequestArrives) {
            {"GET / HTTP/1.1\r\n\r\n", "400"},
            {"GET / HTTP/1.0\r\n\r\n", ""}}) {
     for (const size_t piece : {size_t{1}, size_t{5}, bytes.size()}) {
-      EXPECT_EQ(OutcomeOf(bytes, piece), outcome) << bytes.substr(0, 120) << " by " << piece;
+      EXPECT_EQ(ParsedAs(bytes, piece), outcome) << bytes.substr(0, 120) << " by " << piece;
     }
   }
 }

@@ -229,7 +229,7 @@ TEST(Http, GarbageIsAnsweredOrClosed) {
 TEST(Http, MetricsCanNeedALogin) {
   Probes probes;
   HttpSources sources = SourcesOf(&probes);
-  sources.check_login = [](const HttpClient& client, std::string_view header) {
+  sources.check_login = [](const HttpCaller& client, std::string_view header) {
     EXPECT_TRUE(client.address.starts_with("ipv4:127.0.0.1:")) << client.address;
     if (header == "right") return absl::OkStatus();
     if (header == "without rights") return MakeError(Reason::kPermissionDenied, "Denied.");
@@ -259,7 +259,7 @@ TEST(Http, SlowLoginsAreLimitedAndDelayNoProbe) {
   Probes probes;
   Latch checked;
   HttpSources sources = SourcesOf(&probes);
-  sources.check_login = [&](const HttpClient&, std::string_view) {
+  sources.check_login = [&](const HttpCaller&, std::string_view) {
     return checked.WaitUntil(SystemClock().Now() + std::chrono::seconds(60));
   };
   auto server = *HttpServer::Start({}, std::move(sources));
