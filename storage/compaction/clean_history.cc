@@ -9,7 +9,7 @@ namespace {
 
 constexpr size_t kEncodedMarkBytes = 16;
 
-absl::Status Malformed() {
+absl::Status MalformedHistory() {
   return MakeError(Reason::kCorruptLog, "The checkpoint's data about compaction is malformed.");
 }
 
@@ -73,14 +73,14 @@ absl::StatusOr<CleanHistory> CleanHistory::DecodeFrom(ByteReader* reader) {
   const auto count = reader->ReadBigEndian<uint32_t>();
   if (!reader->ok() || history.tombstones_complete_from_ < Offset(0) || count > kCleanMarksMax ||
       count > reader->remaining() / kEncodedMarkBytes) {
-    return Malformed();
+    return MalformedHistory();
   }
   for (uint32_t i = 0; i < count; ++i) {
     const Mark mark{Offset(reader->ReadBigEndian<int64_t>()),
                     TimestampMs(reader->ReadBigEndian<int64_t>())};
     if (mark.end <= history.clean_end() ||
         (!history.marks_.empty() && mark.since < history.marks_.back().since)) {
-      return Malformed();
+      return MalformedHistory();
     }
     history.marks_.push_back(mark);
   }

@@ -32,15 +32,16 @@ int RunInChild(int (*body)()) {
   return waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-MonotonicTime before;
+MonotonicTime before_suspend;
 constexpr int kPassed = 0;
 constexpr int kNotPermitted = 2;
 
 TEST(ClockTest, TimeInWhichTheMachineIsSuspendedCounts) {
-  before = SystemClock().Now();
+  before_suspend = SystemClock().Now();
   const int outcome = RunInChild([] {
     if (!PretendSuspension()) return kNotPermitted;
-    return RunInChild([] { return SystemClock().Now() - before >= kSuspended ? kPassed : 1; });
+    return RunInChild(
+        [] { return SystemClock().Now() - before_suspend >= kSuspended ? kPassed : 1; });
   });
   if (outcome == kNotPermitted) GTEST_SKIP() << "needs root and time namespaces";
   EXPECT_EQ(outcome, kPassed);

@@ -22,7 +22,7 @@ constexpr char kWithCertificate[] = "tls.certificate='c'\ntls.key='k'\ntls.ca='a
 absl::StatusOr<LoadedConfig> LoadText(const std::string& text, Variables environment = {}) {
   return LoadConfig({.file_name = "b.toml", .file_text = text, .environment = environment});
 }
-std::string RefusalOf(const std::string& text, Variables environment = {}) {
+std::string ConfigErrorOf(const std::string& text, Variables environment = {}) {
   return std::string(LoadText(text, std::move(environment)).status().message());
 }
 
@@ -78,11 +78,11 @@ TEST(SecurityConfigTest, RefusesWhatCannotWorkAndSaysWhatToSet) {
        "'tls.brokers' to required"},
       {"oidc.issuer='https://a'", "'oidc.audience'"},
   };
-  for (const auto& [text, said] : cases) EXPECT_THAT(RefusalOf(text), HasSubstr(said)) << text;
+  for (const auto& [text, said] : cases) EXPECT_THAT(ConfigErrorOf(text), HasSubstr(said)) << text;
 }
 
 TEST(SecurityConfigTest, TheProductionProfileNamesAllThatIsMissing) {
-  EXPECT_EQ(RefusalOf("security.profile='production'"), "") << "all is on loopback";
+  EXPECT_EQ(ConfigErrorOf("security.profile='production'"), "") << "all is on loopback";
   std::string text = Cat(kWithCertificate, R"(
       security.profile = "production"
       security.admins = "User:ada"
@@ -91,7 +91,7 @@ TEST(SecurityConfigTest, TheProductionProfileNamesAllThatIsMissing) {
       listeners.out.protocol = "kafka"
       listeners.out.listen = "10.0.0.1:9093"
   )");
-  EXPECT_THAT(RefusalOf(text),
+  EXPECT_THAT(ConfigErrorOf(text),
               HasSubstr("Set tls.client=required, security.login=required, "
                         "security.permissions=enforce, listeners.out.tls=required, "
                         "listeners.out.login=required, tls.http=optional, "
@@ -105,8 +105,8 @@ TEST(SecurityConfigTest, TheProductionProfileNamesAllThatIsMissing) {
       security.permissions = "enforce"
       security.metrics_login = true
   )";
-  EXPECT_EQ(RefusalOf(text), "");
-  EXPECT_THAT(RefusalOf(text + "listeners.out.tls='optional'"), HasSubstr("out.tls=required."));
+  EXPECT_EQ(ConfigErrorOf(text), "");
+  EXPECT_THAT(ConfigErrorOf(text + "listeners.out.tls='optional'"), HasSubstr("out.tls=required."));
 }
 
 TEST(SecurityConfigTest, TheAdministratorsPasswordIsNoKeyAndIsNeverPrinted) {

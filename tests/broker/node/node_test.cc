@@ -19,8 +19,8 @@ std::vector<std::string> Values(const v1::FetchResponse& response) {
   return values;
 }
 
-std::string Batch(const std::vector<std::string>& values, Codec codec = Codec::kNone,
-                  ProducerId producer = kNoProducerId, Sequence sequence = kNoSequence) {
+std::string BatchWith(const std::vector<std::string>& values, Codec codec = Codec::kNone,
+                      ProducerId producer = kNoProducerId, Sequence sequence = kNoSequence) {
   BatchBuilderOptions options;
   options.codec = codec;
   if (producer != kNoProducerId) {
@@ -147,7 +147,7 @@ TEST(NodeTest, FetchBatchesWaitsForMinBytesOverPartitions) {
     partition->mutable_partition()->set_topic_id(broker.TopicIdOf("t"));
     partition->mutable_partition()->set_partition(i);
   }
-  const std::string batch = Batch({std::string(100, 'x')});
+  const std::string batch = BatchWith({std::string(100, 'x')});
   request.set_min_bytes(static_cast<int32_t>(batch.size() * 2));
   request.set_max_wait_ms(30'000);
   std::optional<absl::StatusOr<FetchAnswer>> answer;

@@ -12,13 +12,13 @@ namespace {
 using storage::DeletedSegment;
 using storage::DeletionReason;
 
-constexpr int64_t kDay = 86'400'000;
+constexpr int64_t kOneDay = 86'400'000;
 
 TEST(DeletionLogTest, SaysWhyWithNumbers) {
   DeletedSegment segment;
   segment.reason = DeletionReason::kAge;
-  segment.limit = 7 * kDay;
-  segment.actual = 8 * kDay + kDay / 2;
+  segment.limit = 7 * kOneDay;
+  segment.actual = 8 * kOneDay + kOneDay / 2;
   segment.counted_from = TimestampMs(1'700'000'000'000);
   DeletionReasonText reason = ExplainDeletion(segment, true);
   EXPECT_EQ(reason.key, "retention.ms");

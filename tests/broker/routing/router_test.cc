@@ -11,7 +11,7 @@
 namespace catamaran::broker {
 namespace {
 
-constexpr BrokerId kOther{7};
+constexpr BrokerId kOtherBroker{7};
 
 class ScriptedBrokers final : public RemoteCalls {
  public:
@@ -90,14 +90,14 @@ class RouterTest : public testing::Test {
   ScriptedBrokers others_;
   std::atomic<bool> stopping_ = false;
   Router router_;
-  absl::StatusOr<BrokerId> server_ = kOther;
+  absl::StatusOr<BrokerId> server_ = kOtherBroker;
   absl::StatusOr<v1::FetchResponse> answer_here_ = v1::FetchResponse();
   int here_ = 0;
 };
 
 TEST_F(RouterTest, AsksTheLeader) {
   EXPECT_TRUE(Fetch().ok());
-  EXPECT_EQ(others_.asked, std::vector<BrokerId>({kOther}));
+  EXPECT_EQ(others_.asked, std::vector<BrokerId>({kOtherBroker}));
   EXPECT_EQ(others_.methods.front(), Method::kFetch);
   EXPECT_EQ(here_, 0);
 }
@@ -163,27 +163,27 @@ TEST_F(RouterTest, ACallForACoordinatorIsServedOrForwardedOnce) {
   EXPECT_TRUE(AskCoordinator(SimBroker::kSelf).ok());
   EXPECT_EQ(here_, 1);
   EXPECT_TRUE(absl::IsPermissionDenied(AskCoordinator(absl::PermissionDeniedError("No."))));
-  EXPECT_EQ(ReasonOf(AskCoordinator(kOther, {.forwarded = true})), Reason::kLeaderUnknown);
+  EXPECT_EQ(ReasonOf(AskCoordinator(kOtherBroker, {.forwarded = true})), Reason::kLeaderUnknown);
   EXPECT_TRUE(others_.asked.empty());
 
   others_.answers = {MakeError(Reason::kLeaderUnknown, "Not me.")};
-  EXPECT_EQ(ReasonOf(AskCoordinator(kOther)), Reason::kLeaderUnknown);
-  EXPECT_EQ(others_.asked, std::vector<BrokerId>({kOther}));
+  EXPECT_EQ(ReasonOf(AskCoordinator(kOtherBroker)), Reason::kLeaderUnknown);
+  EXPECT_EQ(others_.asked, std::vector<BrokerId>({kOtherBroker}));
   EXPECT_EQ(here_, 1);
 }
 
 TEST_F(RouterTest, AnotherBrokerHasTheWaitAndATimeLimitButNoMoreThanTheCaller) {
   const MonotonicTime now = router_.Now();
-  EXPECT_TRUE(AskCoordinator(kOther).ok());
+  EXPECT_TRUE(AskCoordinator(kOtherBroker).ok());
   EXPECT_EQ(others_.deadline - now, std::chrono::seconds(5 + 2 + 10));
-  EXPECT_TRUE(AskAll({kOther}).empty());
+  EXPECT_TRUE(AskAll({kOtherBroker}).empty());
   EXPECT_EQ(others_.deadline - now, std::chrono::seconds(2 + 5));
-  EXPECT_TRUE(AskCoordinator(kOther, {.deadline = now + std::chrono::seconds(1)}).ok());
+  EXPECT_TRUE(AskCoordinator(kOtherBroker, {.deadline = now + std::chrono::seconds(1)}).ok());
   EXPECT_EQ(others_.deadline - now, std::chrono::seconds(1));
 }
 
 TEST_F(RouterTest, AListHasAnErrorForEachCoordinatorThatIsMissingOrFails) {
-  const std::set<BrokerId> all = {kNoBroker, SimBroker::kSelf, kOther};
+  const std::set<BrokerId> all = {kNoBroker, SimBroker::kSelf, kOtherBroker};
   others_.answers = {MakeError(Reason::kOutcomeUnknown, "Gone.")};
   EXPECT_EQ(AskAll(all), std::vector({Reason::kLeaderUnknown, Reason::kOutcomeUnknown}));
   EXPECT_EQ(here_, 1);

@@ -13,7 +13,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr char kTopic[] = "t";
+constexpr char kKnownTopic[] = "t";
 
 class MetadataCoreTest : public testing::Test {
  protected:
@@ -22,7 +22,7 @@ class MetadataCoreTest : public testing::Test {
     options.bootstrap = {"boot:1"};
     return options;
   }
-  static TopicInfo Topic(int leader, int epoch, uint64_t id = 1, const char* name = kTopic) {
+  static TopicInfo Topic(int leader, int epoch, uint64_t id = 1, const char* name = kKnownTopic) {
     return {name, TopicId{Uuid::FromRandom(id, id)}, {{BrokerId(leader), LeaderEpoch(epoch)}}};
   }
   static MetadataAnswer Answer(int64_t revision, std::vector<TopicInfo> topics) {
@@ -45,13 +45,13 @@ class MetadataCoreTest : public testing::Test {
     return send;
   }
   SendWatch Open(int64_t revision = 10) {
-    core_.Want(kTopic, now_);
+    core_.Want(kKnownTopic, now_);
     EXPECT_TRUE(Ask(Answer(revision, {Topic(1, 1)})).has_value());
     const std::optional<SendWatch> watch = core_.TakeWatch(now_);
     EXPECT_TRUE(watch.has_value());
     return watch.value_or(SendWatch());
   }
-  int Leader(const char* topic = kTopic) {
+  int Leader(const char* topic = kKnownTopic) {
     const TopicInfo* info = core_.Find(topic);
     return info == nullptr ? -2 : info->partitions.at(0).leader.value();
   }
@@ -67,48 +67,48 @@ TEST_F(MetadataCoreTest, ReportsAFailureOfTlsOnlyIfNoOtherBrokerAnswers) {
     core_.OnAnswer(core_.TakeRequest(now_).value().correlation, status, now_);
   };
   Open();
-  core_.Refresh(kTopic, now_);
+  core_.Refresh(kKnownTopic, now_);
   fail(tls);
-  EXPECT_TRUE(core_.TopicStatus(kTopic).ok());
+  EXPECT_TRUE(core_.TopicStatus(kKnownTopic).ok());
   Ask(Answer(10, {Topic(1, 1)}));
 
-  core_.Refresh(kTopic, now_);
+  core_.Refresh(kKnownTopic, now_);
   fail(absl::UnavailableError("down"));
   fail(tls);
-  EXPECT_TRUE(core_.TopicStatus(kTopic).ok());
+  EXPECT_TRUE(core_.TopicStatus(kKnownTopic).ok());
   fail(absl::UnavailableError("down"));
-  EXPECT_EQ(core_.TopicStatus(kTopic), tls);
+  EXPECT_EQ(core_.TopicStatus(kKnownTopic), tls);
 }
 
 TEST_F(MetadataCoreTest, ALateHintOfADeletedTopicDoesNotMoveItsSuccessor) {
-  core_.Want(kTopic, now_);
+  core_.Want(kKnownTopic, now_);
   ASSERT_TRUE(Ask(Answer(10, {Topic(1, 0, 2)})).has_value());
   const absl::Status hint =
       MakeError(Reason::kNotLeader, "Ask 2.", {{"leader", "2"}, {"leader_epoch", "7"}});
   const auto of_topic = [](uint64_t id) {
     return TopicPartitionId{Topic(1, 0, id).id, PartitionIndex(0)};
   };
-  EXPECT_FALSE(core_.Redirect(kTopic, of_topic(1), BrokerId(1), hint));
+  EXPECT_FALSE(core_.Redirect(kKnownTopic, of_topic(1), BrokerId(1), hint));
   EXPECT_EQ(Leader(), 1);
-  EXPECT_TRUE(core_.Redirect(kTopic, of_topic(2), BrokerId(1), hint));
+  EXPECT_TRUE(core_.Redirect(kKnownTopic, of_topic(2), BrokerId(1), hint));
   EXPECT_EQ(Leader(), 2);
 }
 
 TEST_F(MetadataCoreTest, ASilentBrokerIsAskedUnderNoneOfItsNames) {
   ASSERT_EQ(Open().address, "boot:1");
   for (int round = 0; round < 4; ++round) {
-    core_.AskOtherThan(BrokerId(1), kTopic, now_);
+    core_.AskOtherThan(BrokerId(1), kKnownTopic, now_);
     EXPECT_EQ(Ask(Answer(10, {Topic(1, 1)}))->address, "two:2");
   }
-  EXPECT_FALSE(core_.IsLedByOther(kTopic, PartitionIndex(0), BrokerId(1)));
+  EXPECT_FALSE(core_.IsLedByOther(kKnownTopic, PartitionIndex(0), BrokerId(1)));
 
-  core_.AskOtherThan(BrokerId(2), kTopic, now_);
+  core_.AskOtherThan(BrokerId(2), kKnownTopic, now_);
   now_ = core_.next_wake();
   ASSERT_EQ(core_.TakeRequest(now_)->address, "one:1");
-  core_.AskOtherThan(BrokerId(1), kTopic, now_);
+  core_.AskOtherThan(BrokerId(1), kKnownTopic, now_);
   EXPECT_EQ(core_.next_wake(), now_) << "without waiting for that answer";
   EXPECT_EQ(Ask(Answer(11, {Topic(2, 2)}))->address, "two:2");
-  EXPECT_TRUE(core_.IsLedByOther(kTopic, PartitionIndex(0), BrokerId(1)));
+  EXPECT_TRUE(core_.IsLedByOther(kKnownTopic, PartitionIndex(0), BrokerId(1)));
 }
 
 TEST_F(MetadataCoreTest, AWatchBeginsWhereTheAnswerWasAndTellsOfANewLeaderAtOnce) {
@@ -161,7 +161,7 @@ TEST_F(MetadataCoreTest, ABrokerWithoutRoomForAWatchIsLeftAloneAndAskingGoesOn) 
   const SendWatch first = Open();
   core_.OnWatch(first.correlation, MakeError(Reason::kOverloaded, "Full."), now_);
   EXPECT_FALSE(core_.TakeWatch(now_ + seconds(29)).has_value());
-  core_.AwaitLeader(kTopic, PartitionIndex(0), now_);
+  core_.AwaitLeader(kKnownTopic, PartitionIndex(0), now_);
   now_ = now_ + seconds(1);
   EXPECT_TRUE(Ask(Answer(11, {Topic(2, 2)})).has_value());
   EXPECT_EQ(Leader(), 2);
@@ -192,21 +192,21 @@ TEST_F(MetadataCoreTest, ATopicIsKnownByTheWatchAsSoonAsItIsMade) {
 TEST_F(MetadataCoreTest, ADeletedTopicIsReportedAndOneMadeAgainIsTaken) {
   const SendWatch watch = Open();
   WatchUpdate again = Changed(11, Topic(2, 0, /*id=*/2));
-  again.topics_removed = {{kTopic, Topic(1, 1).id}};
+  again.topics_removed = {{kKnownTopic, Topic(1, 1).id}};
   core_.OnWatch(watch.correlation, again, now_);
-  ASSERT_NE(core_.Find(kTopic), nullptr);
-  EXPECT_EQ(core_.Find(kTopic)->id, Topic(1, 1, 2).id);
+  ASSERT_NE(core_.Find(kKnownTopic), nullptr);
+  EXPECT_EQ(core_.Find(kKnownTopic)->id, Topic(1, 1, 2).id);
   WatchUpdate gone;
   gone.revision = MetadataRevision(12);
-  gone.topics_removed = {{kTopic, Topic(1, 1, 2).id}};
+  gone.topics_removed = {{kKnownTopic, Topic(1, 1, 2).id}};
   core_.OnWatch(watch.correlation, gone, now_);
-  for (int i = 0; i < 100 && core_.TopicStatus(kTopic).ok(); ++i) Ask(Answer(12, {}));
-  EXPECT_EQ(ReasonOf(core_.TopicStatus(kTopic)), Reason::kUnknownTopic);
+  for (int i = 0; i < 100 && core_.TopicStatus(kKnownTopic).ok(); ++i) Ask(Answer(12, {}));
+  EXPECT_EQ(ReasonOf(core_.TopicStatus(kKnownTopic)), Reason::kUnknownTopic);
 }
 
 TEST_F(MetadataCoreTest, AWatchThatStandsStillIsReplaced) {
   const SendWatch watch = Open();
-  core_.Refresh(kTopic, now_);
+  core_.Refresh(kKnownTopic, now_);
   EXPECT_TRUE(Ask(Answer(30, {Topic(2, 4)})).has_value());
   EXPECT_FALSE(core_.TakeWatch(now_ + kWatchLagMax - milliseconds(1)).has_value());
   now_ = core_.next_wake();
@@ -236,7 +236,7 @@ TEST_F(MetadataCoreTest, AFencedBrokerIsOnlyAskedWhenOthersFail) {
   update.brokers_updated = {{BrokerId(1), "one:1", /*fenced=*/true}};
   core_.OnWatch(watch.correlation, update, now_);
   for (int i = 0; i < 3; ++i, core_.AddressFailed()) EXPECT_EQ(core_.AnyAddress(), "two:2");
-  core_.Refresh(kTopic, now_);
+  core_.Refresh(kKnownTopic, now_);
   std::set<std::string> asked;
   for (int i = 0; i < 4; ++i) {
     now_ = std::max(now_, core_.next_wake());
@@ -252,7 +252,7 @@ TEST_F(MetadataCoreTest, AnIdleClientMovesItsWatchAwayFromAFencedBroker) {
   MetadataOptions options = Options();
   options.probe_interval = kProbeInterval;
   MetadataCore core(options, Random(1));
-  core.Want(kTopic, now_);
+  core.Want(kKnownTopic, now_);
   core.OnAnswer(core.TakeRequest(now_).value().correlation, Answer(10, {Topic(2, 1)}), now_);
   ASSERT_EQ(core.TakeWatch(now_).value().address, "boot:1");
   MetadataAnswer fenced = Answer(11, {});
@@ -269,7 +269,7 @@ TEST_F(MetadataCoreTest, AnIdleClientMovesItsWatchAwayFromAFencedBroker) {
   ASSERT_TRUE(moved.has_value());
   EXPECT_EQ(moved->address, "two:2");
   EXPECT_EQ(moved->from, MetadataRevision(10));
-  EXPECT_NE(core.Find(kTopic), nullptr);
+  EXPECT_NE(core.Find(kKnownTopic), nullptr);
 }
 
 }  // namespace

@@ -11,7 +11,7 @@
 namespace catamaran::raft {
 namespace {
 
-constexpr MonotonicTime kNow{std::chrono::seconds(1)};
+constexpr MonotonicTime kFoundingTime{std::chrono::seconds(1)};
 
 ReplicaId Id(int node, uint64_t directory = 1) {
   return {BrokerId(node), DirectoryId{Uuid::FromRandom(directory, static_cast<uint64_t>(node))}};
@@ -74,7 +74,7 @@ TEST(Founding, AFounderThatWasStoppedAfterAdoptingGoesOn) {
   FoundingStart stored;
   stored.cluster = own;
   Founding founding(FoundingConfig{{Id(1), {}}, List(1), own, false}, stored);
-  const std::vector<FoundingAction> actions = founding.Next(kNow);
+  const std::vector<FoundingAction> actions = founding.Next(kFoundingTime);
   ASSERT_EQ(actions.size(), 1u) << founding.status();
   EXPECT_TRUE(std::holds_alternative<WriteMembership>(actions[0]));
 }
@@ -94,7 +94,7 @@ class Founders {
   size_t size() const { return directories_.size(); }
   const std::vector<FounderSeed>& list() const { return list_; }
 
-  void Tell(int from, int to, MonotonicTime now = kNow) {
+  void Tell(int from, int to, MonotonicTime now = kFoundingTime) {
     if (at(from).founding == nullptr || at(to).founding == nullptr) return;
     at(to).founding->OnReport(now, at(from).id, {}, at(from).MakeReport());
   }
@@ -109,7 +109,7 @@ class Founders {
     std::vector<AskPledge> asks;
     for (auto& directory : directories_) {
       if (directory->founding == nullptr) continue;
-      for (AskPledge& ask : directory->Run(kNow)) asks.push_back(std::move(ask));
+      for (AskPledge& ask : directory->Run(kFoundingTime)) asks.push_back(std::move(ask));
     }
     return asks;
   }
@@ -117,7 +117,7 @@ class Founders {
     for (auto& directory : directories_) {
       if (directory->id != ask.to || directory->founding == nullptr) continue;
       directory->founding->OnPledge(from, ask.pledge);
-      directory->Run(kNow);
+      directory->Run(kFoundingTime);
     }
   }
 
@@ -130,20 +130,20 @@ class Founders {
 TEST(Founding, SeedsAreAskedBeforeAClusterIsFounded) {
   Directory alone{Id(1, 2), {}, nullptr, false};
   alone.Boot(List(1), /*seeds=*/true);
-  EXPECT_TRUE(alone.Run(kNow).empty());
+  EXPECT_TRUE(alone.Run(kFoundingTime).empty());
   EXPECT_TRUE(alone.stored.cluster.uuid.is_nil()) << "nobody was asked yet";
   const ClusterId there{Uuid::FromRandom(7, 7)};
   Report report;
   report.state = FoundingState::kStarted;
   report.cluster = there;
-  alone.founding->OnReport(kNow + std::chrono::seconds(1), Id(2), {}, report);
-  alone.Run(kNow + std::chrono::seconds(1));
+  alone.founding->OnReport(kFoundingTime + std::chrono::seconds(1), Id(2), {}, report);
+  alone.Run(kFoundingTime + std::chrono::seconds(1));
   EXPECT_EQ(alone.stored.cluster, there);
 
   Directory first{Id(1), {}, nullptr, false};
   first.Boot(List(1), /*seeds=*/true);
-  first.Run(kNow);
-  first.Run(kNow + kReportLife);
+  first.Run(kFoundingTime);
+  first.Run(kFoundingTime + kReportLife);
   EXPECT_TRUE(first.started) << "none of them knew of a cluster";
 }
 
@@ -152,8 +152,8 @@ TEST(Founding, AClusterIsNeverFoundedASecondTime) {
   Directory alone{Id(1, 2), {}, nullptr, false};
   alone.stored.cluster = ClusterId{Uuid::FromRandom(7, 7)};
   alone.Boot(List(1), /*seeds=*/true);
-  alone.Run(kNow);
-  alone.Run(kNow + kReportLife);
+  alone.Run(kFoundingTime);
+  alone.Run(kFoundingTime + kReportLife);
   EXPECT_FALSE(alone.started);
   EXPECT_TRUE(alone.stored.membership.voters.empty());
 }
@@ -252,7 +252,8 @@ TEST(Founding, NeverTwoClustersOfOneListAtRandom) {
           break;
         default:
           group.Tell(static_cast<int>(random.Below(group.size())), at);
-          for (AskPledge& ask : directory.Run(kNow)) flying.emplace_back(directory.id, ask);
+          for (AskPledge& ask : directory.Run(kFoundingTime))
+            flying.emplace_back(directory.id, ask);
       }
       if (directory.started) started.insert(directory.stored.cluster);
       ASSERT_LE(started.size(), 1u) << "seed " << seed;

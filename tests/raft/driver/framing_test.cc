@@ -10,7 +10,7 @@
 namespace catamaran::raft {
 namespace {
 
-ReplicaId IdOf(int32_t node) {
+ReplicaId FramedId(int32_t node) {
   return {BrokerId(node), DirectoryId{Uuid::FromRandom(1, static_cast<uint64_t>(node))}};
 }
 
@@ -18,8 +18,8 @@ Greeting SomeGreeting() {
   Greeting greeting;
   greeting.lane = Lane::kBulk;
   greeting.cluster = ClusterId{Uuid::FromRandom(7, 8)};
-  greeting.from = IdOf(1);
-  greeting.to = IdOf(2);
+  greeting.from = FramedId(1);
+  greeting.to = FramedId(2);
   greeting.start_counter = 300;
   greeting.run = UINT64_MAX - 5;
   greeting.endpoints = {"a:1", "b:2"};
@@ -31,26 +31,27 @@ Report SomeReport() {
   report.state = FoundingState::kStarted;
   report.cluster = ClusterId{Uuid::FromRandom(7, 8)};
   report.founders = {BrokerId(1), BrokerId(2)};
-  report.membership.voters = {{IdOf(1), {"a:1"}}, {IdOf(2), {}}};
-  report.leader = IdOf(2);
-  report.hints = {{IdOf(3), 4, {"c:3"}}};
+  report.membership.voters = {{FramedId(1), {"a:1"}}, {FramedId(2), {}}};
+  report.leader = FramedId(2);
+  report.hints = {{FramedId(3), 4, {"c:3"}}};
   return report;
 }
 
 std::vector<Frame> SomeOfEach() {
-  return {Hello{SomeGreeting()},
-          Welcome{SomeGreeting()},
-          Refusal{RefusalReason::kOldStart, ClusterId{Uuid::FromRandom(7, 8)}, IdOf(1), 9, "why"},
-          RaftFrame{Buffer::FromString("message")},
-          Ping{5},
-          Pong{UINT64_MAX},
-          Ask{},
-          SomeReport(),
-          Pledge{ClusterId{Uuid::FromRandom(7, 8)}, SomeReport().membership},
-          Join{ClusterId{Uuid::FromRandom(7, 8)}, {IdOf(4), {"d:4"}}, 1},
-          UserFrame{Buffer::FromString("of the user")},
-          AskStart{7},
-          TellStart{7, true}};
+  return {
+      Hello{SomeGreeting()},
+      Welcome{SomeGreeting()},
+      Refusal{RefusalReason::kOldStart, ClusterId{Uuid::FromRandom(7, 8)}, FramedId(1), 9, "why"},
+      RaftFrame{Buffer::FromString("message")},
+      Ping{5},
+      Pong{UINT64_MAX},
+      Ask{},
+      SomeReport(),
+      Pledge{ClusterId{Uuid::FromRandom(7, 8)}, SomeReport().membership},
+      Join{ClusterId{Uuid::FromRandom(7, 8)}, {FramedId(4), {"d:4"}}, 1},
+      UserFrame{Buffer::FromString("of the user")},
+      AskStart{7},
+      TellStart{7, true}};
 }
 
 TEST(Framing, EveryFrameComesBackAsItWas) {

@@ -19,7 +19,7 @@
 namespace catamaran::raft {
 namespace {
 
-constexpr const char* kFolder = "tests/raft/recovery/testdata";
+constexpr const char* kPlansFolder = "tests/raft/recovery/testdata";
 
 int64_t Number(const std::string& text) {
   int64_t number = 0;
@@ -50,12 +50,12 @@ std::vector<Member> Members(const std::string& text) {
   return members;
 }
 
-LogPosition Position(const std::string& text) {
+LogPosition ParsePosition(const std::string& text) {
   const std::vector<std::string> parts = Split(text, '/');
   return {Term(Number(parts.at(0))), LogIndex(Number(parts.at(1)))};
 }
 
-class Script {
+class PlanScript {
  public:
   std::string Run(const std::string& line) {
     words_ = Split(line, ' ');
@@ -85,9 +85,9 @@ class Script {
     report.cluster = TestCluster(static_cast<uint64_t>(Number(Argument("cluster", "1"))));
     report.replica = Replica(Argument("replica", words_[1]));
     report.start_counter = static_cast<uint64_t>(Number(Argument("start", "1")));
-    report.base = Position(Argument("base", "0/0"));
+    report.base = ParsePosition(Argument("base", "0/0"));
     report.last = report.base;
-    if (arguments_.contains("snapshot")) report.snapshot = Position(arguments_["snapshot"]);
+    if (arguments_.contains("snapshot")) report.snapshot = ParsePosition(arguments_["snapshot"]);
     for (const std::string& run : Split(Argument("log", ""), ',')) {
       const std::vector<std::string> parts = Split(run, ':');
       const std::vector<std::string> range = Split(parts.at(1), '-');
@@ -146,8 +146,8 @@ class Script {
   std::map<std::string, std::string> arguments_;
 };
 
-std::string RunFile(const std::string& text) {
-  Script script;
+std::string RunPlanFile(const std::string& text) {
+  PlanScript script;
   std::istringstream in(text);
   std::string line, rewritten, did;
   bool in_output = false;
@@ -172,7 +172,7 @@ std::string RunFile(const std::string& text) {
 
 TEST(RecoveryPlan, Scripts) {
   std::vector<std::filesystem::path> paths;
-  for (const auto& entry : std::filesystem::directory_iterator(kFolder)) {
+  for (const auto& entry : std::filesystem::directory_iterator(kPlansFolder)) {
     if (entry.path().extension() == ".txt") paths.push_back(entry.path());
   }
   std::sort(paths.begin(), paths.end());
@@ -180,7 +180,7 @@ TEST(RecoveryPlan, Scripts) {
   for (const std::filesystem::path& path : paths) {
     std::stringstream text;
     text << std::ifstream(path).rdbuf();
-    const std::string result = RunFile(text.str());
+    const std::string result = RunPlanFile(text.str());
     if (std::getenv("CATAMARAN_REWRITE") != nullptr) {
       std::ofstream(path) << result;
     } else {

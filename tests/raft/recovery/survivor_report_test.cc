@@ -28,13 +28,13 @@ std::string ExampleText() {
   return text;
 }
 
-DirectoryId Directory(const std::string& text) { return DirectoryId{*Uuid::FromString(text)}; }
+DirectoryId DirectoryOf(const std::string& text) { return DirectoryId{*Uuid::FromString(text)}; }
 
 SurvivorReport ExampleReport() {
-  const ReplicaId one{BrokerId(1), Directory("ffeeddcc-bbaa-4998-8776-655443322110")};
-  const ReplicaId two{BrokerId(2), Directory("5f1e7c1a-0f4b-4c7e-9a51-3d2b8e6f7a90")};
-  const ReplicaId three{BrokerId(3), Directory("1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed")};
-  const ReplicaId four{BrokerId(4), Directory("0c0ffee0-1234-4abc-8def-0123456789ab")};
+  const ReplicaId one{BrokerId(1), DirectoryOf("ffeeddcc-bbaa-4998-8776-655443322110")};
+  const ReplicaId two{BrokerId(2), DirectoryOf("5f1e7c1a-0f4b-4c7e-9a51-3d2b8e6f7a90")};
+  const ReplicaId three{BrokerId(3), DirectoryOf("1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed")};
+  const ReplicaId four{BrokerId(4), DirectoryOf("0c0ffee0-1234-4abc-8def-0123456789ab")};
   SurvivorReport report;
   report.cluster = ClusterId{*Uuid::FromString("00112233-4455-4677-8899-aabbccddeeff")};
   report.replica = one;
@@ -148,7 +148,7 @@ TEST(SurvivorReport, AStoreInNoClusterIsNoSurvivor) {
 // The text doesn't name who was removed: a store's own report must still be known as its own.
 TEST(SurvivorReport, IsOfTheStoreThatOnceRemovedAMember) {
   SurvivorReport report = ExampleReport();
-  report.membership.removed = {{BrokerId(9), Directory("0c0ffee0-1234-4abc-8def-0123456789aa")}};
+  report.membership.removed = {{BrokerId(9), DirectoryOf("0c0ffee0-1234-4abc-8def-0123456789aa")}};
   const auto read = DecodeReport(EncodeReport(report));
   ASSERT_TRUE(read.ok()) << read.status();
   EXPECT_TRUE(SameState(*read, report));

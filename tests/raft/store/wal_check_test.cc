@@ -44,7 +44,7 @@ void AppendRecord(std::string* file, uint64_t sequence, uint32_t count, size_t p
   }
 }
 
-std::string Log(std::initializer_list<std::pair<uint64_t, size_t>> records) {
+std::string WalOf(std::initializer_list<std::pair<uint64_t, size_t>> records) {
   std::string file;
   for (const auto& [sequence, bytes] : records) AppendRecord(&file, sequence, 1, bytes);
   return file;
@@ -54,14 +54,14 @@ TEST(WalCheckTest, WholeLogsHold) {
   EXPECT_FALSE(CheckWal({}).corrupt);
   EXPECT_FALSE(CheckWal({{4, ""}}).corrupt);
   const WalVerdict verdict =
-      CheckWal({{4, Log({{1, 10}, {2, 100'000}, {3, 0}})}, {7, ""}, {9, Log({{4, 32'000}})}});
+      CheckWal({{4, WalOf({{1, 10}, {2, 100'000}, {3, 0}})}, {7, ""}, {9, WalOf({{4, 32'000}})}});
   EXPECT_FALSE(verdict.corrupt) << verdict.what;
   EXPECT_FALSE(verdict.torn);
   EXPECT_EQ(verdict.last_sequence, 4u);
 }
 
 TEST(WalCheckTest, ATailMayBeCutAnywhere) {
-  const std::string kept = Log({{1, 10}, {2, 40'000}});
+  const std::string kept = WalOf({{1, 10}, {2, 40'000}});
   std::string whole = kept;
   AppendRecord(&whole, 3, 5, 70'000);
   for (size_t size = kept.size() + 1; size < whole.size(); size += 997) {
@@ -74,7 +74,7 @@ TEST(WalCheckTest, ATailMayBeCutAnywhere) {
 }
 
 TEST(WalCheckTest, ATailMayHaveLostSectors) {
-  const std::string kept = Log({{1, 10}});
+  const std::string kept = WalOf({{1, 10}});
   std::string whole = kept;
   AppendRecord(&whole, 2, 1, 70'000);
   for (size_t hole = kept.size(); hole + 512 < whole.size(); hole += 1'533) {
@@ -89,9 +89,9 @@ TEST(WalCheckTest, ATailMayHaveLostSectors) {
 }
 
 TEST(WalCheckTest, DamageBeforeALaterRecordIsDamage) {
-  const std::string first = Log({{1, 10}});
-  const std::string second = Log({{1, 10}, {2, 50'000}});
-  const std::string whole = Log({{1, 10}, {2, 50'000}, {3, 20}});
+  const std::string first = WalOf({{1, 10}});
+  const std::string second = WalOf({{1, 10}, {2, 50'000}});
+  const std::string whole = WalOf({{1, 10}, {2, 50'000}, {3, 20}});
   for (size_t at = 0; at < second.size(); at += at < 64 ? 1 : 463) {
     std::string damaged = whole;
     damaged[at] = static_cast<char>(damaged[at] ^ 0x20);
@@ -104,11 +104,11 @@ TEST(WalCheckTest, DamageBeforeALaterRecordIsDamage) {
 
 TEST(WalCheckTest, FilesFollowOneAnother) {
   // A tail that an earlier start has cut: the next file goes on with the same sequence.
-  const std::string torn = Log({{1, 10}, {2, 5'000}}).substr(0, 3'000);
-  EXPECT_FALSE(CheckWal({{4, torn}, {8, Log({{2, 10}})}}).corrupt);
-  EXPECT_TRUE(CheckWal({{4, torn}, {8, Log({{3, 10}})}}).corrupt) << "a write between is lost";
-  EXPECT_TRUE(CheckWal({{4, Log({{1, 1}})}, {8, Log({{3, 10}})}}).corrupt);
-  EXPECT_TRUE(CheckWal({{4, Log({{1, 1}, {3, 1}})}}).corrupt);
+  const std::string torn = WalOf({{1, 10}, {2, 5'000}}).substr(0, 3'000);
+  EXPECT_FALSE(CheckWal({{4, torn}, {8, WalOf({{2, 10}})}}).corrupt);
+  EXPECT_TRUE(CheckWal({{4, torn}, {8, WalOf({{3, 10}})}}).corrupt) << "a write between is lost";
+  EXPECT_TRUE(CheckWal({{4, WalOf({{1, 1}})}, {8, WalOf({{3, 10}})}}).corrupt);
+  EXPECT_TRUE(CheckWal({{4, WalOf({{1, 1}, {3, 1}})}}).corrupt);
   // The mark of a recovery has no count.
   std::string marked;
   AppendRecord(&marked, 1, 0, 0);
@@ -117,8 +117,8 @@ TEST(WalCheckTest, FilesFollowOneAnother) {
 }
 
 TEST(WalCheckTest, WhatLooksLikeAnEarlierRecordInAPayloadIsNone) {
-  std::string whole = Log({{10, 10}});
-  std::string payload = Log({{3, 10}});  // somebody stored a log as a value
+  std::string whole = WalOf({{10, 10}});
+  std::string payload = WalOf({{3, 10}});  // somebody stored a log as a value
   std::string record;
   AppendLittleEndian<uint64_t>(&record, 11);
   AppendLittleEndian<uint32_t>(&record, 1);

@@ -17,9 +17,9 @@ namespace {
 using sim::SimCrash;
 using sim::SimFileSystem;
 
-constexpr int kSeedsMin = 200;
-constexpr int kStepsPerSeed = 150;
-constexpr int64_t kProducers = 3;  // and as many again with transactions
+constexpr int kCompactionSeedsMin = 200;
+constexpr int kCompactionSteps = 150;
+constexpr int64_t kKeyProducers = 3;  // and as many again with transactions
 
 // A producer and its transaction, as far as the log has them.
 struct Writer {
@@ -27,17 +27,18 @@ struct Writer {
   bool open = false;
 };
 
-class Story {
+class CompactionStory {
  public:
-  explicit Story(uint64_t seed) : random_(seed), disk_(seed + 1), h_(disk_, RandomConfig(random_)) {
+  explicit CompactionStory(uint64_t seed)
+      : random_(seed), disk_(seed + 1), h_(disk_, RandomConfig(random_)) {
     model_.delete_retention_ms = h_config_.delete_retention_ms;
     if (random_.OneIn(3)) SetOffsetMapBytesMax(24 * random_.Between(4, 40));
   }
-  ~Story() { SetOffsetMapBytesMax(kOffsetMapBytesDefault); }
+  ~CompactionStory() { SetOffsetMapBytesMax(kOffsetMapBytesDefault); }
 
   void Run() {
     ASSERT_TRUE(h_.Open().ok());
-    for (int step = 0; step < kStepsPerSeed && !testing::Test::HasFailure(); ++step) {
+    for (int step = 0; step < kCompactionSteps && !testing::Test::HasFailure(); ++step) {
       SCOPED_TRACE(testing::Message() << "step " << step);
       Step();
     }
@@ -100,15 +101,15 @@ class Story {
 
   void Append() {
     if (random_.OneIn(15)) epoch_ = LeaderEpoch(epoch_.value() + 1);
-    const int64_t id = static_cast<int64_t>(random_.Below(3 * kProducers));
+    const int64_t id = static_cast<int64_t>(random_.Below(3 * kKeyProducers));
     BatchBuilderOptions options;
     if (random_.OneIn(4)) options.codec = Codec::kLz4;
     const std::vector<KeyedRecord> records = RandomRecords();
-    if (id < 2 * kProducers) {
+    if (id < 2 * kKeyProducers) {
       options.producer_id = ProducerId(id);
       options.producer_epoch = ProducerEpoch(0);
       options.base_sequence = writers_[id].next;
-      options.transactional = id >= kProducers;
+      options.transactional = id >= kKeyProducers;
     }
     const Offset base = h_.log().end();
     const auto appended = h_.Append(MakeKeyedBatch(records, options, h_.now), epoch_);
@@ -119,7 +120,7 @@ class Story {
     Remember();
   }
   void EndTransaction() {
-    for (int64_t id = kProducers; id < 2 * kProducers; ++id) {
+    for (int64_t id = kKeyProducers; id < 2 * kKeyProducers; ++id) {
       if (!writers_[id].open || random_.OneIn(2)) continue;
       const bool commits = random_.OneIn(2);
       const std::string marker = MakeMarker(ProducerId(id), ProducerEpoch(0), commits);
@@ -278,9 +279,9 @@ TEST(CompactionPropertyTest, RandomOperations) {
   const char* const box = std::getenv("CATAMARAN_SIM_SECONDS");
   const auto seconds = std::chrono::seconds(box != nullptr ? std::atoi(box) : 0);
   const MonotonicTime until = SystemClock().Now() + seconds;
-  for (uint64_t seed = 1; seed <= kSeedsMin || SystemClock().Now() < until; ++seed) {
+  for (uint64_t seed = 1; seed <= kCompactionSeedsMin || SystemClock().Now() < until; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
-    Story(seed).Run();
+    CompactionStory(seed).Run();
     if (HasFailure()) return;
   }
 }

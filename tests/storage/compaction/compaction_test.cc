@@ -10,7 +10,7 @@
 namespace catamaran::storage {
 namespace {
 
-constexpr int64_t kDay = 86'400'000;
+constexpr int64_t kOneDay = 86'400'000;
 
 LogConfig Compacted() {
   LogConfig config;
@@ -121,7 +121,7 @@ TEST_F(CompactionTest, TombstonesStayTheirTime) {
   Compact();
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{tombstone.value()});
   EXPECT_EQ(h_.log().tombstones_complete_from(), Offset(0));
-  h_.now = h_.now + (kDay - 1);
+  h_.now = h_.now + (kOneDay - 1);
   Compact();
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{tombstone.value()});
   h_.now = h_.now + 1;
@@ -137,7 +137,7 @@ TEST_F(CompactionTest, TombstonesStayWhileSomebodyCopies) {
   Append({{"k", "1"}});
   const Offset tombstone = Append({{"k", std::nullopt}});
   Compact();
-  h_.now = h_.now + kDay;
+  h_.now = h_.now + kOneDay;
   Seal();
   const Offset end = h_.log().end();
   ASSERT_TRUE(h_.Compact(CompactionBounds{end, end, tombstone}).ok());
@@ -171,7 +171,7 @@ TEST_F(CompactionTest, DueTombstonesStartOneRun) {
   Append({{"kept", "2"}});
   Seal();
 
-  h_.now = h_.now + (kDay - 2'001);
+  h_.now = h_.now + (kOneDay - 2'001);
   EXPECT_FALSE(is_due(all));
   h_.now = h_.now + 1;
   EXPECT_FALSE(is_due(first)) << "a follower lacks it";
@@ -188,7 +188,7 @@ TEST_F(CompactionTest, DueTombstonesStartOneRun) {
   ASSERT_TRUE(h_.Open().ok());
   h_.log().SetConfig(config);
   EXPECT_TRUE(is_due(all)) << "after a start, one run looks for tombstones";
-  h_.now = h_.now + kDay;
+  h_.now = h_.now + kOneDay;
   EXPECT_FALSE(is_due(all)) << "no tombstone is left";
   model_.Check(h_);
 }
@@ -223,7 +223,7 @@ TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
   EndTransaction(aborter, true);
   EndTransaction(committer, true);
   Compact();
-  h_.now = h_.now + kDay;
+  h_.now = h_.now + kOneDay;
   Compact();
   std::vector<int64_t> markers;
   for (const std::string& batch : BatchesOf(h_)) {
@@ -516,7 +516,7 @@ TEST_F(CompactionTest, WithoutAConfirmedClockValuesGoAndDeletionsStay) {
   Append({{"k", std::nullopt}});
   Compact();
   h_.log().SetAging(false);
-  h_.now = h_.now + 2 * kDay;
+  h_.now = h_.now + 2 * kOneDay;
   Append({{"other", "1"}});
   Append({{"other", "2"}});
   Compact();
@@ -534,7 +534,7 @@ TEST_F(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
   Compact();
-  h_.now = h_.now + 2 * kDay;
+  h_.now = h_.now + 2 * kOneDay;
   Append({{"other", "1"}});
   Seal();
   const Offset end = h_.log().end();
@@ -554,7 +554,7 @@ TEST_F(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
 
 TEST_F(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
   h_.log().SetAging(false);
-  const TimestampMs right = h_.now + 30 * kDay;
+  const TimestampMs right = h_.now + 30 * kOneDay;
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
   Compact();
@@ -566,7 +566,7 @@ TEST_F(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
     Compact();
     EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{1}) << "it's no month since";
   }
-  h_.now = h_.now + kDay + 1;
+  h_.now = h_.now + kOneDay + 1;
   Append({{"other", "last"}});
   Compact();
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>());
@@ -578,7 +578,7 @@ TEST_F(CompactionTest, AClockThatIsSetAsARunEndsLetsNoDeletionGoEarly) {
   Append({{"k", std::nullopt}});
   Seal();
   const Offset end = h_.log().end();
-  const int64_t step = 30 * kDay;
+  const int64_t step = 30 * kOneDay;
   bool set = false;
   while (auto job = h_.log().TakeCompaction(h_.now, {end, end, end})) {
     job->Run();

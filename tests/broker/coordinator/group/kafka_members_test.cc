@@ -30,8 +30,8 @@ class KafkaMembersTest : public testing::Test {
     for (auto& answer : output.answers) answer(absl::OkStatus());
     core_->CheckInvariants();
   }
-  void Pass(int seconds) {
-    for (int i = 0; i < seconds; ++i) {
+  void Pass(int second_count) {
+    for (int i = 0; i < second_count; ++i) {
       now_.mono = now_.mono + std::chrono::seconds(1);
       now_.wall = now_.wall + 1'000;
       core_->Tick(now_);

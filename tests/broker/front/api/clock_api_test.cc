@@ -11,7 +11,7 @@ namespace {
 using std::chrono::hours;
 using std::chrono::minutes;
 
-constexpr Duration kMonth = hours(24 * 30);
+constexpr Duration kOneMonth = hours(24 * 30);
 
 int64_t LogStart(SimBroker& broker) { return broker.Fetch("t", 1)->log_start_offset(); }
 
@@ -25,7 +25,7 @@ class ClockApiTest : public testing::Test {
     ASSERT_TRUE(broker_.Produce("t", "kept")->results(0).has_receipt());
     ASSERT_TRUE(broker_.Stop());
     broker_.Kill();
-    broker_.node_host.clock().JumpWall(kMonth);
+    broker_.node_host.clock().JumpWall(kOneMonth);
     ASSERT_TRUE(broker_.Start().ok());
   }
   SimBroker broker_{4};
@@ -34,7 +34,7 @@ class ClockApiTest : public testing::Test {
 TEST_F(ClockApiTest, AStartWithAWrongClockDeletesNothing) {
   broker_.world.RunFor(minutes(55));
   EXPECT_EQ(LogStart(broker_), 0);
-  broker_.node_host.clock().JumpWall(-kMonth);  // somebody has set it
+  broker_.node_host.clock().JumpWall(-kOneMonth);  // somebody has set it
   broker_.world.RunFor(hours(5));
   EXPECT_EQ(LogStart(broker_), 0);
 }

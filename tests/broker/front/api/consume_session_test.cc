@@ -51,7 +51,7 @@ class ConsumeSessionTest : public testing::Test {
     Run(2);
     return client;
   }
-  void Run(int seconds) { broker_.world.RunFor(std::chrono::seconds(seconds)); }
+  void Run(int second_count) { broker_.world.RunFor(std::chrono::seconds(second_count)); }
 
   v1::DescribeGroupResponse Group() {
     v1::DescribeGroupRequest request;

@@ -228,7 +228,7 @@ class ConsumeTest : public GroupApiTest {
   void Produce(int from, int to) {
     for (int i = from; i < to; ++i) ASSERT_TRUE(broker_.Produce("t", std::to_string(i)).ok());
   }
-  void Run(int seconds) { broker_.world.RunFor(std::chrono::seconds(seconds)); }
+  void Run(int second_count) { broker_.world.RunFor(std::chrono::seconds(second_count)); }
 
   v1::OffsetReset offset_reset_ = v1::OFFSET_RESET_EARLIEST;
   std::string topic_ = "t";

@@ -25,7 +25,7 @@ class IsolationTest : public testing::Test {
     ASSERT_TRUE(broker_.Start().ok());
     ASSERT_TRUE(broker_.CreateTopic("t", 1).ok());
   }
-  void Run(int seconds) { broker_.world.RunFor(std::chrono::seconds(seconds)); }
+  void Run(int second_count) { broker_.world.RunFor(std::chrono::seconds(second_count)); }
   void Plain(const std::string& value) { ASSERT_TRUE(broker_.Produce("t", value).ok()); }
   // One transaction: `batches` offsets of records, and one of the marker.
   void WriteAborted(int batches, size_t bytes = 1) {
