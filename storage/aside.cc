@@ -8,6 +8,7 @@
 #include "storage/committed_marks.h"
 #include "storage/former_directory.h"
 #include "storage/log/log_impl.h"
+#include "storage/log/partition_log.h"
 #include "storage/segment/checkpoint_file.h"
 
 namespace catamaran::storage {

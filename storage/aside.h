@@ -15,9 +15,11 @@
 
 #include "absl/status/statusor.h"
 #include "base/file_system.h"
-#include "storage/log/partition_log.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::storage {
+
+class PartitionLog;
 
 inline constexpr char kAsideDirectory[] = "aside";
 

@@ -9,6 +9,7 @@
 #include "broker/service/record_walk.h"
 #include "storage/aside.h"
 #include "storage/aside_log.h"
+#include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
 namespace {

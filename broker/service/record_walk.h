@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "broker/replica/core/hidden_batches.h"
 #include "broker/service/limits.h"
-#include "storage/log/log_jobs.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 

@@ -12,8 +12,8 @@
 
 #include "absl/status/statusor.h"
 #include "base/buffer.h"
-#include "storage/log/log_jobs.h"
 #include "storage/log/log_part.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker::tier {
 

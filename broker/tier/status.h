@@ -6,7 +6,7 @@
 
 #include "base/clock.h"
 #include "metadata/image/tier.h"
-#include "storage/log/log_jobs.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 

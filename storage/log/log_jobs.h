@@ -15,6 +15,7 @@
 #include "base/ids.h"
 #include "base/log_mark.h"
 #include "storage/journal/journal_entry.h"
+#include "storage/log/log_values.h"
 #include "storage/segment/deleted_segment.h"
 
 namespace catamaran::storage {
@@ -70,25 +71,6 @@ struct SyncTarget {
   std::vector<JournalEntry> entries = {};
 };
 
-// The producer's transactional batches from `first_offset` up to the marker are aborted.
-struct AbortedTransaction {
-  ProducerId producer = kNoProducerId;
-  Offset first_offset{0};
-  Offset marker{0};
-  bool operator==(const AbortedTransaction&) const = default;
-};
-
-// Whole batches, in order. The first one can begin below the requested offset, since the batch that
-// contains it is returned whole.
-struct ReadResult {
-  std::vector<Buffer> batches_runs;  // each run is a concatenation of whole batches
-  size_t bytes = 0;
-  bool from_disk = false;
-  Offset next_offset{0};  // where the next read continues
-  // Of a read of committed records: all that overlap the batches, by first offset.
-  std::vector<AbortedTransaction> aborted = {};
-};
-
 class ReadJob {
  public:
   ReadJob();
@@ -139,13 +121,6 @@ struct ScrubResult {
   Offset following{0};           // where the batch after the damaged one begins, or a later one
   std::optional<Hidden> hidden;  // then `position` and `ordinal` are those of the earlier damage
   bool follows_damage = false;   // it was hidden
-};
-
-// Offsets from which a read fails.
-struct DamagedRange {
-  Offset from{0};
-  Offset to{0};  // a read from here succeeds, or begins in the next segment
-  bool operator==(const DamagedRange&) const = default;
 };
 
 // Batches that recovery couldn't read, although valid ones follow. No checkpoint has their

@@ -39,11 +39,11 @@
 #include "storage/log/log_config.h"
 #include "storage/log/log_jobs.h"
 #include "storage/log/log_part.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::storage {
 
 // Limits.
-inline constexpr int kProducerBatchesRemembered = 5;  // Kafka's in-flight limit (X1)
 inline constexpr size_t kProducersPerPartitionMax = 100'000;
 // At that limit, a new producer replaces one that has been idle for this long. Clients give up
 // retrying a batch sooner.
@@ -53,40 +53,6 @@ inline constexpr int64_t kProducerIdleMinMs = 600'000;
 inline constexpr size_t kProducersWithMarkersMax = kProducersPerPartitionMax * 3 / 2;
 inline constexpr size_t kStageBytesMax = 64u << 20;  // bytes of one WriteJob
 inline constexpr size_t kProducersPerPage = 4'000;   // at most 876 KB
-
-// The offsets of an accepted batch.
-struct Appended {
-  Offset base_offset{0};
-  Offset last_offset{0};
-  TimestampMs append_time = kNoTimestamp;  // set on log-append-time topics only
-  bool duplicate = false;                  // a retry: these are the offsets of its first append
-};
-
-// What a transactional batch or a marker (base/batch/marker.h) needs in order to be staged.
-struct TransactionTerms {
-  // Of a batch: the transaction that its coordinator has permitted. Unless it's higher than that of
-  // the producer's last marker, the batch is rejected (kTransactionPending).
-  TransactionNumber number{0};
-  // Of a batch: the first one of its epoch must have sequence 0, also from an unknown producer.
-  bool starts_at_zero = false;
-  // Of an abort marker without a number: it's written only if the producer's open transaction
-  // begins at this offset.
-  std::optional<Offset> orphan_at = std::nullopt;
-};
-
-// A transaction without a marker.
-struct OpenTransaction {
-  ProducerPair producer;
-  Offset first_offset{0};
-  bool operator==(const OpenTransaction&) const = default;
-};
-
-struct ProducerDescription {
-  ProducerPair producer;
-  Sequence last_sequence = kNoSequence;
-  TimestampMs last_seen{0};         // kNoTimestamp: the clock wasn't confirmed then
-  std::optional<Offset> open_from;  // the first offset of its open transaction
-};
 
 // Everything below `offset` is committed, and belongs to no transaction without a committed marker.
 struct StableEnd {
@@ -119,18 +85,6 @@ struct CompactionBounds {
   // Tombstones from here on are kept, because another replica is copying this log and doesn't have
   // them yet.
   Offset copied{0};
-};
-
-struct EpochStart {
-  LeaderEpoch epoch;
-  Offset start_offset;
-  bool operator==(const EpochStart&) const = default;
-};
-
-struct OffsetAndTimestamp {
-  Offset offset{0};
-  TimestampMs timestamp = kNoTimestamp;
-  LeaderEpoch leader_epoch = kNoLeaderEpoch;
 };
 
 // A part of the idempotent producers' state, in the format of a checkpoint.

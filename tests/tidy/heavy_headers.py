@@ -18,6 +18,13 @@ import tidy
 # A heavy header, as a pattern, and the folders or headers that can reach it.
 HEAVY = {
     r"broker/replica/core/replica_core\.h": ["broker/replica/driver/replica_shard.h"],
+    r"storage/log/(partition_log|log_jobs)\.h": [
+        "storage", "broker/replica/core", "broker/replica/driver/replica_shard.h"
+    ],
+    r"broker/front/api/handlers\.h": [  # it has all generated messages
+        *(f"broker/front/{name}" for name in ("api", "console", "grpc", "http_api", "registry", "web")), "broker/node",
+        "broker/observe/process_gauges.h", "broker/process"
+    ],
     r"metadata/controller/controller\.h": ["metadata/controller", "metadata/service/service_core.h"],
     r"catamaran/internal/v1/metadata_records\.pb\.h": ["metadata", "broker/process"],
     r"raft/core/raft\.h": [

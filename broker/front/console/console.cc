@@ -36,7 +36,7 @@ std::optional<HttpResponse> AssetFor(const HttpRequest& request) {
 // Enforces W2 and W3 (README.md), and serves the files. Returns false if it has answered.
 bool ScreenForConsole(const Console& console, const HostNames& advertised, Exchange* exchange) {
   const HttpRequest& request = exchange->request;
-  HttpReply& reply = exchange->reply;
+  HttpResponder& reply = exchange->reply;
   Counters& counters = *console.api->counters;
   if (const absl::Status own = CheckOrigin(request, advertised, console.options.hosts); !own.ok()) {
     counters.Add(Counter::kConsoleRefusals);

@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "broker/front/http_api/record_lines.h"
 #include "broker/front/http_api/record_query.h"
-#include "storage/log/log_jobs.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 

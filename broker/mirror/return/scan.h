@@ -3,7 +3,7 @@
 
 #include <deque>
 
-#include "storage/log/log_jobs.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker::mirror {
 

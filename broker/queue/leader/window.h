@@ -7,7 +7,7 @@
 
 #include "base/batch/batch.h"
 #include "broker/queue/leader/partition_core.h"
-#include "storage/log/log_jobs.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "storage/log/partition_log.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 

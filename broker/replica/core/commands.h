@@ -13,11 +13,14 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/batch/batch.h"
 #include "base/clock.h"
 #include "base/ids.h"
+#include "base/log_mark.h"
 #include "base/times.h"
 #include "broker/replica/core/copy_throttle.h"
-#include "storage/log/partition_log.h"
+#include "storage/log/log_config.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran {
 class Ledger;

@@ -5,7 +5,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "base/batch/batch.h"
-#include "storage/log/log_jobs.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "base/clock.h"
 #include "metadata/image/broker_list.h"
-#include "storage/log/partition_log.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 

@@ -5,6 +5,7 @@
 
 #include "broker/replica/core/commands.h"
 #include "metadata/image/tier.h"
+#include "storage/log/log_part.h"
 
 namespace catamaran::broker {
 

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "storage/log/partition_log.h"
+
 namespace catamaran::broker {
 namespace {
 

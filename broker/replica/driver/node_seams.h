@@ -13,6 +13,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/peer/peer_sink.h"
 #include "metadata/service/metadata_service.h"
+#include "storage/segment/deleted_segment.h"
 #include "storage/sync_service.h"
 
 namespace catamaran::broker {

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/log/partition_log.h"
+#include "storage/log/log_values.h"
 
 namespace catamaran::broker {
 
