@@ -4,11 +4,11 @@
 
 #include <charconv>
 #include <cstdint>
+#include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <system_error>
-#include <type_traits>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -18,17 +18,18 @@ namespace catamaran {
 inline absl::string_view ToAbsl(std::string_view text) { return {text.data(), text.size()}; }
 inline std::string_view FromAbsl(absl::string_view text) { return {text.data(), text.size()}; }
 
+// What Cat() is made of. Each of its thousands of calls has types of its own, since a literal's
+// length is a part of its type. So the template does as little as possible.
+struct TextPart : absl::AlphaNum {
+  using absl::AlphaNum::AlphaNum;
+  explicit TextPart(std::string_view text) : absl::AlphaNum(ToAbsl(text)) {}
+};
+std::string JoinParts(std::initializer_list<absl::string_view> parts);
+
 // absl::StrCat that takes std::string_view too.
 template <class... Parts>
 std::string Cat(const Parts&... parts) {
-  auto part = [](const auto& value) -> decltype(auto) {
-    if constexpr (std::is_same_v<std::decay_t<decltype(value)>, std::string_view>) {
-      return ToAbsl(value);
-    } else {
-      return (value);
-    }
-  };
-  return absl::StrCat(part(parts)...);
+  return JoinParts({TextPart(parts).Piece()...});
 }
 
 // The whole text as a number in decimal; nullopt for anything else.

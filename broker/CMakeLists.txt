@@ -8,7 +8,8 @@ catamaran_library(
   NAME catamaran_broker_base
   SOURCES clocks/clock_judge.cc clocks/clock_watch.cc disks/disk_watch.cc disks/sync_pace.cc front/admission.cc
           metrics/metrics.cc runtime/host_port.cc runtime/listen.cc runtime/read_allowance.cc
-  DEPS catamaran_net)
+  DEPS catamaran_net
+  EXCEPTIONS)
 catamaran_library(
   NAME catamaran_replica
   SOURCES replica/core/agreement.cc replica/core/batch_search.cc replica/core/hole_filler.cc replica/core/reporter.cc
@@ -20,7 +21,6 @@ catamaran_library(
           replica/core/replica_state.cc replica/core/scrubber.cc replica/core/scrubber_peers.cc
           replica/core/mirrored_writes.cc replica/core/tier_link.cc replica/driver/old_read_pace.cc
   DEPS catamaran_storage catamaran_metadata)
-catamaran_library(NAME catamaran_queue_pages SOURCES queue/page_codec.cc DEPS catamaran_metadata GRPC)
 catamaran_library(
   NAME catamaran_group
   SOURCES coordinator/group/assignor.cc coordinator/group/classic_group.cc coordinator/group/classic_members.cc
@@ -30,8 +30,8 @@ catamaran_library(
           coordinator/group/offset_store.cc coordinator/group/offset_store_transactions.cc coordinator/group/offsets.cc
           coordinator/group/recent_producers.cc coordinator/group/records.cc coordinator/group/targets.cc
           coordinator/group/types.cc queue/keeper/keeper.cc queue/keeper/loading.cc queue/keeper/members.cc
-          queue/keeper/records.cc queue/keeper/states.cc coordinator/group/copied_offsets.cc
-  DEPS catamaran_queue_pages re2
+          queue/keeper/records.cc queue/keeper/states.cc coordinator/group/copied_offsets.cc queue/page_codec.cc
+  DEPS catamaran_metadata re2
   GRPC)
 catamaran_library(
   NAME catamaran_transaction
@@ -47,14 +47,14 @@ catamaran_library(
           queue/leader/run_table.cc queue/leader/window.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_replica)
 # What brokers say to each other. The opening uses Asio, which needs exceptions.
-catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net)
+catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net EXCEPTIONS)
 catamaran_library(
   NAME catamaran_peer
   SOURCES peer/frames.cc peer/handshake.cc peer/hub.cc peer/shard_links.cc peer/peer_port.cc peer/peer_transport.cc
           peer/dial_peer.cc peer/tcp_connection.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_peer_opening catamaran_replica
   GRPC)
-catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_base spdlog::spdlog)
+catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_base spdlog::spdlog EXCEPTIONS)
 # Identities, permissions, quotas and the audit log.
 catamaran_library(
   NAME catamaran_security
@@ -75,7 +75,8 @@ catamaran_library(
        security/login_limiter.cc
        security/oidc.cc
        security/oidc_fetch.cc
-  DEPS cjose jansson catamaran_broker_base catamaran_http catamaran_logging catamaran_metadata)
+  DEPS cjose jansson catamaran_broker_base catamaran_http catamaran_logging catamaran_metadata
+  EXCEPTIONS)
 catamaran_library(
   NAME catamaran_object_store
   COLD tier/bucket_check.cc tier/store/access_keys.cc tier/store/backend.cc tier/store/bucket_address.cc
@@ -110,98 +111,66 @@ catamaran_library(
           replica/driver/shard_peers.cc replica/driver/shard_reports.cc replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
-  COLD node/group_metrics.cc node/node.cc observe/quorum_state.cc process/broker.cc process/quorum_watch.cc
-       process/registration.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
        catamaran_mirror catamaran_tier catamaran_transaction
   GRPC)
-# The node's services and its API. Each part is a unit of its own, so that a change of one compiles little.
-function(catamaran_node_part name level)
-  add_library(${name} OBJECT ${ARGN})
-  catamaran_compile(${name} ${level} TRUE)
-  target_link_libraries(${name} PRIVATE catamaran_group catamaran_peer)
-  target_sources(catamaran_broker_node PRIVATE $<TARGET_OBJECTS:${name}>)
-endfunction()
-catamaran_node_part(
-  catamaran_service HOT
-  service/access.cc service/append.cc service/group_members.cc service/groups.cc service/offsets.cc
-  service/producer_ids.cc service/read.cc service/read_partition.cc service/record_walk.cc
-  service/schemas/schema_rule.cc)
-catamaran_node_part(
-  catamaran_service_streams HOT
-  service/produce/encode.cc service/produce/leader_append.cc service/produce/produce.cc
-  service/produce/produce_core.cc service/produce/produce_session.cc service/produce/produce_terms.cc
-  service/consume/consume_fetch.cc service/consume/consume_member.cc service/consume/consume_outbox.cc
-  service/consume/consume_readers.cc service/consume/consume_records.cc service/consume/consume_session.cc
-  service/consume/encoded_records.cc service/consume/resume_token.cc service/streams/hand_over.cc)
-catamaran_node_part(
-  catamaran_service_admin COLD
-  service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc service/admin/cluster_tally.cc
-  service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc service/admin/loss_findings.cc
-  service/admin/tier_findings.cc service/admin/work_findings.cc
-  service/admin/other_brokers.cc service/admin/partition_findings.cc service/admin/partitions.cc
-  service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc service/admin/settings.cc)
-catamaran_node_part(
-  catamaran_service_transactions COLD
-  service/transactions/manager.cc service/transactions/peer_calls.cc service/transactions/peer_service.cc
-  service/transactions/permitted.cc service/transactions/transact.cc service/transactions/transactions.cc
-  service/transactions/watch.cc service/schemas/drafts.cc service/schemas/registry.cc service/schemas/schema_cache.cc
-  service/schemas/schema_reader.cc service/schemas/subject_rights.cc service/schemas/verdicts.cc)
-catamaran_node_part(
-  catamaran_queue_service HOT
+# The node's services and its API. Only the API's parts include all generated messages.
+catamaran_part(
+  catamaran_broker_node service HOT
   queue/service/acquirer.cc queue/service/leader_turns.cc queue/service/manager.cc queue/service/peer_calls.cc
   queue/service/pull.cc queue/service/queues.cc queue/service/receipt.cc queue/service/receive_session.cc
-  queue/service/routes.cc queue/service/settlements.cc queue/service/worker_list.cc)
-catamaran_node_part(
-  catamaran_queue_admin COLD
+  queue/service/routes.cc queue/service/settlements.cc queue/service/worker_list.cc service/access.cc service/append.cc
+  service/consume/consume_fetch.cc service/consume/consume_member.cc service/consume/consume_outbox.cc
+  service/consume/consume_readers.cc service/consume/consume_records.cc service/consume/consume_session.cc
+  service/consume/encoded_records.cc service/consume/resume_token.cc service/group_members.cc service/groups.cc
+  service/offsets.cc service/produce/encode.cc service/produce/leader_append.cc service/produce/produce.cc
+  service/produce/produce_core.cc service/produce/produce_session.cc service/produce/produce_terms.cc
+  service/producer_ids.cc service/read.cc service/read_partition.cc service/record_walk.cc
+  service/schemas/schema_rule.cc service/streams/hand_over.cc)
+catamaran_part(
+  catamaran_broker_node service_cold COLD
   queue/service/admin.cc queue/service/author.cc queue/service/creation.cc queue/service/inspection.cc
-  queue/service/watch.cc front/api/queue/admin_api.cc)
-catamaran_node_part(
-  catamaran_api_records HOT
+  queue/service/watch.cc service/admin/brokers.cc service/admin/changes.cc service/admin/cluster_health.cc
+  service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
+  service/admin/loss_findings.cc service/admin/other_brokers.cc service/admin/partition_findings.cc
+  service/admin/partitions.cc service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc
+  service/admin/settings.cc service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
+  service/schemas/registry.cc service/schemas/schema_cache.cc service/schemas/schema_reader.cc
+  service/schemas/subject_rights.cc service/schemas/verdicts.cc service/transactions/manager.cc
+  service/transactions/peer_calls.cc service/transactions/peer_service.cc service/transactions/permitted.cc
+  service/transactions/transact.cc service/transactions/transactions.cc service/transactions/watch.cc)
+catamaran_part(
+  catamaran_broker_node api_cold COLD
+  front/api/activity/activity_api.cc front/api/activity/cluster_activity.cc front/api/batch/list_offsets.cc
+  front/api/broker/broker_api.cc front/api/broker/clock_api.cc front/api/cluster/cluster_api.cc
+  front/api/cluster/metadata_watch.cc front/api/config/config_api.cc front/api/group/group_api.cc
+  front/api/group/group_convert.cc front/api/group/group_lag.cc front/api/group/group_list.cc
+  front/api/group/group_session.cc front/api/group/member_calls.cc front/api/health_convert.cc
+  front/api/mirror/check_source.cc front/api/mirror/comparisons.cc front/api/mirror/describe_mirrors.cc
+  front/api/mirror/mirror_api.cc front/api/mirror/return_mirror.cc front/api/partition/partition_api.cc
+  front/api/proto_convert.cc front/api/queue/admin_api.cc front/api/quorum/quorum_api.cc front/api/schema/schema_api.cc
+  front/api/security/budget_list.cc front/api/security/security_api.cc front/api/tier/check_bucket.cc
+  front/api/tier/describe_tier.cc front/api/tier/restore_topic.cc front/api/tier/tier_api.cc
+  front/api/topic/topic_api.cc front/api/transaction/transact.cc front/api/transaction/transaction_api.cc
+  node/group_metrics.cc node/node.cc observe/quorum_state.cc process/broker.cc process/quorum_watch.cc
+  process/registration.cc)
+catamaran_part(
+  catamaran_broker_node api HOT
   front/api/batch/append_session.cc front/api/batch/batch_api.cc front/api/batch/fetch_answer.cc
   front/api/batch/fetch_session.cc front/api/consumer/fetch_api.cc front/api/data_convert.cc
   front/api/group/consume_answer.cc front/api/group/consume_api.cc front/api/listener_addresses.cc
-  front/api/message_sizes.cc front/api/peer/peer_api.cc front/api/producer/produce_api.cc
-  front/api/queue/queue_api.cc front/api/waiting_read.cc)
-catamaran_node_part(
-  catamaran_api_groups COLD
-  front/api/batch/list_offsets.cc front/api/group/group_api.cc front/api/group/group_convert.cc
-  front/api/group/group_lag.cc front/api/group/group_list.cc front/api/group/group_session.cc
-  front/api/group/member_calls.cc front/api/transaction/transact.cc front/api/transaction/transaction_api.cc
-  front/api/tier/check_bucket.cc front/api/tier/describe_tier.cc front/api/tier/tier_api.cc)
-catamaran_node_part(
-  catamaran_api_admin COLD
-  front/api/activity/activity_api.cc front/api/activity/cluster_activity.cc front/api/broker/broker_api.cc
-  front/api/broker/clock_api.cc front/api/cluster/cluster_api.cc front/api/cluster/metadata_watch.cc
-  front/api/config/config_api.cc front/api/health_convert.cc front/api/partition/partition_api.cc
-  front/api/proto_convert.cc front/api/quorum/quorum_api.cc front/api/schema/schema_api.cc
-  front/api/security/budget_list.cc front/api/security/security_api.cc front/api/topic/topic_api.cc)
-catamaran_node_part(
-  catamaran_api_mirror COLD
-  front/api/mirror/check_source.cc front/api/mirror/describe_mirrors.cc front/api/mirror/mirror_api.cc
-  front/api/mirror/comparisons.cc front/api/mirror/return_mirror.cc)
-catamaran_node_part(
-  catamaran_mirror_service COLD
-  mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/service/calls.cc mirror/service/mirrors.cc
-  mirror/steward/comparison.cc mirror/steward/obstacles.cc mirror/steward/office.cc mirror/steward/promotion.cc
-  mirror/service/changes.cc mirror/steward/round.cc mirror/steward/steward.cc mirror/service/standing.cc
-  mirror/verify/records.cc mirror/verify/state.cc mirror/verify/verifications.cc)
-catamaran_node_part(
-  catamaran_mirror_schemas COLD
-  mirror/schemas/check.cc mirror/schemas/copier.cc mirror/schemas/pass.cc mirror/schemas/plan.cc
-  mirror/schemas/reader.cc)
-catamaran_node_part(
-  catamaran_mirror_return COLD
+  front/api/message_sizes.cc front/api/peer/peer_api.cc front/api/producer/produce_api.cc front/api/queue/queue_api.cc
+  front/api/waiting_read.cc)
+catamaran_part(
+  catamaran_broker_node mirrors COLD
+  mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/restore/batches.cc mirror/restore/opening.cc
+  mirror/restore/plan.cc mirror/restore/refill.cc mirror/restore/restores.cc mirror/restore/subjects.cc
   mirror/return/partitions.cc mirror/return/requests.cc mirror/return/return.cc mirror/return/review.cc
-  mirror/return/scan.cc mirror/service/returns.cc)
-target_link_libraries(catamaran_mirror_return PRIVATE catamaran_mirror)
-catamaran_node_part(
-  catamaran_restore COLD
-  mirror/restore/batches.cc mirror/restore/opening.cc mirror/restore/plan.cc mirror/restore/refill.cc
-  mirror/restore/restores.cc mirror/restore/subjects.cc front/api/tier/restore_topic.cc)
-target_link_libraries(catamaran_restore PRIVATE catamaran_mirror)
-target_link_libraries(catamaran_api_mirror PRIVATE catamaran_mirror)
-target_link_libraries(catamaran_mirror_service PRIVATE catamaran_mirror)
+  mirror/return/scan.cc mirror/schemas/check.cc mirror/schemas/copier.cc mirror/schemas/pass.cc mirror/schemas/plan.cc
+  mirror/schemas/reader.cc mirror/service/calls.cc mirror/service/changes.cc mirror/service/mirrors.cc
+  mirror/service/returns.cc mirror/service/standing.cc mirror/steward/comparison.cc mirror/steward/obstacles.cc
+  mirror/steward/office.cc mirror/steward/promotion.cc mirror/steward/round.cc mirror/steward/steward.cc
+  mirror/verify/records.cc mirror/verify/state.cc mirror/verify/verifications.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(
@@ -219,12 +188,13 @@ catamaran_library(
   DEPS catamaran_broker_base catamaran_metadata catamaran_object_store
   GRPC)
 add_subdirectory(front/kafka)
+# Boost has an Asio of its own.
+catamaran_alone(front/http/http_parser.cc)
 catamaran_library(
   NAME catamaran_broker_http
   COLD front/http/http.cc front/http/http_loop.cc front/http/http_message.cc front/http/http_parser.cc
-  DEPS catamaran_broker_base catamaran_logging Boost::headers)
-# Boost has an Asio of its own.
-set_source_files_properties(front/http/http_parser.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+  DEPS catamaran_broker_base catamaran_logging Boost::headers
+  EXCEPTIONS)
 # listen.console and listen.schemas.
 catamaran_library(
   NAME catamaran_web
@@ -237,6 +207,7 @@ catamaran_library(
        front/console/console.cc front/console/provider_login.cc front/console/session.cc
   DEPS catamaran_broker_http catamaran_broker_node catamaran_console_assets
   GRPC)
+catamaran_alone(process/version.cc)
 # What only the server process has.
 catamaran_library(
   NAME catamaran_broker_process

@@ -5,6 +5,11 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
+if(CATAMARAN_EDITING)
+  install(CODE "message(WARNING \"Edited files are hardly optimized in this tree. Run: tests/run.sh --only build\")"
+          ALL_COMPONENTS)
+endif()
+
 # ---- the client library ----
 set(client_targets catamaran_client catamaran_client_core catamaran_member_core catamaran_batch catamaran_base
                    catamaran_proto)

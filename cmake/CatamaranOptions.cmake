@@ -25,6 +25,7 @@ endif()
 option(CATAMARAN_TESTS "Build the tests, fuzzers and benchmarks" ON)
 option(CATAMARAN_PCH "Precompile the headers that most sources include" ON)
 option(CATAMARAN_UNITY "Compile several sources of a target as one" ON)
+set(CATAMARAN_EDITING "" CACHE STRING "Sources to compile alone and with little optimization, as paths from the root")
 option(CATAMARAN_FUZZ "Build the fuzzers with libFuzzer (clang only)" OFF)
 
 set(CATAMARAN_SANITIZE "" CACHE STRING "Comma-separated sanitizers, e.g. address,undefined or thread")
@@ -69,23 +70,30 @@ find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Precompiled headers need the sloppiness settings (ccache manual, "Precompiled headers"). Settings of
   # the user's own environment or ccache.conf stay in force; the directory and the size are ccache's.
-  set(sum_beside_header "")
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
-    set(sum_beside_header CCACHE_PCH_EXTSUM=1)  # CatamaranCompile.cmake
-  endif()
+  # CatamaranCompile.cmake explains the sum. The quicker depend mode isn't safe: it hashes a source after its
+  # compilation, when it might have been saved again.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
       CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
       CCACHE_NOHASHDIR=1
-      ${sum_beside_header}
+      CCACHE_PCH_EXTSUM=1
       ${CCACHE_PROGRAM})
+endif()
+
+# clang, unlike GCC, spends much of its time in the allocator. The broker's, with huge pages, saves a seventh.
+find_library(CATAMARAN_JEMALLOC jemalloc)
+if(CATAMARAN_SANITIZE AND CATAMARAN_JEMALLOC AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER env LD_PRELOAD=${CATAMARAN_JEMALLOC} MALLOC_CONF=thp:always)
 endif()
 
 # As many compilers at a time as have a processor and their memory.
 cmake_host_system_information(RESULT machine QUERY NUMBER_OF_LOGICAL_CORES TOTAL_PHYSICAL_MEMORY)
 list(POP_FRONT machine CATAMARAN_COMPILERS memory_mib)
-math(EXPR with_memory "(${memory_mib} + 1535) / 1536")
+math(EXPR with_memory "${memory_mib} / 2560")
+if(with_memory EQUAL 0)
+  set(with_memory 1)
+endif()
 if(with_memory LESS CATAMARAN_COMPILERS)
   set(CATAMARAN_COMPILERS ${with_memory})
 endif()
@@ -110,6 +118,6 @@ else()
   add_compile_options(-Wno-subobject-linkage)
   # What GCC 12's flow analysis warns of depends on what it inlines into a unit, and it names paths that don't exist.
   add_compile_options(-Wno-array-bounds -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread)
-  # GCC collects its garbage from 128 MiB on, which takes a fifth of its time. A unit needs up to 1.5 GiB this way.
+  # GCC collects its garbage from 128 MiB on, which takes a fifth of its time. A unit needs up to 2.5 GiB this way.
   add_compile_options(--param=ggc-min-heapsize=1048576)
 endif()

@@ -11,10 +11,17 @@ macro(catamaran_time_limit variable default)
   endif()
 endmacro()
 
+# Adds a row to tests.tsv in the build tree, from which tests/runner chooses tests before anything is built.
+function(catamaran_list_test kind name labels targets files)
+  string(REPLACE ${PROJECT_SOURCE_DIR}/ "" files "${files}")
+  file(APPEND ${PROJECT_BINARY_DIR}/tests.tsv "${kind}\t${name}\t${labels}\t${targets}\t${files}\n")
+endfunction()
+file(WRITE ${PROJECT_BINARY_DIR}/tests.tsv "")
+
 # catamaran_test(NAME name [FOLDERS folders ...] [SOURCES a_test.cc ...] [DEPS targets ...] [GRPC] [LEVEL level]
 #                [TIMEOUT seconds] [LABELS ...])
-# A program of GoogleTest, of SOURCES and of each *_test.cc in FOLDERS that no earlier program has. The files of a
-# folder are compiled as one. Each suite is a test of ctest, "name.Suite", with TIMEOUT seconds for itself.
+# A program of GoogleTest, of SOURCES and of each *_test.cc in FOLDERS that no earlier program has. Each suite is a test
+# of ctest, "name.Suite", with TIMEOUT seconds for itself.
 function(catamaran_test)
   cmake_parse_arguments(ARG "GRPC" "NAME;LEVEL;TIMEOUT" "FOLDERS;SOURCES;DEPS;LABELS" ${ARGN})
   list(TRANSFORM ARG_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
@@ -35,17 +42,11 @@ function(catamaran_test)
   if(CATAMARAN_SANITIZE MATCHES "thread")
     target_sources(${ARG_NAME} PRIVATE ${PROJECT_SOURCE_DIR}/tests/base/watched_status.cc)
   endif()
-  catamaran_compile(${ARG_NAME} ${ARG_LEVEL} ${ARG_GRPC})
-  set_target_properties(${ARG_NAME} PROPERTIES UNITY_BUILD_MODE GROUP)
-  foreach(source IN LISTS ARG_SOURCES)
-    get_filename_component(folder ${source} DIRECTORY)
-    file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${folder})
-    string(MAKE_C_IDENTIFIER ${folder} group)
-    set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
-  endforeach()
+  catamaran_compile(${ARG_NAME} ${ARG_LEVEL} ${ARG_GRPC} FALSE)
   if(threads IN_LIST ARG_LABELS)
     add_dependencies(catamaran_threads_tests ${ARG_NAME})
   endif()
+  catamaran_list_test(suites ${ARG_NAME} "${ARG_LABELS}" ${ARG_NAME} "${ARG_SOURCES}")
   set(program ${CMAKE_CURRENT_BINARY_DIR}/${ARG_NAME})
   configure_file(${PROJECT_SOURCE_DIR}/cmake/add_suites.cmake.in ${program}_suites.cmake @ONLY)
   set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${program}_suites.cmake)
@@ -63,10 +64,41 @@ function(catamaran_check_all_tests_are_built)
   endif()
 endfunction()
 
+# Sets `targets` to the programs that a command runs, and `files` to its scripts, pages and sources in the source tree.
+function(catamaran_inputs_of_command)
+  set(targets "")
+  set(files "")
+  foreach(word IN LISTS ARGN)
+    string(REGEX REPLACE ".*<TARGET_FILE:(.*)>" "\\1" word "${word}")
+    if(TARGET ${word})
+      list(APPEND targets ${word})
+      get_target_property(folder ${word} SOURCE_DIR)
+      if(folder STREQUAL CMAKE_CURRENT_SOURCE_DIR)
+        get_target_property(sources ${word} SOURCES)
+        list(FILTER sources EXCLUDE REGEX "^/")  # the units
+        list(TRANSFORM sources PREPEND ${folder}/)
+        list(APPEND files ${sources})
+      endif()
+    elseif(word STREQUAL PROJECT_BINARY_DIR)
+      list(APPEND targets catamaran catamarand connected_cars)
+    elseif(word MATCHES "\\.(md|py|sh)$")
+      list(APPEND files ${word})
+    endif()
+  endforeach()
+  return(PROPAGATE targets files)
+endfunction()
+
 # catamaran_check(NAME name COMMAND command ... [TIMEOUT seconds] [LABELS ...]): a test that is a script or a program.
 function(catamaran_check)
   cmake_parse_arguments(ARG "" "NAME;TIMEOUT" "COMMAND;LABELS" ${ARGN})
-  catamaran_time_limit(ARG_TIMEOUT 120)
+  if(lint IN_LIST ARG_LABELS)
+    # A linter waits for nothing but a processor or its first download. A busy machine must not fail it.
+    catamaran_time_limit(ARG_TIMEOUT 3600)
+  else()
+    catamaran_time_limit(ARG_TIMEOUT 120)
+  endif()
+  catamaran_inputs_of_command(${ARG_COMMAND})
+  catamaran_list_test(check ${ARG_NAME} "${ARG_LABELS}" "${targets}" "${files}")
   add_test(NAME ${ARG_NAME} COMMAND ${ARG_COMMAND} WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
   set_tests_properties(${ARG_NAME} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}"
                        COST ${ARG_TIMEOUT}  # the long ones start first
@@ -80,23 +112,28 @@ function(catamaran_sanitize_too)
   endif()
 endfunction()
 
-# catamaran_fuzzer(NAME name SOURCES a_fuzz.cc [DEPS ...] [GRPC]): libFuzzer under CATAMARAN_FUZZ, else a
-# plain program and a ctest test that runs the seed corpus tests/fuzz/corpus/<name>/ through the same entry.
-# The target catamaran_fuzzers builds them all; fuzzers.txt in the build tree lists "name path runs" of each. The
-# variable NAME_runs has the number of inputs that the stage fuzz tries, if it isn't 20,000.
+# catamaran_only_for(group target ...): the target `group` builds these, and a build without a target doesn't.
+function(catamaran_only_for group)
+  set_target_properties(${ARGN} PROPERTIES EXCLUDE_FROM_ALL ON)
+  add_dependencies(${group} ${ARGN})
+endfunction()
+# The programs of the tests with the label `sim`.
+add_custom_target(catamaran_simulations)
+
+# catamaran_fuzzer(NAME name SOURCES a_fuzz.cc [DEPS ...] [GRPC]): a program of libFuzzer, under CATAMARAN_FUZZ. Only
+# the target catamaran_fuzzers builds them; fuzzers.txt in the build tree lists "name path runs" of each. The variable
+# NAME_runs has the number of inputs that the stage fuzz tries after the corpus, if it isn't 20,000.
 function(catamaran_fuzzer name_keyword name)
-  catamaran_binary(NAME ${name} LEVEL COLD ${ARGN})
-  add_dependencies(catamaran_fuzzers ${name})
-  if(CATAMARAN_FUZZ)
-    target_link_options(${name} PRIVATE -fsanitize=fuzzer)
-    if(NOT ${name}_runs)
-      set(${name}_runs 20000)
-    endif()
-    file(APPEND ${PROJECT_BINARY_DIR}/fuzzers.txt "${name} ${CMAKE_CURRENT_BINARY_DIR}/${name} ${${name}_runs}\n")
-  else()
-    target_link_libraries(${name} PRIVATE catamaran_corpus_main)
-    catamaran_check(NAME ${name} COMMAND ${name} tests/fuzz/corpus/${name} LABELS fuzz)
+  if(NOT CATAMARAN_FUZZ)
+    return()
   endif()
+  catamaran_binary(NAME ${name} LEVEL COLD ${ARGN})
+  catamaran_only_for(catamaran_fuzzers ${name})
+  target_link_options(${name} PRIVATE -fsanitize=fuzzer)
+  if(NOT ${name}_runs)
+    set(${name}_runs 20000)
+  endif()
+  file(APPEND ${PROJECT_BINARY_DIR}/fuzzers.txt "${name} ${CMAKE_CURRENT_BINARY_DIR}/${name} ${${name}_runs}\n")
 endfunction()
 add_custom_target(catamaran_fuzzers)
 file(WRITE ${PROJECT_BINARY_DIR}/fuzzers.txt "")
@@ -104,7 +141,6 @@ file(WRITE ${PROJECT_BINARY_DIR}/fuzzers.txt "")
 # catamaran_benchmark(NAME name ...): as catamaran_binary, but only the target catamaran_benchmarks builds it.
 function(catamaran_benchmark name_keyword name)
   catamaran_binary(NAME ${name} ${ARGN})
-  set_target_properties(${name} PROPERTIES EXCLUDE_FROM_ALL ON)
-  add_dependencies(catamaran_benchmarks ${name})
+  catamaran_only_for(catamaran_benchmarks ${name})
 endfunction()
 add_custom_target(catamaran_benchmarks)

@@ -5,4 +5,4 @@
 set -euo pipefail
 "$@"
 while [[ $1 != -o ]]; do shift; done
-sed '1s/^[^:]*://; s/\\$//' "$2.d" | xargs cat | sha256sum >"$2.sum"
+sed -e '1s/^[^:]*://; s/\\$//' -e "s/['\"]/\\\\&/g" "$2.d" | xargs cat | sha256sum >"$2.sum"

@@ -1,6 +1,9 @@
 # Messages and stubs of the public API and of the google.rpc error model (catamaran_proto), and the messages that brokers
 # store and send to each other (catamaran_internal_proto).
 set(PROTO_OUT ${CMAKE_CURRENT_BINARY_DIR})
+# protoc writes here, and only a file that differs is copied. So a changed comment compiles no user of the messages.
+set(PROTO_FRESH ${PROTO_OUT}/fresh)
+file(MAKE_DIRECTORY ${PROTO_FRESH})
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 add_custom_target(catamaran_protoc)
 
@@ -29,21 +32,24 @@ function(catamaran_proto_library name)
   target_link_libraries(${name} PUBLIC ${ARG_DEPS})
   foreach(stem IN LISTS ARG_HOT ARG_COLD)
     set(outputs ${stem}.pb.cc ${stem}.pb.h)
-    set(arguments --cpp_out=${PROTO_OUT})
+    set(arguments --cpp_out=${PROTO_FRESH})
     file(STRINGS ${stem}.proto services REGEX "^service ")
     if(services)
       list(APPEND outputs ${stem}.grpc.pb.cc ${stem}.grpc.pb.h)
-      list(APPEND arguments --grpc_out=${PROTO_OUT} --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN})
+      list(APPEND arguments --grpc_out=${PROTO_FRESH} --plugin=protoc-gen-grpc=${GRPC_CPP_PLUGIN})
       list(APPEND stubs ${stem}.grpc.pb.cc)
     endif()
+    cmake_path(GET stem PARENT_PATH folder)
+    file(MAKE_DIRECTORY ${PROTO_OUT}/${folder})
+    list(TRANSFORM outputs PREPEND ${PROTO_FRESH}/ OUTPUT_VARIABLE fresh)
     list(TRANSFORM outputs PREPEND ${PROTO_OUT}/)
     add_custom_command(
       OUTPUT ${outputs}
       COMMAND protobuf::protoc -I ${CMAKE_CURRENT_SOURCE_DIR} ${arguments} ${stem}.proto
+      COMMAND ${CMAKE_COMMAND} -E copy_if_different ${fresh} ${PROTO_OUT}/${folder}
       DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${stem}.proto
       WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} VERBATIM)
     target_sources(catamaran_protoc PRIVATE ${outputs})
-    set_property(GLOBAL APPEND PROPERTY CATAMARAN_MESSAGE_HEADERS ${stem}.pb.h)
   endforeach()
   add_dependencies(${name} catamaran_protoc)
   foreach(level HOT COLD)

@@ -13,7 +13,8 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_raft_rocks
   SOURCES store/rocks_log_store.cc
-  DEPS catamaran_raft_store RocksDB::rocksdb-shared)
+  DEPS catamaran_raft_store RocksDB::rocksdb-shared
+  EXCEPTIONS)
 catamaran_library(
   NAME catamaran_raft_driver
   SOURCES driver/applier.cc driver/founding.cc driver/framing.cc driver/greeting.cc driver/handshake.cc driver/link.cc

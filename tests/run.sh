@@ -1,21 +1,24 @@
 #!/usr/bin/env bash
 # Builds and tests, from a clean clone or a used tree, and installs what is missing first.
 #
-#   tests/run.sh                 linters, the release build, every test on it, the tests of the client libraries
-#   tests/run.sh --all           also all other stages: sanitizers, simulations, fuzzers, packages, Kafka and more
+#   tests/run.sh                 linters, the release build, tests of every subject, the tests of the client libraries
+#   tests/run.sh --changed       builds and runs only the tests close to the files that aren't committed
+#   tests/run.sh --changed=REV   the same for all changes since a commit, such as HEAD~ or main
+#   tests/run.sh --all           all stages: also long matrices, simulations, sanitizers, packages, Kafka and more
 #   tests/run.sh --quick         only: deps, build, test
 #   tests/run.sh --only STAGE    only this stage (can be repeated); deps always comes first
 #   tests/run.sh --list          names the stages
-#   --compile-only               with the stages tsan and asan: compiles, and runs no test
+#   --compile-only               with the stages asan, sim, fuzz and tsan: compiles, and runs no test
 #
 # A stage that fails doesn't stop the others. The last lines give each stage's result and time, and the exit code is 1
 # if one has failed. Build trees are build/release, build/asan and build/tsan.
 #
-# The stages sim and fuzz draw their seeds from the tree of the last commit, and run a fixed number of them: every
-# machine that runs them on a commit sees the same.
+# The stages sim and fuzz draw their seeds from the code that the simulations run, and run a fixed number of them. So
+# every machine sees the same, and a change of text draws no new ones.
 #
 # CATAMARAN_SEED       draws other seeds: a number
 # CATAMARAN_SIM_SCALE  runs so many times the usual number of seeds: 1
+# CATAMARAN_SHARE      the percentage of the stages sim, matrices and asan that runs, chosen by the seed: 100
 # CATAMARAN_FUZZ_RUNS  inputs that each fuzzer tries, in place of its own number
 # CATAMARAN_ASAN=all   the stage asan also runs the tests that wait or are slow there, as with --all
 # CATAMARAN_MEANWHILE  a preset whose tree is compiled whenever the stages leave a processor idle: none
@@ -29,13 +32,14 @@ readonly STAGES=(
   "deps:installs missing packages and tools"
   "lint:house rules, formatting, linters and type checkers"
   "build:release build"
-  "test:every test on the release build, with the quick tests of Kafka's clients"
+  "test:unit tests, and every subject with real brokers, also with Kafka's clients"
   "clients:tests of the libraries for Python, Go, Java and Node, with the quick conformance cases"
-  "sim:seeds that each commit draws, of one broker, of clusters, of transactions, of queues, of metadata and of Raft"
+  "matrices:the long series of tests/runner/matrices.py: damaged files, faults under load, rights and more"
+  "sim:simulations of brokers, clusters, mirrors, groups, metadata and Raft, with fixed and with drawn seeds"
   "quickstart:deploy/quickstart.sh, the way a newcomer starts it"
   "tsan:the tests that have threads and start no gRPC, with the thread sanitizer"
   "asan:build with clang (warnings, thread safety); tests with the address and undefined-behavior sanitizers"
-  "fuzz:every fuzzer from its corpus, with a seed that each commit draws, in the tree of asan"
+  "fuzz:every fuzzer from its corpus, with a drawn seed, in the tree of asan"
   "benchmarks:compiles the benchmarks"
   "conformance:all conformance cases with all client libraries"
   "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
@@ -47,6 +51,8 @@ readonly STAGES=(
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )
 readonly USUAL_STAGES=(deps lint build test clients)
+# Their time on one core: of a current server, and of one that is a few years old.
+readonly BUILD_MINUTES_MIN=25 BUILD_MINUTES_MAX=50 TEST_MINUTES_MIN=15 TEST_MINUTES_MAX=30
 readonly QUICK_STAGES=(deps build test)
 # ctest labels of tests that say nothing more in a sanitized tree.
 readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'
@@ -60,20 +66,12 @@ readonly SLOW_TESTS=(
   'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
 )
 
-# The first seed of a commit: the start of its tree's hash, so that a change of the message alone changes nothing. 1
-# outside of a checkout.
-seed_of_tree() {
-  local tree
-  tree=$(git rev-parse --verify --quiet 'HEAD^{tree}' 2>/dev/null) || tree=1
-  printf '%d\n' "0x${tree:0:7}"
-}
-
-seed=${CATAMARAN_SEED:-$(seed_of_tree)}
+share=${CATAMARAN_SHARE:-100}
 sim_scale=${CATAMARAN_SIM_SCALE:-1}
 fuzz_runs=${CATAMARAN_FUZZ_RUNS:-}
 asan_tests=${CATAMARAN_ASAN:-}
 jobs=${CATAMARAN_JOBS:-$(nproc)}
-readonly seed sim_scale fuzz_runs jobs
+readonly sim_scale fuzz_runs jobs
 # A time box for campaigns by hand. Here every test runs the seeds that it names.
 unset CATAMARAN_SIM_SECONDS
 export NINJA_STATUS='[%f/%t, %e s] '
@@ -90,6 +88,14 @@ build() {
 }
 # Half of the tests' time is waiting.
 run_ctest() { ctest --parallel $((2 * jobs)) --no-tests=error --no-label-summary "$@"; }
+# After the stage deps, which installs Python.
+draw_seed() { seed=${CATAMARAN_SEED:-$(python3 tests/runner/seed.py)}; }
+# run_share STAGE: a share of the stage's tests in ctest.
+run_share() {
+  local names
+  names=$(python3 tests/runner/share.py "$1" "$share" "$seed") || return
+  run_ctest --preset release --tests-regex "$names"
+}
 is_chosen() { [[ " ${chosen[*]} " == *" $1 "* ]]; }
 
 stage_deps() {
@@ -124,11 +130,16 @@ run_sanitized() {
   fi
   build "$1"
   [[ $compile_only == no ]] || return 0
+  local stride=$(((99 + share) / share)) first=1
+  if [[ $stride -gt 1 ]]; then
+    draw_seed
+    first=$((seed % stride + 1))
+  fi
   rm -rf "$reports"
   mkdir -m 1777 "$reports"
   export {A,UB,T}SAN_OPTIONS=log_path="$reports/report"
   with_fixed_addresses ctest --preset "$1" --label-exclude "^($labels)$" --parallel $((2 * jobs)) \
-    --no-tests=error --no-label-summary || status=$?
+    --tests-information "$first,,$stride" --no-tests=error --no-label-summary || status=$?
   for report in "$reports"/*; do
     [[ -e $report ]] || continue
     say "$1: SANITIZER REPORT in $report:"
@@ -140,7 +151,7 @@ run_sanitized() {
 
 stage_asan() { run_sanitized asan; }
 
-stage_tsan() { run_sanitized tsan; }
+stage_tsan() { share=100 run_sanitized tsan; }
 
 # run_fuzzer NAME BINARY RUNS: one fuzzer, the same way each time; its log is shown only when it fails.
 run_fuzzer() {
@@ -172,6 +183,8 @@ stage_fuzz() {
     return 1
   fi
   cmake --build --preset fuzz --parallel "$jobs"
+  [[ $compile_only == no ]] || return 0
+  draw_seed
   export -f run_fuzzer say
   export seed fuzz_runs
   export ASAN_OPTIONS=detect_odr_violation=0 UBSAN_OPTIONS=print_stacktrace=1
@@ -179,11 +192,13 @@ stage_fuzz() {
   with_fixed_addresses xargs -P "$jobs" -L 1 bash -c 'run_fuzzer "$@"' run_fuzzer <build/asan/fuzzers.txt
 }
 
-# simulate PROGRAM SEEDS [ARGUMENT...]: so many seeds from the commit's first one on. Prints at its end, since others
-# run beside it.
+# simulate PROGRAM SEEDS [ARGUMENT...]: so many seeds from the drawn one on. Prints at its end, since others run beside
+# it.
 simulate() {
-  local binary=build/release/tests/$1 seeds=$(($2 * sim_scale)) status=0 output
+  local binary=build/release/tests/$1 seeds=$((($2 * sim_scale * share + 99) / 100)) status=0 output
   shift 2
+  # A share of the seeds can miss a rare fault.
+  [[ $share -eq 100 || $* != --coverage ]] || shift
   output=$("$binary" --start="$seed" --seeds="$seeds" "$@" 2>&1 </dev/null) || status=$?
   say "sim: ${binary##*/} --start=$seed --seeds=$seeds $*"
   printf '%s\n' "$output"
@@ -191,9 +206,13 @@ simulate() {
 }
 
 stage_sim() {
-  build release catamaran_sim_run catamaran_mirror_sim catamaran_metadata_sim catamaran_raft_sim
+  local status=0
+  build release catamaran_simulations
+  [[ $compile_only == no ]] || return 0
+  draw_seed
+  run_share sim || status=1
   export -f simulate say
-  export seed sim_scale
+  export seed sim_scale share
   # The longest first.
   # shellcheck disable=SC2016
   printf '%s\n' 'sim/catamaran_sim_run 600 --coverage' 'sim/catamaran_sim_run 60 --brokers=3' \
@@ -206,6 +225,7 @@ stage_sim() {
     'sim/catamaran_sim_run 15 --tier --brokers=3' 'sim/catamaran_sim_run 10 --tier --transactions --brokers=3' \
     'sim/catamaran_sim_run 10 --tier --queues --brokers=4 --moves' 'sim/catamaran_sim_run 5 --brokers=5' |
     xargs -P "$jobs" -L 1 bash -c 'simulate "$@"' simulate
+  return "$status"
 }
 
 stage_quickstart() { timeout 3600 bash deploy/quickstart.sh </dev/null; }
@@ -213,17 +233,22 @@ stage_quickstart() { timeout 3600 bash deploy/quickstart.sh </dev/null; }
 # Ends with this script. Its errors come again when that tree's own stage compiles the rest.
 compile_meanwhile() {
   configure "$1" || return 0
-  nice -n 19 ninja -C "build/$1" -j "$jobs" </dev/null &>/dev/null &
+  nice -n 19 ninja -C "build/$1" -j "$jobs" all catamaran_simulations </dev/null &>/dev/null &
   trap 'kill $! 2>/dev/null || true; wait' EXIT
 }
 
 stage_test() {
   build release
-  if is_chosen lint; then
-    run_ctest --preset release --label-exclude '^lint$'
-  else
-    run_ctest --preset release
-  fi
+  local others=sim matrices
+  matrices=$(python3 tests/runner/share.py matrices 100 0)
+  ! is_chosen lint || others+='|lint'
+  run_ctest --preset release --label-exclude "^($others)$" --exclude-regex "$matrices"
+}
+
+stage_matrices() {
+  build release
+  draw_seed
+  run_share matrices
 }
 
 stage_clients() {
@@ -290,6 +315,13 @@ stage_recipes() {
   return "$status"
 }
 
+say_duration() {
+  local tests_min=$((TEST_MINUTES_MIN / jobs + 3)) tests_max=$((TEST_MINUTES_MAX / jobs + 3))
+  say "With $jobs cores, the first run takes $((tests_min + BUILD_MINUTES_MIN / jobs)) to" \
+    "$((tests_max + BUILD_MINUTES_MAX / jobs)) minutes, and $tests_min to $tests_max once everything is built."
+  say "After an edit, tests/run.sh --changed is much quicker."
+}
+
 usage() { sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' tests/run.sh; }
 
 is_stage() {
@@ -302,6 +334,7 @@ is_stage() {
 
 chosen=()
 compile_only=no
+changed_since=
 while [[ $# -gt 0 ]]; do
   case $1 in
     -h | --help)
@@ -315,7 +348,10 @@ while [[ $# -gt 0 ]]; do
     --all)
       chosen+=("${STAGES[@]%%:*}")
       asan_tests=all
+      share=100
       ;;
+    --changed) changed_since=HEAD ;;
+    --changed=?*) changed_since=${1#*=} ;;
     --compile-only) compile_only=yes ;;
     --quick) chosen+=("${QUICK_STAGES[@]}") ;;
     --only)
@@ -333,12 +369,27 @@ while [[ $# -gt 0 ]]; do
   esac
   shift
 done
-[[ ${#chosen[@]} -gt 0 ]] || chosen=("${USUAL_STAGES[@]}")
+if [[ ! $share =~ ^([1-9][0-9]?|100)$ ]]; then
+  echo "tests/run.sh: '$share' isn't a valid CATAMARAN_SHARE: use a number from 1 to 100" >&2
+  exit 2
+fi
+if [[ -n $changed_since ]]; then
+  if [[ ${#chosen[@]} -gt 0 || $compile_only == yes ]]; then
+    echo "tests/run.sh: --changed chooses the tests itself, and takes no other argument" >&2
+    exit 2
+  fi
+  stage_deps
+  exec python3 tests/runner/changed.py "$changed_since" "$jobs"
+fi
+if [[ ${#chosen[@]} -eq 0 ]]; then
+  chosen=("${USUAL_STAGES[@]}")
+  say_duration
+fi
 passed=passed
 if [[ $compile_only == yes ]]; then
   passed='compiled'
-  if [[ ! " ${chosen[*]}" =~ ^(\ deps\ [at]san)+$ ]]; then
-    echo "tests/run.sh: --compile-only needs --only tsan or --only asan, and no other stage" >&2
+  if [[ ! " ${chosen[*]}" =~ ^(\ deps\ ([at]san|sim|fuzz))+$ ]]; then
+    echo "tests/run.sh: --compile-only needs --only with asan, sim, fuzz or tsan, and no other stage" >&2
     exit 2
   fi
 fi

@@ -1,3 +1,5 @@
+# toml++ takes long to compile.
+catamaran_alone(contexts.cc)
 # The parts that need no broker.
 catamaran_library(
   NAME catamaran_cli_text
@@ -15,8 +17,6 @@ catamaran_library(
        registry/import_plan.cc registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc
        record/record_program.cc report/queue_report.cc report/schema_report.cc
   DEPS catamaran_http catamaran_schema re2 OpenSSL::SSL)
-# toml++ takes long to compile.
-set_source_files_properties(contexts.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 catamaran_library(
   NAME catamaran_cli_cluster_file
   COLD cluster_file/calls.cc cluster_file/execute.cc cluster_file/parse.cc cluster_file/plan.cc
@@ -24,46 +24,46 @@ catamaran_library(
        cluster_file/plan_topics.cc cluster_file/snapshot.cc cluster_file/write.cc cluster_file/yaml_tree.cc
   DEPS catamaran_cli_text catamaran_client yaml
   GRPC)
+# The list names the commands' classes without their definitions, so it must not see the definition of New.
+catamaran_alone(command/commands.cc)
 catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
           command/group_consume.cc command/last_records.cc command/produce.cc command/record_encoder.cc
           command/sending.cc
-  COLD command/arguments.cc command/command_tree.cc command/flags.cc command/help.cc command/broker/check_restart.cc
-       command/broker/confirm_clock.cc command/broker/decommission.cc command/broker/describe.cc
-       command/broker/drain.cc command/broker/list.cc command/broker/undrain.cc command/cluster/doctor.cc
-       command/cluster/finalize_upgrade.cc command/cluster/health.cc command/cluster/info.cc command/command.cc
-       command/commands.cc command/completion.cc command/config/get.cc command/config/list.cc command/config/set.cc
-       command/config/unset.cc command/dev/kill.cc command/dev/reset.cc command/dev/restart.cc command/dev/start.cc
-       command/dev/status.cc command/dev/stop.cc command/group/delete.cc command/group/describe.cc
-       command/group/list.cc command/group/reset_offsets.cc command/partition/describe.cc
-       command/partition/elect_leaders.cc command/partition/moves.cc command/partition/reassign.cc
-       command/partition/rebalance.cc command/quorum/add.cc command/quorum/change.cc command/quorum/demote.cc
-       command/quorum/remove.cc command/quorum/status.cc command/quorum/transfer.cc command/session.cc
-       command/settings.cc command/topic/add_partitions.cc command/topic/alter.cc command/topic/create.cc
-       command/topic/delete.cc command/topic/delete_records.cc command/topic/describe.cc command/topic/list.cc
-       command/topic/readers.cc command/transaction/lookup.cc
-       command/validation_advice.cc command/version.cc dev/dev_start.cc doctor/facts.cc
-       command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
+  COLD command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
+       command/broker/check_restart.cc command/broker/confirm_clock.cc command/broker/decommission.cc
+       command/broker/describe.cc command/broker/drain.cc command/broker/list.cc command/broker/undrain.cc
+       command/cluster/apply.cc command/cluster/doctor.cc command/cluster/export.cc command/cluster/finalize_upgrade.cc
+       command/cluster/health.cc command/cluster/info.cc command/command.cc command/commands.cc command/completion.cc
+       command/config/get.cc command/config/list.cc command/config/set.cc command/config/unset.cc
        command/context/delete.cc command/context/list.cc command/context/set.cc command/context/use.cc
-       command/quota/change.cc command/quota/list.cc command/quota/usage.cc command/token.cc command/user/alter.cc command/user/create.cc
-       command/user/delete.cc command/user/list.cc command/whoami.cc
-       command/transaction/abort.cc command/transaction/delete.cc command/transaction/describe.cc command/transaction/list.cc
+       command/dev/kill.cc command/dev/reset.cc command/dev/restart.cc command/dev/start.cc command/dev/status.cc
+       command/dev/stop.cc command/group/delete.cc command/group/describe.cc command/group/list.cc
+       command/group/reset_offsets.cc command/mirror/alter.cc command/mirror/check.cc command/mirror/check_report.cc
+       command/mirror/create.cc command/mirror/delete.cc command/mirror/describe.cc command/mirror/mirror_command.cc
+       command/mirror/pause.cc command/mirror/promote.cc command/mirror/resume.cc command/mirror/return.cc
+       command/mirror/rewind.cc command/mirror/verify.cc command/partition/describe.cc
+       command/partition/elect_leaders.cc command/partition/moves.cc command/partition/reassign.cc
+       command/partition/rebalance.cc command/queue/alter.cc command/queue/create.cc command/queue/delete.cc
+       command/queue/describe.cc command/queue/list.cc command/queue/queue_command.cc command/queue/receive.cc
+       command/queue/redrive.cc command/queue/reset.cc command/quorum/add.cc command/quorum/change.cc
+       command/quorum/demote.cc command/quorum/remove.cc command/quorum/status.cc command/quorum/transfer.cc
+       command/quota/change.cc command/quota/list.cc command/quota/usage.cc command/reset_command.cc
        command/schema/check.cc command/schema/compare.cc command/schema/delete.cc command/schema/describe.cc
        command/schema/get.cc command/schema/import.cc command/schema/list.cc command/schema/register.cc
-       command/schema/schema_command.cc command/schema/settings.cc registry/importer.cc
-       command/queue/alter.cc command/queue/create.cc command/queue/delete.cc command/queue/describe.cc
-       command/queue/list.cc command/queue/queue_command.cc command/queue/receive.cc command/queue/redrive.cc
-       command/queue/reset.cc command/reset_command.cc
-       command/cluster/apply.cc command/cluster/export.cc command/tier/bucket_report.cc command/tier/check.cc
-       command/tier/confirm.cc command/tier/describe.cc command/tier/enable.cc command/tier/repair.cc
-       command/tier/list.cc command/tier/restore.cc
-       command/mirror/alter.cc command/mirror/check.cc command/mirror/check_report.cc command/mirror/create.cc
-       command/mirror/delete.cc command/mirror/describe.cc command/mirror/mirror_command.cc command/mirror/pause.cc
-       command/mirror/promote.cc command/mirror/resume.cc command/mirror/return.cc command/mirror/rewind.cc command/mirror/verify.cc
+       command/schema/schema_command.cc command/schema/settings.cc command/session.cc command/settings.cc
+       command/tier/bucket_report.cc command/tier/check.cc command/tier/confirm.cc command/tier/describe.cc
+       command/tier/enable.cc command/tier/list.cc command/tier/repair.cc command/tier/restore.cc command/token.cc
+       command/topic/add_partitions.cc command/topic/alter.cc command/topic/create.cc command/topic/delete.cc
+       command/topic/delete_records.cc command/topic/describe.cc command/topic/list.cc command/topic/readers.cc
+       command/transaction/abort.cc command/transaction/delete.cc command/transaction/describe.cc
+       command/transaction/list.cc command/transaction/lookup.cc command/user/alter.cc command/user/create.cc
+       command/user/delete.cc command/user/list.cc command/validation_advice.cc command/version.cc command/whoami.cc
+       dev/dev_start.cc doctor/facts.cc registry/importer.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client)
-# The list names the commands' classes without their definitions, so it must not see the definition of New.
-set_source_files_properties(command/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+catamaran_part(catamaran_cli_commands parser COLD command/arguments.cc command/command_tree.cc command/flags.cc
+               command/help.cc EXCEPTIONS)
 target_compile_definitions(catamaran_cli_commands_cold PRIVATE CATAMARAN_VERSION="${PROJECT_VERSION}")
 catamaran_binary(NAME catamaran SOURCES main.cc LEVEL COLD DEPS catamaran_cli_commands)
 catamaran_link_statically(catamaran)

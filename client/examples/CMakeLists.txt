@@ -3,4 +3,5 @@ catamaran_binary(
   NAME connected_cars
   SOURCES connected_cars.cc readers.cc
   LEVEL COLD
-  DEPS catamaran_client catamaran_example_telemetry)
+  DEPS catamaran_client catamaran_example_telemetry
+  EXCEPTIONS)

@@ -230,7 +230,7 @@ struct ClaimControllerCommand {
   BrokerId broker = kNoBroker;
 };
 
-using Command = std::variant<
+using CommandVariant = std::variant<
     ClaimControllerCommand, CreateTopicCommand, DeleteTopicCommand, CreatePartitionsCommand,
     UpdateTopicConfigCommand, UpdateConfigCommand, AllocateProducerIdsCommand,
     RegisterBrokerCommand, UnfenceBrokerCommand, FenceBrokerCommand, DrainBrokerCommand,
@@ -239,6 +239,18 @@ using Command = std::variant<
     PublishStateHashCommand, MarkSlowDisksCommand, UpdateSecurityCommand, RegisterSchemaCommand,
     DeleteSchemasCommand, UpdateSchemaSettingsCommand, UpdateTierCommand, UpdateBucketCommand,
     UpdateMirrorCommand, MirrorTopicCommand, UpdateFeedsCommand, PromoteTopicsCommand>;
+
+// Any one of the commands. It isn't an alias, so that only commands.cc compiles the thousands of
+// functions that copy, move and destroy so large a variant.
+struct Command : CommandVariant {
+  using CommandVariant::CommandVariant;
+  Command();
+  Command(const Command&);
+  Command(Command&&) noexcept;
+  Command& operator=(const Command&);
+  Command& operator=(Command&&) noexcept;
+  ~Command();
+};
 
 struct CommandOptions {
   // At most kRequestIdBytesMax. A repeated request with the same id gets the first answer, or is

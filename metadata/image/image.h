@@ -18,6 +18,7 @@
 #include "metadata/image/broker_list.h"
 #include "metadata/image/chunked_list.h"
 #include "metadata/image/config_values.h"
+#include "metadata/image/feature_level.h"
 #include "metadata/image/mirror.h"
 #include "metadata/image/schemas.h"
 #include "metadata/image/security.h"
@@ -126,57 +127,6 @@ struct ReplicaCount {
   int64_t preferred = 0;  // of them, those whose preferred leader is this broker
   bool operator==(const ReplicaCount&) const = default;
 };
-
-// The feature levels of the metadata that this version supports. Each level adds record types.
-// Records of a level above the cluster's are never written (FeatureLevelRecord).
-inline constexpr int32_t kFeatureLevelMin = 1;
-inline constexpr int32_t kFeatureLevelMax = 17;
-// From this level on, settings can be changed at run time.
-inline constexpr int32_t kFeatureLevelOfConfigs = 2;
-// From this level on, partitions can be reassigned, brokers can be removed, and the metadata lists
-// deleted topics.
-inline constexpr int32_t kFeatureLevelOfMoves = 3;
-// From this level on, if all replicas of a partition might have lost records, the one with the
-// longest reported log is elected.
-inline constexpr int32_t kFeatureLevelOfLogEnds = 3;
-// From this level on, brokers can be marked as having a slow disk.
-inline constexpr int32_t kFeatureLevelOfSlowDisks = 4;
-// From this level on, partitions remember their last unclean election, brokers set aside committed
-// data that the cluster lacks, and a move that only removes replicas waits until one is verified.
-inline constexpr int32_t kFeatureLevelOfAside = 5;
-// From this level on, groups have settings, and the default of min.insync.replicas isn't stored in
-// topics.
-inline constexpr int32_t kFeatureLevelOfGroupConfigs = 5;
-inline constexpr int32_t kFeatureLevelOfComputedMinInSync = 5;
-// From this level on, the metadata has users, ACLs and quotas.
-inline constexpr int32_t kFeatureLevelOfSecurity = 6;
-// From this level on, there are transactions: their markers, records and calls between brokers.
-inline constexpr int32_t kFeatureLevelOfTransactions = 7;
-// From this level on, acknowledged records can be in a broker's journal alone.
-inline constexpr int32_t kFeatureLevelOfJournal = 8;
-// From this level on, the metadata has schemas, and topics have settings to check records by them.
-inline constexpr int32_t kFeatureLevelOfSchemas = 9;
-// From this level on, there are queues: their settings, records and calls between brokers.
-inline constexpr int32_t kFeatureLevelOfQueues = 10;
-// From this level on, brokers and the metadata remember what was committed, reports of logs have
-// signs of loss, logs open with holes, and brokers can be marked as having a full disk.
-inline constexpr int32_t kFeatureLevelOfIntactCopies = 11;
-// From this level on, what a principal creates has it as its owner, and the metadata has logouts.
-inline constexpr int32_t kFeatureLevelOfBudgets = 12;
-// From this level on, the registry takes what schema::Grammar::kOriginal refuses, reserves ids, and
-// knows when a version was registered. A topic can have schema.validation.*=strict.
-inline constexpr int32_t kFeatureLevelOfForeignSchemas = 13;
-// From this level on, a queue's locks outlast a handover and a broken stream, brokers list their
-// workers, and a transaction's record says when it began.
-inline constexpr int32_t kFeatureLevelOfLastingLocks = 14;
-// From this level on, a file of the journal can be larger than 32 MiB.
-inline constexpr int32_t kFeatureLevelOfWideJournal = 14;
-// From this level on, tiering can be enabled.
-inline constexpr int32_t kFeatureLevelOfTiers = 15;
-// From this level on, entries and snapshots say which controller has written them (lineage.h).
-inline constexpr int32_t kFeatureLevelOfReigns = 16;
-// From this level on, there are mirrors, and topics have the setting `writes`.
-inline constexpr int32_t kFeatureLevelOfMirrors = 17;
 
 struct BrokerInfo {
   BrokerId id = kNoBroker;

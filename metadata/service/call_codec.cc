@@ -339,7 +339,8 @@ void MapPromoteTopics(FieldMap<wire::PromoteTopicsCall> map, PromoteTopicsComman
   map(command.now, CATAMARAN_FIELD(now_ms));
 }
 
-static_assert(std::variant_size_v<Command> == 31, "MapCommand needs each command that is sent");
+static_assert(std::variant_size_v<CommandVariant> == 31,
+              "MapCommand needs each command that is sent");
 void MapCommand(FieldMap<MetadataCall> map, Command& command) {
   MapCase(map, command, CATAMARAN_FIELD(create_topic), MapCreateTopic);
   MapCase(map, command, CATAMARAN_FIELD(delete_topic), MapDeleteTopic);

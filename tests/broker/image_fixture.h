@@ -16,7 +16,7 @@
 
 namespace catamaran::broker {
 
-inline constexpr int32_t kFeatureLevel = metadata::kFeatureLevelMax;
+inline const int32_t kFeatureLevel = metadata::kFeatureLevelMax;
 inline ClusterId TestCluster() { return ClusterId{Uuid::FromRandom(1, 2)}; }
 inline DirectoryId TestDirectory() { return DirectoryId{Uuid::FromRandom(3, 4)}; }
 

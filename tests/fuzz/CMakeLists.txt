@@ -1,7 +1,4 @@
-# Each fuzzer has a seed corpus in corpus/<name>/; see catamaran_fuzzer for the two ways it is built.
-if(NOT CATAMARAN_FUZZ)
-  catamaran_library(NAME catamaran_corpus_main COLD corpus_main.cc DEPS catamaran_base)
-endif()
+# Each fuzzer has a seed corpus in corpus/<name>/.
 # The inputs that the stage fuzz gives to the slow fuzzers: about 20 s each.
 set(avro_schema_fuzz_runs 3000)
 set(http_api_fuzz_runs 10000)

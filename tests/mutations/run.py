@@ -65,8 +65,8 @@ def prepare(bugs: list[mutation.Mutation], targets: list[str]) -> dict[str, list
     print(f"Building {', '.join(targets)}; see {log.relative_to(ROOT)}", flush=True)
     # The sources of all bugs are set apart, so that another selection recompiles nothing.
     sources = sorted({hunk.path for bug in bugs for hunk in bug.hunks})
-    call(log, TREE, "cmake", "--preset", "release", f"-DCATAMARAN_PATCHED={';'.join(sources)}",
-         f"-DCMAKE_PROJECT_INCLUDE={TREE / HERE.relative_to(ROOT) / 'apart.cmake'}")
+    call(log, TREE, "cmake", "--preset", "release", "-UCMAKE_PROJECT_INCLUDE",  # an older tree names a file there
+         f"-DCATAMARAN_EDITING={';'.join(sources)}")
     call(log, BUILD, "ninja", "-j", str(JOBS), *targets)
     commands = {}
     for line in subprocess.check_output(["ninja", "-t", "commands", *targets], cwd=BUILD, text=True).splitlines():
@@ -91,7 +91,8 @@ def build_patched(bug: mutation.Mutation, commands: dict[str, list[str]], folder
         source, plain = folder / path.replace("/", "_"), output_of(commands[path])
         source.write_text(text, encoding="utf-8")
         objects[plain] = f"{source}.o"
-        call(log, BUILD, *(word.replace(plain, objects[plain]) for word in commands[path][:-1]), str(source))
+        # Without warnings, because a planted bug can leave a variable unused.
+        call(log, BUILD, *(word.replace(plain, objects[plain]) for word in commands[path][:-1]), "-w", str(source))
     for target in {trial.target for trial in bug.trials}:
         link = [word for word in commands[target] if word not in objects]
         # Before the libraries, so that the linker takes nothing from the objects without the bug.

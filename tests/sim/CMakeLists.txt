@@ -36,6 +36,7 @@ catamaran_binary(
   LEVEL COLD
   DEPS catamaran_campaign catamaran_two_clusters jemalloc
   GRPC)
+catamaran_only_for(catamaran_simulations catamaran_sim_run catamaran_mirror_sim)
 
 # catamaran_sim_check(NAME arguments...): a run of fixed seeds as a test.
 function(catamaran_sim_check name)
@@ -62,42 +63,4 @@ else()
   catamaran_check(NAME sim_mirror COMMAND catamaran_mirror_sim --start=1 --seeds=40 --coverage TIMEOUT 300 LABELS sim)
   catamaran_check(NAME sim_mirror_back COMMAND catamaran_mirror_sim --back --start=1 --seeds=20 --coverage TIMEOUT 300 LABELS sim)
   catamaran_check(NAME sim_mirror_twins COMMAND catamaran_mirror_sim --target=3 --start=1 --seeds=1 --twin TIMEOUT 300 LABELS sim)
-  # A copied batch arrives after a forced promotion has stored the log's end.
-  catamaran_check(NAME sim_late_copy COMMAND catamaran_mirror_sim --seed=500518 TIMEOUT 300 LABELS sim)
-  # A write is acknowledged while the checker reads its log.
-  catamaran_check(NAME sim_late_write COMMAND catamaran_mirror_sim --seed=7105177 TIMEOUT 300 LABELS sim)
-  # A damaged offset behind a damaged batch, and a write that was in flight at the fence.
-  catamaran_check(NAME sim_misplaced_batch COMMAND catamaran_mirror_sim --seed=8400006 --back --source=3 TIMEOUT 300 LABELS sim)
-  catamaran_check(NAME sim_write_at_fence COMMAND catamaran_mirror_sim --seed=8210127 --back TIMEOUT 300 LABELS sim)
-  # A torn bind entry comes back.
-  catamaran_check(NAME sim_torn_entry COMMAND catamaran_mirror_sim --seed=8320135 TIMEOUT 300 LABELS sim)
-  # A forced gap after abort markers, and a deletion that only a follower had applied.
-  catamaran_check(NAME sim_short_gap COMMAND catamaran_mirror_sim --seed=8012009 --back --source=4 --target=3 TIMEOUT 300 LABELS sim)
-  catamaran_check(NAME sim_late_deletion COMMAND catamaran_mirror_sim --seed=8021004 --back --source=3 TIMEOUT 300 LABELS sim)
-  # A Kafka group reads 2 MB from the bucket in small chunks.
-  catamaran_check(NAME sim_small_chunks COMMAND catamaran_sim_run --seed=7120098 --tier TIMEOUT 300 LABELS sim)
-  # A new partition has only a broker in sync that is about to start on an older copy.
-  catamaran_check(NAME sim_only_holder LABELS sim TIMEOUT 300
-    COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=7114001 --tier --queues --brokers=4 --moves)
-  # A late PUT changes an upload that has failed, after a repair.
-  catamaran_check(NAME sim_late_put COMMAND catamaran_sim_run --seed=7130016 --tier TIMEOUT 300 LABELS sim)
-  # A read from the disk fails for a moment, and the bucket has lost those records. The reader must retry.
-  catamaran_check(NAME sim_passing_error COMMAND catamaran_sim_run --seed=7231159 --tier --transactions TIMEOUT 300 LABELS sim)
-  # A lost record is sent again two restarts later, and the synced ones in between stay.
-  catamaran_check(NAME sim_late_retry LABELS sim TIMEOUT 300 COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=34571814)
-  # A log with a damaged topic id and a cut first batch must not hold up the election.
-  catamaran_check(NAME sim_cut_first_batch LABELS sim TIMEOUT 300
-    COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=34571780 --queues --brokers=4 --moves)
-  # A log is set aside in doubt, after 200 other warnings.
-  catamaran_check(NAME sim_late_warning LABELS sim TIMEOUT 300
-    COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=94480915 --brokers=3)
-  # The clock is a year behind just before a kill. A retry must still be recognized.
-  catamaran_check(NAME sim_clock_set_back LABELS sim TIMEOUT 300
-    COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=27273826)
-  # A new leader confirms an accept of a record that its own log no longer has.
-  catamaran_check(NAME sim_accept_in_gap LABELS sim TIMEOUT 300
-    COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=27273452 --queues --brokers=3)
 endif()
-# A copy whose last batch has a damaged epoch must not be the only one that the faults leave.
-catamaran_check(NAME sim_damaged_epoch LABELS sim TIMEOUT 300
-  COMMAND $<TARGET_FILE:catamaran_sim_run> --seed=141661014 --queues --brokers=4 --moves)

@@ -3,15 +3,10 @@ catamaran_library(
   NAME catamaran_kafka
   SOURCES apis.cc groups/commits.cc login.cc metadata.cc records/fetch.cc records/fetch_session.cc records/offsets.cc
           records/produce.cc records/records.cc server.cc session.cc session_home.cc translate.cc
-          transactions/transactions.cc
+          transactions/transactions.cc queue/acknowledgments.cc queue/exchange.cc queue/members.cc queue/offsets.cc
+          queue/records.cc queue/sessions.cc
   COLD admin/acls.cc admin/admin.cc admin/changes.cc admin/client_quotas.cc admin/cluster.cc admin/configs.cc
        admin/partitions.cc admin/settings.cc admin/topics.cc admin/users.cc groups/administration.cc groups/classic.cc
        groups/consumer.cc groups/groups.cc transactions/administration.cc
   DEPS catamaran_broker_config catamaran_broker_node catamaran_kafka_wire
   GRPC)
-# A unit of its own, since the one above takes long to compile.
-add_library(catamaran_kafka_queue OBJECT queue/acknowledgments.cc queue/exchange.cc queue/members.cc
-                                          queue/offsets.cc queue/records.cc queue/sessions.cc)
-catamaran_compile(catamaran_kafka_queue HOT TRUE)
-target_link_libraries(catamaran_kafka_queue PRIVATE catamaran_broker_node catamaran_kafka_wire)
-target_sources(catamaran_kafka PRIVATE $<TARGET_OBJECTS:catamaran_kafka_queue>)

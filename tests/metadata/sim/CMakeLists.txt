@@ -4,6 +4,7 @@ catamaran_binary(
           metadata_sim_main.cc node.cc plan.cc schemas.cc watcher.cc workload.cc
   DEPS catamaran_campaign catamaran_metadata catamaran_raft_sim_store catamaran_sim
   GRPC)
+catamaran_only_for(catamaran_simulations catamaran_metadata_sim)
 
 # catamaran_metadata_sim_check(NAME arguments...): a run of fixed seeds as a test.
 function(catamaran_metadata_sim_check name)

@@ -3,6 +3,7 @@ catamaran_binary(
   SOURCES checker.cc checker_messages.cc faults.cc group.cc history.cc liveness.cc plan.cc raft_sim_main.cc replica.cc
           state_machine.cc workload.cc
   DEPS catamaran_campaign catamaran_raft_core absl::strings)
+catamaran_only_for(catamaran_simulations catamaran_raft_sim)
 
 # catamaran_raft_sim_check(NAME arguments...): a run of fixed seeds as a test.
 function(catamaran_raft_sim_check name)

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "catamaran/v1/consumer_service.pb.h"
 #include "tests/sim/queues/checker.h"
 #include "tests/sim/queues/chronicle.h"
 

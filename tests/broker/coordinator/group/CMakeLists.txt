@@ -8,6 +8,7 @@ catamaran_binary(
   SOURCES classic_sim.cc group_sim.cc group_sim_main.cc sim_coordinator.cc sim_member.cc sim_transactions.cc
   DEPS catamaran_campaign catamaran_group
   GRPC)
+catamaran_only_for(catamaran_simulations group_sim)
 set(seeds 300)
 if(CATAMARAN_SANITIZE)
   set(seeds 15)

@@ -3,6 +3,7 @@ catamaran_binary(
   SOURCES explorer.cc explorer_main.cc
   DEPS catamaran_replica catamaran_metadata
   GRPC)
+catamaran_only_for(catamaran_simulations replica_explorer)
 set(worlds 300000)
 if(CATAMARAN_SANITIZE)
   set(worlds 50000)

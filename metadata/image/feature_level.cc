@@ -1,0 +1,7 @@
+#include "metadata/image/feature_level.h"
+
+namespace catamaran::metadata {
+
+constinit const int32_t kFeatureLevelMax = 17;
+
+}  // namespace catamaran::metadata
