@@ -1,5 +1,6 @@
 // Loader: the scan of the segments that no checkpoint vouches for.
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "base/error.h"
@@ -204,8 +205,10 @@ absl::Status Loader::WriteBind(Segment& segment, uint64_t from_ordinal, std::str
 bool Loader::HasWrongEpoch(const BatchHeader& header, const Scan& scan) const {
   if (!config_.opens_damaged || scan.scanned.size() >= scan.old.size()) return false;
   const BindEntry& entry = scan.old[scan.scanned.size()];
+  // A binding with a wrong bit still tells the epoch. Another one is as close once in 10^8 times.
   const auto is_bound_with = [&](LeaderEpoch epoch) {
-    return entry.binding == BindingOf(identity_.partition, header.base_offset, epoch, header.crc);
+    const uint32_t binding = BindingOf(identity_.partition, header.base_offset, epoch, header.crc);
+    return std::popcount(entry.binding ^ binding) <= 1;
   };
   if (entry.leader_epoch == header.leader_epoch || is_bound_with(header.leader_epoch)) return false;
   const bool is_plausible = entry.base_offset == header.base_offset &&

@@ -108,6 +108,24 @@ TEST(BindEntriesTest, AWrongOneDoesNotReopenAFilledHole) {
   }
 }
 
+// The epoch 2 becomes 3, either in the first batch or in its entry.
+TEST(BindEntriesTest, OneWithAWrongBitInItsBindingStillTellsWhichEpochIsDamaged) {
+  for (const bool is_in_batch : {true, false}) {
+    for (int bit = 0; bit < 32; ++bit) {
+      SCOPED_TRACE(testing::Message() << "in the batch: " << is_in_batch << ", bit " << bit);
+      EqualBatches log(/*seed=*/1, 1, LeaderEpoch(2));
+      ASSERT_TRUE(log.h.Append(log.batch, LeaderEpoch(3)).ok() && log.h.Sync().ok());
+      ASSERT_TRUE(is_in_batch ? log.disk.FlipBit(log.log_path, 15, 0)
+                              : log.disk.FlipBit(log.bind_path, 11, 0));
+      ASSERT_TRUE(log.disk.FlipBit(log.bind_path, 12 + bit / 8, bit % 8));
+      ASSERT_EQ(log.Restart(sim::SimCrash::kProcessOnly), absl::OkStatus());
+      ASSERT_EQ(log.h.log().EpochAt(Offset(0)), LeaderEpoch(2)) << "a damaged epoch was trusted";
+      EXPECT_EQ(log.h.log().holes().size(), is_in_batch ? 1u : 0u);
+      EXPECT_EQ(log.h.log().end(), Offset(2));
+    }
+  }
+}
+
 TEST(BindEntriesTest, TheLastOneDoesNotRefuteAnEqualBatchThatFollowsItsOwn) {
   EqualBatches log(/*seed=*/1, 4);
   log.Rot(1);
