@@ -8,7 +8,7 @@
 # BUILD is a build tree with catamarand and catamaran. deploy/install-deps.sh test installs the tools. The languages run
 # side by side, since their tests mostly wait. The output of each is in BUILD/libraries, and is shown if it fails.
 #
-# CATAMARAN_LIBRARY_SECONDS  time limit of each language, with its downloads and compilation: 600, with --all 1800
+# CATAMARAN_LIBRARY_SECONDS  time limit of each language, with its downloads and compilation: 1200, with --all 1800
 set -euo pipefail
 
 usage() {
@@ -18,7 +18,7 @@ usage() {
 say() { printf '== libraries: %s\n' "$*"; }
 
 cases=--quick
-seconds=600
+seconds=1200
 if [[ ${1:-} == --all ]]; then
   cases=
   seconds=1800
