@@ -276,12 +276,14 @@ void SimVerifier::Fetch(const std::shared_ptr<Scan>& scan) {
 
 void SimVerifier::OnFetched(const std::shared_ptr<Scan>& scan, const v1::PartitionData& data) {
   if (data.has_error()) {
-    // Retention, or a log that starts later: begin again there.
-    const bool out_of_range = data.error().reason() == ReasonName(Reason::kOffsetOutOfRange);
-    scan->records.clear();
+    // Retention, or a log that starts later: begin again there. After other errors the scan goes
+    // on, as a consumer would. Links still break, and a read of small chunks outlasts many of them.
+    if (data.error().reason() == ReasonName(Reason::kOffsetOutOfRange)) {
+      scan->records.clear();
+      scan->log_start = -1;
+      scan->next = data.log_start_offset();
+    }
     scan->leader = AnyBroker();
-    scan->log_start = -1;
-    scan->next = out_of_range ? data.log_start_offset() : 0;
     OnError(Method::kFetchBatches, absl::UnavailableError(data.error().reason()));
     return Retry([this, scan] { Fetch(scan); });
   }
