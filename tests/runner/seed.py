@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Prints the first seed of the stages sim, matrices and fuzz: a hash of the code that the simulations run.
 
-Documentation, comments, formatting, scripts and unit tests draw no new seeds, and neither does a commit. So a
-run before the commit sees what CI will see.
+Documentation, comments, formatting, scripts and tests draw no new seeds, and neither does a commit. So a run before
+the commit sees what CI will see, and a corrected checker still meets the seed that it failed on.
 """
 
 import hashlib
@@ -14,8 +14,7 @@ import tidy
 
 CODE = {".cc", ".h", ".proto"}
 SIMULATED = [
-    "base", "broker", "client/core", "client/member", "client/rpc", "metadata", "proto", "raft", "schema", "storage",
-    "tests/metadata/sim", "tests/raft/sim", "tests/sim"
+    "base", "broker", "client/core", "client/member", "client/rpc", "metadata", "proto", "raft", "schema", "storage"
 ]
 
 
@@ -23,7 +22,7 @@ def seed_of(root: pathlib.Path) -> int:
     """At least 1, since libFuzzer takes 0 for a random seed."""
     digest = hashlib.sha256()
     for file in tidy.files_of(root, CODE):
-        if tidy.owner(file.relative_to(root).as_posix(), SIMULATED) and not file.name.endswith("_test.cc"):
+        if tidy.owner(file.relative_to(root).as_posix(), SIMULATED):
             digest.update("".join(tidy.code_only(file.read_text(encoding="utf-8")).split()).encode())
     return int(digest.hexdigest()[:7], 16) + 1
 

@@ -22,12 +22,12 @@ def seed_with(changes):
 
 class SeedTest(unittest.TestCase):
     def test_text_and_code_that_no_simulation_runs_draw_none(self):
-        others = ["README.md", "storage/README.md", "client/cli/a.cc", "tests/sim/a_test.cc", "tests/run.sh"]
+        others = ["README.md", "storage/README.md", "client/cli/a.cc", "tests/sim/vandal.cc", "tests/run.sh"]
         reworded = CODE.replace("the limit", "a bound").replace("large", "big").replace("{ ", "{\n  ")
         self.assertEqual(seed_with({"storage/a.cc": reworded, **dict.fromkeys(others, "int a;")}), seed_with({}))
 
     def test_simulated_code_draws_a_new_one(self):
-        for path in ("storage/a.cc", "broker/tier/a.h", "proto/a.proto", "tests/sim/vandal.cc"):
+        for path in ("storage/a.cc", "broker/tier/a.h", "proto/a.proto"):
             self.assertNotEqual(seed_with({path: CODE.replace("5", "6")}), seed_with({}), path)
 
     def test_the_simulated_folders_exist(self):
