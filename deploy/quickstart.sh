@@ -12,7 +12,7 @@
 set -euo pipefail
 
 # Processor time of a build from nothing: on a current server, and on one that is a few years old.
-readonly BUILD_MINUTES_MIN=8 BUILD_MINUTES_MAX=20
+readonly BUILD_MINUTES_MIN=12 BUILD_MINUTES_MAX=28
 readonly READY_SECONDS_MAX=30
 readonly STOP_SECONDS_MAX=30
 readonly CARS=20
@@ -24,6 +24,11 @@ fail() {
   reason=$*
   printf 'quickstart: %s\n' "$reason" >&2
   exit 1
+}
+# crash PID: without the shell's notice, which looks like an error.
+crash() {
+  disown "$1"
+  kill -9 "$1"
 }
 
 keep=no
@@ -143,7 +148,7 @@ catamaran topic create files --partitions 1
 half=$(($(awk 'END { print NR }' "$input") / 2))
 head -n "$half" "$input" | catamaran produce files --keep-delimiter
 leader=$(catamaran topic describe files -o json | sed -n 's/.*"leader": *\([0-9]*\).*/\1/p' | head -n 1)
-kill -9 "${broker_pids[leader - 1]}"
+crash "${broker_pids[leader - 1]}"
 printf 'Killed broker %s, the leader of the partition (kill -9).\n' "$leader"
 tail -n "+$((half + 1))" "$input" | catamaran produce files --keep-delimiter
 # Every line is one record, including its newline.
@@ -178,7 +183,7 @@ start_hot 2
 cold() { connected_cars cold --session-seconds "$SESSION_SECONDS" --archive cars-archive --readings "$1"; }
 cold $((READINGS / 2)) >"$work/cold-half" 2>/dev/null &
 reader_pids[0]=$!
-kill -9 "${reader_pids[1]}"
+crash "${reader_pids[1]}"
 printf 'The group "hot" has two members. Killed one of them (kill -9) while the cars send readings:\n'
 connected_cars drive --cars "$CARS" --readings "$READINGS" >"$work/drive"
 catamaran group describe hot

@@ -52,7 +52,7 @@ readonly STAGES=(
 )
 readonly USUAL_STAGES=(deps lint build test clients)
 # Their time on one core: of a current server, and of one that is a few years old.
-readonly BUILD_MINUTES_MIN=25 BUILD_MINUTES_MAX=50 TEST_MINUTES_MIN=15 TEST_MINUTES_MAX=30
+readonly BUILD_MINUTES_MIN=20 BUILD_MINUTES_MAX=48 TEST_MINUTES_MIN=14 TEST_MINUTES_MAX=36
 readonly QUICK_STAGES=(deps build test)
 # ctest labels of tests that say nothing more in a sanitized tree.
 readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'

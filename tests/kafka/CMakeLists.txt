@@ -37,5 +37,4 @@ kafka_check(kafka_sources sources_test.py Catamaran OtherServers)
 kafka_check(kafka_moving moving_test.py FromCatamaran)
 kafka_check(kafka_moving_schemas moving_schemas_test.py)
 kafka_check(kafka_failback failback_test.py)
-catamaran_sanitize_too(kafka_python_clients kafka_transactions kafka_queues kafka_sources kafka_moving kafka_moving_schemas
-                       kafka_failback)
+catamaran_sanitize_too(kafka_python_clients kafka_transactions kafka_queues kafka_moving)

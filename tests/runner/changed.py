@@ -63,7 +63,8 @@ def configure(paths: list[str]) -> None:
     if done.returncode != 0:
         sys.exit(done.stdout)
     if editing:
-        say(f"compiled alone, and too little optimized for benchmarks: {editing.replace(';', ' ')}")
+        say(f"the sources that were edited last are compiled alone, and hardly optimized: {editing.replace(';', ' ')}")
+        say("before you measure speed, run tests/run.sh --only build")
 
 
 def targets_of(tests: set[catalog.Test]) -> list[str]:

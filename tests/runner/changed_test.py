@@ -31,7 +31,7 @@ def targets_for(path):
 class ConcernsTest(unittest.TestCase):
     def test_a_source_builds_only_the_programs_of_its_folder(self):
         self.assertEqual(targets_for("broker/replica/core/scrubber_peers.cc"), {"replica_test"})
-        self.assertEqual(targets_for("metadata/controller/controller_mirrors.cc"), {"metadata_test"})
+        self.assertEqual(targets_for("metadata/controller/controller_moves.cc"), {"metadata_test"})
         self.assertEqual(targets_for("broker/mirror/feed/feed.cc"), {"mirror_test", "mirroring_test"})
 
     def test_a_fixture_concerns_its_users_in_other_folders(self):

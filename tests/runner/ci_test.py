@@ -91,11 +91,11 @@ class CiTest(unittest.TestCase):
         self.assertIn("SKIPPED, run it by hand: asan (no time to run it)", output)
 
     def test_the_address_sanitizer_runs_a_share_before_it_is_skipped(self):
-        _, output = run_ci(build=65, test=10)
+        _, output = run_ci(build=60, test=10)
         self.assertLess(shares(output)["asan"], 100)
 
     def test_a_cold_run_that_would_pass_75_minutes_takes_a_share_and_says_so(self):
-        code, output = run_ci({"--only asan": "spend 25"}, test=10)
+        code, output = run_ci({"--only asan": "spend 15"}, test=10)
         self.assertEqual(code, 0, output)
         share = shares(output)["sim"]
         self.assertTrue(10 < share < 100, output)
@@ -103,7 +103,7 @@ class CiTest(unittest.TestCase):
         self.assertIn(f"SKIPPED, run it by hand: the rest of matrices (a share of {share} % ran)", output)
 
     def test_the_address_sanitizer_is_the_last_to_be_skipped(self):
-        code, output = run_ci({"--only asan": "spend 54"}, test=10)
+        code, output = run_ci({"--only asan": "spend 56"}, test=10)
         self.assertEqual(code, 0, output)
         self.assertEqual(list(shares(output)), ["quickstart", "asan"])
 
@@ -113,7 +113,7 @@ class CiTest(unittest.TestCase):
         self.assertIn("SKIPPED, run it by hand: tsan", output)
 
     def test_with_a_warm_cache_a_skipped_sanitizer_fails_the_run(self):
-        code, output = run_ci(build=1, test=82)
+        code, output = run_ci(build=1, test=84)
         self.assertEqual(code, 1, output)
         self.assertIn("asan: no time to compile it, although the compiler cache was warm", output)
 
