@@ -16,6 +16,7 @@ namespace {
 
 // How often one name can be set aside before an operator has to look.
 constexpr int kAsidePlacesMax = 1'000;
+constexpr char kRivalFile[] = "rival";  // empty
 
 absl::Status NoPlaceAside() {
   return MakeError(
@@ -32,6 +33,13 @@ absl::StatusOr<bool> Exists(FileSystem& fs, const std::string& path) {
 
 // Leaves a checkpoint, so that the next look reads no records.
 absl::Status Outline(FileSystem& fs, AsideLog* kept) {
+  CATAMARAN_ASSIGN_OR_RETURN(const bool is_rival,
+                             Exists(fs, Cat(kept->directory, "/", kRivalFile)));
+  if (is_rival) {
+    return MakeError(Reason::kCorruptLog,
+                     "It has batches that are damaged, or contradict the partition's log. "
+                     "'catamarand inspect-log' reads them.");
+  }
   CATAMARAN_ASSIGN_OR_RETURN(const std::unique_ptr<PartitionLog> log,
                              OpenAsideLog(fs, {kept->directory, kept->partition}));
   kept->start = log->log_start();
@@ -90,6 +98,11 @@ absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& na
     return place;
   }
   return NoPlaceAside();
+}
+
+absl::Status MarkAsRival(FileSystem& fs, const std::string& directory) {
+  CATAMARAN_RETURN_IF_ERROR(fs.Open(Cat(directory, "/", kRivalFile), OpenMode::kCreate).status());
+  return fs.SyncDirectory(directory);
 }
 
 absl::Status MoveLogAside(FileSystem& fs, const std::string& name) {

@@ -43,6 +43,9 @@ absl::StatusOr<Aside> ListAside(FileSystem& fs);
 // an interrupted copy, which has no topic-id file.
 absl::StatusOr<std::string> MakePlaceAside(FileSystem& fs, const std::string& name);
 
+// The log contradicts its partition's in a way that epochs don't show. Once it's set aside, it's
+// never opened, and never removed because the partition seems to have its records.
+absl::Status MarkAsRival(FileSystem& fs, const std::string& directory);
 absl::Status MoveLogAside(FileSystem& fs, const std::string& name);
 
 // Moves the quorum's store and all logs. Repeat it after a failure.

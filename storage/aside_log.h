@@ -12,7 +12,7 @@ namespace catamaran::storage {
 inline absl::StatusOr<std::unique_ptr<PartitionLog>> OpenAsideLog(FileSystem& fs,
                                                                   LogIdentity identity) {
   LogConfig config;
-  config.opens_damaged = config.keeps_behind_gaps = true;
+  config.opens_damaged = config.keeps_behind_gaps = config.is_aside = true;
   return PartitionLog::Open(fs, std::move(identity), config, TimestampMs(0));
 }
 

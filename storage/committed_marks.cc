@@ -60,7 +60,8 @@ absl::Status CommittedMarks::Save(FileSystem& fs, const Changes& changes,
   {
     MutexLock lock(&mu_);
     for (const auto& [partition, mark] : changes) marks_[partition] = mark;
-    must_rewrite_ |= size_ > 4 * marks_.size() * kMarkBytes + kMarksSlackBytes;
+    // The first time, that makes its name durable.
+    must_rewrite_ |= size_ == 0 || size_ > 4 * marks_.size() * kMarkBytes + kMarksSlackBytes;
     if (must_rewrite_) {
       std::erase_if(marks_, [is_needed](const auto& each) { return !is_needed(each.first); });
       for (const auto& [partition, mark] : marks_) AppendMark(partition, mark, &bytes);
@@ -71,14 +72,20 @@ absl::Status CommittedMarks::Save(FileSystem& fs, const Changes& changes,
     size_ = 0;
   } else {
     for (const auto& [partition, mark] : changes) AppendMark(partition, mark, &bytes);
-    CATAMARAN_ASSIGN_OR_RETURN(
-        const auto file,
-        fs.Open(kCommittedMarksFile, size_ == 0 ? OpenMode::kCreate : OpenMode::kReadWrite));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto file, fs.Open(kCommittedMarksFile, OpenMode::kReadWrite));
     CATAMARAN_RETURN_IF_ERROR(file->WriteAt(size_, bytes));
+    is_synced_ = false;
   }
   size_ += bytes.size();
   must_rewrite_ = false;
   return absl::OkStatus();
+}
+
+absl::Status CommittedMarks::Sync(FileSystem& fs) {
+  MutexLock writing(&writing_);
+  if (std::exchange(is_synced_, true)) return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(const auto file, fs.Open(kCommittedMarksFile, OpenMode::kReadWrite));
+  return file->SyncData();
 }
 
 }  // namespace catamaran::storage

@@ -4,7 +4,7 @@
 //
 // A mark says something about the partition, not about this broker's log. It stays true whatever
 // becomes of that log, and so does an older one. That is why no acknowledgment waits for this file,
-// nothing syncs it, and damage in it is skipped.
+// it's synced only once a second, and damage in it is skipped.
 #pragma once
 
 #include <cstdint>
@@ -41,11 +41,14 @@ class CommittedMarks {
   // writes all marks again whose partition `is_needed`.
   absl::Status Save(FileSystem& fs, const Changes& changes,
                     absl::FunctionRef<bool(const TopicPartitionId&)> is_needed);
+  // Blocking. Makes what was saved durable.
+  absl::Status Sync(FileSystem& fs);
 
  private:
   Mutex writing_;  // taken before mu_
   uint64_t size_ ABSL_GUARDED_BY(writing_) = 0;
   bool must_rewrite_ ABSL_GUARDED_BY(writing_) = false;
+  bool is_synced_ ABSL_GUARDED_BY(writing_) = true;
   mutable Mutex mu_;  // never held while the disk works
   std::map<TopicPartitionId, CommittedMark> marks_ ABSL_GUARDED_BY(mu_);
 };

@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "storage/aside.h"
 #include "storage/journal/journal_file.h"
+#include "storage/salt.h"
 
 namespace catamaran::storage {
 namespace {
@@ -194,6 +195,7 @@ absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(FileSystem& f
     identity.node = expected.node;
     identity.directory = DirectoryId{random.NextUuid()};
   }
+  directory->salt_ = ReadSalt(fs).value_or(static_cast<uint32_t>(random.Next()));
   directory->former_ = ReadFormerDirectory(fs);
   if (directory->former_ && directory->former_->directory == identity.directory) {
     CATAMARAN_RETURN_IF_ERROR(directory->former_->is_ahead ? MoveAllAside(fs)

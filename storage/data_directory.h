@@ -59,6 +59,8 @@ class DataDirectory {
   // The directory id that was abandoned before the current one was generated, until ForgetFormer()
   // (blocking).
   const std::optional<FormerDirectory>& former() const { return former_; }
+  // For the seals of new logs (salt.h).
+  uint32_t salt() const { return salt_; }
   absl::Status ForgetFormer();
 
   // Blocking. Assigns the directory to this cluster permanently. OK if it already is.
@@ -86,6 +88,7 @@ class DataDirectory {
   DirectoryIdentity identity_;
   bool was_empty_ = false;
   std::optional<FormerDirectory> former_;
+  uint32_t salt_ = 0;
   std::atomic<bool> has_spare_{false};
   std::unique_ptr<DirectoryLock> lock_;
 };

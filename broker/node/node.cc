@@ -10,6 +10,7 @@
 #include "broker/service/admin/other_brokers.h"
 #include "broker/service/transactions/watch.h"
 #include "broker/tier/tier.h"
+#include "storage/log/recovery_budget.h"
 
 namespace catamaran::broker {
 namespace {
@@ -40,6 +41,7 @@ std::shared_ptr<ClockWatch> MakeClockWatch(const NodeSeams& seams, Executor* exe
 
 NodeSeams ForReplicas(NodeSeams seams, std::shared_ptr<const ClockWatch> clocks, TierSink* tier) {
   seams.tier = tier;
+  seams.recovery_budget = std::make_shared<storage::RecoveryBudget>();
   seams.clocks = std::move(clocks);
   return seams;
 }

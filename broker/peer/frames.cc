@@ -29,6 +29,8 @@ enum class Kind : uint8_t {
   kBatchAnswer = 18,
 };
 
+// In place of BatchAnswer::Verdict::kDamaged, if `damaged_to` follows.
+constexpr uint8_t kDamagedUpTo = 6;
 constexpr size_t kEpochBytes = 12;
 // To copy fewer bytes costs less than a part of their own.
 constexpr size_t kSharedBytesMin = 1 << 10;
@@ -118,7 +120,12 @@ void WriteBody(const TopicPartitionId& at, const BatchRequest& body, Writer& out
 }
 void WriteBody(const TopicPartitionId& at, const BatchAnswer& body, Writer& out) {
   out.Begin(Kind::kBatchAnswer, at, body.session);
-  out.Byte(static_cast<uint8_t>(body.verdict)).At(body.log_start);
+  if (body.damaged_to > Offset(0)) {
+    out.Byte(kDamagedUpTo).At(body.damaged_to);
+  } else {
+    out.Byte(static_cast<uint8_t>(body.verdict));
+  }
+  out.At(body.log_start);
   out.Number<int32_t>(body.mark.epoch.value()).At(body.mark.end);
   out.Number<int32_t>(body.end.epoch.value()).At(body.end.end).Byte(body.is_sound);
   WriteRuns(body.binding, body.runs, out);
@@ -220,7 +227,12 @@ BatchRequest ReadBatchRequest(uint64_t session, ByteReader& in) {
 }
 
 BatchAnswer ReadBatchAnswer(uint64_t session, const Buffer& frame, ByteReader& in) {
-  BatchAnswer answer{session, ReadUpTo(BatchAnswer::Verdict::kCutOff, in)};
+  BatchAnswer answer{session, ReadUpTo(BatchAnswer::Verdict{kDamagedUpTo}, in)};
+  if (answer.verdict == BatchAnswer::Verdict{kDamagedUpTo}) {
+    answer.verdict = BatchAnswer::Verdict::kDamaged;
+    answer.damaged_to = ReadOffset(in);
+    if (answer.damaged_to == Offset(0)) in.Fail();
+  }
   answer.log_start = ReadOffset(in);
   answer.mark = ReadMark(in);
   answer.end = ReadMark(in);

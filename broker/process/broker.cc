@@ -116,6 +116,7 @@ std::unique_ptr<BrokerNode> Broker::MakeNode(NodeOptions options) {
   node.metadata = &metadata_;
   node.counters = seams_.counters;
   node.peers = hub_.get();
+  node.salt = seams_.directory->salt();
   node.warn = [log = seams_.log](const std::string& text) {
     log(LogLevel::kWarning, "data_plane", text, {});
   };

@@ -2,6 +2,6 @@
 
 namespace catamaran::metadata {
 
-constinit const int32_t kFeatureLevelMax = 17;
+constinit const int32_t kFeatureLevelMax = 18;
 
 }  // namespace catamaran::metadata

@@ -6,16 +6,23 @@
 #include "base/batch/marker.h"
 #include "base/error.h"
 #include "base/random.h"
+#include "base/text.h"
 
 namespace catamaran::storage {
 namespace {
 
 constexpr size_t kDecompressedBytesMax = 64u << 20;  // as for produce requests
-// When searching for the ends of transactions, only the headers of batches are read.
-constexpr size_t kHeaderWindowBytes = 4u << 10;
 // The keys of one batch, 24 MB. A run that finds a batch with more ends before it, and the next run
 // continues there.
 constexpr size_t kBatchKeysMax = 1'000'000;
+
+// A bad sector is damage to repair. Any other error of a job would latch the log.
+absl::StatusOr<bool> NextOrDamage(SegmentCursor& cursor) {
+  const absl::StatusOr<bool> more = cursor.NextIntact();
+  if (more.ok() || cursor.read_error().ok()) return more;
+  return DamagedSegment(*cursor.view().files, cursor.place().position,
+                        Cat(more.status().message()));
+}
 
 }  // namespace
 
@@ -76,11 +83,18 @@ bool Compaction::GoOnFrom(const Segment& front) {
   return gone < plan_.segments.size();
 }
 
+SegmentView Compaction::ViewOf(const Segment& segment) const {
+  return {segment.files, plan_.key, segment.end, segment.bytes,
+          plan_.epochs.Within(segment.base, segment.end)};
+}
+
 // Reads the next batch of segments[next_]. Returns false at the end of that segment, when the next
-// one is due.
+// one is due. Damage ends the run: a new checksum would hide it for good.
 absl::StatusOr<bool> Compaction::NextBatch(const std::vector<Segment>& segments) {
-  if (walk_ == nullptr) walk_ = std::make_unique<SegmentWalk>(segments[next_], plan_.partition);
-  CATAMARAN_ASSIGN_OR_RETURN(const bool more, walk_->Next());
+  if (walk_ == nullptr) {
+    walk_ = std::make_unique<SegmentCursor>(ViewOf(segments[next_]), segments[next_].Begin());
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const bool more, NextOrDamage(*walk_));
   if (more) {
     bytes_read_ += walk_->header().size_bytes();
     return true;
@@ -160,7 +174,7 @@ void Compaction::EndReading(Offset covered) {
   phase_ = covered_ > plan_.dirty_from || plan_.only_tombstones ? Phase::kWriting : Phase::kDone;
 }
 
-// Searches the headers from the first transaction on, up to the high watermark. A transaction that
+// Searches the batches from the first transaction on, up to the high watermark. A transaction that
 // began before the log's last stable offset has ended below the high watermark.
 absl::Status Compaction::FindEndOnce() {
   const size_t count = plan_.segments.size() + plan_.later.size();
@@ -175,31 +189,20 @@ absl::Status Compaction::FindEndOnce() {
                                ? plan_.segments[ends_next_]
                                : plan_.later[ends_next_ - plan_.segments.size()];
   if (ends_scan_ == nullptr) {
-    ends_scan_ = std::make_unique<BatchScanner>(segment.files->log, 0, segment.bytes,
-                                                BatchScanner::Check::kHeader, kHeaderWindowBytes);
+    ends_scan_ = std::make_unique<SegmentCursor>(ViewOf(segment), segment.Begin());
   }
-  CATAMARAN_ASSIGN_OR_RETURN(const BatchScanner::Step step, ends_scan_->Next());
-  if (step == BatchScanner::Step::kBad) {
-    return DamagedSegment(*segment.files, ends_scan_->position(),
-                          "there is no valid batch at this position.");
-  }
-  if (step == BatchScanner::Step::kEnd) {
+  // Any damaged batch might be a marker, and the next one would then decide its transaction.
+  CATAMARAN_ASSIGN_OR_RETURN(const bool more, NextOrDamage(*ends_scan_));
+  if (!more) {
     ends_scan_.reset();
     ++ends_next_;
     return absl::OkStatus();
   }
   const BatchHeader& header = ends_scan_->header();
-  bytes_read_ += std::min(header.size_bytes(), kHeaderWindowBytes);
+  bytes_read_ += header.size_bytes();
   if (header.next_offset() > plan_.high_watermark) return end_search();
   if (!header.is_control() || !header.is_transactional()) return absl::OkStatus();
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view batch,
-                             ends_scan_->Peek(ends_scan_->position(), header.size_bytes()));
-  // One wrong bit could turn a commit into an abort.
-  if (!BatchCrcMatches(batch)) {
-    return DamagedSegment(*segment.files, ends_scan_->position(),
-                          "a marker doesn't match its checksum.");
-  }
-  const std::optional<Marker> marker = ParseMarker(batch);
+  const std::optional<Marker> marker = ParseMarker(ends_scan_->bytes());
   if (!marker.has_value()) return absl::OkStatus();
   const bool fits = outcomes_.Add(header.producer_id, header.base_offset, marker->commits);
   return fits ? absl::OkStatus() : end_search();
@@ -236,8 +239,9 @@ absl::Status Compaction::BeginGroup() {
   }
   const Segment& first = plan_.segments[group_];
   writer_ = std::make_unique<SegmentWriter>(
-      *plan_.fs, plan_.directory, plan_.partition, SegmentName{first.base, plan_.generation},
-      plan_.index_interval_bytes, group_end_ == group_ + 1 ? first.files : nullptr);
+      *plan_.fs, plan_.directory, plan_.key, SegmentName{first.base, plan_.generation},
+      plan_.index_interval_bytes,
+      group_end_ == group_ + 1 ? std::optional(ViewOf(first)) : std::nullopt);
   return absl::OkStatus();
 }
 

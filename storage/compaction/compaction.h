@@ -25,7 +25,7 @@
 #include "storage/compaction/segment_writer.h"
 #include "storage/compaction/transaction_outcomes.h"
 #include "storage/segment/segment.h"
-#include "storage/segment/segment_walk.h"
+#include "storage/segment/segment_cursor.h"
 
 namespace catamaran::storage {
 
@@ -36,7 +36,8 @@ inline constexpr size_t kJoinedSegmentsMax = 32;
 struct CompactionPlan {
   FileSystem* fs = nullptr;
   std::string directory;
-  TopicPartitionId partition;
+  LogKey key;
+  EpochHistory epochs;
   // Finished segments, beginning with the log's first one, without their indexes.
   std::vector<Segment> segments;
   // The segments after them, up to the high watermark. Only searched for transaction markers.
@@ -122,6 +123,7 @@ class Compaction {
   bool KeepsMarker(const BatchHeader& header);
   bool IsRemembered(const BatchHeader& header) const;
   bool IsAborted(const BatchHeader& header) const;
+  SegmentView ViewOf(const Segment& segment) const;
   absl::StatusOr<bool> NextBatch(const std::vector<Segment>& segments);
 
   CompactionPlan plan_;
@@ -134,13 +136,13 @@ class Compaction {
 
   // Progress: segments before `next_` are done, and `walk_` reads `next_`.
   size_t next_ = 0;
-  std::unique_ptr<SegmentWalk> walk_;
+  std::unique_ptr<SegmentCursor> walk_;
   bool read_again_ = false;  // the current batch, now that its transaction's outcome is known
 
   TransactionOutcomes outcomes_;
   bool ends_found_ = false;
   size_t ends_next_ = 0;
-  std::unique_ptr<BatchScanner> ends_scan_;
+  std::unique_ptr<SegmentCursor> ends_scan_;
 
   std::vector<std::pair<KeyHash, Offset>> keys_;          // of the current batch
   absl::flat_hash_map<ProducerId, Offset> last_written_;  // of the producers in `went_on`

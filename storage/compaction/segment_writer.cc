@@ -22,69 +22,58 @@ absl::StatusOr<std::shared_ptr<File>> OpenEmpty(FileSystem& fs, const std::strin
 
 }  // namespace
 
-SegmentWriter::SegmentWriter(FileSystem& fs, const std::string& directory,
-                             const TopicPartitionId& partition, const SegmentName& name,
-                             int64_t index_interval_bytes, std::shared_ptr<SegmentFiles> source)
+SegmentWriter::SegmentWriter(FileSystem& fs, const std::string& directory, const LogKey& key,
+                             const SegmentName& name, int64_t index_interval_bytes,
+                             std::optional<SegmentView> source)
     : fs_(fs),
-      partition_(partition),
       index_interval_bytes_(index_interval_bytes),
-      source_(std::move(source)) {
+      source_(std::move(source)),
+      pending_{key, {name}, {.follows_synced = true}} {
   segment_.base = segment_.end = name.base;
   segment_.files = std::make_shared<SegmentFiles>(fs, directory, name);
 }
 
 absl::Status SegmentWriter::Add(std::string_view batch, const BatchHeader& header, bool same) {
-  const bool skip = log_ == nullptr && source_ != nullptr && same;
+  const bool skip = log_ == nullptr && source_.has_value() && same;
   if (!skip) {
     if (log_ == nullptr) CATAMARAN_RETURN_IF_ERROR(Begin());
-    log_pending_.append(batch);
-    // The entry claims no more synced data than the batch's own offset implies.
-    AppendBindEntry(MakeBindEntry(partition_, header, header.base_offset), &bind_pending_);
+    pending_.Add(batch, header);
   }
   ApplyBatch(header, segment_.appended, index_interval_bytes_, &segment_, &epochs_);
   aborted_.Add(batch, header);
-  return log_pending_.size() < kWriteBytes ? absl::OkStatus() : Flush();
+  return pending_.log.size() < kWriteBytes ? absl::OkStatus() : Flush();
 }
 
 absl::Status SegmentWriter::Begin() {
   CATAMARAN_ASSIGN_OR_RETURN(
       log_, OpenEmpty(fs_, Cat(segment_.files->PathOf(kLogSuffix), kUnfinishedSuffix)));
-  CATAMARAN_ASSIGN_OR_RETURN(
-      bind_, OpenEmpty(fs_, Cat(segment_.files->PathOf(kBindSuffix), kUnfinishedSuffix)));
-  if (segment_.batches == 0) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(
-      CopyFromSource(source_->log, segment_.bytes, &log_pending_, *log_, &log_written_));
-  return CopyFromSource(source_->bind, segment_.batches * kBindEntryBytes, &bind_pending_, *bind_,
-                        &bind_written_);
-}
-
-absl::Status SegmentWriter::CopyFromSource(File& from, uint64_t bytes, std::string* pending,
-                                           File& to, uint64_t* written) {
-  while (*written < bytes) {
-    pending->resize(static_cast<size_t>(std::min<uint64_t>(bytes - *written, kWriteBytes)));
-    CATAMARAN_ASSIGN_OR_RETURN(const size_t got,
-                               from.ReadAt(*written, pending->data(), pending->size()));
-    if (got != pending->size()) {
-      return DamagedSegment(*source_, *written + got, "the file ends too early.");
-    }
-    CATAMARAN_RETURN_IF_ERROR(to.WriteAt(*written, *pending));
-    *written += got;
+  if (!pending_.key.seals()) {
+    CATAMARAN_ASSIGN_OR_RETURN(
+        bind_, OpenEmpty(fs_, Cat(segment_.files->PathOf(kBindSuffix), kUnfinishedSuffix)));
   }
-  pending->clear();
+  if (segment_.batches == 0) return absl::OkStatus();
+  // The unchanged batches so far.
+  for (SegmentCursor cursor(*source_, source_->Begin()); pending_.next.position < segment_.bytes;) {
+    CATAMARAN_ASSIGN_OR_RETURN(const bool is_there, cursor.NextIntact());
+    if (!is_there) return cursor.DamageError();
+    pending_.Add(cursor.bytes(), cursor.header());
+    if (pending_.log.size() >= kWriteBytes) CATAMARAN_RETURN_IF_ERROR(Flush());
+  }
   return absl::OkStatus();
 }
 
 absl::Status SegmentWriter::Flush() {
   if (log_ == nullptr) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(log_->WriteAt(log_written_, log_pending_));
+  CATAMARAN_RETURN_IF_ERROR(log_->WriteAt(log_written_, pending_.log));
   // Starts write-back in small parts, so that the sync at the end is short and doesn't delay
   // others.
-  log_->StartWriteback(log_written_, log_pending_.size());
-  log_written_ += log_pending_.size();
-  log_pending_.clear();
-  CATAMARAN_RETURN_IF_ERROR(bind_->WriteAt(bind_written_, bind_pending_));
-  bind_written_ += bind_pending_.size();
-  bind_pending_.clear();
+  log_->StartWriteback(log_written_, pending_.log.size());
+  log_written_ += pending_.log.size();
+  pending_.log.clear();
+  if (bind_ == nullptr) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(bind_->WriteAt(bind_written_, pending_.bind));
+  bind_written_ += pending_.bind.size();
+  pending_.bind.clear();
   return absl::OkStatus();
 }
 
@@ -94,7 +83,7 @@ absl::Status SegmentWriter::Finish() {
   if (log_ == nullptr) return absl::OkStatus();
   CATAMARAN_RETURN_IF_ERROR(Flush());
   CATAMARAN_RETURN_IF_ERROR(log_->SyncData());
-  return bind_->SyncData();
+  return bind_ == nullptr ? absl::OkStatus() : bind_->SyncData();
 }
 
 void RemoveUnfinished(const SegmentFiles& files) {

@@ -4,12 +4,15 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "storage/log/epoch_history.h"
 #include "storage/segment/segment.h"
+#include "storage/segment/segment_cursor.h"
+#include "storage/segment/stored_batches.h"
 
 namespace catamaran::storage {
 
@@ -17,10 +20,10 @@ namespace catamaran::storage {
 class SegmentWriter {
  public:
   // `name` must never have been used in this log. `source` is the segment from which all batches
-  // come. Null: there are several, which are joined in any case.
-  SegmentWriter(FileSystem& fs, const std::string& directory, const TopicPartitionId& partition,
+  // come. None: there are several, which are joined in any case.
+  SegmentWriter(FileSystem& fs, const std::string& directory, const LogKey& key,
                 const SegmentName& name, int64_t index_interval_bytes,
-                std::shared_ptr<SegmentFiles> source);
+                std::optional<SegmentView> source);
 
   // Adds the next batch. `same`: it is an unchanged batch of the source.
   absl::Status Add(std::string_view batch, const BatchHeader& header, bool same);
@@ -34,22 +37,18 @@ class SegmentWriter {
 
  private:
   absl::Status Begin();
-  absl::Status CopyFromSource(File& from, uint64_t bytes, std::string* pending, File& to,
-                              uint64_t* written);
   absl::Status Flush();
 
   FileSystem& fs_;
-  const TopicPartitionId partition_;
   const int64_t index_interval_bytes_;
-  const std::shared_ptr<SegmentFiles> source_;
+  const std::optional<SegmentView> source_;
   Segment segment_;
   EpochHistory epochs_;  // only needed by ApplyBatch
   AbortedIndexBuilder aborted_;
   std::shared_ptr<File> log_;
-  std::shared_ptr<File> bind_;
+  std::shared_ptr<File> bind_;  // null if the log seals
   // Data that isn't written yet, and the number of bytes that are.
-  std::string log_pending_;
-  std::string bind_pending_;
+  StoredBatches pending_;
   uint64_t log_written_ = 0;
   uint64_t bind_written_ = 0;
 };

@@ -253,10 +253,10 @@ absl::StatusOr<bool> Journal::SyncSource(const Source& source) {
   // Another handle might not report that the file's writes have failed.
   if (file == nullptr || !found.ok()) return false;
   if (!source.path.ends_with(kLogSuffix)) return true;
-  // Without the journal's copy of the batches, only their bind entries can show damage.
+  // Without the journal's copy of plain batches, only their bind entries can show damage.
   const std::string stem = source.path.substr(0, source.path.size() - kLogSuffix.size());
   const auto bind = fs_.Open(Cat(stem, kBindSuffix), OpenMode::kReadWrite);
-  if (!bind.ok()) return false;
+  if (!bind.ok()) return absl::IsNotFound(bind.status());
   CATAMARAN_RETURN_IF_ERROR(Latch((*bind)->SyncData()));
   return true;
 }

@@ -1,11 +1,14 @@
 #include "storage/journal/journal_file.h"
 
+#include <bit>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/varint.h"
@@ -68,6 +71,37 @@ std::optional<std::string_view> JournalRecordAt(std::string_view bytes, uint64_t
   return *body;
 }
 
+// Whether a frame would match its checksum with one bit changed. A torn write doesn't do that.
+bool HasOneWrongBit(std::string_view frame) {
+  constexpr uint32_t kPolynomial = 0x82f63b78;
+  const std::string_view covered = frame.substr(0, frame.size() - kFrameTrailerBytes);
+  const uint32_t difference = Crc32c(covered) ^ LoadBigEndian<uint32_t>(&frame[covered.size()]);
+  uint32_t effect = 1u << 31;  // of each bit on the difference, from the last one back
+  for (size_t bit = 0; bit < frame.size() * 8; ++bit) {
+    if (effect == difference) return true;
+    effect = (effect >> 1) ^ ((effect & 1) != 0 ? kPolynomial : 0);
+  }
+  return false;
+}
+
+struct StoredEntry {
+  std::string path;
+  uint64_t position = 0;
+  std::string_view bytes;
+};
+
+// nullopt: `rest` doesn't begin with a whole entry.
+std::optional<StoredEntry> TakeEntry(std::string_view* rest) {
+  ByteReader reader(*rest);
+  const size_t path_bytes = reader.ReadBigEndian<uint16_t>();
+  const auto position = reader.ReadBigEndian<uint64_t>();
+  const size_t bytes = reader.ReadBigEndian<uint32_t>();
+  StoredEntry entry{std::string(reader.ReadBytes(path_bytes)), position, reader.ReadBytes(bytes)};
+  if (!reader.ok() || path_bytes == 0) return std::nullopt;
+  rest->remove_prefix(rest->size() - reader.remaining());
+  return entry;
+}
+
 class JournalReplay {
  public:
   explicit JournalReplay(FileSystem& fs) : fs_(fs) {}
@@ -87,10 +121,12 @@ class JournalReplay {
       at += WholeBlocks(kFrameHeaderBytes + body->size() + kFrameTrailerBytes);
       expected = at;
     }
+    if (expected < file.size()) NoteLastRecord(std::string_view(file).substr(expected), id);
     return absl::OkStatus();
   }
 
   absl::Status Finish() {
+    CATAMARAN_RETURN_IF_ERROR(LeaveSigns());
     if (logs_.empty()) return failure_;
     if (fs_.SyncAllIsReliable()) {
       CATAMARAN_RETURN_IF_ERROR(fs_.SyncAll());
@@ -103,26 +139,61 @@ class JournalReplay {
  private:
   // False: they are malformed.
   bool WriteEntries(std::string_view rest) {
-    while (rest.size() >= kJournalEntryHeaderBytes) {
-      const size_t path_bytes = LoadBigEndian<uint16_t>(rest.data());
-      const auto position = LoadBigEndian<uint64_t>(rest.data() + 2);
-      const size_t bytes = LoadBigEndian<uint32_t>(rest.data() + 10);
-      rest.remove_prefix(kJournalEntryHeaderBytes);
-      if (rest.size() < path_bytes + bytes) return false;
-      const std::string path(rest.substr(0, path_bytes));
+    while (const std::optional<StoredEntry> entry = TakeEntry(&rest)) {
+      const std::string& path = entry->path;
       PooledFile& log = logs_.try_emplace(path, fs_, path).first->second;
-      const absl::Status written = log.WriteAt(position, rest.substr(path_bytes, bytes));
+      const absl::Status written = log.WriteAt(entry->position, entry->bytes);
       if (absl::IsNotFound(written)) {
         log.MarkRemoved();
       } else if (!written.ok()) {
         NoteFailure(path, written);
       }
-      rest.remove_prefix(path_bytes + bytes);
     }
     return rest.empty();
   }
 
+  // An invalid last record was torn before any acknowledgment, or damaged after one. So its logs
+  // get a sign of loss, as for a torn batch. Idle logs get none after a power failure, since they
+  // would wait for an absent replica in vain.
+  void NoteLastRecord(std::string_view bytes, uint64_t id) {
+    constexpr size_t kEntriesFrom = kFrameHeaderBytes + kJournalIdBytes;
+    constexpr int kWrongIdBitsMax = 8;
+    if (bytes.size() < kEntriesFrom ||
+        std::popcount(LoadBigEndian<uint64_t>(&bytes[kFrameHeaderBytes]) ^ id) > kWrongIdBitsMax) {
+      return;
+    }
+    const size_t end = kFrameHeaderBytes + LoadBigEndian<uint32_t>(&bytes[kFrameHeaderBytes - 4]);
+    if (HasOneWrongBit(bytes.substr(0, end + kFrameTrailerBytes))) doubts_all_ = true;
+    bool names_all = false;
+    std::string_view rest = bytes.substr(kEntriesFrom);
+    while (const std::optional<StoredEntry> entry = TakeEntry(&rest)) {
+      if (!fs_.Stat(entry->path).ok()) break;
+      doubted_.insert(ParentDirectory(entry->path));
+      names_all |= bytes.size() - rest.size() == end;
+    }
+    doubts_busy_ |= !names_all;
+  }
+
+  absl::Status LeaveSigns() {
+    if (doubts_busy_) {
+      for (const auto& [path, log] : logs_) doubted_.insert(ParentDirectory(path));
+    }
+    if (doubts_all_) {
+      CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> entries, fs_.List(""));
+      for (const FileInfo& entry : entries) doubted_.insert(entry.name);
+    }
+    const bool syncs_all = fs_.SyncAllIsReliable() && !doubted_.empty();
+    for (const std::string& directory : doubted_) {
+      if (!fs_.Stat(Cat(directory, "/", kTopicIdFile)).ok()) continue;
+      CATAMARAN_RETURN_IF_ERROR(
+          fs_.Open(Cat(directory, "/", kCutFile), OpenMode::kCreate).status());
+      if (!syncs_all) CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(directory));
+    }
+    return syncs_all ? fs_.SyncAll() : absl::OkStatus();
+  }
+
   void NoteDamage(const std::string& name, uint64_t position) {
+    doubts_all_ = true;
     failure_ = MakeError(
         Reason::kCorruptLog,
         Cat("The file ", name, " in the data directory is damaged at byte ", position,
@@ -144,6 +215,10 @@ class JournalReplay {
 
   FileSystem& fs_;
   std::map<std::string, PooledFile> logs_;
+  // The logs that might have lost records: these, all with entries, or all.
+  std::set<std::string> doubted_;
+  bool doubts_busy_ = false;
+  bool doubts_all_ = false;
   absl::Status failure_;
 };
 
@@ -164,6 +239,9 @@ std::string EncodeJournalRecord(uint64_t id, std::span<const JournalEntry> entri
     AppendBigEndian<uint64_t>(&body, entry.position);
     AppendBigEndian<uint32_t>(&body, static_cast<uint32_t>(entry.bytes.size()));
     body.append(*entry.path).append(entry.bytes.view());
+    if (entry.head.has_value()) {
+      std::copy(entry.head->begin(), entry.head->end(), &body[body.size() - entry.bytes.size()]);
+    }
   }
   std::string record = EncodeFrame(FileKind::kJournalRecord, body);
   record.resize(WholeBlocks(record.size()));

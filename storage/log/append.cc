@@ -149,6 +149,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
 PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
   constexpr int64_t kNameCheckMs = 1'000;
   constexpr int64_t kConfirmedOffsetsPerEpoch = 10'000;
+  if (config.seals && !state.key.seals()) BeginSealing();
   WritePlan plan;
   plan.job = std::make_unique<WriteJob::State>();
   plan.job->fs = &fs;
@@ -170,8 +171,8 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
       name_checked = now;
       plan.job->must_exist = last.files;
     }
-    const LeaderEpoch epoch = state.epochs.last_epoch();
-    if (config.opens_damaged && epoch > LeaderEpoch(0) && last.batches > 0 &&
+    const LeaderEpoch epoch = plan.epoch_before = state.epochs.last_epoch();
+    if (config.opens_damaged && !state.key.seals() && epoch > LeaderEpoch(0) && last.batches > 0 &&
         state.end - state.epochs.entries().back().start_offset <= kConfirmedOffsetsPerEpoch) {
       plan.job->predecessor = {last.files, (last.batches - 1) * kBindEntryBytes, epoch};
     }
@@ -231,17 +232,31 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
     if (step.kind == TransactionStep::Kind::kAborts) ++plan->aborted;
   }
   WriteJob::State::Extent& extent = job.extents.back();
-  extent.parts.push_back(bytes.view());
   extent.bytes += bytes.size();
-  AppendBindEntry(MakeBindEntry(identity.partition, header, state.synced_end), &extent.bind);
+  std::optional<SealedHead> head;
+  if (state.key.seals()) {
+    head = SealBatch(state.key, {plan->files->name, plan->bytes}, header,
+                     {plan->epoch_before, state.synced_end >= header.base_offset});
+  } else {
+    AppendBindEntry(MakeBindEntry(identity.partition, header, state.synced_end), &extent.bind);
+  }
+  plan->epoch_before = header.leader_epoch;
   plan->bytes += bytes.size();
   ++plan->batches;
   plan->next = header.next_offset();
-  job.batches.push_back({header, std::move(bytes), job.extents.size() - 1, step});
+  job.batches.push_back({header, std::move(bytes), job.extents.size() - 1, step, head});
 }
 
 std::optional<WriteJob> PartitionLog::Impl::EndWrite(WritePlan plan) {
   if (plan.job->batches.empty()) return std::nullopt;
+  // Followers and the cache share a batch's bytes, so its seal is written from beside them.
+  plan.job->extents.front().parts.reserve(2 * plan.job->batches.size());
+  for (const WriteJob::State::Batch& batch : plan.job->batches) {
+    std::vector<std::string_view>& parts = plan.job->extents[batch.extent].parts;
+    if (batch.head.has_value()) parts.emplace_back(batch.head->data(), kSealedHeadBytes);
+    parts.push_back(batch.bytes.view().substr(batch.head.has_value() ? kSealedHeadBytes : 0));
+  }
+  PlanHistory(plan.job.get());
   write_in_flight = true;
   std::optional<WriteJob> job(std::in_place);
   job->state_ = std::move(plan.job);
@@ -265,6 +280,8 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   LogState& state = impl.state;
   state.directory_ready = true;
   state.clean_on_disk = false;
+  impl.last_append = done.now;
+  if (done.history != nullptr) impl.FinishHistory(*done.history);
   if (auto& before = done.predecessor; !before.bind.empty() && impl.config.uses_journal &&
                                        impl.unsynced.is_whole && impl.unsynced.entries.empty()) {
     impl.unsynced.entries.push_back({{before.files, &before.files->bind.path()},
@@ -285,7 +302,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
       impl.roll_pending = false;
     }
     Segment& segment = state.segments.back();
-    impl.KeepForJournal(segment, batch.bytes);
+    impl.KeepForJournal(segment, batch);
     ApplyBatch(batch.header, done.now, impl.config.index_interval_bytes, &segment, &state.epochs);
     state.transactions.Apply(batch.step, batch.header, &segment);
     segment.appended = impl.Stamp(done.now);
@@ -303,9 +320,10 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   return absl::OkStatus();
 }
 
-void PartitionLog::Impl::KeepForJournal(const Segment& segment, const Buffer& batch) {
+void PartitionLog::Impl::KeepForJournal(const Segment& segment,
+                                        const WriteJob::State::Batch& batch) {
   if (!unsynced.is_whole) return;
-  unsynced.bytes += batch.size();
+  unsynced.bytes += batch.bytes.size();
   if (!config.uses_journal || unsynced.bytes > kJournaledBytesPerLogMax) {
     unsynced = {.is_whole = false};
     return;
@@ -313,9 +331,10 @@ void PartitionLog::Impl::KeepForJournal(const Segment& segment, const Buffer& ba
   PooledFile& file = segment.files->log;
   unsynced.entries.push_back({{segment.files, &file.path()},
                               segment.bytes,
-                              batch,
+                              batch.bytes,
                               {segment.files, &file},
-                              config.widens_journal});
+                              config.widens_journal,
+                              batch.head});
 }
 
 // ---- the job ----
@@ -365,7 +384,7 @@ bool WriteJob::is_quick() const {
   constexpr uint64_t kQuickWriteBytesMax = 64 << 10;
   const State& state = *state_;
   return state.extents.size() == 1 && !state.extents[0].create &&
-         state.extents[0].bytes <= kQuickWriteBytesMax && !is_first();
+         state.extents[0].bytes <= kQuickWriteBytesMax && !is_first() && state.history == nullptr;
 }
 
 absl::Status WriteJob::State::CheckBatches() const {
@@ -443,23 +462,26 @@ absl::Status WriteJob::State::PrepareDirectory() {
 absl::Status WriteJob::State::WriteExtent(Extent& extent) {
   if (extent.create && !extent.is_created) {
     CATAMARAN_RETURN_IF_ERROR(extent.files->log.Create());
-    CATAMARAN_RETURN_IF_ERROR(extent.files->bind.Create());
+    if (!extent.bind.empty()) CATAMARAN_RETURN_IF_ERROR(extent.files->bind.Create());
     // Syncs the names before anything in the files can count as durable.
     CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
   }
   CATAMARAN_RETURN_IF_ERROR(extent.files->log.WriteAt(extent.position, extent.parts));
+  if (extent.bind.empty()) return absl::OkStatus();
   return extent.files->bind.WriteAt(extent.bind_position, extent.bind);
 }
 
 absl::Status WriteJob::State::Write() {
   CATAMARAN_RETURN_IF_ERROR(PrepareDirectory());
   CATAMARAN_RETURN_IF_ERROR(ConfirmPredecessor());
+  CATAMARAN_RETURN_IF_ERROR(WriteHistory());
   for (size_t i = 0; i < extents.size(); ++i) {
     Extent& extent = extents[i];
     // Starts nothing that a lack of descriptors could make impossible to undo. A remaining bind
     // file alone isn't a segment. A remaining log file would be one, with a name that the next
     // batch might need.
     for (PooledFile* file : {&extent.files->bind, &extent.files->log}) {
+      if (file == &extent.files->bind && extent.bind.empty()) continue;
       if (!extent.create) {
         CATAMARAN_RETURN_IF_ERROR(file->EnsureOpen());
       } else if (extents_begun == 0) {
@@ -487,11 +509,8 @@ absl::Status WriteJob::State::Undo() {
       }
       CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
     } else {
-      // The entries first: one that outlives its batch would refute a retry in a later epoch.
-      CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(extents[i].bind_position));
-      CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
-      CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(extents[i].position));
-      CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
+      CATAMARAN_RETURN_IF_ERROR(CutSegment(files, extents[i].position, extents[i].bind_position,
+                                           !extents[i].bind.empty()));
     }
   }
   return absl::OkStatus();

@@ -41,11 +41,20 @@ absl::Status WriteUnfinished(FileSystem& fs, const std::string& path, std::strin
   return file->SyncData();
 }
 
-// The bind file first: if a log file has its final name, so has its bind file.
+// After a failed checkpoint, it's the only one.
+absl::Status DropOlderCheckpoint(FileSystem& fs, const LogIdentity& identity) {
+  const std::string older = PathIn(identity, kOlderCheckpointFile);
+  const std::string last = PathIn(identity, kCheckpointFile);
+  return IfThere(absl::IsNotFound(fs.Stat(last).status()) ? fs.Rename(older, last)
+                                                          : fs.Remove(older));
+}
+
+// The bind file first: if a log file has its final name, so has any bind file.
 absl::Status NameSegment(const SegmentFiles& files) {
   for (std::string_view suffix : {kBindSuffix, kLogSuffix}) {
     const std::string path = files.PathOf(suffix);
-    CATAMARAN_RETURN_IF_ERROR(files.fs.Rename(Cat(path, kUnfinishedSuffix), path));
+    const absl::Status named = files.fs.Rename(Cat(path, kUnfinishedSuffix), path);
+    CATAMARAN_RETURN_IF_ERROR(suffix == kBindSuffix ? IfThere(named) : named);
   }
   return files.fs.SyncDirectory(files.directory);
 }
@@ -110,7 +119,8 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
   if (map == nullptr) return;
   plan.fs = &fs;
   plan.directory = identity.directory;
-  plan.partition = identity.partition;
+  plan.key = state.key;
+  plan.epochs = state.epochs;
   plan.high_watermark = bounds.high_watermark;
   plan.log_start = state.log_start;
   plan.tombstones_before = tombstones_before;
@@ -310,20 +320,22 @@ absl::Status MaintenanceJob::State::PrepareSwap(const SegmentSwap& swap) {
   // Reads that were planned earlier continue in the old files.
   for (const auto& files : swap.old) {
     absl::Status kept = files->log.Pin();
-    if (kept.ok()) kept = files->bind.Pin();
+    if (kept.ok()) kept = IfThere(files->bind.Pin());
     CATAMARAN_RETURN_IF_ERROR(kept);
   }
   CATAMARAN_RETURN_IF_ERROR(SyncForCheckpoint());
   CATAMARAN_RETURN_IF_ERROR(
       WriteUnfinished(*fs, Cat(identity.directory, "/", kCheckpointFile), checkpoint));
   if (swap.old.empty()) return absl::OkStatus();
+  // It lists the old files, and would have the new ones removed. Their names' sync covers this.
+  if (key.seals()) CATAMARAN_RETURN_IF_ERROR(DropOlderCheckpoint(*fs, identity));
   named = true;
+  const SegmentView made{swap.made.files, key, swap.made.end, swap.made.bytes};
   CATAMARAN_RETURN_IF_ERROR(NameSegment(*swap.made.files));
   if (swap.made.aborted_count > 0) {
-    CATAMARAN_RETURN_IF_ERROR(
-        WriteAbortedFileIfThereIsRoom(*swap.made.files, EncodeAbortedFile(swap.made)));
+    CATAMARAN_RETURN_IF_ERROR(WriteIndexFrame(made, kAbortedSuffix, EncodeAbortedFile(swap.made)));
   }
-  return WriteIndexIfThereIsRoom(*swap.made.files, swap.index);
+  return WriteSegmentIndex(made, swap.index);
 }
 
 // Once the checkpoint is renamed, the new segment belongs to the log.

@@ -5,69 +5,48 @@
 
 #include "base/check.h"
 #include "base/error.h"
-#include "storage/aside.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
-#include "storage/segment/batch_scanner.h"
 #include "storage/segment/binding.h"
 
 namespace catamaran::storage {
-namespace {
 
-absl::Status CopyFile(FileSystem& fs, File& from, const std::string& path) {
-  CATAMARAN_ASSIGN_OR_RETURN(const std::shared_ptr<File> to, fs.Open(path, OpenMode::kCreateNew));
-  std::string piece(kScanWindowBytes, '\0');
-  for (uint64_t at = 0;;) {
-    CATAMARAN_ASSIGN_OR_RETURN(const size_t got, from.ReadAt(at, piece.data(), piece.size()));
-    if (got == 0) return to->SyncData();
-    CATAMARAN_RETURN_IF_ERROR(to->WriteAt(at, std::string_view(piece).substr(0, got)));
-    at += got;
+// The entries first: one that outlives its batch would refute a retry in a later epoch.
+absl::Status CutSegment(SegmentFiles& files, uint64_t log_bytes, uint64_t bind_bytes,
+                        bool might_have_bind) {
+  absl::StatusOr<uint64_t> size = absl::NotFoundError("it has only sealed batches");
+  if (might_have_bind) size = files.bind.Size();
+  CATAMARAN_RETURN_IF_ERROR(IfThere(size.status()));
+  if (size.ok()) {
+    CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(std::min(*size, bind_bytes)));
+    CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
   }
+  CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(log_bytes));
+  return files.log.SyncData();
 }
-
-// Otherwise each try of a large copy would fill the disk for all other logs.
-absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes) {
-  constexpr uint64_t kSpareBytesMax = 64 << 20;
-  CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, fs.GetFreeSpace());
-  if (space.free_bytes >= bytes + std::min(bytes, kSpareBytesMax)) return absl::OkStatus();
-  return MakeError(Reason::kStorageFull, "The disk has no room for the records to set aside.");
-}
-
-}  // namespace
 
 MaintenanceJob PartitionLog::KeepAside(Offset from) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "copied while it's busy");
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kKeepAside);
-  job.state_->log_start = std::max(from, impl.state.log_start);
   job.state_->changed_nothing = true;
-  for (size_t i = impl.SegmentOf(job.state_->log_start); i < impl.state.segments.size(); ++i) {
-    job.state_->to_sync.push_back(impl.state.segments[i].files);
+  const LogState& state = impl.state;
+  AsideCopy& copy = job.state_->aside.emplace();
+  copy.start = std::max(from, state.log_start);
+  copy.history = {state.key, Offset(0), state.epochs.last_epoch(), state.epochs};
+  for (size_t i = impl.SegmentOf(copy.start); i < state.segments.size(); ++i) {
+    copy.segments.push_back(state.segments[i].files);
   }
   return job;
 }
 
-// The identity is written last: without it, the copy counts as incomplete.
-absl::Status MaintenanceJob::State::RunKeepAside() {
-  uint64_t bytes = 0;
-  for (const auto& files : to_sync) bytes += files->log.Size().value_or(0);
-  CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(*fs, bytes));
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(*fs, identity.directory));
-  const absl::Status copied = [&]() -> absl::Status {
-    CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(*fs, place));
-    CATAMARAN_RETURN_IF_ERROR(fs->MakeDirectory(place));
-    for (const auto& files : to_sync) {
-      const SegmentFiles copy(*fs, place, files->name);
-      CATAMARAN_RETURN_IF_ERROR(CopyFile(*fs, files->log, copy.PathOf(kLogSuffix)));
-      CATAMARAN_RETURN_IF_ERROR(CopyFile(*fs, files->bind, copy.PathOf(kBindSuffix)));
-    }
-    CATAMARAN_RETURN_IF_ERROR(
-        WriteFileAtomically(*fs, Cat(place, "/", kLogStartFile), EncodeLogStart(log_start)));
-    return MakeLogDirectory(*fs, place, identity.partition);
-  }();
-  if (!copied.ok()) RemoveLogDirectory(*fs, place).IgnoreError();  // it might fill the disk
-  return copied;
+absl::Status MaintenanceJob::State::LoadAgain(Offset synced_before) {
+  if (key.seals()) config.salt = key.salt;  // the files that have it might be gone
+  const LoadOptions options{
+      .synced_before = synced_before, .ends_there = ends_at_hole, .durable_before = synced_end};
+  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, options));
+  return absl::OkStatus();
 }
 
 // Each removal is synced before the next one. Otherwise a power failure could bring back a later
@@ -78,8 +57,9 @@ absl::Status MaintenanceJob::State::RemoveInOrder(SegmentFiles& files) const {
 }
 
 absl::Status MaintenanceJob::State::RemoveCheckpoints() {
-  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, PathIn(identity, kCleanCheckpointFile)));
-  CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, PathIn(identity, kCheckpointFile)));
+  for (std::string_view name : kCheckpointFiles) {
+    CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, PathIn(identity, name)));
+  }
   return fs->SyncDirectory(identity.directory);
 }
 
@@ -103,27 +83,26 @@ absl::Status MaintenanceJob::State::RunReset() {
     }
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
-  const absl::Status written =
-      WriteFileAtomically(*fs, PathIn(identity, kLogStartFile), EncodeLogStart(log_start));
+  const absl::Status written = WriteLogStart(*fs, identity, key, log_start);
   // The new start is stored, or might be.
   in_pieces |= written.ok() || ReasonOf(written) == Reason::kLimitExceeded;
   CATAMARAN_RETURN_IF_ERROR(written);
-  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now));
-  return absl::OkStatus();
+  return LoadAgain();
 }
 
 // Removes checkpoints that mention truncated data, and returns whether one is left. Without any,
-// the whole log would have to be read and written again. Reads the files, since a checkpoint might
+// the whole log would have to be read again. Reads the files, since a checkpoint might
 // exist although writing it returned an error, and the checkpoint of a clean stop can exist beside
 // the previous one.
 absl::StatusOr<bool> MaintenanceJob::State::KeepFittingCheckpoints() {
   bool kept = false;
   bool removed = false;
-  for (std::string_view name : {kCleanCheckpointFile, kCheckpointFile}) {
+  for (std::string_view name : kCheckpointFiles) {
     const std::string path = PathIn(identity, name);
     auto file = ReadWholeFile(*fs, path, kCheckpointBytesMax);
     if (absl::IsNotFound(file.status())) continue;
     CATAMARAN_RETURN_IF_ERROR(file.status());
+    UnsealFrame(key, &*file);
     const absl::StatusOr<LogCheckpoint> found = DecodeLogCheckpoint(*file);
     // If nothing is left of the log, a checkpoint might name removed segments.
     const bool fits = found.ok() && found->end <= end && found->end > log_start;
@@ -137,7 +116,7 @@ absl::StatusOr<bool> MaintenanceJob::State::KeepFittingCheckpoints() {
 
 absl::Status MaintenanceJob::State::RunTruncate() {
   if (!directory_ready) {
-    reloaded = LogState();
+    reloaded.emplace().key = key;
     return absl::OkStatus();
   }
   // The place is found before anything changes. A damaged batch there isn't where the log ends.
@@ -146,7 +125,7 @@ absl::Status MaintenanceJob::State::RunTruncate() {
     CATAMARAN_RETURN_IF_ERROR(scrub->Run());
     const ScrubResult& found = scrub->result;
     if (found.damaged)
-      return DamagedSegment(*scrub->files, found.position, "no valid batch begins there.");
+      return DamagedSegment(*scrub->segment.files, found.position, "no valid batch begins there.");
     cut =
         found.next > end ? scrub->verified : IndexEntry{found.next, found.position, found.ordinal};
   }
@@ -169,15 +148,11 @@ absl::Status MaintenanceJob::State::RunTruncate() {
     for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix, kAbortedSuffix}) {
       CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.PathOf(suffix)));
     }
-    // The entries first: one that outlives its batch would refute a retry in a later epoch.
-    CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(cut.ordinal * kBindEntryBytes));
-    CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
-    CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(cut.position));
-    CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
+    CATAMARAN_RETURN_IF_ERROR(CutSegment(files, cut.position, cut.ordinal * kBindEntryBytes));
     break;
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
-  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, cut.offset));
+  CATAMARAN_RETURN_IF_ERROR(LoadAgain(cut.offset));
   if (reloaded->end > std::max(cut.offset, log_start)) {  // it has truncated files without a name
     return MakeError(
         Reason::kCorruptLog,
@@ -189,7 +164,7 @@ absl::Status MaintenanceJob::State::RunTruncate() {
     directory_ready = reloaded->directory_ready;
     return RunReset();
   }
-  return DamagedSegment(*scrub->files, cut.position, "records before it are missing.");
+  return DamagedSegment(*scrub->segment.files, cut.position, "records before it are missing.");
 }
 
 void MaintenanceJob::State::CloseRemoved() {

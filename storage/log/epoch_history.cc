@@ -40,6 +40,15 @@ LeaderEpoch EpochHistory::At(Offset offset) const {
   return next == entries_.begin() ? kNoLeaderEpoch : std::prev(next)->epoch;
 }
 
+EpochHistory EpochHistory::Within(Offset from, Offset to) const {
+  auto it = std::partition_point(entries_.begin(), entries_.end(),
+                                 [from](const EpochStart& s) { return s.start_offset <= from; });
+  if (it != entries_.begin()) --it;
+  EpochHistory part;
+  for (; it != entries_.end() && it->start_offset < to; ++it) part.entries_.push_back(*it);
+  return part;
+}
+
 void EpochHistory::EncodeTo(std::string* out) const {
   AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(entries_.size()));
   for (const EpochStart& entry : entries_) {

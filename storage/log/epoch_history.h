@@ -31,6 +31,8 @@ class EpochHistory {
   const std::vector<EpochStart>& entries() const { return entries_; }
 
   LeaderEpoch At(Offset offset) const;  // kNoLeaderEpoch: it's before all
+  // The entries for the offsets in [from, to).
+  EpochHistory Within(Offset from, Offset to) const;
 
   void EncodeTo(std::string* out) const;
   // kCorruptLog when malformed or not rising.

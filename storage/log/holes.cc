@@ -8,6 +8,7 @@
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
 #include "storage/segment/binding.h"
+#include "storage/segment/stored_batches.h"
 
 namespace catamaran::storage {
 namespace {
@@ -21,27 +22,31 @@ absl::Status DoesNotFitHole(const LogIdentity& identity, const LogHole& hole) {
 }
 
 struct Filling {
-  std::string bytes;
+  std::vector<std::pair<std::string_view, BatchHeader>> batches;
   Offset base{0};  // below the hole only if the log starts within a batch
   Offset next{0};
 };
 
 // The batches that belong into the hole. A compacted one might lack values that this log relies on.
-Filling TakeFitting(const std::vector<Buffer>& runs, const LogHole& hole, bool starts_log) {
+Filling TakeFitting(const std::vector<Buffer>& runs, const LogHole& hole, bool starts_log,
+                    const EpochHistory& named = {}) {
   Filling filling{{}, hole.from, hole.from};
   for (const Buffer& run : runs) {
     for (std::string_view rest = run.view(); !rest.empty();) {
       const auto header = ParseBatchHeader(rest);
       if (!header.ok() || header->size_bytes() > rest.size()) return filling;
       const std::string_view batch = rest.substr(0, header->size_bytes());
-      const bool is_first = starts_log && filling.bytes.empty() && header->base_offset < hole.from;
+      const bool is_first =
+          starts_log && filling.batches.empty() && header->base_offset < hole.from;
       if ((header->base_offset != filling.next && !is_first) ||
           header->next_offset() <= filling.next || header->next_offset() > hole.to ||
           IsThinned(*header) || header->leader_epoch > hole.next.epoch || !BatchCrcMatches(batch)) {
         return filling;
       }
+      const LeaderEpoch epoch = named.At(header->last_offset());
+      if (epoch != kNoLeaderEpoch && epoch != header->leader_epoch) return filling;
       if (is_first) filling.base = header->base_offset;
-      filling.bytes.append(batch);
+      filling.batches.emplace_back(batch, *header);
       filling.next = header->next_offset();
       rest.remove_prefix(batch.size());
     }
@@ -49,7 +54,7 @@ Filling TakeFitting(const std::vector<Buffer>& runs, const LogHole& hole, bool s
   return filling;
 }
 
-// Batches that don't fit still tell the hole's epochs, where no bind entry does. Without them, a
+// Batches that don't fit still tell the hole's epochs, where nothing else does. Without them, a
 // log that accepts the hole would seem to differ there from one that has the batches.
 void LearnEpochs(const std::vector<Buffer>& runs, const LogHole& hole, LogState& state) {
   std::vector<EpochStart> starts;
@@ -104,6 +109,13 @@ void PartitionLog::AcceptHoles() {
   }
 }
 
+std::optional<DamagedRange> PartitionLog::UndecidedAt(Offset offset) const {
+  for (const DamagedRange& range : impl_->state.undecided) {
+    if (offset >= range.from && offset < range.to) return range;
+  }
+  return std::nullopt;
+}
+
 absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<Buffer> batches) {
   Impl& impl = *impl_;
   const LogState& state = impl.state;
@@ -112,7 +124,8 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   const LogHole& place = state.holes.at(hole);
   // The batches could bring back values whose tombstones compaction has removed here.
   const bool revives = place.from < state.cleaned.tombstones_complete_from();
-  if (revives || TakeFitting(batches, place, StartsLog(place, state.log_start)).bytes.empty()) {
+  if (!place.is_named &&
+      (revives || TakeFitting(batches, place, StartsLog(place, state.log_start)).batches.empty())) {
     LearnEpochs(batches, place, impl.state);
   }
   if (revives) return DoesNotFitHole(impl.identity, place);
@@ -120,6 +133,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kFillHole);
   job.state_->hole_index = hole;
   job.state_->hole = place;
+  if (place.is_named) job.state_->hole_epochs = state.epochs.Within(place.from, place.to);
   job.state_->batches = std::move(batches);
   job.state_->log_start = state.log_start;
   job.state_->to_sync = {state.segments[impl.SegmentOf(place.from)].files};
@@ -127,30 +141,31 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
 }
 
 absl::Status MaintenanceJob::State::RunFillHole() {
-  const Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start));
-  const uint64_t size = filling.bytes.size();
+  const Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start), hole_epochs);
+  std::shared_ptr<SegmentFiles> files = to_sync.front();
+  const bool is_renamed = filling.base < hole.from;  // a segment is named after its first batch
+  StoredBatches stored{key, {is_renamed ? SegmentName{filling.base} : files->name, hole.position}};
+  for (const auto& [batch, header] : filling.batches) stored.Add(batch, header);
+  const uint64_t size = stored.log.size();
   const bool is_last = filling.next == hole.to;
   const bool fits = hole.ends_segment || (is_last ? size == hole.bytes : size < hole.bytes);
   if (size == 0 || !fits) return DoesNotFitHole(identity, hole);
-  std::shared_ptr<SegmentFiles> files = to_sync.front();
-  const bool is_renamed = filling.base < hole.from;
-  if (is_renamed) {  // a segment is named after its first batch
+  if (is_renamed) {
     in_pieces = true;
     CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*files));
     files = std::make_shared<SegmentFiles>(*fs, identity.directory, filling.base);
     CATAMARAN_RETURN_IF_ERROR(files->log.Create());
     CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
   }
-  CATAMARAN_RETURN_IF_ERROR(files->log.WriteAt(hole.position, filling.bytes));
+  CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(files->log, hole.position, stored.log));
   if (is_last && hole.ends_segment) {
     CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(hole.position + size));
   }
   CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
   // The entry might be the wrong part, and would make the same hole again.
-  if (const auto ordinal = std::exchange(hole.ordinal, std::nullopt); ordinal && !is_renamed) {
-    std::string entry;
-    AppendBindEntry(MakeBindEntry(identity.partition, *ParseBatchHeader(filling.bytes), Offset(0)),
-                    &entry);
+  const std::optional<uint64_t> ordinal = std::exchange(hole.ordinal, std::nullopt);
+  if (ordinal.has_value() && !is_renamed && !key.seals()) {
+    const std::string entry = stored.bind.substr(0, kBindEntryBytes);
     CATAMARAN_RETURN_IF_ERROR(files->bind.WriteAt(*ordinal * kBindEntryBytes, entry));
     CATAMARAN_RETURN_IF_ERROR(files->bind.SyncData());
   }
@@ -179,10 +194,9 @@ MaintenanceJob PartitionLog::Reload(Offset start, TimestampMs now, std::optional
 
 absl::Status MaintenanceJob::State::RunReload() {
   if (move_log_start) {
-    CATAMARAN_RETURN_IF_ERROR(
-        WriteFileAtomically(*fs, PathIn(identity, kLogStartFile), EncodeLogStart(log_start)));
+    CATAMARAN_RETURN_IF_ERROR(WriteLogStart(*fs, identity, key, log_start));
   }
-  CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, end, ends_at_hole));
+  CATAMARAN_RETURN_IF_ERROR(LoadAgain(end));
   if (reloaded->segments.empty()) return absl::OkStatus();
   // An older file has taken no truncation, which is what voids the journal's later entries (J3).
   const Segment& last = reloaded->segments.back();

@@ -1,7 +1,7 @@
-// The state of one LoadLog() (recovery.h). recovery.cc takes what the small files and a checkpoint
-// say, and recovery_scan.cc reads the segments after that.
+// The state of one LoadLog() (recovery.h), on the thread of its job.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
@@ -9,41 +9,48 @@
 
 #include "base/text.h"
 #include "storage/log/recovery.h"
-#include "storage/log/salvage.h"
-#include "storage/log/tail_damage.h"
+#include "storage/log/recovery_scan.h"
 
 namespace catamaran::storage {
 
 class Loader {
  public:
   Loader(FileSystem& fs, const LogIdentity& identity, const LogConfig& config, TimestampMs now,
-         Offset synced_before, bool ends_there, bool between_syncs)
-      : fs_(fs),
-        identity_(identity),
-        config_(config),
-        now_(now),
-        synced_before_(synced_before),
-        ends_there_(ends_there),
-        between_syncs_(between_syncs) {}
+         const LoadOptions& options)
+      : fs_(fs), identity_(identity), config_(config), now_(now), options_(options) {}
 
   absl::StatusOr<LogState> Load();
 
  private:
-  // The scan of one segment.
-  struct Scan {
-    size_t index = 0;  // in state_.segments
-    uint64_t size = 0;
+  enum class CheckpointFit : uint8_t {
+    kFits,         // but for segments before its last, which can be repaired in place
+    kEndIsGone,    // its last segment is missing or shorter
+    kOfOtherFiles  // it's older than a compaction or a truncation, or a file was restored since
+  };
+  // The bind entries of the segment that is being taken, after the checkpoint.
+  struct SegmentBinds {
     uint64_t from_ordinal = 0;
-    std::vector<BindEntry> old;  // of its bind file, from there on
-    std::vector<BindEntry> scanned = {};
+    bool are_needed = false;
+    std::vector<BindEntry> old = {};
+    std::string bytes = {};  // the new ones
   };
 
-  absl::Status ListDirectory();
+  // ---- recovery_identity.cc: whose files they are ----
+  absl::Status ReadHistory();
   absl::Status CheckTopicId();
+  absl::StatusOr<bool> AreAllBlank() const;
+  absl::StatusOr<bool> HasProvenBatch(uint64_t reach) const;
+  bool MightBeOwn(const LogCheckpoint& checkpoint) const;
+  absl::StatusOr<CheckpointFit> FitOf(const LogCheckpoint& checkpoint, bool is_untouched) const;
+  absl::StatusOr<bool> EndsOtherwise(const LogCheckpoint& checkpoint) const;
+  absl::Status FinishHistory();
+
+  // ---- recovery.cc: the small files and the checkpoint ----
+  absl::Status ListDirectory();
   absl::Status ReadLogStart();
   absl::StatusOr<std::optional<LogCheckpoint>> ReadCheckpoint(std::string_view name);
   absl::Status RemoveCheckpoint(std::string_view name);
-  absl::Status CompleteLogStart(const std::optional<LogCheckpoint>& checkpoint);
+  absl::Status CompleteLogStart(const LogCheckpoint& checkpoint);
   absl::Status PinLogStart();
   absl::StatusOr<std::optional<LogCheckpoint>> FindCheckpoint();
   absl::Status AdoptCheckpoint(LogCheckpoint checkpoint);
@@ -51,62 +58,77 @@ class Loader {
   absl::Status RemoveUnfinishedSegments();
   absl::Status RemoveDeletedSegments(const LogCheckpoint& checkpoint);
   absl::Status RemoveOlderGenerations();
-  absl::Status RemoveReplacedAfter(size_t index);
-  absl::Status DropBeforeGap();
+  absl::Status RemoveSegmentFiles(const SegmentName& segment);
   bool IsUntouchedSince(const LogCheckpoint& checkpoint) const;
+  absl::Status SyncNames(size_t listed);
+  absl::Status NoteCut();
+  absl::Status Damage(std::string_view what) const;
+
+  // ---- recovery_tail.cc: the segments after it ----
+  absl::Status RecoverTail(size_t listed);
+  SegmentView ViewOf(std::shared_ptr<SegmentFiles> files) const;
+  SegmentView ViewOf(const SegmentName& name) const;
+  absl::StatusOr<LogScan> ScanTail();
+  void SkipDeletedGaps(LogScan& scan);
+  absl::Status CutTail();
+  absl::Status SetTailAside(Offset from);
+  absl::Status RemoveUnusedSegments();
+  absl::Status TakeSegment();
+  absl::Status EndSegment(const SegmentView& view, const SegmentBinds& binds);
+  absl::Status Replay(const Stretch& batches, SegmentCursor& cursor, SegmentBinds& binds);
+  void ApplyScanned(const SegmentCursor& batch, SegmentBinds& binds);
+  absl::Status AddMissingSegment(const SegmentName& name);
+  absl::Status AddHole(const IndexEntry& to, SegmentBinds& binds);
+
+  // ---- recovery_binds.cc ----
+  absl::StatusOr<SegmentBinds> ReadBinds(const Segment& segment);
+  void BindHole(LogHole& hole, SegmentBinds& binds);
+  absl::Status MoveBinds(const SegmentBinds& binds, Offset from, Offset to);
+  absl::Status WriteBinds(const Segment& segment, const SegmentBinds& binds);
+  absl::Status MakeBindFile(SegmentFiles& files);
+  absl::Status RemoveLostBinds(Offset end);
+
   // The producers' writes in between are unknown, so any sequence number can follow.
   void ForgetProducers() {
     state_.producers.clear();
     state_.transactions = TransactionState();
     state_.lacks_producers = true;
   }
-  absl::Status AddTail();
-  absl::Status SyncNames(size_t listed);
-  absl::Status ScanTail(size_t first);
-  bool IsPlainEnd(size_t index) const;
-  absl::StatusOr<bool> ScanSegment(size_t index);
-  absl::Status ScanBatches(Scan& scan);
-  bool HasReachedNext(size_t index) const;
-  bool HasWrongEpoch(const BatchHeader& header, const Scan& scan) const;
-  absl::StatusOr<std::optional<TailDamage>> FindDamage(const Scan& scan);
-  std::optional<LogHole> HoleOf(const TailDamage& damage, const Scan& scan) const;
-  absl::Status AddHole(const TailDamage& damage, Scan& scan);
-  absl::Status AddMissingSegment(size_t index, Offset base);
-  absl::Status NoteCut();
-  absl::Status NoteLostSegments();
-  absl::Status CutAt(size_t index, uint64_t position);
-  absl::Status RemoveSegmentFiles(const SegmentName& segment);
-  absl::Status RepairBind(Segment& segment, uint64_t from_ordinal,
-                          const std::vector<BindEntry>& scanned, std::vector<BindEntry> old);
-  absl::Status WriteBind(Segment& segment, uint64_t from_ordinal, std::string_view bytes);
-  absl::StatusOr<bool> RemoveIndexes();
-  absl::StatusOr<std::vector<BindEntry>> ReadBindFrom(SegmentFiles& files, uint64_t ordinal);
-  absl::Status Damage(std::string_view what) const;
-
-  uint64_t FileSize(const SegmentName& segment, std::string_view suffix) const {
-    return listed_.SizeOf(segment, suffix);
+  // All segments so far have only deleted records, and a gap follows them.
+  void StartOverAt(Offset end) {
+    ForgetProducers();
+    state_.segments.clear();
+    state_.end = end;
   }
-  uint64_t FileSizeOf(std::string_view name) const { return files_.at(std::string(name)); }
-  bool Has(std::string_view name) const { return listed_.Has(name); }
+  // 0 if it's missing.
+  uint64_t FileSizeOf(std::string_view name) const {
+    const auto it = files_.find(name);
+    return it == files_.end() ? 0 : it->second;
+  }
+  uint64_t FileSize(const SegmentName& segment, std::string_view suffix) const {
+    return FileSizeOf(SegmentFileName(segment, suffix));
+  }
+  bool Has(std::string_view name) const { return files_.contains(name); }
   std::string Path(std::string_view name) const { return Cat(identity_.directory, "/", name); }
 
   FileSystem& fs_;
   const LogIdentity& identity_;
   const LogConfig& config_;
   const TimestampMs now_;
-  Offset synced_before_;
-  const bool ends_there_;
-  const bool between_syncs_;
-  LogFiles listed_;
-  std::map<std::string, uint64_t>& files_ = listed_.sizes;
-  std::vector<SegmentName>& names_ = listed_.segments;
-  bool knows_log_start_ = false;         // from its file
-  bool follows_hole_ = false;            // the next batch of the scan does
-  bool might_have_ended_ = false;        // at a hole that the scan has passed
-  std::vector<std::string> unfinished_;  // from an interrupted compaction
+  LoadOptions options_;
+
   bool exists_ = false;
-  size_t before_gap_ = 0;  // number of segments before a gap below the log start
+  std::map<std::string, uint64_t, std::less<>> files_;  // their sizes, by name
+  std::vector<SegmentName> names_;                      // of the log files, ascending
+  std::vector<std::string> unfinished_;                 // from an interrupted compaction
   bool names_synced_ = false;
+  bool knows_log_start_ = false;       // from its file
+  std::optional<LogHistory> history_;  // if it's intact, and this partition's
+
+  RecoveryPlan plan_;
+  std::deque<SegmentView> tail_;  // the segments that aren't in the state yet
+  size_t taken_ = 0;              // so many of the plan's stretches are
+  bool follows_hole_ = false;     // the next batch does
   LogState state_;
 };
 

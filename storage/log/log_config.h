@@ -2,12 +2,15 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "base/batch/batch.h"
 #include "base/ids.h"
 
 namespace catamaran::storage {
+
+class RecoveryBudget;
 
 // Settings that can change while the log is open (the topic's settings, with Kafka's names).
 struct LogConfig {
@@ -31,6 +34,11 @@ struct LogConfig {
   // With that: what might be a gap in an incomplete end becomes a hole, for other replicas to
   // judge.
   bool keeps_behind_gaps = false;
+  bool is_aside = false;  // the log was set aside. It doesn't open if a part would have to be again
+  // From its next write on, the log has a history file and sealed batches. That can't be undone.
+  bool seals = false;
+  uint32_t salt = 0;                                          // of the data directory (salt.h)
+  std::shared_ptr<RecoveryBudget> recovery_budget = nullptr;  // of all logs of the broker, or none
 };
 
 struct LogIdentity {

@@ -102,7 +102,7 @@ struct ScrubResult {
     Offset to{0};
     // From the earlier damage to the intact batch, without the measured ones.
     int64_t bytes = 0;
-    int64_t batches = 0;
+    int64_t batches = 0;  // only bind entries can count them
   };
 
   Offset wanted() const { return hidden.has_value() ? hidden->from : next; }
@@ -136,6 +136,8 @@ struct LogHole {
   std::optional<uint64_t> ordinal = {};  // of its first batch, until that is filled
   bool might_be_end = false;  // a power failure can leave this, or an earlier one, in unsynced data
   Offset bound_before{0};     // bind entries name the epochs of its batches that begin before it
+  bool is_named = false;      // the log's history names the epochs of all its batches
+  std::vector<uint32_t> bindings = {};  // otherwise: those of its bind entries, sorted
 };
 inline constexpr size_t kLogHolesMax = 1'000;
 

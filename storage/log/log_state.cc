@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "base/varint.h"
 #include "storage/segment/checkpoint_file.h"
 
@@ -76,6 +77,28 @@ absl::Status DecodeTransactions(ByteReader* reader, LogCheckpoint* checkpoint) {
   return is_whole ? absl::OkStatus() : Malformed();
 }
 
+void EncodeSealing(const LogState& state, std::string* out) {
+  AppendBigEndian<uint32_t>(out, state.key.salt);
+  AppendBigEndian<int64_t>(out, state.key.sealed_from.value());
+  AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(state.undecided.size()));
+  for (const DamagedRange& range : state.undecided) {
+    AppendBigEndian<int64_t>(out, range.from.value());
+    AppendBigEndian<int64_t>(out, range.to.value());
+  }
+}
+
+void DecodeSealing(ByteReader* reader, LogCheckpoint* checkpoint) {
+  if (reader->remaining() == 0) return;
+  checkpoint->key.salt = reader->ReadBigEndian<uint32_t>();
+  checkpoint->key.sealed_from = Offset(reader->ReadBigEndian<int64_t>());
+  if (!checkpoint->key.seals()) reader->Fail();
+  const auto count = reader->ReadBigEndian<uint32_t>();
+  for (uint32_t i = 0; i < count && reader->ok(); ++i) {
+    const Offset from(reader->ReadBigEndian<int64_t>());
+    checkpoint->undecided.push_back({from, Offset(reader->ReadBigEndian<int64_t>())});
+  }
+}
+
 // Whether the rows are contiguous, in ascending order, and end at `end`.
 bool RowsHold(const LogCheckpoint& checkpoint) {
   for (size_t i = 0; i < checkpoint.segments.size(); ++i) {
@@ -114,10 +137,11 @@ std::string EncodeLogCheckpoint(const LogState& state) {
   AppendBytes(index.EncodeTimes(), &body);
   state.epochs.EncodeTo(&body);
   EncodeProducers(state.producers, &body);
-  const bool has_transactions = HasTransactionsToStore(state);
+  const bool has_transactions = HasTransactionsToStore(state) || state.key.seals();
   EncodeCompaction(state, has_transactions, &body);
   if (has_transactions) EncodeTransactions(state, &body);
-  return EncodeFrame(FileKind::kLogCheckpoint, body);
+  if (state.key.seals()) EncodeSealing(state, &body);
+  return SealFrame(state.key, EncodeFrame(FileKind::kLogCheckpoint, body));
 }
 
 absl::StatusOr<LogCheckpoint> DecodeLogCheckpoint(std::string_view file) {
@@ -153,6 +177,7 @@ absl::StatusOr<LogCheckpoint> DecodeLogCheckpoint(std::string_view file) {
   if (!reader.ok()) return Malformed();
   CATAMARAN_RETURN_IF_ERROR(DecodeCompaction(&reader, &checkpoint));
   CATAMARAN_RETURN_IF_ERROR(DecodeTransactions(&reader, &checkpoint));
+  DecodeSealing(&reader, &checkpoint);
   if (!reader.ok() || reader.remaining() != 0) return Malformed();
   checkpoint.transactions.FindOpen(checkpoint.producers);
   const auto& open = checkpoint.transactions.open();
@@ -185,6 +210,12 @@ absl::StatusOr<Offset> DecodeLogStart(std::string_view file) {
     return MakeError(Reason::kCorruptLog, "The log start offset is malformed.");
   }
   return Offset(LoadBigEndian<int64_t>(body.data()));
+}
+
+absl::Status WriteLogStart(FileSystem& fs, const LogIdentity& identity, const LogKey& key,
+                           Offset log_start) {
+  return WriteFileAtomically(fs, Cat(identity.directory, "/", kLogStartFile),
+                             SealFrame(key, EncodeLogStart(log_start)));
 }
 
 void ApplyBatch(const BatchHeader& header, TimestampMs now, int64_t index_interval,

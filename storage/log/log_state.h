@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,12 +11,26 @@
 #include "absl/status/statusor.h"
 #include "storage/compaction/clean_history.h"
 #include "storage/log/epoch_history.h"
+#include "storage/log/history_file.h"
 #include "storage/log/partition_log.h"
 #include "storage/log/producer_state.h"
 #include "storage/log/transaction_state.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::storage {
+
+inline constexpr size_t kSmallFileBytesMax = 4096;  // topic-id, log-start
+
+// What a sealed log knows of its history file.
+struct HistoryState {
+  Offset plain_start{0};  // both as in LogHistory
+  LeaderEpoch latest_epoch = kNoLeaderEpoch;
+  bool is_current = false;  // it has the log's epochs, and no later one
+  HistoryEnd end;
+  // After an append: the file, which is synced together with the batch at that offset.
+  std::shared_ptr<PooledFile> file;
+  Offset unsynced_from{-1};
+};
 
 // Owned by the shard (by the loading job before that).
 // Invariants: log_start <= synced_end <= end; recovery_end <= synced_end; segments are contiguous
@@ -24,6 +39,7 @@ struct LogState {
   // Call it when the log start or the clean end has risen.
   void DropOldTransactions() {
     transactions.DropBefore(log_start, cleaned.clean_end(), &producers);
+    std::erase_if(undecided, [this](const DamagedRange& each) { return each.to <= log_start; });
   }
 
   void Suspect(Offset from, Offset to) {
@@ -31,6 +47,8 @@ struct LogState {
     suspect = {std::min(before.from, from), std::max(before.to, to)};
   }
 
+  LogKey key;
+  HistoryState history;
   bool directory_ready = false;  // the directory and its topic-id file exist, names synced
   bool clean_on_disk = false;    // "checkpoint.clean" exists; remove it before a write
   bool lacks_producers = false;  // see PartitionLog::lacks_producers()
@@ -50,8 +68,11 @@ struct LogState {
   LogMark once_committed;
   std::vector<LogHole> holes;  // ascending
   std::optional<DamagedRange> suspect;
+  std::vector<DamagedRange> undecided;  // each ends where a hole begins, or began
   int64_t recovered_bytes = 0;
   int64_t truncated_bytes = 0;
+  bool has_set_aside = false;
+  uint32_t recovery_rules = 0;
 };
 
 // A segment's row in the checkpoint.
@@ -80,11 +101,14 @@ struct LogCheckpoint {
   ProducerMap producers;
   TransactionState transactions;
   CleanHistory cleaned;
+  // Only of a sealed log. The key lacks the partition, which the seal of the file covers.
+  LogKey key;
+  std::vector<DamagedRange> undecided;
 };
 
-// Returns the complete file, framed.
+// Returns the complete file, framed and sealed.
 std::string EncodeLogCheckpoint(const LogState& state);
-// kCorruptLog if it isn't a valid checkpoint.
+// Of a plain frame (UnsealFrame()). kCorruptLog if it isn't a valid checkpoint.
 absl::StatusOr<LogCheckpoint> DecodeLogCheckpoint(std::string_view file);
 
 // Bodies of the small files, framed.
@@ -92,6 +116,9 @@ std::string EncodeTopicId(const TopicPartitionId& partition);
 absl::StatusOr<TopicPartitionId> DecodeTopicId(std::string_view file);
 std::string EncodeLogStart(Offset log_start);
 absl::StatusOr<Offset> DecodeLogStart(std::string_view file);
+// Blocking. Durable when it returns.
+absl::Status WriteLogStart(FileSystem& fs, const LogIdentity& identity, const LogKey& key,
+                           Offset log_start);
 
 // Adds a batch to the state: updates the segment's bounds, its index and the epochs. Appends and
 // recovery both use it, so that they result in the same state.

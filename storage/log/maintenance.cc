@@ -10,7 +10,6 @@
 #include "storage/log/recovery.h"
 #include "storage/log/retention.h"
 #include "storage/segment/aborted_file.h"
-#include "storage/segment/batch_scanner.h"
 #include "storage/segment/binding.h"
 
 namespace catamaran::storage {
@@ -52,16 +51,6 @@ absl::Status RemoveSegment(SegmentFiles& files) {
   return absl::OkStatus();
 }
 
-absl::Status WriteIndexIfThereIsRoom(const SegmentFiles& files, const SparseIndex& index) {
-  const absl::Status written = WriteSegmentIndex(files, index);
-  if (ReasonOf(written) != Reason::kStorageFull) return written;
-  // Otherwise the index of a former segment with this name could be taken for this one's.
-  for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix}) {
-    CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(files.fs, files.PathOf(suffix)));
-  }
-  return absl::OkStatus();
-}
-
 // ---- taking jobs ----
 
 std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
@@ -71,12 +60,21 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
   job->fs = &fs;
   job->identity = identity;
   job->config = config;
+  job->key = state.key;
+  job->synced_end = state.synced_end;
   if (maintenance_running == nullptr) maintenance_running = std::make_shared<Mutex>();
   job->running = maintenance_running;
   job->directory_ready = state.directory_ready;
   maintenance_in_flight = true;
   clock_set = std::nullopt;
   return job;
+}
+
+// Whether a start after a crash would read too much of this log.
+bool PartitionLog::Impl::IsRecoveryTooLong(TimestampMs now) const {
+  const bool is_idle = std::abs(now - last_append) >= kIdleCheckpointAfterMs;
+  return unchecked_bytes >= (is_idle ? kIdleCheckpointBytesMin : kRecoveryBytesMax) ||
+         budget.NeedsCheckpoint();
 }
 
 // Sets everything that is needed to make `state.end` a recovery point.
@@ -94,10 +92,13 @@ void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool seals_l
       job->to_uncache.emplace_back(segment.files, segment.bytes - kUnreadCachedBytes);
     }
     if (active) continue;
-    job->indexes.emplace_back(segment.files, segment.index);
+    job->indexes.emplace_back(ViewOf(segment), segment.index);
     if (segment.aborted_count > 0)
-      job->aborted_files.emplace_back(segment.files, EncodeAbortedFile(segment));
+      job->aborted_files.emplace_back(ViewOf(segment), EncodeAbortedFile(segment));
   }
+  if (state.history.unsynced_from >= state.synced_end) job->history = state.history.file;
+  job->keeps_older = job->kind == MaintenanceJob::State::Kind::kCheckpoint && state.key.seals() &&
+                     state.recovery_end <= state.high_watermark;
   job->checkpoint = EncodeLogCheckpoint(state);
   checkpoint_wanted = false;
 }
@@ -106,7 +107,7 @@ void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, Maintenance
   for (size_t i = 0; i < segments; ++i) job->to_remove.push_back(state.segments[i].files);
   job->removes_last_row = segments > 0 && state.segments[segments - 1].end >= state.recovery_end;
   had_checkpoint = false;
-  job->log_start = std::max(start, state.log_start);
+  job->log_start = moving_start_to = std::max(start, state.log_start);
   job->move_log_start = start > state.log_start;
   for (const Segment& segment : state.segments) {
     if (segment.end <= state.log_start) continue;
@@ -175,6 +176,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
   Impl& impl = *impl_;
   LogState& state = impl.state;
   SetHighWatermark(high_watermark);
+  impl.budget.Set(static_cast<int64_t>(impl.unchecked_bytes));
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
   if (!state.holes.empty()) return std::nullopt;
   if (std::exchange(impl.has_stale_cut_file, false)) {
@@ -212,7 +214,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
   const size_t count = state.segments.size();
   const bool checkpoint_due = (count > 1 && !state.segments[count - 2].finished) || seals_last ||
                               (emptied && !removes_all) || impl.checkpoint_wanted ||
-                              impl.unchecked_bytes >= kRecoveryBytesMax;
+                              impl.IsRecoveryTooLong(now);
   LogConfig retention = impl.config;
   if (!apply_retention) retention.delete_old_segments = false;
   const Offset stable = LastStable(high_watermark).offset;
@@ -381,9 +383,10 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       state.synced_end = std::max(state.synced_end, done.end);
       state.recovery_end = std::max(state.recovery_end, done.end);
       impl.unchecked_bytes -= done.covered_bytes;
+      impl.budget.Set(static_cast<int64_t>(impl.unchecked_bytes));
       for (Segment& segment : state.segments) {
-        for (const auto& [files, index] : done.indexes) {
-          if (files != segment.files) continue;
+        for (const auto& [view, index] : done.indexes) {
+          if (view.files != segment.files) continue;
           segment.finished = true;
           if (&segment != &state.segments.back()) segment.UnloadIndexes();
         }
@@ -416,6 +419,7 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       impl.tail.Clear();
       impl.roll_pending = false;
       impl.unchecked_bytes = 0;
+      impl.moving_start_to = Offset(0);
       impl.compaction = nullptr;
       impl.has_stale_cut_file = false;
       if (done.kind == MaintenanceJob::State::Kind::kReload &&

@@ -72,7 +72,7 @@ void MaintenanceJob::Run() {
       case State::Kind::kSwap:
         return state.RunSwap();
       case State::Kind::kKeepAside:
-        return state.RunKeepAside();
+        return state.aside->Write(*state.fs, state.identity);
       case State::Kind::kFillHole:
         return state.RunFillHole();
       case State::Kind::kReload:
@@ -118,16 +118,27 @@ void MaintenanceJob::Run() {
 absl::Status MaintenanceJob::State::SyncForCheckpoint() {
   for (const auto& files : to_sync) {
     CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
-    CATAMARAN_RETURN_IF_ERROR(files->bind.SyncData());
+    if (files->name.base >= key.sealed_from) continue;
+    const absl::Status bound = files->bind.SyncData();
+    CATAMARAN_RETURN_IF_ERROR(key.seals() ? IfThere(bound) : bound);
   }
+  if (history != nullptr) CATAMARAN_RETURN_IF_ERROR(history->SyncData());
   for (const auto& [files, bytes] : to_uncache) files->log.Uncache(bytes);
-  for (const auto& [files, index] : indexes) {
-    CATAMARAN_RETURN_IF_ERROR(WriteIndexIfThereIsRoom(*files, index));
+  for (const auto& [segment, index] : indexes) {
+    CATAMARAN_RETURN_IF_ERROR(WriteSegmentIndex(segment, index));
   }
-  for (const auto& [files, content] : aborted_files) {
-    CATAMARAN_RETURN_IF_ERROR(WriteAbortedFileIfThereIsRoom(*files, content));
+  for (const auto& [segment, content] : aborted_files) {
+    CATAMARAN_RETURN_IF_ERROR(WriteIndexFrame(segment, kAbortedSuffix, content));
   }
   return absl::OkStatus();
+}
+
+// The new checkpoint can cover records that a later leader truncates. Without an earlier one, the
+// whole log would then have to be read.
+absl::Status MaintenanceJob::State::KeepOlderCheckpoint() {
+  if (!keeps_older) return absl::OkStatus();
+  return IfThere(
+      fs->Rename(PathIn(identity, kCheckpointFile), PathIn(identity, kOlderCheckpointFile)));
 }
 
 absl::Status MaintenanceJob::State::RunCheckpoint(std::string_view name) {
@@ -136,6 +147,7 @@ absl::Status MaintenanceJob::State::RunCheckpoint(std::string_view name) {
   if (!leaves_checkpoint) return absl::OkStatus();
   if (unmark_clean) CATAMARAN_RETURN_IF_ERROR(UnmarkCleanStop(*fs, identity.directory));
   unmarked = unmark_clean;  // that checkpoint would be preferred to this one
+  CATAMARAN_RETURN_IF_ERROR(KeepOlderCheckpoint());
   return WriteFileAtomically(*fs, PathIn(identity, name), checkpoint);
 }
 
@@ -143,9 +155,7 @@ absl::Status MaintenanceJob::State::RunMoveLogStart() {
   if (!directory_ready) return absl::OkStatus();
   for (const auto& files : to_sync) CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
   if (move_log_start) {
-    const std::string path = PathIn(identity, kLogStartFile);
-    const std::string content = EncodeLogStart(log_start);
-    absl::Status written = WriteFileAtomically(*fs, path, content);
+    absl::Status written = WriteLogStart(*fs, identity, key, log_start);
     if (ReasonOf(written) == Reason::kStorageFull && !to_remove.empty()) {
       // Deletion must work on a full disk, too: removing the indexes of deleted segments makes
       // space for the log start file.
@@ -154,7 +164,7 @@ absl::Status MaintenanceJob::State::RunMoveLogStart() {
         CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files->PathOf(kIndexSuffix)));
         CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files->PathOf(kTimeIndexSuffix)));
       }
-      written = WriteFileAtomically(*fs, path, content);
+      written = WriteLogStart(*fs, identity, key, log_start);
     }
     CATAMARAN_RETURN_IF_ERROR(written);
   }

@@ -44,10 +44,12 @@ absl::StatusOr<std::unique_ptr<PartitionLog>> PartitionLog::Open(FileSystem& fs,
                                                                  LogConfig config, TimestampMs now,
                                                                  Offset synced_before,
                                                                  bool between_syncs) {
-  CATAMARAN_ASSIGN_OR_RETURN(LogState state, LoadLog(fs, identity, config, now, synced_before,
-                                                     /*ends_there=*/false, between_syncs));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      LogState state, LoadLog(fs, identity, config, now,
+                              {.synced_before = synced_before, .between_syncs = between_syncs}));
   auto impl = std::make_unique<Impl>(fs, std::move(identity), config, std::move(state));
   impl->producers_checked = now;
+  impl->unchecked_bytes = static_cast<uint64_t>(impl->state.recovered_bytes);
   // The scanned data was written before this start, whose clock might be wrong. If this clock is
   // behind, its time would make the data too old for the next clock.
   if (impl->state.recovered_bytes > 0) {
@@ -100,6 +102,8 @@ LogStats PartitionLog::stats() const {
   }
   stats.recovered_bytes = impl_->state.recovered_bytes;
   stats.truncated_bytes = impl_->state.truncated_bytes;
+  stats.has_set_aside = impl_->state.has_set_aside;
+  stats.recovery_rules = impl_->state.recovery_rules;
   return stats;
 }
 
@@ -188,6 +192,7 @@ SyncTarget PartitionLog::TakeSync() {
     const auto& files = state.segments[i].files;
     target.files.push_back(std::shared_ptr<File>(files, &files->log));
   }
+  if (state.history.unsynced_from >= state.synced_end) target.files.push_back(state.history.file);
   return target;
 }
 

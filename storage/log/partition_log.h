@@ -14,7 +14,7 @@
 // Invariants (CheckInvariants):
 //   - log_start <= synced_end <= end.
 //   - Segments are contiguous and sorted by base offset. Every batch below end() is in exactly one
-//     segment, and its bind entry matches its offset.
+//     segment, and its seal or bind entry matches its place.
 //   - The history of leader epochs is the same as a scan of the log would give.
 //   - Nothing is visible (end() doesn't move) before its write has succeeded. A failed write
 //     leaves no trace in memory or on disk.
@@ -99,6 +99,8 @@ struct LogStats {
   size_t producers = 0;
   int64_t recovered_bytes = 0;  // log data read by Open, or by the last truncation since
   int64_t truncated_bytes = 0;  // torn tail removed by the last Open
+  bool has_set_aside = false;   // the last load has: its tail wasn't torn (storage/aside.h)
+  uint32_t recovery_rules = 0;  // a bit for each RecoveryRule that it has applied
   // Of a compacted topic: bytes that compaction can process, how many of them are new since the
   // last run, and when the oldest of those were appended.
   int64_t cleanable_bytes = 0;
@@ -158,7 +160,7 @@ class PartitionLog {
   StageResult Stage(std::vector<StageRequest> requests, LeaderEpoch epoch, TimestampMs now);
   // Prepares a write of batches copied from the leader, with the leader's offsets and epochs. Each
   // run is a concatenation of whole batches, and the first one begins at end(). The batches are
-  // checked and get new bind entries. None can have an epoch above `epoch_max`. kCorruptBatch (here
+  // checked and sealed for this log. None can have an epoch above `epoch_max`. kCorruptBatch (here
   // or from FinishWrite) changes nothing. No write can be in flight. Batches below `known_before`
   // were in the leader's log for an unknown time.
   absl::StatusOr<WriteJob> StageCopies(const std::vector<Buffer>& runs, LeaderEpoch epoch_max,
@@ -275,13 +277,11 @@ class PartitionLog {
                                           bool skips = false);
   // Repairs the damage at `place` with another replica's batches, the first of which begins there.
   // The logs must be identical byte for byte, so compacted ones need `must_be_proven`: it takes
-  // only batches that match their bind entry or their stored bytes, or that neither log has
+  // only batches that match their seal, bind entry or stored bytes, or that neither log has
   // changed. nullopt as above. The job fails with kCorruptLog if the first doesn't fit.
   std::optional<MaintenanceJob> RepairFrom(const ScrubResult& place, std::vector<Buffer> batches,
                                            bool must_be_proven = false);
-  // ScrubResult::digest of the batches that begin in [from, to), from the bind entries alone. The
-  // job is blocking.
-  absl::AnyInvocable<absl::StatusOr<uint32_t>()> PlanDigest(Offset from, Offset to) const;
+
   // Reports a damaged batch that can't be repaired: latches kCorruptLog.
   void ReportCorruption(const absl::Status& status);
   // Clears that error, as a restart would, for example if no other replica has a complete log. An
@@ -309,6 +309,9 @@ class PartitionLog {
   MaintenanceJob Reload(Offset start, TimestampMs now, std::optional<Offset> end = std::nullopt);
   // No replica has the holes' batches: they become ordinary damage.
   void AcceptHoles();
+  // A transaction that was open at such a hole has no known outcome. So reads of committed records
+  // fail from its first offset up to the hole. Returns that range, if it has `offset`.
+  std::optional<DamagedRange> UndecidedAt(Offset offset) const;
 
   // Whether the log has state of this producer, which expires after producer_expiry_ms. A write
   // counts when it's finished.

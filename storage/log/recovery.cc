@@ -7,17 +7,6 @@
 #include "storage/log/loader.h"
 
 namespace catamaran::storage {
-namespace {
-
-constexpr size_t kSmallFileBytesMax = 4096;
-
-bool DiffersInOneByte(std::string_view a, std::string_view b) {
-  if (a.size() != b.size()) return false;
-  const auto [in_a, in_b] = std::mismatch(a.begin(), a.end(), b.begin());
-  return in_a != a.end() && std::equal(in_a + 1, a.end(), in_b + 1);
-}
-
-}  // namespace
 
 absl::Status Loader::Damage(std::string_view what) const {
   return MakeError(Reason::kCorruptLog,
@@ -54,61 +43,23 @@ absl::Status Loader::RemoveUnfinishedSegments() {
   return absl::OkStatus();
 }
 
-absl::Status Loader::CheckTopicId() {
-  const bool was_used = Has(kLogStartFile) || Has(kCheckpointFile) || Has(kCleanCheckpointFile);
-  if (!Has(kTopicIdFile) && names_.empty() && !(was_used && config_.opens_damaged)) {
-    return absl::OkStatus();
-  }
-  const auto file = ReadWholeFile(fs_, Path(kTopicIdFile), kSmallFileBytesMax);
-  if (!absl::IsNotFound(file.status())) CATAMARAN_RETURN_IF_ERROR(file.status());
-  absl::StatusOr<TopicPartitionId> found = DecodeTopicId(file.value_or(""));
-  if (!found.ok() && config_.opens_damaged) {
-    CATAMARAN_ASSIGN_OR_RETURN(const bool is_blank, AreAllBlank(fs_, identity_, listed_));
-    const bool is_known = synced_before_ > Offset(0) ||
-                          DiffersInOneByte(file.value_or(""), EncodeTopicId(identity_.partition));
-    // It has no batch to lose. But a log whose records were all deleted has its start.
-    if (is_blank && !(was_used && is_known)) {
-      state_.is_cut = true;
-      return RemoveLogDirectory(fs_, identity_.directory);
-    }
-    CATAMARAN_ASSIGN_OR_RETURN(const bool is_bound, HasBoundBatch(fs_, identity_, listed_));
-    if (is_bound || is_known) {
-      CATAMARAN_RETURN_IF_ERROR(
-          WriteFileAtomically(fs_, Path(kTopicIdFile), EncodeTopicId(identity_.partition)));
-      found = identity_.partition;
-    }
-  }
-  if (!found.ok()) {
-    return Damage(file.ok() ? "its topic-id file can't be read."
-                            : "it has segments, but no topic-id file.");
-  }
-  if (*found != identity_.partition) {
-    return MakeError(
-        Reason::kTopicIdMismatch,
-        Cat("The directory ", identity_.directory, " belongs to topic id ",
-            found->topic.uuid.ToString(), ", partition ", found->partition.value(),
-            ". It might be left over from a deleted topic. Remove it, or correct the topic's id."),
-        {{"directory", identity_.directory},
-         {"found_topic_id", found->topic.uuid.ToString()},
-         {"expected_topic_id", identity_.partition.topic.uuid.ToString()}});
-  }
-  state_.directory_ready = true;
-  return absl::OkStatus();
-}
-
 absl::Status Loader::ReadLogStart() {
   if (!Has(kLogStartFile)) return absl::OkStatus();
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string file,
+  CATAMARAN_ASSIGN_OR_RETURN(std::string file,
                              ReadWholeFile(fs_, Path(kLogStartFile), kSmallFileBytesMax));
+  const bool is_sealed = UnsealFrame(state_.key, &file);
   const auto log_start = DecodeLogStart(file);
   if (!log_start.ok() && config_.opens_damaged) return absl::OkStatus();
   if (!log_start.ok()) return Damage("its log-start file can't be read.");
+  if (!is_sealed && history_.has_value() && *log_start > history_->plain_start) {
+    return absl::OkStatus();  // it's a former topic's
+  }
   state_.log_start = *log_start;
   knows_log_start_ = true;
   // The file might have been left by a process that died before it synced the name. Data that is
   // shown to readers or removed because of this file must not depend on a name that a power failure
   // can undo.
-  return between_syncs_ ? absl::OkStatus() : fs_.SyncDirectory(identity_.directory);
+  return options_.between_syncs ? absl::OkStatus() : fs_.SyncDirectory(identity_.directory);
 }
 
 absl::StatusOr<std::optional<LogCheckpoint>> Loader::ReadCheckpoint(std::string_view name) {
@@ -118,9 +69,9 @@ absl::StatusOr<std::optional<LogCheckpoint>> Loader::ReadCheckpoint(std::string_
   const bool is_large = FileSizeOf(name) > kCheckpointBytesMax;
   if (ReasonOf(file.status()) == Reason::kLimitExceeded && !is_large) return file.status();
   if (file.ok()) {
-    if (auto checkpoint = DecodeLogCheckpoint(*file); checkpoint.ok()) {
-      return *std::move(checkpoint);
-    }
+    UnsealFrame(state_.key, &*file);
+    auto checkpoint = DecodeLogCheckpoint(*file);
+    if (checkpoint.ok() && MightBeOwn(*checkpoint)) return *std::move(checkpoint);
   }
   // A damaged checkpoint only makes the scan longer. It's removed before anything depends on that.
   // If it became readable again at the next start, it would name data that this start removes.
@@ -136,14 +87,11 @@ absl::Status Loader::RemoveCheckpoint(std::string_view name) {
 
 // Only a deletion moves the log start, never a missing segment. If `log-start` is lost or older,
 // the checkpoint says how far deletions had come.
-absl::Status Loader::CompleteLogStart(const std::optional<LogCheckpoint>& checkpoint) {
-  Offset start = state_.log_start;
-  if (checkpoint.has_value()) {
-    const auto& rows = checkpoint->segments;
-    const auto& epochs = checkpoint->epochs.entries();
-    start = std::max(start, rows.empty() ? checkpoint->end : rows.front().base);
-    if (!knows_log_start_ && !epochs.empty()) start = std::max(start, epochs.front().start_offset);
-  }
+absl::Status Loader::CompleteLogStart(const LogCheckpoint& checkpoint) {
+  const auto& rows = checkpoint.segments;
+  const auto& epochs = checkpoint.epochs.entries();
+  Offset start = std::max(state_.log_start, rows.empty() ? checkpoint.end : rows.front().base);
+  if (!knows_log_start_ && !epochs.empty()) start = std::max(start, epochs.front().start_offset);
   if (start == state_.log_start) return absl::OkStatus();
   state_.log_start = start;
   knows_log_start_ = false;
@@ -153,20 +101,21 @@ absl::Status Loader::CompleteLogStart(const std::optional<LogCheckpoint>& checkp
 // A later checkpoint of a log that lacks its first batches must not be taken for a deletion.
 absl::Status Loader::PinLogStart() {
   if (std::exchange(knows_log_start_, true)) return absl::OkStatus();
-  return WriteFileAtomically(fs_, Path(kLogStartFile), EncodeLogStart(state_.log_start));
+  return WriteLogStart(fs_, identity_, state_.key, state_.log_start);
 }
 
 absl::StatusOr<std::optional<LogCheckpoint>> Loader::FindCheckpoint() {
-  for (std::string_view name : {kCleanCheckpointFile, kCheckpointFile}) {
+  for (std::string_view name : kCheckpointFiles) {
     CATAMARAN_ASSIGN_OR_RETURN(std::optional<LogCheckpoint> found, ReadCheckpoint(name));
     if (!found.has_value()) continue;
-    CATAMARAN_RETURN_IF_ERROR(CompleteLogStart(found));
+    if (found->key.seals() && !state_.key.seals()) {
+      state_.key = {identity_.partition, found->key.salt, found->key.sealed_from};
+    }
+    CATAMARAN_RETURN_IF_ERROR(CompleteLogStart(*found));
     const bool is_clean = name == kCleanCheckpointFile;
     CheckpointFit fit = CheckpointFit::kFits;
     if (config_.opens_damaged) {
-      CATAMARAN_ASSIGN_OR_RETURN(fit,
-                                 FitCheckpoint(fs_, identity_, listed_, *found, state_.log_start,
-                                               is_clean && IsUntouchedSince(*found)));
+      CATAMARAN_ASSIGN_OR_RETURN(fit, FitOf(*found, is_clean && IsUntouchedSince(*found)));
     }
     if (fit == CheckpointFit::kFits) {
       state_.clean_on_disk = is_clean;
@@ -176,7 +125,7 @@ absl::StatusOr<std::optional<LogCheckpoint>> Loader::FindCheckpoint() {
     const Offset committed = found->high_watermark;
     state_.once_committed =
         std::max(state_.once_committed, {found->epochs.At(committed - 1), committed});
-    synced_before_ = std::max(synced_before_, found->end);
+    options_.synced_before = std::max(options_.synced_before, found->end);
     CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoint(name));
   }
   return std::nullopt;
@@ -269,6 +218,7 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
   state_.producers = std::move(checkpoint.producers);
   state_.transactions = std::move(checkpoint.transactions);
   state_.cleaned = std::move(checkpoint.cleaned);
+  state_.undecided = std::move(checkpoint.undecided);
   state_.end = checkpoint.end;
   state_.recovery_end = checkpoint.end;
   state_.high_watermark = checkpoint.high_watermark;
@@ -280,7 +230,7 @@ absl::Status Loader::AdoptDamage(const Segment& segment) {
   const SegmentName& name = segment.files->name;
   const bool is_short = FileSize(name, kLogSuffix) < segment.bytes;
   const uint64_t bind_size = FileSize(name, kBindSuffix);
-  const bool lacks_bindings = bind_size < segment.batches * kBindEntryBytes;
+  const bool lacks_bindings = !state_.key.seals() && bind_size < segment.batches * kBindEntryBytes;
   if (!is_short && !lacks_bindings) return absl::OkStatus();
   if (!config_.opens_damaged) {
     const int64_t base = segment.base.value();
@@ -293,8 +243,9 @@ absl::Status Loader::AdoptDamage(const Segment& segment) {
     state_.Suspect(std::max(segment.base, state_.log_start), segment.end);
   }
   if (!lacks_bindings) return absl::OkStatus();
-  files_[SegmentFileName(name, kBindSuffix)] = segment.batches * kBindEntryBytes;
-  return CompleteBindFile(identity_.partition, segment, bind_size, state_.epochs);
+  // The scrub writes the entries again. A part of one would refute its batch.
+  CATAMARAN_RETURN_IF_ERROR(MakeBindFile(*segment.files));
+  return segment.files->bind.Truncate(bind_size - bind_size % kBindEntryBytes);
 }
 
 absl::Status Loader::RemoveSegmentFiles(const SegmentName& segment) {
@@ -313,17 +264,21 @@ absl::Status Loader::RemoveSegmentFiles(const SegmentName& segment) {
 
 // Those that an unfinished append created, and those of the `listed` files that are removed by now.
 absl::Status Loader::SyncNames(size_t listed) {
-  if (between_syncs_ && unfinished_.empty() && files_.size() == listed) return absl::OkStatus();
+  if (options_.between_syncs && unfinished_.empty() && files_.size() == listed)
+    return absl::OkStatus();
   CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(ParentDirectory(identity_.directory)));
   return fs_.SyncDirectory(identity_.directory);
 }
 
 absl::StatusOr<LogState> Loader::Load() {
+  state_.key = {identity_.partition, config_.salt};
   CATAMARAN_RETURN_IF_ERROR(ListDirectory());
   if (!exists_) return std::move(state_);
   const size_t listed = files_.size();
+  CATAMARAN_RETURN_IF_ERROR(ReadHistory());
   CATAMARAN_RETURN_IF_ERROR(CheckTopicId());
   if (!state_.directory_ready) return std::move(state_);
+  if (history_.has_value()) state_.key = history_->key;
   CATAMARAN_RETURN_IF_ERROR(ReadLogStart());
   CATAMARAN_RETURN_IF_ERROR(RemoveUnfinishedSegments());
   state_.is_cut = Has(kCutFile);
@@ -338,13 +293,7 @@ absl::StatusOr<LogState> Loader::Load() {
   } else {
     CATAMARAN_RETURN_IF_ERROR(RemoveOlderGenerations());
   }
-  if (!clean) {
-    const size_t known = state_.segments.size();
-    CATAMARAN_RETURN_IF_ERROR(AddTail());
-    CATAMARAN_RETURN_IF_ERROR(SyncNames(listed));
-    CATAMARAN_RETURN_IF_ERROR(ScanTail(known == 0 ? 0 : known - 1));
-    CATAMARAN_RETURN_IF_ERROR(NoteLostSegments());
-  }
+  if (!clean) CATAMARAN_RETURN_IF_ERROR(RecoverTail(listed));
   // All of it was deleted, or it began within a batch that wasn't written yet.
   if (state_.segments.empty()) state_.end = std::max(state_.end, state_.log_start);
   if (state_.end < state_.log_start) return Damage("it ends before its log start offset.");
@@ -357,13 +306,14 @@ absl::StatusOr<LogState> Loader::Load() {
   state_.transactions.SetHighWatermark(state_.high_watermark);
   state_.DropOldTransactions();
   state_.synced_end = state_.end;
+  CATAMARAN_RETURN_IF_ERROR(FinishHistory());
   return std::move(state_);
 }
 
 absl::StatusOr<LogState> LoadLog(FileSystem& fs, const LogIdentity& identity,
-                                 const LogConfig& config, TimestampMs now, Offset synced_before,
-                                 bool ends_there, bool between_syncs) {
-  return Loader(fs, identity, config, now, synced_before, ends_there, between_syncs).Load();
+                                 const LogConfig& config, TimestampMs now,
+                                 const LoadOptions& options) {
+  return Loader(fs, identity, config, now, options).Load();
 }
 
 }  // namespace catamaran::storage

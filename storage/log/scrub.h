@@ -1,5 +1,5 @@
-// Internal parts of the scrub, which verifies stored batches by their checksums and bindings,
-// repairs damaged ones from another replica, and compares two logs by their bindings alone.
+// Internal parts of the scrub, which verifies stored batches (scrub.cc), and repairs damaged ones
+// from another replica (mend.cc).
 #pragma once
 
 #include <cstdint>
@@ -12,27 +12,22 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "storage/log/partition_log.h"
-#include "storage/log/replaced_batches.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
+#include "storage/segment/segment_cursor.h"
 
 namespace catamaran::storage {
 
 // Part of one segment. Created by the shard, and run by a maintenance job.
 struct ScrubWork {
-  TopicPartitionId partition;
-  std::shared_ptr<SegmentFiles> files;
-  uint64_t segment_bytes = 0;
+  SegmentView segment;
   uint64_t segment_batches = 0;
-  Offset segment_end{0};
   // To verify: the batches in [from, to), until `bytes_max` are read.
   bool use_segment_index = false;  // of a finished segment: `begin` isn't known yet
   IndexEntry begin;
-  int64_t index_interval = 0;
   Offset from{0};
   Offset to{0};
   size_t bytes_max = 0;
-  ReplacedBatches replaced;
   bool skips = false;   // damage before `from`
   ScrubResult result;   // for a repair: the damaged place
   IndexEntry verified;  // the last batch that was intact
@@ -44,34 +39,27 @@ struct ScrubWork {
   bool mends() const { return !batches.empty(); }
   absl::Status Run();
 
+  // The index's entry for `from`.
+  IndexEntry FindBegin() const;
+
  private:
   absl::Status Verify();
-  absl::Status VerifyFrom(const IndexEntry& at);
-  // The first batch after the damage of `result` that is bound to its place, or the segment's end.
-  absl::StatusOr<IndexEntry> FindIntact() const;
+  absl::Status NoteDamage(SegmentCursor& cursor);
   Offset FindFollowing() const;
-  // Moves `at` forward to the batch that contains `offset`, or to a damaged one before it.
-  void WalkTo(Offset offset, IndexEntry* at) const;
-  // Writes `batches`. kCorruptLog: they don't fit, since the two logs differ in more than damaged
-  // bytes.
-  absl::Status Mend();
-  // Whether the entry's batch would be overwritten by one in [position, end).
-  bool BeginsWithin(const std::optional<BindEntry>& entry, uint64_t position, uint64_t end) const;
-  absl::Status Sync();
-  absl::Status DropIndex();
-  absl::Status CreateMissingFiles();
+  void Rebind(const SegmentCursor& batch);
+  void WriteEntries();
   // kCorruptLog if a file that has just been read has no name: it's gone once it's closed.
   absl::Status CheckNames() const;
-};
 
-// A segment's bindings.
-struct BoundSegment {
-  std::shared_ptr<SegmentFiles> files;
-  uint64_t batches = 0;
+  // Writes `batches` over the damage. kCorruptLog: they don't fit, since the two logs differ in
+  // more than damaged bytes. Nothing has changed then.
+  absl::Status Mend();
+  absl::StatusOr<std::string> TakeFitting(const IndexEntry& intact, std::string* entries) const;
+  absl::Status CreateIfMissing(PooledFile& file) const;
+
+  bool has_bound_batch_ = false;
+  std::string entries_;  // for the bind file, from `entries_from_` on
+  uint64_t entries_from_ = 0;
 };
-// CRC-32C over the bindings of all batches that begin in [from, to), as ScrubResult::digest.
-// Blocking.
-absl::StatusOr<uint32_t> DigestOf(const std::vector<BoundSegment>& segments, Offset from,
-                                  Offset to);
 
 }  // namespace catamaran::storage

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/open_job.h"
+#include "storage/salt.h"
 
 namespace catamaran::storage {
 namespace {
@@ -57,33 +58,57 @@ void OpenJob::ShareSyncs(std::span<OpenJob* const> jobs) {
 
 // ---- first writes ----
 
-bool WriteJob::is_first() const { return state_->create_directory || state_->unmark_clean; }
+bool WriteJob::is_first() const {
+  return state_->create_directory || state_->unmark_clean ||
+         (state_->history != nullptr && state_->history->replaces);
+}
 
 void WriteJob::ShareSyncs(std::span<WriteJob* const> jobs) {
   std::vector<State*> left;
   for (WriteJob* job : jobs) left.push_back(job->state_.get());
   const auto identity_of = [](const State& job) { return Cat(job.directory, "/", kTopicIdFile); };
+  const auto replaces_history = [](const State& job) {
+    return job.history != nullptr && job.history->replaces && !job.history->is_written;
+  };
+  const auto write_history = [&](State& job) {
+    if (!replaces_history(job)) return true;
+    HistoryWrite& history = *job.history;
+    return KeepSalt(*job.fs, history.directory_salt).ok() &&
+           WriteUnsynced(*job.fs, history.file->path(), EncodeHistory(history.whole, &history.end))
+               .ok();
+  };
   const auto begin = [&](State& job) {
     if (!job.CheckBatches().ok() || !job.CheckName().ok()) return false;
     job.check_batches = false;
-    if (!job.create_directory) return RenameCleanCheckpoint(*job.fs, job.directory).ok();
-    return job.fs->MakeDirectory(job.directory).ok() &&
-           WriteUnsynced(*job.fs, identity_of(job), EncodeTopicId(job.partition)).ok();
+    const bool has_begun =
+        job.create_directory
+            ? job.fs->MakeDirectory(job.directory).ok() &&
+                  WriteUnsynced(*job.fs, identity_of(job), EncodeTopicId(job.partition)).ok()
+            : !job.unmark_clean || RenameCleanCheckpoint(*job.fs, job.directory).ok();
+    return has_begun && write_history(job);
+  };
+  // The last step. A job stays for its sync if it has changed any name.
+  const auto name_others = [&](State& job) {
+    job.create_directory = false;
+    const bool names_history = replaces_history(job);
+    if (names_history) {
+      job.history->is_written = NameUnsynced(*job.fs, job.history->file->path()).ok();
+      if (!job.history->is_written) return false;
+    }
+    State::Extent& first = job.extents.front();
+    if (!first.create || first.is_created) return names_history;
+    first.is_created =
+        (first.bind.empty() || first.files->bind.Create().ok()) && first.files->log.Create().ok();
+    job.extents_begun = first.is_created ? 1 : 0;
+    return first.is_created || names_history;
   };
   const auto name_identity = [&](State& job) {
     if (job.create_directory) return NameUnsynced(*job.fs, identity_of(job)).ok();
-    job.unmarked = true;
-    return job.extents.front().create;
-  };
-  const auto create_segment = [](State& job) {
-    job.create_directory = false;
-    State::Extent& first = job.extents.front();
-    first.is_created = first.files->bind.Create().ok() && first.files->log.Create().ok();
-    job.extents_begun = first.is_created ? 1 : 0;
-    return first.is_created;
+    job.unmarked = job.unmark_clean;
+    return name_others(job);
   };
   if (StepTogether(left, begin) && StepTogether(left, name_identity)) {
-    StepTogether(left, create_segment);
+    StepTogether(left, name_others);
   }
 }
 
@@ -118,6 +143,7 @@ void MaintenanceJob::ShareSyncs(std::span<MaintenanceJob* const> jobs) {
   };
   const auto commit = [&](State& job) {
     job.unmarked = job.unmark_clean;
+    if (!job.KeepOlderCheckpoint().ok()) return false;
     job.shared = job.kind == State::Kind::kDelete
                      ? RemoveEmptiedDirectory(*job.fs, job.identity.directory)
                      : NameUnsynced(*job.fs, checkpoint_of(job));

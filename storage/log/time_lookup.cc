@@ -6,7 +6,6 @@
 
 #include "base/error.h"
 #include "storage/log/log_impl.h"
-#include "storage/segment/batch_scanner.h"
 
 namespace catamaran::storage {
 namespace {
@@ -15,10 +14,9 @@ constexpr size_t kLookupDecompressedBytesMax = 64u << 20;
 
 // A segment to search for a timestamp.
 struct LookupPart {
-  std::shared_ptr<SegmentFiles> files;
+  SegmentView segment;
   bool use_segment_index = false;
   IndexEntry begin;
-  uint64_t bytes = 0;
 };
 
 struct Lookup {
@@ -26,7 +24,6 @@ struct Lookup {
   TimestampMs timestamp;
   Offset log_start;
   Offset limit;
-  int64_t interval = 0;
 
   absl::StatusOr<std::optional<OffsetAndTimestamp>> Run() const;
   absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchSegment(const LookupPart& part) const;
@@ -36,24 +33,18 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
     const LookupPart& part) const {
   IndexEntry begin = part.begin;
   if (part.use_segment_index) {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto index,
-                               LoadSegmentIndex(*part.files, part.bytes, interval));
+    CATAMARAN_ASSIGN_OR_RETURN(const auto index, LoadSegmentIndex(part.segment));
     begin = index->FloorTimestamp(timestamp, part.begin);
   }
-  BatchScanner scanner(part.files->log, begin.position, part.bytes, BatchScanner::Check::kCrc);
-  while (true) {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
-    if (step == BatchScanner::Step::kBad) {
-      return DamagedSegment(*part.files, scanner.position(),
-                            "there is no valid batch at this position.");
-    }
-    if (step == BatchScanner::Step::kEnd) return std::nullopt;
-    const BatchHeader& header = scanner.header();
-    if (header.base_offset >= limit) return std::nullopt;
-    if (header.max_timestamp < timestamp || header.next_offset() <= log_start) continue;
-    if (header.is_control()) continue;
+  using Step = SegmentCursor::Step;
+  for (SegmentCursor cursor(part.segment, begin);;) {
+    CATAMARAN_ASSIGN_OR_RETURN(const Step step, cursor.SeekTo(log_start));
+    if (step == Step::kEnd || cursor.place().offset >= limit) return std::nullopt;
+    if (step == Step::kDamage) return cursor.DamageError();
+    const BatchHeader& header = cursor.header();
+    if (header.max_timestamp < timestamp || header.is_control()) continue;
     CATAMARAN_ASSIGN_OR_RETURN(const auto found,
-                               SearchBatch(scanner.bytes(), timestamp, log_start, limit));
+                               SearchBatch(cursor.bytes(), timestamp, log_start, limit));
     if (found.has_value()) return found;
   }
 }
@@ -61,7 +52,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
 absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::Run() const {
   for (const LookupPart& part : parts) {
     auto found = SearchSegment(part);
-    if (!found.ok()) return ReadError(*part.files, found.status());
+    if (!found.ok()) return ReadError(*part.segment.files, found.status());
     if (found->has_value()) return found;
   }
   return std::nullopt;
@@ -96,15 +87,13 @@ PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit, Offset fr
   lookup.timestamp = timestamp;
   lookup.log_start = std::max(impl.state.log_start, from);
   lookup.limit = std::min(limit, impl.state.end);
-  lookup.interval = impl.config.index_interval_bytes;
   for (const Segment& segment : impl.state.segments) {
     if (segment.max_timestamp < timestamp || segment.end <= lookup.log_start) continue;
     if (segment.base >= lookup.limit) break;
-    lookup.parts.push_back({segment.files, segment.finished,
+    lookup.parts.push_back({impl.ViewOf(segment), segment.finished,
                             segment.finished
                                 ? segment.Begin()
-                                : segment.index.FloorTimestamp(timestamp, segment.Begin()),
-                            segment.bytes});
+                                : segment.index.FloorTimestamp(timestamp, segment.Begin())});
   }
   return [lookup = std::move(lookup)] { return lookup.Run(); };
 }

@@ -1,56 +1,46 @@
 #include "storage/segment/bind_reader.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "base/error.h"
-#include "storage/segment/batch_scanner.h"
 
 namespace catamaran::storage {
-namespace {
 
-constexpr size_t kMagicByte = 16;
-constexpr int64_t kOffsetsPerSegmentMax = int64_t{1} << 40;
-
-// Moves `ordinal` to the batch's entry, or to where it should be. Passes one wrong entry at a time.
-bool SeekEntry(BindReader& bindings, const BatchHeader& header, uint64_t* ordinal) {
-  for (;; ++*ordinal) {
-    const std::optional<BindEntry> entry = bindings.At(*ordinal);
-    if (!entry.has_value()) return false;
-    if (entry->base_offset == header.base_offset) return entry->leader_epoch == header.leader_epoch;
-    if (entry->base_offset < header.base_offset) continue;
-    const std::optional<BindEntry> next = bindings.At(*ordinal + 1);
-    if (!next.has_value() || next->base_offset > entry->base_offset) return false;
-  }
+bool Binds(const BindEntry& entry, const TopicPartitionId& partition, const BatchHeader& header,
+           LeaderEpoch epoch) {
+  const uint32_t binding = BindingOf(partition, header.base_offset, epoch, header.crc);
+  return std::popcount(entry.binding ^ binding) <= 1;
 }
 
-}  // namespace
+absl::StatusOr<BindEntry> BindReader::At(uint64_t ordinal) {
+  const uint64_t skipped = ordinal % kEntriesPerRead * kBindEntryBytes;
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const std::string_view bytes,
+      window_.At(ordinal * kBindEntryBytes - skipped, skipped + kBindEntryBytes));
+  return bytes.size() < skipped + kBindEntryBytes ? BindEntry() : ReadBindEntry(&bytes[skipped]);
+}
 
-absl::StatusOr<std::optional<IndexEntry>> FindBatchAfter(SegmentFiles& files,
-                                                         const IndexEntry& damaged,
-                                                         uint64_t segment_bytes) {
-  BatchScanner scanner(files.log, 0, segment_bytes, BatchScanner::Check::kCrc);
-  BindReader bindings(files.bind);
-  uint64_t ordinal = damaged.ordinal + 1;
-  for (uint64_t at = damaged.position + 1;; ++at) {
-    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view bytes, scanner.Peek(at, 4 << 10));
-    if (bytes.size() < kBatchHeaderBytes) break;
-    const size_t skipped = std::min(bytes.find(kBatchMagic, kMagicByte), bytes.size()) - kMagicByte;
-    if (skipped > 0) {
-      at += skipped - 1;
-      continue;
-    }
-    // The checksum comes last, since other bytes can claim to be a large batch.
-    const absl::StatusOr<BatchHeader> header = ParseBatchHeader(bytes);
-    if (!header.ok() || header->base_offset <= damaged.offset ||
-        header->base_offset - damaged.offset > kOffsetsPerSegmentMax ||
-        !SeekEntry(bindings, *header, &ordinal)) {
-      continue;
-    }
-    scanner.Seek(at);
-    CATAMARAN_ASSIGN_OR_RETURN(const BatchScanner::Step step, scanner.Next());
-    if (step == BatchScanner::Step::kBatch) return IndexEntry{header->base_offset, at, ordinal};
+absl::StatusOr<uint64_t> BindReader::Count() {
+  if (count_.has_value()) return *count_;
+  const absl::StatusOr<uint64_t> size = file_.Size();
+  CATAMARAN_RETURN_IF_ERROR(IfThere(size.status()));
+  return count_.emplace(size.value_or(0) / kBindEntryBytes);
+}
+
+absl::StatusOr<std::optional<uint64_t>> BindReader::Find(const TopicPartitionId& partition,
+                                                         const BatchHeader& header, uint64_t near) {
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t count, Count());
+  uint64_t& ordinal = searched_ = std::min(std::max(searched_, near), count);
+  for (; ordinal > 0; --ordinal) {
+    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry before, At(ordinal - 1));
+    if (before.base_offset < header.base_offset) break;
   }
-  if (ReasonOf(bindings.status()) == Reason::kLimitExceeded) return bindings.status();
+  for (int beyond = 0; ordinal < count && beyond < 2; ++ordinal) {  // one can be a wrong one
+    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, At(ordinal));
+    if (Binds(entry, partition, header, header.leader_epoch)) return ordinal;
+    beyond = entry.base_offset > header.base_offset ? beyond + 1 : 0;
+  }
   return std::nullopt;
 }
 

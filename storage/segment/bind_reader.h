@@ -1,49 +1,50 @@
-// Reads a segment's bind file, and finds batches behind damage with its help. Blocking.
+// Reads a segment's bind file, which has the proofs of its plain batches (binding.h).
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <string>
 
 #include "absl/status/statusor.h"
 #include "storage/segment/binding.h"
-#include "storage/segment/segment.h"
+#include "storage/segment/file_window.h"
 
 namespace catamaran::storage {
 
-// Reads entries of a bind file, one block at a time.
+// Whether the entry's binding is that of this batch, if it had this epoch. The binding covers the
+// entry's other fields, and still tells with one wrong bit: another one is as close once in 10^8
+// times.
+bool Binds(const BindEntry& entry, const TopicPartitionId& partition, const BatchHeader& header,
+           LeaderEpoch epoch);
+// Such an entry never reached the disk, or was zeroed. It says nothing about its batch.
+inline bool IsBlank(const BindEntry& entry) {
+  return entry.binding == 0 && entry.leader_epoch == LeaderEpoch(0);
+}
+// Whether it looks like a whole entry of some batch at this offset.
+inline bool IsEntryFor(Offset offset, const BindEntry& entry) {
+  return !IsBlank(entry) && entry.base_offset == offset && entry.synced_end >= Offset(0) &&
+         entry.synced_end <= offset;
+}
+
+// Blocking. One owner; the file must outlive it. Errors are those of FileWindow.
 class BindReader {
  public:
-  explicit BindReader(PooledFile& file) : file_(file) {}
+  explicit BindReader(PooledFile& file)
+      : file_(file),
+        window_(file, UINT64_MAX, kEntriesPerRead * kBindEntryBytes, kReadTriesBeforeChange) {}
 
-  // nullopt if the file has no such entry, or can't be read there.
-  std::optional<BindEntry> At(uint64_t ordinal) {
-    if (ordinal < first_ || (ordinal + 1 - first_) * kBindEntryBytes > bytes_.size()) {
-      first_ = ordinal;
-      bytes_.resize(kBindEntriesPerRead * kBindEntryBytes);
-      const auto got = file_.ReadAt(ordinal * kBindEntryBytes, bytes_.data(), bytes_.size());
-      status_ = got.status();
-      bytes_.resize(got.ok() ? *got : 0);
-      if (bytes_.size() < kBindEntryBytes) return std::nullopt;
-    }
-    return ReadBindEntry(bytes_.data() + (ordinal - first_) * kBindEntryBytes);
-  }
-
-  const absl::Status& status() const { return status_; }  // of the last read
+  // A blank one if the file has no such entry, or can't be read there.
+  absl::StatusOr<BindEntry> At(uint64_t ordinal);
+  absl::StatusOr<uint64_t> Count();
+  // The number of this batch's entry. The search begins at `near`, or where the last one has ended.
+  absl::StatusOr<std::optional<uint64_t>> Find(const TopicPartitionId& partition,
+                                               const BatchHeader& header, uint64_t near);
 
  private:
-  static constexpr uint64_t kBindEntriesPerRead = 2'048;
+  static constexpr uint64_t kEntriesPerRead = 512;  // whole blocks
 
   PooledFile& file_;
-  absl::Status status_;
-  uint64_t first_ = 0;
-  std::string bytes_;
+  FileWindow window_;
+  std::optional<uint64_t> count_;
+  uint64_t searched_ = 0;
 };
-
-// The first batch after the one at `damaged` that matches its checksum, and whose offset and epoch
-// are those of a later bind entry.
-absl::StatusOr<std::optional<IndexEntry>> FindBatchAfter(SegmentFiles& files,
-                                                         const IndexEntry& damaged,
-                                                         uint64_t segment_bytes);
 
 }  // namespace catamaran::storage

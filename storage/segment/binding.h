@@ -29,7 +29,7 @@ struct BindEntry {
   LeaderEpoch leader_epoch{0};
   uint32_t binding = 0;
   // Everything below this offset was durable when the batch was written. Distinguishes a gap after
-  // a power loss from damage (tail_damage.h).
+  // a power loss from damage (log/recovery_rules.h).
   Offset synced_end{0};
   bool operator==(const BindEntry&) const = default;
 };

@@ -23,6 +23,8 @@ enum class FileKind : uint16_t {
   kTierAborted = 9,
   kTierTrailer = 10,
   kTierCatalog = 11,
+  kHistory = 12,
+  kSalt = 13,
 };
 
 inline constexpr uint32_t kFrameMagic = 0x43544C47;  // "CTLG"

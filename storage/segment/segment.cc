@@ -6,56 +6,11 @@
 #include "absl/strings/numbers.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "storage/segment/batch_scanner.h"
-#include "storage/segment/bind_reader.h"
-#include "storage/segment/checkpoint_file.h"
 
 namespace catamaran::storage {
 namespace {
 
 constexpr size_t kOffsetDigits = 20;
-
-absl::StatusOr<SparseIndex> ReadIndexFiles(const SegmentFiles& files, uint64_t segment_bytes) {
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const std::string offsets,
-      ReadWholeFile(files.fs, files.PathOf(kIndexSuffix), kFramedFileBytesMax));
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const std::string times,
-      ReadWholeFile(files.fs, files.PathOf(kTimeIndexSuffix), kFramedFileBytesMax));
-  CATAMARAN_ASSIGN_OR_RETURN(auto offsets_body, DecodeFrame(FileKind::kOffsetIndex, offsets));
-  CATAMARAN_ASSIGN_OR_RETURN(auto times_body, DecodeFrame(FileKind::kTimeIndex, times));
-  return SparseIndex::Decode(offsets_body, times_body, files.name.base, segment_bytes);
-}
-
-// Reads the whole segment, but uses only its headers, unless one is damaged.
-absl::StatusOr<SparseIndex> RebuildIndex(SegmentFiles& files, uint64_t segment_bytes,
-                                         int64_t interval) {
-  SparseIndex index;
-  BatchScanner scanner(files.log, 0, segment_bytes, BatchScanner::Check::kHeader);
-  TimestampMs max_timestamp = kNoTimestamp;
-  Offset next = files.name.base;
-  IndexEntry last{next};  // its header might be the wrong one
-  for (uint64_t ordinal = 0;; ++ordinal) {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto step, scanner.Next());
-    if (step == BatchScanner::Step::kEnd) return index;
-    const BatchHeader& header = scanner.header();
-    if (step == BatchScanner::Step::kBatch && header.base_offset == next) {
-      last = {next, scanner.position(), ordinal, max_timestamp};
-      index.MaybeAdd(last, interval);
-      max_timestamp = std::max(max_timestamp, header.max_timestamp);
-      next = std::max(header.next_offset(), next + 1);
-      continue;
-    }
-    CATAMARAN_ASSIGN_OR_RETURN(const std::optional<IndexEntry> found,
-                               FindBatchAfter(files, last, segment_bytes));
-    if (!found.has_value()) return index;
-    max_timestamp = TimestampMs(INT64_MAX);  // a repair can bring back any time
-    index.MaybeAdd({found->offset, found->position, found->ordinal, max_timestamp}, 1);
-    scanner.Seek(found->position);
-    next = found->offset;
-    ordinal = found->ordinal - 1;
-  }
-}
 
 std::optional<int64_t> ParseDigits(std::string_view digits) {
   int64_t value = 0;
@@ -212,23 +167,6 @@ std::string SegmentFiles::PathOf(std::string_view suffix) const {
   return Cat(directory, "/", SegmentFileName(name, suffix));
 }
 
-absl::StatusOr<std::shared_ptr<const SparseIndex>> LoadSegmentIndex(SegmentFiles& files,
-                                                                    uint64_t segment_bytes,
-                                                                    int64_t interval) {
-  if (auto cached = files.index.Get<const SparseIndex>()) return cached;
-  absl::StatusOr<SparseIndex> index = ReadIndexFiles(files, segment_bytes);
-  if (!index.ok()) {
-    index = RebuildIndex(files, segment_bytes, interval);
-    CATAMARAN_RETURN_IF_ERROR(index.status());
-    // Only saves the next rebuild, so the read doesn't fail if the disk is full. If the segment was
-    // removed meanwhile, nothing is written.
-    if (!files.log.retired()) WriteSegmentIndex(files, *index).IgnoreError();
-  }
-  auto shared = std::make_shared<SparseIndex>(*std::move(index));
-  files.index.Put(shared, shared->memory_bytes() + sizeof(SparseIndex));
-  return shared;
-}
-
 absl::Status DamagedSegment(const SegmentFiles& files, uint64_t position, std::string_view what) {
   return MakeError(
       Reason::kCorruptLog,
@@ -236,14 +174,6 @@ absl::Status DamagedSegment(const SegmentFiles& files, uint64_t position, std::s
           files.name.base.value(), ": ", what,
           " 'catamaran cluster health' says what to do, unless another replica repairs it."),
       {{"directory", files.directory}});
-}
-
-absl::Status WriteSegmentIndex(const SegmentFiles& files, const SparseIndex& index) {
-  CATAMARAN_RETURN_IF_ERROR(
-      WriteFileAtomically(files.fs, files.PathOf(kIndexSuffix),
-                          EncodeFrame(FileKind::kOffsetIndex, index.EncodeOffsets())));
-  return WriteFileAtomically(files.fs, files.PathOf(kTimeIndexSuffix),
-                             EncodeFrame(FileKind::kTimeIndex, index.EncodeTimes()));
 }
 
 }  // namespace catamaran::storage

@@ -24,6 +24,12 @@ inline constexpr std::string_view kLogStartFile = "log-start";
 inline constexpr std::string_view kCheckpointFile = "checkpoint";
 // A checkpoint with this name means that the log was closed, and nothing was written since.
 inline constexpr std::string_view kCleanCheckpointFile = "checkpoint.clean";
+// Of a sealed log: the checkpoint before the last one. It ends within committed records, so it's
+// still there after a truncation.
+inline constexpr std::string_view kOlderCheckpointFile = "checkpoint.older";
+inline constexpr std::string_view kCheckpointFiles[] = {kCleanCheckpointFile, kCheckpointFile,
+                                                        kOlderCheckpointFile};  // the newest first
+inline constexpr std::string_view kHistoryFile = "history";
 // An empty file: see PartitionLog::is_cut().
 inline constexpr std::string_view kCutFile = "cut";
 inline constexpr uint64_t kCheckpointBytesMax = uint64_t{1} << 30;
@@ -133,13 +139,10 @@ struct SegmentFiles {
   std::string PathOf(std::string_view suffix) const;
 };
 
-// A finished segment's index: from memory, from its files, or rebuilt from the log's headers (and
-// written again if that succeeds) when they are missing or damaged. Blocking.
-absl::StatusOr<std::shared_ptr<const SparseIndex>> LoadSegmentIndex(SegmentFiles& files,
-                                                                    uint64_t segment_bytes,
-                                                                    int64_t interval);
-// Writes `.index` and `.timeindex`.
-absl::Status WriteSegmentIndex(const SegmentFiles& files, const SparseIndex& index);
+// For an operation on a file that needn't exist, such as the bind file of sealed batches.
+inline absl::Status IfThere(const absl::Status& status) {
+  return absl::IsNotFound(status) ? absl::OkStatus() : status;
+}
 
 // kCorruptLog, with advice for the operator.
 absl::Status DamagedSegment(const SegmentFiles& files, uint64_t position, std::string_view what);
@@ -149,7 +152,7 @@ struct Segment {
   Offset base{0};
   Offset end{0};         // next offset after its last batch
   uint64_t bytes = 0;    // of its log file
-  uint64_t batches = 0;  // entries of the bind file
+  uint64_t batches = 0;  // a damaged range can count as one
   // The maximum of all batches, or later. Retention uses it for the age, which doesn't grow if this
   // broker's clock is set forward.
   TimestampMs max_timestamp = kNoTimestamp;

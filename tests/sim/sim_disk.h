@@ -33,8 +33,9 @@ struct Node {
   Names durable_names;  // directories: on the platter
   bool named = false;   // some live directory holds it
   int handles = 0;
-  uint64_t reserved_bytes = 0;  // by Allocate
-  uint64_t charged_bytes = 0;   // Invariant: its part of Disk::used
+  uint64_t reserved_bytes = 0;     // by Allocate
+  uint64_t charged_bytes = 0;      // Invariant: its part of Disk::used
+  std::set<uint64_t> bad_sectors;  // by their first byte
 };
 
 // One name operation that isn't durable yet. A rename has two edits, which a crash never parts; but

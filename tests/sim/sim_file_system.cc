@@ -53,13 +53,23 @@ class SimFileSystem::SimFile : public File {
   absl::Status WriteAt(uint64_t position, std::span<const std::string_view> parts) override {
     MutexLock lock(&disk_->mu);
     CATAMARAN_RETURN_IF_ERROR(Writable());
-    return disk_->Write(*node_, path_, position, parts);
+    uint64_t end = position;
+    for (std::string_view part : parts) end += part.size();
+    const std::vector<uint64_t> bad = BadSectorsIn(position, end);
+    for (uint64_t at : bad) {
+      if (position > at || end < std::min(at + kSectorBytes, node_->data.size()))
+        return InjectedError("a write", path_);
+    }
+    CATAMARAN_RETURN_IF_ERROR(disk_->Write(*node_, path_, position, parts));
+    for (uint64_t at : bad) node_->bad_sectors.erase(at);
+    return absl::OkStatus();
   }
 
   absl::StatusOr<size_t> ReadAt(uint64_t position, char* into, size_t length) override {
     MutexLock lock(&disk_->mu);
     CATAMARAN_RETURN_IF_ERROR(disk_->Usable(generation_));
-    if (disk_->ShouldFail(SimDiskOperation::kRead, disk_->faults.read_error, path_)) {
+    if (disk_->ShouldFail(SimDiskOperation::kRead, disk_->faults.read_error, path_) ||
+        !BadSectorsIn(position, position + length).empty()) {
       return InjectedError("a read", path_);
     }
     return node_->data.live().Read(position, into, length);
@@ -78,6 +88,7 @@ class SimFileSystem::SimFile : public File {
         disk_->Begin(SimDiskOperation::kTruncate, disk_->faults.metadata_error, path_));
     if (disk_->CutBefore()) return disk_->End();
     node_->data.Resize(size);
+    std::erase_if(node_->bad_sectors, [size](uint64_t at) { return at >= size; });
     node_->reserved_bytes = std::min(node_->reserved_bytes, size);
     disk_->Charge(*node_);
     return disk_->End();
@@ -106,6 +117,12 @@ class SimFileSystem::SimFile : public File {
   void StartWriteback(uint64_t, uint64_t) override {}
 
  private:
+  std::vector<uint64_t> BadSectorsIn(uint64_t from, uint64_t to) const {
+    if (from >= to) return {};
+    return {node_->bad_sectors.lower_bound(from - from % kSectorBytes),
+            node_->bad_sectors.lower_bound(to)};
+  }
+
   absl::Status Writable() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(disk_->mu) {
     if (!writable_) return Precondition(path_, "is open for reading only");
     return disk_->Usable(generation_);
@@ -342,6 +359,15 @@ bool SimFileSystem::Damage(const std::string& path, uint64_t position, std::stri
   CATAMARAN_CHECK(node != nullptr && !node->is_directory, path);
   if (position + bytes.size() > node->data.size()) return false;
   node->data.Damage(position, bytes);
+  return true;
+}
+
+bool SimFileSystem::BreakSector(const std::string& path, uint64_t position) {
+  MutexLock lock(&disk_->mu);
+  NodePtr node = disk_->Find(path);
+  CATAMARAN_CHECK(node != nullptr && !node->is_directory, path);
+  if (position >= node->data.size()) return false;
+  node->bad_sectors.insert(position - position % kSectorBytes);
   return true;
 }
 

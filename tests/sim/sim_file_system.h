@@ -92,6 +92,9 @@ class SimFileSystem final : public FileSystem {
   std::optional<uint64_t> FlipRandomBit(const std::string& path);
   // Writes bytes that nobody wrote: a misdirected write.
   bool Damage(const std::string& path, uint64_t position, std::string_view bytes);
+  // A bad sector: reads of the 4 KiB around `position` fail, also after a restart. So do writes of
+  // a part of it, which would have to read the rest. A write of all its bytes heals it.
+  bool BreakSector(const std::string& path, uint64_t position);
 
   // --- Crashes ---------------------------------------------------------------------------------
   // The `operations`-th mutating operation from now (1 is the next one) is cut in its middle and

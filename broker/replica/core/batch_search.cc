@@ -31,13 +31,13 @@ Offset EndOfSame(const ReplicaState& replica, const BatchRequest& request) {
   return std::max(shared, std::min(request.mark.end, end));
 }
 
-// The batches before a hole between two epochs might be an older copy's, and replaced since. What
-// the log has behind that hole says nothing about them.
+// Unless a history names them, the batches before a hole between two epochs might be an older
+// copy's, and replaced since. What the log has behind that hole says nothing about them.
 bool MightBeReplaced(const ReplicaState& replica, const BatchRequest& request) {
   const storage::PartitionLog& log = *replica.log;
   return absl::c_any_of(log.holes(), [&](const storage::LogHole& hole) {
     const LeaderEpoch before = log.EpochAt(hole.from - 1);
-    return request.from < hole.from && before != hole.next.epoch &&
+    return !hole.is_named && request.from < hole.from && before != hole.next.epoch &&
            (request.mark.epoch > before || EndOfShared(log, request.mark) <= request.from);
   });
 }
@@ -84,6 +84,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
   others_[from] = {answer.end, answer.is_sound};
   if (answer.verdict != Verdict::kBatches) {
     refusals_[from] = answer.verdict;
+    if (answer.damaged_to > from_) lost_to_ = std::min(lost_to_, answer.damaged_to);
     if (answer.mark != LogMark()) epochs_there_.insert(answer.mark.epoch);
     if (answer.mark.end > from_) std::tie(offered_, offered_by_) = std::pair(answer.mark, from);
     if (closer_ == LogMark() && offered_ != LogMark() && Awaited(replica).empty()) {
@@ -101,6 +102,7 @@ bool BatchSearch::Take(const ReplicaState& replica, BrokerId from, const BatchAn
 void BatchSearch::OnBatchesFit() {
   refusals_.clear();
   epochs_there_.clear();
+  lost_to_ = Offset(INT64_MAX);
   closer_ = offered_ = {};
   offered_by_ = kNoBroker;
   has_asked_helper_ = false;
@@ -237,7 +239,8 @@ LogMark CloserMark(const ReplicaState& replica, const BatchRequest& request) {
   if (epoch == kNoLeaderEpoch || epoch >= request.mark.epoch) return {};
   Offset end = std::min(log.EndOfEpoch(epoch).start_offset, EndOfSame(replica, request));
   for (const storage::LogHole& hole : log.holes()) {  // an epoch can end anywhere within one
-    if (hole.to > request.from && hole.next.epoch != epoch) end = std::min(end, hole.from);
+    if (!hole.is_named && hole.to > request.from && hole.next.epoch != epoch)
+      end = std::min(end, hole.from);
   }
   if (end > request.from) return {epoch, end};
   const bool has_one = request.from < log.end() && HoleAt(log, request.from) == nullptr;

@@ -27,6 +27,8 @@ class BatchSearch {
   bool HasRefusal(Verdict verdict) const;
   // The epochs that those who have refused have at this place.
   const std::set<LeaderEpoch>& epochs_there() const { return epochs_there_; }
+  // The first later offset that one of them can read, as far as they have said.
+  Offset lost_to() const { return lost_to_; }
   // Whether the log ends at this hole: nothing from there on was acknowledged, or the leader has
   // it. `has_waited`: those that haven't answered count as absent.
   bool EndsLog(const ReplicaState& replica, const storage::LogHole& hole, bool has_waited) const;
@@ -60,6 +62,7 @@ class BatchSearch {
   std::map<BrokerId, Verdict> refusals_;
   std::map<BrokerId, OtherLog> others_;  // as of their last answer
   std::set<LeaderEpoch> epochs_there_;
+  Offset lost_to_{INT64_MAX};
   LogMark offered_;  // by a refusal. It can be an older copy's, so it's the last resort
   BrokerId offered_by_ = kNoBroker;
   LogMark closer_;  // the same, once all have refused. It replaces the mark of the requests

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/error.h"
+#include "storage/segment/binding.h"
 
 namespace catamaran::broker {
 namespace {
@@ -44,7 +45,7 @@ bool HoleFiller::Advance() {
     filling.deleted_before = std::max(filling.deleted_before, start);
   }
   if (NeedsReload() || filling.hole == log.holes().size()) return true;
-  if (replica_.maintaining() || filling.awaited_digest != 0) return false;
+  if (replica_.maintaining()) return false;
   if (replica_.now.mono < replica_.keep_aside_again && !OthersMayLead(replica_.partition)) {
     replica_.WakeBy(replica_.keep_aside_again);  // it can't make way instead
     return false;
@@ -76,23 +77,30 @@ bool HoleFiller::Advance() {
   return false;
 }
 
-void HoleFiller::Ask(const storage::LogHole& hole) {
+BatchRequest HoleFiller::RequestFor(const storage::LogHole& hole) const {
   using Need = BatchRequest::Need;
-  BatchRequest request{.from = hole.from, .mark = hole.next};
-  if (filling_->refused.has_value()) {
-    const LeaderEpoch epoch = filling_->guesses.back().epoch;
-    const Offset next = replica_.log->EndOfEpoch(epoch).start_offset;  // as the bind entries say
-    request.mark = {epoch, next > hole.from ? std::min(next, hole.to) : hole.to};
+  const storage::PartitionLog& log = *replica_.log;
+  const auto end_of = [&](LeaderEpoch epoch) {
+    const Offset next = log.EndOfEpoch(epoch).start_offset;
+    return LogMark{epoch, next > hole.from ? std::min(next, hole.to) : hole.to};
+  };
+  if (hole.is_named && hole.from >= log.log_start()) {
+    return {.from = hole.from, .mark = end_of(log.EpochAt(hole.from)), .need = Need::kAnyForm};
   }
+  BatchRequest request{.from = hole.from, .mark = hole.next};
   request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
-  if (filling_->refused.has_value() && !filling_->guesses.back().must_be_bound) {
-    request.need = Need::kGuessed;
+  if (filling_->refused.has_value()) {
+    request.mark = end_of(filling_->guesses.back().epoch);
+    if (!filling_->guesses.back().must_be_bound) request.need = Need::kGuessed;
   }
   // Until a reload, the log doesn't know the epochs within any hole.
-  if (filling_->hole == 0 && !filling_->has_filled) {
-    request.epoch_before = replica_.log->EpochAt(hole.from - 1);
-  }
-  filling_->search.Ask(replica_, request);
+  if (filling_->hole == 0 && !filling_->has_filled)
+    request.epoch_before = log.EpochAt(hole.from - 1);
+  return request;
+}
+
+void HoleFiller::Ask(const storage::LogHole& hole) {
+  filling_->search.Ask(replica_, RequestFor(hole));
   const int asked = filling_->unanswered =
       std::min(filling_->unanswered + 1, kAsksUntilSteppingDown);
   if (asked == kAsksUntilSteppingDown && replica_.leading() && hole.might_be_end &&
@@ -127,21 +135,22 @@ void HoleFiller::EndLogAt(Offset end) {
   filling_->ask_again = MonotonicTime();
 }
 
-// A log that ends within the hole's epoch can't tell that it has the right batches. So a leader
-// asks once more for each epoch that another log has there, and its bind entries decide. They might
-// be damaged, too. In the end it takes their epoch without a proof, or the latest if they name
-// none.
+// Without a history, a log that ends within the hole's epoch can't tell that it has the right
+// batches. So a leader asks once more for each epoch that another log has there, and its bind
+// entries decide. They might be damaged, too. In the end it takes their epoch without a proof, or
+// the latest if they name none.
 std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
   const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
   const Offset from = hole.from;
   const std::set<LeaderEpoch>& epochs = filling_->search.epochs_there();
-  if (!replica_.leading() || !replica_.IsKnownCommitted(from) || epochs.empty() ||
+  if (hole.is_named || !replica_.leading() || !replica_.IsKnownCommitted(from) || epochs.empty() ||
       !filling_->search.Awaited(replica_).empty()) {
     return {};
   }
   LeaderEpoch likeliest = std::max(replica_.log->EpochAt(from), filling_->filled_epoch);
   if (from >= hole.bound_before) likeliest = std::max(likeliest, *epochs.rbegin());
   std::vector<Guess> guesses = {{likeliest, /*must_be_bound=*/false}};
+  if (hole.bindings.empty()) return guesses;
   for (LeaderEpoch epoch : epochs) guesses.push_back({epoch});
   return guesses;
 }
@@ -164,28 +173,18 @@ bool HoleFiller::BeginsGuessing() {
   return true;
 }
 
+// Logs that share a batch share all before it, so a guess needs only the last one to be bound.
 void HoleFiller::TakeBatches(BatchAnswer answer) {
-  filling_->received_epoch = LastHeaderOf(answer.runs).leader_epoch;
+  const BatchHeader last = LastHeaderOf(answer.runs);
+  const uint32_t binding = storage::BindingOf(replica_.identity.partition, last.base_offset,
+                                              last.leader_epoch, last.crc);
+  const std::vector<uint32_t>& known = replica_.log->holes()[filling_->hole].bindings;
+  if (filling_->refused.has_value() && filling_->guesses.back().must_be_bound &&
+      !std::binary_search(known.begin(), known.end(), binding)) {
+    return filling_->search.OnBatchesUseless(BatchAnswer::Verdict::kMissing);
+  }
+  filling_->received_epoch = last.leader_epoch;
   filling_->batches = std::move(answer.runs);
-}
-
-void HoleFiller::TakeIfBound(BatchAnswer answer) {
-  const Offset from = replica_.log->holes()[filling_->hole].from;
-  const Offset to = LastHeaderOf(answer.runs).next_offset();
-  auto digest = std::make_shared<absl::StatusOr<uint32_t>>(absl::CancelledError());
-  const uint64_t number = filling_->awaited_digest = ++replica_.last_session;
-  ++replica_.reads_in_flight;
-  replica_.Out().read_tasks.push_back(
-      {[digest, plan = replica_.log->PlanDigest(from, to)]() mutable { *digest = plan(); },
-       [this, digest, number, answer = std::move(answer)](const Times&) mutable {
-         if (filling_ == nullptr || filling_->awaited_digest != number) return;
-         filling_->awaited_digest = 0;
-         if (digest->ok() && **digest == answer.binding) {
-           TakeBatches(std::move(answer));
-         } else {
-           filling_->search.OnBatchesUseless(BatchAnswer::Verdict::kMissing);
-         }
-       }});
 }
 
 // A leader keeps the batches before the hole: the other logs might have lost those, too.
@@ -234,8 +233,7 @@ void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
   if (!filling_->search.Take(replica_, from, answer)) return;
   if (answer.verdict == BatchAnswer::Verdict::kBatches) {
     filling_->unanswered = 0;
-    const bool checks = filling_->refused.has_value() && filling_->guesses.back().must_be_bound;
-    checks ? TakeIfBound(std::move(answer)) : TakeBatches(std::move(answer));
+    TakeBatches(std::move(answer));
   } else if (answer.verdict == BatchAnswer::Verdict::kDeleted &&
              std::min(answer.log_start, replica_.log->end()) > replica_.log->log_start()) {
     filling_->deleted_before = answer.log_start;

@@ -44,7 +44,6 @@ class HoleFiller {
     BatchSearch search;
     std::optional<BatchSearch> refused;           // the first search, while others guess the epoch
     std::vector<Guess> guesses;                   // the last one is being tried
-    uint64_t awaited_digest = 0;                  // of the bind entries, for a guess. 0: none
     LeaderEpoch received_epoch = kNoLeaderEpoch;  // of the last batch
     LeaderEpoch filled_epoch = kNoLeaderEpoch;    // the same, once it has fitted
     MonotonicTime ask_again;
@@ -59,13 +58,13 @@ class HoleFiller {
   };
 
   bool NeedsReload() const;
+  BatchRequest RequestFor(const storage::LogHole& hole) const;
   void Ask(const storage::LogHole& hole);
   void AskForConsent();
   void EndLogAt(Offset end);
   std::vector<Guess> Guesses() const;
   bool BeginsGuessing();
   void TakeBatches(BatchAnswer answer);
-  void TakeIfBound(BatchAnswer answer);
   void OnAllRefused();
 
   ReplicaState& replica_;

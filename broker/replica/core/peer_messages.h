@@ -136,6 +136,8 @@ struct BatchAnswer {
   LogMark mark = {};      // with a refusal: see CloserMark()
   LogMark end = {};       // of its log
   bool is_sound = false;  // its log shows no sign of loss
+  // With kDamaged, from feature level 18 on: where it can read again. 0: unknown.
+  Offset damaged_to{0};
 };
 
 // The follower's log is damaged and must be deleted. Its reports in this epoch no longer count, and

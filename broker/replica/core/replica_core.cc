@@ -294,6 +294,8 @@ bool ReplicaCore::leading() const { return parts_->replica.leading(); }
 const InSync& ReplicaCore::in_sync() const { return InSyncOf(parts_->role); }
 bool ReplicaCore::needs_rebuild() const { return parts_->rebuilder.needs_rebuild(); }
 bool ReplicaCore::might_be_last_copy() const { return parts_->replica.might_be_last_copy; }
+bool ReplicaCore::truncating() const { return parts_->replica.truncating(); }
+bool ReplicaCore::is_rival() const { return parts_->replica.is_rival; }
 bool ReplicaCore::is_dispensable() const { return parts_->rebuilder.is_dispensable(); }
 bool ReplicaCore::copying() const { return parts_->follower() && parts_->follower()->copying(); }
 MonotonicTime ReplicaCore::next_deadline() const { return parts_->replica.next_deadline; }

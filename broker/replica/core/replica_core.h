@@ -144,6 +144,8 @@ class ReplicaCore {
   bool needs_rebuild() const;
   // Another broker leads, and this replica isn't in sync, eligible or last known eligible.
   bool might_be_last_copy() const;  // then a rebuild sets the log aside
+  bool truncating() const;          // its maintenance job loads the log again
+  bool is_rival() const;            // it has other batches than its leader, in the same epochs
   bool is_dispensable() const;
   // A follower that copies what its leader stores.
   bool copying() const;

@@ -326,7 +326,7 @@ void ReplicaParts::Maintain() {
   if (leader() != nullptr || (follower() != nullptr && follower()->copying() && is_in_sync)) {
     replica.log->ForgetCut();
     if (replica.log->health().ok() && !scrubber.suspects_damage()) {
-      replica.has_made_way = replica.might_be_last_copy = false;
+      replica.has_made_way = replica.might_be_last_copy = replica.is_rival = false;
     }
   }
   tier.Report();

@@ -26,8 +26,8 @@ constexpr bool kTransitions[6][6] = {
 constexpr int64_t kRepairRetryMs = 100;
 
 // Otherwise the batches before the hole might be from an older copy, and replaced since.
-bool IsWithinOneEpoch(const storage::PartitionLog& log, const storage::LogHole& hole) {
-  return log.EpochAt(hole.from - 1) == hole.next.epoch;
+bool HasCertainEpochs(const storage::PartitionLog& log, const storage::LogHole& hole) {
+  return hole.is_named || log.EpochAt(hole.from - 1) == hole.next.epoch;
 }
 
 }  // namespace
@@ -86,7 +86,7 @@ Offset ReplicaState::KnownLogStart() const {
 void ReplicaState::RestoreHighWatermark() {
   for (const LogMark& mark : {Committed(), partition.committed}) {
     const bool is_behind_hole = has_holes() && mark.end > log->holes().front().from;
-    if (!log->Has(mark) || (is_behind_hole && !IsWithinOneEpoch(*log, log->holes().front())))
+    if (!log->Has(mark) || (is_behind_hole && !HasCertainEpochs(*log, log->holes().front())))
       continue;
     high_watermark = std::max(high_watermark, mark.end);
   }

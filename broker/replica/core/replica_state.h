@@ -128,6 +128,7 @@ struct ReplicaState {
   MonotonicTime keep_aside_again = {};    // after a failure
   std::optional<Offset> ends_at;          // this leader has to cut its log there, at damage
   bool might_be_last_copy = false;        // of some records, although the log was given up
+  bool is_rival = false;                  // see ReplicaCore
   std::optional<Offset> disputed;         // a leader had to guess which batch belongs there
   bool has_made_way = false;              // see metadata::LogEnd
   bool must_be_compared = false;  // this leader was elected for batches that it can't keep or fill

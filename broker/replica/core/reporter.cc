@@ -11,10 +11,10 @@
 namespace catamaran::broker {
 namespace {
 
-// An epoch that seems to end within a hole can end anywhere in it.
+// An epoch that seems to end within a hole without a history can end anywhere in it.
 Offset CertainEpochEnd(const storage::PartitionLog& log, Offset end) {
   for (const storage::LogHole& hole : log.holes()) {
-    if (end > hole.from && end <= hole.to) return hole.from;
+    if (!hole.is_named && end > hole.from && end <= hole.to) return hole.from;
   }
   return end;
 }

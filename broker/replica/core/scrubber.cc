@@ -27,7 +27,7 @@ void Scrubber::AddReadTask(absl::AnyInvocable<void()> read,
 
 bool Scrubber::Step() {
   if (!replica_.serving() || !replica_.knows_partition() || !log().health().ok()) return false;
-  if (scrub_ == nullptr) {
+  if (scrub_ == nullptr && !BeginComparing()) {
     auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
     const Offset rest = std::max(scrubbed_to_, log().log_start());
     if (!sealed.has_value() && rest < replica_.high_watermark && !std::exchange(met_end_, true)) {
@@ -41,9 +41,30 @@ bool Scrubber::Step() {
       scrubbed_to_ = Offset(0);
       return false;
     }
-    BeginScrub(sealed->first, sealed->second, /*urgent=*/false);
+    if (const auto next = digests_.upper_bound(rest);
+        next != digests_.end() && next->second.from > rest) {
+      sealed->second = std::min(sealed->second, next->second.from);
+    }
+    BeginScrub(rest, sealed->second, /*urgent=*/false);
   }
   ScrubOn();
+  return true;
+}
+
+// A follower's round takes the leader's ranges, so that comparing them costs no second read.
+bool Scrubber::BeginComparing() {
+  while (!digests_.empty() && digests_.begin()->second.from < log().log_start()) {
+    digests_.erase(digests_.begin());
+  }
+  const Offset from = std::max(scrubbed_to_, log().log_start());
+  const auto next = digests_.upper_bound(from);
+  if (next == digests_.end() || next->second.from > from || met_end_) return false;
+  BeginScrub(next->second.from, next->second.to, /*urgent=*/false);
+  scrub_->expected = next->second.digest;
+  // The leader's last range grows with each of its rounds.
+  met_end_ = !log().NextSealed(from, replica_.high_watermark).has_value() &&
+             scrubbed_to_ > next->second.from;
+  digests_.erase(next);
   return true;
 }
 
@@ -148,6 +169,11 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
       OnRepairFailed(status);
       return status;
     }
+    // The batches are back, but the log's state still lacks their markers.
+    if (const Offset at = scrub_->from;
+        log().UndecidedAt(at - 1).has_value() && !log().UndecidedAt(at).has_value()) {
+      GiveUpIfOthersHaveIt(DamageAt(at));
+    }
     scrub_->search.OnBatchesFit();
     scrub_->asks_twice = false;
     ++replica_.Out().damages_repaired;
@@ -212,7 +238,7 @@ absl::Status Scrubber::DamageAt(Offset offset) const {
       {{"directory", replica_.name()}});
 }
 
-// The whole range is intact here. The followers compare their bindings to check that it is the same
+// The whole range is intact here. The followers compare their digests to check that it is the same
 // everywhere (S11 in docs/invariants.md).
 void Scrubber::FinishScrub() {
   const Scrubbing done = *scrub_;
@@ -222,6 +248,7 @@ void Scrubber::FinishScrub() {
   if (done.begin <= log().log_start() && done.to >= damaged_before_) damaged_before_ = Offset(0);
   if (DiffersFromOthers() || log().log_start() > done.begin) return;
   if (done.expected.has_value() && *done.expected != done.digest) {
+    replica_.might_be_last_copy = replica_.is_rival = true;  // the leader's can be the wrong ones
     ++replica_.Out().damages_found;
     log().ReportCorruption(MakeError(
         Reason::kCorruptLog,
@@ -240,15 +267,9 @@ void Scrubber::Compare(const LogDigest& digest) {
       digest.to > log().end()) {
     return;
   }
-  auto found = std::make_shared<absl::StatusOr<uint32_t>>(absl::CancelledError());
-  AddReadTask(
-      [found, plan = log().PlanDigest(digest.from, digest.to)]() mutable { *found = plan(); },
-      [this, digest, found](const Times&) {
-        const bool same = !found->ok() || **found == digest.digest;
-        if (same || scrub_ != nullptr || digest.from < log().log_start()) return;
-        BeginScrub(digest.from, digest.to, /*urgent=*/true);
-        scrub_->expected = digest.digest;
-      });
+  auto next = digests_.upper_bound(digest.from);
+  while (next != digests_.end() && next->second.from < digest.to) next = digests_.erase(next);
+  digests_[digest.to] = digest;
 }
 
 // ---- repairing ----
@@ -278,6 +299,13 @@ bool Scrubber::CanRepair(Offset damaged) const {
 }
 
 absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bool anywhere) {
+  // Its records are intact, and wait for the damage that hides their outcome.
+  if (const auto range = log().UndecidedAt(at); range.has_value() &&
+                                                ReasonOf(status) == Reason::kCorruptLog &&
+                                                !anywhere && replica_.serving()) {
+    Survey(at);
+    if (!log().holes().empty() || IsLost(range->to)) at = range->to;
+  }
   // An unreadable sector often becomes readable when it is rewritten.
   const bool unreadable =
       ReasonOf(status) == Reason::kStorageFailed && CanRepair(at) && replica_.serving();
@@ -376,7 +404,10 @@ void Scrubber::OnNewEpoch() {
   replica_.ends_at.reset();
   for (LostPlace& place : lost_) place.is_certain = false;
   suspect_again_ = keeps_log_until_ = MonotonicTime();
-  if (scrub_ != nullptr) scrub_->search = {};
+  digests_.clear();
+  if (scrub_ == nullptr) return;
+  scrub_->search = {};
+  scrub_->expected.reset();
 }
 
 // A new leader doesn't know yet that its successors are damaged, too. They look again and tell it.
@@ -428,6 +459,7 @@ void Scrubber::NoteDamage() {
 
 // Finds out which offsets a reader can't get here, for the operator.
 void Scrubber::Survey(Offset at) {
+  if (const auto range = log().UndecidedAt(at - 1)) at = std::max(range->from, log().log_start());
   // The bucket has the records below its end, so later damage counts first.
   const Offset uploaded = replica_.partition.tier ? replica_.partition.tier->end() : Offset(0);
   const auto rank = [uploaded](Offset offset) { return std::pair(offset < uploaded, offset); };
@@ -452,6 +484,7 @@ void Scrubber::OnReadFromDisk(Offset from, Offset to) {
 void Scrubber::OnTruncated() {
   const Offset end = log().end();
   scrub_ = nullptr;  // its places are those of other files
+  digests_.clear();
   verified_for_move_ = false;
   if (unreadable_.has_value() && unreadable_->to > end) unreadable_.reset();
   damaged_before_ = std::min(damaged_before_, end);

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -28,7 +29,7 @@ class Scrubber {
   // Verifies what the log has found suspect, until it's repaired. False: there is nothing new.
   bool TakeSuspect();
   void SuspectAll();
-  // Compares this log with the leader's digest of a range, and verifies the range if they differ.
+  // Keeps the leader's digest of a range. Step() compares it when it comes to that range.
   void Compare(const LogDigest& digest);
   // Verifies the damaged part again if the known unreadable records were deleted or repaired.
   void VerifyIfDamageIsGone();
@@ -102,6 +103,7 @@ class Scrubber {
   void AddReadTask(absl::AnyInvocable<void()> read, absl::AnyInvocable<void(const Times&)> then);
   void BeginScrub(Offset from, Offset to, bool urgent);
   bool is_busy() const { return scrub_ != nullptr && (scrub_->urgent || scrub_->damage); }
+  bool BeginComparing();
   void VerifyAll();
   void MaybeVerifySuspect();
   void ScrubOn();
@@ -127,10 +129,11 @@ class Scrubber {
 
   ReplicaState& replica_;
   Role& role_;
-  std::unique_ptr<Scrubbing> scrub_;  // null: nothing is being verified
-  Offset scrubbed_to_{0};             // in this round
-  std::vector<LostPlace> lost_;       // the latest that couldn't be repaired
-  Offset damaged_before_{0};          // unrepaired damage is somewhere below it; 0: none known
+  std::unique_ptr<Scrubbing> scrub_;     // null: nothing is being verified
+  Offset scrubbed_to_{0};                // in this round
+  std::map<Offset, LogDigest> digests_;  // the leader's, by their end. They don't overlap
+  std::vector<LostPlace> lost_;          // the latest that couldn't be repaired
+  Offset damaged_before_{0};             // unrepaired damage is somewhere below it; 0: none known
   std::optional<storage::DamagedRange> unreadable_;  // the first that is known
   bool met_damage_ = false;                          // in this round
   bool met_end_ = false;  // this round has come to the records that aren't in a sealed segment

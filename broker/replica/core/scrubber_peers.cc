@@ -65,7 +65,7 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   // Another replica has lost this batch, too, but might have the next ones.
   const bool goes_on = all_refused && search.HasRefusal(BatchAnswer::Verdict::kDamaged) &&
                        !DiffersFromOthers() && scrub_->lost_places < kLostPlacesMax;
-  const Offset next = at > damage.next ? at : damage.following;
+  const Offset next = at > damage.next ? at : std::min(damage.following, search.lost_to());
   const LostPlace place{
       damage.next, goes_on ? next - 1 : std::max(at, scrub_->begin), all_refused,
       DiffersFromOthers() && (!all_refused || search.HasRefusal(BatchAnswer::Verdict::kCompacted))};
@@ -160,9 +160,11 @@ void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequ
 void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request) {
   using Verdict = BatchAnswer::Verdict;
   const auto answer = [this, from, is_follower, request](Verdict verdict,
-                                                         std::vector<Buffer> runs = {}) {
+                                                         std::vector<Buffer> runs = {},
+                                                         Offset damaged_to = Offset(0)) {
     const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
     BatchAnswer body{request.session, verdict, Offset(0), binding, std::move(runs)};
+    body.damaged_to = damaged_to;
     if (replica_.log != nullptr) {
       body.log_start = log().log_start();
       // A log that has made way won't lead, so nobody must rely on its newest records.
@@ -193,7 +195,15 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
         if (runs.ok() && runs->empty()) return answer(Verdict::kCompacted);
         if (runs.ok()) return answer(Verdict::kBatches, *std::move(runs));
         const bool is_final = !is_follower || IsLost(at, /*for_certain=*/true);
-        if (ReasonOf(runs.status()) == Reason::kCorruptLog && is_final) answer(Verdict::kDamaged);
+        if (ReasonOf(runs.status()) != Reason::kCorruptLog || !is_final) return;
+        if (!replica_.config.log.seals || !replica_.serving() || replica_.truncating())
+          return answer(Verdict::kDamaged);
+        // Without bind entries, the sender can't tell where the next batch begins.
+        auto range = std::make_shared<std::optional<storage::DamagedRange>>();
+        AddReadTask([range, survey = log().PlanDamageSurvey(at)]() mutable { *range = survey(); },
+                    [range, answer](const Times&) {
+                      if (range->has_value()) answer(Verdict::kDamaged, {}, (*range)->to);
+                    });
       });
 }
 

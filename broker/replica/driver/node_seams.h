@@ -13,6 +13,7 @@
 #include "broker/metrics/metrics.h"
 #include "broker/peer/peer_sink.h"
 #include "metadata/service/metadata_service.h"
+#include "storage/log/log_config.h"
 #include "storage/segment/deleted_segment.h"
 #include "storage/sync_service.h"
 
@@ -30,8 +31,10 @@ struct NodeSeams {
   storage::SyncService* sync = nullptr;
   metadata::MetadataService* metadata = nullptr;
   Counters* counters = nullptr;
-  PeerSender* peers = nullptr;  // null: there are no other brokers
-  TierSink* tier = nullptr;     // the node sets it
+  PeerSender* peers = nullptr;                               // null: there are no other brokers
+  TierSink* tier = nullptr;                                  // the node sets it
+  uint32_t salt = 0;                                         // DataDirectory::salt()
+  std::shared_ptr<storage::RecoveryBudget> recovery_budget;  // the node sets it
   // Decides whether data can be deleted by age. Null: always.
   std::shared_ptr<const ClockWatch> clocks;
   // Called with what an operator should know, e.g. that a log failed. Thread-safe; can be empty.

@@ -262,6 +262,11 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
   config.log.uses_journal =
       config.sync && image->feature_level() >= metadata::kFeatureLevelOfJournal;
   config.log.widens_journal = image->feature_level() >= metadata::kFeatureLevelOfWideJournal;
+  // From this level on, logs have a history and sealed batches (docs/formats.md).
+  constexpr int32_t kFeatureLevelOfSeals = 18;
+  config.log.seals = image->feature_level() >= kFeatureLevelOfSeals;
+  config.log.salt = seams_.salt;
+  config.log.recovery_budget = seams_.recovery_budget;
   config.followers_serve_readers =
       std::any_of(state.replicas.begin(), state.replicas.end(), [&image](BrokerId id) {
         const auto broker = image->brokers().find(id);
@@ -329,6 +334,7 @@ void ReplicaShard::Rebuild(const ReplicaRef& replica) {
   const ReplicaRef fresh = Create(**topic, id.partition);
   fresh->discard_local_log = true;
   fresh->sets_aside = is_kept;
+  fresh->is_rival = replica->core.is_rival();
   fresh->core.Open();
   Drain(fresh);
 }

@@ -112,6 +112,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     bool opening_at_start = false;    // counted in opening_at_start_
     bool discard_local_log = false;   // its directory is damaged and is deleted first
     bool sets_aside = false;          // instead of deleting it
+    bool is_rival = false;            // see storage::MarkAsRival()
     bool given_up = false;            // a new replica replaces it and copies everything again
     bool awaits_report = false;       // it's in reporting_
     bool awaits_mark = false;         // it's in marking_
@@ -160,6 +161,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // Carries out the core's decisions until there are no more.
   void Drain(const ReplicaRef& replica);
   void StartOpen(const ReplicaRef& replica);
+  void NoteTailAside(const storage::PartitionLog& log);
   void OnOpened(const ReplicaRef& replica, storage::OpenJob job, const Times& as_of);
   void StartWrite(const ReplicaRef& replica, storage::WriteJob job);
   void StartSync(const ReplicaRef& replica, storage::SyncTarget target);
@@ -251,7 +253,9 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   TimerId marks_timer_ = kNoTimer;
   bool saves_marks_ = false;   // a job is running
   bool marks_failed_ = false;  // the next job writes all of them
+  bool has_unsynced_marks_ = false;
   MonotonicTime save_marks_again_;
+  MonotonicTime sync_marks_again_;
   ReadWindow read_window_;
   std::deque<WaitingRead> waiting_reads_;  // for their time, and space in the window; by `from`
   Deadlines deadlines_;

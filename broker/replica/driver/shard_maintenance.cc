@@ -64,7 +64,9 @@ void ReplicaShard::OnMaintenanceDone(const ReplicaRef& replica, storage::Mainten
     if (closing && !std::exchange(replica->failed, true)) counters.Change(Gauge::kLogsFailed, 1);
   }
   if (compacted.run_ended) counters.Add(Counter::kCompactionRuns);
+  const bool has_loaded = job.status().ok() && replica->core.truncating();
   replica->core.OnMaintenanceDone(std::move(job), Now());
+  if (has_loaded && replica->core.log()->stats().has_set_aside) NoteTailAside(*replica->core.log());
   Drain(replica);
 }
 

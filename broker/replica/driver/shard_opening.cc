@@ -20,9 +20,11 @@ Offset SyncedBefore(const ReplicaCore& core, BrokerId self, const metadata::Meta
   return std::max(core.committed().end.end, is_candidate ? state->committed.end : Offset(0));
 }
 
-absl::Status DiscardLog(FileSystem& fs, const std::string& directory, bool sets_aside) {
+absl::Status DiscardLog(FileSystem& fs, const std::string& directory, bool sets_aside,
+                        bool is_rival) {
   // Check that syncs still work. Otherwise, no new log could replace this one.
   const absl::Status synced = fs.SyncDirectory(directory);
+  if (synced.ok() && is_rival) CATAMARAN_RETURN_IF_ERROR(storage::MarkAsRival(fs, directory));
   if (synced.ok() && sets_aside) return storage::MoveLogAside(fs, directory);
   return synced.ok() || absl::IsNotFound(synced) ? storage::RemoveLogDirectory(fs, directory)
                                                  : synced;
@@ -55,11 +57,11 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   auto job = std::make_shared<storage::OpenJob>(storage::OpenJob{
       seams_.fs, identity, replica->core.config().log, now.wall,
       SyncedBefore(replica->core, catalog_->self(), *image), replica->opening_at_start});
-  auto run = [job, discards = replica->discard_local_log, sets_aside = replica->sets_aside, image,
-              self = catalog_->self()]() {
+  auto run = [job, discards = replica->discard_local_log, sets_aside = replica->sets_aside,
+              is_rival = replica->is_rival, image, self = catalog_->self()]() {
     const std::string& directory = job->identity.directory;
     absl::Status cleared =
-        discards ? DiscardLog(*job->fs, directory, sets_aside) : absl::OkStatus();
+        discards ? DiscardLog(*job->fs, directory, sets_aside, is_rival) : absl::OkStatus();
     if (cleared.ok()) job->Run();
     if (cleared.ok() && ReasonOf(job->log->status()) == Reason::kTopicIdMismatch) {
       cleared = ClearFormerLog(*job->fs, directory, *image, self);
@@ -78,6 +80,15 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
   }
 }
 
+void ReplicaShard::NoteTailAside(const storage::PartitionLog& log) {
+  losses_->NoteAside();
+  seams_.counters->Add(Counter::kLogTailsCut);
+  Warn(absl::StrCat("the end of ", log.identity().directory, " was set aside from offset ",
+                    log.end().value(),
+                    " on: it's damaged, or doesn't belong to this log. 'catamaran cluster health' "
+                    "says what to do"));
+}
+
 void ReplicaShard::OnOpened(const ReplicaRef& replica, storage::OpenJob job, const Times& as_of) {
   absl::StatusOr<std::unique_ptr<storage::PartitionLog>> log = *std::move(job.log);
   if (replica->sets_aside) losses_->NoteAside();
@@ -86,7 +97,9 @@ void ReplicaShard::OnOpened(const ReplicaRef& replica, storage::OpenJob job, con
     seams_.counters->Add(Counter::kLogsOpened);
     const storage::LogStats stats = (*log)->stats();
     if (stats.recovered_bytes > 0) seams_.counters->Add(Counter::kLogRecoveries);
-    if (stats.truncated_bytes > 0) {
+    if (stats.has_set_aside) {
+      NoteTailAside(**log);
+    } else if (stats.truncated_bytes > 0) {
       seams_.counters->Add(Counter::kLogTailsCut);
       Warn(absl::StrCat("the last ", stats.truncated_bytes, " bytes of ", job.identity.directory,
                         " weren't a complete batch and were truncated. This is normal after a "

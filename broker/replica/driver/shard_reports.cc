@@ -98,7 +98,13 @@ void ReplicaShard::SaveMarks() {
     const bool is_news = mark.end != LogMark() || replica->marked.second == Offset(0);
     if (is_news && mark != marks_->Find(id)) changes.emplace_back(id, mark);
   }
-  if (!std::exchange(marks_failed_, false) && changes.empty()) return;
+  const bool saves = std::exchange(marks_failed_, false) || !changes.empty();
+  if (!saves && !has_unsynced_marks_) return;
+  // After a power failure, only the marks show that a sealed log has lost whole batches.
+  constexpr Duration kMarksSyncPause = std::chrono::seconds(1);
+  const bool syncs = seams_.clock->Now() >= sync_marks_again_ || stopping_;
+  if (syncs) sync_marks_again_ = seams_.clock->Now() + kMarksSyncPause;
+  has_unsynced_marks_ = !syncs;
   saves_marks_ = true;
   save_marks_again_ =
       seams_.clock->Now() + std::clamp<Duration>(std::ssize(changes) * kMarksPauseForEach,
@@ -106,13 +112,14 @@ void ReplicaShard::SaveMarks() {
   auto saved = std::make_shared<absl::Status>();
   seams_.pool->Submit(
       IoLane::kRead,  // it syncs now and then, and no producer should wait for that
-      [saved, marks = marks_, fs = seams_.fs, changes = std::move(changes),
+      [saved, saves, syncs, marks = marks_, fs = seams_.fs, changes = std::move(changes),
        image = catalog_->service()->image(), self = catalog_->self()] {
         const auto is_needed = [&](const TopicPartitionId& id) {
           const metadata::PartitionState* state = image->FindPartition(id);
           return state != nullptr && metadata::Holds(state->replicas, self);
         };
-        *saved = marks->Save(*fs, changes, is_needed);
+        if (saves) *saved = marks->Save(*fs, changes, is_needed);
+        if (syncs) marks->Sync(*fs).IgnoreError();  // older marks stay true
       },
       executor_,
       [saved, self = shared_from_this()] {
@@ -121,7 +128,8 @@ void ReplicaShard::SaveMarks() {
         self->marks_failed_ = !saved->ok();
         if (!saved->ok())
           self->save_marks_again_ = self->save_marks_again_ + kMarksPauseAfterFailure;
-        if (!saved->ok() || !self->marking_.empty()) self->ScheduleMarks();
+        if (!saved->ok() || !self->marking_.empty() || self->has_unsynced_marks_)
+          self->ScheduleMarks();
       });
 }
 

@@ -1,0 +1,64 @@
+#include "storage/log/aside_copy.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/error.h"
+#include "storage/aside.h"
+#include "storage/log/log_impl.h"
+
+namespace catamaran::storage {
+namespace {
+
+// A bad sector becomes zeros.
+absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path) {
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, from.Size());
+  CATAMARAN_ASSIGN_OR_RETURN(const std::shared_ptr<File> to, fs.Open(path, OpenMode::kCreateNew));
+  FileWindow window(from, size, kScanWindowBytes, kReadTriesBeforeChange);
+  for (uint64_t at = 0; at < size;) {
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view piece, window.At(at, kScanWindowBytes));
+    if (!piece.empty()) CATAMARAN_RETURN_IF_ERROR(to->WriteAt(at, piece));
+    at = piece.empty() ? NextBlock(at) : at + piece.size();
+  }
+  return to->SyncData();
+}
+
+// Otherwise each try of a large copy would fill the disk for all other logs.
+absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes) {
+  constexpr uint64_t kSpareBytesMax = 64 << 20;
+  CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, fs.GetFreeSpace());
+  if (space.free_bytes >= bytes + std::min(bytes, kSpareBytesMax)) return absl::OkStatus();
+  return MakeError(Reason::kStorageFull, "The disk has no room for the records to set aside.");
+}
+
+// The identity is written last: without it, the copy counts as incomplete.
+absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity& place) {
+  CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(fs, place.directory));
+  CATAMARAN_RETURN_IF_ERROR(fs.MakeDirectory(place.directory));
+  for (const auto& files : copy.segments) {
+    const SegmentFiles to(fs, place.directory, files->name);
+    CATAMARAN_RETURN_IF_ERROR(CopyFile(fs, files->log, to.log.path()));
+    CATAMARAN_RETURN_IF_ERROR(IfThere(CopyFile(fs, files->bind, to.bind.path())));
+  }
+  if (HistoryEnd end; copy.history.key.seals()) {
+    CATAMARAN_RETURN_IF_ERROR(
+        WriteFileAtomically(fs, PathIn(place, kHistoryFile), EncodeHistory(copy.history, &end)));
+  }
+  CATAMARAN_RETURN_IF_ERROR(WriteLogStart(fs, place, copy.history.key, copy.start));
+  if (copy.is_rival) CATAMARAN_RETURN_IF_ERROR(MarkAsRival(fs, place.directory));
+  return MakeLogDirectory(fs, place.directory, place.partition);
+}
+
+}  // namespace
+
+absl::Status AsideCopy::Write(FileSystem& fs, const LogIdentity& of) const {
+  uint64_t bytes = 0;
+  for (const auto& files : segments) bytes += files->log.Size().value_or(0);
+  CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(fs, bytes));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(fs, of.directory));
+  const absl::Status copied = WriteCopy(fs, *this, {place, of.partition});
+  if (!copied.ok()) RemoveLogDirectory(fs, place).IgnoreError();  // it might fill the disk
+  return copied;
+}
+
+}  // namespace catamaran::storage

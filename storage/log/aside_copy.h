@@ -1,0 +1,23 @@
+// Copies the end of a log aside (storage/aside.h), before it's cut.
+#pragma once
+
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "storage/log/history_file.h"
+#include "storage/log/log_config.h"
+
+namespace catamaran::storage {
+
+struct AsideCopy {
+  // Blocking. A failure leaves no copy.
+  absl::Status Write(FileSystem& fs, const LogIdentity& of) const;
+
+  std::vector<std::shared_ptr<SegmentFiles>> segments;
+  Offset start{0};
+  LogHistory history;
+  bool is_rival = false;  // see MarkAsRival()
+};
+
+}  // namespace catamaran::storage

@@ -1,0 +1,47 @@
+// The file `history` of a sealed log: whose log it is, its salt, and where each leader epoch began
+// (docs/formats.md). One leader writes each epoch. So a history that has a batch's epoch names all
+// batches before that one, also those that are lost.
+//
+// An epoch is written before its first batch. A new one is appended to the file, and becomes
+// durable together with that batch, so a failover costs no sync. Any other change replaces the
+// file, and is synced first. So a power failure can only leave a history that lacks its latest
+// epochs.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "storage/log/epoch_history.h"
+#include "storage/segment/seal.h"
+
+namespace catamaran::storage {
+
+// Then the file is replaced, without the epochs of deleted records.
+inline constexpr int kAppendedEpochsMax = 200;
+
+// Where the next epoch is appended.
+struct HistoryEnd {
+  uint64_t position = 0;
+  uint32_t crc = 0;  // the last one. The next one covers it, so no entry fits another file
+  int appended = 0;
+};
+
+struct LogHistory {
+  LogKey key;
+  // The log start when the log began to seal. A plain file that claims a later one isn't its own.
+  Offset plain_start{0};
+  // The latest epoch that the log ever had, also if it was truncated. A batch of a later one shows
+  // that the file is outdated.
+  LeaderEpoch latest_epoch = kNoLeaderEpoch;
+  EpochHistory epochs = {};
+};
+
+// Both return the bytes to write, and move `end` behind them.
+std::string EncodeHistory(const LogHistory& history, HistoryEnd* end);
+std::string EncodeHistoryEntry(const EpochStart& epoch, HistoryEnd* end);
+// With the appended epochs up to the first invalid one. kCorruptLog: not even its frame is valid.
+absl::StatusOr<LogHistory> DecodeHistory(std::string_view file, HistoryEnd* end);
+
+}  // namespace catamaran::storage

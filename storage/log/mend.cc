@@ -1,0 +1,172 @@
+// Repairs damaged batches in place, with those of another replica.
+#include <algorithm>
+#include <utility>
+
+#include "base/error.h"
+#include "storage/log/log_impl.h"
+#include "storage/segment/stored_batches.h"
+
+namespace catamaran::storage {
+namespace {
+
+absl::Status DoesNotFit(const SegmentFiles& files, Offset offset) {
+  return MakeError(Reason::kCorruptLog,
+                   Cat("The log in ", files.directory, " is damaged at offset ", offset.value(),
+                       ", and another replica's batches don't fit there. The replica has to be "
+                       "copied again from another broker."),
+                   {{"directory", files.directory}});
+}
+
+// Whether what is left of the batch `at` shows that it was this one: its records, the checksum in
+// its header, or its bind entry.
+bool WasThere(const SegmentView& segment, const IndexEntry& at, std::string_view batch,
+              const BatchHeader& header, FileWindow& log, BindReader& bindings) {
+  const std::string_view there = log.At(at.position, batch.size()).value_or("");
+  if (there.size() == batch.size() && there.ends_with(batch.substr(kSealedHeadBytes))) return true;
+  if (there.size() >= kSealedHeadBytes) {
+    std::string head(batch.substr(0, kBatchHeaderBytes));
+    there.copy(&head[kMagicPosition], kSealedHeadBytes - kMagicPosition, kMagicPosition);
+    const auto stored = ParseStoredHeader(segment.key, {segment.files->name, at.position}, head);
+    if (stored.has_value() && stored->header.crc == header.crc) return true;
+  }
+  return BindEntryMatches(bindings.At(at.ordinal).value_or(BindEntry()), segment.key.partition,
+                          header);
+}
+
+}  // namespace
+
+absl::Status ScrubWork::CreateIfMissing(PooledFile& file) const {
+  if (!absl::IsNotFound(file.EnsureOpen()) || file.retired()) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(file.Create());
+  return segment.files->fs.SyncDirectory(segment.files->directory);
+}
+
+// The stored form of the batches that belong between the damage and the `intact` batch. They must
+// end just there, or leave room for more.
+absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
+                                                   std::string* entries) const {
+  SegmentFiles& files = *segment.files;
+  FileWindow log(files.log, segment.bytes);
+  BindReader bindings(files.bind);
+  IndexEntry at{result.next, result.position, result.ordinal};
+  StoredBatches stored{segment.key, {files.name, at.position}};
+  bool goes_on = true;
+  for (const Buffer& run : batches) {
+    for (std::string_view rest = run.view(); !rest.empty() && goes_on;) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size()) return DoesNotFit(files, at.offset);
+      const std::string_view batch = rest.substr(0, header->size_bytes());
+      rest.remove_prefix(batch.size());
+      const IndexEntry next{header->next_offset(), at.position + batch.size(), at.ordinal + 1};
+      const bool is_proven = WasThere(segment, at, batch, *header, log, bindings);
+      goes_on = is_proven || !must_be_proven || (has_originals && !IsThinned(*header));
+      if (!goes_on) break;
+      // A bind entry doesn't cover the position, so that batch can be a misplaced one.
+      const IndexEntry end = is_proven ? IndexEntry{segment.end, segment.bytes} : intact;
+      if (header->base_offset != at.offset || next.offset > end.offset ||
+          next.position > end.position ||
+          (next.offset == end.offset) != (next.position == end.position) ||
+          !BatchCrcMatches(batch) ||
+          !segment.HasEpochOf(*header, /*is_bound=*/!segment.key.seals())) {
+        return DoesNotFit(files, at.offset);
+      }
+      stored.Add(batch, *header);
+      at = next;
+      goes_on = at.position < intact.position;
+    }
+  }
+  if (stored.log.empty()) return DoesNotFit(files, at.offset);
+  *entries = std::move(stored.bind);
+  return std::move(stored.log);
+}
+
+absl::Status ScrubWork::Mend() {
+  using Step = SegmentCursor::Step;
+  SegmentFiles& files = *segment.files;
+  const IndexEntry place{result.next, result.position, result.ordinal};
+  SegmentCursor cursor(segment, place);
+  CATAMARAN_ASSIGN_OR_RETURN(Step step, cursor.Next());
+  if (step == Step::kBatch && !result.follows_damage)
+    return absl::OkStatus();  // a read error has passed
+  uint64_t reach = kScanWindowBytes;
+  for (const Buffer& run : batches) reach += run.size();
+  CATAMARAN_ASSIGN_OR_RETURN(step, cursor.Next(reach));
+  const IndexEntry intact =
+      step == Step::kBatch ? cursor.place() : IndexEntry{segment.end, segment.bytes};
+  std::string entries;
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, TakeFitting(intact, &entries));
+
+  const auto write = [this](PooledFile& file, uint64_t position, std::string_view content) {
+    CATAMARAN_RETURN_IF_ERROR(CreateIfMissing(file));
+    CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(file, position, content));
+    return file.SyncData();
+  };
+  CATAMARAN_RETURN_IF_ERROR(write(files.log, place.position, bytes));
+  if (!entries.empty())
+    CATAMARAN_RETURN_IF_ERROR(write(files.bind, place.ordinal * kBindEntryBytes, entries));
+  // The index might have been rebuilt from a part of the segment.
+  if (result.follows_damage || place.position + bytes.size() == segment.bytes) {
+    CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(files.fs, files.PathOf(kIndexSuffix)));
+    files.index.Clear();
+  }
+  // If the sector is still bad, the same repair would be repeated for ever.
+  FileWindow written(files.log, segment.bytes, bytes.size(), kReadTriesBeforeChange);
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view there,
+                             written.At(place.position, bytes.size()));
+  return there == bytes ? absl::OkStatus()
+                        : DamagedSegment(files, place.position, "its repair can't be read back.");
+}
+
+bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
+  Hidden left = *hidden;
+  Offset first = next;
+  for (const Buffer& run : runs) {
+    for (std::string_view rest = run.view(); !rest.empty() && left.from < left.to;) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size() ||
+          header->next_offset() <= left.from ||
+          (left.from == next ? header->base_offset > next : header->base_offset != left.from)) {
+        return false;
+      }
+      first = std::min(first, header->base_offset);
+      left.from = header->next_offset();
+      left.bytes -= static_cast<int64_t>(header->size_bytes());
+      --left.batches;
+      rest.remove_prefix(header->size_bytes());
+    }
+  }
+  if (left.from > left.to || left.bytes < 0) return false;
+  next = first;
+  hidden = left;
+  if (left.from < left.to) return true;
+  position += static_cast<uint64_t>(left.bytes);
+  ordinal += static_cast<uint64_t>(std::max<int64_t>(left.batches, 0));
+  hidden.reset();
+  follows_damage = true;
+  return true;
+}
+
+std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
+                                                       std::vector<Buffer> batches,
+                                                       bool must_be_proven) {
+  Impl& impl = *impl_;
+  const LogState& state = impl.state;
+  if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
+  const Offset first = std::max(place.next, state.log_start);
+  if (first >= state.end || batches.empty()) return std::nullopt;
+  const Segment& segment = state.segments[impl.SegmentOf(first)];
+  if (segment.files != place.segment) return std::nullopt;  // deleted or replaced meanwhile
+  auto work = std::make_unique<ScrubWork>();
+  work->segment = impl.ViewOf(segment);
+  work->result = place;
+  work->batches = std::move(batches);
+  work->must_be_proven = must_be_proven;
+  work->has_originals =
+      segment.files->name.generation == 0 && place.next >= tombstones_complete_from();
+  MaintenanceJob job;
+  job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
+  job.state_->scrub = std::move(work);
+  return job;
+}
+
+}  // namespace catamaran::storage

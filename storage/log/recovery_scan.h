@@ -1,0 +1,27 @@
+// Reads the segments that no checkpoint vouches for, and says what is in them. It changes no file.
+#pragma once
+
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "storage/log/recovery_rules.h"
+#include "storage/segment/segment_cursor.h"
+
+namespace catamaran::storage {
+
+struct LogScan {
+  // Those that were given, without any that compaction has merged into an earlier one.
+  std::vector<SegmentView> segments;
+  // No stretch of batches reaches across the start of an epoch in the history.
+  std::vector<Stretch> stretches;
+  bool has_seals = false;
+  Offset plain_end{0};      // of the last plain batch
+  absl::Status read_error;  // of the first unreadable one
+};
+
+// Blocking. `segments` ascend, and have the sizes of their files; their ends are set here. The scan
+// of the first one begins at `from`.
+absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEntry& from,
+                                const EpochHistory& history);
+
+}  // namespace catamaran::storage

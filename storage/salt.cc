@@ -1,0 +1,34 @@
+#include "storage/salt.h"
+
+#include <string>
+
+#include "base/error.h"
+#include "base/varint.h"
+#include "storage/segment/checkpoint_file.h"
+#include "storage/segment/file_window.h"
+
+namespace catamaran::storage {
+
+absl::StatusOr<uint32_t> ReadSalt(FileSystem& fs) {
+  constexpr size_t kFileBytes = kFrameHeaderBytes + sizeof(uint32_t) + kFrameTrailerBytes;
+  PooledFile file(fs, kSaltFile);
+  FileWindow window(file, kFileBytes, kFileBytes, kReadTriesBeforeChange);
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view frame, window.At(0, kFileBytes));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view body, DecodeFrame(FileKind::kSalt, frame));
+  if (body.size() < sizeof(uint32_t))
+    return MakeError(Reason::kCorruptLog, "The salt is too short.");
+  return LoadBigEndian<uint32_t>(body.data());
+}
+
+// In place, since all who write it at the same time have the same bytes.
+absl::Status KeepSalt(FileSystem& fs, uint32_t salt) {
+  if (const auto stored = ReadSalt(fs); stored.ok() && *stored == salt) return absl::OkStatus();
+  std::string body;
+  AppendBigEndian<uint32_t>(&body, salt);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto file, fs.Open(kSaltFile, OpenMode::kCreate));
+  CATAMARAN_RETURN_IF_ERROR(file->WriteAt(0, EncodeFrame(FileKind::kSalt, body)));
+  CATAMARAN_RETURN_IF_ERROR(file->SyncData());
+  return fs.SyncDirectory("");
+}
+
+}  // namespace catamaran::storage

@@ -1,0 +1,126 @@
+// The one way to read a segment's batches: for consumers, followers, uploads, look-ups by time,
+// compaction, the scrub and recovery. So all of them agree on what is intact.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "storage/log/epoch_history.h"
+#include "storage/segment/bind_reader.h"
+#include "storage/segment/file_window.h"
+#include "storage/segment/seal.h"
+#include "storage/segment/segment.h"
+
+namespace catamaran::storage {
+
+// A segment as its log knew it when a job was planned. Any thread can use it.
+struct SegmentView {
+  enum class Purpose : uint8_t {
+    kRead,
+    // The log knows neither the epochs nor the end yet, so `end` and `bytes` are only bounds. The
+    // cursor also gives plain batches that nothing proves, for recovery to judge.
+    kRecovery,
+    // The same below feature level 11, where a bind entry can outlive its batch, and refutes none.
+    kEarlyRecovery,
+  };
+
+  IndexEntry Begin() const { return {files->name.base, 0, 0, kNoTimestamp}; }
+  // A log without a history might not know the later epochs of a hole, which a bind entry proves.
+  bool HasEpochOf(const BatchHeader& batch, bool is_bound) const {
+    const LeaderEpoch epoch = epochs.At(batch.last_offset());
+    return epoch == batch.leader_epoch || epoch == kNoLeaderEpoch ||
+           (is_bound && epoch < batch.leader_epoch);
+  }
+
+  std::shared_ptr<SegmentFiles> files;
+  LogKey key;
+  Offset end{0};
+  uint64_t bytes = 0;
+  // An older copy of the file can have batches that a later leader has replaced. Only these show
+  // it.
+  EpochHistory epochs = {};
+  int64_t index_interval = 0;
+  Purpose purpose = Purpose::kRead;
+};
+
+// Gives verified batches and damaged ranges, from front to back. Wrong bytes, a bad sector and a
+// file that is short or missing are all damage, and only of the batches that they touch. Blocking;
+// one owner. Errors are those of FileWindow.
+//
+// Invariant: a batch has its checksum, lies within the view, has the log's epoch for its offset,
+// and either follows its predecessor or proves its place.
+class SegmentCursor {
+ public:
+  enum class Step : uint8_t {
+    kBatch,
+    kDamage,  // from place() to that of the next other step
+    kEnd,
+  };
+  // What shows that a batch has this offset and epoch in this partition.
+  enum class Proof : uint8_t { kNone, kBindEntry, kSeal };
+
+  // A batch must begin `at`, unless it's damaged.
+  SegmentCursor(SegmentView view, const IndexEntry& at, size_t window_bytes = kScanWindowBytes);
+
+  // After kDamage, it searches the next batch within `reach` bytes. kDamage again: there is none.
+  absl::StatusOr<Step> Next(uint64_t reach = UINT64_MAX);
+  // For those who can't do without any batch: false at the end, and damage is an error.
+  absl::StatusOr<bool> NextIntact();
+  // Goes on to the batch or the damage that has `offset`, from an index's entry for it.
+  absl::StatusOr<Step> SeekTo(Offset offset);
+  // Continues at a later place.
+  void MoveTo(const IndexEntry& at);
+  // The batch behind the damage is none. The search goes on at `position`.
+  void Reject(uint64_t position);
+
+  const SegmentView& view() const { return view_; }
+  const IndexEntry& place() const { return place_; }
+
+  // ---- of a batch, until the next step ----
+  const BatchHeader& header() const { return stored_.header; }
+  std::string_view bytes() const { return bytes_; }  // Kafka's
+  const SealedHead& stored_head() const { return head_; }
+  const IndexEntry& next_place() const { return next_; }
+  Proof proof() const { return proof_; }
+  const BindEntry& entry() const { return entry_; }  // of a plain one
+  SealNotes notes() const { return stored_.seal.value_or(SealNotes()); }
+  // The size of the next batch, if the cursor can take it without giving up the earlier ones.
+  std::optional<size_t> NextSizeAtHand() const;
+  // Such batches, to keep.
+  Buffer Share(uint64_t position, size_t length) const { return window_.Share(position, length); }
+
+  // ---- of the last damage ----
+  const absl::Status& read_error() const { return read_error_; }  // OK: all of it could be read
+  absl::Status DamageError() const;                               // that, or kCorruptLog
+
+ private:
+  bool recovers() const { return view_.purpose != SegmentView::Purpose::kRead; }
+  absl::StatusOr<std::string_view> Read(uint64_t position, size_t length);
+  absl::StatusOr<Step> Search(uint64_t reach);
+  bool MightBeBatch(const char* at, uint64_t position) const;
+  // Makes the batch `at` the current one, if it's intact. `is_guess`: only the position is known.
+  absl::StatusOr<bool> Take(IndexEntry at, bool is_guess);
+  absl::StatusOr<bool> CheckPlain(IndexEntry* at, bool is_guess);
+
+  const SegmentView view_;
+  const Offset first_;
+  FileWindow window_;
+  BindReader bindings_;
+
+  IndexEntry place_;
+  IndexEntry next_;
+  StoredHeader stored_;
+  SealedHead head_ = {};
+  std::string_view bytes_;
+  Proof proof_ = Proof::kNone;
+  BindEntry entry_;
+
+  IndexEntry damage_;
+  std::optional<uint64_t> search_from_;  // set after kDamage
+  std::optional<IndexEntry> passed_;     // the batch behind it, if SeekTo() has taken that already
+  absl::Status read_error_;
+};
+
+}  // namespace catamaran::storage
