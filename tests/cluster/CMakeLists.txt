@@ -66,7 +66,7 @@ endif()
 catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/broker_tls_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)
-foreach(name tier_test unconfirmed_test)
+foreach(name rescue_test tier_test unconfirmed_test)
   catamaran_check(NAME cluster_${name} LABELS cluster
     COMMAND python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand>)

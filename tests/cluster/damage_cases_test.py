@@ -260,7 +260,7 @@ class Holes(Story):
         cluster.kill()
         (log,) = damage.segments(one.data / "t-0")
         log.write_bytes(log.read_bytes().replace(long.encode(), bytes(len(long))))
-        for file in (log.with_suffix(".bind"), one.data / MARKS):
+        for file in (*damage.checkpoints(log.parent), one.data / MARKS):
             file.unlink()
         self.spoil(two, "t", "third")
         cluster.resume(*cluster.brokers)
@@ -271,12 +271,14 @@ class Holes(Story):
         three = cluster.brokers[2]
         self.create("t")
         three.stop()
-        (three.data / "t-0/topic-id").write_bytes(b"")
+        log = three.data / "t-0"
+        for file in (log / "topic-id", log / "history", *damage.checkpoints(log)):
+            file.write_bytes(b"")
         cluster.run("topic", "delete", "t", "--yes")
         self.create("t", "1,2")
         three.start()
         brokers.wait_for("the new name", (three.data / "stray.0").exists)
-        self.assertFalse((three.data / "t-0").exists())
+        self.assertFalse(log.exists())
 
     def check_removal_under(self, replicas: str) -> None:
         self.begin(damage.Trio())

@@ -31,7 +31,8 @@ from web_client import Answer, Web
 NODES = (1, 2, 3)
 PLACES = ("first", "middle", "last")
 TOPICS = PLAIN, COMPACTED, TRANSACTIONAL = "plain", "compacted", "transactional"
-SEGMENT_FILES = [f"{place} {suffix}" for place in PLACES for suffix in (".log", ".bind", "segment")]
+SEGMENT_FILES = [f"{place} .log{more}" for place in PLACES for more in ("", " and history")]
+STATE_FILES = ["history", "newest checkpoint", "checkpoints", "checkpoints and history"]
 INDEXES = [".index", ".timeindex", ".aborted"]
 NEVER_REWRITTEN = ["topic-id", *INDEXES]  # so they have no older copy
 LOG_START = 2  # of the transactional topic
@@ -58,7 +59,7 @@ def blows_of(topic: str) -> Iterator[tuple[tuple[int, str, str], ...]]:
     """Only the transactional topic has all kinds of files. In the others, the victims take turns."""
     victims = [*itertools.combinations(NODES, 1), *itertools.combinations(NODES, 2)]
     turns = itertools.cycle(victims)
-    files = ["directory", "checkpoint", *SEGMENT_FILES]
+    files = ["directory", *STATE_FILES, *SEGMENT_FILES]
     if topic == TRANSACTIONAL:
         files += ["log-start", *NEVER_REWRITTEN]
     for file, how in itertools.product(files, damage.HARMS):
@@ -77,14 +78,19 @@ def cases(step: int) -> list[Case]:
 
 
 def files_of(directory: pathlib.Path, kind: str, chance: random.Random) -> list[pathlib.Path]:
+    if " and " in kind:
+        return [file for each in kind.split(" and ") for file in files_of(directory, each, chance)]
+    if kind == "directory":
+        return sorted(file for file in directory.iterdir() if file.suffix != ".tmp")
+    if kind in ("checkpoints", "newest checkpoint"):
+        return damage.checkpoints(directory)[:None if kind == "checkpoints" else 1]
     if kind in INDEXES:
         return [chance.choice(sorted(directory.glob(f"*{kind}")))]
     if kind not in SEGMENT_FILES:
-        return sorted(directory.glob("*" if kind == "directory" else f"{kind}*"))
-    place, suffix = kind.split()
+        return [directory / kind]
+    place, _ = kind.split()
     first, *middle, last = damage.segments(directory)
-    log = {"first": first, "middle": max(middle, key=lambda file: file.stat().st_size), "last": last}[place]
-    return [log.with_suffix(each) for each in ((".log", ".bind") if suffix == "segment" else (suffix,))]
+    return [{"first": first, "middle": max(middle, key=lambda file: file.stat().st_size), "last": last}[place]]
 
 
 class Matrix(unittest.TestCase):
@@ -197,6 +203,8 @@ class Matrix(unittest.TestCase):
             for replica in self.replicas(case)), (COMPACTED,))
         self.configure("min.cleanable.dirty.ratio", 1, (COMPACTED,))
         self.delete_before(LOG_START)
+        for node in (2, 1):  # so the older history lacks an epoch
+            self.lead(node)
         self.transact()
         self.write(self.producer)
         self.roll()

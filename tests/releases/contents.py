@@ -31,6 +31,11 @@ def has_bucket_and_mirror(version: str) -> bool:
     return has_security(version) and version != "0.3.0"
 
 
+def has_holes(version: str) -> bool:
+    """Whether a damaged log opens, and is repaired from other replicas."""
+    return has_bucket_and_mirror(version)
+
+
 def add_bucket_and_source(cluster: brokers.Cluster) -> brokers.Cluster:
     """Gives a stopped cluster its folder `bucket`, and a mirror's source `old`. Returns the source, not started."""
     bucket, sources = cluster.directory / "bucket", cluster.directory / "sources"
@@ -57,6 +62,12 @@ def records_of(cluster: brokers.Cluster, topic: str) -> list[str]:
     if topic == "compacted":  # compaction can run at any time
         lines = list({tuple(line.split()[:2]): line for line in lines}.values())
     return sorted(lines)
+
+
+def all_records(cluster: brokers.Cluster) -> dict[str, list[str]]:
+    """By topic. Each record has its length in place of the dots that pad it."""
+    return {topic["name"]: [f"{len(each)} {each.rstrip('.')}" for each in records_of(cluster, topic["name"])]
+            for topic in cluster.ask("topic", "list")["topics"]}
 
 
 def offsets_of(cluster: brokers.Cluster, group: str) -> list[list[Any]]:

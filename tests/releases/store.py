@@ -24,6 +24,7 @@ SCHEMAS = {
     "json": '{"type": "object", "properties": {"plate": {"type": "string"}}}',
 }
 BATCH_LENGTH = slice(8, 12)  # of what follows it
+SEAL_END = 21  # replicas have the same bytes from here on
 
 
 def create(cluster: brokers.Cluster, topic: str, *settings: str, partitions: int = 1) -> None:
@@ -118,7 +119,7 @@ def lose_page_cache(data: pathlib.Path) -> set[bytes]:
             batches.append(rest[:BATCH_LENGTH.stop + length])
             rest = rest[BATCH_LENGTH.stop + length:]
         while batches and batches[-1] in journal:
-            lost.add(batches.pop())
+            lost.add(batches.pop()[SEAL_END:])
         segment.write_bytes(b"".join(batches))
     return lost
 

@@ -21,8 +21,9 @@ import urllib.request
 
 from confluent_kafka import KafkaException, Producer
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+sys.path.extend(str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("harness", "cluster"))
 import brokers
+import damage
 
 PARTITIONS = 3
 PROGRESS = 20  # transactions between two steps
@@ -126,6 +127,64 @@ class Upgrade(unittest.TestCase):
         self.assertEqual((register(), read()), (ids, sold))
         cluster.run("cluster", "finalize-upgrade", "--yes")
         self.assertEqual((register(), read()), (ids, sold))
+
+    def test_the_release_reads_what_the_new_version_has_recovered_and_repaired(self):
+        cluster = self.enterContext(damage.Trio())
+        cluster.run("topic", "create", "t", "--assignment", "1,2,3", "--config", "segment.bytes=64KiB")
+        logs = [broker.data / "t-0" for broker in cluster.brokers]
+        values = []
+
+        def write(name):
+            for number in range(4):  # three fill a segment
+                values.append(f"{name} {number}")
+                cluster.run("produce", "t", "--compression", "none", "--value", values[-1].ljust(20_000, "."))
+
+        def read():
+            self.assertEqual([each["value"].rstrip(".") for each in cluster.records("t")], values)
+
+        def start(programs):
+            brokers.use(*programs)
+            cluster.resume(*cluster.brokers)
+            cluster.wait_until_healthy()
+
+        def lead(node):
+            def leads():
+                brokers.run(cluster.addresses, "partition", "elect-leaders", "--topic", "t")
+                return cluster.ask("topic", "describe", "t")["topics"][0]["partitions"][0]["leader"] == node
+            replicas = ",".join(sorted("123", key=lambda each: each != str(node)))
+            cluster.run("partition", "reassign", "t", "--partition", 0, "--replicas", replicas, "--yes", "--wait")
+            brokers.wait_for(f"broker {node} to lead", leads)
+
+        def read_each_replica():
+            for broker in cluster.brokers:
+                lead(broker.node)
+                read()
+            brokers.wait_for("equal replicas", lambda: len(set(map(damage.stored, logs))) == 1)
+            cluster.wait_until_healthy()
+            self.assertEqual(cluster.aside(), [])
+
+        write("old")
+        cluster.kill(keep_journals=True)
+        start(self.new)
+        write("new")
+        cluster.kill()
+        for log, value in zip(logs, (b"old 1", b"new 2"), strict=False):  # in the first segment, and in the last
+            (segment,) = (each for each in damage.segments(log) if value in each.read_bytes())
+            segment.write_bytes(segment.read_bytes().replace(value, value.upper()))
+        _, middle, last = damage.segments(logs[2])
+        middle.unlink()
+        last.write_bytes(last.read_bytes()[:-100])
+        start(self.new)
+        read_each_replica()
+        write("repaired")
+        cluster.kill(keep_journals=True)
+
+        start(self.old)
+        read_each_replica()
+        for broker in cluster.brokers:  # a repair would hide a file that the release can't read
+            self.assertIn("\ncatamaran_scrub_repairs_total 0\n", broker.get("/metrics")[1])
+        write("back")
+        read()
 
     def test_loses_and_repeats_nothing(self):
         new, old = self.new, self.old
