@@ -37,6 +37,7 @@ class Loader {
 
   // ---- recovery_identity.cc: whose files they are ----
   absl::Status ReadHistory();
+  bool IsOwnSalt(uint32_t salt) const;
   absl::Status CheckTopicId();
   absl::StatusOr<bool> AreAllBlank() const;
   absl::StatusOr<bool> HasProvenBatch(uint64_t reach) const;

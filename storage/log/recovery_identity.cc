@@ -40,8 +40,18 @@ absl::Status Loader::ReadHistory() {
   CATAMARAN_ASSIGN_OR_RETURN(const std::string_view bytes, window.At(0, size));
   absl::StatusOr<LogHistory> found = DecodeHistory(bytes, &state_.history.end);
   if (!found.ok() || found->key.partition != identity_.partition) return absl::OkStatus();
-  history_ = *std::move(found);
+  if (IsOwnSalt(found->key.salt)) history_ = *std::move(found);
   return absl::OkStatus();
+}
+
+// A log has another salt than its data directory if it was moved here. But if the directory's salt
+// proves a batch, only the file with that other salt is from another replica or a former disk.
+bool Loader::IsOwnSalt(uint32_t salt) const {
+  if (salt == state_.key.salt) return true;
+  if (state_.key.seals() || names_.empty()) return !state_.key.seals();
+  const SegmentView last = ViewOf(names_.back());
+  SegmentCursor cursor(last, last.Begin(), kDiskBlockBytes);
+  return !cursor.NextIntact().value_or(false) || cursor.proof() != SegmentCursor::Proof::kSeal;
 }
 
 // Unless the file says just what the log now has, the next append replaces it.
@@ -147,7 +157,8 @@ absl::StatusOr<bool> Loader::HasProvenBatch(uint64_t reach) const {
 
 // A plain one doesn't say whose it is, but must be from before the log began to seal.
 bool Loader::MightBeOwn(const LogCheckpoint& checkpoint) const {
-  if (checkpoint.key.seals() || !history_.has_value()) return true;
+  if (checkpoint.key.seals()) return IsOwnSalt(checkpoint.key.salt);
+  if (!history_.has_value()) return true;
   const auto& epochs = checkpoint.epochs.entries();
   const Offset start = epochs.empty() ? checkpoint.end : epochs.front().start_offset;
   return checkpoint.end <= history_->key.sealed_from && start <= history_->plain_start;

@@ -7,7 +7,9 @@
 #include "base/batch/batch.h"
 #include "base/file_system.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "storage/salt.h"
 #include "storage/segment/segment.h"
+#include "tests/sim/stored_log.h"
 
 namespace catamaran::sim {
 
@@ -214,6 +216,8 @@ std::string ReplicaChecker::Damaged(const Brokers& brokers) {
     const std::string& directory = core.identity().directory;
     const auto files = broker.disk().List(directory);
     if (!files.ok() || core.phase() != ReplicaPhase::kServing) return;
+    const storage::LogKey key{core.identity().partition,
+                              storage::ReadSalt(broker.disk()).value_or(0)};
     for (const FileInfo& info : *files) {
       if (!info.name.ends_with(storage::kLogSuffix)) continue;
       const std::string path = absl::StrCat(directory, "/", info.name);
@@ -222,9 +226,11 @@ std::string ReplicaChecker::Damaged(const Brokers& brokers) {
       const auto name = storage::ParseSegmentFileName(info.name, storage::kLogSuffix);
       Offset next = name.has_value() ? name->base : Offset(0);
       for (std::string_view rest = *bytes; !rest.empty();) {
-        const auto header = ParseBatchHeader(rest);
-        const bool whole = header.ok() && header->size_bytes() <= rest.size();
-        if (whole && BatchCrcMatches(rest.substr(0, header->size_bytes()))) {
+        const auto stored =
+            storage::ParseStoredHeader(key, {name.value(), bytes->size() - rest.size()}, rest);
+        const BatchHeader* const header = stored.has_value() ? &stored->header : nullptr;
+        const bool whole = header != nullptr && header->size_bytes() <= rest.size();
+        if (whole && HasChecksum(*header, rest)) {
           next = header->next_offset();
           rest.remove_prefix(header->size_bytes());
           continue;

@@ -74,6 +74,7 @@ class Scenario {
   bool Stopped() const { return !history_.violation().empty(); }
   bool RunUntil(const std::function<bool()>& done, Duration limit);
   void Safety();
+  void FinalizeAfter(Duration wait);
   void EndFaults();
   void Liveness();
   void ReadEverything();
@@ -201,7 +202,25 @@ void Scenario::Safety() {
   if (mover_ != nullptr) mover_->Begin();
   if (witness_ != nullptr) witness_->Begin();
   vandal_.Begin();
+  if (plan_.feature_level.has_value())
+    FinalizeAfter(Duration(Random(plan_.seed ^ 0xf17a1).Between(0, plan_.safety.count())));
   RunUntil([] { return false; }, plan_.safety);
+}
+
+// The upgrade, amid the faults. It's asked for until a broker shows it.
+void Scenario::FinalizeAfter(Duration wait) {
+  world_.Schedule(world_.Now() + wait, "finalize", [this] {
+    for (const auto& broker : brokers_) {
+      if (broker->state() != SimBroker::State::kUp) continue;
+      if (broker->metadata()->image()->feature_level() == metadata::kFeatureLevelMax) {
+        ++coverage_["upgrade finalized"];
+        return;
+      }
+      broker->metadata()->Submit(metadata::RaiseFeatureLevelCommand{}, {},
+                                 [](const absl::StatusOr<metadata::Answer>&) {});
+    }
+    FinalizeAfter(seconds(1));
+  });
 }
 
 void Scenario::EndFaults() {
@@ -407,6 +426,9 @@ RunResult Scenario::Finish() {
       if (warning.starts_with("a sync of ")) ++coverage_["sync failure latched"];
       kept_damaged_log |= warning.find(" is set aside and copied again") != std::string::npos ||
                           warning.find(" ends at a damaged batch") != std::string::npos;
+      // No crash leaves such an end.
+      kept_damaged_log |= vandal_.HasHarmed(broker->id()) &&
+                          warning.find(" was set aside from offset ") != std::string::npos;
     }
     if (kept_damaged_log) ++coverage_["damaged log set aside"];
     if (broker->counters().Get(broker::Gauge::kDataAside) > 0 && !kept_damaged_log) {

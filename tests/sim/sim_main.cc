@@ -12,11 +12,14 @@
 namespace catamaran::sim {
 namespace {
 
+// A third of the clusters begin at the latest release's, and are upgraded.
+constexpr int32_t kReleasedFeatureLevel = 17;
 constexpr int kBrokersMax = 7;
 constexpr size_t kTraceLinesShown = 60;
 
 // What a campaign with --coverage must have seen.
 constexpr std::string_view kMustBeSeen[] = {
+    "upgrade finalized",
     "fault power loss",
     "fault torn crash",
     "fault crash in recovery",
@@ -137,6 +140,7 @@ struct Flags {
   RunResult Run(uint64_t seed, RunOptions options) const {
     Plan plan = MakePlan(seed, sabotage, brokers);
     plan.moves = moves;
+    if (seed % 3 == 0) plan.feature_level = kReleasedFeatureLevel;
     if (transactions) {
       PlanTransactions(&plan);
       options.make_trial = MakeTransactionTrial;

@@ -5,24 +5,27 @@
 
 #include "base/batch/batch.h"
 #include "base/batch/filter.h"
+#include "base/crc32c.h"
 #include "storage/log/log_state.h"
+#include "storage/salt.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::sim {
 
-StoredLog StoredLog::Read(FileSystem& disk, const std::string& directory) {
+StoredLog StoredLog::Read(FileSystem& disk, const std::string& directory,
+                          const TopicPartitionId& partition) {
   StoredLog log;
   for (const FileInfo& file : disk.List(directory).value_or(std::vector<FileInfo>())) {
     log.files[file.name] =
         ReadWholeFile(disk, directory + "/" + file.name, UINT64_MAX).value_or("");
   }
+  log.key = {partition, storage::ReadSalt(disk).value_or(0)};
   return log;
 }
 
 std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition,
                                                bool also_unbound) const {
-  constexpr size_t kMagicAt = 16;
   std::set<StoredBatch> intact;
   for (const auto& [name, bytes] : files) {
     const auto segment = storage::ParseSegmentFileName(name, storage::kLogSuffix);
@@ -37,18 +40,23 @@ std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition
     }
     for (std::string_view rest = bytes; rest.size() >= kBatchHeaderBytes;) {
       size_t step = 1;
-      if (rest[kMagicAt] == kBatchMagic) {
-        const auto header = ParseBatchHeader(rest);
-        if (header.ok() && header->size_bytes() <= rest.size()) {
-          const uint32_t binding = storage::MakeBindEntry(partition, *header, Offset(0)).binding;
-          const auto entry = entries.find(binding);
-          const bool is_bound = entry != entries.end() &&
-                                storage::BindEntryMatches(entry->second, partition, *header);
-          if ((is_bound || also_unbound) && BatchCrcMatches(rest.substr(0, header->size_bytes()))) {
-            intact.insert({header->base_offset, header->next_offset(), binding, IsThinned(*header),
-                           header->leader_epoch});
-            step = header->size_bytes();
-          }
+      const char magic = rest[storage::kMagicPosition];
+      const bool might_be_one =
+          rest[0] == 0 && (magic == kBatchMagic || storage::IsSealedMagic(magic));
+      const auto stored = might_be_one ? storage::ParseStoredHeader(
+                                             key, {*segment, bytes.size() - rest.size()}, rest)
+                                       : std::nullopt;
+      if (stored.has_value() && stored->header.size_bytes() <= rest.size()) {
+        const BatchHeader& header = stored->header;
+        const uint32_t binding = storage::MakeBindEntry(partition, header, Offset(0)).binding;
+        const auto entry = entries.find(binding);
+        const bool is_bound =
+            stored->seal.has_value() ||
+            (entry != entries.end() && storage::BindEntryMatches(entry->second, partition, header));
+        if ((is_bound || also_unbound) && HasChecksum(header, rest)) {
+          intact.insert({header.base_offset, header.next_offset(), binding, IsThinned(header),
+                         header.leader_epoch});
+          step = header.size_bytes();
         }
       }
       rest.remove_prefix(step);
@@ -59,8 +67,23 @@ std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition
 
 Offset StoredLog::start() const {
   const auto file = files.find(std::string(storage::kLogStartFile));
-  return file == files.end() ? Offset(0)
-                             : storage::DecodeLogStart(file->second).value_or(Offset(0));
+  std::string frame = file == files.end() ? "" : file->second;
+  storage::UnsealFrame(key, &frame);
+  return storage::DecodeLogStart(frame).value_or(Offset(0));
+}
+
+bool StoredLog::EndsBetweenBatches(const std::string& name) const {
+  std::string_view rest = files.contains(name) ? std::string_view(files.at(name)) : "";
+  while (const auto stored = storage::ParseStoredHeader(key, {}, rest)) {
+    if (stored->header.size_bytes() > rest.size()) return false;
+    rest.remove_prefix(stored->header.size_bytes());
+  }
+  return rest.empty();
+}
+
+bool HasChecksum(const BatchHeader& header, std::string_view stored) {
+  return Crc32c(stored.substr(0, header.size_bytes()).substr(storage::kSealedHeadBytes)) ==
+         header.crc;
 }
 
 Offset FirstLacking(const std::set<StoredBatch>& batches, Offset from) {

@@ -8,6 +8,7 @@
 
 #include "base/file_system.h"
 #include "base/ids.h"
+#include "storage/segment/seal.h"
 
 namespace catamaran::sim {
 
@@ -21,15 +22,22 @@ struct StoredBatch {
 };
 
 struct StoredLog {
-  static StoredLog Read(FileSystem& disk, const std::string& directory);
+  static StoredLog Read(FileSystem& disk, const std::string& directory,
+                        const TopicPartitionId& partition = {});
 
-  // The batches that match their checksum and have their bind entry, also behind damage.
+  // The batches that match their checksum and have their seal or bind entry, also behind damage.
   std::set<StoredBatch> IntactBatches(const TopicPartitionId& partition,
                                       bool also_unbound = false) const;
   Offset start() const;  // as `log-start` says
+  // Whether the file is missing, or has no part of a batch at its end.
+  bool EndsBetweenBatches(const std::string& name) const;
 
   std::map<std::string, std::string> files;  // by name
+  storage::LogKey key;                       // with the disk's salt
 };
+
+// `stored` begins with the whole batch, which can be sealed.
+bool HasChecksum(const BatchHeader& header, std::string_view stored);
 
 // The first offset from `from` on that none of the batches has.
 Offset FirstLacking(const std::set<StoredBatch>& batches, Offset from);

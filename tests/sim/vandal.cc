@@ -9,6 +9,7 @@
 #include "metadata/image/partition_rules.h"
 #include "storage/committed_marks.h"
 #include "storage/journal/journal_file.h"
+#include "storage/salt.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::sim {
@@ -202,7 +203,7 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
       stays = core.phase() == broker::ReplicaPhase::kServing && core.log()->health().ok();
     });
     if (!stays || !Settle(other)) continue;
-    const StoredLog log = StoredLog::Read(other.disk(), victim.directory);
+    const StoredLog log = StoredLog::Read(other.disk(), victim.directory, victim.id);
     const std::set<StoredBatch> intact = log.IntactBatches(victim.id);
     if (victim.is_compacted) {
       // If a power failure took its bind entry, recovery has bound a batch with its damaged epoch.
@@ -234,7 +235,7 @@ void Vandal::NoteCompaction(const Victim& victim) {
   for (BrokerId id : victim.state->replicas) {
     SimBroker& broker = *brokers_[static_cast<size_t>(id.value() - 1)];
     if (!Settle(broker)) continue;
-    const StoredLog log = StoredLog::Read(broker.disk(), victim.directory);
+    const StoredLog log = StoredLog::Read(broker.disk(), victim.directory, victim.id);
     for (const StoredBatch& batch : log.IntactBatches(victim.id)) {
       if (batch.lacks_records) end = std::max(end, batch.next);
     }
@@ -255,7 +256,7 @@ bool Vandal::MayUnlink(const Victim& victim) {
 void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
   SimBroker& broker = *victim.broker;
   if (!Settle(broker)) return;
-  const StoredLog before = StoredLog::Read(broker.disk(), victim.directory);
+  const StoredLog before = StoredLog::Read(broker.disk(), victim.directory, victim.id);
   const std::set<StoredBatch> had = before.IntactBatches(victim.id);
   if (had.empty()) return;  // or it's another topic's directory
   const std::optional<Blow> blow = ChooseBlow(victim, before);
@@ -276,8 +277,13 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
   storage::CommittedMarks marks;
   marks.Load(broker.disk());
   const storage::CommittedMark mark = marks.Find(victim.id);
-  const bool is_cut_visibly = EndOfBatches(has) >= EndOfBatches(had) || !blow->file.empty() ||
-                              mark.end.end > EndOfBatches(has);
+  // A sealed segment has no bind file that would outlive its last batches.
+  const bool is_sealed = broker.disk().Stat(storage::kSaltFile).ok();
+  const bool leaves_rest = !blow->file.empty() && !(is_sealed && blow->harm >= Harm::kShortened &&
+                                                    blow->file.ends_with(storage::kLogSuffix) &&
+                                                    blow->after.EndsBetweenBatches(blow->file));
+  const bool is_cut_visibly =
+      EndOfBatches(has) >= EndOfBatches(had) || leaves_rest || mark.end.end > EndOfBatches(has);
   const bool remembers_start = std::max(blow->after.start(), mark.log_start) >= before.start();
   if (!may_leave_no_sign && !(is_cut_visibly && remembers_start)) return;
   NoteCompaction(victim);
@@ -322,9 +328,10 @@ std::string Vandal::FindIncomplete() const {
     VisitReplica(broker, partition, [&](const broker::ReplicaCore& core) {
       if (core.log() == nullptr) return;
       const std::string& directory = core.identity().directory;
-      const Offset lacking = FirstLacking(
-          StoredLog::Read(broker.disk(), directory).IntactBatches(core.identity().partition),
-          core.log()->log_start());
+      const Offset lacking =
+          FirstLacking(StoredLog::Read(broker.disk(), directory, core.identity().partition)
+                           .IntactBatches(core.identity().partition),
+                       core.log()->log_start());
       if (lacking >= core.log()->end()) return;
       found = absl::StrCat(directory, " of ", broker.host(), " at offset ", lacking.value());
     });

@@ -6,6 +6,7 @@
 // (docs/durability.md). So those are left to LastBlackout(), when no other fault delays a broker.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <map>
 #include <memory>
@@ -36,6 +37,10 @@ class Vandal {
 
   bool HasHarmed(BrokerId broker, const TopicPartitionId& partition) const {
     return harmed_.contains({broker, partition});
+  }
+  bool HasHarmed(BrokerId broker) const {
+    return std::any_of(harmed_.begin(), harmed_.end(),
+                       [broker](const ReplicaKey& each) { return each.first == broker; });
   }
   // A running replica whose files lack a batch. Empty: there is none.
   std::string FindIncomplete() const;

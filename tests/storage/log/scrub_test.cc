@@ -64,10 +64,9 @@ TEST_F(ScrubTest, EqualLogsHaveEqualDigestsByBatchesAndByBindings) {
   EXPECT_EQ(good.next, sealed_->second);
   EXPECT_GT(good.bytes, 0u);
   EXPECT_EQ(Verify(bad_).digest, good.digest);
-  const auto bindings = bad_.log().PlanDigest(sealed_->first, sealed_->second)();
-  ASSERT_TRUE(bindings.ok());
-  EXPECT_EQ(*bindings, good.digest);
-  EXPECT_NE(*bad_.log().PlanDigest(sealed_->first, sealed_->second - 3)(), good.digest);
+  // Brokers of earlier releases compute it from their bind entries.
+  ReadJob job = *good_.log().PlanRead(sealed_->first, kAll, sealed_->second);
+  EXPECT_EQ(BindingOfRuns(TestPartition(), job.Run()->batches_runs), good.digest);
 }
 
 TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
@@ -81,8 +80,9 @@ TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
       SCOPED_TRACE(path + " byte " + std::to_string(byte));
       ASSERT_TRUE(bad_disk_.FlipBit(path, byte, static_cast<int>(byte % 8)));
       const ScrubResult found = Verify(bad_);
-      ASSERT_TRUE(found.damaged);
-      ASSERT_TRUE(Mend(found).ok());
+      ASSERT_EQ(found.damaged, suffix == kLogSuffix) << "an entry needs no other replica";
+      ASSERT_TRUE(!found.damaged || Mend(found).ok());
+      ASSERT_TRUE(*ReadWholeFile(bad_disk_, path, kAll) == before);
       const ScrubResult after = Verify(bad_);
       ASSERT_FALSE(after.damaged);
       ASSERT_EQ(after.digest, digest);
