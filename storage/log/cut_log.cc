@@ -122,6 +122,8 @@ absl::Status MaintenanceJob::State::RunTruncate() {
   // The place is found before anything changes. A damaged batch there isn't where the log ends.
   IndexEntry cut{log_start};
   if (scrub != nullptr) {
+    // Such a log wouldn't load with damage that was passed on the way.
+    if (!config.opens_damaged) scrub->from = std::max(log_start, scrub->FindBegin().offset);
     CATAMARAN_RETURN_IF_ERROR(scrub->Run());
     const ScrubResult& found = scrub->result;
     if (found.damaged)

@@ -11,7 +11,8 @@ namespace catamaran::broker {
 class IntactCopyTest : public ::testing::Test {
  protected:
   // Both have committed the offsets 0 to 9, each in a batch of its own.
-  IntactCopyTest() {
+  explicit IntactCopyTest(bool seals = false) {
+    config_.log.seals = seals;
     config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
     config_.log.keeps_behind_gaps = true;
     pair_.Configure(config_);
