@@ -217,7 +217,8 @@ catamaran_library(
        process/live_appliers.cc process/process.cc process/process_options.cc process/recover_quorum.cc
        process/restart.cc process/security.cc process/service_manager.cc process/stop_signals.cc process/version.cc runtime/heartbeat.cc
        config/quorum_setup.cc process/web_front.cc process/grpc_front.cc observe/peer_tls_log.cc
-       observe/budget_state.cc observe/metrics_login.cc observe/security_state.cc
+       observe/budget_state.cc observe/metrics_login.cc observe/security_state.cc process/inspect_command.cc
+       process/record_output.cc
   DEPS catamaran_broker_rpc catamaran_web catamaran_kafka catamaran_raft_recovery catamaran_raft_rocks
        catamaran_real_sources prometheus-cpp::core
   GRPC)

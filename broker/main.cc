@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "broker/config/config.h"
 #include "broker/process/aside_command.h"
+#include "broker/process/inspect_command.h"
 #include "broker/process/process.h"
 #include "broker/process/recover_quorum.h"
 #include "broker/process/security.h"
@@ -45,7 +46,7 @@ namespace catamaran::broker {
 namespace {
 
 // docs/configuration.md, "Exit codes".
-enum ExitCode { kOk = 0, kFailure = 1, kUsage = 2, kConflict = 4 };
+enum ExitCode { kOk = 0, kFailure = 1, kUsage = 2, kConflict = 4, kDamaged = 10 };
 
 struct Arguments {
   std::string config_file;
@@ -298,7 +299,15 @@ int RecoverQuorum(int argc, char** argv) {
   return ReasonOf(text.status()) == Reason::kVersionMismatch ? kConflict : code;
 }
 
+int InspectLogDirectory(int argc, char** argv) {
+  const absl::Status status = RunInspectCommand({argv + 2, argv + argc}, stdout, stderr);
+  const int code = status.ok() ? kOk : Fail(status);
+  return ReasonOf(status) == Reason::kCorruptLog ? kDamaged : code;
+}
+
 int Main(int argc, char** argv) {
+  if (argc > 1 && std::string_view(argv[1]) == "inspect-log")
+    return InspectLogDirectory(argc, argv);
   if (argc > 1 && std::string_view(argv[1]) == "recover-quorum") return RecoverQuorum(argc, argv);
   if (argc > 1 && std::string_view(argv[1]) == "aside") {
     umask(077);
@@ -311,7 +320,8 @@ int Main(int argc, char** argv) {
     std::fputs(HelpText().c_str(), stdout);
     std::fputs(
         "\nTo recover from a lost majority of the metadata quorum, see catamarand recover-quorum "
-        "--help\nTo read committed data that a broker has set aside, see catamarand aside --help\n",
+        "--help\nTo read committed data that a broker has set aside, see catamarand aside --help\n"
+        "To check a partition's files or print their records, see catamarand inspect-log --help\n",
         stdout);
     return kOk;
   }

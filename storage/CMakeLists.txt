@@ -3,7 +3,7 @@ catamaran_library(
   SOURCES compaction/clean_history.cc compaction/compaction.cc compaction/offset_map.cc compaction/segment_writer.cc
           compaction/transaction_outcomes.cc journal/journal.cc journal/journal_file.cc log/append.cc
           log/append_history.cc log/aside_copy.cc log/compact_log.cc log/cut_log.cc log/damaged_place.cc
-          log/epoch_history.cc log/history_file.cc log/holes.cc log/log_state.cc log/maintenance.cc
+          log/epoch_history.cc log/history_file.cc log/holes.cc log/inspection.cc log/log_state.cc log/maintenance.cc
           log/maintenance_job.cc log/mend.cc log/partition_log.cc log/producer_handover.cc log/producer_state.cc
           log/read.cc log/recovery.cc log/recovery_binds.cc log/recovery_identity.cc log/recovery_rules.cc
           log/recovery_scan.cc log/recovery_tail.cc log/retention.cc log/scrub.cc log/shared_syncs.cc

@@ -7,6 +7,7 @@
 #include "storage/aside_log.h"
 #include "storage/committed_marks.h"
 #include "storage/former_directory.h"
+#include "storage/log/inspection.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/partition_log.h"
 #include "storage/segment/checkpoint_file.h"
@@ -16,7 +17,6 @@ namespace {
 
 // How often one name can be set aside before an operator has to look.
 constexpr int kAsidePlacesMax = 1'000;
-constexpr char kRivalFile[] = "rival";  // empty
 
 absl::Status NoPlaceAside() {
   return MakeError(

@@ -3,12 +3,13 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/process/record_output.h"
 #include "broker/service/record_walk.h"
 #include "storage/aside.h"
 #include "storage/aside_log.h"
+#include "storage/log/inspection.h"
 #include "storage/log/partition_log.h"
 
 namespace catamaran::broker {
@@ -24,17 +25,11 @@ meanwhile. Run these commands as its user.
   list     Prints the directory and the offsets of each log that was set aside.
   read     Prints the records of one of these logs as JSON lines, for 'catamaran produce --json'.
            Leaves out transactions that the log shows as aborted. Names damaged offsets.
+           A log for which 'list' shows no offsets needs 'catamarand inspect-log' instead.
   confirm  Confirms the loss, so that the cluster is healthy again. Deletes nothing: remove the
            directory that it names when you no longer need it.
 )";
 constexpr size_t kAsideReadBytes = 1 << 20;
-
-absl::Status Print(std::string_view text, std::FILE* out) {
-  if (std::fwrite(text.data(), 1, text.size(), out) == text.size() && std::fflush(out) == 0) {
-    return absl::OkStatus();
-  }
-  return MakeError(Reason::kStorageFailed, "The output couldn't be written, and is incomplete.");
-}
 
 absl::Status NotThere(const std::string& path, std::string_view what) {
   return MakeError(Reason::kInvalidConfig,
@@ -49,29 +44,6 @@ absl::StatusOr<std::unique_ptr<FileSystem>> OpenData(const std::string& data) {
   return OpenPosixFileSystem(data);
 }
 
-// Only text that needs no escapes is printed as it is.
-std::string JsonMember(std::string_view name, std::optional<std::string_view> bytes) {
-  if (!bytes.has_value()) return Cat("\"", name, "\":null");
-  const bool is_plain = std::all_of(bytes->begin(), bytes->end(), [](char c) {
-    return c >= ' ' && c < 127 && c != '"' && c != '\\';
-  });
-  if (is_plain) return Cat("\"", name, "\":\"", *bytes, "\"");
-  return Cat("\"", name, "_base64\":\"", absl::Base64Escape(ToAbsl(*bytes)), "\"");
-}
-
-std::string JsonLine(PartitionIndex partition, const Record& record) {
-  std::string line =
-      Cat("{\"partition\":", partition.value(), ",\"offset\":", record.offset.value());
-  if (record.timestamp.value() >= 0) line += Cat(",\"timestamp_ms\":", record.timestamp.value());
-  line += Cat(",", JsonMember("key", record.key), ",", JsonMember("value", record.value),
-              ",\"headers\":[");
-  for (const RecordHeader& header : record.headers) {
-    line += Cat(line.ends_with('[') ? "{" : ",{", JsonMember("key", header.key), ",",
-                JsonMember("value", header.value), "}");
-  }
-  return line + "]}\n";
-}
-
 absl::Status PrintBatches(std::string_view run, PartitionIndex partition, Offset from,
                           HiddenBatches* hidden, std::FILE* out) {
   while (!run.empty()) {
@@ -79,13 +51,7 @@ absl::Status PrintBatches(std::string_view run, PartitionIndex partition, Offset
     const std::string_view bytes = run.substr(0, header.size_bytes());
     run.remove_prefix(bytes.size());
     if (hidden->Hides(header)) continue;
-    CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords batch, BatchRecords::Open(bytes, INT32_MAX));
-    CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Record> records, batch.ReadAll());
-    std::string lines;
-    for (const Record& record : records) {
-      if (record.offset >= from) lines += JsonLine(partition, record);
-    }
-    CATAMARAN_RETURN_IF_ERROR(Print(lines, out));
+    CATAMARAN_RETURN_IF_ERROR(PrintJsonRecords(bytes, {partition, from}, out));
   }
   return absl::OkStatus();
 }
@@ -111,6 +77,12 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
   if (error || std::filesystem::exists(path.parent_path() / "meta.properties", error)) {
     return NotThere(given, kWhat);
   }
+  if (std::filesystem::exists(path / storage::kRivalFile, error)) {
+    return MakeError(Reason::kInvalidConfig,
+                     Cat("This log has batches that are damaged, or contradict the partition's "
+                         "log. Read them with 'catamarand inspect-log ",
+                         Shown(given), " --records json'."));
+  }
   CATAMARAN_ASSIGN_OR_RETURN(const auto fs, OpenPosixFileSystem(path.parent_path()));
   CATAMARAN_ASSIGN_OR_RETURN(const auto id,
                              storage::ReadLogDirectoryIdentity(*fs, path.filename()));
@@ -135,7 +107,7 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
 absl::Status PrintAside(const std::string& data, std::FILE* out) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto fs, OpenData(data));
   CATAMARAN_ASSIGN_OR_RETURN(const storage::Aside aside, storage::ListAside(*fs));
-  if (aside.logs.empty()) return Print("No records are set aside.\n", out);
+  if (aside.logs.empty()) return PrintOutput("No records are set aside.\n", out);
   std::string text;
   for (const storage::AsideLog& log : aside.logs) {
     text += Cat(data, "/", log.directory, "  ",
@@ -143,15 +115,16 @@ absl::Status PrintAside(const std::string& data, std::FILE* out) {
                                 : std::string(log.damage.message()),
                 "\n");
   }
-  return Print(text, out);
+  return PrintOutput(text, out);
 }
 
 absl::Status ConfirmLoss(const std::string& data, std::FILE* out) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto fs, OpenData(data));
   const absl::StatusOr<std::string> name = storage::ConfirmAside(*fs);
-  if (absl::IsNotFound(name.status())) return Print("Nothing is set aside.\n", out);
+  if (absl::IsNotFound(name.status())) return PrintOutput("Nothing is set aside.\n", out);
   CATAMARAN_RETURN_IF_ERROR(name.status());
-  return Print(Cat("Confirmed the loss. The files are now in ", data, "/", *name, ".\n"), out);
+  return PrintOutput(Cat("Confirmed the loss. The files are now in ", data, "/", *name, ".\n"),
+                     out);
 }
 
 }  // namespace
@@ -160,7 +133,7 @@ absl::Status RunAsideCommand(const std::vector<std::string>& arguments, std::FIL
   const auto has = [&](const char* word) {
     return std::count(arguments.begin(), arguments.end(), word) > 0;
   };
-  if (has("--help") || has("-h")) return Print(kAsideHelp, out);
+  if (has("--help") || has("-h")) return PrintOutput(kAsideHelp, out);
   const size_t count = arguments.size();
   if (count == 2 && arguments[0] == "list") return PrintAside(arguments[1], out);
   if (count == 2 && arguments[0] == "confirm") return ConfirmLoss(arguments[1], out);

@@ -44,6 +44,11 @@ catamaran_check(
   COMMAND python3 tests/broker/process/catamarand_check.py $<TARGET_FILE:catamarand>
   TIMEOUT 300)
 catamaran_check(
+  NAME inspect_log_check
+  COMMAND python3 tests/broker/process/inspect_log_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
+  TIMEOUT 300)
+catamaran_check(
   NAME https_check
   COMMAND python3 tests/broker/front/http/https_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
           $<TARGET_FILE:catamaran>

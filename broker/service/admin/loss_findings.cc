@@ -135,6 +135,8 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
     std::string text = log.damage.ok() ? OffsetsOf(log.name, from, log.end) : log.name;
     if (topic == nullptr) {
       text += " (the cluster doesn't have this topic)";
+    } else if (!log.damage.ok()) {
+      text += " (damaged or contradicting batches, which the cluster might have)";
     } else if (!kept.missing_from.has_value()) {
       text += " (not compared yet)";
     }
@@ -151,10 +153,11 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
       Cat("Broker ", self.value(),
           " has set aside committed data that the cluster lacks: ", Enumerated(items), ".");
   finding.action =
-      "Another broker has lost data or runs on an older copy of its directory, or a mirror was "
-      "rewound. On the broker's "
+      "Another broker has lost data or runs on an older copy of its directory, a mirror was "
+      "rewound, or this broker's files were damaged. On the broker's "
       "machine, 'catamarand aside list DATA_DIRECTORY' shows what was kept, and 'catamarand aside "
-      "read' prints its records. Then confirm the loss with 'catamarand aside confirm "
+      "read' prints its records. 'catamarand inspect-log' reads a damaged or contradicting log. "
+      "Then confirm the loss with 'catamarand aside confirm "
       "DATA_DIRECTORY'.";
   finding.count = std::ssize(missing);
 }
