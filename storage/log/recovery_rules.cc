@@ -48,17 +48,19 @@ class RecoveryDecision {
   void CompareWithHistory() {
     size_t behind_anchor = 0;
     bool is_outdated = facts_.history == nullptr;
-    bool could_win = false;
+    Rule beyond = Rule::kEarlier;  // for the proven batches behind the anchor
     for (size_t i = 0; i < scan_.size() && !is_outdated; ++i) {
       const Stretch& each = scan_[i];
       if (!each.has_batches() || NamedEpoch(each) == kNoLeaderEpoch) continue;
       if (each.epoch == NamedEpoch(each)) {
         behind_anchor = i + 1;
         plan_.named_before = each.end.offset;
-        could_win = false;
+        beyond = Rule::kEarlier;
       } else if (each.kind == Kind::kProven) {
         is_outdated = each.epoch > facts_.history->latest_epoch;
-        could_win |= each.epoch > NamedEpoch(each);
+        if (behind_anchor > 0 && Contradicts(each, scan_[behind_anchor - 1]))
+          beyond = Rule::kOutvoted;
+        if (each.epoch > NamedEpoch(each)) beyond = Rule::kLater;
       }
     }
     for (size_t i = 0; i < scan_.size(); ++i) {
@@ -72,7 +74,7 @@ class RecoveryDecision {
       } else if (!is_beyond) {
         Drop(each, Rule::kReplaced);
       } else {
-        could_win ? Drop(each, Rule::kLater) : Apply(Rule::kEarlier);
+        beyond == Rule::kEarlier ? Apply(beyond) : Drop(each, beyond);
       }
     }
   }
@@ -119,6 +121,11 @@ class RecoveryDecision {
   static bool Disowns(const Stretch& next, const LogMark& before) {
     return next.begin.offset == before.end && next.epoch_before != before.epoch &&
            std::min(next.epoch_before, before.epoch) != kNoLeaderEpoch;
+  }
+
+  static bool Contradicts(const Stretch& next, const Stretch& last) {
+    return next.epoch < last.epoch || next.begin.offset < last.end.offset ||
+           Disowns(next, {last.epoch, last.end.offset});
   }
 
   // Appends can continue an older copy of a file, without a gap in the offsets. The hole makes the
