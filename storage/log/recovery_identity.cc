@@ -61,7 +61,14 @@ absl::Status Loader::FinishHistory() {
   HistoryState& stored = state_.history;
   stored.plain_start = state_.log_start;
   stored.latest_epoch = state_.epochs.last_epoch();
-  if (!history_.has_value()) return absl::OkStatus();
+  if (!history_.has_value()) {
+    // Otherwise only the checkpoint has this salt, and a truncation can remove that.
+    if (key.seals() && key.salt != config_.salt) {
+      const std::string file = EncodeHistory({key, stored.plain_start}, &stored.end);
+      WriteFileAtomically(fs_, Path(kHistoryFile), file).IgnoreError();  // it opens on a full disk
+    }
+    return absl::OkStatus();
+  }
   stored.plain_start = history_->plain_start;
   stored.latest_epoch = std::max(stored.latest_epoch, history_->latest_epoch);
   history_->epochs.TrimFront(state_.log_start);
