@@ -1,6 +1,7 @@
 #include "storage/log/recovery_scan.h"
 
 #include <algorithm>
+#include <bit>
 #include <span>
 #include <utility>
 
@@ -9,6 +10,13 @@
 
 namespace catamaran::storage {
 namespace {
+
+// Whether a write of this batch's entry over zeros has ended before or within its binding.
+bool IsTornEntryOf(const BindEntry& entry, const TopicPartitionId& partition,
+                   const BatchHeader& header) {
+  const uint64_t difference = entry.binding ^ MakeBindEntry(partition, header, Offset(0)).binding;
+  return difference >> (std::countr_zero(entry.binding) / 8 * 8) == 0;
+}
 
 // Adds the stretches of one segment to a scan.
 class SegmentScan {
@@ -96,7 +104,7 @@ class SegmentScan {
     CATAMARAN_ASSIGN_OR_RETURN(const Step step, first.Next());
     const BindEntry& entry = first.entry();
     if (step != Step::kBatch || first.proof() != Proof::kNone || !IsEntryFor(base_, entry) ||
-        entry.binding == 0 ||
+        IsTornEntryOf(entry, view.key.partition, first.header()) ||
         Binds(entry, view.key.partition, first.header(), entry.leader_epoch)) {
       return absl::OkStatus();
     }
