@@ -101,6 +101,7 @@ absl::StatusOr<bool> MaintenanceJob::State::KeepFittingCheckpoints() {
     const std::string path = PathIn(identity, name);
     auto file = ReadWholeFile(*fs, path, kCheckpointBytesMax);
     if (absl::IsNotFound(file.status())) continue;
+    if (ReasonOf(file.status()) == Reason::kStorageFailed) file = "";  // removed, as by a start
     CATAMARAN_RETURN_IF_ERROR(file.status());
     UnsealFrame(key, &*file);
     const absl::StatusOr<LogCheckpoint> found = DecodeLogCheckpoint(*file);

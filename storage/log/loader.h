@@ -48,6 +48,7 @@ class Loader {
 
   // ---- recovery.cc: the small files and the checkpoint ----
   absl::Status ListDirectory();
+  absl::StatusOr<std::string> ReadSmallFile(std::string_view name) const;
   absl::Status ReadLogStart();
   absl::StatusOr<std::optional<LogCheckpoint>> ReadCheckpoint(std::string_view name);
   absl::Status RemoveCheckpoint(std::string_view name);

@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "storage/log/loader.h"
+#include "storage/segment/file_window.h"
 
 namespace catamaran::storage {
 
@@ -43,10 +44,18 @@ absl::Status Loader::RemoveUnfinishedSegments() {
   return absl::OkStatus();
 }
 
+// A bad sector is damage like any other, so such a file counts as empty.
+absl::StatusOr<std::string> Loader::ReadSmallFile(std::string_view name) const {
+  for (int tries = 0; tries < kReadTriesBeforeChange; ++tries) {
+    absl::StatusOr<std::string> file = ReadWholeFile(fs_, Path(name), kSmallFileBytesMax);
+    if (ReasonOf(file.status()) != Reason::kStorageFailed || !config_.opens_damaged) return file;
+  }
+  return "";
+}
+
 absl::Status Loader::ReadLogStart() {
   if (!Has(kLogStartFile)) return absl::OkStatus();
-  CATAMARAN_ASSIGN_OR_RETURN(std::string file,
-                             ReadWholeFile(fs_, Path(kLogStartFile), kSmallFileBytesMax));
+  CATAMARAN_ASSIGN_OR_RETURN(std::string file, ReadSmallFile(kLogStartFile));
   const bool is_sealed = UnsealFrame(state_.key, &file);
   const auto log_start = DecodeLogStart(file);
   if (!log_start.ok() && config_.opens_damaged) return absl::OkStatus();

@@ -92,7 +92,7 @@ absl::Status Loader::CheckTopicId() {
   if (!Has(kTopicIdFile) && names_.empty() && !(was_used && config_.opens_damaged)) {
     return absl::OkStatus();
   }
-  const auto file = ReadWholeFile(fs_, Path(kTopicIdFile), kSmallFileBytesMax);
+  const auto file = ReadSmallFile(kTopicIdFile);
   CATAMARAN_RETURN_IF_ERROR(IfThere(file.status()));
   const std::string own = EncodeTopicId(identity_.partition);
   state_.directory_ready = file.ok() && *file == own;
