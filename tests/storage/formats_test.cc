@@ -3,10 +3,13 @@
 #include "gtest/gtest.h"
 #include "storage/data_directory.h"
 #include "storage/journal/journal_file.h"
+#include "storage/log/history_file.h"
 #include "storage/log/log_state.h"
+#include "storage/salt.h"
 #include "storage/segment/aborted_file.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/checkpoint_file.h"
+#include "storage/segment/seal.h"
 #include "storage/segment/sparse_index.h"
 #include "tests/docs/format_example.h"
 #include "tests/sim/sim_file_system.h"
@@ -34,6 +37,46 @@ TEST(StorageFormatsTest, Binding) {
   std::string entry;
   AppendBindEntry(MakeBindEntry(ExamplePartition(), header, Offset(990)), &entry);
   EXPECT_EQ(entry, FormatExample("bind-entry"));
+}
+
+LogKey ExampleKey() { return {ExamplePartition(), 0x5a17c0de, Offset(990)}; }
+
+TEST(StorageFormatsTest, Seal) {
+  const std::string plain = FormatExample("record-batch");
+  const SealPlace place{{Offset(900)}, 4'096};
+  const SealedHead head =
+      SealBatch(ExampleKey(), place, *ParseBatchHeader(plain), {LeaderEpoch(5), true});
+  EXPECT_EQ(std::string(head.data(), head.size()), FormatExample("sealed-head"));
+  std::string batch = FormatExample("sealed-head") + plain.substr(kSealedHeadBytes);
+  const StoredHeader stored = ParseStoredHeader(ExampleKey(), place, batch).value();
+  EXPECT_EQ(stored.seal.value().epoch_before, LeaderEpoch(5));
+  EXPECT_TRUE(stored.seal->follows_synced);
+  UnsealBatch(stored.header, batch.data());
+  EXPECT_EQ(batch, plain);
+}
+
+TEST(StorageFormatsTest, SealedFrames) {
+  EXPECT_EQ(SealFrame(ExampleKey(), FormatExample("log-start")), FormatExample("sealed-log-start"));
+  EXPECT_EQ(SealFrame(ExampleKey(), FormatExample("time-index"), {{Offset(1000), 2}, 20'000}),
+            FormatExample("sealed-time-index"));
+}
+
+TEST(StorageFormatsTest, History) {
+  LogHistory history{ExampleKey(), Offset(900), LeaderEpoch(5)};
+  history.epochs.Assign(LeaderEpoch(5), Offset(900));
+  HistoryEnd end;
+  std::string file = EncodeHistory(history, &end);
+  file += EncodeHistoryEntry({LeaderEpoch(7), Offset(1000)}, &end);
+  EXPECT_EQ(file, FormatExample("history"));
+  const LogHistory decoded = DecodeHistory(FormatExample("history"), &end).value();
+  EXPECT_EQ(decoded.epochs.At(Offset(999)), LeaderEpoch(5));
+  EXPECT_EQ(decoded.latest_epoch, LeaderEpoch(7));
+}
+
+TEST(StorageFormatsTest, Salt) {
+  sim::SimFileSystem disk(1);
+  ASSERT_TRUE(KeepSalt(disk, ExampleKey().salt).ok());
+  EXPECT_EQ(ReadWholeFile(disk, ".salt", 100).value(), FormatExample("salt"));
 }
 
 TEST(StorageFormatsTest, Gap) {
@@ -73,6 +116,13 @@ TEST(StorageFormatsTest, Checkpoint) {
   EXPECT_EQ(decoded->end, Offset(1002));
   EXPECT_EQ(decoded->high_watermark, Offset(1001));
   EXPECT_EQ(decoded->producers.at(ProducerId(4711)).batch_count, 1);
+
+  state.key = ExampleKey();
+  state.undecided = {{Offset(1000), Offset(1001)}};
+  std::string sealed = FormatExample("sealed-checkpoint");
+  EXPECT_EQ(EncodeLogCheckpoint(state), sealed);
+  ASSERT_TRUE(UnsealFrame(state.key, &sealed));
+  EXPECT_EQ(DecodeLogCheckpoint(sealed).value().undecided, state.undecided);
 }
 
 TEST(StorageFormatsTest, Transactions) {
