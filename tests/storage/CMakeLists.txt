@@ -1,7 +1,7 @@
 # They run for minutes if they aren't optimized.
 catamaran_test(
   NAME storage_property_test
-  SOURCES compaction/compaction_property_test.cc journal/journal_property_test.cc log/crash_test.cc log/property_test.cc log/transaction_property_test.cc
+  SOURCES compaction/compaction_property_test.cc journal/journal_property_test.cc log/crash_test.cc log/every_bit_test.cc log/property_test.cc log/transaction_property_test.cc
   LEVEL HOT
   DEPS catamaran_storage catamaran_sim
   TIMEOUT 600)

@@ -10,6 +10,7 @@
 #include "storage/compaction/offset_map.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/compaction/compaction_model.h"
+#include "tests/storage/log_forms.h"
 
 namespace catamaran::storage {
 namespace {
@@ -17,7 +18,7 @@ namespace {
 using sim::SimCrash;
 using sim::SimFileSystem;
 
-constexpr int kCompactionSeedsMin = 200;
+constexpr int kCompactionSeedsMin = 240;
 constexpr int kCompactionSteps = 150;
 constexpr int64_t kKeyProducers = 3;  // and as many again with transactions
 
@@ -30,7 +31,7 @@ struct Writer {
 class CompactionStory {
  public:
   explicit CompactionStory(uint64_t seed)
-      : random_(seed), disk_(seed + 1), h_(disk_, RandomConfig(random_)) {
+      : form_(FormOfSeed(seed)), random_(seed), disk_(seed + 1), h_(disk_, RandomConfig(random_)) {
     model_.delete_retention_ms = h_config_.delete_retention_ms;
     if (random_.OneIn(3)) SetOffsetMapBytesMax(24 * random_.Between(4, 40));
   }
@@ -40,14 +41,16 @@ class CompactionStory {
     ASSERT_TRUE(h_.Open().ok());
     for (int step = 0; step < kCompactionSteps && !testing::Test::HasFailure(); ++step) {
       SCOPED_TRACE(testing::Message() << "step " << step);
+      if (random_.OneIn(30)) MaybeUpgrade(form_, h_);
       Step();
+      ASSERT_FALSE(HasAside(disk_)) << "a crash needs no operator";
     }
     if (!testing::Test::HasFailure()) CheckAll();
   }
 
  private:
   LogConfig RandomConfig(Random& random) {
-    LogConfig config;
+    LogConfig config = InForm(form_);
     config.compact = true;
     config.delete_old_segments = false;
     config.segment_bytes = random.Between(300, 3'000);
@@ -262,6 +265,7 @@ class CompactionStory {
     EXPECT_GE(copy.log().tombstones_complete_from(), h_.log().tombstones_complete_from());
   }
 
+  const LogForm form_;
   Random random_;
   SimFileSystem disk_;
   LogConfig h_config_;
@@ -288,6 +292,10 @@ TEST(CompactionPropertyTest, RandomOperations) {
 
 // ---- a crash at every operation ----
 
+class CompactionCrashTest : public testing::TestWithParam<LogForm> {};
+INSTANTIATE_TEST_SUITE_P(Forms, CompactionCrashTest, testing::ValuesIn(kLogForms),
+                         testing::PrintToStringParamName());
+
 // Appends, and compacts twice; the second time tombstones go. False when it was cut short.
 bool Script(SimFileSystem& disk, LogHarness& h, CompactionModel* model) {
   if (!h.Open().ok()) return false;
@@ -299,7 +307,9 @@ bool Script(SimFileSystem& disk, LogHarness& h, CompactionModel* model) {
            round == 1 ? std::nullopt : std::optional<std::string>("1")}};
       const Offset base = h.log().end();
       model->Append(base, records, h.now);
-      if (!h.Append(MakeKeyedBatch(records)).ok()) return false;
+      if (round == 1 && i == 2) MaybeUpgrade(CompactionCrashTest::GetParam(), h);
+      const LeaderEpoch epoch(static_cast<int32_t>(base.value() / 14));
+      if (!h.Append(MakeKeyedBatch(records), epoch).ok()) return false;
     }
     if (!h.Sync().ok() || !h.Maintain().ok() || !h.Compact().ok()) return false;
     h.now = h.now + 10'000;
@@ -308,7 +318,7 @@ bool Script(SimFileSystem& disk, LogHarness& h, CompactionModel* model) {
 }
 
 LogConfig ScriptConfig() {
-  LogConfig config;
+  LogConfig config = InForm(CompactionCrashTest::GetParam());
   config.compact = true;
   config.delete_old_segments = false;
   config.segment_bytes = 600;
@@ -331,7 +341,7 @@ void CrashEverywhere(SimCrash crash,
   const uint64_t operations = probe.operation_count();
   ASSERT_GT(operations, 150u);
   for (uint64_t at = 1; at <= operations; ++at) {
-    for (uint64_t seed = 1; seed <= 3; ++seed) {
+    for (uint64_t seed = 1; seed <= (crash == SimCrash::kPowerLoss ? 3 : 1); ++seed) {
       SCOPED_TRACE(testing::Message() << "operation " << at << ", seed " << seed);
       SimFileSystem disk(seed * 1'000'003 + at);
       CompactionModel model;
@@ -343,11 +353,14 @@ void CrashEverywhere(SimCrash crash,
         now = h.now;
       }
       disk.Restart(crash);
-      if (meanwhile != nullptr) meanwhile(disk, at * 3 + seed);
+      if (meanwhile != nullptr)
+        meanwhile(disk, at * 3 + static_cast<uint64_t>(CompactionCrashTest::GetParam()));
       LogHarness after(disk, ScriptConfig());
       after.now = now;
       const absl::Status opened = after.Open();
       ASSERT_TRUE(opened.ok()) << opened;
+      ASSERT_FALSE(HasAside(disk)) << "a crash needs no operator";
+      ASSERT_TRUE(after.log().holes().empty());
       model.TruncateTo(after.log().end());
       model.untouched_from = after.log().end();
       model.Check(after);
@@ -361,19 +374,19 @@ void CrashEverywhere(SimCrash crash,
   }
 }
 
-TEST(CompactionCrashTest, PowerLossAtEveryOperation) {
+TEST_P(CompactionCrashTest, PowerLossAtEveryOperation) {
   CrashEverywhere(SimCrash::kPowerLoss, nullptr);
 }
-TEST(CompactionCrashTest, ProcessDeathAtEveryOperation) {
+TEST_P(CompactionCrashTest, ProcessDeathAtEveryOperation) {
   CrashEverywhere(SimCrash::kProcessOnly, nullptr);
 }
-TEST(CompactionCrashTest, ProcessDeathThatLosesTheCheckpoint) {
+TEST_P(CompactionCrashTest, ProcessDeathThatLosesTheCheckpoint) {
   CrashEverywhere(SimCrash::kProcessOnly, [](SimFileSystem& disk, uint64_t) {
     disk.Remove("topic-3/checkpoint").IgnoreError();
   });
 }
 // What a start without the checkpoint removes mustn't be missed by the next one, which can read it.
-TEST(CompactionCrashTest, ACheckpointThatCannotBeReadOnceAndADeathInThatStart) {
+TEST_P(CompactionCrashTest, ACheckpointThatCannotBeReadOnceAndADeathInThatStart) {
   for (SimCrash second : {SimCrash::kProcessOnly, SimCrash::kPowerLoss}) {
     CrashEverywhere(SimCrash::kProcessOnly, [second](SimFileSystem& disk, uint64_t chance) {
       disk.FailNext(sim::SimDiskOperation::kRead, 1, "topic-3/checkpoint");

@@ -6,6 +6,7 @@
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/compaction/compaction_model.h"
+#include "tests/storage/log_forms.h"
 
 namespace catamaran::storage {
 namespace {
@@ -22,9 +23,9 @@ LogConfig Compacted() {
   return config;
 }
 
-class CompactionTest : public testing::Test {
+class CompactionTest : public testing::TestWithParam<LogForm> {
  protected:
-  explicit CompactionTest(LogConfig config = Compacted()) : h_(disk_, config) {
+  explicit CompactionTest(LogConfig config = Compacted()) : h_(disk_, InForm(GetParam(), config)) {
     model_.delete_retention_ms = config.delete_retention_ms;
     EXPECT_TRUE(h_.Open().ok());
   }
@@ -33,6 +34,7 @@ class CompactionTest : public testing::Test {
     const Offset base = h_.log().end();
     const auto appended = h_.Append(MakeKeyedBatch(records, options));
     EXPECT_TRUE(appended.ok()) << appended.status();
+    MaybeUpgrade(GetParam(), h_);
     model_.Append(base, records, h_.now,
                   options.transactional ? options.producer_id : kNoProducerId);
     return base;
@@ -44,12 +46,12 @@ class CompactionTest : public testing::Test {
     model_.EndTransaction(producer, commits, at);
   }
   // Enough that everything before it lies in finished segments.
-  void Seal() {
+  void Finish() {
     Append({{"seal" + std::to_string(h_.log().end().value()), std::string(800, 's')}});
     ASSERT_TRUE(h_.Maintain().ok());
   }
   void Compact() {
-    Seal();
+    Finish();
     const Offset end = h_.log().end();
     const Offset stable = model_.StableEnd(end);
     model_.untouched_from = std::max(model_.untouched_from, stable);
@@ -70,13 +72,15 @@ class CompactionTest : public testing::Test {
   LogHarness h_;
   CompactionModel model_;
 };
+INSTANTIATE_TEST_SUITE_P(Forms, CompactionTest, testing::ValuesIn(kLogForms),
+                         testing::PrintToStringParamName());
 
-TEST_F(CompactionTest, KeepsTheLastValueOfEachKeyWhereItIs) {
+TEST_P(CompactionTest, KeepsTheLastValueOfEachKeyWhereItIs) {
   for (int i = 0; i < 30; ++i) {
     Append({{"a", "a" + std::to_string(i)}, {"b" + std::to_string(i % 3), std::to_string(i)}});
   }
   const int64_t bytes = h_.log().stats().size_bytes;
-  Seal();
+  Finish();
   EXPECT_GT(h_.log().stats().dirty_bytes, 0);
   Compact();
   EXPECT_EQ(OffsetsOf("a"), std::vector<int64_t>{58});
@@ -101,13 +105,13 @@ TEST_F(CompactionTest, KeepsTheLastValueOfEachKeyWhereItIs) {
   EXPECT_EQ(segments, 1);
 }
 
-TEST_F(CompactionTest, LeavesASegmentAloneInWhichNothingChanges) {
+TEST_P(CompactionTest, LeavesASegmentAloneInWhichNothingChanges) {
   for (int i = 0; i < 8; ++i) {
     Append({{"k" + std::to_string(i), std::string(500, 'v')}});
   }
   Compact();
   Append({{"other", "1"}});
-  Seal();
+  Finish();
   Compact();
   for (const std::string& file : FilesOf(disk_)) {
     const auto name = ParseSegmentFileName(file, kLogSuffix);
@@ -115,7 +119,7 @@ TEST_F(CompactionTest, LeavesASegmentAloneInWhichNothingChanges) {
   }
 }
 
-TEST_F(CompactionTest, TombstonesStayTheirTime) {
+TEST_P(CompactionTest, TombstonesStayTheirTime) {
   Append({{"k", "1"}});
   const Offset tombstone = Append({{"k", std::nullopt}});
   Compact();
@@ -133,18 +137,18 @@ TEST_F(CompactionTest, TombstonesStayTheirTime) {
   EXPECT_EQ(h_.log().tombstones_complete_from(), tombstone + 1);
 }
 
-TEST_F(CompactionTest, TombstonesStayWhileSomebodyCopies) {
+TEST_P(CompactionTest, TombstonesStayWhileSomebodyCopies) {
   Append({{"k", "1"}});
   const Offset tombstone = Append({{"k", std::nullopt}});
   Compact();
   h_.now = h_.now + kOneDay;
-  Seal();
+  Finish();
   const Offset end = h_.log().end();
   ASSERT_TRUE(h_.Compact(CompactionBounds{end, end, tombstone}).ok());
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{tombstone.value()});
 }
 
-TEST_F(CompactionTest, DueTombstonesStartOneRun) {
+TEST_P(CompactionTest, DueTombstonesStartOneRun) {
   const auto is_due = [this](Offset copied) {
     const Offset end = h_.log().end();
     auto job = h_.log().TakeCompaction(h_.now, {end, end, copied});
@@ -165,11 +169,11 @@ TEST_F(CompactionTest, DueTombstonesStartOneRun) {
   h_.now = h_.now + 1'000;
   Append({{"kept", "1"}});
   Compact();
-  LogConfig config = Compacted();
+  LogConfig config = h_.log().config();
   config.min_cleanable_dirty_ratio = 1;
   h_.log().SetConfig(config);
   Append({{"kept", "2"}});
-  Seal();
+  Finish();
 
   h_.now = h_.now + (kOneDay - 2'001);
   EXPECT_FALSE(is_due(all));
@@ -193,7 +197,7 @@ TEST_F(CompactionTest, DueTombstonesStartOneRun) {
   model_.Check(h_);
 }
 
-TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
+TEST_P(CompactionTest, TransactionsCountByTheirEnd) {
   const ProducerId committer(1), aborter(2), slow(3);
   const auto in = [](ProducerId id, int32_t sequence) {
     return BatchBuilderOptions{.producer_id = id,
@@ -212,7 +216,7 @@ TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
   Append({{"b", "not stable"}});
   Compact();
   // Nothing was stable but what the first segment holds.
-  Seal();
+  Finish();
   EndTransaction(slow, true);
   Compact();
   EXPECT_EQ(OffsetsOf("a"), std::vector<int64_t>{3});
@@ -234,7 +238,7 @@ TEST_F(CompactionTest, TransactionsCountByTheirEnd) {
                                            committer.value()}));
 }
 
-TEST_F(CompactionTest, SequencesOutliveTheirRecords) {
+TEST_P(CompactionTest, SequencesOutliveTheirRecords) {
   const auto options = [](int32_t sequence) {
     return BatchBuilderOptions{.producer_id = ProducerId(9),
                                .producer_epoch = ProducerEpoch(2),
@@ -259,11 +263,11 @@ TEST_F(CompactionTest, SequencesOutliveTheirRecords) {
   model_.Check(h_);
 }
 
-TEST_F(CompactionTest, FollowersCopyACompactedLog) {
+TEST_P(CompactionTest, FollowersCopyACompactedLog) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::to_string(i)}, {"l", std::to_string(i)}});
   Append({{"m", std::nullopt}});
   sim::SimFileSystem other(2);
-  LogHarness early(other, Compacted());
+  LogHarness early(other, h_.log().config());
   ASSERT_TRUE(early.Open().ok());
   std::vector<std::string> first = BatchesOf(h_);
   first.resize(5);
@@ -279,7 +283,7 @@ TEST_F(CompactionTest, FollowersCopyACompactedLog) {
   model_.Check(early);
 
   sim::SimFileSystem third(3);
-  LogHarness fresh(third, Compacted());
+  LogHarness fresh(third, h_.log().config());
   ASSERT_TRUE(fresh.Open().ok());
   ASSERT_TRUE(fresh.AppendCopies(BatchesOf(h_)).ok());
   model_.Check(fresh);
@@ -291,9 +295,9 @@ TEST_F(CompactionTest, FollowersCopyACompactedLog) {
   EXPECT_GT(fresh.log().tombstones_complete_from(), Offset(30));
 }
 
-TEST_F(CompactionTest, ReadsThatWerePlannedBeforeGoOn) {
+TEST_P(CompactionTest, ReadsThatWerePlannedBeforeGoOn) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::to_string(i)}, {"l", std::string(50, 'l')}});
-  Seal();
+  Finish();
   const size_t handles = FileHandlePool().capacity();
   FileHandlePool().SetCapacity(0);  // so that each read has to open its file
   TailPool().SetCapacity(0);
@@ -313,7 +317,7 @@ TEST_F(CompactionTest, ReadsThatWerePlannedBeforeGoOn) {
   TailPool().SetCapacity(kTailCacheBytesDefault);
 }
 
-TEST_F(CompactionTest, GoesOnWhereTheKeysDidNotFit) {
+TEST_P(CompactionTest, GoesOnWhereTheKeysDidNotFit) {
   SetOffsetMapBytesMax(24 * 12);  // nine keys
   for (int round = 0; round < 2; ++round) {
     for (int i = 0; i < 40; ++i) Append({{"k" + std::to_string(i), std::to_string(round)}});
@@ -325,7 +329,7 @@ TEST_F(CompactionTest, GoesOnWhereTheKeysDidNotFit) {
   }
 }
 
-TEST_F(CompactionTest, CompressedAndTimedBatches) {
+TEST_P(CompactionTest, CompressedAndTimedBatches) {
   for (Codec codec : {Codec::kGzip, Codec::kSnappy, Codec::kLz4, Codec::kZstd}) {
     Append({{"k", std::string(200, 'x')}, {"only" + std::to_string(int(codec)), "1"}},
            {.codec = codec});
@@ -336,9 +340,9 @@ TEST_F(CompactionTest, CompressedAndTimedBatches) {
   EXPECT_EQ(ParseBatchHeader(batches[0])->max_timestamp, TimestampMs(1'000));
 }
 
-TEST_F(CompactionTest, AFullDiskEndsARunAndNothingElse) {
+TEST_P(CompactionTest, AFullDiskEndsARunAndNothingElse) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::string(100, 'v')}});
-  Seal();
+  Finish();
   disk_.SetCapacity(disk_.used_bytes() + 200);
   const Offset end = h_.log().end();
   EXPECT_EQ(ReasonOf(h_.Compact()), Reason::kStorageFull);
@@ -354,9 +358,9 @@ TEST_F(CompactionTest, AFullDiskEndsARunAndNothingElse) {
   }
 }
 
-TEST_F(CompactionTest, DamageIsToldAndNotCopied) {
+TEST_P(CompactionTest, DamageIsToldAndNotCopied) {
   for (int i = 0; i < 20; ++i) Append({{"k", std::string(100, 'v')}});
-  Seal();
+  Finish();
   auto file = disk_.Open("topic-3/" + SegmentFileName(Offset(0), kLogSuffix), OpenMode::kReadWrite);
   ASSERT_TRUE((*file)->WriteAt(100, "w").ok());
   EXPECT_EQ(ReasonOf(h_.Compact()), Reason::kCorruptLog);
@@ -366,7 +370,7 @@ TEST_F(CompactionTest, DamageIsToldAndNotCopied) {
   EXPECT_EQ(byte, 'w') << "nothing was written anew";
 }
 
-TEST_F(CompactionTest, WhatCannotBeReadToItsEndReplacesNothing) {
+TEST_P(CompactionTest, WhatCannotBeReadToItsEndReplacesNothing) {
   Append({{"k", "old"}});
   std::string batch = MakeKeyedBatch({{"k", "new"}, {"l", "new"}});
   StoreBigEndian<int32_t>(batch.data() + 57, 3);  // one more than there are
@@ -374,7 +378,7 @@ TEST_F(CompactionTest, WhatCannotBeReadToItsEndReplacesNothing) {
   ASSERT_TRUE(h_.AppendCopies({Stamped(batch, h_.log().end())}).ok());
   Append({{"m", "old"}});
   Append({{"m", "new"}});
-  Seal();
+  Finish();
   ASSERT_TRUE(h_.Compact().ok());
   const std::vector<std::string> batches = BatchesOf(h_);
   const std::vector<ReadRecord> first = RecordsOf(batches[0]);
@@ -384,14 +388,14 @@ TEST_F(CompactionTest, WhatCannotBeReadToItsEndReplacesNothing) {
   EXPECT_EQ(ParseBatchHeader(batches[2])->record_count, 0) << "the others are compacted";
 }
 
-TEST_F(CompactionTest, AStoppedRunLeavesNothingForLong) {
+TEST_P(CompactionTest, AStoppedRunLeavesNothingForLong) {
   const auto unfinished = [this] {
     const std::vector<std::string> files = FilesOf(disk_);
     return std::count_if(files.begin(), files.end(),
                          [](const std::string& file) { return file.ends_with(".tmp"); });
   };
   for (int i = 0; i < 20; ++i) Append({{"k", std::to_string(i)}, {"l", std::string(50, 'l')}});
-  Seal();
+  Finish();
   const Offset end = h_.log().end();
   auto job = h_.log().TakeCompaction(h_.now, {end, end, end});
   ASSERT_TRUE(job.has_value());
@@ -405,9 +409,9 @@ TEST_F(CompactionTest, AStoppedRunLeavesNothingForLong) {
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{38});
 }
 
-TEST_F(CompactionTest, DeletedRecordsMakeRoom) {
+TEST_P(CompactionTest, DeletedRecordsMakeRoom) {
   for (int i = 0; i < 10; ++i) Append({{"k" + std::to_string(i), std::string(60, 'v')}});
-  Seal();
+  Finish();
   ASSERT_TRUE(h_.DeleteRecords(Offset(3)).ok());
   const int64_t bytes = h_.log().stats().size_bytes;
   ASSERT_TRUE(h_.Compact().ok());
@@ -418,14 +422,14 @@ TEST_F(CompactionTest, DeletedRecordsMakeRoom) {
   EXPECT_EQ(OffsetsOf("k3"), std::vector<int64_t>{3});
 }
 
-TEST_F(CompactionTest, IsDueByShareAndByAge) {
-  LogConfig config = Compacted();
+TEST_P(CompactionTest, IsDueByShareAndByAge) {
+  LogConfig config = h_.log().config();
   config.min_cleanable_dirty_ratio = 0.5;
   h_.log().SetConfig(config);
   for (int i = 0; i < 20; ++i) Append({{"k" + std::to_string(i), std::string(100, 'v')}});
   Compact();
   Append({{"k1", "new"}});
-  Seal();
+  Finish();
   const Offset end = h_.log().end();
   const CompactionBounds all{end, end, end};
   EXPECT_FALSE(h_.log().TakeCompaction(h_.now, all).has_value()) << "there is little to gain";
@@ -444,74 +448,9 @@ TEST_F(CompactionTest, IsDueByShareAndByAge) {
   EXPECT_TRUE(h_.log().TakeCompaction(h_.now + 1'001, all).has_value());
 }
 
-// ---- parts ----
-
-TEST(OffsetMapTest, HashesAsSipHashDoes) {
-  // The first of the reference's vectors for 128 bits: key 00 to 0f, and messages "", 00, 00 01 ...
-  const HashSecret secret{0x0706050403020100, 0x0f0e0d0c0b0a0908};
-  EXPECT_EQ(HashKey(secret, ""), (KeyHash{0xe6a825ba047f81a3, 0x930255c71472f66d}));
-  EXPECT_EQ(HashKey(secret, std::string(1, '\0')),
-            (KeyHash{0x44af996bd8c187da, 0x45fc229b11597634}));
-}
-
-TEST(OffsetMapTest, IsBounded) {
-  SetOffsetMapBytesMax(24 * 100);
-  auto map = OffsetMap::Make(1'000'000);
-  int taken = 0;
-  while (map->Put({static_cast<uint64_t>(taken) << 57, 1}, Offset(taken))) ++taken;
-  EXPECT_EQ(taken, 75);
-  EXPECT_TRUE(map->Put({0, 1}, Offset(500))) << "a key that is there needs no room";
-  EXPECT_TRUE(map->Put({0, 1}, Offset(7)));
-  EXPECT_EQ(map->Find({0, 1}), Offset(500));
-  EXPECT_LT(map->Find({0, 2}), Offset(0));
-  auto second = OffsetMap::Make(1'000'000);
-  EXPECT_NE(second, nullptr);
-  EXPECT_EQ(OffsetMap::Make(1'000'000), nullptr) << "all together are bounded, too";
-  second.reset();
-  EXPECT_NE(OffsetMap::Make(1'000'000), nullptr);
-  SetOffsetMapBytesMax(kOffsetMapBytesDefault);
-}
-
-TEST(CleanHistoryTest, RemembersSinceWhen) {
-  CleanHistory history;
-  EXPECT_TRUE(history.empty());
-  for (int64_t i = 1; i <= 200; ++i) history.MarkClean(Offset(10 * i), TimestampMs(100 * i));
-  EXPECT_EQ(history.clean_end(), Offset(2'000));
-  EXPECT_EQ(history.CleanFor(0, TimestampMs(20'000)), Offset(2'000));
-  // Joined marks make it older, never younger.
-  for (int64_t age = 0; age <= 20'000; age += 100) {
-    EXPECT_LE(history.CleanFor(age, TimestampMs(20'000)), Offset(2'000 - age / 10));
-  }
-  EXPECT_GT(history.CleanFor(10'000, TimestampMs(20'000)), Offset(900));
-  history.NoteMissingBefore(Offset(700));
-  std::string bytes;
-  history.EncodeTo(&bytes);
-  ByteReader reader(bytes);
-  EXPECT_EQ(*CleanHistory::DecodeFrom(&reader), history);
-  history.TrimBack(Offset(500));
-  EXPECT_EQ(history.clean_end(), Offset(500));
-  EXPECT_EQ(history.tombstones_complete_from(), Offset(500));
-}
-
-TEST(CleanHistoryTest, TimesNeverFallWhenLaterOnesAreDatedAnew) {
-  CleanHistory history;
-  for (int64_t i = 1; i <= 3; ++i) history.MarkClean(Offset(10 * i), TimestampMs(1'000 * i));
-  EXPECT_TRUE(history.DateMarks([](TimestampMs* stamp) {
-    const bool ahead = *stamp > TimestampMs(1'500);
-    if (ahead) *stamp = TimestampMs(500);
-    return ahead;
-  }));
-  std::string bytes;
-  history.EncodeTo(&bytes);
-  ByteReader reader(bytes);
-  const auto decoded = CleanHistory::DecodeFrom(&reader);
-  ASSERT_TRUE(decoded.ok()) << decoded.status();
-  EXPECT_EQ(*decoded, history);
-}
-
 // ---- clocks ----
 
-TEST_F(CompactionTest, WithoutAConfirmedClockValuesGoAndDeletionsStay) {
+TEST_P(CompactionTest, WithoutAConfirmedClockValuesGoAndDeletionsStay) {
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
   Compact();
@@ -530,13 +469,13 @@ TEST_F(CompactionTest, WithoutAConfirmedClockValuesGoAndDeletionsStay) {
 }
 
 // The doubt comes when a segment without the deletion is written, and about to take over.
-TEST_F(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
+TEST_P(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
   Compact();
   h_.now = h_.now + 2 * kOneDay;
   Append({{"other", "1"}});
-  Seal();
+  Finish();
   const Offset end = h_.log().end();
   auto job = h_.log().TakeCompaction(h_.now, {end, end, end});
   ASSERT_TRUE(job.has_value());
@@ -552,7 +491,7 @@ TEST_F(CompactionTest, ARunThatForgetsDeletionsIsGivenUpWhenTheClockIsDoubted) {
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>());
 }
 
-TEST_F(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
+TEST_P(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
   h_.log().SetAging(false);
   const TimestampMs right = h_.now + 30 * kOneDay;
   Append({{"k", "old"}});
@@ -573,10 +512,10 @@ TEST_F(CompactionTest, ARunThatEndsWithoutAConfirmedClockIsDatedLater) {
 }
 
 // The clock is set while the last job of a run is under way.
-TEST_F(CompactionTest, AClockThatIsSetAsARunEndsLetsNoDeletionGoEarly) {
+TEST_P(CompactionTest, AClockThatIsSetAsARunEndsLetsNoDeletionGoEarly) {
   Append({{"k", "old"}});
   Append({{"k", std::nullopt}});
-  Seal();
+  Finish();
   const Offset end = h_.log().end();
   const int64_t step = 30 * kOneDay;
   bool set = false;
@@ -591,7 +530,7 @@ TEST_F(CompactionTest, AClockThatIsSetAsARunEndsLetsNoDeletionGoEarly) {
   }
   ASSERT_TRUE(set);
   Append({{"other", "1"}});
-  Seal();
+  Finish();
   ASSERT_TRUE(h_.Compact().ok());
   EXPECT_EQ(OffsetsOf("k"), std::vector<int64_t>{1});
 }

@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 #include "tests/sim/sim_file_system.h"
 #include "tests/storage/journal/journaled_logs.h"
+#include "tests/storage/log_forms.h"
 
 namespace catamaran::storage {
 namespace {
@@ -13,12 +14,13 @@ namespace {
 #ifdef ABSL_HAVE_ADDRESS_SANITIZER
 constexpr uint64_t kJournalSeeds = 60;
 #else
-constexpr uint64_t kJournalSeeds = 600;
+constexpr uint64_t kJournalSeeds = 750;
 #endif
 
 class JournalTrial {
  public:
-  explicit JournalTrial(uint64_t seed) : random_(seed), disk_(seed), keeps_pace_(seed % 2 == 0) {}
+  explicit JournalTrial(uint64_t seed)
+      : form_(FormOfSeed(seed)), random_(seed), disk_(seed), keeps_pace_(seed % 2 == 0) {}
 
   void Run() {
     for (int life = 0; life < 4 && !testing::Test::HasFailure(); ++life) {
@@ -53,6 +55,7 @@ class JournalTrial {
     }
     disk_.SetCrashAfter(0);
     logs_.emplace(disk_, kJournalBlockBytes << random_.Between(1, 6), random_.Next());
+    logs_->config = InForm(form_, logs_->config);
     logs_->config.segment_bytes = 50'000;
     logs_->config.widens_journal = random_.OneIn(2);
     for (auto& [name, expected] : expected_) {
@@ -63,6 +66,7 @@ class JournalTrial {
       LogHarness& log = (*logs_)[name];
       const absl::Status opened = log.Open();
       ASSERT_TRUE(opened.ok()) << name << ": " << opened;
+      ASSERT_FALSE(HasAside(disk_)) << "a crash needs no operator";
       const auto batches = log.ReadBatches(Offset(0));
       ASSERT_TRUE(batches.ok()) << name << ": " << batches.status();
       ASSERT_GE(batches->size(), expected.durable) << "VIOLATION: synced batches are lost";
@@ -110,7 +114,9 @@ class JournalTrial {
         random_.OneIn(20) ? 40'000 : 1 + random_.Below(random_.OneIn(2) ? 100 : 3'000);
     const std::string batch = MakeBatch({.value_bytes = bytes, .timestamp = TimestampMs(++clock_)});
     expected.written.push_back(Payload(batch));
-    const absl::Status status = log.Append(batch).status();
+    if (random_.OneIn(15)) MaybeUpgrade(form_, log);
+    if (random_.OneIn(10)) epoch_ = LeaderEpoch(epoch_.value() + 1);
+    const absl::Status status = log.Append(batch, epoch_).status();
     if (ReasonOf(status) == Reason::kStorageFull) {
       expected.written.pop_back();
     } else {
@@ -135,11 +141,13 @@ class JournalTrial {
     for (auto& [name, expected] : expected_) expected.is_unknown |= !synced;
   }
 
+  const LogForm form_;
   Random random_;
   sim::SimFileSystem disk_;
   const bool keeps_pace_;  // so that files are retired log by log
   std::optional<JournaledLogs> logs_;
   std::map<std::string, Expected> expected_ = {{"a-3", {}}, {"b-3", {}}, {"c-3", {}}, {"d-3", {}}};
+  LeaderEpoch epoch_{1};
   int64_t clock_ = 1'000;
 };
 

@@ -1,9 +1,11 @@
 // Crashes at every mutating operation of a scripted workload, each with several choices of what the
-// disk kept (invariants.md S1, X12, P10, P15), without and with the journal.
+// disk kept (invariants.md S1, X12, P10, P15), for each form of a log, without and with the
+// journal.
 #include <functional>
 
 #include "gtest/gtest.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/log_model.h"
 
@@ -15,13 +17,19 @@ using sim::SimFileSystem;
 
 constexpr uint64_t kSeedsPerPoint = 4;
 constexpr uint64_t kSecondCrashesMax = 40;
+constexpr Offset kUpgradeOffset{18};  // within an epoch, and above the truncation
 
-class CrashTest : public testing::TestWithParam<bool> {};
-INSTANTIATE_TEST_SUITE_P(Journal, CrashTest, testing::Bool());
+class CrashTest : public testing::TestWithParam<std::tuple<LogForm, bool>> {
+ public:
+  static LogForm form() { return std::get<LogForm>(GetParam()); }
+  static bool uses_journal() { return std::get<bool>(GetParam()); }
+};
+INSTANTIATE_TEST_SUITE_P(FormAndJournal, CrashTest,
+                         testing::Combine(testing::ValuesIn(kLogForms), testing::Bool()));
 
 LogConfig CrashConfig() {
-  LogConfig config;
-  config.uses_journal = CrashTest::GetParam();
+  LogConfig config = InForm(CrashTest::form());
+  config.uses_journal = CrashTest::uses_journal();
   config.segment_bytes = 3'000;
   config.index_interval_bytes = 500;
   config.retention_bytes = 6'000;
@@ -95,6 +103,7 @@ class Workload {
     return true;
   }
   bool AppendJob(int batches) {
+    if (h_.log().end() >= kUpgradeOffset) MaybeUpgrade(CrashTest::form(), h_);
     std::vector<std::string> bytes;
     Offset next = h_.log().end();
     const LeaderEpoch epoch(static_cast<int32_t>(next.value() / 10));
@@ -165,6 +174,8 @@ void CheckAndGoOn(SimFileSystem& disk, LogModel& model, Offset end_min, Seen* se
   ASSERT_TRUE(ReplayJournal(disk, 0).ok());
   const absl::Status opened = after.harness().Open();
   ASSERT_TRUE(opened.ok()) << opened;
+  ASSERT_FALSE(HasAside(disk)) << "a crash needs no operator";
+  ASSERT_TRUE(after.harness().log().holes().empty()) << "a crash was taken for damage";
   if (seen != nullptr) {
     const Offset end = after.harness().log().end();
     seen->cut += after.harness().log().stats().truncated_bytes > 0 ? 1 : 0;
@@ -199,8 +210,11 @@ TEST_P(CrashTest, WorkloadCoversWhatItShould) {
   EXPECT_GT(model.log_start, Offset(7)) << "retention did nothing";
   EXPECT_GT(model.end, Offset(50));
   EXPECT_TRUE(workload.wrote_aborted_index);
-  EXPECT_EQ(disk.List("")->size(), GetParam() ? 3u : 1u) << "the log, and two journal files";
-  EXPECT_GT(WorkloadOperations(), 150u);
+  const bool seals = form() != LogForm::kPlain;
+  EXPECT_EQ(disk.Stat("topic-3/history").ok(), seals);
+  EXPECT_EQ(disk.List("")->size(), 1u + seals + 2 * uses_journal())
+      << "the log, the salt, and two journal files";
+  EXPECT_GT(WorkloadOperations(), seals ? 120u : 150u);
 }
 
 TEST_P(CrashTest, PowerLossAtEveryOperation) {
@@ -246,7 +260,8 @@ TEST_P(CrashTest, ProcessDeathAtEveryOperation) {
 
 TEST_P(CrashTest, SecondCrashDuringRecovery) {
   const uint64_t operations = WorkloadOperations();
-  for (uint64_t at = 1; at <= operations; at += 2) {
+  const uint64_t stride = form() == LogForm::kPlain ? 2 : 6;
+  for (uint64_t at = stride - 1; at <= operations; at += stride) {
     for (uint64_t second = 1; second <= kSecondCrashesMax; ++second) {
       SCOPED_TRACE(testing::Message() << "operation " << at << ", then " << second);
       SimFileSystem disk(at * 7'919 + second);

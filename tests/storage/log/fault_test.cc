@@ -5,6 +5,7 @@
 #include "storage/segment/cache_pool.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/log_model.h"
 
@@ -15,8 +16,19 @@ using sim::SimCrash;
 using sim::SimDiskOperation;
 using sim::SimFileSystem;
 
+class FaultTest : public testing::TestWithParam<LogForm> {};
+INSTANTIATE_TEST_SUITE_P(Forms, FaultTest, testing::ValuesIn(kLogForms),
+                         testing::PrintToStringParamName());
+
+// Damage keeps these logs from opening. salvage_test.cc has those that open.
+LogConfig Strict() {
+  LogConfig config = InForm(FaultTest::GetParam());
+  config.opens_damaged = false;
+  return config;
+}
+
 LogConfig SmallSegments() {
-  LogConfig config;
+  LogConfig config = Strict();
   config.segment_bytes = 2'000;
   config.index_interval_bytes = 300;
   return config;
@@ -29,6 +41,11 @@ std::string NameOf(Offset base, std::string_view suffix) {
 // Every batch has a producer of its own, which any sequence is new to.
 void Fill(LogHarness& h, int batches, size_t value_bytes = 100) {
   for (int i = 0; i < batches; ++i) {
+    if (h.log().end() == Offset(2)) {
+      LogConfig config = h.log().config();
+      config.seals = FaultTest::GetParam() != LogForm::kPlain;
+      h.log().SetConfig(config);
+    }
     BatchSpec spec;
     spec.value_bytes = value_bytes;
     spec.producer = ProducerId(h.log().end().value());
@@ -36,9 +53,9 @@ void Fill(LogHarness& h, int batches, size_t value_bytes = 100) {
   }
 }
 
-TEST(FaultTest, FailedSyncLatchesUntilReopened) {
+TEST_P(FaultTest, FailedSyncLatchesUntilReopened) {
   SimFileSystem disk(1);
-  LogHarness h(disk);
+  LogHarness h(disk, Strict());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   disk.FailNext(SimDiskOperation::kSync);
@@ -56,11 +73,11 @@ TEST(FaultTest, FailedSyncLatchesUntilReopened) {
   EXPECT_TRUE(h.Append(BatchSpec{}).ok());
 }
 
-// The checkpoint syncs a sealed segment, too: retention may take it before a sync comes that was
+// The checkpoint syncs a finished segment, too: retention may take it before a sync comes that was
 // asked for earlier. That must not latch the log, and with it the whole volume.
-TEST(FaultTest, ASyncThatComesAfterRetentionTookItsSegmentIsNoFailure) {
+TEST_P(FaultTest, ASyncThatComesAfterRetentionTookItsSegmentIsNoFailure) {
   SimFileSystem disk(11);
-  LogConfig config;
+  LogConfig config = Strict();
   config.segment_ms = 100;
   config.retention_ms = 1'000;
   LogHarness h(disk, config);
@@ -90,7 +107,7 @@ TEST(FaultTest, ASyncThatComesAfterRetentionTookItsSegmentIsNoFailure) {
 
 // The page cache shows what the disk never got, and no sync writes it: what a restart of the
 // process alone recovers must be on disk nevertheless.
-TEST(FaultTest, WhatARestartRecoversAfterAFailedSyncSurvivesAPowerCut) {
+TEST_P(FaultTest, WhatARestartRecoversAfterAFailedSyncSurvivesAPowerCut) {
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     SimFileSystem disk(seed);
@@ -121,9 +138,9 @@ TEST(FaultTest, WhatARestartRecoversAfterAFailedSyncSurvivesAPowerCut) {
   }
 }
 
-TEST(FaultTest, FailedWriteLatchesAndShowsNothing) {
+TEST_P(FaultTest, FailedWriteLatchesAndShowsNothing) {
   SimFileSystem disk(1);
-  LogHarness h(disk);
+  LogHarness h(disk, Strict());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   disk.FailNext(SimDiskOperation::kWrite, 1, NameOf(Offset(0), ".log"));
@@ -133,7 +150,7 @@ TEST(FaultTest, FailedWriteLatchesAndShowsNothing) {
   EXPECT_EQ(ReasonOf(h.Append(BatchSpec{}).status()), Reason::kStorageFailed);
 }
 
-TEST(FaultTest, FullDiskRefusesWholeAndServiceResumes) {
+TEST_P(FaultTest, FullDiskRefusesWholeAndServiceResumes) {
   // Every batch size and fill level: the refusal may come in any write of the job.
   for (uint64_t room = 0; room < 12; ++room) {
     SCOPED_TRACE(testing::Message() << room << " sectors left");
@@ -189,7 +206,7 @@ TEST(FaultTest, FullDiskRefusesWholeAndServiceResumes) {
   }
 }
 
-TEST(FaultTest, ARefusedAtomicWriteTakesNoRoom) {
+TEST(AtomicWriteTest, ARefusedOneTakesNoRoom) {
   SimFileSystem disk(1);
   disk.SetCapacity(8'192);
   EXPECT_EQ(ReasonOf(WriteFileAtomically(disk, "file", std::string(20'000, 'x'))),
@@ -197,7 +214,7 @@ TEST(FaultTest, ARefusedAtomicWriteTakesNoRoom) {
   EXPECT_EQ(disk.used_bytes(), 0u);
 }
 
-TEST(FaultTest, RetentionMakesRoomOnAFullDisk) {
+TEST_P(FaultTest, RetentionMakesRoomOnAFullDisk) {
   SimFileSystem disk(1);
   LogConfig config = SmallSegments();
   LogHarness h(disk, config);
@@ -217,7 +234,7 @@ TEST(FaultTest, RetentionMakesRoomOnAFullDisk) {
 }
 
 // The bind file isn't synced with each append, so a power cut may take its end.
-TEST(FaultTest, ALogWhoseBindFileIsToBeMendedOpensOnAFullDisk) {
+TEST_P(FaultTest, ALogWhoseBindFileIsToBeMendedOpensOnAFullDisk) {
   SimFileSystem disk(1);
   LogHarness h(disk, SmallSegments());
   ASSERT_TRUE(h.Open().ok());
@@ -239,12 +256,13 @@ TEST(FaultTest, ALogWhoseBindFileIsToBeMendedOpensOnAFullDisk) {
   ASSERT_TRUE(disk.Stat(NameOf(Offset(0), ".index")).ok());
   const absl::Status opened = h.Open();
   ASSERT_TRUE(opened.ok()) << opened;
-  EXPECT_FALSE(disk.Stat(NameOf(Offset(0), ".index")).ok()) << "there was room without this";
+  EXPECT_EQ(disk.Stat(NameOf(Offset(0), ".index")).ok(), GetParam() != LogForm::kPlain)
+      << "only bind entries need its room";
   EXPECT_EQ(h.log().end(), end);
   EXPECT_TRUE(h.ReadBatches(Offset(0)).ok());
 }
 
-TEST(FaultTest, BitFlipsBelowTheRecoveryPointAreNeverServed) {
+TEST_P(FaultTest, BitFlipsBelowTheRecoveryPointAreNeverServed) {
   SimFileSystem disk(1);
   LogHarness h(disk, SmallSegments());
   ASSERT_TRUE(h.Open().ok());
@@ -279,14 +297,14 @@ TEST(FaultTest, BitFlipsBelowTheRecoveryPointAreNeverServed) {
   EXPECT_EQ(*h.ReadBatches(Offset(0)), *intact);
 }
 
-TEST(FaultTest, BatchesInTheWrongPlaceAreNotServed) {
+TEST_P(FaultTest, BatchesInTheWrongPlaceAreNotServed) {
   // The same offsets, epochs and sizes in two partitions: only the binding tells them apart.
   SimFileSystem disk(1);
-  LogHarness h(disk);
+  LogHarness h(disk, Strict());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   ASSERT_TRUE(h.Close().ok());
-  auto other = PartitionLog::Open(disk, {"topic-4", TestPartition(4)}, {}, h.now);
+  auto other = PartitionLog::Open(disk, {"topic-4", TestPartition(4)}, Strict(), h.now);
   ASSERT_TRUE(other.ok());
   for (int i = 0; i < 3; ++i) {
     std::vector<StageRequest> requests(1);
@@ -306,7 +324,7 @@ TEST(FaultTest, BatchesInTheWrongPlaceAreNotServed) {
   EXPECT_EQ(ReasonOf(h.Read(Offset(0)).status()), Reason::kCorruptLog);
 }
 
-TEST(FaultTest, LostCachesChangeNothing) {
+TEST_P(FaultTest, LostCachesChangeNothing) {
   for (const std::string lost : {"checkpoint", "checkpoint.clean", "index", "timeindex"}) {
     for (bool damage : {false, true}) {
       SCOPED_TRACE(lost + (damage ? " damaged" : " deleted"));
@@ -353,23 +371,29 @@ TEST(FaultTest, LostCachesChangeNothing) {
   }
 }
 
-TEST(FaultTest, DamagedIdentityAndStartAreToldAndNothingIsCut) {
+TEST_P(FaultTest, DamagedIdentityAndStartAreToldAndNothingIsCut) {
   for (const std::string name : {"topic-3/topic-id", "topic-3/log-start"}) {
     SimFileSystem disk(1);
-    LogHarness h(disk);
+    LogHarness h(disk, Strict());
     ASSERT_TRUE(h.Open().ok());
     Fill(h, 5);
     ASSERT_TRUE(h.DeleteRecords(Offset(2)).ok());
     ASSERT_TRUE(h.Close().ok());
     ASSERT_TRUE(disk.FlipRandomBit(name).has_value());
+    if (name.ends_with("topic-id") && GetParam() != LogForm::kPlain) {
+      ASSERT_TRUE(h.Open().ok()) << "the history names the partition, too";
+      EXPECT_EQ(h.log().end(), Offset(5));
+      continue;
+    }
     const uint64_t operations = disk.operation_count();
     EXPECT_EQ(ReasonOf(h.Open()), Reason::kCorruptLog);
     EXPECT_EQ(disk.operation_count(), operations);
   }
 }
 
-TEST(FaultTest, ShortenedFilesBelowTheRecoveryPointAreDamage) {
+TEST_P(FaultTest, ShortenedFilesBelowTheRecoveryPointAreDamage) {
   for (std::string_view suffix : {".log", ".bind"}) {
+    if (suffix == ".bind" && GetParam() != LogForm::kPlain) continue;
     SimFileSystem disk(1);
     LogHarness h(disk, SmallSegments());
     ASSERT_TRUE(h.Open().ok());
@@ -383,14 +407,14 @@ TEST(FaultTest, ShortenedFilesBelowTheRecoveryPointAreDamage) {
 
 // A bad batch past the recovery point with valid ones behind it, all of them synced: damage. Any
 // byte.
-TEST(FaultTest, DamagedMiddleIsNeverCut) {
+TEST_P(FaultTest, DamagedMiddleIsNeverCut) {
   for (bool synced : {true, false}) {
     for (const SimCrash kind : {SimCrash::kProcessOnly, SimCrash::kPowerLoss}) {
       if (!synced && kind == SimCrash::kPowerLoss) continue;
       for (uint64_t position = 0; position < 700; position += 3) {
         SCOPED_TRACE(testing::Message() << position << ", synced " << synced);
         SimFileSystem disk(position);
-        LogHarness h(disk);
+        LogHarness h(disk, Strict());
         ASSERT_TRUE(h.Open().ok());
         for (int i = 0; i < 8; ++i) {
           Fill(h, 1);
@@ -412,7 +436,7 @@ TEST(FaultTest, DamagedMiddleIsNeverCut) {
 }
 
 // The last batch cut short anywhere is a torn tail.
-TEST(FaultTest, TornTailIsCut) {
+TEST_P(FaultTest, TornTailIsCut) {
   SimFileSystem probe(1);
   LogHarness measured(probe);
   ASSERT_TRUE(measured.Open().ok());
@@ -424,7 +448,7 @@ TEST(FaultTest, TornTailIsCut) {
     for (const bool zeroes : {false, true}) {
       SCOPED_TRACE(testing::Message() << cut << ", zeroes " << zeroes);
       SimFileSystem disk(1);
-      LogHarness h(disk);
+      LogHarness h(disk, Strict());
       ASSERT_TRUE(h.Open().ok());
       Fill(h, 4);
       h.Drop();
@@ -445,9 +469,9 @@ TEST(FaultTest, TornTailIsCut) {
 }
 
 // A record's value that is itself a batch must not convict a torn tail.
-TEST(FaultTest, StoredBatchesDoNotLookLikeLaterOnes) {
+TEST_P(FaultTest, StoredBatchesDoNotLookLikeLaterOnes) {
   SimFileSystem disk(1);
-  LogHarness h(disk);
+  LogHarness h(disk, Strict());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   ASSERT_TRUE(h.Sync().ok());
@@ -467,14 +491,17 @@ TEST(FaultTest, StoredBatchesDoNotLookLikeLaterOnes) {
   EXPECT_EQ(h.log().end(), Offset(3));
 }
 
-TEST(FaultTest, ReadErrorsAreToldAndLatchNothing) {
+TEST_P(FaultTest, ReadErrorsAreToldAndLatchNothing) {
   SimFileSystem disk(1);
-  LogHarness h(disk);
+  LogHarness h(disk, Strict());
   ASSERT_TRUE(h.Open().ok());
   Fill(h, 3);
   DropCaches();
   disk.FailNext(SimDiskOperation::kRead);
+  EXPECT_TRUE(h.Read(Offset(0)).ok()) << "it's read again, block by block";
+  disk.FailNext(SimDiskOperation::kRead, 2);
   EXPECT_EQ(ReasonOf(h.Read(Offset(0)).status()), Reason::kStorageFailed);
+  EXPECT_TRUE(h.log().health().ok());
   EXPECT_TRUE(h.Read(Offset(0)).ok());
   h.log().ReportCorruption(MakeError(Reason::kCorruptLog, "Found by a reader."));
   EXPECT_EQ(ReasonOf(h.Append(BatchSpec{}).status()), Reason::kCorruptLog);

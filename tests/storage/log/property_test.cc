@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "storage/segment/cache_pool.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/log_model.h"
 
@@ -18,20 +19,25 @@ namespace {
 using sim::SimCrash;
 using sim::SimFileSystem;
 
-constexpr int kSeedsMin = 150;
+constexpr int kSeedsMin = 300;
 constexpr int kStepsPerSeed = 120;
 constexpr int kProducers = 3;
 
 class Story {
  public:
   explicit Story(uint64_t seed)
-      : random_(seed), disk_(seed + 1), h_(disk_, RandomConfig(random_)) {}
+      : form_(FormOfSeed(seed)),
+        random_(seed),
+        disk_(seed + 1),
+        h_(disk_, InForm(form_, RandomConfig(random_))) {}
 
   void Run() {
     ASSERT_TRUE(h_.Open().ok());
     for (int step = 0; step < kStepsPerSeed; ++step) {
       SCOPED_TRACE(testing::Message() << "step " << step);
+      if (random_.OneIn(25)) MaybeUpgrade(form_, h_);
       Step();
+      ASSERT_FALSE(HasAside(disk_)) << "a crash needs no operator";
       if (testing::Test::HasFatalFailure() || testing::Test::HasFailure()) return;
     }
     model_.CheckContent(h_, 1 + random_.Below(4'000));
@@ -44,6 +50,7 @@ class Story {
     config.index_interval_bytes = random.Between(1, 1'000);
     if (random.OneIn(2)) config.retention_bytes = random.Between(0, 10'000);
     config.segment_ms = random.Between(10, 100'000);
+    config.keeps_behind_gaps = random.OneIn(2);
     return config;
   }
 
@@ -103,7 +110,7 @@ class Story {
   }
 
   void Append() {
-    if (random_.OneIn(20)) epoch_ = LeaderEpoch(epoch_.value() + 1);
+    if (random_.OneIn(6)) epoch_ = LeaderEpoch(epoch_.value() + 1);
     std::vector<std::string> bytes;
     Offset next = h_.log().end();
     for (uint64_t i = 0, count = 1 + random_.Below(4); i < count; ++i) {
@@ -169,6 +176,7 @@ class Story {
   }
   bool HasCheckpoint() {
     return disk_.Open("topic-3/checkpoint", OpenMode::kRead).ok() ||
+           disk_.Open("topic-3/checkpoint.older", OpenMode::kRead).ok() ||
            disk_.Open("topic-3/checkpoint.clean", OpenMode::kRead).ok();
   }
   Offset FirstHeld() {
@@ -198,6 +206,11 @@ class Story {
     disk_.Restart(power ? SimCrash::kPowerLoss : SimCrash::kProcessOnly);
     const absl::Status opened = h_.Open();
     ASSERT_TRUE(opened.ok()) << opened;
+    if (!h_.log().holes().empty()) {  // the other replicas lack these batches, too
+      const LogHole gap = h_.log().holes().front();
+      ASSERT_TRUE(gap.might_be_end && h_.log().is_cut()) << "a crash was taken for damage";
+      ASSERT_TRUE(RunJob(h_, h_.log().Reload(h_.log().log_start(), h_.now, gap.from)).ok());
+    }
     // Such a truncation takes the checkpoint, and there may not have been another one since.
     if (h_.log().lacks_producers()) model_.ForgetBelow(FirstHeld(), h_.log().end(), false);
     model_.CheckRecovered(h_, power ? model_.synced_end : model_.end);
@@ -260,6 +273,7 @@ class Story {
     }
   }
 
+  const LogForm form_;
   Random random_;
   SimFileSystem disk_;
   LogHarness h_;

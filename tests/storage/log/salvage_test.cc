@@ -9,6 +9,7 @@
 #include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 
 namespace catamaran::storage {
@@ -18,13 +19,14 @@ enum class Stop : uint8_t { kClean, kKilled, kKilledWithoutCheckpoint };
 
 // Two equal logs of 30 batches with 3 records each, in 5 segments and 3 epochs.
 struct TwoLogs {
-  explicit TwoLogs(Stop stop, Offset start = Offset(0), bool opens_damaged = true)
-      : config{.segment_bytes = 4 << 10,
-               .index_interval_bytes = 1'000,
-               .opens_damaged = opens_damaged} {
+  TwoLogs(LogForm form, Stop stop, Offset start = Offset(0), bool opens_damaged = true)
+      : config(InForm(form, {.segment_bytes = 4 << 10,
+                             .index_interval_bytes = 1'000,
+                             .opens_damaged = opens_damaged})) {
     for (LogHarness* each : {&good, &bad}) {
       EXPECT_TRUE(each->Open().ok());
       for (int i = 0; i < 30; ++i) {
+        if (i == 17) MaybeUpgrade(form, *each);
         const BatchSpec batch{
             3, 200, TimestampMs(1'000), ProducerId(i % 4), ProducerEpoch(0), Sequence(i / 4 * 3)};
         EXPECT_TRUE(each->Append(batch, LeaderEpoch(2 + i / 11)).ok());
@@ -83,12 +85,12 @@ struct TwoLogs {
     }
     return absl::OkStatus();
   }
-  void ExpectToHeal() {
+  void ExpectToHeal(bool shows_loss = true) {
     ASSERT_EQ(bad.Open(), absl::OkStatus());
     const Offset start = good.log().log_start();
     ASSERT_LE(bad.log().log_start(), start) << "a loss has moved the log start";
     if (bad.log().end() < good.log().end()) {
-      EXPECT_TRUE(bad.log().is_cut()) << "a shorter log shows no sign";
+      EXPECT_EQ(bad.log().is_cut(), shows_loss) << "the sign of a shorter log";
     }
     ASSERT_EQ(FillHoles(), absl::OkStatus());
     ASSERT_EQ(Scrub(), absl::OkStatus());
@@ -107,6 +109,10 @@ struct TwoLogs {
   LogHarness good{good_disk, config};
   LogHarness bad{disk, config};
 };
+
+class SalvageTest : public testing::TestWithParam<LogForm> {};
+INSTANTIATE_TEST_SUITE_P(Forms, SalvageTest, testing::ValuesIn(kLogForms),
+                         testing::PrintToStringParamName());
 
 TEST(TornBindEntryTest, ItDoesNotComeBackToRefuteARetry) {
   for (uint64_t seed = 0; seed < 40; ++seed) {
@@ -129,11 +135,11 @@ TEST(TornBindEntryTest, ItDoesNotComeBackToRefuteARetry) {
   }
 }
 
-TEST(MisplacedBatchTest, ADamagedOffsetDoesNotEndAHole) {
+TEST_P(SalvageTest, ADamagedOffsetDoesNotEndAHole) {
   for (uint64_t first = 0; first < 4; ++first) {
     for (const auto& [byte, bit] : {std::pair(4u, 1), {7u, 0}, {7u, 1}}) {
       SCOPED_TRACE(testing::Message() << first << " " << byte << " " << bit);
-      TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+      TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
       const uint64_t size = logs.good.ReadBatches(Offset(75))->front().size();
       ASSERT_TRUE(logs.disk.FlipBit(logs.PathOf(75), first * size + 100, 0));
       ASSERT_TRUE(logs.disk.FlipBit(logs.PathOf(75), (first + 1) * size + byte, bit));
@@ -142,7 +148,7 @@ TEST(MisplacedBatchTest, ADamagedOffsetDoesNotEndAHole) {
   }
 }
 
-TEST(SalvageTest, EachHarmOfEachFileHeals) {
+TEST_P(SalvageTest, EachHarmOfEachFileHeals) {
   using Harm = std::function<void(TwoLogs&, const std::string&, uint64_t)>;
   const std::map<std::string, Harm> harms = {
       {"first bit", [](TwoLogs& logs, auto& path, auto) { logs.disk.FlipBit(path, 0, 0); }},
@@ -158,24 +164,27 @@ TEST(SalvageTest, EachHarmOfEachFileHeals) {
       {"missing", [](TwoLogs& logs, auto& path, auto) { logs.disk.Remove(path).IgnoreError(); }},
   };
   for (Stop stop : {Stop::kClean, Stop::kKilled, Stop::kKilledWithoutCheckpoint}) {
-    const std::vector<FileInfo> files = *TwoLogs(stop).disk.List("topic-3");
+    const std::vector<FileInfo> files = *TwoLogs(GetParam(), stop).disk.List("topic-3");
     for (const FileInfo& file : files) {
       for (const auto& [name, harm] : harms) {
         SCOPED_TRACE(file.name + ": " + name + ", stop " + std::to_string(static_cast<int>(stop)));
-        TwoLogs logs(stop);
+        TwoLogs logs(GetParam(), stop);
         harm(logs, "topic-3/" + file.name, file.size);
-        logs.ExpectToHeal();
+        // No other file of the log knows this segment. Only the broker's high watermarks do.
+        const bool is_traceless = GetParam() != LogForm::kPlain && stop != Stop::kClean &&
+                                  name == "missing" && "topic-3/" + file.name == logs.PathOf(75);
+        logs.ExpectToHeal(/*shows_loss=*/!is_traceless);
       }
     }
   }
 }
 
-TEST(SalvageTest, AMissingFirstSegmentDoesNotMoveTheLogStart) {
+TEST_P(SalvageTest, AMissingFirstSegmentDoesNotMoveTheLogStart) {
   for (bool opens_damaged : {false, true}) {
-    TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(0), opens_damaged);
+    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint, Offset(0), opens_damaged);
     for (auto suffix : {kLogSuffix, kBindSuffix})
       logs.disk.Remove(logs.PathOf(0, suffix)).IgnoreError();
-    if (opens_damaged) {
+    if (logs.config.opens_damaged) {
       logs.ExpectToHeal();
     } else {
       EXPECT_EQ(ReasonOf(logs.bad.Open()), Reason::kCorruptLog);
@@ -183,17 +192,17 @@ TEST(SalvageTest, AMissingFirstSegmentDoesNotMoveTheLogStart) {
   }
 }
 
-TEST(SalvageTest, ALogThatStartsWithinAMissingBatchGetsAllOfIt) {
-  TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(4));
+TEST_P(SalvageTest, ALogThatStartsWithinAMissingBatchGetsAllOfIt) {
+  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint, Offset(4));
   ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   ASSERT_EQ(logs.FillHoles(), absl::OkStatus());
   EXPECT_TRUE(logs.bad.ReadBatches(Offset(4)) == logs.good.ReadBatches(Offset(4)));
 }
 
-TEST(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
+TEST_P(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
   for (const int64_t start : {31, 32}) {  // the epoch 3 begins at 33, and the next segment at 45
-    TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(start));
+    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint, Offset(start));
     logs.disk.Remove("topic-3/checkpoint").IgnoreError();
     logs.Shorten(logs.PathOf(30), 100);
     for (int life = 0; life < 2; ++life) {
@@ -206,10 +215,10 @@ TEST(SalvageTest, AHoleThatBeginsAmongDeletedRecordsKeepsItsEpochs) {
   }
 }
 
-TEST(SalvageTest, AnEntryOfADeletedBatchProvesNoEpochOfAHole) {
+TEST(PlainSalvageTest, AnEntryOfADeletedBatchProvesNoEpochOfAHole) {
   // The segment's batches begin at 30, 33, 36, 39 and 42.
   for (const auto& [entries, bound_before] : {std::pair(2, 0), std::pair(5, 43)}) {
-    TwoLogs logs(Stop::kKilledWithoutCheckpoint, Offset(40));
+    TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint, Offset(40));
     logs.disk.Remove("topic-3/checkpoint").IgnoreError();
     logs.Shorten(logs.PathOf(30), 100);
     logs.Shorten(logs.PathOf(30, kBindSuffix), entries * kBindEntryBytes);
@@ -226,17 +235,17 @@ TEST(SalvageTest, AnEntryOfADeletedBatchProvesNoEpochOfAHole) {
   }
 }
 
-TEST(SalvageTest, TheCheckpointStandsInForALostLogStart) {
-  TwoLogs logs(Stop::kClean, Offset(20));
+TEST_P(SalvageTest, TheCheckpointStandsInForALostLogStart) {
+  TwoLogs logs(GetParam(), Stop::kClean, Offset(20));
   ASSERT_TRUE(logs.disk.Remove("topic-3/log-start").ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().log_start(), Offset(20));
   EXPECT_TRUE(logs.bad.log().holes().empty());
 }
 
-TEST(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart) {
+TEST_P(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart) {
   for (const Offset start : {Offset(50), Offset(90)}) {  // some segments, and all
-    TwoLogs logs(Stop::kClean);
+    TwoLogs logs(GetParam(), Stop::kClean);
     ASSERT_TRUE(logs.bad.Open().ok());
     ASSERT_TRUE(logs.bad.DeleteRecords(start).ok());
     ASSERT_TRUE(logs.bad.Maintain().ok());
@@ -249,8 +258,8 @@ TEST(SalvageTest, DeletedSegmentsAreNoHoleIfAnIdleLogCrashesAndLosesItsLogStart)
   }
 }
 
-TEST(SalvageTest, AStopJustAfterADeletionLeavesACheckpointThatKnowsOfIt) {
-  TwoLogs logs(Stop::kClean);
+TEST_P(SalvageTest, AStopJustAfterADeletionLeavesACheckpointThatKnowsOfIt) {
+  TwoLogs logs(GetParam(), Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());
   ASSERT_TRUE(logs.Run(*logs.bad.log().DeleteRecordsBefore(Offset(50), Offset(90))).ok());
   ASSERT_TRUE(logs.bad.Close().ok());
@@ -259,8 +268,8 @@ TEST(SalvageTest, AStopJustAfterADeletionLeavesACheckpointThatKnowsOfIt) {
   EXPECT_EQ(logs.bad.log().log_start(), Offset(50));
 }
 
-TEST(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
-  TwoLogs logs(Stop::kClean);
+TEST_P(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
+  TwoLogs logs(GetParam(), Stop::kClean);
   logs.Shorten(logs.PathOf(75), 100);
   ASSERT_TRUE(logs.bad.Open().ok());
   EXPECT_EQ(logs.bad.log().once_committed(), (LogMark{LeaderEpoch(4), Offset(90)}));
@@ -274,8 +283,8 @@ TEST(SalvageTest, TheSignOfACutOutlastsRestartsUntilItIsForgotten) {
   EXPECT_FALSE(logs.bad.log().is_cut());
 }
 
-TEST(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
-  TwoLogs logs(Stop::kKilled);
+TEST_P(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
+  TwoLogs logs(GetParam(), Stop::kKilled);
   logs.disk.FlipBit(logs.PathOf(60), 1'000, 0);
   for (int start = 0; start < 2; ++start) {
     ASSERT_TRUE(logs.bad.Open().ok());
@@ -294,10 +303,10 @@ TEST(SalvageTest, NoCheckpointHidesAHoleUntilItIsAccepted) {
   EXPECT_EQ(logs.bad.ReadBatches(Offset(66))->size(), 9u);
 }
 
-TEST(SalvageTest, APowerFailureAtAnyPointOfTheHealingLosesNoOtherBatch) {
+TEST_P(SalvageTest, APowerFailureAtAnyPointOfTheHealingLosesNoOtherBatch) {
   for (uint64_t operations = 1;; ++operations) {
     SCOPED_TRACE(operations);
-    TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
     ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok() && logs.disk.SyncAll().ok());
     logs.disk.Damage(logs.PathOf(45), 1'024, std::string(512, '\0'));
     logs.disk.SetCrashAfter(operations);
@@ -310,10 +319,10 @@ TEST(SalvageTest, APowerFailureAtAnyPointOfTheHealingLosesNoOtherBatch) {
   }
 }
 
-TEST(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
+TEST_P(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
   for (uint64_t at = 0; at < 2'000; at += 11) {
     SCOPED_TRACE(at);
-    TwoLogs logs(Stop::kClean);
+    TwoLogs logs(GetParam(), Stop::kClean);
     ASSERT_TRUE(logs.bad.Open().ok());
     logs.disk.FlipBit(logs.PathOf(75), at, 0);
     if (!logs.bad.Truncate(Offset(84)).ok()) {
@@ -326,18 +335,18 @@ TEST(SalvageTest, ATruncationCutsWhereItShouldOrNowhere) {
   }
 }
 
-TEST(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
+TEST_P(SalvageTest, ADamagedHeaderAmongDeletedRecordsHidesNoOthers) {
   for (uint64_t at = 0; at < kBatchHeaderBytes; ++at) {
     SCOPED_TRACE(at);
-    TwoLogs logs(Stop::kClean, /*start=*/Offset(18));
+    TwoLogs logs(GetParam(), Stop::kClean, /*start=*/Offset(18));
     logs.disk.FlipBit(logs.PathOf(15), at, 5);
     ASSERT_TRUE(logs.bad.Open().ok());
     ASSERT_TRUE(logs.bad.ReadBatches(Offset(18)) == logs.good.ReadBatches(Offset(18)));
   }
 }
 
-TEST(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
-  TwoLogs logs(Stop::kKilled);
+TEST_P(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
+  TwoLogs logs(GetParam(), Stop::kKilled);
   ASSERT_TRUE(logs.bad.Open().ok());
   MaintenanceJob job = *logs.bad.log().TruncateTo(Offset(81), logs.bad.now);
   const std::string path = logs.PathOf(75);
@@ -345,7 +354,7 @@ TEST(SalvageTest, ATruncationFailsIfTheFileWasReplacedByACopy) {
   EXPECT_EQ(ReasonOf(logs.Run(std::move(job))), Reason::kCorruptLog) << "the cut batches are back";
 }
 
-TEST(SalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
+TEST(PlainSalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
   for (const bool by_replay : {false, true}) {
     SCOPED_TRACE(by_replay);
     sim::SimFileSystem disk(1);
@@ -379,7 +388,7 @@ TEST(SalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
   }
 }
 
-TEST(SalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
+TEST(PlainSalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
   sim::SimFileSystem disk(1);
   LogConfig config;
   config.opens_damaged = true;
@@ -393,9 +402,9 @@ TEST(SalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
   EXPECT_TRUE(h.log().is_cut());
 }
 
-TEST(SalvageTest, AnyBoundBatchProvesALostIdentity) {
+TEST(PlainSalvageTest, AnyBoundBatchProvesALostIdentity) {
   for (const std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-    TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+    TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
     ASSERT_TRUE(logs.disk.Remove("topic-3/topic-id").ok());
     const std::vector<FileInfo> files = *logs.disk.List("topic-3");
     for (const FileInfo& file : files) {
@@ -409,8 +418,8 @@ TEST(SalvageTest, AnyBoundBatchProvesALostIdentity) {
   }
 }
 
-TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
-  TwoLogs logs(Stop::kClean);
+TEST_P(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
+  TwoLogs logs(GetParam(), Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok());
   ASSERT_TRUE(logs.disk.Remove(logs.PathOf(15)).ok());
   EXPECT_EQ(ReasonOf(logs.bad.Read(Offset(15)).status()), Reason::kCorruptLog);
@@ -419,16 +428,16 @@ TEST(SalvageTest, ASegmentThatVanishesIsDamageAndNoDeletion) {
 }
 
 // An older copy of a segment can be from before the log was copied again, with other boundaries.
-TEST(SalvageTest, ASegmentEndsWhereTheNextOneBegins) {
-  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+TEST_P(SalvageTest, ASegmentEndsWhereTheNextOneBegins) {
+  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
   const std::string more = *ReadWholeFile(logs.disk, logs.PathOf(30), 1 << 20);
   const auto file = *logs.disk.Open(logs.PathOf(15), OpenMode::kReadWrite);
   ASSERT_TRUE(file->WriteAt(*file->Size(), more.substr(0, 1'000)).ok());
   logs.ExpectToHeal();
 }
 
-TEST(SalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
-  TwoLogs logs(Stop::kClean);
+TEST(PlainSalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
+  TwoLogs logs(LogForm::kPlain, Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.DeleteRecords(Offset(90)).ok());
   ASSERT_TRUE(logs.bad.Maintain().ok() && logs.bad.Close().ok());
   ASSERT_TRUE(logs.disk.Remove("topic-3/topic-id").ok());
@@ -440,9 +449,9 @@ TEST(SalvageTest, AnEmptiedLogThatNothingNamesStartsOver) {
 }
 
 // With the end 0, it would seem to have lost committed records, and couldn't lead.
-TEST(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
+TEST_P(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
   for (const bool is_remembered : {false, true}) {
-    TwoLogs logs(Stop::kClean);
+    TwoLogs logs(GetParam(), Stop::kClean);
     ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.DeleteRecords(Offset(90)).ok());
     ASSERT_TRUE(logs.bad.Maintain().ok() && logs.bad.Close().ok());
     logs.disk.FlipBit("topic-3/topic-id", 20, 0);
@@ -457,9 +466,9 @@ TEST(SalvageTest, AnEmptiedLogKeepsItsStartIfAnythingNamesIt) {
   }
 }
 
-TEST(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
+TEST_P(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
   for (const std::string lost : {"topic-3/log-start", "topic-3/topic-id"}) {
-    TwoLogs logs(Stop::kClean, Offset(30));
+    TwoLogs logs(GetParam(), Stop::kClean, Offset(30));
     ASSERT_TRUE(logs.bad.Open().ok() && logs.disk.Remove(lost).ok());
     ASSERT_EQ(logs.Run(*logs.bad.log().TruncateTo(Offset(30), logs.bad.now)), absl::OkStatus());
     EXPECT_EQ(logs.bad.log().end(), Offset(30)) << lost;
@@ -471,8 +480,8 @@ TEST(SalvageTest, ATruncationOfAllRecordsKeepsTheStartWhicheverFileIsLost) {
   }
 }
 
-TEST(SalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
-  TwoLogs logs(Stop::kClean);
+TEST(PlainSalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
+  TwoLogs logs(LogForm::kPlain, Stop::kClean);
   const std::vector<FileInfo> files = *logs.disk.List("topic-3");
   for (const FileInfo& file : files) {
     if (!file.name.ends_with(kLogSuffix)) logs.Shorten("topic-3/" + file.name, 0);
@@ -484,8 +493,8 @@ TEST(SalvageTest, ALogThatNothingNamesOpensOnlyIfItsRecordsAreRemembered) {
   EXPECT_EQ((*log)->end(), Offset(90));
 }
 
-TEST(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
-  TwoLogs logs(Stop::kClean);
+TEST_P(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
+  TwoLogs logs(GetParam(), Stop::kClean);
   const std::vector<FileInfo> files = *logs.disk.List("topic-3");
   for (const FileInfo& file : files) {
     logs.disk.Damage("topic-3/" + file.name, 0, std::string(file.size, '\0'));
@@ -493,9 +502,9 @@ TEST(SalvageTest, ALogWithZerosInAllFilesStartsOver) {
   logs.ExpectToHeal();
 }
 
-TEST(SalvageTest, ALogWithoutATopicIdOpensIfItsFirstBatchIsCut) {
+TEST_P(SalvageTest, ALogWithoutATopicIdOpensIfItsFirstBatchIsCut) {
   for (const uint64_t size : {kBatchHeaderBytes - 1, kBatchHeaderBytes}) {
-    TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+    TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
     const std::vector<FileInfo> files = *logs.disk.List("topic-3");
     for (const FileInfo& file : files) {
       if (file.name.ends_with(kLogSuffix)) logs.Shorten("topic-3/" + file.name, size);
@@ -505,10 +514,10 @@ TEST(SalvageTest, ALogWithoutATopicIdOpensIfItsFirstBatchIsCut) {
   }
 }
 
-TEST(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
-  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+TEST_P(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
+  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
   logs.disk.Damage(logs.PathOf(0), 0, std::string(100, '\0'));
-  ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0, kBindSuffix)).ok());
+  ASSERT_EQ(logs.disk.Remove(logs.PathOf(0, kBindSuffix)).ok(), GetParam() != LogForm::kSealed);
   logs.disk.FlipBit(logs.PathOf(30), 1'000, 0);  // the first batch of epoch 3
   ASSERT_TRUE(logs.bad.Open().ok());
   logs.bad.log().AcceptHoles();
@@ -517,8 +526,8 @@ TEST(SalvageTest, AnAcceptedHoleKeepsItsEpochAndIsNoDeletion) {
   EXPECT_EQ(logs.bad.log().log_start(), Offset(0));
 }
 
-TEST(SalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
-  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+TEST(PlainSalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
+  TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
   ASSERT_TRUE(logs.disk.Remove(logs.PathOf(30)).ok() &&
               logs.disk.Remove(logs.PathOf(30, kBindSuffix)).ok());
   ASSERT_TRUE(logs.bad.Open().ok());
@@ -531,8 +540,8 @@ TEST(SalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
   EXPECT_EQ(logs.bad.log().epochs(), logs.good.log().epochs());
 }
 
-TEST(SalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
-  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+TEST(PlainSalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
+  TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
   for (const int64_t base : {30, 45, 60}) {
     ASSERT_TRUE(logs.disk.Remove(logs.PathOf(base)).ok() &&
                 logs.disk.Remove(logs.PathOf(base, kBindSuffix)).ok());
@@ -544,15 +553,15 @@ TEST(SalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
   EXPECT_NE(logs.bad.log().EpochAt(Offset(70)), LeaderEpoch(3));
 }
 
-TEST(SalvageTest, ARaisedEpochWithoutABindEntryIsAHole) {
-  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+TEST(PlainSalvageTest, ARaisedEpochWithoutABindEntryIsAHole) {
+  TwoLogs logs(LogForm::kPlain, Stop::kKilledWithoutCheckpoint);
   logs.Shorten(logs.PathOf(15, kBindSuffix), 0);
   logs.disk.FlipBit(logs.PathOf(15), 15, 6);
   logs.ExpectToHeal();
 }
 
-TEST(SalvageTest, ARepairOverwritesNoIntactBatch) {
-  TwoLogs logs(Stop::kClean);
+TEST_P(SalvageTest, ARepairOverwritesNoIntactBatch) {
+  TwoLogs logs(GetParam(), Stop::kClean);
   sim::SimFileSystem disk(3);
   LogHarness other(disk, logs.config);
   ASSERT_TRUE(other.Open().ok() && other.Append(BatchSpec{3, 300}, LeaderEpoch(2)).ok());
@@ -567,16 +576,16 @@ TEST(SalvageTest, ARepairOverwritesNoIntactBatch) {
   EXPECT_TRUE(logs.bad.Read(Offset(3)).ok());
 }
 
-TEST(SalvageTest, AFilledSegmentIsFoundByTime) {
-  TwoLogs logs(Stop::kKilledWithoutCheckpoint);
+TEST_P(SalvageTest, AFilledSegmentIsFoundByTime) {
+  TwoLogs logs(GetParam(), Stop::kKilledWithoutCheckpoint);
   ASSERT_TRUE(logs.disk.Remove(logs.PathOf(0)).ok());
   logs.ExpectToHeal();
   const auto found = logs.bad.log().PlanTimestampLookup(TimestampMs(1'000), Offset(90))();
   EXPECT_EQ(found.value().value().offset, Offset(0));
 }
 
-TEST(SalvageTest, NothingIsWrittenIntoAFileThatWasRemoved) {
-  TwoLogs logs(Stop::kClean);
+TEST_P(SalvageTest, NothingIsWrittenIntoAFileThatWasRemoved) {
+  TwoLogs logs(GetParam(), Stop::kClean);
   ASSERT_TRUE(logs.bad.Open().ok() && logs.bad.Read(Offset(75)).ok());
   ASSERT_TRUE(logs.disk.Remove(logs.PathOf(75)).ok());
   EXPECT_EQ(ReasonOf(logs.bad.Append(BatchSpec(), LeaderEpoch(4)).status()), Reason::kCorruptLog);

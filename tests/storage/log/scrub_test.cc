@@ -23,13 +23,13 @@ class ScrubTest : public ::testing::Test {
     }
     ASSERT_TRUE(good_.Maintain(Offset(0)).ok());
     ASSERT_TRUE(bad_.Maintain(Offset(0)).ok());
-    sealed_ = bad_.log().NextSealed(Offset(0), bad_.log().end());
-    ASSERT_TRUE(sealed_.has_value());
+    finished_ = bad_.log().NextSealed(Offset(0), bad_.log().end());
+    ASSERT_TRUE(finished_.has_value());
   }
 
   ScrubResult Verify(LogHarness& harness) {
     std::optional<MaintenanceJob> job =
-        harness.log().TakeScrub(sealed_->first, sealed_->second, kAll, 0);
+        harness.log().TakeScrub(finished_->first, finished_->second, kAll, 0);
     CATAMARAN_CHECK(job.has_value(), "there is something to verify");
     job->Run();
     const ScrubResult result = *job->scrubbed();
@@ -55,24 +55,24 @@ class ScrubTest : public ::testing::Test {
   sim::SimFileSystem bad_disk_{2};
   LogHarness good_{good_disk_, Small()};
   LogHarness bad_{bad_disk_, Small()};
-  std::optional<std::pair<Offset, Offset>> sealed_;
+  std::optional<std::pair<Offset, Offset>> finished_;
 };
 
 TEST_F(ScrubTest, EqualLogsHaveEqualDigestsByBatchesAndByBindings) {
   const ScrubResult good = Verify(good_);
   EXPECT_FALSE(good.damaged);
-  EXPECT_EQ(good.next, sealed_->second);
+  EXPECT_EQ(good.next, finished_->second);
   EXPECT_GT(good.bytes, 0u);
   EXPECT_EQ(Verify(bad_).digest, good.digest);
   // Brokers of earlier releases compute it from their bind entries.
-  ReadJob job = *good_.log().PlanRead(sealed_->first, kAll, sealed_->second);
+  ReadJob job = *good_.log().PlanRead(finished_->first, kAll, finished_->second);
   EXPECT_EQ(BindingOfRuns(TestPartition(), job.Run()->batches_runs), good.digest);
 }
 
 TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
   const uint32_t digest = Verify(good_).digest;
   for (std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-    const std::string path = "topic-3/" + SegmentFileName(sealed_->first, suffix);
+    const std::string path = "topic-3/" + SegmentFileName(finished_->first, suffix);
     const std::string before = *ReadWholeFile(good_disk_, path, kAll);
     for (uint64_t byte = 0; byte < before.size(); byte += suffix == kLogSuffix ? 37 : 1) {
       // What an entry says of the sync isn't used any more.
@@ -88,7 +88,7 @@ TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
       ASSERT_EQ(after.digest, digest);
     }
   }
-  const std::string log = "topic-3/" + SegmentFileName(sealed_->first, kLogSuffix);
+  const std::string log = "topic-3/" + SegmentFileName(finished_->first, kLogSuffix);
   EXPECT_EQ(*ReadWholeFile(bad_disk_, log, kAll), *ReadWholeFile(good_disk_, log, kAll));
   bad_disk_.Crash();
   bad_disk_.Restart();
@@ -98,11 +98,11 @@ TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
 // Nobody could mend it: the others have deleted it, too.
 TEST_F(ScrubTest, DeletedDamageHidesNothingBehindIt) {
   ASSERT_TRUE(bad_.DeleteRecords(Offset(6)).ok());
-  const std::string path = "topic-3/" + SegmentFileName(sealed_->first, kLogSuffix);
+  const std::string path = "topic-3/" + SegmentFileName(finished_->first, kLogSuffix);
   ASSERT_TRUE(bad_disk_.FlipBit(path, 100, 1));
   const ScrubResult deleted = Verify(bad_);
   EXPECT_FALSE(deleted.damaged);
-  EXPECT_EQ(deleted.next, sealed_->second);
+  EXPECT_EQ(deleted.next, finished_->second);
   ASSERT_TRUE(bad_disk_.FlipBit(path, 4'000, 1));
   const ScrubResult found = Verify(bad_);
   EXPECT_TRUE(found.damaged);
@@ -112,7 +112,7 @@ TEST_F(ScrubTest, DeletedDamageHidesNothingBehindIt) {
 }
 
 TEST_F(ScrubTest, BatchesThatDoNotFitAreRefused) {
-  ASSERT_TRUE(bad_disk_.FlipBit("topic-3/" + SegmentFileName(sealed_->first, kLogSuffix), 30, 1));
+  ASSERT_TRUE(bad_disk_.FlipBit("topic-3/" + SegmentFileName(finished_->first, kLogSuffix), 30, 1));
   const ScrubResult found = Verify(bad_);
   ASSERT_TRUE(found.damaged);
   sim::SimFileSystem disk(3);
@@ -129,10 +129,10 @@ TEST_F(ScrubTest, BatchesThatDoNotFitAreRefused) {
 }
 
 TEST_F(ScrubTest, WhatIsDeletedMeanwhileNeedsNoMending) {
-  ASSERT_TRUE(bad_disk_.FlipBit("topic-3/" + SegmentFileName(sealed_->first, kLogSuffix), 30, 1));
+  ASSERT_TRUE(bad_disk_.FlipBit("topic-3/" + SegmentFileName(finished_->first, kLogSuffix), 30, 1));
   const ScrubResult found = Verify(bad_);
   ASSERT_TRUE(found.damaged);
-  ASSERT_TRUE(bad_.DeleteRecords(sealed_->second).ok());
+  ASSERT_TRUE(bad_.DeleteRecords(finished_->second).ok());
   EXPECT_TRUE(absl::IsNotFound(Mend(found)));
 }
 

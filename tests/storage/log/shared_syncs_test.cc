@@ -6,6 +6,7 @@
 #include "gtest/gtest.h"
 #include "storage/log/open_job.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 
 namespace catamaran::storage {
@@ -18,7 +19,8 @@ class SharingLogs {
   SharingLogs(Shared what, uint64_t seed, int count)
       : disk(seed), what_(what), files_(LatchSyncFailures(&disk)) {
     for (int i = 0; i < count; ++i) {
-      Log& log = logs_.emplace_back(*files_, absl::StrCat("topic", i, "-3"));
+      Log& log =
+          logs_.emplace_back(*files_, absl::StrCat("topic", i, "-3"), FormOfSeed(seed + i / 3));
       EXPECT_TRUE(log.harness.Open().ok());
       what == Shared::kFirstWrites ? PrepareFirstWrite(log, i) : Fill(log, i);
     }
@@ -61,7 +63,9 @@ class SharingLogs {
  private:
   static constexpr BatchSpec kBatch{.value_bytes = 800};
   struct Log {
-    Log(FileSystem& fs, const std::string& name) : directory(name), harness(fs, {}, name) {}
+    Log(FileSystem& fs, const std::string& name, LogForm its_form)
+        : form(its_form), directory(name), harness(fs, InForm(form), name) {}
+    LogForm form;
     std::string directory;
     LogHarness harness;
     size_t durable = 0;  // batches
@@ -74,7 +78,8 @@ class SharingLogs {
     EXPECT_TRUE(harness.Append(kBatch).ok() && harness.Sync().ok());
     log.durable = 1;
     EXPECT_TRUE(i % 3 != 0 || (harness.Close().ok() && harness.Open().ok()));
-    EXPECT_TRUE(harness.Append(kBatch).ok());
+    MaybeUpgrade(log.form, harness);
+    EXPECT_TRUE(harness.Append(kBatch, LeaderEpoch(1 + i % 2)).ok());
     // This one was only opened since its clean stop.
     EXPECT_TRUE(i != 1 || (harness.Close().ok() && harness.Open().ok()));
   }
@@ -119,10 +124,11 @@ class SharingLogs {
   void Write() {
     std::list<WriteJob> jobs;
     for (Log& log : logs_) {
+      MaybeUpgrade(log.form, log.harness);
       std::vector<StageRequest> requests;
       requests.push_back({MakeBatch(kBatch), {}});
       jobs.push_back(
-          *log.harness.log().Stage(std::move(requests), LeaderEpoch(1), log.harness.now).job);
+          *log.harness.log().Stage(std::move(requests), LeaderEpoch(2), log.harness.now).job);
       EXPECT_TRUE(jobs.back().is_first());
     }
     RunSharing(jobs);
@@ -135,7 +141,8 @@ class SharingLogs {
   void Recover() {
     std::list<OpenJob> jobs;
     for (const Log& log : logs_) {
-      jobs.push_back({files_.get(), {log.directory, TestPartition()}, {}, log.harness.now});
+      jobs.push_back(
+          {files_.get(), {log.directory, TestPartition()}, InForm(log.form), log.harness.now});
     }
     RunSharing(jobs);
     for (Log& log : logs_) {
@@ -146,9 +153,10 @@ class SharingLogs {
   }
 
   void CheckWhole(const Log& log) {
-    LogHarness again(disk, {}, log.directory);
+    LogHarness again(disk, InForm(log.form), log.directory);
     const absl::Status opened = again.Open();
     ASSERT_TRUE(opened.ok()) << "VIOLATION: " << opened;
+    ASSERT_FALSE(HasAside(disk)) << "a crash needs no operator";
     const auto batches = again.ReadBatches(Offset(0));
     ASSERT_TRUE(batches.ok()) << "VIOLATION: " << batches.status();
     ASSERT_GE(batches->size(), log.durable) << "VIOLATION: batches are lost";

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "gtest/gtest.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 #include "tests/storage/transaction_harness.h"
 
@@ -16,7 +17,7 @@ namespace {
 #ifdef ABSL_HAVE_ADDRESS_SANITIZER
 constexpr uint64_t kTransactionSeeds = 10;
 #else
-constexpr uint64_t kTransactionSeeds = 50;
+constexpr uint64_t kTransactionSeeds = 75;
 #endif
 
 // What stands at each offset. Every batch has one record.
@@ -86,13 +87,16 @@ class History {
 
 class TransactionStory {
  public:
-  explicit TransactionStory(uint64_t seed) : random_(seed), disk_(seed + 1) {}
+  explicit TransactionStory(uint64_t seed)
+      : form_(FormOfSeed(seed)), random_(seed), disk_(seed + 1) {}
 
   void Run() {
     ASSERT_TRUE(h_.Open().ok() && twin_.Open().ok());
     for (int step = 0; step < 120 && !testing::Test::HasFailure(); ++step) {
       SCOPED_TRACE(testing::Message() << "step " << step);
+      if (random_.OneIn(25)) MaybeUpgrade(form_, h_);
       Step();
+      ASSERT_FALSE(HasAside(disk_)) << "a crash needs no operator";
       if (!testing::Test::HasFailure()) Check();
     }
   }
@@ -102,7 +106,7 @@ class TransactionStory {
   static constexpr int64_t kProducers = 4;
 
   LogConfig RandomConfig() {
-    LogConfig config;
+    LogConfig config = InForm(form_);
     config.segment_bytes = random_.Between(200, 2'000);
     config.index_interval_bytes = random_.Between(1, 500);
     config.retention_bytes = random_.OneIn(3) ? random_.Between(0, 4'000) : -1;
@@ -164,9 +168,10 @@ class TransactionStory {
       requests.push_back(random_.OneIn(2) ? MarkerOf(pair, ended, random_.OneIn(2))
                                           : DataOf(pair, producer.sequence, ended));
     }
+    if (random_.OneIn(6)) epoch_ = LeaderEpoch(epoch_.value() + 1);
     for (LogHarness* h : {&h_, &twin_}) {
       absl::Status status;
-      h->Stage(requests, &status);
+      h->Stage(requests, &status, epoch_);
       ASSERT_TRUE(status.ok()) << status;
       ASSERT_EQ(h->log().end(), Offset(history_.end())) << "other batches were written";
     }
@@ -258,6 +263,7 @@ class TransactionStory {
     ASSERT_EQ(read, expected) << "T3";
   }
 
+  const LogForm form_;
   Random random_;
   const LogConfig config_ = RandomConfig();
   sim::SimFileSystem disk_;
@@ -266,6 +272,7 @@ class TransactionStory {
   sim::SimFileSystem twin_disk_{0};
   LogHarness twin_{twin_disk_};
   History history_;
+  LeaderEpoch epoch_{1};
   int64_t high_watermark_ = 0;
 };
 
