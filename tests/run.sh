@@ -221,6 +221,7 @@ stage_sim() {
     'sim/catamaran_sim_run 60 --queues --brokers=3' 'sim/catamaran_sim_run 20 --queues --brokers=4 --moves' \
     'raft/sim/catamaran_raft_sim 1000 --coverage' 'sim/catamaran_sim_run 80 --queues' \
     'sim/catamaran_mirror_sim 40' 'sim/catamaran_mirror_sim 8 --source=3 --target=3' \
+    'sim/storage/catamaran_storage_sim 330' \
     'sim/catamaran_mirror_sim 20 --back' 'sim/catamaran_mirror_sim 4 --back --source=3' \
     'sim/catamaran_sim_run 15 --tier --brokers=3' 'sim/catamaran_sim_run 10 --tier --transactions --brokers=3' \
     'sim/catamaran_sim_run 10 --tier --queues --brokers=4 --moves' 'sim/catamaran_sim_run 5 --brokers=5' |

@@ -1,4 +1,5 @@
 add_subdirectory(harness)
+add_subdirectory(storage)
 catamaran_library(
   NAME catamaran_sim
   SOURCES sim_disk.cc sim_executor.cc sim_file_data.cc sim_file_system.cc sim_network.cc

@@ -131,14 +131,15 @@ void SimDisk::Restart(SimCrash kind) {
   crashed = false;
   crash_after = 0;
   locks.clear();
-  if (kind == SimCrash::kPowerLoss) {
+  if (kind == SimCrash::kPowerLossOfAll) pending.clear();
+  if (kind != SimCrash::kProcessOnly) {
     RecoverNames();
     // Directories first become what the platter holds, top down, so that the walk sees only that.
     ForEachNode(root, [&](const NodePtr& node) ABSL_NO_THREAD_SAFETY_ANALYSIS {
       if (node->is_directory) {
         node->names = node->durable_names;
       } else {
-        node->data.LosePower(random);
+        kind == SimCrash::kPowerLoss ? node->data.LosePower(random) : node->data.LoseUnsynced();
         node->reserved_bytes = 0;
       }
     });

@@ -157,6 +157,10 @@ void SimFileData::FailSync(Random& random) {
 
 void SimFileData::LosePower(Random& random) {
   durable_ = PartlyWrittenBack(random, /*whole_writes=*/false);
+  LoseUnsynced();
+}
+
+void SimFileData::LoseUnsynced() {
   live_ = durable_;
   dirty_.clear();
   truncated_to_ = kNotTruncated;

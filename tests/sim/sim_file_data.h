@@ -62,6 +62,7 @@ class SimFileData {
   // units or zeroed per sector; the size may be extended without its data; a truncation may come
   // undone). Synced bytes that weren't overwritten since always survive.
   void LosePower(Random& random);
+  void LoseUnsynced();  // all of it
   // Silent damage: changes both images and tells nobody. [position, +size) must be in the file.
   void Damage(uint64_t position, std::string_view bytes);
 

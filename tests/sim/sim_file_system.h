@@ -52,8 +52,9 @@ struct SimDiskFaults {
 };
 
 enum class SimCrash : uint8_t {
-  kPowerLoss,    // unsynced bytes and names are lost, kept or torn
-  kProcessOnly,  // kill -9: the page cache survives; handles and locks are gone
+  kPowerLoss,       // unsynced bytes and names are lost, kept or torn
+  kProcessOnly,     // kill -9: the page cache survives; handles and locks are gone
+  kPowerLossOfAll,  // all unsynced bytes and names are lost
 };
 
 inline constexpr uint64_t kSimDiskCapacityBytesDefault = uint64_t{1} << 40;

@@ -9,9 +9,10 @@
 namespace catamaran::broker {
 
 inline void DeliverTo(ReplicaCore& core, BrokerId from, bool from_follower, PeerMessage message,
-                      const std::shared_ptr<ReadBudget>& budget, const Times& now) {
+                      const std::shared_ptr<ReadBudget>& budget, const Times& now,
+                      int64_t broker_epoch = 1) {
   if (auto* follow = std::get_if<FollowRequest>(&message.body)) {
-    core.OnFollow(from, 1, *follow, budget, now);
+    core.OnFollow(from, broker_epoch, *follow, budget, now);
   } else if (auto* position = std::get_if<FollowerPosition>(&message.body)) {
     core.OnPosition(from, *position, now);
   } else if (auto* answer = std::get_if<FollowAnswer>(&message.body)) {
@@ -33,7 +34,7 @@ inline void DeliverTo(ReplicaCore& core, BrokerId from, bool from_follower, Peer
   } else if (auto* end = std::get_if<SessionEnd>(&message.body)) {
     core.OnSessionEnd(from, from_follower, end->session, now);
   } else if (auto* request = std::get_if<RebuildRequest>(&message.body)) {
-    core.OnRebuildRequest(from, 1, *request, now);
+    core.OnRebuildRequest(from, broker_epoch, *request, now);
   } else if (auto* granted = std::get_if<RebuildAnswer>(&message.body)) {
     core.OnRebuildAnswer(from, *granted);
   }

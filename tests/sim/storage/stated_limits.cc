@@ -1,0 +1,124 @@
+#include "tests/sim/storage/stated_limits.h"
+
+#include "absl/algorithm/container.h"
+#include "base/text.h"
+#include "storage/segment/binding.h"
+#include "storage/segment/segment.h"
+
+namespace catamaran::storage_sim {
+namespace {
+
+bool IsPlain(const Blow& blow) {
+  return !blow.target.files.contains(Cat(blow.target.directory, "/", storage::kHistoryFile));
+}
+
+bool IsWrongEpoch(const Harm& harm) { return std::string_view(harm.aim) == "epoch"; }
+
+// Whether a batch begins at or behind `position` of the harmed segment, or in a later one.
+bool HasBatchFrom(const Blow& blow, size_t position, bool committed) {
+  const Target& target = blow.target;
+  for (auto file = target.files.find(blow.harm.path); file != target.files.end(); ++file) {
+    if (!IsSegment(file->first)) continue;
+    for (const Span& span : FindSpans(file->second, target.history)) {
+      if (span.from >= position && (!committed || target.history.IsCommitted(*span.batch)))
+        return true;
+    }
+    position = 0;
+  }
+  return false;
+}
+
+// Of any batch of the harmed segment. A power failure can still take those of a running broker.
+bool MightLackBindEntry(const Blow& blow) {
+  const Target& target = blow.target;
+  const std::string& path = blow.harm.path;
+  const auto bind = target.files.find(path.substr(0, path.rfind('.')).append(storage::kBindSuffix));
+  if (blow.is_running || bind == target.files.end() || !blow.earlier.empty()) return true;
+  const size_t batches = FindSpans(target.files.at(path), target.history).size();
+  return bind->second.size() < std::max<size_t>(batches, 1) * storage::kBindEntryBytes ||
+         bind->second.find(std::string(storage::kBindEntryBytes, '\0')) != std::string::npos;
+}
+
+// A later harm can remove the bind entry, or make that batch the last one.
+bool IsWrongEpochOfLastUnboundBatch(const Blow& blow) {
+  if (!IsPlain(blow)) return false;
+  if (absl::c_any_of(blow.earlier, IsWrongEpoch)) return true;
+  return IsWrongEpoch(blow.harm) && MightLackBindEntry(blow) &&
+         (!blow.earlier.empty() || !HasBatchFrom(blow, blow.harm.from, /*committed=*/false));
+}
+
+bool IsForeignSmallFileOfPlainLog(const Blow& blow) {
+  const std::string& path = blow.harm.path;
+  return blow.harm.kind == HarmKind::kForeign && IsPlain(blow) && !IsSegment(path) &&
+         !path.ends_with(storage::kBindSuffix) && !path.ends_with(storage::kTopicIdFile);
+}
+
+// Only bind entries show that plain batches aren't this log's. None covers the rest of a longer
+// file, which stays after a repair.
+bool IsForeignSegmentWithoutBindEntries(const Blow& blow) {
+  const auto is_foreign = [](const Harm& harm) {
+    return harm.kind == HarmKind::kForeign && IsSegment(harm.path);
+  };
+  return IsPlain(blow) &&
+         (absl::c_any_of(blow.earlier, is_foreign) ||
+          (is_foreign(blow.harm) &&
+           (MightLackBindEntry(blow) ||
+            blow.after.at(blow.harm.path).size() > blow.target.files.at(blow.harm.path).size())));
+}
+
+// Only a committed batch behind the sector keeps the log's end away from it, and another harm can
+// take that batch.
+bool MightAppendIntoBadSector(const Blow& blow) {
+  const auto is_in_the_way = [](const Harm& harm) {
+    return harm.kind == HarmKind::kBadSector &&
+           (IsSegment(harm.path) || harm.path.ends_with(storage::kBindSuffix));
+  };
+  if (absl::c_any_of(blow.earlier, is_in_the_way)) return true;
+  if (!is_in_the_way(blow.harm)) return false;
+  const size_t behind = IsSegment(blow.harm.path) ? blow.harm.to : SIZE_MAX;
+  return !blow.earlier.empty() || !HasBatchFrom(blow, behind, /*committed=*/true);
+}
+
+// The broker then doesn't start (storage/journal/README.md).
+bool MightReplayIntoBadSector(const Blow& blow) {
+  return blow.harm.kind == HarmKind::kBadSector &&
+         absl::c_any_of(blow.target.files, [&](const auto& file) {
+           return IsJournal(file.first) && file.second.find(blow.harm.path) != std::string::npos;
+         });
+}
+
+}  // namespace
+
+const char* FindLimit(const Blow& blow) {
+  if (IsWrongEpochOfLastUnboundBatch(blow))
+    return "a wrong epoch in a plain log's last, unbound batch";
+  if (IsForeignSmallFileOfPlainLog(blow)) return "a foreign small file in a plain log";
+  if (IsForeignSegmentWithoutBindEntries(blow))
+    return "foreign batches without bind entries in a plain log";
+  if (MightAppendIntoBadSector(blow)) return "a bad sector that appends must write into";
+  if (MightReplayIntoBadSector(blow)) return "a bad sector that the journal must write into";
+  return nullptr;
+}
+
+bool MightKeepLogFromOpening(const Blow& blow) {
+  const Harm& harm = blow.harm;
+  // Without bind entries and marks, nothing else shows whose a plain log is.
+  if (IsPlain(blow) && harm.path.ends_with(storage::kTopicIdFile) &&
+      harm.kind != HarmKind::kWrongBit)
+    return true;
+  if (harm.kind != HarmKind::kBadSector) return false;
+  return harm.path.ends_with(storage::kTopicIdFile) ||
+         harm.path.ends_with(storage::kLogStartFile) ||
+         (IsSegment(harm.path) && !HasBatchFrom(blow, harm.to, /*committed=*/false));
+}
+
+bool MightLeaveNoSign(const Blow& blow) {
+  const Harm& harm = blow.harm;
+  const std::string_view aim = harm.aim;
+  if (harm.kind == HarmKind::kMissing || harm.kind == HarmKind::kOlder) return true;
+  // Only its id shows that a record of the journal was ever written.
+  if (IsJournal(harm.path)) return aim == "header";
+  return aim == "between batches";
+}
+
+}  // namespace catamaran::storage_sim
