@@ -54,8 +54,9 @@ absl::Status SegmentWriter::Begin() {
   if (segment_.batches == 0) return absl::OkStatus();
   // The unchanged batches so far.
   for (SegmentCursor cursor(*source_, source_->Begin()); pending_.next.position < segment_.bytes;) {
-    CATAMARAN_ASSIGN_OR_RETURN(const bool is_there, cursor.NextIntact());
-    if (!is_there) return cursor.DamageError();
+    CATAMARAN_ASSIGN_OR_RETURN(const SegmentCursor::Step step, cursor.Next());
+    if (step != SegmentCursor::Step::kBatch)
+      return DamagedSegment(*source_->files, cursor.place().position, "it can't be read again.");
     pending_.Add(cursor.bytes(), cursor.header());
     if (pending_.log.size() >= kWriteBytes) CATAMARAN_RETURN_IF_ERROR(Flush());
   }

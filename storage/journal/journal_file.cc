@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "base/varint.h"
 #include "storage/segment/checkpoint_file.h"
+#include "storage/segment/file_window.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::storage {
@@ -142,7 +143,7 @@ class JournalReplay {
     while (const std::optional<StoredEntry> entry = TakeEntry(&rest)) {
       const std::string& path = entry->path;
       PooledFile& log = logs_.try_emplace(path, fs_, path).first->second;
-      const absl::Status written = log.WriteAt(entry->position, entry->bytes);
+      const absl::Status written = OverwriteDamage(log, entry->position, entry->bytes);
       if (absl::IsNotFound(written)) {
         log.MarkRemoved();
       } else if (!written.ok()) {
@@ -185,8 +186,9 @@ class JournalReplay {
     const bool syncs_all = fs_.SyncAllIsReliable() && !doubted_.empty();
     for (const std::string& directory : doubted_) {
       if (!fs_.Stat(Cat(directory, "/", kTopicIdFile)).ok()) continue;
-      CATAMARAN_RETURN_IF_ERROR(
-          fs_.Open(Cat(directory, "/", kCutFile), OpenMode::kCreate).status());
+      const absl::Status made = fs_.Open(Cat(directory, "/", kCutFile), OpenMode::kCreate).status();
+      if (ReasonOf(made) == Reason::kStorageFull) continue;  // it must start, to free space
+      CATAMARAN_RETURN_IF_ERROR(made);
       if (!syncs_all) CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(directory));
     }
     return syncs_all ? fs_.SyncAll() : absl::OkStatus();

@@ -11,11 +11,11 @@ namespace catamaran::storage {
 namespace {
 
 // A bad sector becomes zeros.
-absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path) {
+absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path, uint64_t at = 0) {
   CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, from.Size());
   CATAMARAN_ASSIGN_OR_RETURN(const std::shared_ptr<File> to, fs.Open(path, OpenMode::kCreateNew));
   FileWindow window(from, size, kScanWindowBytes, kReadTriesBeforeChange);
-  for (uint64_t at = 0; at < size;) {
+  while (at < size) {
     CATAMARAN_ASSIGN_OR_RETURN(const std::string_view piece, window.At(at, kScanWindowBytes));
     if (!piece.empty()) CATAMARAN_RETURN_IF_ERROR(to->WriteAt(at, piece));
     at = piece.empty() ? NextBlock(at) : at + piece.size();
@@ -37,7 +37,8 @@ absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity&
   CATAMARAN_RETURN_IF_ERROR(fs.MakeDirectory(place.directory));
   for (const auto& files : copy.segments) {
     const SegmentFiles to(fs, place.directory, files->name);
-    CATAMARAN_RETURN_IF_ERROR(CopyFile(fs, files->log, to.log.path()));
+    const uint64_t skipped = files == copy.segments.front() ? copy.skipped_bytes : 0;
+    CATAMARAN_RETURN_IF_ERROR(CopyFile(fs, files->log, to.log.path(), skipped));
     CATAMARAN_RETURN_IF_ERROR(IfThere(CopyFile(fs, files->bind, to.bind.path())));
   }
   if (HistoryEnd end; copy.history.key.seals()) {
@@ -54,7 +55,7 @@ absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity&
 absl::Status AsideCopy::Write(FileSystem& fs, const LogIdentity& of) const {
   uint64_t bytes = 0;
   for (const auto& files : segments) bytes += files->log.Size().value_or(0);
-  CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(fs, bytes));
+  CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(fs, bytes - std::min(bytes, skipped_bytes)));
   CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(fs, of.directory));
   const absl::Status copied = WriteCopy(fs, *this, {place, of.partition});
   if (!copied.ok()) RemoveLogDirectory(fs, place).IgnoreError();  // it might fill the disk

@@ -17,7 +17,8 @@ struct AsideCopy {
   std::vector<std::shared_ptr<SegmentFiles>> segments;
   Offset start{0};
   LogHistory history;
-  bool is_rival = false;  // see MarkAsRival()
+  bool is_rival = false;       // see MarkAsRival()
+  uint64_t skipped_bytes = 0;  // of the first segment. They read as zeros, and take no space
 };
 
 }  // namespace catamaran::storage

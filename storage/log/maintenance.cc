@@ -418,7 +418,7 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       state = *std::move(done.reloaded);
       impl.tail.Clear();
       impl.roll_pending = false;
-      impl.unchecked_bytes = 0;
+      impl.unchecked_bytes = static_cast<uint64_t>(state.recovered_bytes);
       impl.moving_start_to = Offset(0);
       impl.compaction = nullptr;
       impl.has_stale_cut_file = false;

@@ -67,7 +67,7 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
           next.position > end.position ||
           (next.offset == end.offset) != (next.position == end.position) ||
           !BatchCrcMatches(batch) ||
-          !segment.HasEpochOf(*header, /*is_bound=*/!segment.key.seals())) {
+          !segment.HasEpochOf(*header, /*is_bound=*/at.offset < segment.key.sealed_from)) {
         return DoesNotFit(files, at.offset);
       }
       stored.Add(batch, *header);

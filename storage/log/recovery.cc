@@ -306,6 +306,11 @@ absl::StatusOr<LogState> Loader::Load() {
   // All of it was deleted, or it began within a batch that wasn't written yet.
   if (state_.segments.empty()) state_.end = std::max(state_.end, state_.log_start);
   if (state_.end < state_.log_start) return Damage("it ends before its log start offset.");
+  // Only committed records are deleted. With this mark, an election takes over the log start.
+  const LogMark deleted{state_.epochs.At(state_.log_start - 1), state_.log_start};
+  if (deleted.epoch != kNoLeaderEpoch && !state_.lacks_producers && !state_.segments.empty()) {
+    state_.once_committed = std::max(state_.once_committed, deleted);
+  }
   state_.epochs.TrimFront(state_.log_start);
   state_.cleaned.TrimBack(state_.end);
   if (!state_.holes.empty()) {

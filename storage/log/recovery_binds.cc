@@ -25,7 +25,8 @@ void Loader::BindHole(LogHole& hole, SegmentBinds& binds) {
   for (size_t i = first; i < binds.old.size() && binds.old[i].base_offset < hole.to; ++i) last = i;
   for (size_t i = first; i <= last; ++i) {
     const BindEntry entry = i < binds.old.size() ? binds.old[i] : BindEntry();
-    if (binds.are_needed) AppendBindEntry(entry, &binds.bytes);
+    if (binds.are_needed && hole.from < state_.key.sealed_from)
+      AppendBindEntry(entry, &binds.bytes);
     ++state_.segments.back().batches;
     if (hole.is_named || IsBlank(entry)) continue;
     hole.bindings.push_back(entry.binding);
@@ -74,7 +75,7 @@ absl::Status Loader::WriteBinds(const Segment& segment, const SegmentBinds& bind
     CATAMARAN_RETURN_IF_ERROR(MakeBindFile(*segment.files));
     CATAMARAN_RETURN_IF_ERROR(
         OverwriteDamage(file, binds.from_ordinal * kBindEntryBytes, binds.bytes));
-    return file.Truncate(segment.batches * kBindEntryBytes);
+    return file.Truncate(binds.from_ordinal * kBindEntryBytes + binds.bytes.size());
   };
   absl::Status written = write();
   // Consumers must be able to read on a full disk, too. Indexes are rebuilt when they are needed.

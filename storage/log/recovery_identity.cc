@@ -50,8 +50,14 @@ bool Loader::IsOwnSalt(uint32_t salt) const {
   if (salt == state_.key.salt) return true;
   if (state_.key.seals() || names_.empty()) return !state_.key.seals();
   const SegmentView last = ViewOf(names_.back());
-  SegmentCursor cursor(last, last.Begin(), kDiskBlockBytes);
-  return !cursor.NextIntact().value_or(false) || cursor.proof() != SegmentCursor::Proof::kSeal;
+  // The first batch can be plain, and the last one torn.
+  const uint64_t near_end = last.bytes - std::min<uint64_t>(last.bytes, 2 * kScanWindowBytes);
+  for (SegmentCursor cursor(last, {names_.back().base, near_end});;) {
+    const auto step = cursor.Next().value_or(SegmentCursor::Step::kEnd);
+    if (step == SegmentCursor::Step::kEnd) return true;
+    if (step == SegmentCursor::Step::kBatch && cursor.proof() == SegmentCursor::Proof::kSeal)
+      return false;
+  }
 }
 
 // Unless the file says just what the log now has, the next append replaces it.

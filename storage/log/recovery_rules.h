@@ -1,9 +1,9 @@
 // What recovery makes of the segments that no checkpoint vouches for: a pure function from what the
 // scan has found (recovery_scan.h) to what becomes of it.
 //
-// Invariants: the batches that stay are part of one log that a leader once had. A batch that might
-// be intact and acknowledged is never cut without being set aside, unless a power failure explains
-// the gap before it. Whatever is cut leaves a sign of loss.
+// Invariants: up to the first hole, the batches that stay are a log that a leader once had. A batch
+// that might be intact and acknowledged is never cut without being set aside, unless a power
+// failure explains the gap before it. Whatever is cut leaves a sign of loss.
 #pragma once
 
 #include <cstdint>

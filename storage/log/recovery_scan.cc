@@ -125,6 +125,20 @@ class SegmentScan {
   IndexEntry reached_;
 };
 
+// Whether `later` has no batch of this log, and `segment` has its first offset. Such a name must
+// not end the segment.
+absl::StatusOr<bool> IsStray(SegmentView later, SegmentView segment, const IndexEntry& from) {
+  const EpochHistory none;
+  LogScan scan;
+  later.end = segment.end = Offset(INT64_MAX);
+  CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
+                             SegmentScan(segment, from, none, scan).Run());
+  if (reached.offset <= later.files->name.base) return false;
+  CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry own,
+                             SegmentScan(later, later.Begin(), none, scan).Run());
+  return own.position == 0 && scan.read_error.ok();
+}
+
 }  // namespace
 
 absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEntry& from,
@@ -137,8 +151,19 @@ absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEn
     // A segment ends where the next one begins, whatever its file has. Only compaction merges them.
     const bool is_bounded = i < segments.size() && name.generation == 0;
     segment.end = is_bounded ? segments[i].files->name.base : Offset(INT64_MAX);
+    const size_t earlier = scan.stretches.size();
     CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
                                SegmentScan(segment, begin, history, scan).Run());
+    if (is_bounded && (reached.position < segment.bytes || reached.offset > segment.end)) {
+      CATAMARAN_ASSIGN_OR_RETURN(const bool is_stray, IsStray(segments[i], segment, reached));
+      if (is_stray) {  // once more, without it
+        segments.erase(segments.begin() + static_cast<ptrdiff_t>(i));
+        segments[--i] = std::move(segment);
+        scan.segments.pop_back();
+        scan.stretches.resize(earlier);
+        continue;
+      }
+    }
     while (i < segments.size() && segments[i].files->name.base < reached.offset) {
       if (is_bounded) return DamagedSegment(*segment.files, 0, "another segment begins within it.");
       ++i;

@@ -138,6 +138,15 @@ absl::Status Loader::SetTailAside(Offset from) {
     copy.segments.push_back(segment.files);
   }
   state_.has_set_aside = true;
+  const absl::Status copied = copy.Write(fs_, identity_);
+  if (ReasonOf(copied) != Reason::kStorageFull) return copied;
+  // Without room for the whole segment, the part that stays in the log is left out.
+  const Offset first = copy.segments.front()->name.base;
+  if (!plan_.kept.empty()) {
+    if (plan_.kept.back().segment == first) copy.skipped_bytes = plan_.kept.back().end.position;
+  } else if (!state_.segments.empty() && state_.segments.back().base == first) {
+    copy.skipped_bytes = state_.segments.back().bytes;
+  }
   return copy.Write(fs_, identity_);
 }
 
@@ -233,7 +242,7 @@ void Loader::ApplyScanned(const SegmentCursor& batch, SegmentBinds& binds) {
   Segment& segment = state_.segments.back();
   // Reads must find the batch behind a hole, and the next scan must know that it is one.
   const bool follows_hole = std::exchange(follows_hole_, false);
-  if (binds.are_needed) {
+  if (binds.are_needed && header.base_offset < state_.key.sealed_from) {
     Offset synced =
         follows_hole && state_.end <= plan_.doubt_from ? state_.end : state_.recovery_end;
     if (batch.proof() == SegmentCursor::Proof::kBindEntry) {

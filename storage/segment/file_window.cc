@@ -75,11 +75,11 @@ absl::Status OverwriteDamage(PooledFile& file, uint64_t position, std::string_vi
   CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, file.Size());
   const auto is_bad = [&](uint64_t at) {
     FileWindow window(file, size, 1, kReadTriesBeforeChange);
-    return window.At(at, 1).ok() && !window.read_error().ok();
+    return window.At(at - at % kDiskBlockBytes, 1).ok() && !window.read_error().ok();
   };
   const uint64_t end = position + bytes.size();
   const uint64_t before = is_bad(position) ? position % kDiskBlockBytes : 0;
-  const uint64_t after = is_bad(end - 1) ? std::min(NextBlock(end - 1), size) - end : 0;
+  const uint64_t after = is_bad(end - 1) ? std::clamp(size, end, NextBlock(end - 1)) - end : 0;
   if (before + after == 0) return written;
   return file.WriteAt(position - before,
                       std::string(before, '\0').append(bytes).append(after, '\0'));

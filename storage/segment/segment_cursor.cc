@@ -153,6 +153,9 @@ absl::StatusOr<bool> SegmentCursor::Take(IndexEntry at, bool is_guess) {
       (!recovers() && (batch.next_offset() == view_.end) != (end == view_.bytes))) {
     return false;
   }
+  // A header that is read a byte late claims 256 times its length, and too many records.
+  if (is_guess && (batch.record_count < 0 || batch.record_count - 1 > batch.last_offset_delta))
+    return false;
   CATAMARAN_ASSIGN_OR_RETURN(bytes_, Read(at.position, batch.size_bytes()));
   if (bytes_.size() < batch.size_bytes() || Crc32c(bytes_.substr(kSealedHeadBytes)) != batch.crc) {
     return false;
@@ -162,7 +165,9 @@ absl::StatusOr<bool> SegmentCursor::Take(IndexEntry at, bool is_guess) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool may_stay, CheckPlain(&at, is_guess));
     if (!may_stay) return false;
   }
-  if (!view_.HasEpochOf(batch, proof_ == Proof::kBindEntry)) return false;
+  // Repairs and compaction seal batches that only their bind entries had proven.
+  const bool was_bound = proof_ != Proof::kNone && batch.base_offset < view_.key.sealed_from;
+  if (!view_.HasEpochOf(batch, was_bound)) return false;
 
   std::memcpy(head_.data(), bytes_.data(), head_.size());
   UnsealBatch(batch, window_.AtHand(at.position).data());

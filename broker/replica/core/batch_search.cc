@@ -174,7 +174,9 @@ bool BatchSearch::MightBeLastCopy(const ReplicaState& replica, Offset damaged) c
   if (HasRefusal(Verdict::kCompacted)) {  // the other log has those records, but maybe not the last
     return replica.leading() && !replica.IsKnownCommitted(EndOfEarlierEpochs(replica) - 1);
   }
-  return replica.leading() ? !HasProofOfAbsence(replica) : damaged < replica.Committed().end;
+  if (!replica.leading()) return damaged < replica.Committed().end;
+  // One that has some batch there has only refused to say that it's the wanted one.
+  return !HasProofOfAbsence(replica) || !epochs_there_.empty();
 }
 
 // What a leader has learned from all replicas holds when it gives up again as a follower.

@@ -137,19 +137,20 @@ void HoleFiller::EndLogAt(Offset end) {
 
 // Without a history, a log that ends within the hole's epoch can't tell that it has the right
 // batches. So a leader asks once more for each epoch that another log has there, and its bind
-// entries decide. They might be damaged, too. In the end it takes their epoch without a proof, or
-// the latest if they name none.
+// entries decide. They might be damaged, too. In the end, for a committed place, it takes their
+// epoch without a proof, or the latest if they name none.
 std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
   const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
   const Offset from = hole.from;
   const std::set<LeaderEpoch>& epochs = filling_->search.epochs_there();
-  if (hole.is_named || !replica_.leading() || !replica_.IsKnownCommitted(from) || epochs.empty() ||
+  if (hole.is_named || !replica_.leading() || epochs.empty() ||
       !filling_->search.Awaited(replica_).empty()) {
     return {};
   }
   LeaderEpoch likeliest = std::max(replica_.log->EpochAt(from), filling_->filled_epoch);
   if (from >= hole.bound_before) likeliest = std::max(likeliest, *epochs.rbegin());
-  std::vector<Guess> guesses = {{likeliest, /*must_be_bound=*/false}};
+  std::vector<Guess> guesses;
+  if (replica_.IsKnownCommitted(from)) guesses.push_back({likeliest, /*must_be_bound=*/false});
   if (hole.bindings.empty()) return guesses;
   for (LeaderEpoch epoch : epochs) guesses.push_back({epoch});
   return guesses;
@@ -230,6 +231,7 @@ void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
   // The hole's bind entries might show that this epoch was replaced there.
   const Offset hole = log.holes()[filling_->hole].from;
   if (answer.mark.epoch < log.EpochAt(hole)) answer.mark.end = std::min(answer.mark.end, hole);
+  if (log.holes()[filling_->hole].is_named) answer.mark = {};
   if (!filling_->search.Take(replica_, from, answer)) return;
   if (answer.verdict == BatchAnswer::Verdict::kBatches) {
     filling_->unanswered = 0;

@@ -169,11 +169,6 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
       OnRepairFailed(status);
       return status;
     }
-    // The batches are back, but the log's state still lacks their markers.
-    if (const Offset at = scrub_->from;
-        log().UndecidedAt(at - 1).has_value() && !log().UndecidedAt(at).has_value()) {
-      GiveUpIfOthersHaveIt(DamageAt(at));
-    }
     scrub_->search.OnBatchesFit();
     scrub_->asks_twice = false;
     ++replica_.Out().damages_repaired;
@@ -192,6 +187,12 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (!status.ok()) {  // a read error: a waiting reader or the next round tries again
     scrub_ = nullptr;
     return status;
+  }
+  // A hole's batches are back, but the log's state still lacks their markers.
+  if (const auto range = log().UndecidedAt(scrub_->begin - 1);
+      range.has_value() && found->next > range->to && !found->damaged && scrub_->lost_places == 0 &&
+      !replica_.has_holes()) {
+    GiveUpIfOthersHaveIt(DamageAt(range->to));
   }
   if (found->next > scrub_->from) scrub_->attempts = 0;
   scrub_->from = std::max(scrub_->from, found->next);
@@ -304,7 +305,7 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
                                                 ReasonOf(status) == Reason::kCorruptLog &&
                                                 !anywhere && replica_.serving()) {
     Survey(at);
-    if (!log().holes().empty() || IsLost(range->to)) at = range->to;
+    at = range->to;
   }
   // An unreadable sector often becomes readable when it is rewritten.
   const bool unreadable =

@@ -331,7 +331,7 @@ TEST_F(IntactCopyTest, AFilledHoleStaysAboveTheHighWatermarkIfTheReloadFails) {
   pair_.Connect(false);
   pair_.RestartBoth(config_, [this] { Rot(kFirst, 3); });
   pair_.Lead(kFirst);
-  pair_.disk(kFirst).FailNext(sim::SimDiskOperation::kRead, 1, "t-0/topic-id");
+  pair_.disk(kFirst).FailNext(sim::SimDiskOperation::kTruncate, 1, "t-0/");
   pair_.failures_expected = 1;
   pair_.Connect(true);
   pair_.Run(10);
