@@ -39,12 +39,29 @@ bool MightLackBindEntry(const Blow& blow) {
          bind->second.find(std::string(storage::kBindEntryBytes, '\0')) != std::string::npos;
 }
 
-// A later harm can remove the bind entry, or make that batch the last one.
-bool IsWrongEpochOfLastUnboundBatch(const Blow& blow) {
+// Whether no batch of the harmed log has a lower epoch than the one before it.
+bool KeepsEpochsInOrder(const Blow& blow) {
+  LeaderEpoch last = kNoLeaderEpoch;
+  for (const auto& [path, bytes] : blow.after) {
+    if (!IsSegment(path) || !path.starts_with(blow.target.directory)) continue;
+    for (std::string_view rest = bytes;;) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size()) break;
+      if (std::exchange(last, header->leader_epoch) > header->leader_epoch) return false;
+      rest.remove_prefix(header->size_bytes());
+    }
+  }
+  return true;
+}
+
+// Nothing shows it in the last batch, nor where it moves the bound between two epochs. A later harm
+// can remove the bind entry, or make that batch the last one.
+bool IsWrongEpochOfUnboundBatch(const Blow& blow) {
   if (!IsPlain(blow)) return false;
   if (absl::c_any_of(blow.earlier, IsWrongEpoch)) return true;
   return IsWrongEpoch(blow.harm) && MightLackBindEntry(blow) &&
-         (!blow.earlier.empty() || !HasBatchFrom(blow, blow.harm.from, /*committed=*/false));
+         (!blow.earlier.empty() || !HasBatchFrom(blow, blow.harm.from, /*committed=*/false) ||
+          KeepsEpochsInOrder(blow));
 }
 
 bool IsForeignSmallFileOfPlainLog(const Blow& blow) {
@@ -79,24 +96,14 @@ bool MightAppendIntoBadSector(const Blow& blow) {
   return !blow.earlier.empty() || !HasBatchFrom(blow, behind, /*committed=*/true);
 }
 
-// The broker then doesn't start (storage/journal/README.md).
-bool MightReplayIntoBadSector(const Blow& blow) {
-  return blow.harm.kind == HarmKind::kBadSector &&
-         absl::c_any_of(blow.target.files, [&](const auto& file) {
-           return IsJournal(file.first) && file.second.find(blow.harm.path) != std::string::npos;
-         });
-}
-
 }  // namespace
 
 const char* FindLimit(const Blow& blow) {
-  if (IsWrongEpochOfLastUnboundBatch(blow))
-    return "a wrong epoch in a plain log's last, unbound batch";
+  if (IsWrongEpochOfUnboundBatch(blow)) return "a wrong epoch in a plain log's unbound batch";
   if (IsForeignSmallFileOfPlainLog(blow)) return "a foreign small file in a plain log";
   if (IsForeignSegmentWithoutBindEntries(blow))
     return "foreign batches without bind entries in a plain log";
   if (MightAppendIntoBadSector(blow)) return "a bad sector that appends must write into";
-  if (MightReplayIntoBadSector(blow)) return "a bad sector that the journal must write into";
   return nullptr;
 }
 
@@ -107,9 +114,7 @@ bool MightKeepLogFromOpening(const Blow& blow) {
       harm.kind != HarmKind::kWrongBit)
     return true;
   if (harm.kind != HarmKind::kBadSector) return false;
-  return harm.path.ends_with(storage::kTopicIdFile) ||
-         harm.path.ends_with(storage::kLogStartFile) ||
-         (IsSegment(harm.path) && !HasBatchFrom(blow, harm.to, /*committed=*/false));
+  return IsSegment(harm.path) && !HasBatchFrom(blow, harm.to, /*committed=*/false);
 }
 
 bool MightLeaveNoSign(const Blow& blow) {
