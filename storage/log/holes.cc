@@ -152,6 +152,9 @@ absl::Status MaintenanceJob::State::RunFillHole() {
   if (size == 0 || !fits) return DoesNotFitHole(identity, hole);
   if (is_renamed) {
     in_pieces = true;
+    // Without a history, only the bind entries can prove the rest of the hole.
+    const std::string bind = PathIn(identity, SegmentFileName(filling.base, kBindSuffix));
+    CATAMARAN_RETURN_IF_ERROR(IfThere(fs->Rename(files->bind.path(), bind)));
     CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*files));
     files = std::make_shared<SegmentFiles>(*fs, identity.directory, filling.base);
     CATAMARAN_RETURN_IF_ERROR(files->log.Create());

@@ -405,11 +405,13 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
                             {LeaderEpoch(3), Offset(12)},
                             true};
   AppendMessage(PeerMessage{Partition(), refusal}, &frame);
+  const BatchAnswer damaged{.verdict = BatchAnswer::Verdict::kDamaged, .damaged_to = Offset(8)};
+  AppendMessage(PeerMessage{Partition(), damaged}, &frame);
 
   const Buffer bytes = JoinParts(frame.Take());
   const auto read = ParseFrame(bytes);
   ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->size(), 14u);
+  ASSERT_EQ(read->size(), 15u);
   const auto& body = [&](size_t i) -> const auto& {
     return std::get<PeerMessage>((*read)[i]).body;
   };
@@ -436,6 +438,8 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   EXPECT_EQ(std::get<BatchAnswer>(body(13)).mark, refusal.mark);
   EXPECT_EQ(std::get<BatchAnswer>(body(13)).end, refusal.end);
   EXPECT_TRUE(std::get<BatchAnswer>(body(13)).is_sound);
+  EXPECT_EQ(std::get<BatchAnswer>(body(14)).verdict, damaged.verdict);
+  EXPECT_EQ(std::get<BatchAnswer>(body(14)).damaged_to, damaged.damaged_to);
   for (size_t size = 1; size < bytes.size(); ++size) {
     const auto cut = ParseFrame(bytes.Sub(0, size));
     EXPECT_TRUE(!cut.ok() || cut->size() < 15u) << size;

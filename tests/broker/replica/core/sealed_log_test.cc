@@ -1,4 +1,5 @@
 // Replicas whose logs have a history and sealed batches, and no bind files.
+#include "storage/segment/binding.h"
 #include "tests/broker/replica/core/intact_copy.h"
 
 namespace catamaran::broker {

@@ -42,6 +42,13 @@ TEST_F(ShorterLogTest, ItFillsTheHoleIfTheBindEntryAgrees) {
   EXPECT_EQ(Read(9), absl::OkStatus());
 }
 
+TEST_F(ShorterLogTest, ItFillsTheHoleIfNobodyRemembersItAsCommitted) {
+  pair_.remembers = false;
+  Restart(9, [] {});
+  EXPECT_EQ(pair_.core(kFirst).log()->end(), Offset(12)) << "the later batches were cut";
+  EXPECT_TRUE(Has(kSecond, "keyB"));
+}
+
 TEST_F(ShorterLogTest, ItFillsTheHoleWithoutABindFile) {
   WriteInAnEpochOfItsOwn();
   Restart(10, [this] { ASSERT_TRUE(pair_.disk(kFirst).Remove(bind_).ok()); });
