@@ -172,6 +172,7 @@ absl::Status PrintInspected(storage::LogInspection log, const InspectArguments& 
   RecordSelection selection{log.partition.partition, arguments.from.value_or(log.start),
                             arguments.to.value_or(Offset(INT64_MAX))};
   bool has_warned = false;
+  bool has_skipped = false;
   const auto print = [&](const storage::SegmentCursor& batch, Outcome outcome) {
     const bool is_marker = batch.header().is_control();
     if (!arguments.all && (is_marker || outcome == Outcome::kAborted)) return absl::OkStatus();
@@ -190,10 +191,20 @@ absl::Status PrintInspected(storage::LogInspection log, const InspectArguments& 
                               : outcome == Outcome::kOpen    ? "undecided"
                                                              : "";
     }
-    return PrintJsonRecords(batch.bytes(), selection, out);
+    absl::Status status = PrintJsonRecords(batch.bytes(), selection, out);
+    if (status.ok() || ReasonOf(status) == Reason::kStorageFailed) return status;
+    has_skipped = true;
+    return PrintOutput(
+        Cat("offsets ", batch.place().offset.value(), " to ", batch.header().last_offset().value(),
+            ": the records can't be decoded. ", std::string(status.message()), "\n"),
+        warnings);
   };
   const absl::Status printed =
       VisitInspectedBatches(log.ranges, selection.from, selection.to, print);
+  if (printed.ok() && has_skipped) {
+    return MakeError(Reason::kCorruptLog,
+                     "The log is damaged. '--records batches' also prints what can't be decoded.");
+  }
   if (ReasonOf(printed) != Reason::kCorruptLog) return printed;
   return MakeError(Reason::kStorageFailed,
                    "The log has changed while it was read, so the output is incomplete. Stop the "

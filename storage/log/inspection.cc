@@ -9,21 +9,25 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_state.h"
+#include "storage/log/recovery_rules.h"
 #include "storage/log/recovery_scan.h"
 
 namespace catamaran::storage {
 namespace {
 
-// One InspectLog().
+// One pass of InspectLog(). Another follows if the batches contradict a file that it has believed.
 class LogInspector {
  public:
-  LogInspector(FileSystem& fs, const std::string& directory) : fs_(fs), directory_(directory) {}
+  LogInspector(FileSystem& fs, const std::string& directory,
+               std::optional<uint32_t> proven_salt = std::nullopt)
+      : fs_(fs), directory_(directory), proven_salt_(proven_salt) {}
 
   // The small files come first, so that they claim no more than a growing log's segments have.
   absl::StatusOr<LogInspection> Run(const InspectionHints& hints) {
     if (hints.salt.has_value()) salts_.push_back(*hints.salt);
     ReadIdentity(hints);
     ReadBounds();
+    if (proven_salt_.has_value()) salts_.push_back(*proven_salt_);
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<SegmentView> segments, ListSegments());
     if (segments.empty() && log_.files.empty()) return absl::NotFoundError("There is no log.");
     if (!Has(kTopicIdFile)) Note(kTopicIdFile, "is missing", /*is_damaged=*/true);
@@ -31,13 +35,31 @@ class LogInspector {
     if (!segments.empty()) CATAMARAN_RETURN_IF_ERROR(Scan(segments));
     AddGapBefore(known_end_);
     if (has_seals_ && !Has(kHistoryFile)) Note(kHistoryFile, "is missing", /*is_damaged=*/true);
+    if (other_salt_.has_value() && !proven_salt_.has_value() && salts_.back() != hints.salt) {
+      return LogInspector(fs_, directory_, other_salt_).Run(hints);
+    }
+    if (other_owner_.has_value() && !hints.topic.has_value() && !HasProvenBatch(log_)) {
+      auto other = LogInspector(fs_, directory_)
+                       .Run({other_owner_->topic, hints.partition.value_or(other_owner_->partition),
+                             hints.salt});
+      if (other.ok() && HasProvenBatch(*other)) return other;
+    }
     return std::move(log_);
   }
 
  private:
   using Kind = Stretch::Kind;
   using State = InspectedRange::State;
-  using Found = std::pair<Stretch, SegmentView>;  // a damaged stretch ends with its view
+  struct Found {
+    Stretch stretch;
+    SegmentView segment;         // a damaged stretch ends with it
+    std::string objection = {};  // to whole batches
+  };
+
+  static bool HasProvenBatch(const LogInspection& log) {
+    return std::any_of(log.ranges.begin(), log.ranges.end(),
+                       [](auto& range) { return range.state == State::kIntact; });
+  }
 
   // ---- the small files ----
 
@@ -51,18 +73,20 @@ class LogInspector {
     if (owner == log_.partition) return Note(name, "intact");
     Note(name,
          Cat("belongs to topic id ", owner.topic.uuid.ToString(), ", partition ",
-             owner.partition.value()),
+             owner.partition.value(), " (see --topic-id and --partition)"),
          /*is_damaged=*/true);
   }
 
   template <class Decode>
-  auto Read(std::string_view name, Decode decode) -> decltype(decode("")) {
+  auto Read(std::string_view name, Decode decode, bool* is_sealed = nullptr)
+      -> decltype(decode("")) {
     auto file = ReadWholeFile(fs_, Cat(directory_, "/", name), kCheckpointBytesMax);
     if (!file.ok()) {
       if (Has(name)) Note(name, std::string(file.status().message()), /*is_damaged=*/true);
       return file.status();
     }
-    UnsealFrame({log_.partition}, &*file);
+    const bool had_seal = UnsealFrame({log_.partition}, &*file);
+    if (is_sealed != nullptr) *is_sealed = had_seal;
     auto decoded = decode(*file);
     if (!decoded.ok()) Note(name, "is damaged, or another partition's", /*is_damaged=*/true);
     return decoded;
@@ -82,9 +106,15 @@ class LogInspector {
       Note(kCutFile, "a broker has cut the log's end, which might have had records");
     if (id.ok()) NoteOwner(kTopicIdFile, *id);
     if (!history.ok()) return;
+    if (history->key.partition == log_.partition && !IsOwnSalt(history->key.salt)) {
+      return Note(kHistoryFile, "is another replica's", /*is_damaged=*/true);
+    }
     NoteOwner(kHistoryFile, history->key.partition);
     salts_.push_back(history->key.salt);
-    if (history->key.partition != log_.partition) return;
+    if (history->key.partition != log_.partition) {
+      other_owner_ = history->key.partition;
+      return;
+    }
     history_ = *history;
     for (const EpochStart& epoch : history_.epochs.entries()) known_end_ = epoch.start_offset;
     const auto file = fs_.Stat(Cat(directory_, "/", kHistoryFile));
@@ -94,13 +124,38 @@ class LogInspector {
     }
   }
 
+  bool has_history() const { return history_.key.seals(); }
+  bool IsOwnSalt(uint32_t salt) const {
+    return salt == proven_salt_.value_or(has_history() ? history_.key.salt : salt);
+  }
+  // As Loader::MightBeOwn().
+  bool MightBeOwn(const LogCheckpoint& checkpoint) const {
+    if (checkpoint.key.seals()) return IsOwnSalt(checkpoint.key.salt);
+    if (!has_history()) return true;
+    const auto& epochs = checkpoint.epochs.entries();
+    const Offset start = epochs.empty() ? checkpoint.end : epochs.front().start_offset;
+    return checkpoint.end <= history_.key.sealed_from && start <= history_.plain_start;
+  }
+
   void ReadBounds() {
-    const auto start = Read(kLogStartFile, DecodeLogStart);
+    bool is_sealed = false;
+    auto start = Read(kLogStartFile, DecodeLogStart, &is_sealed);
+    if (start.ok() && !is_sealed && has_history() && *start > history_.plain_start) {
+      Note(kLogStartFile, "is a former topic's", /*is_damaged=*/true);
+      start = absl::NotFoundError("The log has no start of its own.");
+    }
     if (start.ok()) Note(kLogStartFile, Cat("intact, offset ", start->value()));
     log_.start = start.value_or(Offset(0));
     for (std::string_view name : kCheckpointFiles) {
       const auto checkpoint = Read(name, DecodeLogCheckpoint);
       if (!checkpoint.ok()) continue;
+      const LogKey& key = checkpoint->key;
+      if (key.seals()) salts_.insert(has_history() ? salts_.begin() : salts_.end(), key.salt);
+      if (!MightBeOwn(*checkpoint)) {
+        Note(name, key.seals() ? "is another replica's" : "is a former topic's",
+             /*is_damaged=*/true);
+        continue;
+      }
       Note(name, Cat("intact, log end offset ", checkpoint->end.value(), ", high watermark ",
                      checkpoint->high_watermark.value()));
       const auto& rows = checkpoint->segments;
@@ -108,8 +163,9 @@ class LogInspector {
       log_.start = std::max(log_.start, rows.empty() ? checkpoint->end : rows.front().base);
       if (!start.ok() && !epochs.empty()) log_.start = std::max(log_.start, epochs[0].start_offset);
       known_end_ = std::max(known_end_, checkpoint->end);
-      if (history_.epochs.entries().empty()) history_.epochs = checkpoint->epochs;
-      if (checkpoint->key.seals() && !history_.key.seals()) salts_.push_back(checkpoint->key.salt);
+      if (has_history() || !history_.epochs.entries().empty()) continue;
+      history_.epochs = checkpoint->epochs;
+      checkpoint_end_ = checkpoint->end;
     }
   }
 
@@ -147,10 +203,10 @@ class LogInspector {
     auto segment = scan.segments.begin();
     for (const Stretch& each : scan.stretches) {
       while (segment->files->name.base != each.segment) ++segment;
-      if (!found.empty() && found.back().first.segment == each.segment) {
-        found.back().second.bytes = each.begin.position;
+      if (!found.empty() && found.back().stretch.segment == each.segment) {
+        found.back().segment.bytes = each.begin.position;
       }
-      found.emplace_back(each, *segment);
+      found.push_back({each, *segment});
     }
     return found;
   }
@@ -160,7 +216,7 @@ class LogInspector {
   std::optional<uint32_t> DeriveSalt(const std::vector<Found>& found) const {
     constexpr int kVotesPerStretchMax = 16;
     std::map<uint32_t, int64_t> votes;
-    for (const auto& [stretch, segment] : found) {
+    for (const auto& [stretch, segment, objection] : found) {
       FileWindow window(segment.files->log, segment.bytes);
       uint64_t at = stretch.begin.position;
       for (int i = 0; i < kVotesPerStretchMax && !IsWhole(stretch); ++i) {
@@ -189,27 +245,84 @@ class LogInspector {
            salts_.empty() ? "derived from the batches"
                           : "the batches have another one than the files",
            !salts_.empty());
+      if (!salts_.empty()) other_salt_ = salt;
     }
-    for (auto& [stretch, segment] : found) {
+    std::vector<Found> all;
+    for (auto& [stretch, segment, objection] : found) {
       if (IsWhole(stretch) || !salt.has_value() || stretch.begin.position == segment.bytes) {
-        Add(stretch, segment, /*has_other_salt=*/false);
+        all.push_back({stretch, segment});
         continue;
       }
       segment.key.salt = *salt;
       CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Found> parts, Find({segment}, stretch.begin));
-      for (const auto& [part, view] : parts) Add(part, view, has_own_salt);
+      for (const Found& part : parts) {
+        all.push_back(part);
+        if (has_own_salt) all.back().objection = "sealed with another replica's salt";
+      }
     }
+    CompareWithCheckpoint(all);
+    AddAll(all);
     known_end_ = std::max(known_end_, segments.back().files->name.base);
     return absl::OkStatus();
   }
 
-  void Add(const Stretch& stretch, const SegmentView& segment, bool has_other_salt) {
+  // Its epochs count only up to its end, and only if its last batch is still there.
+  void CompareWithCheckpoint(std::vector<Found>& all) const {
+    const bool fits = std::any_of(all.begin(), all.end(), [&](const Found& each) {
+      const Stretch& it = each.stretch;
+      return it.has_batches() && it.begin.offset < checkpoint_end_ &&
+             it.end.offset >= checkpoint_end_ && it.epoch == history_.epochs.last_epoch();
+    });
+    if (!fits) return;
+    for (auto& [stretch, segment, objection] : all) {
+      if (!stretch.has_batches() || stretch.end.offset > checkpoint_end_) continue;
+      if (objection.empty()) objection = ObjectionToEpoch(stretch);
+    }
+  }
+
+  // The batches that recovery keeps, also behind more holes than it takes.
+  std::vector<Stretch> KeptOf(const std::vector<Found>& all) const {
+    std::vector<Stretch> rest;
+    for (const auto& [stretch, segment, objection] : all) {
+      rest.push_back(stretch);
+      if (!objection.empty()) rest.back().kind = Kind::kRival;
+    }
+    RecoveryFacts facts{.checked = {kNoLeaderEpoch, Offset(0)},
+                        .history = has_history() ? &history_ : nullptr,
+                        .takes_holes = true,
+                        .has_replicas = true};
+    for (std::vector<Stretch> kept;;) {
+      const RecoveryPlan plan = DecideRecovery(facts, rest);
+      kept.insert(kept.end(), plan.kept.begin(), plan.kept.end());
+      const bool has_stopped = plan.refused.has_value() || plan.Applies(RecoveryRule::kEndingGap);
+      if (!has_stopped || plan.kept.empty()) return kept;
+      facts.checked = {kept.back().epoch, kept.back().end.offset};
+      std::erase_if(rest, [&](auto& each) { return PlaceOf(each) <= PlaceOf(kept.back()); });
+    }
+  }
+  static std::pair<int64_t, uint64_t> PlaceOf(const Stretch& stretch) {
+    return {stretch.segment.value(), stretch.begin.position};
+  }
+
+  void AddAll(std::vector<Found>& all) {
+    const std::vector<Stretch> kept = KeptOf(all);
+    auto next = kept.begin();
+    for (auto& [stretch, segment, objection] : all) {
+      if (stretch.has_batches() && next != kept.end() && PlaceOf(*next) == PlaceOf(stretch)) {
+        Add(*next, segment, "");
+        stretch.begin = (next++)->end;  // its last batch can be disowned
+        if (stretch.begin.position == stretch.end.position) continue;
+      }
+      if (IsWhole(stretch) && objection.empty()) objection = WhyDropped(stretch);
+      Add(stretch, segment, objection);
+    }
+  }
+
+  void Add(const Stretch& stretch, const SegmentView& segment, const std::string& objection) {
     const IndexEntry& begin = stretch.begin;
     AddGapBefore(begin.offset);
     InspectedRange range{State::kDamaged, "damaged", segment, begin, {begin.offset, segment.bytes}};
     if (IsWhole(stretch)) {
-      const std::string objection =
-          has_other_salt ? "sealed with another replica's salt" : ObjectionTo(stretch);
       const bool is_proven = stretch.kind == Kind::kProven;
       range.state = !objection.empty() ? State::kRefuted
                     : is_proven        ? State::kIntact
@@ -219,7 +332,6 @@ class LogInspector {
                        : is_proven        ? "intact"
                                           : "unproven: no bind entry matches");
       range.end = stretch.end;
-      if (objection.empty()) last_ = {stretch.epoch, stretch.end.offset};
     } else if (begin.position == segment.bytes) {
       range.text = "missing: the file is too short, or the next segment is lost";
     } else if (stretch.kind != Kind::kWrong) {
@@ -231,18 +343,15 @@ class LogInspector {
     log_.ranges.push_back(std::move(range));
   }
 
-  // A history can lack its latest epochs after a power failure.
-  std::string ObjectionTo(const Stretch& batches) const {
-    if (batches.kind == Kind::kRival) return "the bind file names other batches";
+  std::string ObjectionToEpoch(const Stretch& batches) const {
     const LeaderEpoch named = history_.epochs.At(batches.end.offset - 1);
-    if (batches.epoch == named) return "";
-    if (named != kNoLeaderEpoch && batches.epoch <= std::max(named, history_.latest_epoch)) {
-      return Cat("the log has leader epoch ", named.value(), " there");
-    }
-    const bool disowns = batches.begin.offset == last_.end && batches.epoch_before != last_.epoch &&
-                         std::min(batches.epoch_before, last_.epoch) != kNoLeaderEpoch;
-    const bool follows = batches.epoch >= last_.epoch && batches.begin.offset >= last_.end;
-    return follows && !disowns ? "" : "doesn't continue the batches before";
+    if (named == kNoLeaderEpoch || named == batches.epoch) return "";
+    return Cat("the log has leader epoch ", named.value(), " there");
+  }
+  std::string WhyDropped(const Stretch& batches) const {
+    if (batches.kind == Kind::kRival) return "the bind file names other batches";
+    const std::string objection = has_history() ? ObjectionToEpoch(batches) : "";
+    return objection.empty() ? "doesn't fit the batches around it" : objection;
   }
 
   void AddGapBefore(Offset next) {
@@ -255,13 +364,16 @@ class LogInspector {
 
   FileSystem& fs_;
   const std::string directory_;
+  const std::optional<uint32_t> proven_salt_;    // by an earlier pass
+  std::optional<uint32_t> other_salt_;           // the batches', if it isn't the most credible one
+  std::optional<TopicPartitionId> other_owner_;  // the history's, if it isn't the log's
   LogInspection log_;
   LogHistory history_;           // without the file: only the epochs of a checkpoint
+  Offset checkpoint_end_{0};     // of that checkpoint
   std::vector<uint32_t> salts_;  // that files have, the most credible one last
   Offset known_end_{0};          // the log once reached it
   bool has_seals_ = false;
   Offset reached_{0};  // by the last range
-  LogMark last_;       // of the last batches that aren't refuted
 };
 
 // The outcomes that the markers from one batch on give, up to the next gap or as many as fit.

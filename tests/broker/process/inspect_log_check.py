@@ -122,6 +122,20 @@ class InspectLog(unittest.TestCase):
         self.expect([], "another partition's")
         self.expect(range(RECORDS), "belongs to topic id", "--topic-id", topic_id)
 
+    def test_id_of_another_topic(self) -> None:
+        shutil.copy(self.data / "vans-0/topic-id", self.log)
+        self.expect(range(RECORDS), "topic-id: belongs to topic id")
+
+    def test_history_of_another_topic(self) -> None:
+        shutil.copy(self.data / "vans-0/history", self.log)
+        self.expect(range(RECORDS), "history: belongs to topic id")
+
+    def test_plain_files_of_a_former_topic(self) -> None:
+        former = self.unpack(RELEASES / "0.4.0-crashed.tar.xz") / "trimmed-0"
+        for name in ("log-start", "checkpoint"):
+            shutil.copy(former / name, self.log)
+            self.expect(range(RECORDS), f"{name}: is a former topic's")
+
     def test_plain_batches_in_a_rival(self) -> None:
         plain = self.inspect("--records", "batches").stdout
         self.remove("0*")
