@@ -86,6 +86,7 @@ class Loader {
   absl::StatusOr<SegmentBinds> ReadBinds(const Segment& segment);
   void BindHole(LogHole& hole, SegmentBinds& binds);
   absl::Status MoveBinds(const SegmentBinds& binds, Offset from, Offset to);
+  absl::Status InheritBinds(Offset to);
   absl::Status WriteBinds(const Segment& segment, const SegmentBinds& binds);
   absl::Status MakeBindFile(SegmentFiles& files);
   absl::Status RemoveLostBinds(Offset end);

@@ -67,6 +67,20 @@ absl::Status Loader::MoveBinds(const SegmentBinds& binds, Offset from, Offset to
   return WriteFileAtomically(fs_, Path(name), bytes);
 }
 
+// The log starts within a segment that is missing. Its bind file might still be there.
+absl::Status Loader::InheritBinds(Offset to) {
+  std::optional<SegmentName> last;
+  for (const auto& [file, size] : files_) {
+    const std::optional<SegmentName> name = ParseSegmentFileName(file, kBindSuffix);
+    if (name.has_value() && name->base <= state_.end) last = name;
+  }
+  if (state_.key.seals() || !last.has_value() || last->base == state_.end) return absl::OkStatus();
+  Segment missing;
+  missing.files = ViewOf(*last).files;
+  CATAMARAN_ASSIGN_OR_RETURN(const SegmentBinds binds, ReadBinds(missing));
+  return MoveBinds(binds, state_.end, to);
+}
+
 // Writes them even if they are there already, for the same reason as the batches.
 absl::Status Loader::WriteBinds(const Segment& segment, const SegmentBinds& binds) {
   if (!binds.are_needed) return absl::OkStatus();

@@ -103,7 +103,10 @@ class SegmentScan {
     SegmentCursor first(view, view.Begin(), kDiskBlockBytes);
     CATAMARAN_ASSIGN_OR_RETURN(const Step step, first.Next());
     const BindEntry& entry = first.entry();
-    if (step != Step::kBatch || first.proof() != Proof::kNone || !IsEntryFor(base_, entry) ||
+    // One of these fields can be damaged, too. Random bytes have neither right.
+    const bool is_entry =
+        entry.base_offset == base_ || (entry.synced_end >= Offset(0) && entry.synced_end <= base_);
+    if (step != Step::kBatch || first.proof() != Proof::kNone || !is_entry ||
         IsTornEntryOf(entry, view.key.partition, first.header()) ||
         Binds(entry, view.key.partition, first.header(), entry.leader_epoch)) {
       return absl::OkStatus();

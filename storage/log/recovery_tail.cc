@@ -41,6 +41,7 @@ absl::Status Loader::RecoverTail(size_t listed) {
   CATAMARAN_RETURN_IF_ERROR(SyncNames(listed));
   CATAMARAN_RETURN_IF_ERROR(CutTail());
   if (!tail_.empty() && BaseOf(tail_.front()) > state_.end) {
+    CATAMARAN_RETURN_IF_ERROR(InheritBinds(BaseOf(tail_.front())));
     CATAMARAN_RETURN_IF_ERROR(AddMissingSegment({state_.end}));
   }
   while (!tail_.empty()) CATAMARAN_RETURN_IF_ERROR(TakeSegment());

@@ -48,8 +48,10 @@ absl::StatusOr<std::string> ReadIndexFrame(const SegmentView& segment, std::stri
   CATAMARAN_ASSIGN_OR_RETURN(std::string frame,
                              ReadWholeFile(files.fs, files.PathOf(suffix), kFramedFileBytesMax));
   const bool is_sealed = UnsealFrame(segment.key, &frame, {files.name, segment.bytes});
-  if (is_sealed || segment.end <= segment.key.sealed_from) return frame;
-  return MakeError(Reason::kCorruptLog, "The index is older than its segment.");
+  // A sealed log rebuilds plain indexes, which could be any segment's. Only this one names its own.
+  const bool is_named = suffix == kAbortedSuffix && segment.end <= segment.key.sealed_from;
+  if (is_sealed || is_named || !segment.key.seals()) return frame;
+  return MakeError(Reason::kCorruptLog, "The index doesn't show whose it is.");
 }
 
 absl::Status WriteIndexFrame(const SegmentView& segment, std::string_view suffix,

@@ -43,6 +43,7 @@ bool Scrubber::Step() {
     }
     if (const auto next = digests_.upper_bound(rest);
         next != digests_.end() && next->second.from > rest) {
+      met_end_ &= sealed->second <= next->second.from;
       sealed->second = std::min(sealed->second, next->second.from);
     }
     BeginScrub(rest, sealed->second, /*urgent=*/false);
