@@ -165,6 +165,9 @@ class JournalReplay {
     }
     const size_t end = kFrameHeaderBytes + LoadBigEndian<uint32_t>(&bytes[kFrameHeaderBytes - 4]);
     if (HasOneWrongBit(bytes.substr(0, end + kFrameTrailerBytes))) doubts_all_ = true;
+    // Nor does a power failure end a file within a sector. Any number of records can be gone then.
+    constexpr size_t kSectorBytes = 512;
+    doubts_all_ |= end + kFrameTrailerBytes > bytes.size() && bytes.size() % kSectorBytes != 0;
     bool names_all = false;
     std::string_view rest = bytes.substr(kEntriesFrom);
     while (const std::optional<StoredEntry> entry = TakeEntry(&rest)) {

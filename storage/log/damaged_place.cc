@@ -76,6 +76,13 @@ absl::StatusOr<DamagedPlace::Belief> DamagedPlace::Judge(const SegmentCursor& un
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_no_value, EndsAt(position));
     if (!is_no_value) return Belief::kNo;
   }
+  if (position == declared_end_) {  // two fields of the damaged batch can agree on another offset
+    CATAMARAN_ASSIGN_OR_RETURN(const auto damaged, HeaderAt(begin_));
+    if (damaged.has_value() && damaged->header.next_offset() != unproven.place().offset &&
+        damaged->header.next_offset() == begin_.offset + damaged->header.record_count) {
+      return Belief::kNo;
+    }
+  }
   if (next.position == segment_.bytes) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_moved, IsMovedLastBatch(unproven.header()));
     return is_moved ? Belief::kNo : Belief::kYes;

@@ -33,6 +33,35 @@ bool WasThere(const SegmentView& segment, const IndexEntry& at, std::string_view
                           header);
 }
 
+// The latest time of the batches that begin before `end`.
+TimestampMs LatestBefore(Offset end, const std::vector<Buffer>& runs) {
+  TimestampMs latest = kNoTimestamp;
+  for (const Buffer& run : runs) {
+    for (std::string_view rest = run.view(); !rest.empty();) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size() || header->base_offset >= end)
+        return latest;
+      latest = std::max(latest, header->max_timestamp);
+      rest.remove_prefix(header->size_bytes());
+    }
+  }
+  return latest;
+}
+
+// The batches of a hole have never counted for the times of their segment. Returns whether the
+// index has lacked them.
+bool AddTimes(const std::vector<Buffer>& runs, Offset end, SparseIndex* index) {
+  const TimestampMs all = LatestBefore(end, runs);
+  const SparseIndex before = std::exchange(*index, {});
+  TimestampMs latest = kNoTimestamp;
+  for (IndexEntry entry : before.entries()) {
+    if (latest < all) latest = LatestBefore(entry.offset, runs);
+    entry.max_timestamp_before = std::max(entry.max_timestamp_before, latest);
+    index->MaybeAdd(entry, 1);
+  }
+  return index->entries() != before.entries();
+}
+
 }  // namespace
 
 absl::Status ScrubWork::CreateIfMissing(PooledFile& file) const {
@@ -105,7 +134,10 @@ absl::Status ScrubWork::Mend() {
   if (!entries.empty())
     CATAMARAN_RETURN_IF_ERROR(write(files.bind, place.ordinal * kBindEntryBytes, entries));
   // The index might have been rebuilt from a part of the segment.
-  if (result.follows_damage || place.position + bytes.size() == segment.bytes) {
+  const auto stored = use_segment_index ? LoadSegmentIndex(segment).value_or(nullptr) : nullptr;
+  SparseIndex index = stored == nullptr ? SparseIndex() : *stored;
+  if (AddTimes(batches, segment.end, &index) || result.follows_damage ||
+      place.position + bytes.size() == segment.bytes) {
     CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(files.fs, files.PathOf(kIndexSuffix)));
     files.index.Clear();
   }
@@ -154,9 +186,15 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
   if (impl.maintenance_in_flight || impl.closed || !impl.health.ok()) return std::nullopt;
   const Offset first = std::max(place.next, state.log_start);
   if (first >= state.end || batches.empty()) return std::nullopt;
-  const Segment& segment = state.segments[impl.SegmentOf(first)];
+  Segment& segment = impl.state.segments[impl.SegmentOf(first)];
   if (segment.files != place.segment) return std::nullopt;  // deleted or replaced meanwhile
+  // Times that are too late only make a look-up begin earlier, so this needn't wait for the job.
+  const TimestampMs latest = LatestBefore(segment.end, batches);
+  impl.checkpoint_wanted |=
+      AddTimes(batches, segment.end, &segment.index) || latest > segment.max_timestamp;
+  segment.max_timestamp = std::max(segment.max_timestamp, latest);
   auto work = std::make_unique<ScrubWork>();
+  work->use_segment_index = segment.finished;
   work->segment = impl.ViewOf(segment);
   work->result = place;
   work->batches = std::move(batches);

@@ -14,7 +14,9 @@ absl::StatusOr<Loader::SegmentBinds> Loader::ReadBinds(const Segment& segment) {
   for (uint64_t ordinal = segment.batches; ordinal < count; ++ordinal) {
     CATAMARAN_ASSIGN_OR_RETURN(binds.old.emplace_back(), reader.At(ordinal));
   }
-  binds.are_needed |= !binds.old.empty();
+  binds.are_needed |=
+      !binds.old.empty() || (segment.end < state_.key.sealed_from &&
+                             Has(SegmentFileName(segment.files->name, kBindSuffix)));
   return binds;
 }
 

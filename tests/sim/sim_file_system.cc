@@ -118,6 +118,8 @@ class SimFileSystem::SimFile : public File {
 
  private:
   std::vector<uint64_t> BadSectorsIn(uint64_t from, uint64_t to) const {
+    // A power failure can have taken the sector from the file.
+    std::erase_if(node_->bad_sectors, [this](uint64_t at) { return at >= node_->data.size(); });
     if (from >= to) return {};
     return {node_->bad_sectors.lower_bound(from - from % kSectorBytes),
             node_->bad_sectors.lower_bound(to)};

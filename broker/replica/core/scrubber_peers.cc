@@ -102,7 +102,9 @@ void Scrubber::AskForBatches() {
     scrub_->attempts = 0;
   }
   if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
-  if (++scrub_->attempts > kRepairAttemptsMax) return GiveUpRepair(/*all_refused=*/false);
+  // A replica might have come back since the last attempt, and readers would get a final error.
+  const int more = searches && replica_.leading() && !IsSomebodyAway() ? 1 : 0;
+  if (++scrub_->attempts > kRepairAttemptsMax + more) return GiveUpRepair(/*all_refused=*/false);
   scrub_->ask_again = replica_.now.mono + kRepairAgainAfter;
   replica_.WakeBy(scrub_->ask_again);
   if (searches) {
