@@ -194,6 +194,12 @@ absl::Status Loader::TakeSegment() {
     return AddMissingSegment({state_.end});
   }
   if (next > state_.end) {
+    // The file ends between two batches, so their entries follow them into the next one.
+    if (view.bytes == segment.bytes && !state_.key.seals() && !binds.old.empty() &&
+        binds.old.back().base_offset >= state_.end &&
+        !Has(SegmentFileName(state_.end, kBindSuffix))) {
+      CATAMARAN_RETURN_IF_ERROR(MoveBinds(binds, state_.end, next));
+    }
     CATAMARAN_RETURN_IF_ERROR(view.bytes > segment.bytes ? AddHole({next, view.bytes}, binds)
                                                          : AddMissingSegment({state_.end}));
   }

@@ -72,13 +72,17 @@ TEST_F(SealedJournalTest, AnIntactJournalLeavesNoSign) { EXPECT_EQ(SignsOf(journ
 
 TEST_F(SealedJournalTest, ATornLastRecordLeavesNoSignInAnIdleLog) {
   for (size_t kept = 0; kept <= last_bytes_ - kFrameTrailerBytes; ++kept) {
-    for (const size_t zeros : {size_t{0}, kJournalBlockBytes - kept}) {
+    for (const size_t zeros : {(kJournalBlockBytes - kept) % 512, kJournalBlockBytes - kept}) {
       const std::string signs =
           SignsOf(journal_.substr(0, kJournalBlockBytes + kept) + std::string(zeros, '\0'));
       const bool has_id = kept >= kFrameHeaderBytes + sizeof(uint64_t);
       ASSERT_TRUE(signs == "ab" || signs == "abc" || (signs.empty() && !has_id)) << kept << signs;
     }
   }
+}
+
+TEST_F(SealedJournalTest, AFileThatEndsWithinASectorLeavesASignInEveryLog) {
+  EXPECT_EQ(SignsOf(journal_.substr(0, 40)), "abci");
 }
 
 TEST_F(SealedJournalTest, OneWrongBitInTheLastRecordLeavesASignInEveryLog) {

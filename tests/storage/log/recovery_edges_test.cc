@@ -44,6 +44,28 @@ TEST(RecoveryEdgesTest, SealedBatchesBehindPlainOnesNeedNoSpace) {
   EXPECT_EQ(log.h.log().end(), Offset(420));
 }
 
+TEST(RecoveryEdgesTest, AnAcceptedHoleIsFoundByTimeOnceItIsRepaired) {
+  TenBatches log(/*seals=*/true);
+  const auto position = static_cast<uint64_t>(log.h.log().stats().size_bytes);
+  ASSERT_TRUE(log.h.Append({.timestamp = TimestampMs(5'000)}).ok() &&
+              log.h.Append(BatchSpec()).ok());
+  const std::vector<Buffer> intact = log.h.Read(Offset(20)).value().batches_runs;
+  ASSERT_TRUE(
+      log.disk.FlipBit("topic-3/" + SegmentFileName(Offset(0), kLogSuffix), position + 70, 0));
+  ASSERT_EQ(log.Restart(), absl::OkStatus());
+  PartitionLog& holed = log.h.log();
+  holed.AcceptHoles();
+  MaintenanceJob scrub = holed.TakeScrub(Offset(20), holed.end(), SIZE_MAX, 0).value();
+  scrub.Run();
+  const ScrubResult found = *scrub.scrubbed();
+  ASSERT_TRUE(holed.FinishMaintenance(std::move(scrub)).ok() && found.damaged);
+  MaintenanceJob repair = holed.RepairFrom(found, intact).value();
+  repair.Run();
+  ASSERT_EQ(holed.FinishMaintenance(std::move(repair)), absl::OkStatus());
+  const auto first = holed.PlanTimestampLookup(TimestampMs(5'000), holed.end())().value();
+  EXPECT_EQ(first.value_or(OffsetAndTimestamp()).offset, Offset(20));
+}
+
 TEST(RecoveryEdgesTest, DeletedRecordsCountAsCommitted) {
   TenBatches log(/*seals=*/true);
   ASSERT_TRUE(log.h.DeleteRecords(Offset(5)).ok());
