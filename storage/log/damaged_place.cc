@@ -76,12 +76,16 @@ absl::StatusOr<DamagedPlace::Belief> DamagedPlace::Judge(const SegmentCursor& un
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_no_value, EndsAt(position));
     if (!is_no_value) return Belief::kNo;
   }
-  if (position == declared_end_) {  // two fields of the damaged batch can agree on another offset
+  if (position == declared_end_) {  // two fields of the damaged batch say which offset follows
     CATAMARAN_ASSIGN_OR_RETURN(const auto damaged, HeaderAt(begin_));
-    if (damaged.has_value() && damaged->header.next_offset() != unproven.place().offset &&
-        damaged->header.next_offset() == begin_.offset + damaged->header.record_count) {
-      return Belief::kNo;
+    const Offset offset = unproven.place().offset;
+    if (damaged.has_value() && (damaged->header.next_offset() == offset ||
+                                begin_.offset + damaged->header.record_count == offset)) {
+      return Belief::kYes;
     }
+    // Only a successor can speak for it then, unless zeros have taken these fields.
+    if (next.position == segment_.bytes && damaged.has_value() && damaged->header.record_count > 0)
+      return Belief::kNo;
   }
   if (next.position == segment_.bytes) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_moved, IsMovedLastBatch(unproven.header()));
@@ -90,14 +94,12 @@ absl::StatusOr<DamagedPlace::Belief> DamagedPlace::Judge(const SegmentCursor& un
   CATAMARAN_ASSIGN_OR_RETURN(const auto after, window_.At(next.position, kBatchHeaderBytes));
   const bool is_followed = after.size() >= sizeof(int64_t) &&
                            LoadBigEndian<int64_t>(after.data()) == next.offset.value();
-  if (is_followed || (position == declared_end_ && !ParseBatchHeader(after).ok())) {
-    return Belief::kYes;
-  }
+  if (is_followed) return Belief::kYes;
   has_rival_ = true;
   // A record's value follows its length, which isn't zero.
   CATAMARAN_ASSIGN_OR_RETURN(const auto before,
                              window_.At(position - kBatchHeaderBytes, kBatchHeaderBytes));
-  return AllZero(before) || position == declared_end_ ? Belief::kIfNoOther : Belief::kNo;
+  return AllZero(before) ? Belief::kIfNoOther : Belief::kNo;
 }
 
 // Whether the last bind entry has this batch at another offset, and not as one of a few equal ones.

@@ -167,10 +167,10 @@ absl::Status MaintenanceJob::State::RunFillHole() {
   CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
   // The entry might be the wrong part, and would make the same hole again.
   const std::optional<uint64_t> ordinal = std::exchange(hole.ordinal, std::nullopt);
-  if (ordinal.has_value() && !is_renamed && !key.seals()) {
+  if (ordinal.has_value() && !key.seals()) {
     const std::string entry = stored.bind.substr(0, kBindEntryBytes);
-    CATAMARAN_RETURN_IF_ERROR(files->bind.WriteAt(*ordinal * kBindEntryBytes, entry));
-    CATAMARAN_RETURN_IF_ERROR(files->bind.SyncData());
+    CATAMARAN_RETURN_IF_ERROR(IfThere(files->bind.WriteAt(*ordinal * kBindEntryBytes, entry)));
+    CATAMARAN_RETURN_IF_ERROR(IfThere(files->bind.SyncData()));
   }
   hole.from = is_renamed ? hole.to : filling.next;  // the reload finds what is still missing
   hole.position += size;

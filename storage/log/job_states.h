@@ -115,6 +115,7 @@ struct ReadJob::State {
   // overlap it, and whether the segment's file has more.
   std::vector<AbortedTransaction> aborted;
   bool use_aborted_file = false;
+  Offset log_start{0};
 
   // Sets `begin` and `length`.
   void Begin(const SparseIndex& index);

@@ -126,6 +126,7 @@ class Loader {
   std::vector<std::string> unfinished_;                 // from an interrupted compaction
   bool names_synced_ = false;
   bool knows_log_start_ = false;       // from its file
+  bool is_start_plain_ = false;        // that file doesn't say whose it is
   std::optional<LogHistory> history_;  // if it's intact, and this partition's
 
   RecoveryPlan plan_;

@@ -188,6 +188,7 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   }
   state.segment = impl.ViewOf(segment);
   state.use_segment_index = segment.finished;
+  state.log_start = impl.state.log_start;
   state.from = from;
   state.limit = std::min(limit, segment.end);
   state.max_bytes = std::min(max_bytes, kReadBytesMax);
@@ -316,7 +317,7 @@ absl::StatusOr<ReadResult> ReadJob::Run() {
   result->from_disk = true;
   if (result->bytes == 0) return result;
   if (state.use_aborted_file) {
-    const auto index = LoadAbortedIndex(state.segment);
+    const auto index = LoadAbortedIndex(state.segment, state.log_start);
     if (!index.ok()) return ReadError(*state.segment.files, index.status());
     (*index)->Find(state.from, result->next_offset, &state.aborted);
   }

@@ -65,6 +65,7 @@ absl::Status Loader::ReadLogStart() {
   }
   state_.log_start = *log_start;
   knows_log_start_ = true;
+  is_start_plain_ = !is_sealed;
   // The file might have been left by a process that died before it synced the name. Data that is
   // shown to readers or removed because of this file must not depend on a name that a power failure
   // can undo.
@@ -99,6 +100,13 @@ absl::Status Loader::RemoveCheckpoint(std::string_view name) {
 absl::Status Loader::CompleteLogStart(const LogCheckpoint& checkpoint) {
   const auto& rows = checkpoint.segments;
   const auto& epochs = checkpoint.epochs.entries();
+  // A sealed checkpoint is newer than any plain file of its log.
+  if (std::exchange(is_start_plain_, false) && checkpoint.key.seals() && !epochs.empty() &&
+      state_.log_start > epochs.front().start_offset) {
+    state_.log_start = epochs.front().start_offset;
+    knows_log_start_ = false;
+    return PinLogStart();
+  }
   Offset start = std::max(state_.log_start, rows.empty() ? checkpoint.end : rows.front().base);
   if (!knows_log_start_ && !epochs.empty()) start = std::max(start, epochs.front().start_offset);
   if (start == state_.log_start) return absl::OkStatus();

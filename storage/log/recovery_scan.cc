@@ -112,8 +112,12 @@ class SegmentScan {
       return absl::OkStatus();
     }
     const bool might_be_older = entry.leader_epoch > first.header().leader_epoch;
+    BindReader bindings(view.files->bind);
+    CATAMARAN_ASSIGN_OR_RETURN(const uint64_t count, bindings.Count());
+    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry last, bindings.At(std::max<uint64_t>(count, 1) - 1));
+    const LeaderEpoch latest = std::max(entry.leader_epoch, last.leader_epoch);
     for (Stretch& each : found()) {
-      if (each.has_batches() && (!might_be_older || each.epoch < entry.leader_epoch)) {
+      if (each.has_batches() && (!might_be_older || each.epoch < latest)) {
         each.kind = Kind::kRival;
       }
     }

@@ -19,11 +19,19 @@ absl::StatusOr<AbortedIndex> ReadAbortedFile(const SegmentView& segment) {
   return AbortedIndex::DecodeFrom(&reader);
 }
 
-absl::StatusOr<AbortedIndex> RebuildAbortedIndex(const SegmentView& view) {
+absl::StatusOr<AbortedIndex> RebuildAbortedIndex(const SegmentView& view, Offset log_start) {
   AbortedIndexBuilder builder;
+  bool is_whole = true;
   for (SegmentCursor cursor(view, view.Begin());;) {
-    CATAMARAN_ASSIGN_OR_RETURN(const bool more, cursor.NextIntact());
-    if (!more) break;
+    using Step = SegmentCursor::Step;
+    CATAMARAN_ASSIGN_OR_RETURN(Step step, cursor.Next());
+    if (step == Step::kDamage && cursor.place().offset < log_start) {  // nobody repairs that
+      CATAMARAN_ASSIGN_OR_RETURN(step, cursor.Next());
+      if (cursor.place().offset > log_start) return cursor.DamageError();
+      is_whole = false;
+    }
+    if (step == Step::kDamage) return cursor.DamageError();
+    if (step == Step::kEnd) break;
     builder.Add(cursor.bytes(), cursor.header());
   }
   Segment segment;
@@ -31,7 +39,7 @@ absl::StatusOr<AbortedIndex> RebuildAbortedIndex(const SegmentView& view) {
   segment.bytes = view.bytes;
   segment.aborted = builder.index();
   // Only saves the next rebuild.
-  if (!view.files->log.retired()) {
+  if (is_whole && !view.files->log.retired()) {
     WriteIndexFrame(view, kAbortedSuffix, EncodeAbortedFile(segment)).IgnoreError();
   }
   return std::move(segment.aborted);
@@ -47,11 +55,12 @@ std::string EncodeAbortedFile(const Segment& segment) {
   return EncodeFrame(FileKind::kAbortedIndex, body);
 }
 
-absl::StatusOr<std::shared_ptr<const AbortedIndex>> LoadAbortedIndex(const SegmentView& segment) {
+absl::StatusOr<std::shared_ptr<const AbortedIndex>> LoadAbortedIndex(const SegmentView& segment,
+                                                                     Offset log_start) {
   CacheSlot& cache = segment.files->aborted;
   if (auto cached = cache.Get<const AbortedIndex>()) return cached;
   absl::StatusOr<AbortedIndex> index = ReadAbortedFile(segment);
-  if (!index.ok()) index = RebuildAbortedIndex(segment);
+  if (!index.ok()) index = RebuildAbortedIndex(segment, log_start);
   CATAMARAN_RETURN_IF_ERROR(index.status());
   auto shared = std::make_shared<AbortedIndex>(*std::move(index));
   cache.Put(shared, shared->memory_bytes() + sizeof(AbortedIndex));

@@ -13,7 +13,8 @@ namespace catamaran::storage {
 // The frame for WriteIndexFrame(). The segment must have its index in memory.
 std::string EncodeAbortedFile(const Segment& segment);
 // The index of a finished segment: from the cache, from its file, or rebuilt from the batches if
-// the file is missing or damaged. kCorruptLog: a batch is damaged, too.
-absl::StatusOr<std::shared_ptr<const AbortedIndex>> LoadAbortedIndex(const SegmentView& segment);
+// the file is missing or damaged. kCorruptLog: a batch from `log_start` on is damaged, too.
+absl::StatusOr<std::shared_ptr<const AbortedIndex>> LoadAbortedIndex(const SegmentView& segment,
+                                                                     Offset log_start);
 
 }  // namespace catamaran::storage

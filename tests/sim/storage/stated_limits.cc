@@ -76,6 +76,10 @@ bool IsForeignSegmentWithoutBindEntries(const Blow& blow) {
   const auto is_foreign = [](const Harm& harm) {
     return harm.kind == HarmKind::kForeign && IsSegment(harm.path);
   };
+  // A sealed log's earlier batches stay plain, but none can follow them.
+  if (!IsPlain(blow) && is_foreign(blow.harm)) {
+    return ParseBatchHeader(blow.target.files.at(blow.harm.path)).ok() && MightLackBindEntry(blow);
+  }
   return IsPlain(blow) &&
          (absl::c_any_of(blow.earlier, is_foreign) ||
           (is_foreign(blow.harm) &&
@@ -102,7 +106,7 @@ const char* FindLimit(const Blow& blow) {
   if (IsWrongEpochOfUnboundBatch(blow)) return "a wrong epoch in a plain log's unbound batch";
   if (IsForeignSmallFileOfPlainLog(blow)) return "a foreign small file in a plain log";
   if (IsForeignSegmentWithoutBindEntries(blow))
-    return "foreign batches without bind entries in a plain log";
+    return "foreign batches in the place of plain ones without bind entries";
   if (MightAppendIntoBadSector(blow)) return "a bad sector that appends must write into";
   return nullptr;
 }
@@ -111,7 +115,7 @@ bool MightKeepLogFromOpening(const Blow& blow) {
   const Harm& harm = blow.harm;
   // Without bind entries and marks, nothing else shows whose a plain log is.
   if (IsPlain(blow) && harm.path.ends_with(storage::kTopicIdFile) &&
-      harm.kind != HarmKind::kWrongBit)
+      (harm.kind != HarmKind::kWrongBit || !blow.earlier.empty()))
     return true;
   if (harm.kind != HarmKind::kBadSector) return false;
   return IsSegment(harm.path) && !HasBatchFrom(blow, harm.to, /*committed=*/false);
