@@ -109,6 +109,7 @@ struct ReadJob::State {
   Offset limit{0};
   size_t max_bytes = 0;
   int64_t bytes_behind = 0;
+  bool checks_size = false;   // see Impl::MustCheckSize()
   bool tries_strays = false;  // at damage: segments that the log doesn't know
   std::array<Offset, kStrayCandidatesMax> known_before;  // the log's own, before `segment`
   // If the read lists aborted transactions: those that the shard had in memory and that might

@@ -165,6 +165,11 @@ struct PartitionLog::Impl {
             state.epochs.Within(segment.base, segment.end),
             config.index_interval_bytes};
   }
+  // A compacted log that was copied again has other batches under the same names. An older copy of
+  // such a file has valid seals, and records that were deleted since. So it's usually longer.
+  bool MustCheckSize(const Segment& segment) const {
+    return segment.finished && state.key.seals() && config.compact && config.keeps_behind_gaps;
+  }
   bool ReadFromTail(Offset from, size_t max_bytes, Offset limit, ReadResult* result);
   // Appends the aborted transactions that overlap the offsets from `from` to before `to`. False: a
   // segment has more of them in its file.
@@ -205,6 +210,9 @@ absl::Status RenameCleanCheckpoint(FileSystem& fs, const std::string& directory)
 // is NotFound if there is no such directory.
 absl::Status EmptyLogDirectory(FileSystem& fs, const std::string& directory);
 absl::Status RemoveEmptiedDirectory(FileSystem& fs, const std::string& directory);
+// Blocking. kCorruptLog if the file is longer than the segment.
+absl::Status CheckSize(const SegmentView& segment);
+
 // Converts the error of a read whose segment was removed by retention after planning.
 absl::Status ReadError(const SegmentFiles& files, const absl::Status& status);
 
