@@ -66,6 +66,18 @@ TEST(RecoveryEdgesTest, AnAcceptedHoleIsFoundByTimeOnceItIsRepaired) {
   EXPECT_EQ(first.value_or(OffsetAndTimestamp()).offset, Offset(20));
 }
 
+TEST(RecoveryEdgesTest, ALongerFileDoesNotPassForACompactedLogsSegment) {
+  TenBatches log(/*seals=*/true);
+  log.h.log().SetConfig(
+      {.segment_bytes = 1, .compact = true, .keeps_behind_gaps = true, .seals = true});
+  ASSERT_TRUE(log.h.Append(BatchSpec()).ok() && log.h.Maintain().ok());
+  const std::string path = "topic-3/" + SegmentFileName(Offset(0), kLogSuffix);
+  const auto file = log.disk.Open(path, OpenMode::kReadWrite).value();
+  ASSERT_TRUE(file->WriteAt(file->Size().value(), "more").ok());
+  DropCaches();
+  EXPECT_EQ(ReasonOf(log.h.Read(Offset(0)).status()), Reason::kCorruptLog);
+}
+
 TEST(RecoveryEdgesTest, DeletedRecordsCountAsCommitted) {
   TenBatches log(/*seals=*/true);
   ASSERT_TRUE(log.h.DeleteRecords(Offset(5)).ok());
