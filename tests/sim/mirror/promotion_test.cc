@@ -143,6 +143,8 @@ TEST_F(PromotionTest, NamesEachStepThatIsLeft) {
   Fence();
   EXPECT_EQ(ReasonOf(Append(source, Batch("x")).status()), Reason::kPermissionDenied);
   End(7, true);
+  Commit(source, "g", 1);
+  Run();  // the first offset creates the groups' topic, whose coordinators must load
   Commit(source, "g", 2);
   EXPECT_EQ(TryPromotion(), "");
   // Redpanda's 31659: the first batch of a new producer is no duplicate.
