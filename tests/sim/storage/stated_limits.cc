@@ -2,7 +2,9 @@
 
 #include "absl/algorithm/container.h"
 #include "base/text.h"
+#include "base/varint.h"
 #include "storage/segment/binding.h"
+#include "storage/segment/checkpoint_file.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::storage_sim {
@@ -87,6 +89,24 @@ bool IsForeignSegmentWithoutBindEntries(const Blow& blow) {
             blow.after.at(blow.harm.path).size() > blow.target.files.at(blow.harm.path).size())));
 }
 
+// Whether recovery meets the bad sector in the log's last batch, and so doesn't open the log.
+bool IsInUncheckedEnd(const Blow& blow) {
+  const Target& target = blow.target;
+  if (blow.is_running || !blow.earlier.empty() || !IsSegment(blow.harm.path) ||
+      HasBatchFrom(blow, blow.harm.to, /*committed=*/false))
+    return false;
+  const std::string& bytes = target.files.at(blow.harm.path);
+  const auto spans = FindSpans(bytes, target.history);
+  if (spans.empty()) return false;
+  const auto last = LoadBigEndian<int64_t>(&bytes[spans.back().from]);
+  return absl::c_none_of(storage::kCheckpointFiles, [&](std::string_view name) {
+    const auto file = target.files.find(Cat(target.directory, "/", name));
+    return file != target.files.end() &&
+           (file->second.size() < storage::kFrameHeaderBytes + sizeof(last) ||
+            LoadBigEndian<int64_t>(&file->second[storage::kFrameHeaderBytes]) > last);
+  });
+}
+
 // Only a committed batch behind the sector keeps the log's end away from it, and another harm can
 // take that batch.
 bool MightAppendIntoBadSector(const Blow& blow) {
@@ -95,7 +115,7 @@ bool MightAppendIntoBadSector(const Blow& blow) {
            (IsSegment(harm.path) || harm.path.ends_with(storage::kBindSuffix));
   };
   if (absl::c_any_of(blow.earlier, is_in_the_way)) return true;
-  if (!is_in_the_way(blow.harm)) return false;
+  if (!is_in_the_way(blow.harm) || IsInUncheckedEnd(blow)) return false;
   const size_t behind = IsSegment(blow.harm.path) ? blow.harm.to : SIZE_MAX;
   return !blow.earlier.empty() || !HasBatchFrom(blow, behind, /*committed=*/true);
 }
