@@ -60,7 +60,8 @@ readonly RELEASE_ONLY_LABELS='lint|docs|bench|deploy|build'
 readonly WAITING_LABELS='cluster|kafka'
 # Tests that a sanitizer makes slow, and whose code others of their suite run, too.
 readonly SLOW_TESTS=(
-  '*/CrashTest.PowerLoss*' '*/CrashTest.SecondCrash*' 'CompactionCrashTest.Process*' 'CompactionCrashTest.ACheckpoint*'
+  '*/CrashTest.PowerLoss*' '*/CrashTest.SecondCrash*' '*/CompactionCrashTest.Process*'
+  '*/CompactionCrashTest.ACheckpoint*' '*/EveryReaderTest.*'
   'StoreCrashTest.*FirstWrites' 'StoreCrashTest.*Compactions' 'StoreFaultTest.AFailedSyncOfAFile*'
   'StoreFaultTest.*NoFailure' 'StoreFaultTest.AFlippedBit*' 'DriverSim.WhatASlowDisk*' 'Quorum.ALargeBatch*'
   'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
