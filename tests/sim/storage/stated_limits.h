@@ -10,8 +10,8 @@ struct Blow {
   const Target& target;
   const Harm& harm;
   const Files& after;
-  bool is_running = false;           // the broker
-  const std::vector<Harm>& earlier;  // of this replica, since it was last found whole
+  bool is_running = false;          // the broker
+  const std::vector<Harm> earlier;  // of this replica, since it was last found whole
 };
 
 // The name of a limit that the blow is beyond, or null.
