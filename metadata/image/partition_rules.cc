@@ -315,6 +315,11 @@ void ReportLogEnd(const LogEnd& log, PartitionState& state) {
   state.log_ends.push_back(log);
   std::sort(state.log_ends.begin(), state.log_ends.end(),
             [](const LogEnd& a, const LogEnd& b) { return a.broker < b.broker; });
+  // A candidate has deleted only committed records, even if damage has taken its mark of them.
+  const bool is_current = std::max(log.last_epoch, LeaderEpoch(0)) >= state.unclean_epoch;
+  if (is_current && Holds(state.eligible_leader_replicas, log.broker)) {
+    state.log_start = std::max(state.log_start, log.start);
+  }
 }
 
 void ReportBounds(const LogMark& committed, Offset log_start, PartitionState& state) {

@@ -208,8 +208,16 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
   const bool full = plan->bytes + bytes.size() > static_cast<uint64_t>(config.segment_bytes) ||
                     job.now - plan->created >= config.segment_ms ||
                     plan->aborted >= kAbortedPerSegmentMax;
+  // What compaction has left of a batch goes into a file that no other form of it was ever in.
+  int32_t own_generation = 0;
+  if (IsThinned(header) && state.key.seals()) {
+    if (copies_generation == 0) copies_generation = NextGeneration(job.now);
+    own_generation = copies_generation;
+    plan->takes_more = plan->takes_more && plan->files->name.generation == own_generation;
+  }
   if (!plan->takes_more || (plan->batches > 0 && full)) {
-    plan->files = std::make_shared<SegmentFiles>(fs, identity.directory, header.base_offset);
+    plan->files = std::make_shared<SegmentFiles>(fs, identity.directory,
+                                                 SegmentName{header.base_offset, own_generation});
     plan->bytes = 0;
     plan->batches = 0;
     plan->aborted = 0;

@@ -31,14 +31,15 @@ absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes) {
   return MakeError(Reason::kStorageFull, "The disk has no room for the records to set aside.");
 }
 
-// The identity is written last: without it, the copy counts as incomplete.
+// A missing file is damage, and stays so in the copy. The identity is written last: without it, the
+// copy counts as incomplete.
 absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity& place) {
   CATAMARAN_RETURN_IF_ERROR(RemoveLogDirectory(fs, place.directory));
   CATAMARAN_RETURN_IF_ERROR(fs.MakeDirectory(place.directory));
   for (const auto& files : copy.segments) {
     const SegmentFiles to(fs, place.directory, files->name);
     const uint64_t skipped = files == copy.segments.front() ? copy.skipped_bytes : 0;
-    CATAMARAN_RETURN_IF_ERROR(CopyFile(fs, files->log, to.log.path(), skipped));
+    CATAMARAN_RETURN_IF_ERROR(IfThere(CopyFile(fs, files->log, to.log.path(), skipped)));
     CATAMARAN_RETURN_IF_ERROR(IfThere(CopyFile(fs, files->bind, to.bind.path())));
   }
   if (HistoryEnd end; copy.history.key.seals()) {

@@ -83,6 +83,19 @@ DirtyPart FindDirtyPart(const LogState& state, const LogConfig& config, Timestam
 
 // ---- on the shard ----
 
+// A seal covers its file's name. So an older file with other remains of the same batches must have
+// another name, even if the log was deleted and copied again since. Only the clock remembers that.
+int32_t PartitionLog::Impl::NextGeneration(TimestampMs now) {
+  constexpr int64_t kSecondsUntil2020 = 1'577'836'800;
+  constexpr int64_t kDatedGenerationMax = 2'000'000'000;  // leaves room after a wrong clock
+  for (const Segment& segment : state.segments) {
+    generation = std::max(generation, segment.files->name.generation);
+  }
+  const int64_t dated = std::min(now.value() / 1'000 - kSecondsUntil2020, kDatedGenerationMax);
+  if (state.key.seals() && dated > generation) generation = static_cast<int32_t>(dated);
+  return ++generation;
+}
+
 void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds& bounds) {
   const bool waits =
       now >= compaction_failed && now - compaction_failed < kRunAgainAfterMs;  // clocks can jump
@@ -137,10 +150,7 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
       plan.remembered.insert(plan.remembered.end(), {producer.ended_at, producer.numbered.offset});
     }
   }
-  for (const Segment& segment : state.segments) {
-    generation = std::max(generation, segment.files->name.generation);
-  }
-  plan.generation = ++generation;
+  plan.generation = NextGeneration(now);
   plan.unfinished = std::exchange(unfinished, {});
   plan.segment_bytes = config.segment_bytes;
   plan.index_interval_bytes = config.index_interval_bytes;

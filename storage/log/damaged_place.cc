@@ -11,6 +11,8 @@ namespace {
 
 constexpr uint64_t kLostSectorBytes = 512;  // what a disk writes atomically
 constexpr size_t kDamageWindowBytes = 64 << 10;
+constexpr size_t kAfterLastOffsetDelta =
+    27;  // in a batch's header, which ends with its record count
 
 bool AllZero(std::string_view bytes) { return bytes.find_first_not_of('\0') == bytes.npos; }
 
@@ -51,6 +53,9 @@ absl::StatusOr<SegmentCursor::Step> DamagedPlace::FindNextBatch(SegmentCursor& c
   if (damaged.has_value()) {
     declared_end_ += damaged->header.size_bytes();
     crc_ = damaged->header.crc;
+  } else {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto head, window_.At(begin_.position, kSealedHeadBytes));
+    if (head.size() >= kSealedHeadBytes) crc_ = LoadBigEndian<uint32_t>(&head[kMagicPosition + 1]);
   }
   for (std::optional<IndexEntry> last_resort;;) {
     CATAMARAN_ASSIGN_OR_RETURN(const Step step, cursor.Next());
@@ -68,6 +73,24 @@ absl::StatusOr<SegmentCursor::Step> DamagedPlace::FindNextBatch(SegmentCursor& c
   }
 }
 
+// If the damage is a single batch, by its length or its checksum, two of its fields say which
+// offset follows. nullopt: it might be more, or zeros have taken these fields.
+absl::StatusOr<std::optional<bool>> DamagedPlace::IsFollowedBy(const IndexEntry& place) {
+  CATAMARAN_ASSIGN_OR_RETURN(const bool has_checksum, EndsAt(place.position));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto head, window_.At(begin_.position, kBatchHeaderBytes));
+  if (head.size() < kBatchHeaderBytes || AllZero(head.substr(kAfterLastOffsetDelta))) {
+    return std::nullopt;
+  }
+  const auto field = [&head](size_t end) -> int64_t {
+    return LoadBigEndian<int32_t>(&head[end - sizeof(int32_t)]);
+  };
+  const auto length =
+      static_cast<int64_t>(place.position - begin_.position - kBatchLengthPrefixBytes);
+  if (!has_checksum && field(kBatchLengthPrefixBytes) != length) return std::nullopt;
+  const int64_t offsets = place.offset - begin_.offset;
+  return field(kAfterLastOffsetDelta) + 1 == offsets || field(kBatchHeaderBytes) == offsets;
+}
+
 absl::StatusOr<DamagedPlace::Belief> DamagedPlace::Judge(const SegmentCursor& unproven) {
   const uint64_t position = unproven.place().position;
   const IndexEntry& next = unproven.next_place();
@@ -76,17 +99,10 @@ absl::StatusOr<DamagedPlace::Belief> DamagedPlace::Judge(const SegmentCursor& un
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_no_value, EndsAt(position));
     if (!is_no_value) return Belief::kNo;
   }
-  if (position == declared_end_) {  // two fields of the damaged batch say which offset follows
-    CATAMARAN_ASSIGN_OR_RETURN(const auto damaged, HeaderAt(begin_));
-    const Offset offset = unproven.place().offset;
-    if (damaged.has_value() && (damaged->header.next_offset() == offset ||
-                                begin_.offset + damaged->header.record_count == offset)) {
-      return Belief::kYes;
-    }
-    // Only a successor can speak for it then, unless zeros have taken these fields.
-    if (next.position == segment_.bytes && damaged.has_value() && damaged->header.record_count > 0)
-      return Belief::kNo;
-  }
+  CATAMARAN_ASSIGN_OR_RETURN(const std::optional<bool> follows, IsFollowedBy(unproven.place()));
+  if (follows == true) return Belief::kYes;
+  // Only a successor can speak for it then.
+  if (follows == false && next.position == segment_.bytes) return Belief::kNo;
   if (next.position == segment_.bytes) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_moved, IsMovedLastBatch(unproven.header()));
     return is_moved ? Belief::kNo : Belief::kYes;

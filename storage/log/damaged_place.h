@@ -28,6 +28,7 @@ class DamagedPlace {
 
   absl::StatusOr<std::optional<StoredHeader>> HeaderAt(const IndexEntry& at);
   absl::StatusOr<bool> EndsAt(uint64_t end);
+  absl::StatusOr<std::optional<bool>> IsFollowedBy(const IndexEntry& place);
   absl::StatusOr<Belief> Judge(const SegmentCursor& unproven);
   absl::StatusOr<bool> IsMovedLastBatch(const BatchHeader& header);
   absl::StatusOr<bool> HasLostSector(const IndexEntry& from, uint64_t end);
@@ -38,8 +39,8 @@ class DamagedPlace {
   absl::Status read_error_;
   bool has_rival_ = false;  // an intact batch that isn't believed
 
-  // Of the batch that should begin here, if its header has the right offset.
-  uint64_t declared_end_;
+  // Of the batch that should begin here.
+  uint64_t declared_end_;  // if its header has the right offset
   uint32_t crc_ = 0;
   uint64_t summed_to_;
   uint32_t sum_ = 0;

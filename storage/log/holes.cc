@@ -8,6 +8,7 @@
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
 #include "storage/segment/binding.h"
+#include "storage/segment/remains.h"
 #include "storage/segment/stored_batches.h"
 
 namespace catamaran::storage {
@@ -85,6 +86,36 @@ void LearnEpochs(const std::vector<Buffer>& runs, const LogHole& hole, LogState&
   for (const auto& [epoch, offset] : starts) state.epochs.Assign(epoch, offset);
 }
 
+// Whether the hole has the bind entry of the last batch. Logs that share a batch share all before
+// it.
+bool EndsBound(const std::vector<Buffer>& runs, const LogHole& hole,
+               const TopicPartitionId& partition) {
+  BatchHeader last;
+  for (std::string_view rest = runs.back().view(); !rest.empty();) {
+    const auto header = ParseBatchHeader(rest);
+    if (!header.ok() || header->size_bytes() > rest.size()) return false;
+    last = *header;
+    rest.remove_prefix(last.size_bytes());
+  }
+  return std::binary_search(hole.bindings.begin(), hole.bindings.end(),
+                            BindingOf(partition, last.base_offset, last.leader_epoch, last.crc));
+}
+
+// Remains don't show an epoch, so each batch needs its own. Those that bind entries contradict are
+// an older copy's.
+void KeepMatching(Filling& filling, const LogKey& key, SegmentFiles& files, const LogHole& hole) {
+  FileWindow log(files.log, hole.position + hole.bytes);
+  SealPlace place{files.name, hole.position};
+  size_t kept = 0;
+  for (const auto& [batch, header] : filling.batches) {
+    if (header.base_offset < hole.bound_before || !RemainsMatch(key, place, batch, log)) break;
+    place.position += batch.size();
+    filling.next = header.next_offset();
+    ++kept;
+  }
+  filling.batches.resize(kept);
+}
+
 bool StartsLog(const LogHole& hole, Offset log_start) {
   return hole.from == log_start && hole.position == 0 && hole.ends_segment;
 }
@@ -105,6 +136,7 @@ void PartitionLog::AcceptHoles() {
   LogState& state = impl_->state;
   for (const LogHole& hole : std::exchange(state.holes, {})) {
     state.Suspect(std::max(hole.from, state.log_start), hole.to);
+    state.unseen.push_back({hole.from, hole.to});
     impl_->checkpoint_wanted = true;
   }
 }
@@ -116,7 +148,8 @@ std::optional<DamagedRange> PartitionLog::UndecidedAt(Offset offset) const {
   return std::nullopt;
 }
 
-absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<Buffer> batches) {
+absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<Buffer> batches,
+                                                      bool must_be_proven) {
   Impl& impl = *impl_;
   const LogState& state = impl.state;
   CATAMARAN_CHECK(!impl.write_in_flight && !impl.maintenance_in_flight, "filled while it's busy");
@@ -124,7 +157,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   const LogHole& place = state.holes.at(hole);
   // The batches could bring back values whose tombstones compaction has removed here.
   const bool revives = place.from < state.cleaned.tombstones_complete_from();
-  if (!place.is_named &&
+  if (!place.is_named && (!must_be_proven || EndsBound(batches, place, identity().partition)) &&
       (revives || TakeFitting(batches, place, StartsLog(place, state.log_start)).batches.empty())) {
     LearnEpochs(batches, place, impl.state);
   }
@@ -135,14 +168,18 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   job.state_->hole = place;
   if (place.is_named) job.state_->hole_epochs = state.epochs.Within(place.from, place.to);
   job.state_->batches = std::move(batches);
+  job.state_->must_be_proven = must_be_proven;
   job.state_->log_start = state.log_start;
   job.state_->to_sync = {state.segments[impl.SegmentOf(place.from)].files};
   return job;
 }
 
 absl::Status MaintenanceJob::State::RunFillHole() {
-  const Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start), hole_epochs);
+  Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start), hole_epochs);
   std::shared_ptr<SegmentFiles> files = to_sync.front();
+  if (must_be_proven && !EndsBound(batches, hole, identity.partition)) {
+    KeepMatching(filling, key, *files, hole);
+  }
   const bool is_renamed = filling.base < hole.from;  // a segment is named after its first batch
   StoredBatches stored{key, {is_renamed ? SegmentName{filling.base} : files->name, hole.position}};
   for (const auto& [batch, header] : filling.batches) stored.Add(batch, header);

@@ -109,7 +109,6 @@ struct ReadJob::State {
   Offset limit{0};
   size_t max_bytes = 0;
   int64_t bytes_behind = 0;
-  bool checks_size = false;   // see Impl::MustCheckSize()
   bool tries_strays = false;  // at damage: segments that the log doesn't know
   std::array<Offset, kStrayCandidatesMax> known_before;  // the log's own, before `segment`
   // If the read lists aborted transactions: those that the shard had in memory and that might
@@ -183,6 +182,7 @@ struct MaintenanceJob::State {
   std::optional<LogState> reloaded;
   // kScrub. For kTruncate, the last records that stay; null if none does.
   std::unique_ptr<ScrubWork> scrub;
+  bool outdates_checkpoints = false;  // the repair brings back transactions that they lack
   // kKeepAside.
   std::optional<AsideCopy> aside;
 
@@ -192,6 +192,7 @@ struct MaintenanceJob::State {
   LogHole hole;
   EpochHistory hole_epochs;  // if it's named
   std::vector<Buffer> batches;
+  bool must_be_proven = false;  // see PartitionLog::FillHole()
   // kCompact, kSwap.
   std::shared_ptr<Compaction> compaction;
   CompactionProgress progress;

@@ -38,6 +38,8 @@ class Loader {
   // ---- recovery_identity.cc: whose files they are ----
   absl::Status ReadHistory();
   bool IsOwnSalt(uint32_t salt) const;
+  bool EndsSealed() const;
+  bool HasLostHistory() const;
   absl::Status CheckTopicId();
   absl::StatusOr<bool> AreAllBlank() const;
   absl::StatusOr<bool> HasProvenBatch(uint64_t reach) const;
@@ -53,6 +55,7 @@ class Loader {
   absl::StatusOr<std::optional<LogCheckpoint>> ReadCheckpoint(std::string_view name);
   absl::Status RemoveCheckpoint(std::string_view name);
   absl::Status CompleteLogStart(const LogCheckpoint& checkpoint);
+  absl::Status DistrustLogStart(Offset known);
   absl::Status PinLogStart();
   absl::StatusOr<std::optional<LogCheckpoint>> FindCheckpoint();
   absl::Status AdoptCheckpoint(LogCheckpoint checkpoint);

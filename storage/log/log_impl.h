@@ -113,6 +113,7 @@ struct PartitionLog::Impl {
   std::shared_ptr<Compaction> compaction;
   TimestampMs compaction_failed{INT64_MIN / 2};  // when a run last failed
   int32_t generation = 0;                        // the highest one that any segment file has had
+  int32_t copies_generation = 0;  // for compacted batches that are copied; 0: none since loading
   std::vector<std::shared_ptr<SegmentFiles>> unfinished;  // files that stopped runs left on disk
 
   // Distributes the batches of one write over segments.
@@ -165,11 +166,6 @@ struct PartitionLog::Impl {
             state.epochs.Within(segment.base, segment.end),
             config.index_interval_bytes};
   }
-  // A compacted log that was copied again has other batches under the same names. An older copy of
-  // such a file has valid seals, and records that were deleted since. So it's usually longer.
-  bool MustCheckSize(const Segment& segment) const {
-    return segment.finished && state.key.seals() && config.compact && config.keeps_behind_gaps;
-  }
   bool ReadFromTail(Offset from, size_t max_bytes, Offset limit, ReadResult* result);
   // Appends the aborted transactions that overlap the offsets from `from` to before `to`. False: a
   // segment has more of them in its file.
@@ -185,6 +181,7 @@ struct PartitionLog::Impl {
   void FillCheckpoint(MaintenanceJob::State* job, bool seals_last = false);
   // Also removes the first `segments`.
   void MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job);
+  int32_t NextGeneration(TimestampMs now);
   void BeginCompaction(TimestampMs now, const CompactionBounds& bounds);
   void FillSwap(MaintenanceJob::State* job);
   // Replaces the old segments with the new one. Returns the old ones.
@@ -210,9 +207,6 @@ absl::Status RenameCleanCheckpoint(FileSystem& fs, const std::string& directory)
 // is NotFound if there is no such directory.
 absl::Status EmptyLogDirectory(FileSystem& fs, const std::string& directory);
 absl::Status RemoveEmptiedDirectory(FileSystem& fs, const std::string& directory);
-// Blocking. kCorruptLog if the file is longer than the segment.
-absl::Status CheckSize(const SegmentView& segment);
-
 // Converts the error of a read whose segment was removed by retention after planning.
 absl::Status ReadError(const SegmentFiles& files, const absl::Status& status);
 

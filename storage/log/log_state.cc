@@ -77,14 +77,29 @@ absl::Status DecodeTransactions(ByteReader* reader, LogCheckpoint* checkpoint) {
   return is_whole ? absl::OkStatus() : Malformed();
 }
 
-void EncodeSealing(const LogState& state, std::string* out) {
-  AppendBigEndian<uint32_t>(out, state.key.salt);
-  AppendBigEndian<int64_t>(out, state.key.sealed_from.value());
-  AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(state.undecided.size()));
-  for (const DamagedRange& range : state.undecided) {
+void EncodeRanges(const std::vector<DamagedRange>& ranges, std::string* out) {
+  AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(ranges.size()));
+  for (const DamagedRange& range : ranges) {
     AppendBigEndian<int64_t>(out, range.from.value());
     AppendBigEndian<int64_t>(out, range.to.value());
   }
+}
+
+std::vector<DamagedRange> DecodeRanges(ByteReader* reader) {
+  std::vector<DamagedRange> ranges;
+  const auto count = reader->ReadBigEndian<uint32_t>();
+  for (uint32_t i = 0; i < count && reader->ok(); ++i) {
+    const Offset from(reader->ReadBigEndian<int64_t>());
+    ranges.push_back({from, Offset(reader->ReadBigEndian<int64_t>())});
+  }
+  return ranges;
+}
+
+void EncodeSealing(const LogState& state, std::string* out) {
+  AppendBigEndian<uint32_t>(out, state.key.salt);
+  AppendBigEndian<int64_t>(out, state.key.sealed_from.value());
+  EncodeRanges(state.undecided, out);
+  if (!state.unseen.empty()) EncodeRanges(state.unseen, out);
 }
 
 void DecodeSealing(ByteReader* reader, LogCheckpoint* checkpoint) {
@@ -92,11 +107,8 @@ void DecodeSealing(ByteReader* reader, LogCheckpoint* checkpoint) {
   checkpoint->key.salt = reader->ReadBigEndian<uint32_t>();
   checkpoint->key.sealed_from = Offset(reader->ReadBigEndian<int64_t>());
   if (!checkpoint->key.seals()) reader->Fail();
-  const auto count = reader->ReadBigEndian<uint32_t>();
-  for (uint32_t i = 0; i < count && reader->ok(); ++i) {
-    const Offset from(reader->ReadBigEndian<int64_t>());
-    checkpoint->undecided.push_back({from, Offset(reader->ReadBigEndian<int64_t>())});
-  }
+  checkpoint->undecided = DecodeRanges(reader);
+  if (reader->remaining() > 0) checkpoint->unseen = DecodeRanges(reader);
 }
 
 // Whether the rows are contiguous, in ascending order, and end at `end`.

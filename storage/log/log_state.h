@@ -39,7 +39,9 @@ struct LogState {
   // Call it when the log start or the clean end has risen.
   void DropOldTransactions() {
     transactions.DropBefore(log_start, cleaned.clean_end(), &producers);
-    std::erase_if(undecided, [this](const DamagedRange& each) { return each.to <= log_start; });
+    const auto is_deleted = [this](const DamagedRange& each) { return each.to <= log_start; };
+    std::erase_if(undecided, is_deleted);
+    std::erase_if(unseen, is_deleted);
   }
 
   void Suspect(Offset from, Offset to) {
@@ -68,7 +70,9 @@ struct LogState {
   LogMark once_committed;
   std::vector<LogHole> holes;  // ascending
   std::optional<DamagedRange> suspect;
-  std::vector<DamagedRange> undecided;  // each ends where a hole begins, or began
+  // The outcome of their transactions is unknown: a hole begins at their end, or they were in one.
+  std::vector<DamagedRange> undecided;
+  std::vector<DamagedRange> unseen;  // accepted holes: their batches never counted for this state
   int64_t recovered_bytes = 0;
   int64_t truncated_bytes = 0;
   bool has_set_aside = false;
@@ -104,6 +108,7 @@ struct LogCheckpoint {
   // Only of a sealed log. The key lacks the partition, which the seal of the file covers.
   LogKey key;
   std::vector<DamagedRange> undecided;
+  std::vector<DamagedRange> unseen;
 };
 
 // Returns the complete file, framed and sealed.

@@ -412,12 +412,14 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       }
       KeepDates(state, &*done.reloaded);
       impl.checkpoint_wanted = !done.reloaded->segments.empty();
-      done.reloaded->is_cut |= !impl.health.ok() && done.reloaded->end < state.synced_end;
+      done.reloaded->is_cut |=
+          (!impl.health.ok() || !state.holes.empty()) && done.reloaded->end < state.synced_end;
       [[fallthrough]];
     case MaintenanceJob::State::Kind::kReset:
       state = *std::move(done.reloaded);
       impl.tail.Clear();
       impl.roll_pending = false;
+      impl.copies_generation = 0;
       impl.unchecked_bytes = static_cast<uint64_t>(state.recovered_bytes);
       impl.moving_start_to = Offset(0);
       impl.compaction = nullptr;

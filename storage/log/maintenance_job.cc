@@ -66,6 +66,7 @@ void MaintenanceJob::Run() {
       case State::Kind::kDelete:
         return state.RunDelete();
       case State::Kind::kScrub:
+        if (state.outdates_checkpoints) CATAMARAN_RETURN_IF_ERROR(state.RemoveCheckpoints());
         return state.scrub->Run();
       case State::Kind::kCompact:
         return state.RunCompact();

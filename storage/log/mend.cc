@@ -2,8 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "base/error.h"
 #include "storage/log/log_impl.h"
+#include "storage/segment/remains.h"
 #include "storage/segment/stored_batches.h"
 
 namespace catamaran::storage {
@@ -17,35 +19,41 @@ absl::Status DoesNotFit(const SegmentFiles& files, Offset offset) {
                    {{"directory", files.directory}});
 }
 
-// Whether what is left of the batch `at` shows that it was this one: its records, the checksum in
-// its header, or its bind entry.
-bool WasThere(const SegmentView& segment, const IndexEntry& at, std::string_view batch,
-              const BatchHeader& header, FileWindow& log, BindReader& bindings) {
-  const std::string_view there = log.At(at.position, batch.size()).value_or("");
-  if (there.size() == batch.size() && there.ends_with(batch.substr(kSealedHeadBytes))) return true;
-  if (there.size() >= kSealedHeadBytes) {
-    std::string head(batch.substr(0, kBatchHeaderBytes));
-    there.copy(&head[kMagicPosition], kSealedHeadBytes - kMagicPosition, kMagicPosition);
-    const auto stored = ParseStoredHeader(segment.key, {segment.files->name, at.position}, head);
-    if (stored.has_value() && stored->header.crc == header.crc) return true;
+// Stops at the first one that isn't whole.
+void ForEachHeader(const std::vector<Buffer>& runs,
+                   absl::FunctionRef<void(const BatchHeader&)> visit) {
+  for (const Buffer& run : runs) {
+    for (std::string_view rest = run.view(); !rest.empty();) {
+      const auto header = ParseBatchHeader(rest);
+      if (!header.ok() || header->size_bytes() > rest.size()) return;
+      visit(*header);
+      rest.remove_prefix(header->size_bytes());
+    }
   }
-  return BindEntryMatches(bindings.At(at.ordinal).value_or(BindEntry()), segment.key.partition,
-                          header);
 }
 
 // The latest time of the batches that begin before `end`.
 TimestampMs LatestBefore(Offset end, const std::vector<Buffer>& runs) {
   TimestampMs latest = kNoTimestamp;
-  for (const Buffer& run : runs) {
-    for (std::string_view rest = run.view(); !rest.empty();) {
-      const auto header = ParseBatchHeader(rest);
-      if (!header.ok() || header->size_bytes() > rest.size() || header->base_offset >= end)
-        return latest;
-      latest = std::max(latest, header->max_timestamp);
-      rest.remove_prefix(header->size_bytes());
-    }
-  }
+  ForEachHeader(runs, [&](const BatchHeader& header) {
+    if (header.base_offset < end) latest = std::max(latest, header.max_timestamp);
+  });
   return latest;
+}
+
+// Up to where these batches, from `first` on, have transactions that the log's state lacks.
+Offset EndOfUnseenTransactions(const LogState& state, Offset first,
+                               const std::vector<Buffer>& runs) {
+  Offset end = first;
+  const auto note = [&](const BatchHeader& header) {
+    if (!header.is_transactional() || header.is_control()) return;
+    for (const DamagedRange& hole : state.unseen) {
+      if (header.next_offset() > hole.from && header.base_offset < hole.to)
+        end = std::max(end, header.next_offset());
+    }
+  };
+  ForEachHeader(runs, note);
+  return end;
 }
 
 // The batches of a hole have never counted for the times of their segment. Returns whether the
@@ -87,7 +95,9 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
       const std::string_view batch = rest.substr(0, header->size_bytes());
       rest.remove_prefix(batch.size());
       const IndexEntry next{header->next_offset(), at.position + batch.size(), at.ordinal + 1};
-      const bool is_proven = WasThere(segment, at, batch, *header, log, bindings);
+      const bool is_proven = RemainsMatch(segment.key, {files.name, at.position}, batch, log) ||
+                             BindEntryMatches(bindings.At(at.ordinal).value_or(BindEntry()),
+                                              segment.key.partition, *header);
       goes_on = is_proven || !must_be_proven || (has_originals && !IsThinned(*header));
       if (!goes_on) break;
       // A bind entry doesn't cover the position, so that batch can be a misplaced one.
@@ -203,6 +213,12 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
       segment.files->name.generation == 0 && place.next >= tombstones_complete_from();
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
+  const Offset undecided_to = EndOfUnseenTransactions(state, first, work->batches);
+  job.state_->outdates_checkpoints = undecided_to > first;
+  impl.checkpoint_wanted |= undecided_to > first;
+  if (undecided_to > first && !UndecidedAt(undecided_to - 1).has_value()) {
+    impl.state.undecided.push_back({first, undecided_to});
+  }
   job.state_->scrub = std::move(work);
   return job;
 }

@@ -302,8 +302,9 @@ class PartitionLog {
   const std::vector<LogHole>& holes() const;
   // Writes another replica's batches to the beginning of a hole, which shrinks. Once it's empty,
   // the log must be reloaded. kCorruptLog, here or from the job: they don't fit. Nothing can be in
-  // flight.
-  absl::StatusOr<MaintenanceJob> FillHole(size_t hole, std::vector<Buffer> batches);
+  // flight. `must_be_proven`: only as far as the hole's remains show that it had these batches.
+  absl::StatusOr<MaintenanceJob> FillHole(size_t hole, std::vector<Buffer> batches,
+                                          bool must_be_proven = false);
   // Loads the log again, without the records below `start`, and those from the hole at `end` on.
   // No job or read can be in flight.
   MaintenanceJob Reload(Offset start, TimestampMs now, std::optional<Offset> end = std::nullopt);

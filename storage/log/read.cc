@@ -71,11 +71,6 @@ std::vector<AbortedTransaction> SortAborted(std::vector<AbortedTransaction> abor
 
 }  // namespace
 
-absl::Status CheckSize(const SegmentView& segment) {
-  if (segment.files->log.Size().value_or(0) <= segment.bytes) return absl::OkStatus();
-  return DamagedSegment(*segment.files, segment.bytes, "the file was replaced with a longer one.");
-}
-
 absl::Status ReadError(const SegmentFiles& files, const absl::Status& status) {
   if (absl::IsNotFound(status)) {
     if (!files.log.retired()) return DamagedSegment(files, 0, "one of its files is missing.");
@@ -194,7 +189,6 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   state.segment = impl.ViewOf(segment);
   state.use_segment_index = segment.finished;
   state.log_start = impl.state.log_start;
-  state.checks_size = impl.MustCheckSize(segment);
   state.from = from;
   state.limit = std::min(limit, segment.end);
   state.max_bytes = std::min(max_bytes, kReadBytesMax);
@@ -257,7 +251,6 @@ ReadResult ReadJob::State::Collect(SegmentCursor& cursor) const {
 }
 
 absl::StatusOr<ReadResult> ReadJob::State::ReadSegment() {
-  if (checks_size) CATAMARAN_RETURN_IF_ERROR(CheckSize(segment));
   if (use_segment_index) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto index, LoadSegmentIndex(segment));
     Begin(*index);

@@ -101,16 +101,22 @@ absl::Status Loader::CompleteLogStart(const LogCheckpoint& checkpoint) {
   const auto& rows = checkpoint.segments;
   const auto& epochs = checkpoint.epochs.entries();
   // A sealed checkpoint is newer than any plain file of its log.
-  if (std::exchange(is_start_plain_, false) && checkpoint.key.seals() && !epochs.empty() &&
-      state_.log_start > epochs.front().start_offset) {
-    state_.log_start = epochs.front().start_offset;
-    knows_log_start_ = false;
-    return PinLogStart();
+  if (std::exchange(is_start_plain_, false) && !epochs.empty() &&
+      state_.log_start > epochs.front().start_offset &&
+      (checkpoint.key.seals() || HasLostHistory())) {
+    return DistrustLogStart(epochs.front().start_offset);
   }
   Offset start = std::max(state_.log_start, rows.empty() ? checkpoint.end : rows.front().base);
   if (!knows_log_start_ && !epochs.empty()) start = std::max(start, epochs.front().start_offset);
   if (start == state_.log_start) return absl::OkStatus();
   state_.log_start = start;
+  knows_log_start_ = false;
+  return PinLogStart();
+}
+
+// The file might be a former topic's. If it isn't, the marks or other replicas repeat its deletion.
+absl::Status Loader::DistrustLogStart(Offset known) {
+  state_.log_start = known;
   knows_log_start_ = false;
   return PinLogStart();
 }
@@ -144,6 +150,10 @@ absl::StatusOr<std::optional<LogCheckpoint>> Loader::FindCheckpoint() {
         std::max(state_.once_committed, {found->epochs.At(committed - 1), committed});
     options_.synced_before = std::max(options_.synced_before, found->end);
     CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoint(name));
+  }
+  if (is_start_plain_ && !names_.empty() && state_.log_start > names_.front().base &&
+      HasLostHistory()) {
+    CATAMARAN_RETURN_IF_ERROR(DistrustLogStart(names_.front().base));
   }
   return std::nullopt;
 }
@@ -236,6 +246,7 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
   state_.transactions = std::move(checkpoint.transactions);
   state_.cleaned = std::move(checkpoint.cleaned);
   state_.undecided = std::move(checkpoint.undecided);
+  state_.unseen = std::move(checkpoint.unseen);
   state_.end = checkpoint.end;
   state_.recovery_end = checkpoint.end;
   state_.high_watermark = checkpoint.high_watermark;

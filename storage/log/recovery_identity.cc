@@ -48,16 +48,26 @@ absl::Status Loader::ReadHistory() {
 // proves a batch, only the file with that other salt is from another replica or a former disk.
 bool Loader::IsOwnSalt(uint32_t salt) const {
   if (salt == state_.key.salt) return true;
-  if (state_.key.seals() || names_.empty()) return !state_.key.seals();
+  return !state_.key.seals() && !EndsSealed();
+}
+
+// Whether the salt that the log has so far proves one of its last batches.
+bool Loader::EndsSealed() const {
+  if (names_.empty()) return false;
   const SegmentView last = ViewOf(names_.back());
   // The first batch can be plain, and the last one torn.
   const uint64_t near_end = last.bytes - std::min<uint64_t>(last.bytes, 2 * kScanWindowBytes);
   for (SegmentCursor cursor(last, {names_.back().base, near_end});;) {
     const auto step = cursor.Next().value_or(SegmentCursor::Step::kEnd);
-    if (step == SegmentCursor::Step::kEnd) return true;
+    if (step == SegmentCursor::Step::kEnd) return false;
     if (step == SegmentCursor::Step::kBatch && cursor.proof() == SegmentCursor::Proof::kSeal)
-      return false;
+      return true;
   }
+}
+
+// Then nothing says up to where its plain files count. It reads batches, so ask only in doubt.
+bool Loader::HasLostHistory() const {
+  return config_.seals && !history_.has_value() && (state_.key.seals() || EndsSealed());
 }
 
 // Unless the file says just what the log now has, the next append replaces it.
@@ -171,7 +181,12 @@ absl::StatusOr<bool> Loader::HasProvenBatch(uint64_t reach) const {
 // A plain one doesn't say whose it is, but must be from before the log began to seal.
 bool Loader::MightBeOwn(const LogCheckpoint& checkpoint) const {
   if (checkpoint.key.seals()) return IsOwnSalt(checkpoint.key.salt);
-  if (!history_.has_value()) return true;
+  if (!history_.has_value()) {
+    const auto& rows = checkpoint.segments;
+    const bool is_bound = !rows.empty() && FileSize(rows.back().name(), kBindSuffix) >=
+                                               rows.back().batches * kBindEntryBytes;
+    return is_bound || !HasLostHistory();
+  }
   const auto& epochs = checkpoint.epochs.entries();
   const Offset start = epochs.empty() ? checkpoint.end : epochs.front().start_offset;
   return checkpoint.end <= history_->key.sealed_from && start <= history_->plain_start;
@@ -188,10 +203,12 @@ absl::StatusOr<Loader::CheckpointFit> Loader::FitOf(const LogCheckpoint& checkpo
   const bool was_compacted_since =
       std::any_of(names_.begin(), names_.end(),
                   [&](const SegmentName& name) { return name.generation > listed_generation; });
-  if (checkpoint.end <= state_.log_start) {
-    return was_compacted_since ? CheckpointFit::kOfOtherFiles : CheckpointFit::kFits;
-  }
   const CheckpointSegment& last = checkpoint.segments.back();
+  if (checkpoint.end <= state_.log_start) {
+    const bool is_older = Has(SegmentFileName(last.name(), kLogSuffix)) &&
+                          FileSize(last.name(), kLogSuffix) < last.bytes;
+    return was_compacted_since || is_older ? CheckpointFit::kOfOtherFiles : CheckpointFit::kFits;
+  }
   for (const CheckpointSegment& row : checkpoint.segments) {
     if (row.end <= state_.log_start) continue;
     const uint64_t size = FileSize(row.name(), kLogSuffix);

@@ -88,7 +88,9 @@ class RecoveryDecision {
   void CompareWithPredecessors(size_t i) {
     Stretch& next = scan_[i];
     if (!next.has_batches()) return;
-    if (next.epoch < facts_.checked.epoch || Disowns(next, facts_.checked)) {
+    // What disputes a batch can be the wrong part. So the only copy stays.
+    if (next.epoch < facts_.checked.epoch || Disowns(next, facts_.checked) ||
+        (next.is_disputed && facts_.has_replicas)) {
       return Drop(next, Rule::kOutvoted);
     }
     while (!kept_.empty()) {
@@ -157,6 +159,7 @@ class RecoveryDecision {
         if (rule == Rule::kRefused || rule == Rule::kEndingGap) break;
         if (rule == Rule::kDoubtfulGap) plan_.doubt_from = std::min(plan_.doubt_from, end);
       }
+      plan_.has_unproven_end = scan_[i].begin.offset > end && WeightOf(scan_[i]) == 0;
       plan_.kept.push_back(scan_[i]);
       end = scan_[i].end.offset;
       gap = i + 1;

@@ -38,6 +38,8 @@ struct Stretch {
   LeaderEpoch epoch = kNoLeaderEpoch;
   LeaderEpoch epoch_before = kNoLeaderEpoch;  // as the first one's seal says
   Offset synced_end{0};                       // all before it was durable, as any of them says
+  bool is_disputed =
+      false;  // unproven, and other batches' bind entries or a seal speak against them
 };
 
 // What is known before the scan.
@@ -59,7 +61,7 @@ enum class RecoveryRule : uint8_t {
   kReplaced,      // of another epoch, before the anchor or unproven   a gap
   kEarlier,       // behind the anchor, of earlier epochs than named   part of the log, with a sign
   kLater,         // behind the anchor, of later ones: they could win  set aside
-  kOutvoted,      // contradict a neighbor with a better proof         a gap; at the end set aside
+  kOutvoted,      // contradict a better proof, or are disputed        a gap; at the end set aside
   kUndecided,     // two unproven ones contradict each other           the same, both
   kDisowned,      // the next one's seal names another predecessor     a gap, the last of them
   // A gap before batches
@@ -80,13 +82,14 @@ struct RecoveryPlan {
   bool Applies(RecoveryRule rule) const { return (rules >> static_cast<int>(rule) & 1) != 0; }
   bool shows_loss() const {
     return !Applies(RecoveryRule::kNoTail) || Applies(RecoveryRule::kEarlier) ||
-           Applies(RecoveryRule::kDoubtfulGap);
+           Applies(RecoveryRule::kDoubtfulGap) || has_unproven_end;
   }
 
   std::vector<Stretch> kept;       // the log's batches. The offsets between them are holes
   Offset named_before{0};          // the history names the epochs below it
   Offset doubt_from{INT64_MAX};    // a hole from here on might be the log's end
   std::optional<Stretch> refused;  // because of this, nothing must change
+  bool has_unproven_end = false;   // a hole is before the last batch, whose offset nothing proves
   uint32_t rules = 0;              // a bit for each that applies
 };
 

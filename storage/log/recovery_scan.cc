@@ -55,8 +55,10 @@ class SegmentScan {
     const SealNotes notes = cursor_.notes();
     const Kind kind = cursor_.proof() == Proof::kNone ? Kind::kUnproven : Kind::kProven;
     const LeaderEpoch epoch = header.leader_epoch;
+    const bool is_disputed = kind == Kind::kUnproven && IsDisputed();
     const bool continues = !found().empty() && found().back().kind == kind &&
                            found().back().epoch == epoch &&
+                           found().back().is_disputed == is_disputed &&
                            (notes.epoch_before == epoch || notes.epoch_before == kNoLeaderEpoch) &&
                            history_.At(header.base_offset - 1) == history_.At(header.last_offset());
     if (!continues) {
@@ -64,7 +66,8 @@ class SegmentScan {
                                  .segment = base_,
                                  .begin = cursor_.place(),
                                  .epoch = epoch,
-                                 .epoch_before = notes.epoch_before});
+                                 .epoch_before = notes.epoch_before,
+                                 .is_disputed = is_disputed});
     }
     const bool is_sealed = cursor_.proof() == Proof::kSeal;
     scan_.has_seals |= is_sealed;
@@ -76,6 +79,16 @@ class SegmentScan {
     Offset synced = notes.follows_synced ? header.base_offset : Offset(0);
     if (cursor_.proof() == Proof::kBindEntry) synced = cursor_.entry().synced_end;
     stretch.synced_end = std::max(stretch.synced_end, std::min(synced, header.base_offset));
+  }
+
+  // The unproven batch has another one's bind entry. Or it follows a seal, and no history says that
+  // the log was still plain here.
+  bool IsDisputed() const {
+    const SegmentView& view = cursor_.view();
+    if (view.purpose != SegmentView::Purpose::kRecovery) return false;
+    return (scan_.has_seals && !view.key.seals()) ||
+           (IsEntryFor(cursor_.place().offset, cursor_.entry()) &&
+            !IsTornEntryOf(cursor_.entry(), view.key.partition, cursor_.header()));
   }
 
   absl::StatusOr<Step> PassDamage() {

@@ -25,7 +25,6 @@ uint32_t ExtendDigest(uint32_t digest, uint32_t binding) {
 
 absl::Status ScrubWork::Run() {
   if (mends()) return Mend();
-  if (checks_size) CATAMARAN_RETURN_IF_ERROR(CheckSize(segment));
   const absl::Status verified_all = Verify();
   if (absl::IsNotFound(verified_all)) {  // removed by retention
     result.damaged = false;
@@ -167,7 +166,6 @@ std::optional<MaintenanceJob> PartitionLog::TakeScrub(Offset from, Offset to, si
   std::unique_ptr<ScrubWork> work = impl.PlanScrub(from, to, bytes_max);
   work->result.digest = digest;
   work->skips = skips;
-  work->checks_size = impl.MustCheckSize(state.segments[impl.SegmentOf(from)]);
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
   job.state_->scrub = std::move(work);

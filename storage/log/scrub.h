@@ -28,10 +28,9 @@ struct ScrubWork {
   Offset from{0};
   Offset to{0};
   size_t bytes_max = 0;
-  bool checks_size = false;  // see Impl::MustCheckSize()
-  bool skips = false;        // damage before `from`
-  ScrubResult result;        // for a repair: the damaged place
-  IndexEntry verified;       // the last batch that was intact
+  bool skips = false;   // damage before `from`
+  ScrubResult result;   // for a repair: the damaged place
+  IndexEntry verified;  // the last batch that was intact
   // For a repair: whole batches, the first of which replaces the damaged one.
   std::vector<Buffer> batches;
   bool must_be_proven = false;  // see PartitionLog::RepairFrom()

@@ -25,6 +25,11 @@ struct Lookup {
   Offset log_start;
   Offset limit;
 
+  // Not before the place where reads begin: no repair reaches damage among deleted records.
+  IndexEntry FindBegin(const SparseIndex& index, const IndexEntry& first) const {
+    const IndexEntry by_time = index.FloorTimestamp(timestamp, first);
+    return by_time.offset >= log_start ? by_time : index.FloorOffset(log_start, first);
+  }
   absl::StatusOr<std::optional<OffsetAndTimestamp>> Run() const;
   absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchSegment(const LookupPart& part) const;
 };
@@ -34,7 +39,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> Lookup::SearchSegment(
   IndexEntry begin = part.begin;
   if (part.use_segment_index) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto index, LoadSegmentIndex(part.segment));
-    begin = index->FloorTimestamp(timestamp, part.begin);
+    begin = FindBegin(*index, part.begin);
   }
   using Step = SegmentCursor::Step;
   for (SegmentCursor cursor(part.segment, begin);;) {
@@ -90,10 +95,9 @@ PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit, Offset fr
   for (const Segment& segment : impl.state.segments) {
     if (segment.max_timestamp < timestamp || segment.end <= lookup.log_start) continue;
     if (segment.base >= lookup.limit) break;
-    lookup.parts.push_back({impl.ViewOf(segment), segment.finished,
-                            segment.finished
-                                ? segment.Begin()
-                                : segment.index.FloorTimestamp(timestamp, segment.Begin())});
+    lookup.parts.push_back(
+        {impl.ViewOf(segment), segment.finished,
+         segment.finished ? segment.Begin() : lookup.FindBegin(segment.index, segment.Begin())});
   }
   return [lookup = std::move(lookup)] { return lookup.Run(); };
 }

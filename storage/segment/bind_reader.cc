@@ -36,12 +36,14 @@ absl::StatusOr<std::optional<uint64_t>> BindReader::Find(const TopicPartitionId&
     CATAMARAN_ASSIGN_OR_RETURN(const BindEntry before, At(ordinal - 1));
     if (before.base_offset < header.base_offset) break;
   }
+  std::optional<uint64_t> of_offset;
   for (int beyond = 0; ordinal < count && beyond < 2; ++ordinal) {  // one can be a wrong one
     CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, At(ordinal));
     if (Binds(entry, partition, header, header.leader_epoch)) return ordinal;
+    if (IsEntryFor(header.base_offset, entry)) of_offset = ordinal;
     beyond = entry.base_offset > header.base_offset ? beyond + 1 : 0;
   }
-  return std::nullopt;
+  return of_offset;
 }
 
 }  // namespace catamaran::storage

@@ -34,7 +34,8 @@ class BindReader {
   // A blank one if the file has no such entry, or can't be read there.
   absl::StatusOr<BindEntry> At(uint64_t ordinal);
   absl::StatusOr<uint64_t> Count();
-  // The number of this batch's entry. The search begins at `near`, or where the last one has ended.
+  // The number of this batch's entry, or else of another batch's at its offset. The search begins
+  // at `near`, or where the last one has ended.
   absl::StatusOr<std::optional<uint64_t>> Find(const TopicPartitionId& partition,
                                                const BatchHeader& header, uint64_t near);
 

@@ -44,8 +44,8 @@ inline constexpr std::string_view kSegmentSuffixes[] = {kIndexSuffix, kTimeIndex
                                                         kAbortedSuffix, kLogSuffix, kBindSuffix};
 
 // Names a segment's files: "<20-digit base offset><suffix>" as appended,
-// "<base>.<generation><suffix>" as rewritten by compaction. A log never uses the same name for
-// different contents.
+// "<base>.<generation><suffix>" as rewritten by compaction, or if it has copies of compacted
+// batches. A log never uses the same name for different contents.
 struct SegmentName {
   Offset base{0};
   int32_t generation = 0;  // 0: as appended

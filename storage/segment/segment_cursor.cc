@@ -179,7 +179,7 @@ absl::StatusOr<bool> SegmentCursor::Take(IndexEntry at, bool is_guess) {
 absl::StatusOr<bool> SegmentCursor::CheckPlain(IndexEntry* at, bool is_guess) {
   const BatchHeader& batch = stored_.header;
   const TopicPartitionId& partition = view_.key.partition;
-  if (batch.base_offset >= view_.key.sealed_from) return false;
+  if (batch.next_offset() > view_.key.sealed_from) return false;
   if (is_guess) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto ordinal, bindings_.Find(partition, batch, at->ordinal));
     at->ordinal = ordinal.value_or(at->ordinal);

@@ -59,6 +59,14 @@ const storage::LogHole* HoleAt(const storage::PartitionLog& log, Offset offset) 
   return nullptr;
 }
 
+// Not if its batches had an earlier epoch than the wanted one. A request for a committed batch
+// doesn't name that epoch.
+bool MightHaveHad(const storage::PartitionLog& log, const storage::LogHole& hole,
+                  const BatchRequest& request) {
+  const LeaderEpoch latest = hole.is_named ? log.EpochAt(request.from) : hole.next.epoch;
+  return request.need >= BatchRequest::Need::kCommitted || latest >= request.mark.epoch;
+}
+
 }  // namespace
 
 void BatchSearch::Ask(ReplicaState& replica, BatchRequest request) {
@@ -217,7 +225,8 @@ std::variant<Offset, BatchAnswer::Verdict> FindRequested(const ReplicaState& rep
   const Verdict lacks = ShowsSignOfLoss(replica) ? Verdict::kCutOff : Verdict::kMissing;
   if (request.from >= log.end()) return lacks;
   if (const storage::LogHole* hole = HoleAt(log, request.from)) {
-    return hole->might_be_end ? Verdict::kCutOff : Verdict::kDamaged;
+    if (hole->might_be_end) return Verdict::kCutOff;
+    return MightHaveHad(log, *hole, request) ? Verdict::kDamaged : lacks;
   }
   if (request.need == BatchRequest::Need::kSameBytes && log.is_compacted()) {
     return Verdict::kCompacted;

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/error.h"
-#include "storage/segment/binding.h"
 
 namespace catamaran::broker {
 namespace {
@@ -15,6 +14,8 @@ constexpr Duration kFirstAskAgainAfter = std::chrono::milliseconds(100);
 constexpr int kAsksUntilAbsent = 5;
 // An operator can end the wait for an absent replica only while the partition has no leader.
 constexpr int kAsksUntilSteppingDown = 10;
+
+LogMark EndMarkOf(const storage::PartitionLog& log) { return {log.last_epoch(), log.end()}; }
 
 // Of runs whose binding was checked.
 BatchHeader LastHeaderOf(const std::vector<Buffer>& runs) {
@@ -51,7 +52,8 @@ bool HoleFiller::Advance() {
     return false;
   }
   if (!filling.batches.empty()) {
-    auto job = log.FillHole(filling.hole, std::exchange(filling.batches, {}));
+    auto job = log.FillHole(filling.hole, std::exchange(filling.batches, {}),
+                            filling.refused.has_value() && filling.guesses.back().must_be_proven);
     if (job.ok()) {
       replica_.StartJob(JobKind::kFill, *std::move(job));
       return false;
@@ -91,7 +93,7 @@ BatchRequest HoleFiller::RequestFor(const storage::LogHole& hole) const {
   request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
   if (filling_->refused.has_value()) {
     request.mark = end_of(filling_->guesses.back().epoch);
-    if (!filling_->guesses.back().must_be_bound) request.need = Need::kGuessed;
+    if (!filling_->guesses.back().must_be_proven) request.need = Need::kGuessed;
   }
   // Until a reload, the log doesn't know the epochs within any hole.
   if (filling_->hole == 0 && !filling_->has_filled)
@@ -136,9 +138,9 @@ void HoleFiller::EndLogAt(Offset end) {
 }
 
 // Without a history, a log that ends within the hole's epoch can't tell that it has the right
-// batches. So a leader asks once more for each epoch that another log has there, and its bind
-// entries decide. They might be damaged, too. In the end, for a committed place, it takes their
-// epoch without a proof, or the latest if they name none.
+// batches. So a leader asks once more for each epoch that another log has there, and the hole's
+// remains and bind entries decide. Both can be gone. In the end, for a committed place, it takes
+// the entries' epoch without a proof, or the latest if they name none.
 std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
   const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
   const Offset from = hole.from;
@@ -150,8 +152,7 @@ std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
   LeaderEpoch likeliest = std::max(replica_.log->EpochAt(from), filling_->filled_epoch);
   if (from >= hole.bound_before) likeliest = std::max(likeliest, *epochs.rbegin());
   std::vector<Guess> guesses;
-  if (replica_.IsKnownCommitted(from)) guesses.push_back({likeliest, /*must_be_bound=*/false});
-  if (hole.bindings.empty()) return guesses;
+  if (replica_.IsKnownCommitted(from)) guesses.push_back({likeliest, /*must_be_proven=*/false});
   for (LeaderEpoch epoch : epochs) guesses.push_back({epoch});
   return guesses;
 }
@@ -172,20 +173,6 @@ bool HoleFiller::BeginsGuessing() {
   filling.ask_again = MonotonicTime();
   filling.unanswered = 0;
   return true;
-}
-
-// Logs that share a batch share all before it, so a guess needs only the last one to be bound.
-void HoleFiller::TakeBatches(BatchAnswer answer) {
-  const BatchHeader last = LastHeaderOf(answer.runs);
-  const uint32_t binding = storage::BindingOf(replica_.identity.partition, last.base_offset,
-                                              last.leader_epoch, last.crc);
-  const std::vector<uint32_t>& known = replica_.log->holes()[filling_->hole].bindings;
-  if (filling_->refused.has_value() && filling_->guesses.back().must_be_bound &&
-      !std::binary_search(known.begin(), known.end(), binding)) {
-    return filling_->search.OnBatchesUseless(BatchAnswer::Verdict::kMissing);
-  }
-  filling_->received_epoch = last.leader_epoch;
-  filling_->batches = std::move(answer.runs);
 }
 
 // A leader keeps the batches before the hole: the other logs might have lost those, too.
@@ -219,6 +206,7 @@ bool HoleFiller::Finish() {
   } else {
     replica_.must_be_compared |=
         filling_->end.has_value() && replica_.leading() && !replica_.leads_uncleanly();
+    filling_->before_reload = EndMarkOf(*replica_.log);
     replica_.StartJob(JobKind::kTruncation, replica_.log->Reload(filling_->deleted_before,
                                                                  replica_.now.wall, filling_->end));
   }
@@ -235,7 +223,8 @@ void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
   if (!filling_->search.Take(replica_, from, answer)) return;
   if (answer.verdict == BatchAnswer::Verdict::kBatches) {
     filling_->unanswered = 0;
-    TakeBatches(std::move(answer));
+    filling_->received_epoch = LastHeaderOf(answer.runs).leader_epoch;
+    filling_->batches = std::move(answer.runs);
   } else if (answer.verdict == BatchAnswer::Verdict::kDeleted &&
              std::min(answer.log_start, replica_.log->end()) > replica_.log->log_start()) {
     filling_->deleted_before = answer.log_start;
@@ -264,7 +253,11 @@ void HoleFiller::OnFilled(const absl::Status& status) {
   }
 }
 
+// A reload can find new damage at the log's end, for which the leader was elected.
 void HoleFiller::OnReloaded(const absl::Status& status) {
+  if (filling_ != nullptr && EndMarkOf(*replica_.log) < filling_->before_reload) {
+    replica_.must_be_compared |= replica_.leading() && !replica_.leads_uncleanly();
+  }
   if (status.ok()) filling_ = nullptr;
   if (filling_ != nullptr) filling_->ask_again = replica_.now.mono + kRepairAgainAfter;
 }
@@ -274,7 +267,9 @@ void HoleFiller::OnReloaded(const absl::Status& status) {
 void HoleFiller::OnNewEpoch() {
   replica_.must_be_compared = false;
   if (filling_ != nullptr)
-    *filling_ = {.has_filled = filling_->has_filled, .is_full = filling_->has_filled};
+    *filling_ = {.has_filled = filling_->has_filled,
+                 .is_full = filling_->has_filled,
+                 .before_reload = filling_->before_reload};
 }
 
 std::optional<Unreadable> HoleFiller::unreadable() const {

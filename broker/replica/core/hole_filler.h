@@ -37,7 +37,7 @@ class HoleFiller {
  private:
   struct Guess {
     LeaderEpoch epoch;  // of the hole's first batches
-    bool must_be_bound = true;
+    bool must_be_proven = true;
   };
   struct Filling {
     size_t hole = 0;  // no replica has those before it
@@ -55,6 +55,7 @@ class HoleFiller {
     bool has_consent = false;     // the leader has answered one
     bool has_filled = false;      // the log's state lacks these batches
     bool is_full = false;         // the hole, so that the log must be reloaded
+    LogMark before_reload = {};   // the log's end
   };
 
   bool NeedsReload() const;
@@ -64,7 +65,6 @@ class HoleFiller {
   void EndLogAt(Offset end);
   std::vector<Guess> Guesses() const;
   bool BeginsGuessing();
-  void TakeBatches(BatchAnswer answer);
   void OnAllRefused();
 
   ReplicaState& replica_;

@@ -73,6 +73,8 @@ void Leader::RaiseHighWatermark() {
   if (!in_sync_.MayCommit(replica_.config.min_insync_replicas)) return;
   const Offset all = replica_.config.sync ? in_sync_.SyncedByAll(own) : in_sync_.WrittenByAll(own);
   replica_.high_watermark = std::max(replica_.high_watermark, all);
+  // An election can bring a deletion of records that this log didn't know as committed.
+  DeleteBefore(std::min(replica_.partition.log_start, replica_.high_watermark));
 }
 
 void Leader::ProposeInSync() {

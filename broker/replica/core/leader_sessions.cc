@@ -239,6 +239,14 @@ Offset Leader::SentToAll() const {
   return sent;
 }
 
+Offset Leader::ReachedBy(const FollowerState& follower) const {
+  Offset reached = std::max(follower.written_end, Offset(0));
+  for (const Copying& copying : followers_) {
+    if (copying.to == follower.broker) reached = std::max(reached, copying.begin);
+  }
+  return reached;
+}
+
 void Leader::CopyMore() {
   const Offset end = log_.end();
   for (size_t i = 0; i < followers_.size();) {

@@ -51,7 +51,7 @@ bool ReplicaParts::FillHoles() {
 // nothing else can go on. After a failure, the next scrub decides again.
 bool ReplicaParts::EndLogAtDamage() {
   storage::PartitionLog& log = *replica.log;
-  const Offset end = *replica.ends_at;
+  const auto [end, kept] = *replica.ends_at;
   if (replica.now.mono < replica.keep_aside_again || replica.IsKnownCommitted(end)) {
     replica.ends_at.reset();
     return false;
@@ -66,7 +66,7 @@ bool ReplicaParts::EndLogAtDamage() {
   replica.ends_at.reset();
   if (!log.health().ok()) return false;
   replica.must_be_compared = true;  // not earlier: a new epoch would cancel the cut
-  absl::StatusOr<storage::MaintenanceJob> job = log.TruncateTo(end, replica.now.wall);
+  absl::StatusOr<storage::MaintenanceJob> job = log.TruncateTo(kept, replica.now.wall);
   if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
   return job.ok();
 }

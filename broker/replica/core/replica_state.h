@@ -39,6 +39,12 @@ enum class JobKind : uint8_t {
   kClose,
 };
 
+// A leader's log has a damaged batch that no other log has ever had, so it must end there.
+struct DeadEnd {
+  Offset offset{0};
+  Offset kept{0};  // less than that if nothing can be repaired: others have those batches
+};
+
 struct ReplicaState {
   const std::string& name() const { return identity.directory; }
   LeaderEpoch epoch() const { return partition.leader_epoch; }
@@ -126,11 +132,11 @@ struct ReplicaState {
   storage::CommittedMark remembered;  // from before the log was opened
   std::optional<Offset> kept_aside_from;  // until the log is truncated
   MonotonicTime keep_aside_again = {};    // after a failure
-  std::optional<Offset> ends_at;          // this leader has to cut its log there, at damage
-  bool might_be_last_copy = false;        // of some records, although the log was given up
-  bool is_rival = false;                  // see ReplicaCore
-  std::optional<Offset> disputed;         // a leader had to guess which batch belongs there
-  bool has_made_way = false;              // see metadata::LogEnd
+  std::optional<DeadEnd> ends_at;
+  bool might_be_last_copy = false;  // of some records, although the log was given up
+  bool is_rival = false;            // see ReplicaCore
+  std::optional<Offset> disputed;   // a leader had to guess which batch belongs there
+  bool has_made_way = false;        // see metadata::LogEnd
   bool must_be_compared = false;  // this leader was elected for batches that it can't keep or fill
 
   MonotonicTime next_deadline = kNever;

@@ -177,7 +177,10 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     has_looked_ = false;
     if (scrub_->lost_places == 0) lost_.clear();
     scrub_->ask_again = MonotonicTime();
+    const Offset repaired = std::max(scrub_->damage->next, log().log_start());
     scrub_->damage = std::nullopt;
+    // It was a hole, so the log's state lacks its transactions.
+    if (log().UndecidedAt(repaired).has_value()) GiveUpIfOthersHaveIt(DamageAt(repaired));
     return status;
   }
   if (ReasonOf(status) == Reason::kCorruptLog) {  // its file is gone once it's closed

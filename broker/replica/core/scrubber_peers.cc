@@ -13,12 +13,13 @@ namespace {
 constexpr Duration kReadErrorsPassWithin = std::chrono::seconds(5);
 
 // A follower loses its session each time that the leader reads ahead into the damage.
-bool IsAnyCopyingBefore(const InSync& in_sync, Offset end, MonotonicTime now) {
-  const auto copies = [end, now](const FollowerState& each) {
+bool IsAnyCopyingBefore(const Leader* leader, Offset end, MonotonicTime now) {
+  if (leader == nullptr) return false;
+  const InSync& in_sync = leader->in_sync();
+  const auto copies = [&](const FollowerState& each) {
     const Offset reachable = std::min(end, each.stuck_at.value_or(end));
     const bool comes_back = each.stuck_at.has_value() && now < each.marked + kVerifyAgainAfter;
-    return !each.leaves && (each.session != 0 || comes_back) &&
-           std::max(each.written_end, Offset(0)) < reachable;
+    return !each.leaves && (each.session != 0 || comes_back) && leader->ReachedBy(each) < reachable;
   };
   return std::any_of(in_sync.followers().begin(), in_sync.followers().end(), copies);
 }
@@ -44,9 +45,10 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   const Offset at = damage.wanted();
   scrub_->asks_twice = false;
   const bool is_at_stake = replica_.leading() && search.MightBeLastCopy(replica_, at);
-  if (search.IsDeadEnd(replica_, damage.next) && scrub_->lost_places == 0) {
-    if (is_at_stake && LooksAgainAt(damage.next)) return EndScrub();
-    replica_.ends_at = damage.next;
+  if (search.IsDeadEnd(replica_, at) && scrub_->lost_places == 0) {
+    if (is_at_stake && LooksAgainAt(at)) return EndScrub();
+    // Damage from before the log start hides the place of all batches up to there.
+    replica_.ends_at = {at, damage.hidden.has_value() ? log().log_start() : at};
     replica_.WakeBy(replica_.now.mono);
     return EndScrub();
   }
@@ -57,8 +59,8 @@ void Scrubber::GiveUpRepair(bool all_refused) {
   if (gives_up && !stays && scrub_->lost_places == 0) {
     // The next leader might lack the intact batches before the damage. A later scrub decides again.
     const bool waits =
-        is_at_stake && (LooksAgainAt(damage.next) ||
-                        IsAnyCopyingBefore(InSyncOf(role_), damage.next, replica_.now.mono));
+        is_at_stake &&
+        (LooksAgainAt(at) || IsAnyCopyingBefore(AsLeader(role_), damage.next, replica_.now.mono));
     if (!waits) search.GiveUpLog(replica_, at);
     return EndScrub();
   }

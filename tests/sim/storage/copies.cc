@@ -57,7 +57,9 @@ void Copies::NoteLog(const Blow& blow, Replica& replica) const {
   for (const auto& [batch, from, to] : FindSpans(before->second, history())) {
     const bool stays = !is_bind && after != blow.after.end() && after->second.size() >= to &&
                        after->second.compare(from, to - from, before->second, from, to - from) == 0;
-    if (!stays) replica.spoiled.insert(batch);
+    if (stays) continue;
+    replica.spoiled.insert(batch);
+    if (!is_bind && ErasesPlainBatch(blow, {batch, from, to})) replica.erased.insert(batch);
   }
   if (!is_bind && after != blow.after.end()) return;
   // The journal has more batches for this segment, and its replay creates no file.
@@ -114,6 +116,22 @@ bool Copies::HasWholeCandidate() const {
     return harms(id.value()).empty() && (metadata::Holds(state.in_sync_replicas, id) ||
                                          metadata::Holds(state.eligible_leader_replicas, id));
   });
+}
+
+bool Copies::MightNotJoinEpochs() const {
+  for (const auto& [place, batch] : history().written()) {
+    const auto is_erased = [&batch](const Replica& each) { return each.erased.contains(&batch); };
+    if (absl::c_none_of(replicas_, is_erased)) continue;
+    Brokers have_later;
+    bool ends_epoch = false;
+    for (const auto& [later_place, later] : history().written()) {
+      if (later_place.second <= place.second || !history().IsCommitted(later)) continue;
+      ends_epoch |= later_place.first == batch.header.next_offset();
+      have_later |= IntactAt(later);
+    }
+    if (ends_epoch && (have_later & IntactAt(batch)).none()) return true;
+  }
+  return false;
 }
 
 bool Copies::MightResumeWithoutSign(Brokers running) const {

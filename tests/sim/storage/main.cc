@@ -8,6 +8,7 @@
 #include "tests/sim/storage/enumeration.h"
 #include "tests/sim/storage/findings.h"
 #include "tests/sim/storage/profile.h"
+#include "tests/sim/storage/scripts.h"
 
 namespace catamaran::storage_sim {
 namespace {
@@ -18,6 +19,8 @@ constexpr char kUsage[] = R"(usage: catamaran_storage_sim [FLAG...]
   --enumerate      play the enumerated cases instead, in an order that --start chooses
   --cases=COUNT    play only so many of them
   --seconds=S      stop after so many processor seconds
+  --scripts        play the stories that are written by hand instead
+  --script=N       play only this one of them
   --seed=N         play only this random story
   --case=N,N,...   play only this case
   --steps=N,N,...  play only these steps of that story or case
@@ -32,11 +35,11 @@ class Flags {
  public:
   // Returns false if the argument is invalid.
   bool Take(std::string_view argument) {
-    const std::set<std::string_view> switches = {"--enumerate",     "--verbose",
-                                                 "--no-shrink",     "--coverage",
-                                                 "--beyond-limits", "--forbid-aside"};
-    const std::set<std::string_view> numbers = {"--start", "--seeds", "--cases", "--seconds",
-                                                "--seed"};
+    const std::set<std::string_view> switches = {"--enumerate", "--verbose",       "--no-shrink",
+                                                 "--coverage",  "--beyond-limits", "--forbid-aside",
+                                                 "--scripts"};
+    const std::set<std::string_view> numbers = {"--start",   "--seeds", "--cases",
+                                                "--seconds", "--seed",  "--script"};
     const std::vector<std::string_view> parts = Split(argument, '=');
     std::vector<uint64_t>& values = values_[parts[0]] = {};
     if (parts.size() != 2) return switches.contains(argument);
@@ -63,6 +66,10 @@ class Flags {
 void PlayMany(const Flags& flags, Findings& findings) {
   const uint64_t start = flags.Number("--start", RandomSeedFromSystem() >> 16);
   const auto has_time = [&] { return ProcessorSeconds() < flags.Number("--seconds", UINT32_MAX); };
+  if (flags.Has("--scripts")) {
+    for (const Story& story : ListScripts()) findings.Try(story);
+    return;
+  }
   if (flags.Has("--enumerate")) {
     const std::vector<Case> cases = ListCases(start);
     const size_t count = std::min<size_t>(cases.size(), flags.Number("--cases", SIZE_MAX));
@@ -74,6 +81,14 @@ void PlayMany(const Flags& flags, Findings& findings) {
   std::printf("seeds from %" PRIu64 " on\n", start);
   const uint64_t count = flags.Number("--seeds", flags.Has("--seconds") ? UINT64_MAX : 1'000);
   for (uint64_t i = 0; i < count && has_time(); ++i) findings.Try(StoryOfSeed(start + i));
+}
+
+std::optional<Story> FindStory(const Flags& flags) {
+  if (flags.Has("--seed")) return StoryOfSeed(flags.Number("--seed", 0));
+  if (flags.Has("--case")) return StoryOfCase(flags.List("--case"));
+  const std::vector<Story> scripts = ListScripts();
+  const uint64_t number = flags.Number("--script", 0);
+  return number < scripts.size() ? std::optional(scripts[number]) : std::nullopt;
 }
 
 int RefuseArguments() {
@@ -91,9 +106,8 @@ int Main(const std::vector<std::string_view>& arguments) {
                             flags.Has("--verbose")};
   Findings findings(
       options, /*shrinks=*/!options.verbose && !flags.Has("--steps") && !flags.Has("--no-shrink"));
-  if (flags.Has("--seed") || flags.Has("--case")) {
-    const std::optional<Story> story = flags.Has("--seed") ? StoryOfSeed(flags.Number("--seed", 0))
-                                                           : StoryOfCase(flags.List("--case"));
+  if (flags.Has("--seed") || flags.Has("--case") || flags.Has("--script")) {
+    const std::optional<Story> story = FindStory(flags);
     if (!story.has_value()) return RefuseArguments();
     findings.Try(flags.Has("--steps") ? Excerpt(*story, flags.List("--steps")) : *story);
   } else {

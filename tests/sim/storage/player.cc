@@ -181,6 +181,19 @@ class Player {
     if (is_running) ++outcome().coverage["harm: under a running broker"];
   }
 
+  void operator()(const step::NamedDamage& named) {
+    const std::vector<Harm> harms = ListHarms(TargetOf(named.broker, 0));
+    std::vector<uint64_t> choices;
+    for (size_t i = 0; i < harms.size(); ++i) {
+      if (harms[i].Sort() == named.sort) choices.push_back(i);
+    }
+    const size_t before = outcome().harms.size();
+    const size_t index = named.index < 0 ? choices.size() + named.index : named.index;
+    if (index < choices.size())
+      (*this)(step::Damage{named.broker, 0, std::nullopt, choices[index]});
+    if (outcome().harms.size() == before) outcome().Fail("a script's harm is left out", named.sort);
+  }
+
   // Only of unharmed files, so that an older copy brings no other harm with it.
   void operator()(const step::Backup&) {
     if (!outcome().harms.empty()) return;
@@ -258,6 +271,7 @@ class Player {
     if (world_.options.beyond_limits) return nullptr;
     for (const Copies& copies : left) {
       if (setting_.compacts && !copies.HasWholeCandidate()) return "the last whole compacted log";
+      if (copies.MightNotJoinEpochs()) return "the erased end of an epoch in a plain log";
       if (copies.MightResumeWithoutSign(cluster_.running()))
         return "a loss without a sign during an absence";
     }

@@ -30,7 +30,7 @@ struct World {
   Controller controller;
   Outcome outcome = {};
   std::vector<History> histories = {};  // by partition
-  Times now{MonotonicTime{std::chrono::seconds(1)}, TimestampMs(1'000'000)};
+  Times now{MonotonicTime{std::chrono::seconds(1)}, TimestampMs(1'700'000'000'000)};
   std::vector<std::pair<int, broker::OutgoingMessage>> messages = {};  // with their senders
   uint64_t starts = 0;
   bool compacts_now = false;

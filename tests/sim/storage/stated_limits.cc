@@ -66,6 +66,20 @@ bool IsWrongEpochOfUnboundBatch(const Blow& blow) {
           KeepsEpochsInOrder(blow));
 }
 
+// One wrong bit leaves enough of a batch to tell which offset follows it. More damage might not.
+bool IsWrongOffsetBehindErasedBatch(const Blow& blow) {
+  std::vector<Harm> harms = blow.earlier;
+  harms.push_back(blow.harm);
+  std::erase_if(harms, [&](const Harm& harm) { return harm.path != blow.harm.path; });
+  return IsPlain(blow) && absl::c_any_of(harms, [&](const Harm& wrong) {
+           int bits_before = 0;
+           for (const Harm& harm : harms) {
+             if (harm.from < wrong.from) bits_before += harm.kind == HarmKind::kWrongBit ? 1 : 2;
+           }
+           return std::string_view(wrong.aim) == "base offset" && bits_before > 1;
+         });
+}
+
 bool IsForeignSmallFileOfPlainLog(const Blow& blow) {
   const std::string& path = blow.harm.path;
   return blow.harm.kind == HarmKind::kForeign && IsPlain(blow) && !IsSegment(path) &&
@@ -124,6 +138,8 @@ bool MightAppendIntoBadSector(const Blow& blow) {
 
 const char* FindLimit(const Blow& blow) {
   if (IsWrongEpochOfUnboundBatch(blow)) return "a wrong epoch in a plain log's unbound batch";
+  if (IsWrongOffsetBehindErasedBatch(blow))
+    return "a plain log's wrong offset behind an erased batch";
   if (IsForeignSmallFileOfPlainLog(blow)) return "a foreign small file in a plain log";
   if (IsForeignSegmentWithoutBindEntries(blow))
     return "foreign batches in the place of plain ones without bind entries";
@@ -139,6 +155,18 @@ bool MightKeepLogFromOpening(const Blow& blow) {
     return true;
   if (harm.kind != HarmKind::kBadSector) return false;
   return IsSegment(harm.path) && !HasBatchFrom(blow, harm.to, /*committed=*/false);
+}
+
+bool ErasesPlainBatch(const Blow& blow, const Span& span) {
+  const auto after = blow.after.find(blow.harm.path);
+  const auto stays = [&](size_t from, size_t to) {
+    return after != blow.after.end() && after->second.size() >= to &&
+           after->second.compare(from, to - from, blow.target.files.at(blow.harm.path), from,
+                                 to - from) == 0;
+  };
+  const size_t body = span.from + kBodyAt;
+  return IsPlain(blow) && MightLackBindEntry(blow) && !stays(body - sizeof(uint32_t), body) &&
+         !stays(body, span.to);
 }
 
 bool MightLeaveNoSign(const Blow& blow) {

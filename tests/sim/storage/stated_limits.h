@@ -20,6 +20,9 @@ const char* FindLimit(const Blow& blow);
 // Such a log is copied again, so none of its batches counts as an intact copy.
 bool MightKeepLogFromOpening(const Blow& blow);
 
+// Whether the harmed segment loses all that could show which batch it had there.
+bool ErasesPlainBatch(const Blow& blow, const Span& span);
+
 // Whether the files might look as if the lost batches had never been written.
 bool MightLeaveNoSign(const Blow& blow);
 

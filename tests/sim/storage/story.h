@@ -91,6 +91,11 @@ struct Damage {
   std::optional<HarmKind> kind;
   uint64_t choice = 0;
 };
+struct NamedDamage {  // of the first partition. It's a violation if it's left out
+  int broker = 0;
+  const char* sort = "";  // see Harm::Sort()
+  int index = 0;          // among the harms of that sort. -1: the last one
+};
 struct Backup {};  // the source of older copies
 struct Compact {};
 struct Upgrade {};
@@ -98,8 +103,8 @@ struct Verify {};  // starts all brokers, and runs the checks. Each story also e
 }  // namespace step
 
 using Step = std::variant<step::Write, step::DeleteRecords, step::Wait, step::FailOver, step::Stop,
-                          step::Start, step::InterruptedStart, step::Damage, step::Backup,
-                          step::Compact, step::Upgrade, step::Verify>;
+                          step::Start, step::InterruptedStart, step::Damage, step::NamedDamage,
+                          step::Backup, step::Compact, step::Upgrade, step::Verify>;
 
 struct Story {
   std::string flag;  // that selects it

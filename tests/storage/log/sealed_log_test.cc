@@ -179,9 +179,9 @@ TEST_P(AnyLogTest, NoFileOfAFormerTopicCounts) {
         WriteLogFiles(it.disk, {{path, bytes}});
         it.Restart();
         EXPECT_EQ(it.log().log_start(), Offset(0));
-        // Below a checkpoint, the bind entries of other batches make its plain ones damaged.
+        // The bind entries of other batches make its plain ones damaged.
         const bool is_refuted =
-            GetParam() == LogForm::kUpgraded && is_clean && path == SegmentPath(0, kBindSuffix);
+            GetParam() == LogForm::kUpgraded && path == SegmentPath(0, kBindSuffix);
         EXPECT_EQ(it.Readable(), is_refuted               ? "..11111111"
                                  : path == SegmentPath(0) ? ".....11111"
                                  : path == SegmentPath(5) ? "11111"

@@ -60,6 +60,7 @@ class WrongBindEntryTest : public ShorterLogTest, public ::testing::WithParamInt
 
 TEST_P(WrongBindEntryTest, TheHoleIsFilledWhicheverByteIsWrong) {
   WriteInAnEpochOfItsOwn();
+  pair_.failures_expected = 1;  // a wrong binding proves nothing, so only the second try takes it
   Restart(10, [this] {
     const uint64_t at = 10 * storage::kBindEntryBytes + GetParam();
     ASSERT_TRUE(pair_.disk(kFirst).FlipBit(bind_, at, 0));
@@ -71,6 +72,7 @@ INSTANTIATE_TEST_SUITE_P(Bytes, WrongBindEntryTest,
                          ::testing::Range(size_t{3}, size_t{storage::kBindEntryBytes}, size_t{4}));
 
 TEST_F(ShorterLogTest, ABatchThatTheBindEntryShowsAsReplacedFillsNothing) {
+  pair_.failures_expected = 1;
   pair_.Lead(kSecond, /*both=*/true);
   pair_.Connect(false);
   pair_.Produce("lost", "value", [](auto) {});
@@ -89,6 +91,7 @@ TEST_F(ShorterLogTest, ABatchThatTheBindEntryShowsAsReplacedFillsNothing) {
 
 // The first has "last" at the offset 10, and the second "lost", of a later epoch.
 TEST_F(ShorterLogTest, ALaterEpochDoesNotOverrideTheBindEntry) {
+  pair_.failures_expected = 1;
   pair_.Connect(false);
   pair_.Produce("last", "value", [](auto) {});
   pair_.Run(1);

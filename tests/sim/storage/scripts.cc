@@ -1,0 +1,148 @@
+#include "tests/sim/storage/scripts.h"
+
+#include "base/text.h"
+
+namespace catamaran::storage_sim {
+namespace {
+
+// Broker 0 leads at first. A batch of records has two offsets, and a marker one.
+constexpr Brokers kBroker0{1}, kBroker1{2}, kBroker2{4};
+constexpr step::Write kWrite;
+constexpr step::Start kStartAll{kAllBrokers};
+constexpr step::Wait kUntilCheckpoint{2'000};
+constexpr step::Wait kUntilAbsent{3'500};
+
+step::Write Keyed(int key, Content content = Content::kRecords) { return {0, content, key}; }
+step::Stop Kill(Brokers brokers) { return {brokers, StopKind::kKill}; }
+step::Stop LosePower(Brokers brokers) { return {brokers, StopKind::kPowerLossOfAll}; }
+// The leader then has two batches that no other replica has.
+step::Stop StopAhead(Brokers brokers, StopKind kind = StopKind::kClean) {
+  return {brokers, kind, LastWrite::kOnlyOnLeader, /*seed=*/1};
+}
+step::NamedDamage Hurt(int broker, const char* sort, int index = 0) {
+  return {broker, sort, index};
+}
+
+class Scripts {
+ public:
+  std::vector<Story> Make() {
+    for (const bool seals : {false, true}) {
+      setting_ = {.seals = seals, .batches_per_segment = 12};
+      AddTailsOfTheLeader();
+      AddHoles();
+      AddOlderFileOfCompactedLog();
+    }
+    setting_ = {.batches_per_segment = 12};
+    AddPlainLogs();
+    AddUpgradedLogs();
+    return std::move(stories_);
+  }
+
+ private:
+  void Add(std::vector<Step> steps) { Add(setting_, std::move(steps)); }
+  void Add(const Setting& setting, std::vector<Step> steps) {
+    stories_.push_back({Cat("--script=", stories_.size()), setting, std::move(steps)});
+  }
+  Setting With(bool Setting::*option) const {
+    Setting setting = setting_;
+    setting.*option = true;
+    return setting;
+  }
+
+  // No follower can ever copy a damaged batch that only the leader has had.
+  void AddTailsOfTheLeader() {
+    const step::DeleteRecords deletion{0, 40};
+    // The damage begins among deleted records, so it hides the place of all batches. The other
+    // candidate has a sign of loss, so the leader looks twice before it makes way.
+    Add({kWrite, kWrite, kWrite, kWrite, deletion, Kill(kBroker1), StopAhead(kBroker0 | kBroker2),
+         Hurt(0, ".log: missing"), Hurt(2, ".log: cut, last byte", -1), kStartAll});
+    // The same without another candidate. Only the replica that was out of sync is intact.
+    Setting small = setting_;
+    small.batches_per_segment = 5;
+    Add(small, {kWrite, kWrite, kWrite, kWrite, deletion, kUntilCheckpoint, Kill(kBroker1),
+                StopAhead(kBroker0 | kBroker2), Hurt(0, ".log: missing"), Hurt(2, ".log: missing"),
+                kStartAll});
+    // A former leader has a hole at the same offset, but in its own epoch.
+    Add({kWrite, StopAhead(kBroker0, StopKind::kKill), kUntilCheckpoint,
+         StopAhead(kBroker1 | kBroker2), Hurt(0, ".log: zeros, header", 1),
+         Hurt(1, ".log: zeros, rest", 1), kStartAll});
+  }
+
+  void AddHoles() {
+    // The leader's last batch is damaged while it waits to fill a hole.
+    Add({Kill(kBroker0), kWrite, kWrite, kWrite, Kill(kBroker1 | kBroker2),
+         Hurt(1, ".log: wrong bit, checksum"), step::Start{~kBroker2}, step::Wait{12'000},
+         Hurt(1, ".log: zeros, header", -1), kStartAll});
+    // Only a replica with a hole at its log start knows of the deletion.
+    Add({kWrite, kUntilCheckpoint, step::Backup{}, kWrite, kWrite,
+         StopAhead(kBroker0, StopKind::kKill), step::DeleteRecords{0, 50},
+         LosePower(kBroker1 | kBroker2), Hurt(1, "directory: older copy"),
+         Hurt(2, ".log: zeros, header", 1), kStartAll});
+    // Only replicas without any batch know of it.
+    Add({kWrite, kWrite, Kill(kBroker2), step::DeleteRecords{0, 75}, LosePower(kBroker0 | kBroker1),
+         Hurt(0, ".log: missing"), Hurt(1, ".log: missing"), kStartAll});
+    // A hole begins among deleted records, and ends with an aborted transaction's only batch.
+    Add({kWrite, kWrite, kWrite, Keyed(0, Content::kTransactional), Keyed(0, Content::kAbort),
+         kWrite, step::DeleteRecords{0, 55}, StopAhead(kAllBrokers, StopKind::kKill),
+         Hurt(0, ".log: zeros, two batches", 2), kStartAll});
+  }
+
+  // The log is copied from a compacted one, and so never learns of the aborted transaction.
+  void AddOlderFileOfCompactedLog() {
+    Setting setting = With(&Setting::compacts);
+    setting.batches_per_segment = 4;
+    Add(setting,
+        {Keyed(0), Keyed(10, Content::kTransactional), step::Backup{}, Keyed(0, Content::kAbort),
+         Keyed(20), Keyed(30), Keyed(40), Keyed(50), Kill(kBroker2), Hurt(2, "directory: missing"),
+         step::Compact{}, step::Verify{}, Hurt(2, ".log: older copy")});
+  }
+
+  void AddPlainLogs() {
+    // The power failure takes the bind entries, so only the remains show the hole's epoch.
+    Add({kWrite, kWrite, kWrite, step::FailOver{}, kWrite, LosePower(kAllBrokers),
+         Hurt(0, ".log: cut, last byte", -1), Hurt(1, ".log: cut, last byte", -1),
+         Hurt(2, ".log: zeros, two batches", 1), kStartAll});
+    // The journal puts the later batches back into a former topic's segment.
+    Setting small = With(&Setting::uses_journal);
+    small.batches_per_segment = 4;
+    Add(small, {kWrite, Kill(kAllBrokers), kStartAll, kWrite, kWrite, kWrite, Kill(kAllBrokers),
+                Hurt(1, ".log: foreign file"), kStartAll});
+    // Its third batch has the right epoch, and only a search finds the entry that refutes it.
+    small.uses_journal = false;
+    Add(small, {step::FailOver{}, kWrite, kWrite, kWrite, kWrite, Kill(kAllBrokers),
+                Hurt(0, ".log: foreign file"), kStartAll});
+    // The last batch has a wrong offset, and no bind entry. The one before it has a wrong bit.
+    for (const auto& [sort, index] : {std::pair(".log: wrong bit, base offset", 1),
+                                      {".log: wrong bit, length", 1},
+                                      {".log: wrong bit, record count", 0}}) {
+      Add({kWrite, kWrite, LosePower(kAllBrokers), Hurt(1, ".log: wrong bit, base offset", -1),
+           Hurt(1, sort, index), kStartAll});
+    }
+  }
+
+  void AddUpgradedLogs() {
+    Setting setting = setting_;
+    setting.batches_per_segment = 5;
+    // Without the history, only the seals speak against a former topic's plain files.
+    for (const char* foreign : {"checkpoint: foreign file", "log-start: foreign file"}) {
+      Add(setting, {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite,
+                    LosePower(kAllBrokers), Hurt(0, foreign), Hurt(0, "history: missing")});
+    }
+    Add(setting,
+        {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite, LosePower(kAllBrokers),
+         Hurt(0, "history: cut"), Hurt(0, ".log: foreign file", -1)});
+    // The log is copied again, and is sealed from within its first batch on.
+    Add({kWrite, step::DeleteRecords{0, 50}, step::Upgrade{}, Kill(kBroker2),
+         Hurt(2, "directory: missing"), step::Verify{}, step::Stop{kAllBrokers, StopKind::kClean},
+         Hurt(2, ".log: foreign file")});
+  }
+
+  Setting setting_;
+  std::vector<Story> stories_;
+};
+
+}  // namespace
+
+std::vector<Story> ListScripts() { return Scripts().Make(); }
+
+}  // namespace catamaran::storage_sim
