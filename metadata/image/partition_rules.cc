@@ -315,10 +315,17 @@ void ReportLogEnd(const LogEnd& log, PartitionState& state) {
   state.log_ends.push_back(log);
   std::sort(state.log_ends.begin(), state.log_ends.end(),
             [](const LogEnd& a, const LogEnd& b) { return a.broker < b.broker; });
-  // A candidate has deleted only committed records, even if damage has taken its mark of them.
-  const bool is_current = std::max(log.last_epoch, LeaderEpoch(0)) >= state.unclean_epoch;
-  if (is_current && Holds(state.eligible_leader_replicas, log.broker)) {
-    state.log_start = std::max(state.log_start, log.start);
+  // A candidate has deleted only committed records, even if damage has taken its mark of them. But
+  // a start that no other log's batches reach might be from a former topic's file.
+  for (const LogEnd& each : state.log_ends) {
+    const auto reaches = [&each](const LogEnd& other) {
+      return other.broker != each.broker && other.end >= each.start && other.start < other.end;
+    };
+    if (std::max(each.last_epoch, LeaderEpoch(0)) >= state.unclean_epoch &&
+        Holds(state.eligible_leader_replicas, each.broker) &&
+        std::any_of(state.log_ends.begin(), state.log_ends.end(), reaches)) {
+      state.log_start = std::max(state.log_start, each.start);
+    }
   }
 }
 

@@ -169,9 +169,15 @@ class JournalReplay {
     constexpr size_t kSectorBytes = 512;
     doubts_all_ |= end + kFrameTrailerBytes > bytes.size() && bytes.size() % kSectorBytes != 0;
     bool names_all = false;
+    bool is_first = true;
     std::string_view rest = bytes.substr(kEntriesFrom);
     while (const std::optional<StoredEntry> entry = TakeEntry(&rest)) {
-      if (!fs_.Stat(entry->path).ok()) break;
+      if (!fs_.Stat(entry->path).ok()) {
+        // The first name shares its sector with the id, so no power failure has changed it.
+        doubts_all_ |= is_first && entry->path.find('\0') == std::string::npos;
+        break;
+      }
+      is_first = false;
       doubted_.insert(ParentDirectory(entry->path));
       names_all |= bytes.size() - rest.size() == end;
     }

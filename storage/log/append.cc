@@ -211,7 +211,7 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
   // What compaction has left of a batch goes into a file that no other form of it was ever in.
   int32_t own_generation = 0;
   if (IsThinned(header) && state.key.seals()) {
-    if (copies_generation == 0) copies_generation = NextGeneration(job.now);
+    if (copies_generation == 0) copies_generation = NextGeneration(job.now, /*is_appended=*/true);
     own_generation = copies_generation;
     plan->takes_more = plan->takes_more && plan->files->name.generation == own_generation;
   }

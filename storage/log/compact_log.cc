@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "storage/compaction/compaction.h"
 #include "storage/compaction/segment_writer.h"
+#include "storage/log/generation.h"
 #include "storage/log/log_impl.h"
 #include "storage/segment/aborted_file.h"
 
@@ -83,17 +84,13 @@ DirtyPart FindDirtyPart(const LogState& state, const LogConfig& config, Timestam
 
 // ---- on the shard ----
 
-// A seal covers its file's name. So an older file with other remains of the same batches must have
-// another name, even if the log was deleted and copied again since. Only the clock remembers that.
-int32_t PartitionLog::Impl::NextGeneration(TimestampMs now) {
-  constexpr int64_t kSecondsUntil2020 = 1'577'836'800;
-  constexpr int64_t kDatedGenerationMax = 2'000'000'000;  // leaves room after a wrong clock
+int32_t PartitionLog::Impl::NextGeneration(TimestampMs now, bool is_appended) {
   for (const Segment& segment : state.segments) {
     generation = std::max(generation, segment.files->name.generation);
   }
-  const int64_t dated = std::min(now.value() / 1'000 - kSecondsUntil2020, kDatedGenerationMax);
-  if (state.key.seals() && dated > generation) generation = static_cast<int32_t>(dated);
-  return ++generation;
+  generation =
+      state.key.seals() ? NextDatedGeneration(generation, now, is_appended) : generation + 1;
+  return generation;
 }
 
 void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds& bounds) {
@@ -150,7 +147,7 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
       plan.remembered.insert(plan.remembered.end(), {producer.ended_at, producer.numbered.offset});
     }
   }
-  plan.generation = NextGeneration(now);
+  plan.generation = NextGeneration(now, /*is_appended=*/false);
   plan.unfinished = std::exchange(unfinished, {});
   plan.segment_bytes = config.segment_bytes;
   plan.index_interval_bytes = config.index_interval_bytes;

@@ -132,6 +132,10 @@ absl::Status MaintenanceJob::State::RunTruncate() {
     cut =
         found.next > end ? scrub->verified : IndexEntry{found.next, found.position, found.ordinal};
   }
+  if (is_loss) {
+    CATAMARAN_RETURN_IF_ERROR(fs->Open(PathIn(identity, kCutFile), OpenMode::kCreate).status());
+    CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
+  }
   CATAMARAN_ASSIGN_OR_RETURN(bool has_checkpoint, KeepFittingCheckpoints());
   in_pieces = true;
   for (size_t i = to_sync.size(); i-- > 0;) {

@@ -182,6 +182,7 @@ struct MaintenanceJob::State {
   std::optional<LogState> reloaded;
   // kScrub. For kTruncate, the last records that stay; null if none does.
   std::unique_ptr<ScrubWork> scrub;
+  bool is_loss = false;               // see PartitionLog::TruncateTo()
   bool outdates_checkpoints = false;  // the repair brings back transactions that they lack
   // kKeepAside.
   std::optional<AsideCopy> aside;

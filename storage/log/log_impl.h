@@ -181,7 +181,7 @@ struct PartitionLog::Impl {
   void FillCheckpoint(MaintenanceJob::State* job, bool seals_last = false);
   // Also removes the first `segments`.
   void MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job);
-  int32_t NextGeneration(TimestampMs now);
+  int32_t NextGeneration(TimestampMs now, bool is_appended);
   void BeginCompaction(TimestampMs now, const CompactionBounds& bounds);
   void FillSwap(MaintenanceJob::State* job);
   // Replaces the old segments with the new one. Returns the old ones.

@@ -273,7 +273,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::DeleteRecordsBefore(Offset offset,
   return job;
 }
 
-absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs now) {
+absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs now, bool is_loss) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "truncated while a write is in flight");
   CATAMARAN_RETURN_IF_ERROR(impl.health);
@@ -292,6 +292,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::TruncateTo(Offset end, TimestampMs 
   job.state_->now = now;
   job.state_->end = std::min(end, impl.state.end);
   job.state_->log_start = impl.state.log_start;
+  job.state_->is_loss = is_loss;
   if (const Offset kept = job.state_->end; kept > impl.state.log_start) {
     job.state_->scrub = impl.PlanScrub(kept - 1, kept, SIZE_MAX);
   }

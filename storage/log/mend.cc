@@ -4,6 +4,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "base/error.h"
+#include "storage/log/generation.h"
 #include "storage/log/log_impl.h"
 #include "storage/segment/remains.h"
 #include "storage/segment/stored_batches.h"
@@ -41,19 +42,29 @@ TimestampMs LatestBefore(Offset end, const std::vector<Buffer>& runs) {
   return latest;
 }
 
-// Up to where these batches, from `first` on, have transactions that the log's state lacks.
-Offset EndOfUnseenTransactions(const LogState& state, Offset first,
-                               const std::vector<Buffer>& runs) {
-  Offset end = first;
-  const auto note = [&](const BatchHeader& header) {
-    if (!header.is_transactional() || header.is_control()) return;
-    for (const DamagedRange& hole : state.unseen) {
-      if (header.next_offset() > hole.from && header.base_offset < hole.to)
-        end = std::max(end, header.next_offset());
-    }
-  };
-  ForEachHeader(runs, note);
-  return end;
+// A repair from `first` on stays within an accepted hole, or outside of all.
+struct UnseenPart {
+  Offset end{INT64_MAX};
+  bool is_in_hole = false;
+};
+UnseenPart FindUnseenPart(const LogState& state, Offset first) {
+  UnseenPart part;
+  for (const DamagedRange& hole : state.unseen) {
+    if (hole.to <= first) continue;
+    part.is_in_hole |= hole.from <= first;
+    part.end = std::min(part.end, hole.from <= first ? hole.to : hole.from);
+  }
+  return part;
+}
+
+// Of the last batch that begins before `end`, and has records of a transaction. 0: there is none.
+Offset EndOfTransactions(Offset end, const std::vector<Buffer>& runs) {
+  Offset found(0);
+  ForEachHeader(runs, [&](const BatchHeader& header) {
+    if (header.base_offset < end && header.is_transactional() && !header.is_control())
+      found = header.next_offset();
+  });
+  return found;
 }
 
 // The batches of a hole have never counted for the times of their segment. Returns whether the
@@ -95,9 +106,15 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
       const std::string_view batch = rest.substr(0, header->size_bytes());
       rest.remove_prefix(batch.size());
       const IndexEntry next{header->next_offset(), at.position + batch.size(), at.ordinal + 1};
+      const BindEntry entry = bindings.At(at.ordinal).value_or(BindEntry());
+      // The remains can be an older file's, with another form of a compacted batch.
+      if (must_be_proven && IsEntryFor(at.offset, entry) &&
+          !Binds(entry, segment.key.partition, *header, header->leader_epoch)) {
+        goes_on = false;
+        break;
+      }
       const bool is_proven = RemainsMatch(segment.key, {files.name, at.position}, batch, log) ||
-                             BindEntryMatches(bindings.At(at.ordinal).value_or(BindEntry()),
-                                              segment.key.partition, *header);
+                             BindEntryMatches(entry, segment.key.partition, *header);
       goes_on = is_proven || !must_be_proven || (has_originals && !IsThinned(*header));
       if (!goes_on) break;
       // A bind entry doesn't cover the position, so that batch can be a misplaced one.
@@ -111,7 +128,7 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
       }
       stored.Add(batch, *header);
       at = next;
-      goes_on = at.position < intact.position;
+      goes_on = at.position < intact.position && at.offset < to;
     }
   }
   if (stored.log.empty()) return DoesNotFit(files, at.offset);
@@ -209,11 +226,12 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
   work->result = place;
   work->batches = std::move(batches);
   work->must_be_proven = must_be_proven;
-  work->has_originals =
-      segment.files->name.generation == 0 && place.next >= tombstones_complete_from();
+  work->has_originals = IsAppended(segment.files->name) && place.next >= tombstones_complete_from();
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);
-  const Offset undecided_to = EndOfUnseenTransactions(state, first, work->batches);
+  const UnseenPart part = FindUnseenPart(state, first);
+  work->to = part.end;
+  const Offset undecided_to = part.is_in_hole ? EndOfTransactions(part.end, work->batches) : first;
   job.state_->outdates_checkpoints = undecided_to > first;
   impl.checkpoint_wanted |= undecided_to > first;
   if (undecided_to > first && !UndecidedAt(undecided_to - 1).has_value()) {

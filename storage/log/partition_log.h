@@ -251,7 +251,8 @@ class PartitionLog {
   // flight, and no read of the removed part. The log is loaded again, and all scanned records count
   // as appended `now`. If damage hides the place, the job changes nothing and fails with
   // kCorruptLog: repair TakeSuspect() first.
-  absl::StatusOr<MaintenanceJob> TruncateTo(Offset end, TimestampMs now);
+  // `is_loss`: the records might be acknowledged, so is_cut() holds from then on.
+  absl::StatusOr<MaintenanceJob> TruncateTo(Offset end, TimestampMs now, bool is_loss = false);
   // Copies the records from `from` on into a log of their own (storage/aside.h). Nothing else can
   // be in flight. A failure changes nothing in this log.
   MaintenanceJob KeepAside(Offset from);

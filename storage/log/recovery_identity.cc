@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/error.h"
+#include "storage/log/generation.h"
 #include "storage/log/loader.h"
 #include "storage/salt.h"
 #include "storage/segment/checkpoint_file.h"
@@ -181,14 +182,14 @@ absl::StatusOr<bool> Loader::HasProvenBatch(uint64_t reach) const {
 // A plain one doesn't say whose it is, but must be from before the log began to seal.
 bool Loader::MightBeOwn(const LogCheckpoint& checkpoint) const {
   if (checkpoint.key.seals()) return IsOwnSalt(checkpoint.key.salt);
+  const auto& epochs = checkpoint.epochs.entries();
+  const Offset start = epochs.empty() ? checkpoint.end : epochs.front().start_offset;
   if (!history_.has_value()) {
     const auto& rows = checkpoint.segments;
     const bool is_bound = !rows.empty() && FileSize(rows.back().name(), kBindSuffix) >=
                                                rows.back().batches * kBindEntryBytes;
-    return is_bound || !HasLostHistory();
+    return (is_bound && start <= state_.log_start) || !HasLostHistory();
   }
-  const auto& epochs = checkpoint.epochs.entries();
-  const Offset start = epochs.empty() ? checkpoint.end : epochs.front().start_offset;
   return checkpoint.end <= history_->key.sealed_from && start <= history_->plain_start;
 }
 
@@ -198,11 +199,12 @@ absl::StatusOr<Loader::CheckpointFit> Loader::FitOf(const LogCheckpoint& checkpo
   if (checkpoint.segments.empty()) return CheckpointFit::kFits;
   int32_t listed_generation = 0;
   for (const CheckpointSegment& row : checkpoint.segments) {
-    listed_generation = std::max(listed_generation, row.generation);
+    if (!IsAppended(row.name())) listed_generation = std::max(listed_generation, row.generation);
   }
   const bool was_compacted_since =
-      std::any_of(names_.begin(), names_.end(),
-                  [&](const SegmentName& name) { return name.generation > listed_generation; });
+      std::any_of(names_.begin(), names_.end(), [&](const SegmentName& name) {
+        return !IsAppended(name) && name.generation > listed_generation;
+      });
   const CheckpointSegment& last = checkpoint.segments.back();
   if (checkpoint.end <= state_.log_start) {
     const bool is_older = Has(SegmentFileName(last.name(), kLogSuffix)) &&

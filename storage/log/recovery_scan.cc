@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "storage/log/damaged_place.h"
+#include "storage/log/generation.h"
 
 namespace catamaran::storage {
 namespace {
@@ -169,7 +170,7 @@ absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEn
     SegmentView& segment = scan.segments.emplace_back(std::move(segments[i++]));
     const SegmentName& name = segment.files->name;
     // A segment ends where the next one begins, whatever its file has. Only compaction merges them.
-    const bool is_bounded = i < segments.size() && name.generation == 0;
+    const bool is_bounded = i < segments.size() && IsAppended(name);
     segment.end = is_bounded ? segments[i].files->name.base : Offset(INT64_MAX);
     const size_t earlier = scan.stretches.size();
     CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,

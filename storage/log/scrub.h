@@ -31,7 +31,7 @@ struct ScrubWork {
   bool skips = false;   // damage before `from`
   ScrubResult result;   // for a repair: the damaged place
   IndexEntry verified;  // the last batch that was intact
-  // For a repair: whole batches, the first of which replaces the damaged one.
+  // For a repair: whole batches, the first of which replaces the damaged one. It stops at `to`.
   std::vector<Buffer> batches;
   bool must_be_proven = false;  // see PartitionLog::RepairFrom()
   bool has_originals = false;   // no compaction has changed the batches from the damaged one on

@@ -2,9 +2,11 @@
 #include "storage/log/time_lookup.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/error.h"
+#include "base/text.h"
 #include "storage/log/log_impl.h"
 
 namespace catamaran::storage {
@@ -99,7 +101,25 @@ PartitionLog::PlanTimestampLookup(TimestampMs timestamp, Offset limit, Offset fr
         {impl.ViewOf(segment), segment.finished,
          segment.finished ? segment.Begin() : lookup.FindBegin(segment.index, segment.Begin())});
   }
-  return [lookup = std::move(lookup)] { return lookup.Run(); };
+  // Neither the index nor the segment knows the times within an accepted hole.
+  std::map<Offset, absl::AnyInvocable<std::optional<DamagedRange>()>> holes;  // by their ends
+  for (const DamagedRange& hole : impl.state.unseen) {
+    if (hole.to > lookup.log_start) holes[hole.to] = PlanDamageSurvey(hole.to - 1);
+  }
+  return
+      [lookup = std::move(lookup), holes = std::move(holes),
+       directory =
+           impl.identity.directory]() mutable -> absl::StatusOr<std::optional<OffsetAndTimestamp>> {
+        CATAMARAN_ASSIGN_OR_RETURN(const auto found, lookup.Run());
+        const auto hole = found.has_value() ? holes.find(found->offset) : holes.end();
+        if (hole == holes.end() || !hole->second().has_value()) return found;
+        return MakeError(
+            Reason::kCorruptLog,
+            Cat("The log in ", directory, " is damaged before offset ", found->offset.value(),
+                ", where an earlier record might have that time. 'catamaran cluster health' says "
+                "what to do."),
+            {{"directory", directory}});
+      };
 }
 
 }  // namespace catamaran::storage

@@ -89,14 +89,15 @@ BatchRequest HoleFiller::RequestFor(const storage::LogHole& hole) const {
   if (hole.is_named && hole.from >= log.log_start()) {
     return {.from = hole.from, .mark = end_of(log.EpochAt(hole.from)), .need = Need::kAnyForm};
   }
-  BatchRequest request{.from = hole.from, .mark = hole.next};
+  // No replica has deleted batches. The later ones might not fit then, but still tell their epochs.
+  BatchRequest request{.from = std::max(hole.from, log.log_start()), .mark = hole.next};
   request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
   if (filling_->refused.has_value()) {
     request.mark = end_of(filling_->guesses.back().epoch);
     if (!filling_->guesses.back().must_be_proven) request.need = Need::kGuessed;
   }
   // Until a reload, the log doesn't know the epochs within any hole.
-  if (filling_->hole == 0 && !filling_->has_filled)
+  if (filling_->hole == 0 && !filling_->has_filled && request.from == hole.from)
     request.epoch_before = log.EpochAt(hole.from - 1);
   return request;
 }

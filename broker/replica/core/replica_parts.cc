@@ -66,7 +66,9 @@ bool ReplicaParts::EndLogAtDamage() {
   replica.ends_at.reset();
   if (!log.health().ok()) return false;
   replica.must_be_compared = true;  // not earlier: a new epoch would cancel the cut
-  absl::StatusOr<storage::MaintenanceJob> job = log.TruncateTo(kept, replica.now.wall);
+  if (kept < end) replica.remembered = {replica.Committed(), replica.KnownLogStart()};
+  absl::StatusOr<storage::MaintenanceJob> job =
+      log.TruncateTo(kept, replica.now.wall, /*is_loss=*/kept < end);
   if (job.ok()) replica.StartJob(JobKind::kTruncation, *std::move(job));
   return job.ok();
 }

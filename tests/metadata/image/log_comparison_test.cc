@@ -49,6 +49,14 @@ TEST_F(LogComparisonTest, TheLongestLeadsOnceAllHaveReported) {
   EXPECT_EQ(election_, Election::kChanged);
 }
 
+TEST_F(LogComparisonTest, ACandidatesLogStartCountsOnlyIfAnotherLogReachesIt) {
+  ReportLogEnd({BrokerId(1), 0, kNoLeaderEpoch, Offset(5'000), /*start=*/Offset(5'000)}, state_);
+  ReportLogEnd({BrokerId(2), 0, kNoLeaderEpoch, Offset(15), /*start=*/Offset(15)}, state_);
+  Report(3, {Mark(0, 20)});
+  EXPECT_EQ(Leader(), 3);
+  EXPECT_EQ(state_.log_start, Offset(15));
+}
+
 TEST_F(LogComparisonTest, OfEqualLogsAWholeOneLeads) {
   Report(1, {Mark(0, 20)}).is_damaged = true;
   Report(2, {Mark(0, 20)});

@@ -57,7 +57,7 @@ void Copies::NoteLog(const Blow& blow, Replica& replica) const {
   for (const auto& [batch, from, to] : FindSpans(before->second, history())) {
     const bool stays = !is_bind && after != blow.after.end() && after->second.size() >= to &&
                        after->second.compare(from, to - from, before->second, from, to - from) == 0;
-    if (stays) continue;
+    if (stays && !MightDisputeNeighbor(blow, {batch, from, to})) continue;
     replica.spoiled.insert(batch);
     if (!is_bind && ErasesPlainBatch(blow, {batch, from, to})) replica.erased.insert(batch);
   }
@@ -121,7 +121,10 @@ bool Copies::HasWholeCandidate() const {
 bool Copies::MightNotJoinEpochs() const {
   for (const auto& [place, batch] : history().written()) {
     const auto is_erased = [&batch](const Replica& each) { return each.erased.contains(&batch); };
-    if (absl::c_none_of(replicas_, is_erased)) continue;
+    if (absl::c_none_of(replicas_, is_erased) || !history().IsCommitted(batch) ||
+        batch.header.next_offset() <= history().deletion_acknowledged) {
+      continue;
+    }
     Brokers have_later;
     bool ends_epoch = false;
     for (const auto& [later_place, later] : history().written()) {

@@ -145,7 +145,9 @@ std::vector<Span> FindSpans(std::string_view segment, const History& history) {
     const size_t size = LoadBigEndian<uint32_t>(header + 8) + kBatchLengthPrefixBytes;
     const auto known = history.written().find(
         {Offset(LoadBigEndian<int64_t>(header)), LeaderEpoch(LoadBigEndian<int32_t>(header + 12))});
-    const bool fits = known != history.written().end() && size >= kBatchHeaderBytes &&
+    // The end of a cut header and the beginning of the next batch can look like offset and epoch.
+    const bool fits = known != history.written().end() && header[16] != 0 &&
+                      size >= kBatchHeaderBytes &&
                       size <= std::min(known->second.bytes.size(), segment.size() - at);
     if (fits) spans.push_back({&known->second, at, at + size});
     at += fits ? size : 1;
@@ -228,6 +230,11 @@ void Inflict(const Target& target, const Harm& harm, const Files& after, sim::Si
     status.Update(disk.Remove(harm.path));
   } else {
     status.Update(Replace(disk, harm.path, after.at(harm.path)));
+  }
+  // The stated limits were judged by these entries, so no later power failure must take them.
+  const std::string bind = harm.path.substr(0, harm.path.rfind('.')).append(storage::kBindSuffix);
+  if (IsSegment(harm.path) && target.files.contains(bind)) {
+    status.Update(disk.Open(bind, OpenMode::kReadWrite).value()->SyncData());
   }
   status.Update(disk.SyncDirectory(target.directory));
   if (disk.List(target.directory)->empty()) status.Update(disk.RemoveDirectory(target.directory));

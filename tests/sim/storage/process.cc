@@ -120,6 +120,12 @@ void Process::Receive(int from, broker::OutgoingMessage sent) {
   if (const auto* digest = std::get_if<broker::LogDigest>(&sent.message.body)) {
     return to.OnLogDigest(BrokerId(from), *digest);
   }
+  if (const auto* answer = std::get_if<broker::BatchAnswer>(&sent.message.body);
+      answer != nullptr && world_.options.verbose) {
+    Trace(sent.message.partition.partition.value(),
+          Cat("broker ", from, " answers its request for batches with verdict ",
+              static_cast<int>(answer->verdict)));
+  }
   broker::DeliverTo(to, BrokerId(from), sent.to_leader, std::move(sent.message), budget_,
                     world_.now, world_.controller.broker(from).epoch);
 }

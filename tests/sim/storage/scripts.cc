@@ -35,6 +35,12 @@ class Scripts {
     setting_ = {.batches_per_segment = 12};
     AddPlainLogs();
     AddUpgradedLogs();
+    // No file of the leader names the epochs of its hole, which begins among deleted records.
+    Add(With(&Setting::seals),
+        {kWrite, kWrite, kWrite, step::FailOver{}, kWrite, kWrite, step::DeleteRecords{0, 30},
+         Kill(kAllBrokers), Hurt(0, "history: missing"), Hurt(0, ".log: zeros, two batches", 0),
+         Hurt(0, ".log: zeros, batch", 2), Hurt(1, ".log: cut, last byte", -1),
+         Hurt(2, ".log: cut, last byte", -1), kStartAll});
     return std::move(stories_);
   }
 
@@ -131,6 +137,13 @@ class Scripts {
     Add(setting,
         {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite, LosePower(kAllBrokers),
          Hurt(0, "history: cut"), Hurt(0, ".log: foreign file", -1)});
+    // The log has more plain batches than the foreign checkpoint, which has a later log start.
+    setting.batches_per_segment = 12;
+    std::vector<Step> steps(17, kWrite);
+    steps.insert(steps.end(),
+                 {step::Upgrade{}, kWrite, Kill(kAllBrokers),
+                  Hurt(0, "checkpoint.clean: foreign file"), Hurt(0, "history: missing")});
+    Add(setting, std::move(steps));
     // The log is copied again, and is sealed from within its first batch on.
     Add({kWrite, step::DeleteRecords{0, 50}, step::Upgrade{}, Kill(kBroker2),
          Hurt(2, "directory: missing"), step::Verify{}, step::Stop{kAllBrokers, StopKind::kClean},

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "base/text.h"
 #include "base/varint.h"
+#include "storage/log/history_file.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/checkpoint_file.h"
 #include "storage/segment/segment.h"
@@ -66,18 +67,31 @@ bool IsWrongEpochOfUnboundBatch(const Blow& blow) {
           KeepsEpochsInOrder(blow));
 }
 
-// One wrong bit leaves enough of a batch to tell which offset follows it. More damage might not.
+// Of a segment's last batch. One wrong bit leaves enough of the batch before it to tell which
+// offset follows. More damage might not.
 bool IsWrongOffsetBehindErasedBatch(const Blow& blow) {
+  const auto file = blow.after.find(blow.harm.path);
+  if (!IsPlain(blow) || !IsSegment(blow.harm.path) || file == blow.after.end()) return false;
   std::vector<Harm> harms = blow.earlier;
   harms.push_back(blow.harm);
   std::erase_if(harms, [&](const Harm& harm) { return harm.path != blow.harm.path; });
-  return IsPlain(blow) && absl::c_any_of(harms, [&](const Harm& wrong) {
-           int bits_before = 0;
-           for (const Harm& harm : harms) {
-             if (harm.from < wrong.from) bits_before += harm.kind == HarmKind::kWrongBit ? 1 : 2;
-           }
-           return std::string_view(wrong.aim) == "base offset" && bits_before > 1;
-         });
+  size_t intact_end = 0;  // of the last batch without a harm
+  for (const Span& span : FindSpans(file->second, blow.target.history)) {
+    const auto is_hit = [&span](const Harm& harm) {
+      // Without the right offset behind it, not even an intact batch is believed.
+      return harm.from < span.to + sizeof(int64_t) && std::max(harm.to, harm.from + 1) > span.from;
+    };
+    if (absl::c_none_of(harms, is_hit)) intact_end = span.to;
+  }
+  const auto is_unconfirmed = [&](const Harm& wrong) {
+    int bits_before = 0;
+    for (const Harm& harm : harms) {
+      if (harm.from >= intact_end && harm.from < wrong.from)
+        bits_before += harm.kind == HarmKind::kWrongBit ? 1 : 2;
+    }
+    return std::string_view(wrong.aim) == "base offset" && bits_before > 1;
+  };
+  return absl::c_any_of(harms, is_unconfirmed) && MightLackBindEntry(blow);
 }
 
 bool IsForeignSmallFileOfPlainLog(const Blow& blow) {
@@ -94,7 +108,14 @@ bool IsForeignSegmentWithoutBindEntries(const Blow& blow) {
   };
   // A sealed log's earlier batches stay plain, but none can follow them.
   if (!IsPlain(blow) && is_foreign(blow.harm)) {
-    return ParseBatchHeader(blow.target.files.at(blow.harm.path)).ok() && MightLackBindEntry(blow);
+    storage::HistoryEnd end;
+    const auto history = storage::DecodeHistory(
+        blow.target.files.at(Cat(blow.target.directory, "/", storage::kHistoryFile)), &end);
+    const auto first = ParseBatchHeader(blow.after.at(blow.harm.path));
+    const bool is_in_plain_part = history.ok() && first.ok()
+                                      ? first->next_offset() <= history->key.sealed_from
+                                      : ParseBatchHeader(blow.target.files.at(blow.harm.path)).ok();
+    return is_in_plain_part && MightLackBindEntry(blow);
   }
   return IsPlain(blow) &&
          (absl::c_any_of(blow.earlier, is_foreign) ||
@@ -167,6 +188,12 @@ bool ErasesPlainBatch(const Blow& blow, const Span& span) {
   const size_t body = span.from + kBodyAt;
   return IsPlain(blow) && MightLackBindEntry(blow) && !stays(body - sizeof(uint32_t), body) &&
          !stays(body, span.to);
+}
+
+bool MightDisputeNeighbor(const Blow& blow, const Span& span) {
+  const size_t at = blow.harm.from;
+  return IsPlain(blow) && IsWrongEpoch(blow.harm) && MightLackBindEntry(blow) &&
+         at < span.to + kBodyAt && at + (span.to - span.from) >= span.from;
 }
 
 bool MightLeaveNoSign(const Blow& blow) {

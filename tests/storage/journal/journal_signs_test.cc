@@ -85,6 +85,12 @@ TEST_F(SealedJournalTest, AFileThatEndsWithinASectorLeavesASignInEveryLog) {
   EXPECT_EQ(SignsOf(journal_.substr(0, 40)), "abci");
 }
 
+TEST_F(SealedJournalTest, AWrongFirstNameInTheLastRecordLeavesASignInEveryLog) {
+  std::string damaged = journal_;
+  for (const size_t byte : {40, 41}) damaged[kJournalBlockBytes + byte] ^= 1;
+  EXPECT_EQ(SignsOf(damaged), "abci");
+}
+
 TEST_F(SealedJournalTest, OneWrongBitInTheLastRecordLeavesASignInEveryLog) {
   for (size_t bit = 0; bit < last_bytes_ * 8; ++bit) {
     std::string damaged = journal_;

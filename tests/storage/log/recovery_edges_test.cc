@@ -1,4 +1,5 @@
 // Recovery beside a stray segment, on a full disk, and with a log start that no checkpoint knows.
+#include "base/batch/filter.h"
 #include "gtest/gtest.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
@@ -62,12 +63,14 @@ TEST(RecoveryEdgesTest, AnAcceptedHoleIsFoundByTimeOnceItIsRepaired) {
   TenBatches log(/*seals=*/true);
   const auto position = static_cast<uint64_t>(log.h.log().stats().size_bytes);
   ASSERT_TRUE(log.h.Append({.timestamp = TimestampMs(5'000)}).ok() &&
-              log.h.Append(BatchSpec()).ok());
+              log.h.Append({.timestamp = TimestampMs(6'000)}).ok());
   const std::vector<Buffer> intact = log.h.Read(Offset(20)).value().batches_runs;
   ASSERT_TRUE(log.disk.FlipBit(FirstSegmentFile(kLogSuffix), position + 70, 0));
   ASSERT_EQ(log.Restart(), absl::OkStatus());
   PartitionLog& holed = log.h.log();
   holed.AcceptHoles();
+  EXPECT_EQ(ReasonOf(holed.PlanTimestampLookup(TimestampMs(5'000), holed.end())().status()),
+            Reason::kCorruptLog);
   ASSERT_NO_FATAL_FAILURE(RepairAt(holed, Offset(20), intact));
   const auto first = holed.PlanTimestampLookup(TimestampMs(5'000), holed.end())().value();
   EXPECT_EQ(first.value_or(OffsetAndTimestamp()).offset, Offset(20));
@@ -117,6 +120,75 @@ TEST(RecoveryEdgesTest, ATransactionInAnAcceptedHoleIsUndecidedOnceItIsRepaired)
   EXPECT_TRUE(log.h.log().UndecidedAt(Offset(20)).has_value());
   ASSERT_EQ(log.Restart(), absl::OkStatus());  // before the next checkpoint, so it reads all again
   EXPECT_TRUE(log.h.log().HasOpenTransaction(ProducerId(7)));
+}
+
+TEST(RecoveryEdgesTest, EachAcceptedHoleIsUndecidedByItself) {
+  TenBatches log(/*seals=*/true);
+  std::vector<uint64_t> positions;
+  for (const int64_t producer : {7, 8}) {
+    positions.push_back(static_cast<uint64_t>(log.h.log().stats().size_bytes));
+    ASSERT_TRUE(log.h.Append({.producer = ProducerId(producer), .transactional = true}).ok());
+    ASSERT_TRUE(log.h.Append(BatchSpec()).ok());
+  }
+  const std::vector<Buffer> from_first = log.h.Read(Offset(20)).value().batches_runs;
+  const std::vector<Buffer> from_second = log.h.Read(Offset(22)).value().batches_runs;
+  for (uint64_t at : positions)
+    ASSERT_TRUE(log.disk.FlipBit(FirstSegmentFile(kLogSuffix), at + 70, 0));
+  ASSERT_EQ(log.Restart(), absl::OkStatus());
+  log.h.log().AcceptHoles();
+  ASSERT_NO_FATAL_FAILURE(RepairAt(log.h.log(), Offset(22), from_second));
+  ASSERT_NO_FATAL_FAILURE(RepairAt(log.h.log(), Offset(20), from_first));
+  for (const int64_t offset : {19, 20, 21, 22, 23}) {
+    EXPECT_EQ(log.h.log().UndecidedAt(Offset(offset)).has_value(), offset == 20 || offset == 22)
+        << offset;
+  }
+}
+
+TEST(RecoveryEdgesTest, AnOlderFileOfCompactedCopiesHidesNoLaterSegment) {
+  sim::SimFileSystem disk(1);
+  LogHarness h(disk, {.opens_damaged = true, .keeps_behind_gaps = true, .seals = true});
+  ASSERT_TRUE(h.Open().ok());
+  ASSERT_TRUE(h.AppendCopies({MakeGapBatch(Offset(0), Offset(10), LeaderEpoch(1))}).ok());
+  ASSERT_TRUE(h.Append({.records = 20}).ok() && h.Sync().ok());
+  const std::string path = "topic-3/" + SegmentFileName({Offset(0), 100'000'001}, kLogSuffix);
+  const std::string older = ReadWholeFile(disk, path, 1 << 20).value();
+  ASSERT_TRUE(h.Truncate(Offset(10)).ok());
+  h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+  ASSERT_TRUE(h.Append({.records = 5}, LeaderEpoch(2)).ok() && h.Sync().ok());
+  ASSERT_TRUE(WriteFileAtomically(disk, path, older).ok());
+  h.Drop();
+  disk.Restart(sim::SimCrash::kProcessOnly);
+  ASSERT_EQ(h.Open(), absl::OkStatus());
+  EXPECT_EQ(h.log().end(), Offset(15));
+  EXPECT_EQ(h.ReadBatches(Offset(0)).value().size(), 2u);
+}
+
+TEST(RecoveryEdgesTest, RemainsDoNotOutweighABindEntry) {
+  TenBatches log(/*seals=*/false);
+  std::string other = MakeBatch({.records = 2, .fill = 'o'});
+  PatchLeaderEpoch(other.data(), LeaderEpoch(1));
+  ASSERT_TRUE(log.disk.Open(FirstSegmentFile(kLogSuffix), OpenMode::kReadWrite)
+                  .value()
+                  ->WriteAt(0, other)
+                  .ok());
+  MaintenanceJob scrub = log.h.log().TakeScrub(Offset(0), Offset(2), SIZE_MAX, 0).value();
+  scrub.Run();
+  const ScrubResult found = *scrub.scrubbed();
+  ASSERT_TRUE(log.h.log().FinishMaintenance(std::move(scrub)).ok() && found.damaged);
+  MaintenanceJob repair =
+      log.h.log().RepairFrom(found, {Buffer::FromString(other)}, /*must_be_proven=*/true).value();
+  repair.Run();
+  EXPECT_EQ(ReasonOf(log.h.log().FinishMaintenance(std::move(repair))), Reason::kCorruptLog);
+}
+
+TEST(RecoveryEdgesTest, ATruncationThatIsALossLeavesALastingSign) {
+  TenBatches log(/*seals=*/true);
+  MaintenanceJob job = log.h.log().TruncateTo(Offset(0), log.h.now, /*is_loss=*/true).value();
+  job.Run();
+  ASSERT_EQ(log.h.log().FinishMaintenance(std::move(job)), absl::OkStatus());
+  EXPECT_TRUE(log.h.log().is_cut());
+  ASSERT_EQ(log.Restart(), absl::OkStatus());
+  EXPECT_TRUE(log.h.log().is_cut());
 }
 
 TEST(RecoveryEdgesTest, AnEmptyFileOfADeletedSegmentChangesNothing) {
