@@ -29,9 +29,10 @@ std::optional<bool> Reaches(const LogEnd& log, const LogMark& mark) {
 
 // A replica that isn't a candidate can have records of a later epoch that the partition has given
 // up, in the place of committed ones. So it counts only if it has all of the best candidate's.
+// One that has neither batches nor an epoch can have lost them, and refutes no log.
 bool Continues(const LogEnd& log, const LogEnd& candidate, const PartitionState& state) {
   return log.end > candidate.end && log.last_epoch >= state.unclean_epoch &&
-         Reaches(log, EndOf(candidate)).value_or(false);
+         (candidate.last_epoch == kNoLeaderEpoch || Reaches(log, EndOf(candidate)).value_or(false));
 }
 
 // The logs with the latest end, and among them those without damage, if there are any.

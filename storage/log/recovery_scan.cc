@@ -56,10 +56,12 @@ class SegmentScan {
     const SealNotes notes = cursor_.notes();
     const Kind kind = cursor_.proof() == Proof::kNone ? Kind::kUnproven : Kind::kProven;
     const LeaderEpoch epoch = header.leader_epoch;
-    const bool is_disputed = kind == Kind::kUnproven && IsDisputed();
-    const bool continues = !found().empty() && found().back().kind == kind &&
-                           found().back().epoch == epoch &&
-                           found().back().is_disputed == is_disputed &&
+    const bool is_alike =
+        !found().empty() && found().back().kind == kind && found().back().epoch == epoch;
+    // The entries can end before a disputed stretch does.
+    const bool is_disputed =
+        kind == Kind::kUnproven && (IsDisputed() || (is_alike && found().back().is_disputed));
+    const bool continues = is_alike && found().back().is_disputed == is_disputed &&
                            (notes.epoch_before == epoch || notes.epoch_before == kNoLeaderEpoch) &&
                            history_.At(header.base_offset - 1) == history_.At(header.last_offset());
     if (!continues) {
@@ -103,7 +105,7 @@ class SegmentScan {
 
   // A plain file is another log's if none of its batches is bound, and the first bind entry is
   // that of another batch. If that has a later epoch, the file can also be an older copy, which
-  // appends of that epoch have continued.
+  // appends of that epoch have continued behind the last entry.
   absl::Status CheckOwner() {
     const auto has = [this](Kind kind) {
       return std::any_of(found().begin(), found().end(), [&](auto& it) { return it.kind == kind; });
@@ -131,7 +133,9 @@ class SegmentScan {
     CATAMARAN_ASSIGN_OR_RETURN(const BindEntry last, bindings.At(std::max<uint64_t>(count, 1) - 1));
     const LeaderEpoch latest = std::max(entry.leader_epoch, last.leader_epoch);
     for (Stretch& each : found()) {
-      if (each.has_batches() && (!might_be_older || each.epoch < latest)) {
+      const bool might_continue =
+          might_be_older && each.epoch >= latest && each.begin.offset > last.base_offset;
+      if (each.has_batches() && !might_continue) {
         each.kind = Kind::kRival;
       }
     }

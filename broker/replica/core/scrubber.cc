@@ -14,6 +14,7 @@ namespace {
 
 // More than a round of maintenance, in which a follower asks for a rebuild.
 constexpr Duration kFollowersTellWithin = std::chrono::seconds(5);
+constexpr int kRepairsInVainMax = 3;
 
 }  // namespace
 
@@ -166,8 +167,14 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   if (found.has_value()) replica_.Out().scrubbed_bytes += static_cast<int64_t>(found->bytes);
   if (scrub_ == nullptr) return status;  // closed meanwhile
   if (!found.has_value()) {
-    if (!status.ok()) {
-      OnRepairFailed(status);
+    // Damage before the place can keep reads from finding what a repair has written there.
+    const Offset place = scrub_->damage->next;
+    if (status.ok()) {
+      const bool is_again = std::exchange(scrub_->repaired, place) == place;
+      scrub_->repairs_in_vain = is_again ? scrub_->repairs_in_vain + 1 : 0;
+    }
+    if (!status.ok() || scrub_->repairs_in_vain >= kRepairsInVainMax) {
+      OnRepairFailed(status.ok() ? DamageAt(place) : status);
       return status;
     }
     scrub_->search.OnBatchesFit();
@@ -177,7 +184,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     has_looked_ = false;
     if (scrub_->lost_places == 0) lost_.clear();
     scrub_->ask_again = MonotonicTime();
-    const Offset repaired = std::max(scrub_->damage->next, log().log_start());
+    const Offset repaired = std::max(place, log().log_start());
     scrub_->damage = std::nullopt;
     // It was a hole, so the log's state lacks its transactions.
     if (log().UndecidedAt(repaired).has_value()) GiveUpIfOthersHaveIt(DamageAt(repaired));

@@ -83,6 +83,8 @@ class Scrubber {
     std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
     uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
     BatchSearch search;                          // in its place from feature level 11 on
+    Offset repaired{-1};                         // where the last repair began
+    int repairs_in_vain = 0;                     // that began there again
     bool asks_twice = false;                     // all have refused once
     MonotonicTime ask_again;
     int attempts = 0;             // since the last successful repair

@@ -10,7 +10,6 @@ constexpr Brokers kBroker0{1}, kBroker1{2}, kBroker2{4};
 constexpr step::Write kWrite;
 constexpr step::Start kStartAll{kAllBrokers};
 constexpr step::Wait kUntilCheckpoint{2'000};
-constexpr step::Wait kUntilAbsent{3'500};
 
 step::Write Keyed(int key, Content content = Content::kRecords) { return {0, content, key}; }
 step::Stop Kill(Brokers brokers) { return {brokers, StopKind::kKill}; }
@@ -41,6 +40,7 @@ class Scripts {
          Kill(kAllBrokers), Hurt(0, "history: missing"), Hurt(0, ".log: zeros, two batches", 0),
          Hurt(0, ".log: zeros, batch", 2), Hurt(1, ".log: cut, last byte", -1),
          Hurt(2, ".log: cut, last byte", -1), kStartAll});
+    AddForeignFilesOfOtherSizes();
     return std::move(stories_);
   }
 
@@ -59,9 +59,12 @@ class Scripts {
   void AddTailsOfTheLeader() {
     const step::DeleteRecords deletion{0, 40};
     // The damage begins among deleted records, so it hides the place of all batches. The other
-    // candidate has a sign of loss, so the leader looks twice before it makes way.
-    Add({kWrite, kWrite, kWrite, kWrite, deletion, Kill(kBroker1), StopAhead(kBroker0 | kBroker2),
-         Hurt(0, ".log: missing"), Hurt(2, ".log: cut, last byte", -1), kStartAll});
+    // candidates have signs of loss, so the leader looks twice before it makes way.
+    Add({kWrite, kWrite, kWrite, kWrite, deletion,
+         step::Stop{kAllBrokers, StopKind::kKill, LastWrite::kDuringSync},
+         Hurt(1, ".log: cut, last byte", -1), Hurt(2, ".log: cut, last byte", -1),
+         step::Start{~kBroker0}, Kill(kBroker2), step::Start{kBroker0},
+         Hurt(0, ".log: zeros, rest"), kStartAll});
     // The same without another candidate. Only the replica that was out of sync is intact.
     Setting small = setting_;
     small.batches_per_segment = 5;
@@ -86,11 +89,14 @@ class Scripts {
          Hurt(2, ".log: zeros, header", 1), kStartAll});
     // Only replicas without any batch know of it.
     Add({kWrite, kWrite, Kill(kBroker2), step::DeleteRecords{0, 75}, LosePower(kBroker0 | kBroker1),
-         Hurt(0, ".log: missing"), Hurt(1, ".log: missing"), kStartAll});
-    // A hole begins among deleted records, and ends with an aborted transaction's only batch.
+         Hurt(0, ".log: missing"), Hurt(1, ".log: missing"), Hurt(0, "high-watermarks: missing"),
+         Hurt(1, "high-watermarks: missing"), kStartAll});
+    // A hole begins among deleted records, and ends with an aborted transaction's only batch. The
+    // leader keeps its log, since no other has the last batch.
     Add({kWrite, kWrite, kWrite, Keyed(0, Content::kTransactional), Keyed(0, Content::kAbort),
-         kWrite, step::DeleteRecords{0, 55}, StopAhead(kAllBrokers, StopKind::kKill),
-         Hurt(0, ".log: zeros, two batches", 2), kStartAll});
+         kWrite, step::DeleteRecords{0, 55}, Kill(kAllBrokers),
+         Hurt(0, ".log: zeros, two batches", 2), Hurt(1, ".log: cut, last byte", -1),
+         Hurt(2, ".log: cut, last byte", -1), kStartAll});
   }
 
   // The log is copied from a compacted one, and so never learns of the aborted transaction.
@@ -99,24 +105,24 @@ class Scripts {
     setting.batches_per_segment = 4;
     Add(setting,
         {Keyed(0), Keyed(10, Content::kTransactional), step::Backup{}, Keyed(0, Content::kAbort),
-         Keyed(20), Keyed(30), Keyed(40), Keyed(50), Kill(kBroker2), Hurt(2, "directory: missing"),
-         step::Compact{}, step::Verify{}, Hurt(2, ".log: older copy")});
+         Keyed(20), Keyed(30), Keyed(40), Keyed(50), Kill(kBroker0), Hurt(0, "directory: missing"),
+         step::Compact{}, step::Verify{}, step::FailOver{}, Hurt(0, ".log: older copy")});
   }
 
   void AddPlainLogs() {
     // The power failure takes the bind entries, so only the remains show the hole's epoch.
     Add({kWrite, kWrite, kWrite, step::FailOver{}, kWrite, LosePower(kAllBrokers),
          Hurt(0, ".log: cut, last byte", -1), Hurt(1, ".log: cut, last byte", -1),
-         Hurt(2, ".log: zeros, two batches", 1), kStartAll});
+         Hurt(2, ".log: zeros, two batches", 1), Hurt(0, "high-watermarks: missing"),
+         Hurt(1, "high-watermarks: missing"), Hurt(2, "high-watermarks: missing"), kStartAll});
     // The journal puts the later batches back into a former topic's segment.
     Setting small = With(&Setting::uses_journal);
     small.batches_per_segment = 4;
     Add(small, {kWrite, Kill(kAllBrokers), kStartAll, kWrite, kWrite, kWrite, Kill(kAllBrokers),
-                Hurt(1, ".log: foreign file"), kStartAll});
-    // Its third batch has the right epoch, and only a search finds the entry that refutes it.
-    small.uses_journal = false;
-    Add(small, {step::FailOver{}, kWrite, kWrite, kWrite, kWrite, Kill(kAllBrokers),
                 Hurt(0, ".log: foreign file"), kStartAll});
+    // Its third batch has the right epoch, and only a search finds the entry that refutes it.
+    Add(small, {step::FailOver{}, kWrite, kWrite, kWrite, Kill(kAllBrokers), kStartAll, kWrite,
+                Kill(kAllBrokers), Hurt(0, ".log: foreign file"), kStartAll});
     // The last batch has a wrong offset, and no bind entry. The one before it has a wrong bit.
     for (const auto& [sort, index] : {std::pair(".log: wrong bit, base offset", 1),
                                       {".log: wrong bit, length", 1},
@@ -148,6 +154,21 @@ class Scripts {
     Add({kWrite, step::DeleteRecords{0, 50}, step::Upgrade{}, Kill(kBroker2),
          Hurt(2, "directory: missing"), step::Verify{}, step::Stop{kAllBrokers, StopKind::kClean},
          Hurt(2, ".log: foreign file")});
+  }
+
+  // With markers, a plain log's batches begin at other offsets than the former topic's.
+  void AddForeignFilesOfOtherSizes() {
+    const step::Write marker = Keyed(0, Content::kCommit);
+    Setting small = setting_;
+    small.batches_per_segment = 4;
+    Add(small, {step::FailOver{}, marker, kWrite, marker, marker, Kill(kAllBrokers),
+                Hurt(1, ".log: foreign file"), kStartAll});
+    // No read finds the repaired batches' entries behind the foreign ones.
+    std::vector<Step> steps(9, marker);
+    steps.insert(steps.end(),
+                 {kWrite, kUntilCheckpoint, step::DeleteRecords{0, 80}, Kill(kBroker1),
+                  StopAhead(kBroker0 | kBroker2), Hurt(0, ".bind: foreign file"), kStartAll});
+    Add(steps);
   }
 
   Setting setting_;

@@ -94,6 +94,21 @@ bool IsWrongOffsetBehindErasedBatch(const Blow& blow) {
   return absl::c_any_of(harms, is_unconfirmed) && MightLackBindEntry(blow);
 }
 
+// The next segment continues it without a gap, and only a bind entry could refute its last batch.
+bool IsReplacedEndOfOlderSegment(const Blow& blow) {
+  const Harm& harm = blow.harm;
+  if (harm.kind != HarmKind::kOlder || !IsSegment(harm.path) || !IsPlain(blow) ||
+      !blow.target.files.contains(harm.path)) {
+    return false;
+  }
+  const std::vector<Span> spans = FindSpans(blow.after.at(harm.path), blow.target.history);
+  if (spans.empty() || blow.target.history.IsCommitted(*spans.back().batch)) return false;
+  const Offset end = spans.back().batch->header.next_offset();
+  return blow.after.contains(
+             Cat(blow.target.directory, "/", storage::SegmentFileName(end, storage::kLogSuffix))) &&
+         MightLackBindEntry(blow);
+}
+
 bool IsForeignSmallFileOfPlainLog(const Blow& blow) {
   const std::string& path = blow.harm.path;
   return blow.harm.kind == HarmKind::kForeign && IsPlain(blow) && !IsSegment(path) &&
@@ -161,6 +176,7 @@ const char* FindLimit(const Blow& blow) {
   if (IsWrongEpochOfUnboundBatch(blow)) return "a wrong epoch in a plain log's unbound batch";
   if (IsWrongOffsetBehindErasedBatch(blow))
     return "a plain log's wrong offset behind an erased batch";
+  if (IsReplacedEndOfOlderSegment(blow)) return "a replaced end of a plain log's older segment";
   if (IsForeignSmallFileOfPlainLog(blow)) return "a foreign small file in a plain log";
   if (IsForeignSegmentWithoutBindEntries(blow))
     return "foreign batches in the place of plain ones without bind entries";

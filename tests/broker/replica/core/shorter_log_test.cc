@@ -56,6 +56,16 @@ TEST_F(ShorterLogTest, ItFillsTheHoleWithoutABindFile) {
   EXPECT_TRUE(Has(kSecond, "keyB"));
 }
 
+TEST_F(ShorterLogTest, ItFillsACommittedHoleWithoutAnyProof) {
+  WriteInAnEpochOfItsOwn();
+  pair_.failures_expected = 1;  // the first try asks for a proof
+  Restart(10, [this] {
+    Zero(kFirst, 10, 11);
+    ASSERT_TRUE(pair_.disk(kFirst).Remove(bind_).ok());
+  });
+  EXPECT_EQ(Read(10), absl::OkStatus());
+}
+
 class WrongBindEntryTest : public ShorterLogTest, public ::testing::WithParamInterface<size_t> {};
 
 TEST_P(WrongBindEntryTest, TheHoleIsFilledWhicheverByteIsWrong) {
