@@ -95,9 +95,10 @@ absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool created, CreateFile(*place.half));
     return created ? Append(entries) : false;
   }
-  std::string record = EncodeJournalRecord(place.id, entries);
-  record.resize(place.bytes);
-  if (!place.file->WriteAt(place.position, record).ok()) {
+  const std::string record = EncodeJournalRecord(place.id, entries);
+  const std::string growth(place.bytes - record.size(), '\0');
+  const std::string_view parts[] = {record, growth};
+  if (!place.file->WriteAt(place.position, parts).ok()) {
     MutexLock lock(&mu_);
     if (place.half->id != place.id) return false;
     // No record can follow a gap (J4). Without sources, the file is retired at once and unsealed.
@@ -106,7 +107,7 @@ absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
     return false;
   }
   CATAMARAN_RETURN_IF_ERROR(Latch(place.file->SyncData()));
-  if (options_.on_appended) options_.on_appended(record.size());
+  if (options_.on_appended) options_.on_appended(place.bytes);
   return true;
 }
 

@@ -241,21 +241,27 @@ uint64_t JournalRecordBytes(std::span<const JournalEntry> entries) {
   return WholeBlocks(kFrameHeaderBytes + BodyBytes(entries) + kFrameTrailerBytes);
 }
 
+// A record can have many megabytes, so its frame is made around it instead of copying it.
 std::string EncodeJournalRecord(uint64_t id, std::span<const JournalEntry> entries) {
-  std::string body;
-  body.reserve(BodyBytes(entries));
-  AppendBigEndian<uint64_t>(&body, id);
+  const size_t body_bytes = BodyBytes(entries);
+  const uint64_t bytes = WholeBlocks(kFrameHeaderBytes + body_bytes + kFrameTrailerBytes);
+  std::string record = EncodeFrame(FileKind::kJournalRecord, "");
+  record.resize(kFrameHeaderBytes - sizeof(uint32_t));
+  record.reserve(bytes);
+  AppendBigEndian<uint32_t>(&record, static_cast<uint32_t>(body_bytes));
+  AppendBigEndian<uint64_t>(&record, id);
   for (const JournalEntry& entry : entries) {
-    AppendBigEndian<uint16_t>(&body, static_cast<uint16_t>(entry.path->size()));
-    AppendBigEndian<uint64_t>(&body, entry.position);
-    AppendBigEndian<uint32_t>(&body, static_cast<uint32_t>(entry.bytes.size()));
-    body.append(*entry.path).append(entry.bytes.view());
+    AppendBigEndian<uint16_t>(&record, static_cast<uint16_t>(entry.path->size()));
+    AppendBigEndian<uint64_t>(&record, entry.position);
+    AppendBigEndian<uint32_t>(&record, static_cast<uint32_t>(entry.bytes.size()));
+    record.append(*entry.path).append(entry.bytes.view());
     if (entry.head.has_value()) {
-      std::copy(entry.head->begin(), entry.head->end(), &body[body.size() - entry.bytes.size()]);
+      std::copy(entry.head->begin(), entry.head->end(),
+                &record[record.size() - entry.bytes.size()]);
     }
   }
-  std::string record = EncodeFrame(FileKind::kJournalRecord, body);
-  record.resize(WholeBlocks(record.size()));
+  AppendBigEndian<uint32_t>(&record, Crc32c(record));
+  record.resize(bytes);
   return record;
 }
 

@@ -6,6 +6,7 @@
 namespace catamaran::broker {
 
 void ReplicaShard::AskTier(const ReplicaRef& replica, ReplicaCore::Output& out) {
+  if (out.led_log == nullptr && out.cold_reads.empty() && out.cold_lookups.empty()) return;
   const TopicPartitionId& partition = replica->core.identity().partition;
   const auto back = [&](auto event) {
     return [weak = weak_from_this(), replica, event](auto asked, auto found) {
