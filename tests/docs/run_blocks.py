@@ -11,6 +11,7 @@ The word after the fence says what a block is:
                 "$ command &" starts what runs on; its output isn't compared, and the end of the file stops it.
   bash          runs whole, and must exit 0
   bash no-run WHY   only its syntax is checked; WHY says why it can't run here
+  python save FILE  is written to FILE, which a later command must run
   anything else isn't run
 
 The blocks of one file share one shell's surroundings: they run in order in a temporary directory that links to
@@ -18,6 +19,9 @@ the tree, with DIR and the client's and the broker's build folders on PATH, so a
 the broker that later ones use. Every file starts afresh. A script that looks for the tree from its own place
 must resolve links (cd -P); blocks that run tests/run.sh or deploy/quickstart.sh are no-run, since tests/run.sh
 runs the latter as a stage of its own.
+
+`.venv/bin/python` stands for the environment into which a reader installs client/python. It has that library's
+source, and the packages of `tests/tools/fetch.sh python`.
 
 The blocks run in namespaces of their own: all ports are free, and there is no network but loopback.
 """
@@ -27,6 +31,7 @@ import dataclasses
 import os
 import pathlib
 import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -125,9 +130,17 @@ class Shell:
         self.environment = {**brokers.environment(), "PATH": path, "HOME": str(directory)}
         self.groups = []
         self.background = {}  # process: (command, file with its output)
+        self.unused_files = set()
+
+    def save(self, name: str, text: str) -> None:
+        file = pathlib.Path(self.directory, name)
+        file.unlink(missing_ok=True)  # It can be a link to the file that a reader has saved in the tree.
+        file.write_text(text)
+        self.unused_files.add(name)
 
     def run(self, command, keep_running=False):
         """(exit code, output of both streams). Variables and the working directory carry over."""
+        self.unused_files -= set(command.split())
         state = str(self.state)
         script = (f'[[ -e {state} ]] && source {state}\n{command}\nstatus=$?\n'
                   f'{{ export -p; printf "cd %q\\n" "$PWD"; }} >{state}\nexit $status\n')
@@ -195,6 +208,11 @@ def run_block(shell, block):
         for step in steps_of(block.body):
             run_step(shell, step)
         return True
+    if words[:2] == ["python", "save"]:
+        if len(words) < 3 or "/" in words[2]:
+            raise Failure("save needs the name of a file after it, without a folder")
+        shell.save(words[2], block.body)
+        return True
     if words[:1] not in (["bash"], ["sh"]):
         return False
     if words[1:2] == ["no-run"]:
@@ -212,13 +230,22 @@ def run_block(shell, block):
     return True
 
 
+def make_venv(directory: pathlib.Path) -> None:
+    python = directory / ".venv/bin/python"
+    python.parent.mkdir(parents=True)
+    command = ["env", f"PYTHONPATH={ROOT}/client/python/src", f"{ROOT}/build/tools/venv/bin/python"]
+    python.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
+    python.chmod(0o755)
+
+
 def run_file(file, path):
     """(blocks run, failures) of one page. The first failure ends the page: later blocks build on it."""
     name = str(file.relative_to(ROOT) if file.is_relative_to(ROOT) else file)
     directory = pathlib.Path(tempfile.mkdtemp(prefix="catamaran-docs-"))
     for entry in ROOT.iterdir():
-        if not entry.name.startswith(".git"):
+        if not entry.name.startswith((".git", ".venv")):
             (directory / entry.name).symlink_to(entry)
+    make_venv(directory)
     shell, count = Shell(directory, path), 0
     try:
         for block in blocks_of(name, file.read_text()):
@@ -227,7 +254,8 @@ def run_file(file, path):
             except Failure as failure:
                 return count, [f"{block.place}: {failure}{shell.logs()}"]
         shell.stop()
-        return count, [f"{name}: {crash}{shell.logs()}" for crash in shell.crashes()]
+        unused = [f"{name}: no command runs {saved}" for saved in sorted(shell.unused_files)]
+        return count, unused + [f"{name}: {crash}{shell.logs()}" for crash in shell.crashes()]
     finally:
         shell.stop()
         shutil.rmtree(directory, ignore_errors=True)

@@ -77,6 +77,12 @@ class RunBlocksTest(unittest.TestCase):
         self.assert_fails(page("bash no-run", "exit 1"), "needs a reason")
         self.assert_fails(page("bash no-run it is broken", "if then"), "syntax error")
 
+    def test_a_saved_program_must_be_run(self):
+        program = page("python save a.py", "print(6 * 7)")
+        self.assert_passes(program + page("console", "$ python3 a.py\n42"), 2)
+        self.assert_fails(program, "no command runs a.py")
+        self.assert_fails(page("python save", "pass"), "needs the name of a file")
+
     def test_leaves_other_blocks_alone(self):
         self.assert_passes(page("text", "$ false") + page("", "$ false") + page("toml", "x"), 0)
 
