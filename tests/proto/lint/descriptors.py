@@ -93,6 +93,7 @@ class Item:
     package: str = ""
     syntax: str = ""
     alias: bool = False
+    idempotency: int = 0  # Of an rpc: the number of its idempotency_level.
 
     @property
     def short(self):
@@ -179,7 +180,7 @@ class FileReader:
             signature = (f"({'stream ' if method.get(5, [0])[-1] else ''}{request}) returns "
                          f"({'stream ' if method.get(6, [0])[-1] else ''}{response})")
             self.add("rpc", f"{name}.{text(method, 1)}", [*path, 2, index], type=signature, request=request,
-                     response=response)
+                     response=response, idempotency=fields(method.get(4, [b""])[-1]).get(34, [0])[-1])
 
 
 def load(root):

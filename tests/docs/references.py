@@ -1,0 +1,119 @@
+#!/usr/bin/env python3
+"""Checks that the generated parts of docs/reference are what the code says.
+
+  references.py [--update]     --update writes them
+"""
+
+import argparse
+import pathlib
+import re
+import sys
+from collections.abc import Iterator
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/proto/lint"))
+import descriptors  # noqa: E402
+
+BEGIN, END = "<!-- generated from the code: begin -->\n", "<!-- generated from the code: end -->\n"
+NO_SIDE_EFFECTS, IDEMPOTENT = 1, 2
+KINDS = {(False, False): "unary", (False, True): "server stream", (True, False): "client stream",
+         (True, True): "two-way stream"}
+
+BROKER_FOLDERS = ("broker", "metadata", "raft", "schema", "storage")
+LEVEL = re.compile(r"((?:^ *//.*\n)*)^.*constexpr int32_t kFeatureLevelOf(\w+) = (\d+);", re.MULTILINE)
+LEVEL_COMMENT = "From this level on, "
+# Replaces a comment that is missing, or that needs the code to be understood. "": the constant adds nothing.
+LEVEL_TEXTS = {
+    "Activity": "`GetActivity` measures all brokers.",
+    "ComputedMinInSync": "",
+    "ExpressLinks": "Internal topics have their own connections between brokers, after the next restart.",
+    "ForeignSchemas": "The registry takes schemas that version 0.3.0 can't parse, reserves ids, and knows when a "
+                      "version was registered. A topic can have `schema.validation.*=strict`.",
+    "IntactCopies": "One intact replica is enough to repair a log. Partitions continue without a full disk.",
+    "LongValues": "The value of a setting can have more than 16 KiB.",
+    "OldReads": "The setting `storage.old_reads_percent` can be changed at run time.",
+    "Reigns": "A broker notices if the others run on old copies of their directories, and sets its records aside.",
+    "Seals": "Logs are sealed: each new batch proves its partition, offset and leader epoch.",
+}
+
+
+def sentences(comment: str) -> str:
+    """A comment as Markdown on one line, with identifiers as code."""
+    text = " ".join(comment.split()).replace("|", "\\|").replace("<", "&lt;")
+    return re.sub(r"`[^`]*`|\b\w*[A-Za-z]_[\w.]*\w", lambda name: f"`{name[0].strip('`')}`", text)
+
+
+def repetition_of(call: descriptors.Item, names: set[str]) -> str:
+    if "stream " in call.type:
+        return "-"
+    if call.idempotency in (NO_SIDE_EFFECTS, IDEMPOTENT):
+        return "read" if call.idempotency == NO_SIDE_EFFECTS else "idempotent"
+    return "request id" if f"{call.request}.request_id" in names else "check"
+
+
+def calls() -> Iterator[str]:
+    items = [item for item in descriptors.load(ROOT / "proto") if item.name.startswith("catamaran.v1.")]
+    names = {item.name for item in items}
+    for service in sorted((item for item in items if item.kind == "service"), key=lambda item: item.name):
+        yield f"\n## {service.short}\n\n{sentences(service.comment)}\n\n"
+        yield f"Messages: [{pathlib.PurePath(service.file).name}](../../proto/{service.file})\n\n"
+        yield "| call | kind | repeat | what it does |\n| --- | --- | --- | --- |\n"
+        for call in (item for item in items if item.kind == "rpc" and item.parent == service.name):
+            request, _, response = call.type.partition(" returns ")
+            kind = KINDS["stream " in request, "stream " in response]
+            yield f"| `{call.short}` | {kind} | {repetition_of(call, names)} | {sentences(call.comment)} |\n"
+    yield "\n"
+
+
+def features_by_level() -> dict[int, list[str]]:
+    features = {1: ["Topics, their partitions and replicas, and consumer groups."]}
+    unused = set(LEVEL_TEXTS)
+    sources = (file for folder in BROKER_FOLDERS for file in (ROOT / folder).rglob("*") if file.suffix in (".h", ".cc"))
+    for source in sorted(sources, key=lambda file: (file.name != "feature_level.h", file)):
+        for comment, name, level in LEVEL.findall(source.read_text(encoding="utf-8")):
+            unused.discard(name)
+            said = sentences(comment.replace("//", "")).partition(LEVEL_COMMENT)[2]
+            if not said and name not in LEVEL_TEXTS:
+                sys.exit(f'{source.relative_to(ROOT)}: give kFeatureLevelOf{name} a comment "{LEVEL_COMMENT}..."')
+            features.setdefault(int(level), []).append(LEVEL_TEXTS.get(name, said[:1].upper() + said[1:]))
+    if unused:
+        sys.exit(f"LEVEL_TEXTS has {', '.join(sorted(unused))}, which the code doesn't have")
+    return features
+
+
+def feature_levels() -> Iterator[str]:
+    changelog = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8")
+    versions = re.findall(r"^\| (\d[\d.]+) \|.*\| (\d+) \|$", changelog, re.MULTILINE)  # the latest first
+    code = (ROOT / "metadata/image/feature_level.cc").read_text(encoding="utf-8")
+    [highest] = map(int, re.findall(r"kFeatureLevelMax = (\d+);", code))
+    features = features_by_level()
+    if int(versions[0][1]) != highest or sorted(features) != list(range(1, highest + 1)):
+        sys.exit(f"kFeatureLevelMax is {highest}. The table of CHANGELOG.md must have that level, "
+                 "and each level up to it needs a constant kFeatureLevelOf...")
+    yield "| level | since version | from this level on |\n| ---: | --- | --- |\n"
+    for level, texts in sorted(features.items()):
+        since = [version for version, its_level in versions if int(its_level) >= level][-1]
+        yield f"| {level} | {since} | {' '.join(filter(None, texts))} |\n"
+
+
+PAGES = {"docs/reference/grpc.md": calls, "docs/reference/feature-levels.md": feature_levels}
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
+    parser.add_argument("--update", action="store_true")
+    update = parser.parse_args().update
+    behind = []
+    for page, generate in PAGES.items():
+        text = (ROOT / page).read_text(encoding="utf-8")
+        current = text[:text.index(BEGIN)] + BEGIN + "".join(generate()) + text[text.index(END):]
+        if update:
+            (ROOT / page).write_text(current, encoding="utf-8")
+        elif current != text:
+            behind.append(page)
+            print(f"{page} is behind the code. Run tests/docs/references.py --update")
+    return 1 if behind else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
