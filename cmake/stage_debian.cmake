@@ -31,6 +31,11 @@ endfunction()
 man_page(${cli}/usr/bin/catamaran 1 "manage a Catamaran cluster, and write and read its records")
 man_page(${broker}/usr/bin/catamarand 8 "broker of Catamaran, a distributed log")
 
+# The manual. Its tools are downloaded, so `cpack -D CPACK_CATAMARAN_WITHOUT_SITE=ON` leaves it out.
+if(NOT CPACK_CATAMARAN_WITHOUT_SITE)
+  run(${source}/docs/site/build.sh ${cli}/usr/share/doc/catamaran/html)
+endif()
+
 # Cross compilers look for pkg-config files in the folder of their architecture.
 execute_process(COMMAND dpkg-architecture -qDEB_HOST_MULTIARCH OUTPUT_VARIABLE triplet
                 OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)

@@ -10,7 +10,7 @@ COPY deploy/install-deps.sh deploy/
 RUN deploy/install-deps.sh build
 COPY . .
 RUN cmake --preset quickstart && cmake --build --preset quickstart --target catamarand catamaran catamaran_client
-RUN cpack --config build/release/CPackConfig.cmake
+RUN cpack --config build/release/CPackConfig.cmake -D CPACK_CATAMARAN_WITHOUT_SITE=ON
 RUN deploy/stage-image.sh build/release/packages /image
 
 FROM scratch

@@ -167,6 +167,7 @@ def main():
             root = folder / "root"
             packages = folder / "packages"
             subprocess.run(["cpack", "--config", given / "CPackConfig.cmake", "-B", packages,
+                            "-D", "CPACK_CATAMARAN_WITHOUT_SITE=ON",
                             "-D", "CPACK_DEBIAN_COMPRESSION_TYPE=gzip"], check=True, stdout=subprocess.DEVNULL)
             check_built_using(given, packages)
             subprocess.run([ROOT / "deploy/stage-image.sh", packages, root], check=True)

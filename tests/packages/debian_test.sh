@@ -133,10 +133,11 @@ inside bash -c 'catamaran dev start --nodes 1 --base-port 0 --data /tmp/dev --de
   catamaran consume greetings --offset start:end | grep -x hello && catamaran dev stop --data /tmp/dev' ||
   fail "catamaran dev doesn't work"
 
-say "man pages and completions"
+say "the manual, man pages and completions"
 # dpkg leaves documents out of a minimal tree, so the packages themselves are asked.
 content=$(for package in "$packages"/*.deb; do dpkg-deb --contents "$package"; done)
 for file in usr/share/man/man1/catamaran.1.gz usr/share/man/man8/catamarand.8.gz usr/share/doc/catamaran/cli.md \
+  usr/share/doc/catamaran/html/index.html usr/share/doc/catamaran/html/sections.js \
   usr/share/bash-completion/completions/catamaran usr/share/zsh/vendor-completions/_catamaran \
   usr/share/fish/vendor_completions.d/catamaran.fish lib/systemd/system/catamaran.service; do
   [[ $content == *" ./$file"* ]] || fail "$file is missing"
