@@ -266,6 +266,8 @@ def main():
     parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release", help="build tree of the programs")
     parser.add_argument("files", nargs="+", type=pathlib.Path)
     options = parser.parse_args()
+    if any(".venv/bin/python" in file.read_text() for file in options.files):
+        subprocess.run([ROOT / "tests/tools/fetch.sh", "python"], check=True)  # while there is a network
     namespaces.isolate()
     build = options.bin.resolve()
     path = os.pathsep.join([str(build / folder) for folder in ("broker", "client/cli", "client/examples")]
