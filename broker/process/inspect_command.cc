@@ -225,7 +225,8 @@ absl::Status RunInspectCommand(const std::vector<std::string>& arguments, std::F
     return InspectUsage("Batches are binary: redirect the output to a file.");
   }
   const absl::Status no_log = InspectUsage(
-      Cat("'", parsed.directory, "' isn't a partition's directory that you can read."));
+      Cat("'", parsed.directory,
+          "' isn't a partition's directory that you can read, such as DATA_DIRECTORY/orders-0."));
   std::error_code error;
   const std::filesystem::path path = std::filesystem::canonical(parsed.directory, error);
   if (!path.has_filename() || !std::filesystem::is_directory(path, error)) return no_log;

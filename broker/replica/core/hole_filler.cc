@@ -254,13 +254,20 @@ void HoleFiller::OnFilled(const absl::Status& status) {
   }
 }
 
-// A reload can find new damage at the log's end, for which the leader was elected.
+// A reload can find new damage at the log's end. The replica has acknowledged those batches, and
+// can be elected for them, also as a follower that is still in the in-sync set.
 void HoleFiller::OnReloaded(const absl::Status& status) {
-  if (filling_ != nullptr && EndMarkOf(*replica_.log) < filling_->before_reload) {
-    replica_.must_be_compared |= replica_.leading() && !replica_.leads_uncleanly();
+  if (filling_ != nullptr && EndMarkOf(*replica_.log) < filling_->before_reload &&
+      filling_->end != replica_.log->end()) {
+    shortened_from_ = std::max(shortened_from_, filling_->before_reload);
   }
   if (status.ok()) filling_ = nullptr;
   if (filling_ != nullptr) filling_->ask_again = replica_.now.mono + kRepairAgainAfter;
+}
+
+void HoleFiller::BeforeLeading() {
+  const bool is_shorter = EndMarkOf(*replica_.log) < std::exchange(shortened_from_, {});
+  replica_.must_be_compared |= is_shorter && !replica_.leads_uncleanly();
 }
 
 // What a replica has refused to another role says nothing any more. The next role begins with a

@@ -29,6 +29,8 @@ class HoleFiller {
   void OnFilled(const absl::Status& status);
   void OnReloaded(const absl::Status& status);
   void OnNewEpoch();
+  // Has the logs compared, if this one still lacks what a reload has taken from its end.
+  void BeforeLeading();
 
   // A hole has shrunk, and the log doesn't know the transactions of its new batches until a reload.
   bool has_filled() const { return filling_ != nullptr && filling_->has_filled; }
@@ -69,6 +71,7 @@ class HoleFiller {
 
   ReplicaState& replica_;
   std::unique_ptr<Filling> filling_;  // null without holes
+  LogMark shortened_from_;            // the end before a reload that found the log shorter
 };
 
 }  // namespace catamaran::broker

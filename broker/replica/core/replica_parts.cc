@@ -143,6 +143,7 @@ void ReplicaParts::BeginRole() {
     // This log was given up for the leader's. Now it might be the best one.
     if (replica.log->ServeDamaged()) scrubber.SuspectAll();
   } else if (replica.leading()) {
+    filler.BeforeLeading();
     if (replica.log->health().ok() && reporter.MustStepDown()) return;
     if (!tier.JoinTier()) return;
     if (!HasToCut(replica)) replica.kept_aside_from.reset();  // it will lack what is committed now

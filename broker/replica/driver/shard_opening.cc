@@ -102,9 +102,10 @@ void ReplicaShard::OnOpened(const ReplicaRef& replica, storage::OpenJob job, con
     } else if (stats.truncated_bytes > 0) {
       seams_.counters->Add(Counter::kLogTailsCut);
       Warn(absl::StrCat("the last ", stats.truncated_bytes, " bytes of ", job.identity.directory,
-                        " weren't a complete batch and were truncated. This is normal after a "
-                        "crash. The log ends at offset ",
-                        (*log)->end().value()));
+                        " weren't a complete batch and were truncated. The log ends at offset ",
+                        (*log)->end().value(),
+                        ". A crash leaves such bytes, but so does a damaged file: 'catamaran "
+                        "cluster health' says if committed records are missing"));
     }
   } else {
     Warn(absl::StrCat("can't open the log of ", job.identity.directory, ": ",

@@ -51,6 +51,10 @@ void ReplicaShard::CountScrub(const ReplicaCore& core, const ReplicaCore::Output
                       " is damaged on this disk. It is repaired from another replica, if there is "
                       "one. Check whether the disk is failing."));
   }
+  if (output.damages_repaired > 0) {
+    Warn(absl::StrCat("damage in the log of ", core.identity().directory,
+                      " was repaired from another replica."));
+  }
 }
 
 void ReplicaShard::StartReadTask(const ReplicaRef& replica, ReplicaCore::Output::ReadTask task) {

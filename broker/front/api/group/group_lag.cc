@@ -11,6 +11,7 @@ namespace {
 
 constexpr size_t kAskedAtATime = 16;
 constexpr Duration kOffsetsPatience = std::chrono::seconds(3);
+constexpr int64_t kOffsetPastEveryEnd = int64_t{1} << 62;
 
 }  // namespace
 
@@ -64,6 +65,9 @@ void LagProbe::OnAnswer(size_t index, int64_t from, Step step,
       response->has_open_transaction() &&
       response->next_offset() >= response->last_stable_offset()) {
     return Ask(index, response->next_offset(), Step::kUnstable);
+  }
+  if (step < Step::kPastEnd && ReasonOf(response.status()) == Reason::kCorruptLog) {
+    return Ask(index, kOffsetPastEveryEnd, Step::kPastEnd);
   }
   const PartitionLag lag = LagOf(positions_[index], response);
   std::vector<PartitionLag> all;

@@ -50,6 +50,7 @@ class LagProbe : public std::enable_shared_from_this<LagProbe> {
     kAtPosition,
     kAtLogStart,  // retention was faster, so the oldest record gives a lower bound of the lag
     kUnstable,    // no committed record is left, and an open transaction hides the others
+    kPastEnd,     // that record is damaged, so only the refusal of a later offset names the end
   };
 
   void AskNext();

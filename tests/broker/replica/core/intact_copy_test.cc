@@ -339,6 +339,38 @@ TEST_F(IntactCopyTest, AFilledHoleStaysAboveTheHighWatermarkIfTheReloadFails) {
   EXPECT_EQ(pair_.core(kFirst).view().high_watermark, Offset(3));
 }
 
+// The second fills a hole while it's in sync, and the reload finds that its last batches are gone.
+class ShortenedFollowerTest : public IntactCopyTest {
+ protected:
+  ShortenedFollowerTest() {
+    pair_.remembers = false;
+    pair_.RestartBoth(config_, [this] {
+      pair_.disk(kSecond).Remove("t-0/checkpoint").IgnoreError();
+      Rot(kSecond, 3);
+    });
+    pair_.holds_job = kSecond;
+    pair_.Lead(kFirst, /*both=*/true);
+    pair_.Connect(false);
+    Zero(kSecond, 8, 10);
+    pair_.FinishHeldJob();
+    pair_.Run(5);
+  }
+};
+
+TEST_F(ShortenedFollowerTest, ItStepsDownIfItIsElected) {
+  ASSERT_EQ(pair_.core(kSecond).log()->end(), Offset(8));
+  pair_.Lead(kSecond);
+  EXPECT_EQ(ReportOf(kSecond).end, Offset(8)) << "it leads without the last two records";
+}
+
+TEST_F(ShortenedFollowerTest, ItLeadsOnceItHasTheBatchesAgain) {
+  pair_.Connect(true);
+  ASSERT_EQ(pair_.core(kSecond).log()->end(), Offset(10));
+  pair_.Lead(kSecond);
+  pair_.Write("new", "value");
+  EXPECT_TRUE(Has(kSecond, "new"));
+}
+
 TEST_F(IntactCopyTest, AHoleThatIsFilledInPartHasThoseBatches) {
   pair_.RestartBoth(config_, [this] {
     for (uint64_t offset : {3u, 4u}) Rot(kFirst, offset);
