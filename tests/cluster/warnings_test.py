@@ -171,7 +171,7 @@ class Losses(unittest.TestCase):
         found = brokers.wait_for("the finding", lambda: finding(cluster, "records_unreadable"))
         self.assertIn("t-0, offset 0", found["message"])
         cluster.run("group", "reset-offsets", "stuck", "--topic=t", "--to-earliest", "--yes")
-        self.assertEqual(cluster.ask("group", "describe", "stuck")["groups"][0]["offsets"][0]["lag"], 2)
+        self.assertEqual(cluster.ask("group", "describe", "stuck")["groups"][0]["offsets"][0]["lag_records"], 2)
         cluster.run(*found["action"].split("'")[3].split()[1:], "--yes")
         cluster.wait_until_healthy()
         self.assertEqual([record["value"] for record in cluster.records("t")], ["b"])
