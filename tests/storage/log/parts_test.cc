@@ -8,6 +8,7 @@
 #include "storage/log/epoch_history.h"
 #include "storage/log/log_state.h"
 #include "storage/log/producer_state.h"
+#include "storage/segment/bind_reader.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/cache_pool.h"
 #include "storage/segment/checkpoint_file.h"
@@ -270,6 +271,29 @@ TEST(CachePoolTest, KeepsANewOrGrownValueWhenAllOthersWereUsed) {
   EXPECT_EQ(*b.Get<int>(), 2);
   EXPECT_EQ(c.Get<int>(), nullptr);
   EXPECT_EQ(pool.used(), 2u);
+}
+
+TEST(BindReaderTest, FindsTheBatchsEntryOrElseTheOneThatRefutesIt) {
+  const TopicPartitionId partition;
+  const auto batch = [](int64_t offset, uint32_t crc) {
+    BatchHeader header;
+    header.base_offset = Offset(offset);
+    header.leader_epoch = LeaderEpoch(1);
+    header.crc = crc;
+    return header;
+  };
+  std::string entries;
+  for (int64_t offset : {0, 2, 4, 6})
+    AppendBindEntry(MakeBindEntry(partition, batch(offset, 1), Offset(0)), &entries);
+  sim::SimFileSystem disk(1);
+  PooledFile file(disk, "bind");
+  ASSERT_TRUE(file.Create().ok());
+  ASSERT_TRUE(file.WriteAt(0, entries).ok());
+  for (uint64_t near : {0u, 3u, 9u}) {
+    EXPECT_EQ(*BindReader(file).Find(partition, batch(4, 1), near), 2u);
+    EXPECT_EQ(*BindReader(file).Find(partition, batch(4, 7), near), 2u) << "another batch's entry";
+    EXPECT_EQ(*BindReader(file).Find(partition, batch(3, 1), near), std::nullopt);
+  }
 }
 
 TEST(PooledFileTest, FewHandlesServeManyFiles) {
