@@ -208,13 +208,14 @@ absl::Status Loader::TakeSegment() {
 
 absl::Status Loader::EndSegment(const SegmentView& view, const SegmentBinds& binds) {
   const Segment& segment = state_.segments.back();
-  if (tail_.empty() &&
-      FileSize(view.files->name, kBindSuffix) > segment.batches * kBindEntryBytes) {
-    CATAMARAN_RETURN_IF_ERROR(NoteCut());  // see RemoveLostBinds()
-  }
+  const bool drops_entries =
+      tail_.empty() && FileSize(view.files->name, kBindSuffix) > segment.batches * kBindEntryBytes;
+  if (drops_entries) CATAMARAN_RETURN_IF_ERROR(NoteCut());  // see RemoveLostBinds()
   if (view.bytes > segment.bytes) {
     if (tail_.empty()) state_.truncated_bytes += static_cast<int64_t>(view.bytes - segment.bytes);
     CATAMARAN_RETURN_IF_ERROR(view.files->log.Truncate(segment.bytes));
+    // A crash must not bring a batch back without the entry that refutes it.
+    if (drops_entries) CATAMARAN_RETURN_IF_ERROR(view.files->log.SyncData());
   }
   CATAMARAN_RETURN_IF_ERROR(WriteBinds(segment, binds));
   const bool is_plain_end = tail_.empty() && !state_.is_cut && state_.holes.empty() &&

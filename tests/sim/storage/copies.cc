@@ -120,7 +120,7 @@ bool Copies::HasWholeCandidate() const {
 
 bool Copies::MightNotJoinEpochs() const {
   for (const auto& [place, batch] : history().written()) {
-    const auto is_erased = [&batch](const Replica& each) { return each.erased.contains(&batch); };
+    const auto is_erased = [it = &batch](const Replica& each) { return each.erased.contains(it); };
     if (absl::c_none_of(replicas_, is_erased) || !history().IsCommitted(batch) ||
         batch.header.next_offset() <= history().deletion_acknowledged) {
       continue;
