@@ -11,8 +11,8 @@ namespace {
 
 constexpr uint64_t kLostSectorBytes = 512;  // what a disk writes atomically
 constexpr size_t kDamageWindowBytes = 64 << 10;
-constexpr size_t kAfterLastOffsetDelta =
-    27;  // in a batch's header, which ends with its record count
+// A position in a batch's header, which ends with its record count.
+constexpr size_t kAfterLastOffsetDelta = 27;
 
 bool AllZero(std::string_view bytes) { return bytes.find_first_not_of('\0') == bytes.npos; }
 
