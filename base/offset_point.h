@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/clock.h"
@@ -32,5 +33,13 @@ std::optional<Duration> ParseDuration(std::string_view text);
 // RFC 3339 ("2026-11-21T13:00:00Z", "...+01:00", fractions allowed, "2026-11-21" is midnight UTC)
 // or milliseconds since 1970.
 std::optional<TimestampMs> ParseTimestamp(std::string_view text);
+// Checks a time that a person gave as a number, since it might be in seconds or microseconds, as in
+// other tools. Empty: `ms` is plausible as milliseconds since 1970 (the years 1973 to 2286).
+// Otherwise a text with its meaning and the number that was probably intended.
+std::string DoubtOfTime(int64_t ms);
+// The same for any text that ParseTimestamp accepts. Dates are always plausible.
+std::string DoubtOfTime(std::string_view text);
+
+std::string FormatTimestamp(TimestampMs time);  // "2026-11-21T13:00:00.000Z"; "-" for none
 
 }  // namespace catamaran

@@ -106,8 +106,9 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_broker_node
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc
-          replica/driver/replica_shard.cc replica/driver/replica_sweep.cc replica/driver/shard_maintenance.cc
-          replica/driver/shard_opening.cc replica/driver/shard_tier.cc replica/driver/shard_topics.cc
+          replica/driver/replica_shard.cc replica/driver/replica_sweep.cc replica/driver/shard_log_starts.cc
+          replica/driver/shard_maintenance.cc replica/driver/shard_opening.cc replica/driver/shard_tier.cc
+          replica/driver/shard_topics.cc
           replica/driver/shard_peers.cc replica/driver/shard_reports.cc replica/driver/shard_scrub.cc
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
@@ -134,7 +135,8 @@ catamaran_part(
   service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
   service/admin/loss_findings.cc service/admin/other_brokers.cc service/admin/partition_findings.cc
   service/admin/partitions.cc service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc
-  service/admin/settings.cc service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
+  service/admin/deletion_count.cc service/admin/settings.cc service/admin/settings_finding.cc
+  service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
   service/schemas/registry.cc service/schemas/schema_cache.cc service/schemas/schema_reader.cc
   service/schemas/subject_rights.cc service/schemas/verdicts.cc service/transactions/manager.cc
   service/transactions/peer_calls.cc service/transactions/peer_service.cc service/transactions/permitted.cc
@@ -148,10 +150,12 @@ catamaran_part(
   front/api/group/group_session.cc front/api/group/member_calls.cc front/api/health_convert.cc
   front/api/mirror/check_source.cc front/api/mirror/comparisons.cc front/api/mirror/describe_mirrors.cc
   front/api/mirror/mirror_api.cc front/api/mirror/return_mirror.cc front/api/partition/partition_api.cc
+  front/api/mirror/restore_backup.cc
   front/api/proto_convert.cc front/api/queue/admin_api.cc front/api/quorum/quorum_api.cc front/api/schema/schema_api.cc
   front/api/security/budget_list.cc front/api/security/security_api.cc front/api/tier/check_bucket.cc
   front/api/tier/describe_tier.cc front/api/tier/restore_topic.cc front/api/tier/tier_api.cc
-  front/api/topic/topic_api.cc front/api/transaction/transact.cc front/api/transaction/transaction_api.cc
+  front/api/topic/preview_deletion.cc front/api/topic/topic_api.cc front/api/topic/trash_api.cc
+  front/api/transaction/transact.cc front/api/transaction/transaction_api.cc
   node/group_metrics.cc node/node.cc observe/quorum_state.cc process/broker.cc process/quorum_watch.cc
   process/registration.cc)
 catamaran_part(
@@ -165,6 +169,7 @@ catamaran_part(
   catamaran_broker_node mirrors COLD
   mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/restore/batches.cc mirror/restore/opening.cc
   mirror/restore/plan.cc mirror/restore/refill.cc mirror/restore/restores.cc mirror/restore/subjects.cc
+  mirror/restore/from_backup.cc
   mirror/return/partitions.cc mirror/return/requests.cc mirror/return/return.cc mirror/return/review.cc
   mirror/return/scan.cc mirror/schemas/check.cc mirror/schemas/copier.cc mirror/schemas/pass.cc mirror/schemas/plan.cc
   mirror/schemas/reader.cc mirror/service/calls.cc mirror/service/changes.cc mirror/service/mirrors.cc

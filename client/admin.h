@@ -75,6 +75,14 @@ struct ConfigDescription {
   int64_t version = 0;                // for ConfigChange's expected_version
 };
 
+// How long a topic keeps its records, by its effective settings.
+struct TopicRetention {
+  int64_t age_ms = -1;           // -1: no limit
+  int64_t partition_bytes = -1;  // -1: no limit
+  bool is_compacted = false;
+  bool is_protected = false;  // the cluster refuses to delete it or its records
+};
+
 struct TopicDescription {
   std::string name;
   TopicId topic_id;
@@ -82,6 +90,7 @@ struct TopicDescription {
   std::vector<ConfigValue> configs;              // by name; empty from ListTopics
   int64_t version = 0;                           // for AlterTopicConfig's expected_version
   bool internal = false;
+  std::optional<TopicRetention> retention = {};  // missing from brokers of version 0.4.0
 };
 
 struct NewTopic {
@@ -154,8 +163,9 @@ class Admin {
   absl::StatusOr<TopicDescription> CreatePartitions(
       std::string_view name, int32_t partition_count, bool validate_only = false,
       const std::vector<std::vector<BrokerId>>& assignments = {});
-  // Deletes the topic permanently. `topic_id` protects a recreated topic with the same name.
-  // kUnknownTopic.
+  // Deletes the topic. It stays in the trash for the cluster's trash.retention.ms. `topic_id`
+  // protects a recreated topic with the same name. kUnknownTopic, kTopicInUse (a setting forbids
+  // it).
   absl::StatusOr<TopicId> DeleteTopic(std::string_view name,
                                       std::optional<TopicId> topic_id = std::nullopt,
                                       bool validate_only = false);

@@ -133,8 +133,9 @@ enum class HealthFindingKind : uint8_t {
   kMirrorStopped = 38,
   kMirrorBehind = 39,
   kMirrorDiffers = 40,
+  kSettingsDiffer = 41,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kMirrorDiffers;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kSettingsDiffer;
 
 struct PartitionHealth {
   std::string topic;

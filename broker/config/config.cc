@@ -268,8 +268,8 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
     std::string setting = TopicSetting(name);
     if (setting.empty()) continue;
     const absl::StatusOr<std::string> plain = WithoutUnit(setting, value.text);
-    const absl::Status valid =
-        plain.ok() ? metadata::ValidateTopicConfig(setting, *plain) : plain.status();
+    absl::Status valid = metadata::CheckCanBeDefault(setting);
+    valid.Update(plain.ok() ? metadata::ValidateTopicConfig(setting, *plain) : plain.status());
     if (!valid.ok()) return WithOrigin(valid, value.origin);
     loaded.config.topic_defaults[setting] = *plain;
     loaded.values.push_back(

@@ -151,7 +151,7 @@ std::string SampleConfig() {
   }
   out += "\n# Defaults for topics that don't set these values.\n[topic]\n";
   for (const metadata::ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
-    if (!definition.has_effect) continue;
+    if (!definition.has_effect || !metadata::CheckCanBeDefault(definition.name).ok()) continue;
     const bool is_plain = definition.type != metadata::ConfigType::kString &&
                           definition.type != metadata::ConfigType::kList;
     out +=

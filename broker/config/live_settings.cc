@@ -1,12 +1,14 @@
 #include "broker/config/live_settings.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/check.h"
 #include "base/text.h"
 #include "broker/config/config_keys.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/hash.h"
 
 namespace catamaran::broker {
 namespace {
@@ -19,7 +21,48 @@ const metadata::ConfigDefinition& DefinitionOf(const std::string& name) {
   return metadata::DynamicSettings().front().definition;
 }
 
+// Besides the defaults of topics. With different values, a cluster behaves differently depending on
+// which broker is asked, or is the controller.
+constexpr const char* kSharedKeys[] = {"cluster.leader_rebalance_interval_ms",
+                                       "cluster.session_timeout_ms",
+                                       "groups.offsets_retention_ms",
+                                       "kafka.auto_create_topics",
+                                       "limits.decompressed_bytes",
+                                       "limits.partitions",
+                                       "quorum.election_timeout_ms",
+                                       "quorum.voters",
+                                       "security.admins",
+                                       "security.certificate_name",
+                                       "security.login",
+                                       "security.permissions"};
+
+// The names of administrators aren't for everybody who can see the cluster's health.
+std::string ChecksumOfNames(std::string_view list) {
+  std::set<std::string_view> names;
+  for (const std::string_view name : Split(list, ';')) names.insert(StripSpaces(name));
+  names.erase("");
+  metadata::StableHash hash;
+  for (const std::string_view name : names) hash.AddString(name);
+  return Cat("a list of ", names.size(), " (checksum ", hash.value() % 100'000, ")");
+}
+
 }  // namespace
+
+metadata::ConfigValues SharedValuesOf(const BrokerConfig& config) {
+  metadata::ConfigValues values;
+  for (const char* name : kSharedKeys) {
+    const ConfigKey& key = *FindKey(name);
+    values[name] = key.number != nullptr ? Cat(config.*key.number)
+                   : key.text != nullptr ? config.*key.text
+                   : config.*key.flag    ? "true"
+                                         : "false";
+  }
+  values["security.admins"] = ChecksumOfNames(values["security.admins"]);
+  for (const auto& [name, value] : config.topic_defaults) {
+    values.emplace(Cat(metadata::kTopicDefaultPrefix, name), value);
+  }
+  return values;
+}
 
 metadata::ConfigValues LiveValuesOf(const BrokerConfig& config) {
   metadata::ConfigValues values;

@@ -18,6 +18,9 @@ namespace catamaran::broker {
 // names there.
 metadata::ConfigValues LiveValuesOf(const BrokerConfig& config);
 
+// The values of `config` that all brokers must agree on (metadata/image/agreed_settings.h).
+metadata::ConfigValues SharedValuesOf(const BrokerConfig& config);
+
 // One thread.
 class LiveSettings {
  public:

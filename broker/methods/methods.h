@@ -65,6 +65,9 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(TopicService, UpdateTopicConfig, Unary, topics, Together, kAlterConfigs, kTopic) \
   X(TopicService, CreatePartitions, Unary, topics, Together, kAlter, kTopic)         \
   X(TopicService, DeleteTopic, Unary, topics, Together, kDelete, kTopic)             \
+  X(TopicService, UndeleteTopic, Unary, topics, Together, kDelete, kTopic)           \
+  X(TopicService, PurgeTopic, Unary, topics, Together, kDelete, kTopic)              \
+  X(TopicService, PreviewDeletion, Unary, topics, Together, kDescribe, kTopic)       \
   X(TopicService, DeleteRecords, Unary, topics, Together, kDelete, kTopic)
 #define CATAMARAN_CLUSTER_SERVICE(X)                                                 \
   X(ClusterService, GetClusterInfo, Unary, cluster, Together, kDescribe, kCluster)   \
@@ -153,7 +156,8 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(QueueService, DescribeQueue, Unary, queues, Together, kDescribe, kGroup)   \
   X(QueueService, DeleteQueue, Unary, queues, Together, kDelete, kGroup)       \
   X(QueueService, ResetQueue, Unary, queues, Together, kRead, kGroup)          \
-  X(QueueService, RedriveQueue, Unary, queues, Together, kRead, kGroup)
+  X(QueueService, RedriveQueue, Unary, queues, Together, kRead, kGroup)        \
+  X(QueueService, DiscardDeadRecords, Unary, queues, Together, kRead, kGroup)
 #define CATAMARAN_TIER_SERVICE(X)                                           \
   X(TierService, CheckBucket, Unary, tier, Together, kAlter, kCluster)      \
   X(TierService, EnableTiering, Unary, tier, Together, kAlter, kCluster)    \
@@ -172,7 +176,9 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(MirrorService, VerifyMirror, Unary, mirrors, Together, kAlter, kCluster)      \
   X(MirrorService, ResumeMirror, Unary, mirrors, Together, kAlter, kCluster)      \
   X(MirrorService, PromoteMirror, Unary, mirrors, Together, kAlter, kCluster)     \
-  X(MirrorService, ReturnMirror, Unary, mirrors, Together, kAlter, kCluster)
+  X(MirrorService, ReturnMirror, Unary, mirrors, Together, kAlter, kCluster)      \
+  X(MirrorService, RestoreBackup, Unary, mirrors, Together, kAlter, kCluster)     \
+  X(MirrorService, RestoreBatches, Unary, mirrors, Together, kAlter, kCluster)
 // Only for brokers, on their own port (transactions.proto, queues.proto and mirrors.proto in
 // proto/catamaran/internal/v1).
 #define CATAMARAN_PEER_SERVICE(X)                                            \

@@ -18,7 +18,7 @@ std::vector<ReadPosition> PositionsIn(const Group& group, const metadata::Metada
   std::vector<ReadPosition> positions;
   for (auto it = group.offsets.begin(); it != group.offsets.end();) {
     const TopicId id = it->first.topic;
-    const metadata::TopicRef topic = image.FindTopic(id);
+    const metadata::TopicRef topic = image.FindNamedTopic(id);
     const size_t count = topic == nullptr ? 0 : topic->partitions.size();
     for (size_t i = 0; i < count; ++i) {
       const auto partition = static_cast<int32_t>(i);

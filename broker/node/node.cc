@@ -49,6 +49,7 @@ NodeSeams ForReplicas(NodeSeams seams, std::shared_ptr<const ClockWatch> clocks,
 void ReadOwnLog(const ServiceContext* context, TopicPartitionId partition, ReadCommand command) {
   const absl::StatusOr<CatalogTopicRef> topic = context->catalog->FindById(partition.topic);
   if (!topic.ok()) return command.reply(topic.status(), {});
+  command.reads_deleted = true;
   context->replicas->Read(**topic, partition.partition, std::move(command));
 }
 

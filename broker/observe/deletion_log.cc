@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "broker/replica/driver/node_seams.h"
 #include "broker/runtime/logging.h"
 
 namespace catamaran::broker {
@@ -99,6 +100,15 @@ void LogDeletion(const std::string& partition, const storage::DeletedSegment& se
            {"first_offset", first},
            {"last_offset", last},
            {"reason", reason.key}});
+}
+
+void LogMoveOfStart(const StartMove& move) {
+  const std::string from = Cat(move.from.value());
+  const std::string to = Cat(move.to.value());
+  LogEach(move.is_routine ? LogLevel::kDebug : LogLevel::kInfo, "log_start_moved",
+          Cat("Moved the start of ", move.partition, " from offset ", from, " to ", to, ": ",
+              move.cause, "."),
+          {{"partition", move.partition}, {"from_offset", from}, {"to_offset", to}});
 }
 
 }  // namespace catamaran::broker

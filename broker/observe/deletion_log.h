@@ -17,4 +17,8 @@ DeletionReasonText ExplainDeletion(const storage::DeletedSegment& segment, bool 
 // `partition`: the name of its directory, such as orders-0. Thread-safe; can block.
 void LogDeletion(const std::string& partition, const storage::DeletedSegment& segment, bool leads);
 
+struct StartMove;  // broker/replica/driver/node_seams.h
+// Thread-safe.
+void LogMoveOfStart(const StartMove& move);
+
 }  // namespace catamaran::broker

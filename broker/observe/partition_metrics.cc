@@ -52,14 +52,14 @@ std::vector<MetricTable> EmptyTables() {
 // The numbers of one replica. Its shard only copies them, since labels take many allocations, and
 // the shard serves no client meanwhile.
 struct ReplicaSample {
-  std::string directory;                  // "<topic>-<partition>"
+  std::string name;                       // "<topic>-<partition>"
   std::array<int64_t, kLag> values = {};  // by Table
   absl::InlinedVector<std::pair<BrokerId, int64_t>, 2> lags;
 };
 
 ReplicaSample SampleOf(const ReplicaCore& core) {
   ReplicaSample sample;
-  sample.directory = core.identity().directory;
+  sample.name = core.config().name.empty() ? core.identity().directory : core.config().name;
   const PartitionView view = core.view();
   sample.values[kLogStart] = view.log_start.value();
   sample.values[kHighWatermark] = view.high_watermark.value();
@@ -78,10 +78,9 @@ ReplicaSample SampleOf(const ReplicaCore& core) {
 }
 
 void AddSeries(const ReplicaSample& sample, std::vector<MetricTable>* tables) {
-  const size_t dash = sample.directory.rfind('-');
+  const size_t dash = sample.name.rfind('-');
   const std::vector<std::pair<std::string, std::string>> labels = {
-      {"topic", sample.directory.substr(0, dash)},
-      {"partition", sample.directory.substr(dash + 1)}};
+      {"topic", sample.name.substr(0, dash)}, {"partition", sample.name.substr(dash + 1)}};
   for (size_t table = 0; table < sample.values.size(); ++table) {
     if (table == kInSync && sample.values[kLeads] == 0) continue;
     (*tables)[table].series.push_back({labels, static_cast<double>(sample.values[table])});
@@ -110,7 +109,8 @@ std::vector<MetricTable> PartitionMetrics(const ReplicaManager& replicas) {
     shard->executor()->Post([shard, told] {
       std::vector<ReplicaSample> samples;
       shard->ForEachReplica([&samples](const ReplicaCore& core) {
-        if (core.log() != nullptr) samples.push_back(SampleOf(core));
+        // Another topic can have the name of one in the trash.
+        if (core.log() != nullptr && !core.config().is_deleted) samples.push_back(SampleOf(core));
       });
       {
         MutexLock lock(&told->mu);

@@ -18,6 +18,7 @@
 #include "broker/service/admin/brokers.h"
 #include "broker/service/admin/cluster_tally.h"
 #include "broker/service/transactions/transactions.h"
+#include "metadata/image/agreed_settings.h"
 
 namespace catamaran::broker {
 namespace {
@@ -232,6 +233,15 @@ std::vector<SampledGauge> MakeProcessGauges(const GaugeSources& sources) {
       {"metadata_partitions",
        "Partitions of the cluster",
        [metadata] { return static_cast<double>(metadata->image()->partition_count()); },
+       {}});
+  gauges.push_back({"metadata_trash_topics",
+                    "Deleted topics that can still be brought back",
+                    [metadata] { return static_cast<double>(metadata->image()->trash().size()); },
+                    {}});
+  gauges.push_back(
+      {"metadata_differing_settings",
+       "Settings that the brokers must agree on, and in which their configurations differ",
+       [metadata] { return static_cast<double>(FindDifferences(*metadata->image()).size()); },
        {}});
   gauges.push_back({"metadata_pending_commands",
                     "Metadata changes that are waiting or being written",

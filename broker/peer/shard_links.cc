@@ -151,7 +151,8 @@ void ShardLinks::Distribute(const LinkRef& link, std::vector<LinkMessage> messag
     // For a topic that is deleted, or not known here yet, any shard gives the right answer.
     const TopicPartitionId& id = message->partition;
     const metadata::TopicRef topic = image == nullptr ? nullptr : image->FindTopic(id.topic);
-    const uint32_t key = topic == nullptr ? slot_.index : ShardKey(topic->name, id.partition);
+    const uint32_t key =
+        topic == nullptr ? slot_.index : ShardKey(topic->directory(), id.partition);
     by_shard[key % slot_.count].push_back(std::move(*message));
   }
   for (auto& entry : by_shard) {

@@ -89,9 +89,24 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
       const MonotonicTime now = seams_.clock->Now();
       full_since = node_->replicas().storage_full() ? std::min(full_since, now) : kNever;
       if (full_since != kNever) report.full_for = now - full_since;
+      // Not by storage.free_bytes_reserve: one broker's flag must not erase the trash (E5).
+      const FreeSpace space = node_->replicas().free_space();
+      report.is_filling =
+          space.free_bytes < space.total_bytes / 100 * metadata::kFreePercentForTrash;
       return report;
     };
   }
+  options.is_time_confirmed = [this](TimestampMs time) {
+    return node_->context().clock_watch->MayAge(seams_.clock->Now(), time);
+  };
+  options.on_purged = [this](const metadata::TopicState& topic, const std::string& cause) {
+    const std::string id = topic.id.uuid.ToString();
+    seams_.log(LogLevel::kInfo, "topic_purged",
+               Cat("Erased topic ", topic.name, " from the trash: ", Shown(cause), "."),
+               {{"topic", topic.name}, {"topic_id", id}});
+    if (Audit* const audit = node_->context().security.audit)
+      audit->Record(BrokerItself(), {"purge_topic", "topic", topic.name, Cat(id, ": ", cause)});
+  };
   return options;
 }
 
@@ -122,6 +137,7 @@ std::unique_ptr<BrokerNode> Broker::MakeNode(NodeOptions options) {
   };
   node.on_clock = seams_.on_clock;
   node.on_deleted = seams_.on_deleted;
+  node.on_start_moved = seams_.on_start_moved;
   options.self = self();
   options.group_executor = seams_.groups;
   options.remote_calls = seams_.remote_calls;

@@ -75,6 +75,7 @@ struct BrokerSeams {
   // Any thread. See NodeSeams.
   std::function<void(const std::string&, bool in_doubt)> on_clock;
   std::function<void(const std::string&, const storage::DeletedSegment&, bool)> on_deleted;
+  std::function<void(const StartMove&)> on_start_moved;
   // On `steps`, at the start of each phase. Can be empty.
   std::function<void(BrokerPhase)> on_phase;
   // On `metadata`: the controller has fenced or unfenced this run of the broker.

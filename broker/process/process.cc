@@ -265,6 +265,7 @@ metadata::MetadataServiceOptions BrokerProcessImpl::MakeMetadataOptions() {
   metadata::MetadataServiceOptions options;
   options.limits.partitions_max = config_.partitions;
   options.limits.topic_defaults = config_.topic_defaults;
+  options.own_settings = SharedValuesOf(config_);
   options.watch.watchers_max = static_cast<size_t>(config_.metadata_watches);
   options.quorum = MakeQuorumOptions(config_, directory_.get());
   options.quorum.on_leadership = [this](const raft::Leadership& now) {
@@ -337,6 +338,7 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
     Log(in_doubt ? LogLevel::kWarning : LogLevel::kInfo, "clock", text);
   };
   seams.on_deleted = LogDeletion;
+  seams.on_start_moved = LogMoveOfStart;
   seams.on_phase = [this](BrokerPhase phase) {
     if (phase == BrokerPhase::kRegistering) WatchImage();
   };

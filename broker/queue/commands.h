@@ -118,7 +118,8 @@ struct SettleRequest {
 // As QueueInspection::state_epoch: the leader only drops what it has loaded, and creates no state.
 inline constexpr int64_t kRemovedState = -1;
 
-// Asks the leader for a QueueReport, and can redrive. Loads the partition if it isn't loaded.
+// Asks the leader for a QueueReport, and can redrive or discard dead records. Loads the partition
+// if it isn't loaded.
 struct QueueInspection {
   std::string queue;
   TopicPartitionId partition;
@@ -129,6 +130,7 @@ struct QueueInspection {
   Offset redrive_first{0};
   Offset redrive_end{0};
   bool validate_only = false;  // only counts those dead records
+  bool discards = false;       // they become finished instead of waiting
 };
 
 // catamaran.v1.QueueCounts says what each number means.
@@ -152,7 +154,7 @@ struct QueueReport {
   Offset end{0};    // the end of the log that the queue can read
   LeaderEpoch leader_epoch{0};
   QueueCounts counts = {};
-  int64_t redriven = 0;
+  int64_t redriven = 0;                 // or discarded
   absl::Status dead_letter_error = {};  // the result of the last attempt to write dead letters
   // With QueueCounts::behind_transactions: the transaction that begins at `end`, and its age.
   ProducerId unstable_producer = kNoProducerId;

@@ -30,6 +30,7 @@ absl::Status NoTopicWithId(TopicId id) {
 
 absl::Status CheckFoundById(const ServiceContext& context, const Caller& caller,
                             Operation operation, TopicId id, const metadata::TopicState* topic) {
+  if (topic != nullptr && topic->deletion) topic = nullptr;  // E2 in docs/invariants.md
   const absl::Status status = AuthorizeById(context, caller, operation, topic);
   if (topic == nullptr) return status.ok() ? NoTopicWithId(id) : status;
   const bool is_hidden =
@@ -130,12 +131,13 @@ std::vector<metadata::TopicRef> TopicsFor(const ServiceContext& context,
 
 absl::Status AuthorizeTopic(const ServiceContext& context, const metadata::MetadataImage& image,
                             const Caller& caller, Operation operation, TopicId id) {
-  return AuthorizeById(context, caller, operation, image.FindTopic(id).get());
+  return AuthorizeById(context, caller, operation, image.FindNamedTopic(id).get());
 }
 
 bool MayDescribe(const ServiceContext& context, const metadata::MetadataImage& image,
                  const Caller& caller, TopicId id) {
   const metadata::TopicRef topic = image.FindTopic(id);
+  if (topic != nullptr && topic->deletion) return false;
   return context.authorizer->May(caller, Operation::kDescribe,
                                  topic == nullptr ? kAnyTopic : TopicNamed(topic->name));
 }

@@ -4,7 +4,7 @@
 // An id that no topic has, and the id of a topic that the caller can't even describe, get the same
 // answer: a denial if the caller has that right on no topic at all, and otherwise kUnknownTopic.
 // Clients give up at a denial, so a client must not get one because its topic was just created or
-// recreated.
+// recreated. No function here finds a topic in the trash, not even for the broker itself.
 #pragma once
 
 #include <optional>
@@ -59,7 +59,8 @@ std::vector<metadata::TopicRef> TopicsFor(const ServiceContext& context,
 // Authorizes by a stored or assigned topic id, whose topic might have been deleted.
 absl::Status AuthorizeTopic(const ServiceContext& context, const metadata::MetadataImage& image,
                             const Caller& caller, Operation operation, TopicId id);
-// Like AuthorizeTopic with kDescribe, for lists: a denial isn't counted or audited.
+// Like AuthorizeTopic with kDescribe, for lists: a denial isn't counted or audited. False for the
+// trash.
 bool MayDescribe(const ServiceContext& context, const metadata::MetadataImage& image,
                  const Caller& caller, TopicId id);
 

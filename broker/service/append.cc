@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/batch/filter.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/security/budgets.h"
 #include "broker/service/schemas/schema_rule.h"
 
@@ -78,6 +79,29 @@ bool IsQuickToPrepare(std::string_view batch, const metadata::TopicConfig& confi
   return !header.ok() || header->codec() == Codec::kNone;
 }
 
+// Names the limit that counts: a higher max.message.bytes doesn't lift the two others. `subject`
+// begins the sentence.
+absl::Status BatchTooLarge(std::string_view subject, int64_t size, bool is_one_record,
+                           const metadata::TopicConfig& config) {
+  const char* const smaller = is_one_record ? "Send a smaller record" : "Send smaller batches";
+  std::string why;
+  if (size > metadata::kMaxMessageBytesLimit) {
+    why = Cat("the limit for all topics is ", metadata::kMaxMessageBytesLimit >> 20,
+              " MiB, whatever their settings. ", smaller,
+              is_one_record ? ": compress it, split it, or store it elsewhere and send its address."
+                            : ".");
+  } else if (size > config.segment_bytes) {
+    why = Cat("a batch must fit into the topic's segment.bytes, which is ", config.segment_bytes,
+              ". ", smaller, ", or set both segment.bytes and max.message.bytes to at least ", size,
+              ".");
+  } else {
+    why = Cat("the topic's max.message.bytes is ", config.max_message_bytes, ". ", smaller,
+              " or raise max.message.bytes.");
+  }
+  return MakeError(Reason::kRecordTooLarge, Cat(subject, " has ", size, " bytes, and ", why),
+                   {{"size", Cat(size)}, {"limit", Cat(config.max_message_bytes)}});
+}
+
 absl::Status Prepare(const ServiceContext& context, const CatalogTopic& topic, Dialect dialect,
                      AppendRequest::Batch* sent) {
   const metadata::TopicConfig& config = topic.config;
@@ -98,12 +122,8 @@ absl::Status Prepare(const ServiceContext& context, const CatalogTopic& topic, D
   CATAMARAN_ASSIGN_OR_RETURN(*batch, Recompress(*batch, *config.codec, config.compression_level,
                                                 context.limits.decompressed_bytes_max));
   if (std::ssize(*batch) <= config.max_message_bytes) return absl::OkStatus();
-  return MakeError(
-      Reason::kRecordTooLarge,
-      absl::StrCat("With the topic's compression.type, the batch has ", batch->size(),
-                   " bytes, and max.message.bytes is ", config.max_message_bytes,
-                   ". Send smaller batches or raise max.message.bytes."),
-      {{"size", absl::StrCat(batch->size())}, {"limit", absl::StrCat(config.max_message_bytes)}});
+  return BatchTooLarge("With the topic's compression.type, the batch", std::ssize(*batch),
+                       /*is_one_record=*/false, config);
 }
 
 using Targets = std::vector<absl::StatusOr<FoundPartition>>;  // one for each batch
@@ -274,8 +294,13 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
   options.decompressed_bytes_max = context.limits.decompressed_bytes_max;
   options.lists_invalid_records = dialect == Dialect::kKafka;
   options.rule = rule;
-  CATAMARAN_RETURN_IF_ERROR(ValidateProducedBatch(batch, options));
+  const absl::Status valid = ValidateProducedBatch(batch, options);
   CATAMARAN_ASSIGN_OR_RETURN(BatchHeader header, ParseBatchHeader(batch));
+  if (ReasonOf(valid) == Reason::kRecordTooLarge && std::ssize(batch) > config.max_message_bytes) {
+    const bool is_one = header.record_count == 1;
+    return BatchTooLarge(is_one ? "The record" : "The batch", std::ssize(batch), is_one, config);
+  }
+  CATAMARAN_RETURN_IF_ERROR(valid);
   if (in_transaction) return absl::OkStatus();  // its coordinator has checked the producer
   if (header.is_transactional()) {
     return MakeError(

@@ -5,8 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/replica/driver/losses.h"
 #include "broker/service/admin/audited.h"
+#include "metadata/image/retention_rules.h"
 
 namespace catamaran::broker {
 namespace {
@@ -55,6 +57,8 @@ absl::Status CheckDeletable(const ServiceContext& context, const metadata::Topic
       return absl::OkStatus();
     }
   }
+  if (metadata::IsProtected(topic.configs))
+    return metadata::ProtectionError(topic, "its records can't be deleted");
   return CheckNotInternal(topic);
 }
 
@@ -137,6 +141,7 @@ void DeleteRecords(const ServiceContext& context, const Caller& caller,
   DeleteRecordsCommand command;
   command.deadline = request.deadline;
   command.before = request.before;
+  command.cause = Cat(Shown(caller.principal), " asked for it (delete-records)");
   command.reply = std::move(reply);
   context.replicas->DeleteRecords(**topic, request.partition, std::move(command));
 }

@@ -92,7 +92,7 @@ void MarkBucket(Home* home, Done done) {
   std::string newest;
   int64_t revision = 0;
   const metadata::ImageRef image = home->metadata->image();
-  for (const auto& [name, topic] : image->topics()) {
+  for (const metadata::TopicRef& topic : image->stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const metadata::TierRef& tier = topic->partitions[i].tier;
       if (!tier || tier->is_empty() || tier->is_damaged() || tier->revision < revision) continue;

@@ -98,10 +98,10 @@ class PartitionQueue {
   }
   // True if a restart only needs an identity that differs from the current one.
   bool WantsRestart() const;
-  // True if this identity is sufficient for a restart.
+  // True if this identity is sufficient for a restart. Another topic id isn't enough: an undeleted
+  // topic still knows the sequences that it got, and would take new batches for duplicates.
   bool CanRestartWith(const ProducerIdentity& identity) const {
-    return !options_.idempotent ||
-           (identity.is_set() && (next_topic_id_.has_value() || !(identity == identity_)));
+    return !options_.idempotent || (identity.is_set() && !(identity == identity_));
   }
   void Restart(const ProducerIdentity& identity);
 

@@ -67,7 +67,7 @@ func (a *Admin) AddPartitions(ctx context.Context, name string, total int) error
 	return err
 }
 
-// DeleteTopic deletes a topic and its records permanently.
+// DeleteTopic deletes a topic and its records. The trash keeps them for the cluster's trash.retention.ms.
 func (a *Admin) DeleteTopic(ctx context.Context, name string) error {
 	request := &v1.DeleteTopicRequest{Name: name}
 	_, err := call[v1.DeleteTopicResponse](ctx, a, request)

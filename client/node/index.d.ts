@@ -457,7 +457,7 @@ export class Admin {
   call(method: string, request?: object): Promise<Record<string, any>>;
   /** Fails with TOPIC_EXISTS if the name is taken. */
   createTopic(name: string, options?: TopicOptions): Promise<Topic>;
-  /** Deletes a topic and its records permanently. */
+  /** Deletes a topic and its records. The trash keeps them for the cluster's trash.retention.ms. */
   deleteTopic(name: string): Promise<void>;
   /** Raises the number of partitions to `total`. New records with an existing key might then go to another one. */
   addPartitions(name: string, total: number): Promise<Topic>;

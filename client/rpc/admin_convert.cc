@@ -108,6 +108,11 @@ absl::StatusOr<TopicDescription> FromProto(const v1::Topic& topic) {
   description.topic_id.uuid = id.value_or(Uuid());
   description.version = topic.version();
   description.internal = topic.internal();
+  if (topic.has_retention()) {
+    const v1::TopicRetention& kept = topic.retention();
+    description.retention = {kept.age_ms(), kept.partition_bytes(), kept.is_compacted(),
+                             kept.is_protected()};
+  }
   for (const v1::Partition& partition : topic.partitions()) {
     PartitionDescription& out = description.partitions.emplace_back();
     out.partition = PartitionIndex(partition.partition());

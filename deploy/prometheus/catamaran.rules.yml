@@ -252,7 +252,11 @@ groups:
           description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarangroupfallsbehind
       - alert: CatamaranQueueFallsBehind
-        expr: catamaran_queue_oldest_age_seconds > 900 and delta(catamaran_queue_oldest_age_seconds[15m]) > 0
+        # As in the cluster's health, an old record in a long job or backoff is no backlog.
+        expr: >-
+          catamaran_queue_oldest_age_seconds > 900 and delta(catamaran_queue_oldest_age_seconds[15m]) > 0
+          and catamaran_queue_waiting_records - catamaran_queue_behind_transactions_records
+          > catamaran_queue_locked_records + catamaran_queue_delayed_records + catamaran_queue_accepted_last_minute
         for: 15m
         labels:
           severity: warning

@@ -9,15 +9,15 @@
 #include "metadata/controller/controller_decide.h"
 #include "metadata/controller/partition_moves.h"
 #include "metadata/controller/placement.h"
+#include "metadata/controller/repeated_requests.h"
+#include "metadata/controller/trash.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
-#include "metadata/image/hash.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/producer_id_ranges.h"
-#include "metadata/image/queue_author.h"
-#include "metadata/image/schema_records.h"
-#include "metadata/image/security_records.h"
+#include "metadata/image/retention_rules.h"
 #include "metadata/image/topic_config.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -27,29 +27,10 @@ constexpr int32_t kFeatureLevelOfFreeNames = 5;
 
 using internal::v1::PartitionRecord;
 
-// RequestResultRecord.command. Persisted, never renumber.
-enum class CommandNumber : int32_t {
-  kCreateTopic = 1,
-  kDeleteTopic = 2,
-  kCreatePartitions = 3,
-  kUpdateTopicConfig = 4,
-  kUpdateConfig = 5,
-  kUpdateSecurity = 6,
-  kDeleteSchemas = 7,
-  kUpdateSchemaSettings = 8,
-};
-
 absl::Status UnknownTopic(std::string_view name) {
   return MakeError(Reason::kUnknownTopic,
                    Cat("There is no topic '", name, "'. List the topics, or create it first."),
                    {{"topic", std::string(name)}});
-}
-
-absl::StatusOr<TopicRef> FindForChange(const MetadataImage& image, const std::string& name) {
-  CATAMARAN_RETURN_IF_ERROR(ValidateTopicName(name, /*internal=*/false));
-  TopicRef topic = image.FindTopic(name);
-  if (topic == nullptr) return UnknownTopic(name);
-  return topic;
 }
 
 // A topic with another name that is the same as `name` if '.' and '_' count as equal. nullptr:
@@ -84,24 +65,28 @@ absl::Status CheckCollision(const MetadataImage& image, const std::string& name)
                    {{"topic", name}, {"existing", other->name}});
 }
 
-absl::Status CheckPartitionCount(int64_t wanted, int64_t added, const MetadataImage& image,
-                                 const ControllerLimits& limits) {
+// Adds to `decision` the purges of the principal's trash that make room for `added` partitions.
+absl::Status CheckPartitionCount(int64_t wanted, int64_t added, const std::string& principal,
+                                 const MetadataImage& image, const ControllerLimits& limits,
+                                 Decision* decision) {
   if (wanted < 1 || wanted > kPartitionsPerTopicMax) {
     return MakeError(
         Reason::kInvalidArgument,
         Cat("A topic can have 1 to ", kPartitionsPerTopicMax, " partitions, not ", wanted, "."),
         {{"partition_count", Cat(wanted)}, {"max", Cat(kPartitionsPerTopicMax)}});
   }
-  if (added > 0 && image.partition_count() + added > limits.partitions_max) {
-    return MakeError(Reason::kLimitExceeded,
-                     Cat("The cluster would have ", image.partition_count() + added,
-                         " partitions, and the limit is ", limits.partitions_max,
-                         ". Nothing was changed. Delete topics, or raise the limit: 'catamaran "
-                         "config set cluster limits.partitions=N'."),
-                     {{"partitions", Cat(image.partition_count() + added)},
-                      {"max", Cat(limits.partitions_max)}});
-  }
-  return absl::OkStatus();
+  const int64_t total = image.partition_count() + added;
+  if (added == 0 || PurgeForPartitions(total - limits.partitions_max, principal, image, decision))
+    return absl::OkStatus();
+  return MakeError(Reason::kLimitExceeded,
+                   Cat("The cluster would have ", total, " partitions, and the limit is ",
+                       limits.partitions_max, ". Nothing was changed. ",
+                       image.trash().empty()
+                           ? "Delete topics"
+                           : "The trash counts, too. Purge topics there ('catamaran topic list "
+                             "--deleted'), delete other topics with --purge",
+                       ", or raise the limit: 'catamaran config set cluster limits.partitions=N'."),
+                   {{"partitions", Cat(total)}, {"max", Cat(limits.partitions_max)}});
 }
 
 // Brokers that are down for a moment count: a topic that is created during a rolling restart needs
@@ -180,35 +165,21 @@ absl::Status CheckCounts(const CreateTopicCommand& command) {
 
 absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random) {
-  CATAMARAN_RETURN_IF_ERROR(ValidateTopicName(command.name, command.internal));
-  if (!command.internal && command.name.starts_with("__") &&
-      image.feature_level() < kFeatureLevelOfFreeNames) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     "Older brokers can't delete a topic whose name starts with '__'. Upgrade all "
-                     "brokers, then run 'catamaran cluster finalize-upgrade'.",
-                     {{"feature_level", Cat(image.feature_level())}});
-  }
-  // Stricter than Kafka: command lines, including ours, would take the name for a flag.
-  if (command.name.starts_with('-')) {
-    return MakeError(Reason::kInvalidTopicName,
-                     Cat("'", command.name,
-                         "' isn't a valid topic name: a name that starts with '-' looks like a "
-                         "command-line flag. Start with a letter or a digit."),
-                     {{"topic", command.name}});
-  }
+  // A user's topic name must not prevent a topic that the cluster itself needs.
+  CATAMARAN_RETURN_IF_ERROR(command.internal ? ValidateTopicName(command.name, /*internal=*/true)
+                                             : CheckNewTopicName(command.name, image));
   if (image.FindTopic(command.name) != nullptr) {
     return MakeError(Reason::kTopicExists, Cat("Topic '", command.name, "' already exists."),
                      {{"topic", command.name}});
   }
-  // A user's topic name must not prevent a topic that the cluster itself needs.
-  if (!command.internal) CATAMARAN_RETURN_IF_ERROR(CheckCollision(image, command.name));
   CATAMARAN_RETURN_IF_ERROR(CheckCounts(command));
   int32_t count =
       command.partition_count == 0 ? limits.default_partition_count : command.partition_count;
   if (!command.assignments.empty()) count = static_cast<int32_t>(command.assignments.size());
   // Users' topics must not prevent it by their partitions either.
-  CATAMARAN_RETURN_IF_ERROR(
-      CheckPartitionCount(count, command.internal ? 0 : count, image, limits));
+  Decision decision;
+  CATAMARAN_RETURN_IF_ERROR(CheckPartitionCount(count, command.internal ? 0 : count,
+                                                command.principal, image, limits, &decision));
   int32_t factor = command.replication_factor;
   if (factor == 0 && command.internal) {
     const int64_t brokers = CountBrokersToPlaceOn(image, limits.removed_from_quorum);
@@ -228,14 +199,17 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   CATAMARAN_RETURN_IF_ERROR(
       CheckTierSettings({command.name}, {}, command.configs, limits.topic_defaults, image));
 
-  Decision decision;
+  std::string directory;
   do {
     decision.topic = TopicId{random.NextUuid()};
-  } while (image.FindTopic(decision.topic) != nullptr);
+    directory = DirectoryFor(command.name, decision.topic, image);
+  } while (image.FindTopic(decision.topic) != nullptr ||
+           image.FindTopicByDirectory(directory) != nullptr);
   auto* topic = decision.records.emplace_back().mutable_topic();
   topic->set_name(command.name);
   topic->set_topic_id(decision.topic.uuid.ToBytes());
   topic->set_internal(command.internal);
+  if (directory != command.name) topic->set_directory(directory);
   AddPartitions(decision.topic, 0,
                 command.assignments.empty()
                     ? PlaceNew(image, limits.removed_from_quorum, factor, count, random.Next())
@@ -256,23 +230,6 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   return decision;
 }
 
-absl::StatusOr<Decision> Decide(const DeleteTopicCommand& command, const MetadataImage& image,
-                                const ControllerLimits&, Random&) {
-  CATAMARAN_ASSIGN_OR_RETURN(TopicRef topic, FindForChange(image, command.name));
-  if (command.id && *command.id != topic->id) {
-    return MakeError(
-        Reason::kTopicIdMismatch,
-        Cat("Topic '", command.name, "' has the id ", topic->id.uuid.ToString(), ", not ",
-            command.id->uuid.ToString(), ": it was deleted and recreated. Nothing was deleted."),
-        {{"topic", command.name}, {"topic_id", topic->id.uuid.ToString()}});
-  }
-  Decision decision;
-  decision.topic = topic->id;
-  decision.answer = TopicDeletedAnswer{topic->id};
-  decision.records.emplace_back().mutable_topic_removed()->set_topic_id(topic->id.uuid.ToBytes());
-  return decision;
-}
-
 absl::StatusOr<Decision> Decide(const CreatePartitionsCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random) {
   CATAMARAN_ASSIGN_OR_RETURN(TopicRef topic, FindForChange(image, command.name));
@@ -286,15 +243,15 @@ absl::StatusOr<Decision> Decide(const CreatePartitionsCommand& command, const Me
             command.partition_count, "."),
         {{"partition_count", Cat(command.partition_count)}, {"present", Cat(present)}});
   }
-  CATAMARAN_RETURN_IF_ERROR(CheckPartitionCount(command.partition_count,
-                                                command.partition_count - present, image, limits));
+  Decision decision;
+  const int32_t added = command.partition_count - present;
+  CATAMARAN_RETURN_IF_ERROR(CheckPartitionCount(command.partition_count, added, command.principal,
+                                                image, limits, &decision));
   int32_t factor =
       present == 0 ? 1 : static_cast<int32_t>(FinalReplicas(topic->partitions[0]).size());
   CATAMARAN_ASSIGN_OR_RETURN(factor,
                              ChooseReplicationFactor(factor, image, limits.removed_from_quorum));
-  Decision decision;
   decision.topic = topic->id;
-  const int32_t added = command.partition_count - present;
   if (!command.assignments.empty()) {
     if (command.assignments.size() != static_cast<size_t>(added)) {
       return MakeError(
@@ -346,6 +303,11 @@ absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const M
   CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
   CATAMARAN_RETURN_IF_ERROR(
       CheckTierSettings(*topic, limits.topic_defaults, after, limits.topic_defaults, image));
+  const bool only_unprotects = command.remove.empty() && command.set.size() == 1;
+  if (IsProtected(topic->configs) && !IsProtected(after) && !only_unprotects)
+    return ProtectionError(*topic, "this request can't end the protection");
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckProtection(*topic, limits.topic_defaults, after, limits.topic_defaults));
   AlignDurability(command.set, &after);
   if (topic->configs.contains(kMinInSync) &&
       NeedsMinInSync(after, FewestReplicas(*topic), image, limits)) {
@@ -378,151 +340,6 @@ absl::StatusOr<Decision> Decide(const AllocateProducerIdsCommand& command,
   return decision;
 }
 
-// --- Repeated requests ---------------------------------------------------------------------------
-
-struct Fingerprint {
-  CommandNumber number;
-  std::string name;
-  StableHash hash;
-};
-
-Fingerprint Begin(CommandNumber number, const std::string& name) {
-  Fingerprint result{number, name, {}};
-  result.hash.Add(static_cast<uint64_t>(number));
-  result.hash.AddString(name);
-  return result;
-}
-
-void AddAssignments(const Assignments& assignments, StableHash* hash) {
-  if (assignments.empty()) return;
-  hash->Add(assignments.size());
-  for (const std::vector<BrokerId>& replicas : assignments) {
-    hash->Add(replicas.size());
-    for (BrokerId id : replicas) hash->AddSigned(id.value());
-  }
-}
-
-Fingerprint FingerprintOf(const CreateTopicCommand& command) {
-  Fingerprint result = Begin(CommandNumber::kCreateTopic, command.name);
-  result.hash.AddSigned(command.partition_count);
-  result.hash.AddSigned(command.replication_factor);
-  for (const auto& [name, value] : command.configs) {
-    result.hash.AddString(name);
-    result.hash.AddString(value);
-  }
-  AddAssignments(command.assignments, &result.hash);
-  return result;
-}
-
-Fingerprint FingerprintOf(const DeleteTopicCommand& command) {
-  Fingerprint result = Begin(CommandNumber::kDeleteTopic, command.name);
-  if (command.id) result.hash.AddString(command.id->uuid.ToBytes());
-  return result;
-}
-
-Fingerprint FingerprintOf(const CreatePartitionsCommand& command) {
-  Fingerprint result = Begin(CommandNumber::kCreatePartitions, command.name);
-  result.hash.AddSigned(command.partition_count);
-  AddAssignments(command.assignments, &result.hash);
-  return result;
-}
-
-template <class ConfigCommand>
-void AddConfigChange(const ConfigCommand& command, StableHash* hash) {
-  hash->Add(command.set.size());
-  for (const auto& [name, value] : command.set) {
-    hash->AddString(name);
-    hash->AddString(value);
-  }
-  for (const std::string& name : command.remove) hash->AddString(name);
-  if (command.expected_version) hash->AddSigned(command.expected_version->value());
-}
-
-Fingerprint FingerprintOf(const UpdateTopicConfigCommand& command) {
-  Fingerprint result = Begin(CommandNumber::kUpdateTopicConfig, command.name);
-  AddConfigChange(command, &result.hash);
-  return result;
-}
-
-Fingerprint FingerprintOf(UpdateConfigCommand command) {
-  command.set.erase(kDeadLetterAuthorName);  // the broker adds it, and might not to a retry
-  std::erase(command.remove, kDeadLetterAuthorName);
-  std::string scope =
-      command.broker == kNoBroker ? "cluster" : Cat("broker ", command.broker.value());
-  if (command.group)
-    scope = Cat("group ", Shown(command.group->substr(0, kConfiguredGroupIdBytesMax)));
-  Fingerprint result = Begin(CommandNumber::kUpdateConfig, scope);
-  AddConfigChange(command, &result.hash);
-  return result;
-}
-
-Fingerprint FingerprintOf(const UpdateSecurityCommand& command) {
-  Fingerprint result = Begin(CommandNumber::kUpdateSecurity, "security");
-  HashSecurityChange(command, result.hash);
-  return result;
-}
-
-Fingerprint FingerprintOf(const DeleteSchemasCommand& command) {
-  Fingerprint result = Begin(CommandNumber::kDeleteSchemas, "schemas");
-  result.hash.AddString(command.subject);
-  result.hash.Add(command.permanent);
-  for (const int32_t version : command.versions) result.hash.AddSigned(version);
-  return result;
-}
-
-Fingerprint FingerprintOf(const UpdateSchemaSettingsCommand& command) {
-  Fingerprint result = Begin(CommandNumber::kUpdateSchemaSettings, "schemas");
-  HashSchemaSettings(command.set, result.hash);
-  for (bool flag : {command.reset_compatibility, command.reset_mode}) result.hash.Add(flag);
-  return result;
-}
-
-// The cluster's own commands aren't repeated by request id, nor are registrations of schemas.
-template <class ClusterCommand>
-std::optional<Fingerprint> FingerprintOf(const ClusterCommand&) {
-  return std::nullopt;
-}
-
-absl::StatusOr<Decision> AnswerRepeated(const RequestResult& result, const Fingerprint& fingerprint,
-                                        const Command& command, const MetadataImage& image) {
-  if (result.command != static_cast<int32_t>(fingerprint.number) ||
-      result.fingerprint != fingerprint.hash.value()) {
-    return MakeError(Reason::kInvalidArgument,
-                     Cat("Request id '", result.request_id,
-                         "' was already used for a different request. Nothing was changed. Use a "
-                         "new id for each request, and repeat it only to retry the same request."),
-                     {{"request_id", result.request_id}});
-  }
-  Decision decision;
-  decision.topic = result.topic;
-  if (const auto* settings = std::get_if<UpdateConfigCommand>(&command)) {
-    decision.configs_of = settings->broker;
-    decision.configs_of_group = settings->group;
-  } else if (fingerprint.number == CommandNumber::kUpdateSecurity) {
-    decision.answer = SecurityAnswer{};
-  } else if (fingerprint.number == CommandNumber::kDeleteSchemas ||
-             fingerprint.number == CommandNumber::kUpdateSchemaSettings) {
-    decision.answer = SchemaAnswer{};
-  } else if (fingerprint.number == CommandNumber::kDeleteTopic) {
-    decision.answer = TopicDeletedAnswer{result.topic};
-  } else if (image.FindTopic(result.topic) == nullptr) {
-    return MakeError(Reason::kUnknownTopic,
-                     Cat("This request was already carried out for topic '", result.topic_name,
-                         "', which has been deleted since."),
-                     {{"topic", result.topic_name}});
-  }
-  return decision;
-}
-
-absl::Status CheckRequestId(const std::string& id) {
-  bool printable = std::all_of(id.begin(), id.end(), [](char c) { return c > ' ' && c < 127; });
-  if (id.size() <= kRequestIdBytesMax && printable) return absl::OkStatus();
-  return MakeError(Reason::kInvalidArgument,
-                   Cat("A request id can have at most ", kRequestIdBytesMax,
-                       " printable ASCII characters. Use a UUID."),
-                   {{"max", Cat(kRequestIdBytesMax)}});
-}
-
 }  // namespace
 
 absl::StatusOr<Decision> Handle(const Command& command, const CommandOptions& options,
@@ -530,17 +347,15 @@ absl::StatusOr<Decision> Handle(const Command& command, const CommandOptions& op
                                 Random& random) {
   CATAMARAN_RETURN_IF_ERROR(CheckRequestId(options.request_id));
   std::optional<Fingerprint> fingerprint;
-  if (!options.request_id.empty() && !options.validate_only) {
-    fingerprint = std::visit(
-        [](const auto& c) -> std::optional<Fingerprint> { return FingerprintOf(c); }, command);
-  }
+  if (!options.request_id.empty() && !options.validate_only) fingerprint = TakeFingerprint(command);
   if (fingerprint) {
     const RequestResult* result = image.FindRequestResult(options.request_id);
     if (result != nullptr) return AnswerRepeated(*result, *fingerprint, command, image);
   }
-  const ControllerLimits in_force = std::holds_alternative<UpdateConfigCommand>(command)
-                                        ? limits
-                                        : WithClusterLimits(image.configs(), limits);
+  const bool changes_defaults = std::holds_alternative<UpdateConfigCommand>(command) ||
+                                std::holds_alternative<ReportSettingsCommand>(command);
+  const ControllerLimits in_force =
+      changes_defaults ? limits : WithClusterLimits(image.configs(), limits);
   absl::StatusOr<Decision> decision =
       std::visit([&](const auto& c) { return Decide(c, image, in_force, random); }, command);
   if (!decision.ok() || !fingerprint) return decision;
@@ -559,6 +374,32 @@ Answer AnswerOf(const Decision& decision, const MetadataImage& after) {
     return ConfigAnswer{after.configs().OfGroup(*group)};
   if (decision.configs_of) return ConfigAnswer{after.configs().Of(*decision.configs_of)};
   return TopicAnswer{after.FindTopic(decision.topic)};
+}
+
+absl::StatusOr<TopicRef> FindForChange(const MetadataImage& image, const std::string& name) {
+  CATAMARAN_RETURN_IF_ERROR(ValidateTopicName(name, /*internal=*/false));
+  TopicRef topic = image.FindTopic(name);
+  if (topic == nullptr) return UnknownTopic(name);
+  return topic;
+}
+
+absl::Status CheckNewTopicName(const std::string& name, const MetadataImage& image) {
+  CATAMARAN_RETURN_IF_ERROR(ValidateTopicName(name, /*internal=*/false));
+  if (name.starts_with("__") && image.feature_level() < kFeatureLevelOfFreeNames) {
+    return MakeError(Reason::kUnsupportedVersion,
+                     "Older brokers can't delete a topic whose name starts with '__'. Upgrade all "
+                     "brokers, then run 'catamaran cluster finalize-upgrade'.",
+                     {{"feature_level", Cat(image.feature_level())}});
+  }
+  // Stricter than Kafka: command lines, including ours, would take the name for a flag.
+  if (name.starts_with('-')) {
+    return MakeError(Reason::kInvalidTopicName,
+                     Cat("'", name,
+                         "' isn't a valid topic name: a name that starts with '-' looks like a "
+                         "command-line flag. Start with a letter or a digit."),
+                     {{"topic", name}});
+  }
+  return image.FindTopic(name) == nullptr ? CheckCollision(image, name) : absl::OkStatus();
 }
 
 bool NeedsMinInSync(const std::map<std::string, std::string>& configs, size_t factor,

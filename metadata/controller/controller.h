@@ -14,6 +14,12 @@
 
 namespace catamaran::metadata {
 
+// A topic in the trash that a decision erases although no request names it.
+struct UnaskedPurge {
+  TopicRef topic;
+  std::string cause;  // for a person
+};
+
 struct Decision {
   std::vector<Record> records;  // empty: nothing has to be changed
   // The topic for the answer, which is looked up in the image after the records.
@@ -23,6 +29,7 @@ struct Decision {
   std::optional<std::string> configs_of_group;  // takes precedence
   // Set if the answer doesn't depend on the next image.
   std::optional<Answer> answer;
+  std::vector<UnaskedPurge> purges;
 };
 
 // Errors have a Reason (base/error.h), and then nothing is changed: kInvalidTopicName,

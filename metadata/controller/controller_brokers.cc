@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
 #include "metadata/controller/slow_disks.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -20,14 +21,6 @@ absl::Status NotThatLife(BrokerId broker, int64_t epoch) {
   return MakeError(Reason::kFencedEpoch,
                    Cat("Broker ", id, " is no longer registered with epoch ", epoch, "."),
                    {{"broker_id", id}});
-}
-
-// The registration of `broker` with `epoch`.
-absl::StatusOr<const BrokerInfo*> FindLife(BrokerId broker, int64_t epoch,
-                                           const MetadataImage& image) {
-  const auto it = image.brokers().find(broker);
-  if (it == image.brokers().end() || it->second.epoch != epoch) return NotThatLife(broker, epoch);
-  return &it->second;
 }
 
 absl::Status CheckBounds(const RegisterBrokerCommand& command) {
@@ -159,6 +152,13 @@ internal::v1::BrokerChangeRecord* ChangeBroker(const BrokerInfo& broker,
 }
 
 }  // namespace
+
+absl::StatusOr<const BrokerInfo*> FindLife(BrokerId broker, int64_t epoch,
+                                           const MetadataImage& image) {
+  const auto it = image.brokers().find(broker);
+  if (it == image.brokers().end() || it->second.epoch != epoch) return NotThatLife(broker, epoch);
+  return &it->second;
+}
 
 absl::Status UnknownBroker(BrokerId broker) {
   const std::string id = Cat(broker.value());
@@ -339,6 +339,12 @@ absl::StatusOr<Decision> Decide(const RaiseFeatureLevelCommand& command, const M
   decision.answer = FeatureLevelAnswer{level};
   if (level == image.feature_level()) return decision;
   decision.records.emplace_back().mutable_feature_level()->set_metadata_level(level);
+  // The users of an older cluster might rely on a deletion erasing at once.
+  if (image.feature_level() < kFeatureLevelOfTrash && level >= kFeatureLevelOfTrash) {
+    auto* const setting = decision.records.emplace_back().mutable_cluster_config();
+    setting->set_name(kTrashRetentionName);
+    setting->set_value("0");
+  }
   return decision;
 }
 

@@ -6,11 +6,14 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/queue_author.h"
+#include "metadata/image/retention_rules.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -22,6 +25,10 @@ std::string NameOf(const UpdateConfigCommand& command) {
 
 // The feature level that a command needs, and for which settings.
 std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
+  if (command.set.contains(kTrashRetentionName) || command.set.contains(kDeletionEnabledName))
+    return {kFeatureLevelOfTrash, "of deletions"};
+  if (command.set.contains(kOffsetsRetentionName))
+    return {kFeatureLevelOfAgreedSettings, "of committed offsets"};
   if (command.set.contains(kOldReadsPercentName)) return {kFeatureLevelOfOldReads, "of old reads"};
   if (command.set.contains(kUserPercentName) || command.set.contains(kProducersLimitName)) {
     return {kFeatureLevelOfBudgets, "of budgets"};
@@ -127,7 +134,35 @@ std::optional<TopicState> MaybeGiveMinInSync(const TopicState& topic, const Meta
   return changed;
 }
 
+absl::Status WithAdvice(const absl::Status& status, std::string_view advice) {
+  if (status.ok()) return status;
+  return MakeError(ReasonOf(status), Cat(status.message(), advice),
+                   GetErrorDetail(status)->metadata);
+}
+
+// A rolling restart can't be refused. So a protected topic gets the former defaults as its own
+// settings, where the new ones would delete records.
+ConfigValues WithProtectedDefaults(const TopicState& topic, const TopicDefaults& before,
+                                   const TopicDefaults& after) {
+  ConfigValues configs = topic.configs;
+  if (CheckProtection(topic, before, configs, after).ok()) return configs;
+  for (const char* name : kRetentionSettings) {
+    const std::string value(EffectiveTopicSetting(name, topic.configs, before));
+    if (value != EffectiveTopicSetting(name, topic.configs, after)) configs[name] = value;
+  }
+  return configs;
+}
+
 }  // namespace
+
+absl::Status CheckProtection(const TopicState& topic, const TopicDefaults& old_defaults,
+                             const ConfigValues& configs, const TopicDefaults& defaults) {
+  if (!IsProtected(topic.configs)) return absl::OkStatus();
+  const RetentionCut cut = CompareRetention(topic, RetentionOf(topic.configs, old_defaults),
+                                            RetentionOf(configs, defaults));
+  if (cut.reasons.empty()) return absl::OkStatus();
+  return ProtectionError(topic, Cat("it can't keep fewer records (", cut.reasons.front(), ")"));
+}
 
 void ChangeTopicConfigs(const TopicState& topic, ConfigValues after, const MetadataImage& image,
                         const ControllerLimits& limits, std::vector<Record>* records) {
@@ -188,13 +223,50 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
   changed.topic_defaults = WithClusterDefaults(configs, limits.topic_defaults);
   const bool had_minimum = WithClusterDefaults(image.configs(), {}).contains(kMinInSync);
   const TopicDefaults old_defaults = WithClusterDefaults(image.configs(), limits.topic_defaults);
-  for (const auto& [name, topic] : image.topics()) {
-    CATAMARAN_RETURN_IF_ERROR(
-        CheckTierSettings(*topic, old_defaults, topic->configs, changed.topic_defaults, image));
+  for (const TopicRef& topic : image.stored_topics()) {
+    CATAMARAN_RETURN_IF_ERROR(WithAdvice(
+        CheckProtection(*topic, old_defaults, topic->configs, changed.topic_defaults),
+        " To change only the default, first give this topic its present value as its own."));
+    CATAMARAN_RETURN_IF_ERROR(WithAdvice(
+        CheckTierSettings(*topic, old_defaults, topic->configs, changed.topic_defaults, image),
+        AdviceIfInTrash(*topic)));
     std::optional<TopicState> safer;
     if (had_minimum) safer = MaybeGiveMinInSync(*topic, image, changed, &decision.records);
     ChangePartitions(safer.has_value() ? *safer : *topic, image, changed,
                      AfterConfigChange(image, changed.topic_defaults), &decision.records);
+  }
+  return decision;
+}
+
+absl::StatusOr<Decision> Decide(const ReportSettingsCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random&) {
+  if (image.feature_level() < kFeatureLevelOfAgreedSettings) {
+    return MakeError(Reason::kUnsupportedVersion,
+                     Cat("Brokers report their settings from feature level ",
+                         kFeatureLevelOfAgreedSettings, " on."),
+                     {{"feature_level", Cat(image.feature_level())}});
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(const BrokerInfo* broker,
+                             FindLife(command.broker, command.epoch, image));
+  if (command.settings.size() > kReportedSettingsMax) {
+    return MakeError(Reason::kInvalidArgument,
+                     Cat("A broker can report at most ", kReportedSettingsMax, " settings."),
+                     {{"max", Cat(kReportedSettingsMax)}});
+  }
+  Decision decision{.answer = BrokerAnswer{command.epoch}};
+  if (broker->settings && *broker->settings == command.settings) return decision;
+  WriteBrokerSettings(command.broker, command.settings,
+                      decision.records.emplace_back().mutable_broker_settings());
+  DynamicConfigs configs{.cluster = image.configs().cluster};
+  configs.agreed = AgreedAfterReport(image, command.broker, command.settings, limits.members);
+  if (configs.agreed == image.configs().agreed) return decision;
+  WriteAgreedSettings(configs.agreed, decision.records.emplace_back().mutable_agreed_settings());
+  const TopicDefaults before = WithClusterDefaults(image.configs(), limits.topic_defaults);
+  const ControllerLimits changed = WithClusterLimits(configs, limits);
+  if (changed.topic_defaults == before) return decision;
+  for (const TopicRef& topic : image.stored_topics()) {
+    ChangeTopicConfigs(*topic, WithProtectedDefaults(*topic, before, changed.topic_defaults), image,
+                       changed, &decision.records);
   }
   return decision;
 }

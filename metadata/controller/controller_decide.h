@@ -2,7 +2,8 @@
 // topics, controller_brokers.cc for brokers, controller_partitions.cc for leaders,
 // controller_configs.cc for settings, controller_moves.cc for moves of partitions,
 // controller_security.cc for users, ACLs and quotas, controller_schemas.cc for schemas,
-// controller_tiers.cc for the bucket, and controller_mirrors.cc for mirrors.
+// controller_tiers.cc for the bucket, trash.cc for deletions of topics, and controller_mirrors.cc
+// for mirrors.
 #pragma once
 
 #include <functional>
@@ -72,7 +73,17 @@ absl::StatusOr<Decision> Decide(const UpdateFeedsCommand& command, const Metadat
                                 const ControllerLimits& limits, Random& random);
 absl::StatusOr<Decision> Decide(const PromoteTopicsCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);
-// `limits` are the broker's own here; everywhere else they have what the cluster has set.
+absl::StatusOr<Decision> Decide(const DeleteTopicCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const UndeleteTopicCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const PurgeTopicCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
+absl::StatusOr<Decision> Decide(const TendTrashCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
+// `limits` are the broker's own in these two; everywhere else they have what the cluster has set.
+absl::StatusOr<Decision> Decide(const ReportSettingsCommand& command, const MetadataImage& image,
+                                const ControllerLimits& limits, Random& random);
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);
 
@@ -89,7 +100,7 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
 void ChangePartitions(const TopicState& topic, const MetadataImage& image,
                       const ControllerLimits& limits, const PartitionChange& change,
                       std::vector<Record>* records);
-// Of all topics; with `of`, those of which it holds a replica.
+// Of all topics, also in the trash; with `of`, those of which it holds a replica.
 void ChangeAllPartitions(std::optional<BrokerId> of, const MetadataImage& image,
                          const ControllerLimits& limits, const PartitionChange& change,
                          std::vector<Record>* records);
@@ -110,6 +121,19 @@ absl::Status CheckTierSettings(const TopicState& topic, const TopicDefaults& old
 // kInvalidArgument.
 absl::Status CheckNotFollowing(const TopicState& topic);
 
+// A topic that users can change. kInvalidTopicName, kUnknownTopic.
+absl::StatusOr<TopicRef> FindForChange(const MetadataImage& image, const std::string& name);
+// Whether a user's topic can get this name, if no topic has it. kInvalidTopicName,
+// kUnsupportedVersion.
+absl::Status CheckNewTopicName(const std::string& name, const MetadataImage& image);
+// kTopicInUse if `topic` is protected, and would keep fewer records with these settings and
+// defaults.
+absl::Status CheckProtection(const TopicState& topic, const TopicDefaults& old_defaults,
+                             const ConfigValues& configs, const TopicDefaults& defaults);
+
+// kFencedEpoch unless `broker` is registered with `epoch`.
+absl::StatusOr<const BrokerInfo*> FindLife(BrokerId broker, int64_t epoch,
+                                           const MetadataImage& image);
 // kUnknownBroker.
 absl::Status UnknownBroker(BrokerId broker);
 // kUnsupportedVersion where older brokers would misunderstand its records.

@@ -3,7 +3,10 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/backup_restore.h"
 #include "metadata/image/mirror_records.h"
+#include "metadata/image/retention_rules.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -26,12 +29,13 @@ void AddMirrorRecord(UpdateMirrorCommand change, const MetadataImage& image,
 }
 
 absl::Status CheckRemovable(const Mirror& mirror, const MetadataImage& image) {
-  for (const TopicRef& topic : TopicsOf(mirror, image)) {
-    if (IsSealed(*topic)) continue;
-    return MakeError(Reason::kTopicInUse, Cat("Topic '", topic->name,
-                                              "' isn't promoted. Promote the mirror. To give up "
-                                              "its topics instead, run 'catamaran mirror pause ",
-                                              mirror.name, "' and delete them."));
+  for (const TopicRef& topic : image.stored_topics()) {
+    if (!topic->mirror || !topic->mirror->IsOf(mirror) || IsSealed(*topic)) continue;
+    return MakeError(Reason::kTopicInUse,
+                     Cat("Topic '", topic->name,
+                         "' isn't promoted. Promote the mirror. To give up "
+                         "its topics instead, run 'catamaran mirror pause ",
+                         mirror.name, "' and delete them.", AdviceIfInTrash(*topic)));
   }
   return absl::OkStatus();
 }
@@ -39,7 +43,8 @@ absl::Status CheckRemovable(const Mirror& mirror, const MetadataImage& image) {
 // The usual commands that give the topic its settings and partitions.
 std::vector<Command> CommandsFor(const MirrorTopicCommand& command, int32_t present) {
   if (present == 0)
-    return {CreateTopicCommand{command.name, command.partition_count, 0, command.set}};
+    return {CreateTopicCommand{command.name, command.partition_count,
+                               ReplicationFactorOf(command.state), command.set}};
   UpdateTopicConfigCommand settings{command.name, command.set};
   if (!command.feeds.empty()) settings.remove = {kWritesName};  // the fence of an adoption
   std::vector<Command> commands = {settings};
@@ -96,6 +101,7 @@ absl::Status BeginCut(const TopicPartitionId& id, const MetadataImage& image,
   const PartitionState& partition = *image.FindPartition(id);
   const std::string name = Cat("Partition ", topic->name, "-", id.partition.value());
   if (!topic->mirror->follows()) return MirrorHasChanged();
+  if (IsProtected(topic->configs)) return ProtectionError(*topic, "it can't be rewound");
   if (partition.leader == kNoBroker)
     return MakeError(Reason::kLeaderUnknown,
                      Cat(name, " has no leader. Rewind it when it has one."));

@@ -13,6 +13,7 @@
 #include "metadata/controller/placement.h"
 #include "metadata/controller/rebalance.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -224,7 +225,8 @@ absl::Status CheckCanLeave(BrokerId broker, const MetadataImage& image) {
                      {{"broker_id", id}, {"brokers", Cat(others)}});
   };
   if (others == 0) return too_few("no other broker is running.");
-  for (const auto& [name, topic] : image.topics()) {
+  for (const TopicRef& topic : image.stored_topics()) {
+    const std::string& name = topic->name;
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionState& state = topic->partitions[i];
       const BrokerList& replicas = FinalReplicas(state);
@@ -237,7 +239,7 @@ absl::Status CheckCanLeave(BrokerId broker, const MetadataImage& image) {
                 " might have records that no other broker has. Start the partition's other "
                 "brokers. If they are lost permanently, elect another replica with the records "
                 "that it has ('catamaran partition elect-leaders --topic ",
-                name, " --unclean'), or delete the topic. Then retry."),
+                name, " --unclean'), or delete the topic. Then retry.", AdviceIfInTrash(*topic)),
             {{"broker_id", id}, {"partition", partition}});
       }
       const auto free = std::count_if(
@@ -250,7 +252,8 @@ absl::Status CheckCanLeave(BrokerId broker, const MetadataImage& image) {
       if (free < needed && !shrinks) {
         return too_few(
             Cat(partition, " has ", replicas.size(), " replicas, and only ", others,
-                others == 1 ? " other broker is running." : " other brokers are running."));
+                others == 1 ? " other broker is running." : " other brokers are running.",
+                AdviceIfInTrash(*topic)));
       }
     }
   }
@@ -269,7 +272,7 @@ class Evacuation {
                        [](const auto& entry) { return entry.second.decommissioning; });
   }
   void Plan(const ControllerLimits& limits, int32_t& room, std::vector<Record>* records) {
-    for (const auto& [name, topic] : image_.topics()) {
+    for (const TopicRef& topic : image_.stored_topics()) {
       for (size_t i = 0; i < topic->partitions.size() && room > 0; ++i) {
         const std::optional<BrokerList> target = TargetOf(topic->partitions[i], topic->internal);
         if (!target) continue;

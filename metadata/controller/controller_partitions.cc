@@ -208,7 +208,7 @@ void ChangePartitions(const TopicState& topic, const MetadataImage& image,
 void ChangeAllPartitions(std::optional<BrokerId> of, const MetadataImage& image,
                          const ControllerLimits& limits, const PartitionChange& change,
                          std::vector<Record>* records) {
-  for (const auto& [name, topic] : image.topics()) {
+  for (const TopicRef& topic : image.stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       if (of && !Holds(topic->partitions[i].replicas, *of)) continue;
       ChangePartition(*topic, i, image, limits, change, records);

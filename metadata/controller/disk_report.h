@@ -17,10 +17,14 @@ enum class DiskPace : uint8_t {
   kSlow = 3,
 };
 
+// With less free space, a broker's disk has no room for the trash.
+inline constexpr uint64_t kFreePercentForTrash = 10;
+
 struct DiskReport {
   DiskPace pace = DiskPace::kUnknown;
   Duration slow_for{0};                   // of kSlow
   std::optional<Duration> full_for = {};  // set while writes are rejected for lack of space
+  bool is_filling = false;                // it's full, or has less than kFreePercentForTrash left
   bool operator==(const DiskReport&) const = default;
 };
 

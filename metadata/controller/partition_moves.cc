@@ -146,7 +146,7 @@ LastCopies LastCopiesOn(BrokerId broker, const MetadataImage& image,
   const auto is_other = [&](BrokerId id) {
     return id != broker && std::find(gone.begin(), gone.end(), id) == gone.end();
   };
-  for (const auto& [name, topic] : image.topics()) {
+  for (const TopicRef& topic : image.stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionState& state = topic->partitions[i];
       if (state.leader != kNoBroker && state.leader != broker) continue;
@@ -169,7 +169,8 @@ LastCopies LastCopiesOn(BrokerId broker, const MetadataImage& image,
         elsewhere = elsewhere || std::any_of(holders->begin(), holders->end(), vouches);
       }
       if (!here || elsewhere) continue;
-      if (++found.partitions == 1) found.example = Cat(name, "-", i);
+      if (++found.partitions == 1)
+        found.example = Cat(topic->name, "-", i, topic->deletion ? " (in the trash)" : "");
     }
   }
   return found;

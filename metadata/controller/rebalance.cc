@@ -30,6 +30,10 @@ class Planner {
         for (BrokerId broker : state.replicas) held_[broker].insert(HeldBy(broker, place));
       }
     }
+    // The trash is soon gone, so it's neither worth a copy nor a reason for one.
+    for (const auto& [directory, topic] : image.trash()) {
+      for (const PartitionState& state : topic->partitions) book_.Note(FinalReplicas(state), {});
+    }
     for (const auto& [id, broker] : book_.brokers()) {
       if (broker.usable) usable_.push_back(id);
     }

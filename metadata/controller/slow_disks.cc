@@ -111,7 +111,7 @@ bool AnyWaitsForSlowDisk(const MetadataImage& image, const TopicDefaults& defaul
       })) {
     return false;
   }
-  for (const auto& [name, topic] : image.topics()) {
+  for (const TopicRef& topic : image.stored_topics()) {
     for (const PartitionState& partition : topic->partitions) {
       PartitionState spared = partition;
       const int32_t min_in_sync = MinInSync(*topic, defaults, SettledReplicas(partition).size());

@@ -24,13 +24,50 @@ struct CreateTopicCommand {
   int32_t partition_count = 0;     // 0: the cluster's default
   int32_t replication_factor = 0;  // 0: the cluster's default
   std::map<std::string, std::string> configs;
-  bool internal = false;    // for the cluster's own topics; never set from a client's request
-  Assignments assignments;  // if set, the two counts must match it or be 0
+  bool internal = false;       // for the cluster's own topics; never set from a client's request
+  Assignments assignments;     // if set, the two counts must match it or be 0
+  std::string principal = {};  // its topics in the trash make room, if that is needed
 };
 
+// Puts a topic into the trash, or erases it (metadata/controller/trash.h). kTopicInUse: a setting
+// forbids that.
 struct DeleteTopicCommand {
   std::string name;
   std::optional<TopicId> id;  // if set, must match the topic's id
+  bool purge = false;         // erases it in any case
+  std::string principal = {};
+};
+
+// Gives a topic in the trash a name again. kUnknownTopic, kTopicExists, kPermissionDenied,
+// kUnsupportedVersion, and with `swap` the errors of a deletion.
+struct UndeleteTopicCommand {
+  std::string name;
+  std::optional<TopicId> id = {};  // absent: the one of this name that was deleted last
+  std::string new_name = {};       // empty: `name`
+  bool swap = false;               // the topic that has the name goes into the trash
+  std::string principal = {};
+  bool needs_deleter = false;  // only if `principal` has deleted the topic
+};
+
+// Erases a topic in the trash. kUnknownTopic, kVersionMismatch, kTopicInUse.
+struct PurgeTopicCommand {
+  std::string name;
+  TopicId id;
+  std::optional<MetadataRevision> deletion = {};  // if set, must match TopicDeletion::revision
+};
+
+// The controller sends this to itself. Dates deletions, and purges the topics whose time is over.
+// For each of ControllerLimits::filling, it also purges the oldest topics with a replica there.
+struct TendTrashCommand {
+  size_t for_room = 0;  // so many of those
+};
+
+// A broker's own values of the settings that all must agree on (agreed_settings.h). kFencedEpoch,
+// kUnsupportedVersion.
+struct ReportSettingsCommand {
+  BrokerId broker = kNoBroker;
+  int64_t epoch = 0;
+  ConfigValues settings;
 };
 
 struct CreatePartitionsCommand {
@@ -38,6 +75,7 @@ struct CreatePartitionsCommand {
   int32_t partition_count = 0;  // the new total
   Assignments assignments;      // of the new partitions, in order
   bool of_mirror = false;       // only within the controller
+  std::string principal = {};   // as in CreateTopicCommand
 };
 
 struct UpdateTopicConfigCommand {
@@ -238,7 +276,8 @@ using CommandVariant = std::variant<
     DecommissionBrokerCommand, AdvanceMovesCommand, RemoveBrokerCommand, RaiseFeatureLevelCommand,
     PublishStateHashCommand, MarkSlowDisksCommand, UpdateSecurityCommand, RegisterSchemaCommand,
     DeleteSchemasCommand, UpdateSchemaSettingsCommand, UpdateTierCommand, UpdateBucketCommand,
-    UpdateMirrorCommand, MirrorTopicCommand, UpdateFeedsCommand, PromoteTopicsCommand>;
+    UpdateMirrorCommand, MirrorTopicCommand, UpdateFeedsCommand, PromoteTopicsCommand,
+    UndeleteTopicCommand, PurgeTopicCommand, TendTrashCommand, ReportSettingsCommand>;
 
 // Any one of the commands. It isn't an alias, so that only commands.cc compiles the thousands of
 // functions that copy, move and destroy so large a variant.
@@ -270,6 +309,8 @@ struct TopicAnswer {
 };
 struct TopicDeletedAnswer {
   TopicId id;
+  int64_t kept_ms = 0;                 // in the trash. 0: the topic was erased
+  std::vector<BrokerId> filling = {};  // these brokers have its replicas, and need room soon
 };
 struct ProducerIdBlock {
   ProducerId first{0};
@@ -325,6 +366,10 @@ struct ControllerLimits {
   std::vector<BrokerId>
       removed_from_quorum;  // down, and removed from the quorum: they get no new replicas
   int32_t first_feature_level = kFeatureLevelMax;  // of a new cluster; lower only in tests
+  std::vector<BrokerId> members = {};              // of the quorum; only for ReportSettingsCommand
+  std::vector<BrokerId> filling = {};              // the trash must yield on their disks
+  TimestampMs now{0};                              // by the controller's clock
+  bool is_now_confirmed = false;                   // things can be deleted by their age
 };
 
 // kInvalidTopicName unless the name has 1 to 249 characters of [a-zA-Z0-9._-], isn't "." or "..",

@@ -1,6 +1,7 @@
 #include "metadata/image/config_notes.h"
 
 #include "base/text.h"
+#include "metadata/image/backup_restore.h"
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::metadata {
@@ -107,6 +108,10 @@ std::vector<DescribedConfig> DescribeTopic(const TopicState& topic, const TopicD
                          ? "The topic is read-only until it's restored from the bucket."
                          : Cat("The topic is read-only while it follows the mirror '",
                                topic.mirror->mirror, "'.");
+    if (setting.name == kWritesName && AwaitsBackup(topic))
+      setting.note =
+          "Until 'catamaran backup restore' has finished it, the topic is read-only, and keeps all "
+          "records.";
   }
   return all;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/ids.h"
@@ -21,10 +22,21 @@ struct ScopedConfigs {
   bool operator==(const ScopedConfigs&) const = default;
 };
 
+// What counts in place of the brokers' own configurations (metadata/image/agreed_settings.h).
+struct AgreedSettings {
+  ConfigValues values;             // a missing one has its built-in default
+  std::set<std::string> disputed;  // the brokers have never agreed on these
+  // Every broker has reported once. Until then, `values` has only disputed settings, and for the
+  // others each broker uses its own value.
+  bool is_complete = false;
+  bool operator==(const AgreedSettings&) const = default;
+};
+
 struct DynamicConfigs {
   ScopedConfigs cluster;
   std::map<BrokerId, ScopedConfigs> brokers;         // without empty ones
   std::map<std::string, ScopedConfigs> groups = {};  // likewise
+  AgreedSettings agreed = {};
   ScopedConfigs OfGroup(const std::string& group) const {
     const auto it = groups.find(group);
     return it == groups.end() ? ScopedConfigs() : it->second;

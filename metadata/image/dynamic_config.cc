@@ -5,9 +5,11 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/nearest_name.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -30,10 +32,17 @@ constexpr DynamicSetting kSettings[] = {
     {{"cluster.leader_rebalance_interval_ms", kLong, "60000", 0, kDayMs, "", true,
       "How often leadership moves back to the preferred leaders, in milliseconds. 0: never."},
      false},
+    {{kDeletionEnabledName, kBool, "true", 0, 0, "", true,
+      "false: the cluster refuses all requests to delete or purge a topic."},
+     false},
     {{"follower.replication.throttled.rate", kLong, "0", 0, INT64_MAX, "", false,
       "Set by Kafka's reassignment tool. Has no effect: only the sender of a copy limits its "
       "speed."},
      true},
+    {{kOffsetsRetentionName, kLong, "604800000", 60'000, 3'650 * kDayMs, "", true,
+      "A consumer group without members is deleted, with its committed offsets, if it has "
+      "committed none for this long, in milliseconds."},
+     false},
     {{"leader.replication.throttled.rate", kLong, "0", 0, INT64_MAX, "", true,
       "Set by Kafka's reassignment tool. While it is above 0, it replaces moves.bytes_per_second."},
      true},
@@ -80,6 +89,10 @@ constexpr DynamicSetting kSettings[] = {
       "Part of the time in which a broker reads old records while producers write, in percent. A "
       "higher value makes a replay faster, and the slowest writes slower. 100: no limit."},
      true},
+    {{kTrashRetentionName, kLong, "86400000", 0, 30 * kDayMs, "", true,
+      "How long a deleted topic can be brought back, in milliseconds. 0: it's erased at once. A "
+      "change applies to later deletions. The upgrade of an older cluster sets it to 0."},
+     false},
 };
 
 const DynamicSetting* FindSetting(std::string_view name) {
@@ -100,10 +113,12 @@ absl::Status NoSuchSetting(BrokerId broker, std::string_view name) {
   }
   if (broker == kNoBroker) {
     for (const ConfigDefinition& definition : TopicConfigDefinitions()) {
-      names.push_back(Cat(kTopicDefaultPrefix, definition.name));
+      if (CheckCanBeDefault(definition.name).ok())
+        names.push_back(Cat(kTopicDefaultPrefix, definition.name));
     }
   }
   const std::vector<std::string_view> views(names.begin(), names.end());
+  if (broker == kNoBroker) CATAMARAN_RETURN_IF_ERROR(CheckCanBeDefault(name));
   // "retention.ms" most likely means the default for topics.
   const bool is_topics = broker == kNoBroker && FindTopicConfigDefinition(name) != nullptr;
   const std::string nearest =
@@ -121,7 +136,14 @@ absl::Status NoSuchSetting(BrokerId broker, std::string_view name) {
 
 std::span<const DynamicSetting> DynamicSettings() { return kSettings; }
 
+const ConfigDefinition* FindClusterSetting(std::string_view name) {
+  const DynamicSetting* setting = FindSetting(name);
+  return setting != nullptr ? &setting->definition
+                            : FindTopicConfigDefinition(TopicSettingOf(name));
+}
+
 absl::Status CheckDynamicConfigName(BrokerId broker, std::string_view name) {
+  CATAMARAN_RETURN_IF_ERROR(CheckCanBeDefault(TopicSettingOf(name)));
   const DynamicSetting* setting = FindSetting(name);
   const bool is_topics = FindTopicConfigDefinition(TopicSettingOf(name)) != nullptr;
   if (setting == nullptr && !is_topics) return NoSuchSetting(broker, name);
@@ -174,14 +196,22 @@ ConfigValues ClusterTopicDefaults(const DynamicConfigs& configs) {
 
 TopicDefaults WithClusterDefaults(const DynamicConfigs& configs, const TopicDefaults& own) {
   TopicDefaults defaults = ClusterTopicDefaults(configs);
-  defaults.insert(own.begin(), own.end());  // only those that aren't set yet
+  defaults.merge(InPlaceOfOwn(configs.agreed, own, kTopicDefaultPrefix));  // those not set yet
   return defaults;
+}
+
+int64_t OffsetsRetentionMs(const DynamicConfigs& configs, int64_t own) {
+  if (const auto set = DynamicNumber(configs, kNoBroker, kOffsetsRetentionName)) return *set;
+  ConfigValues agreed = InPlaceOfOwn(configs.agreed, {{kOffsetsRetentionName, Cat(own)}});
+  agreed.try_emplace(kOffsetsRetentionName,
+                     FindClusterSetting(kOffsetsRetentionName)->default_value);
+  return ParseNumber<int64_t>(agreed.at(kOffsetsRetentionName)).value_or(own);
 }
 
 ControllerLimits WithClusterLimits(const DynamicConfigs& configs, const ControllerLimits& own) {
   ControllerLimits limits = own;
-  if (configs.cluster.values.empty()) return limits;
   limits.topic_defaults = WithClusterDefaults(configs, own.topic_defaults);
+  if (configs.cluster.values.empty()) return limits;
   const auto number = [&](std::string_view name, int64_t otherwise) {
     return DynamicNumber(configs, kNoBroker, name).value_or(otherwise);
   };
@@ -196,6 +226,7 @@ ControllerLimits WithClusterLimits(const DynamicConfigs& configs, const Controll
 
 std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& configs, BrokerId broker,
                                                     const std::optional<ConfigValues>& own) {
+  const ConfigValues configured = InPlaceOfOwn(configs.agreed, own.value_or(ConfigValues()));
   const auto describe = [&](std::string name, const ConfigDefinition& definition) {
     DescribedSetting described{std::move(name), "", ConfigOrigin::kUnknown, definition.meaning};
     if (auto value = DynamicValue(configs, broker, described.name); value.has_value()) {
@@ -203,9 +234,10 @@ std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& config
       described.value = *std::move(value);
       described.origin = of_broker ? ConfigOrigin::kBrokerOverride : ConfigOrigin::kCluster;
     } else if (own.has_value()) {
-      const auto it = own->find(described.name);
-      described.value = it == own->end() ? std::string(definition.default_value) : it->second;
-      described.origin = it == own->end() ? ConfigOrigin::kDefault : ConfigOrigin::kBroker;
+      const auto it = configured.find(described.name);
+      const bool is_default = it == configured.end();
+      described.value = is_default ? std::string(definition.default_value) : it->second;
+      described.origin = is_default ? ConfigOrigin::kDefault : ConfigOrigin::kBroker;
     }
     if (described.origin != ConfigOrigin::kUnknown) {
       described.note = NoteOnValue(definition, described.value);
@@ -219,8 +251,11 @@ std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& config
   }
   if (broker != kNoBroker) return all;
   for (const ConfigDefinition& definition : TopicConfigDefinitions()) {
-    all.push_back(describe(Cat(kTopicDefaultPrefix, definition.name), definition));
+    if (CheckCanBeDefault(definition.name).ok())
+      all.push_back(describe(Cat(kTopicDefaultPrefix, definition.name), definition));
   }
+  std::stable_sort(all.begin(), all.end(),
+                   [](const auto& a, const auto& b) { return a.name < b.name; });
   return all;
 }
 

@@ -1,7 +1,8 @@
 // Settings that take effect without a restart: one table with their names, valid values and scopes.
 // A setting has the first value that is set in this order: the broker's setting, the cluster's
 // setting, the configuration that the broker was started with, the built-in default. Settings that
-// are also in that configuration have the same name there.
+// are also in that configuration have the same name there. For some, what all brokers have agreed
+// on counts in place of each one's configuration (agreed_settings.h).
 #pragma once
 
 #include <optional>
@@ -31,6 +32,9 @@ struct DynamicSetting {
 // Sorted by name, without the defaults of topics.
 std::span<const DynamicSetting> DynamicSettings();
 
+// One of them, or the default of a topic setting. nullptr: there is none.
+const ConfigDefinition* FindClusterSetting(std::string_view name);
+
 // kInvalidConfig: an unknown name (the message suggests the nearest one), a cluster setting for a
 // broker, or an invalid value. `broker`: kNoBroker for the cluster.
 absl::Status ValidateDynamicConfig(BrokerId broker, std::string_view name, std::string_view value);
@@ -45,8 +49,10 @@ std::optional<int64_t> DynamicNumber(const DynamicConfigs& configs, BrokerId bro
 
 // The cluster's defaults for topics. The keys are the names of the topic settings.
 ConfigValues ClusterTopicDefaults(const DynamicConfigs& configs);
-// The same, and `own` for settings without a cluster default.
+// The same, and for the other settings what the brokers have agreed on, or else `own`.
 TopicDefaults WithClusterDefaults(const DynamicConfigs& configs, const TopicDefaults& own);
+// groups.offsets_retention_ms, on a broker whose configuration has `own`.
+int64_t OffsetsRetentionMs(const DynamicConfigs& configs, int64_t own);
 // `own`, overridden by the cluster's settings.
 ControllerLimits WithClusterLimits(const DynamicConfigs& configs, const ControllerLimits& own);
 

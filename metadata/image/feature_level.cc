@@ -2,6 +2,6 @@
 
 namespace catamaran::metadata {
 
-constinit const int32_t kFeatureLevelMax = 18;
+constinit const int32_t kFeatureLevelMax = 19;
 
 }  // namespace catamaran::metadata

@@ -81,6 +81,22 @@ void HashTopic(const TopicState& topic, StableHash& hash) {
     hash.AddString(name);
     hash.AddString(value);
   }
+  if (!topic.other_directory.empty()) hash.AddString(topic.other_directory);
+  if (!topic.deletion) return;
+  const TopicDeletion& deletion = *topic.deletion;
+  hash.AddString(deletion.principal);
+  for (const int64_t number : {deletion.revision.value(), deletion.time.value(), deletion.kept_ms,
+                               deletion.purge_time.value()}) {
+    hash.AddSigned(number);
+  }
+}
+
+void HashValues(const ConfigValues& values, StableHash& hash) {
+  hash.Add(values.size());
+  for (const auto& [name, value] : values) {
+    hash.AddString(name);
+    hash.AddString(value);
+  }
 }
 
 void HashBroker(const BrokerInfo& broker, StableHash& hash) {
@@ -103,15 +119,12 @@ void HashBroker(const BrokerInfo& broker, StableHash& hash) {
   if (broker.decommissioning) hash.Add(true);  // as above
   if (broker.slow_disk) hash.AddString("slow");
   if (broker.full_disk) hash.AddString("full");
+  if (broker.settings) HashValues(*broker.settings, hash);
 }
 
 void HashConfigs(const ScopedConfigs& configs, StableHash& hash) {
   hash.AddSigned(configs.version.value());
-  hash.Add(configs.values.size());
-  for (const auto& [name, value] : configs.values) {
-    hash.AddString(name);
-    hash.AddString(value);
-  }
+  HashValues(configs.values, hash);
   if (!configs.owner.empty()) hash.AddString(configs.owner);
 }
 
@@ -120,6 +133,8 @@ void HashConfigs(const ScopedConfigs& configs, StableHash& hash) {
 MetadataImage::MetadataImage()
     : topics_(std::make_shared<TopicIndex<ByTopicName>>()),
       topics_by_id_(std::make_shared<TopicIndex<ByTopicId>>()),
+      trash_(std::make_shared<TopicIndex<ByTopicDirectory>>()),
+      elsewhere_(trash_),
       brokers_(std::make_shared<std::map<BrokerId, BrokerInfo>>()),
       replica_counts_(std::make_shared<std::map<BrokerId, ReplicaCount>>()),
       configs_(std::make_shared<DynamicConfigs>()),
@@ -130,6 +145,17 @@ MetadataImage::MetadataImage()
 TopicRef MetadataImage::FindTopic(std::string_view name) const { return topics_->Get(name); }
 
 TopicRef MetadataImage::FindTopic(TopicId id) const { return topics_by_id_->Get(id); }
+
+TopicRef MetadataImage::FindNamedTopic(TopicId id) const {
+  TopicRef topic = FindTopic(id);
+  return topic != nullptr && topic->deletion ? nullptr : topic;
+}
+
+TopicRef MetadataImage::FindTopicByDirectory(std::string_view directory) const {
+  TopicRef topic = FindTopic(directory);
+  if (topic == nullptr || !topic->other_directory.empty()) topic = elsewhere_->Get(directory);
+  return topic != nullptr ? topic : trash_->Get(directory);
+}
 
 const PartitionState* MetadataImage::FindPartition(TopicPartitionId id) const {
   auto it = topics_by_id_->find(id.topic);
@@ -169,7 +195,7 @@ uint64_t MetadataImage::StateHash() const {
   hash.AddSigned(feature_level_);
   hash.AddSigned(next_producer_id_.value());
   hash.Add(topics_->size());
-  for (const auto& [name, topic] : *topics_) HashTopic(*topic, hash);
+  for (const TopicRef& topic : stored_topics()) HashTopic(*topic, hash);
   hash.Add(brokers_->size());
   for (const auto& [id, broker] : *brokers_) HashBroker(broker, hash);
   for (const auto& chunk : request_results_) {
@@ -197,6 +223,11 @@ uint64_t MetadataImage::StateHash() const {
       HashConfigs(configs, hash);
     }
   }
+  if (const AgreedSettings& agreed = configs_->agreed; agreed != AgreedSettings()) {
+    HashValues(agreed.values, hash);
+    for (const std::string& name : agreed.disputed) hash.AddString(name);
+    hash.Add(agreed.is_complete);
+  }
   HashSecurity(*security_, hash);
   HashSchemas(*schemas_, hash);
   if (bucket_) HashBucket(*bucket_, hash);
@@ -211,7 +242,8 @@ bool MetadataImage::operator==(const MetadataImage& other) const {
          next_producer_id_ == other.next_producer_id_ &&
          partition_count_ == other.partition_count_ && *brokers_ == *other.brokers_ &&
          *replica_counts_ == *other.replica_counts_ && *topics_ == *other.topics_ &&
-         *topics_by_id_ == *other.topics_by_id_ && *configs_ == *other.configs_ &&
+         *topics_by_id_ == *other.topics_by_id_ && *trash_ == *other.trash_ &&
+         *elsewhere_ == *other.elsewhere_ && *configs_ == *other.configs_ &&
          *moving_ == *other.moving_ && SameSecurity(*security_, *other.security_) &&
          *schemas_ == *other.schemas_ && bucket_ == other.bucket_ && mirrors_ == other.mirrors_ &&
          std::equal(removed_topics_.begin(), removed_topics_.end(), other.removed_topics_.begin(),

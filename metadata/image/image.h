@@ -92,8 +92,23 @@ struct PartitionState {
   bool operator==(const PartitionState&) const = default;
 };
 
+// How a topic came into the trash (metadata/controller/trash.h).
+struct TopicDeletion {
+  MetadataRevision revision{0};
+  std::string principal;
+  TimestampMs time{0};  // for people: the clock might have been wrong
+  int64_t kept_ms = 0;  // trash.retention.ms at that time
+  // `kept_ms` after the first confirmed time since the deletion. 0: there was none yet.
+  TimestampMs purge_time{0};
+  bool operator==(const TopicDeletion&) const = default;
+};
+
 struct TopicState {
-  std::string name;
+  // Its partitions' directories are named after this, and it chooses their shards. Invariant: it
+  // never changes, and no other topic has it (E3 in docs/invariants.md).
+  const std::string& directory() const { return other_directory.empty() ? name : other_directory; }
+
+  std::string name;  // in the trash: the last one that it had
   TopicId id;
   MetadataRevision version{0};  // revision of the last change of settings or partition count
   bool internal = false;
@@ -102,6 +117,8 @@ struct TopicState {
   ChunkedList<PartitionState> partitions;      // by index
   std::map<std::string, std::string> configs;  // only settings of the topic itself
   SharedValue<TopicMirror> mirror = {};
+  std::string other_directory = {};          // Invariant: empty if directory() is the name
+  SharedValue<TopicDeletion> deletion = {};  // set while it's in the trash
   bool operator==(const TopicState&) const = default;
 };
 using TopicRef = std::shared_ptr<const TopicState>;
@@ -119,6 +136,42 @@ struct ByTopicId {
   using Key = TopicId;
   using KeyView = TopicId;
   static const Key& KeyOf(const Ref& topic) { return topic->id; }
+};
+
+struct ByTopicDirectory {
+  using Ref = TopicRef;
+  using Key = std::string;
+  using KeyView = std::string_view;
+  static const Key& KeyOf(const Ref& topic) { return topic->directory(); }
+};
+
+// The topics that have a name, by name, and then those in the trash. A view of an image.
+class StoredTopics {
+ public:
+  class Iterator {
+   public:
+    const TopicRef& operator*() const { return in_trash() ? (*deleted_).second : (*named_).second; }
+    void operator++() { in_trash() ? void(++deleted_) : void(++named_); }
+    bool operator==(const Iterator&) const = default;
+
+   private:
+    friend class StoredTopics;
+    bool in_trash() const { return named_ == named_end_; }
+    TopicIndex<ByTopicName>::const_iterator named_, named_end_;
+    TopicIndex<ByTopicDirectory>::const_iterator deleted_;
+  };
+
+  StoredTopics(const TopicIndex<ByTopicName>& named, const TopicIndex<ByTopicDirectory>& trash) {
+    begin_.named_ = named.begin();
+    begin_.named_end_ = end_.named_ = end_.named_end_ = named.end();
+    begin_.deleted_ = trash.begin();
+    end_.deleted_ = trash.end();
+  }
+  Iterator begin() const { return begin_; }
+  Iterator end() const { return end_; }
+
+ private:
+  Iterator begin_, end_;
 };
 
 // A broker's number of replicas, over all topics.
@@ -147,6 +200,8 @@ struct BrokerInfo {
   // sync only where it is needed. A new registration also clears this.
   bool slow_disk = false;
   bool full_disk = false;  // it rejects writes for lack of space; otherwise as `slow_disk`
+  // As it has last reported them, also in an earlier run (agreed_settings.h). Null: it never has.
+  SharedValue<ConfigValues> settings = {};
   bool operator==(const BrokerInfo&) const = default;
 };
 
@@ -178,10 +233,18 @@ class MetadataImage {
   BrokerId controller() const { return controller_; }
   int32_t feature_level() const { return feature_level_; }  // 0: not set yet
 
-  TopicRef FindTopic(std::string_view name) const;  // nullptr when there is none
-  TopicRef FindTopic(TopicId id) const;
-  const PartitionState* FindPartition(TopicPartitionId id) const;
+  // A topic in the trash has only lost its name. So what goes by names misses it, as clients must.
+  // All look-ups return nullptr if there is none.
+  TopicRef FindTopic(std::string_view name) const;
+  TopicRef FindNamedTopic(TopicId id) const;
   const TopicIndex<ByTopicName>& topics() const { return *topics_; }
+  // These include the trash, as everything must that keeps records safe.
+  TopicRef FindTopic(TopicId id) const;
+  TopicRef FindTopicByDirectory(std::string_view directory) const;
+  const PartitionState* FindPartition(TopicPartitionId id) const;
+  StoredTopics stored_topics() const { return {*topics_, *trash_}; }
+  const TopicIndex<ByTopicDirectory>& trash() const { return *trash_; }
+
   const std::map<BrokerId, BrokerInfo>& brokers() const { return *brokers_; }
   // Settings of the cluster and of brokers. The same object until a setting changes.
   const DynamicConfigs& configs() const { return *configs_; }
@@ -202,14 +265,14 @@ class MetadataImage {
       for (const RequestResult& result : *chunk) visit(result);
     }
   }
-  // True if the topic is among the latest deleted ones. False doesn't mean that it exists.
+  // True if the topic is among the latest erased ones. False doesn't mean that it exists.
   bool WasRemoved(TopicId topic) const;
   // In the order of their deletions.
   std::vector<TopicId> removed_topics() const;
 
   // Partitions with a move. Derived from the partitions.
   const std::set<TopicPartitionId>& moving() const { return *moving_; }
-  // Of all topics, including internal ones.
+  // Of all topics, including internal ones and the trash.
   int64_t partition_count() const { return partition_count_; }
   // Of brokers that have at least one replica. Derived from the partitions.
   const std::map<BrokerId, ReplicaCount>& replica_counts() const { return *replica_counts_; }
@@ -227,6 +290,8 @@ class MetadataImage {
   ProducerId next_producer_id_{0};
   std::shared_ptr<const TopicIndex<ByTopicName>> topics_;
   std::shared_ptr<const TopicIndex<ByTopicId>> topics_by_id_;
+  std::shared_ptr<const TopicIndex<ByTopicDirectory>> trash_;
+  std::shared_ptr<const TopicIndex<ByTopicDirectory>> elsewhere_;  // of topics_: other_directory
   std::shared_ptr<const std::map<BrokerId, BrokerInfo>> brokers_;
   std::shared_ptr<const std::map<BrokerId, ReplicaCount>> replica_counts_;
   std::shared_ptr<const DynamicConfigs> configs_;
@@ -249,8 +314,10 @@ using ImageRef = std::shared_ptr<const MetadataImage>;
 struct MetadataDelta {
   MetadataRevision from{0};
   MetadataRevision to{0};
-  std::vector<TopicRef> topics_updated;  // new or changed, as they are at `to`
-  std::vector<TopicRef> topics_removed;  // as they were
+  std::vector<TopicRef> topics_updated;  // new or changed, as they are at `to`, also in the trash
+  std::vector<TopicRef> topics_removed;  // erased, as they were
+  // As they were: those that had a name at `from`, and are erased, in the trash or renamed at `to`.
+  std::vector<TopicRef> names_removed;
   std::vector<BrokerInfo> brokers_updated;
   std::vector<BrokerId> brokers_removed;
   bool controller_changed = false;

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -42,6 +43,7 @@ int32_t LevelOfSetting(std::string_view name, std::string_view value) {
     return value == "strict" ? kFeatureLevelOfForeignSchemas : kFeatureLevelOfSchemas;
   }
   if (name == kWritesName) return kFeatureLevelOfMirrors;
+  if (name == kProtectedName) return kFeatureLevelOfTrash;
   if (value.size() > kOldValueBytesMax) return kFeatureLevelOfLongValues;
   return NeedsKafkaSettingsLevel(name, value) ? kFeatureLevelOfKafkaSettings : 0;
 }

@@ -103,7 +103,7 @@ void WriteFeed(TopicPartitionId id, const FeedState& state, Record* out) {
 void HashMirrors(const MetadataImage& image, StableHash& hash) {
   for (const auto& [name, mirror] : image.mirrors())
     hash.AddString(ToMessage(MapMirror, {mirror}).SerializeAsString());
-  for (const auto& [name, topic] : image.topics()) {
+  for (const TopicRef& topic : image.stored_topics()) {
     if (!topic->mirror) continue;
     hash.AddString(ToMessage(MapTopicMirror, *topic->mirror).SerializeAsString());
     for (const PartitionState& partition : topic->partitions) {

@@ -1,5 +1,6 @@
 #include "metadata/image/replay.h"
 
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay_state.h"
 
@@ -79,6 +80,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerRecord& recor
   broker.decommissioning = record.decommissioning();
   broker.slow_disk = record.slow_disk();
   broker.full_disk = record.full_disk();
+  if (it != all.end()) broker.settings = it->second.settings;
   all[id] = std::move(broker);
   updated_brokers.push_back(id);
   return absl::OkStatus();
@@ -110,6 +112,24 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerChangeRecord&
   if (record.has_slow_disk()) it->second.slow_disk = record.slow_disk();
   if (record.has_full_disk()) it->second.full_disk = record.full_disk();
   updated_brokers.push_back(it->first);
+  return absl::OkStatus();
+}
+
+absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerSettingsRecord& record) {
+  if (next.feature_level_ < kFeatureLevelOfAgreedSettings)
+    return Corrupt("its feature level isn't set");
+  const auto it = OwnBrokers().find(BrokerId(record.broker_id()));
+  if (it == brokers->end()) return Corrupt("the settings of a broker that isn't there");
+  it->second.settings = ReadBrokerSettings(record);
+  updated_brokers.push_back(it->first);
+  return absl::OkStatus();
+}
+
+absl::Status ImageBuilder::State::Replay(const internal::v1::AgreedSettingsRecord& record) {
+  if (next.feature_level_ < kFeatureLevelOfAgreedSettings)
+    return Corrupt("its feature level isn't set");
+  (void)OwnConfigs(kNoBroker);  // subscribers see a change of the cluster's settings
+  configs->agreed = ReadAgreedSettings(record);
   return absl::OkStatus();
 }
 
@@ -209,6 +229,8 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
       return Replay(record.topic());
     case MetadataRecord::kTopicRemoved:
       return Replay(record.topic_removed());
+    case MetadataRecord::kTopicPlace:
+      return Replay(record.topic_place());
     case MetadataRecord::kPartition:
       return Replay(record.partition());
     case MetadataRecord::kPartitionChange:
@@ -229,6 +251,10 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
       return Replay(record.broker_removed());
     case MetadataRecord::kBrokerChange:
       return Replay(record.broker_change());
+    case MetadataRecord::kBrokerSettings:
+      return Replay(record.broker_settings());
+    case MetadataRecord::kAgreedSettings:
+      return Replay(record.agreed_settings());
     case MetadataRecord::kProducerIds:
       return Replay(record.producer_ids());
     case MetadataRecord::kRequestResult:
@@ -272,12 +298,24 @@ absl::Status ImageBuilder::State::Dispatch(const Record& record) {
                    {{"revision", Cat(next.revision_.value())}});
 }
 
+void ListRemovedNames(const MetadataImage& before, MetadataDelta* delta) {
+  for (const TopicRef& topic : delta->topics_removed) {
+    if (!topic->deletion) delta->names_removed.push_back(topic);
+  }
+  for (const TopicRef& topic : delta->topics_updated) {
+    TopicRef old = before.FindNamedTopic(topic->id);
+    if (old != nullptr && (topic->deletion || topic->name != old->name))
+      delta->names_removed.push_back(std::move(old));
+  }
+}
+
 std::shared_ptr<const MetadataDelta> ImageBuilder::State::MakeDelta() const {
   auto delta = std::make_shared<MetadataDelta>();
   delta->from = base->revision();
   delta->to = next.revision();
   for (TopicId id : updated_topics) delta->topics_updated.push_back(next.FindTopic(id));
   delta->topics_removed = removed_topics;
+  ListRemovedNames(*base, delta.get());
   std::set<BrokerId> seen;
   for (BrokerId id : updated_brokers) {
     if (seen.insert(id).second) delta->brokers_updated.push_back(next.brokers().at(id));

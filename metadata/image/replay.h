@@ -76,7 +76,7 @@ absl::StatusOr<ImageRef> LoadSnapshot(const std::vector<Record>& records,
                                       MetadataRevision revision);
 
 // The view of a subscriber that applies deltas itself. Has only the parts that are in deltas
-// (topics, brokers, settings).
+// (topics with a name, brokers, settings).
 struct TopicsAndBrokers {
   std::map<std::string, TopicRef> topics;
   std::map<BrokerId, BrokerInfo> brokers;

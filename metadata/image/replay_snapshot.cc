@@ -4,12 +4,15 @@
 #include <utility>
 
 #include "base/error.h"
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/mirror_records.h"
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay.h"
+#include "metadata/image/replay_state.h"
 #include "metadata/image/schema_records.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/tier_records.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -54,6 +57,8 @@ void WriteTopic(const TopicState& topic, Sink& sink) {
   record->set_internal(topic.internal);
   record->set_version(topic.version.value());
   record->set_was_async(topic.was_async);
+  record->set_directory(topic.other_directory);
+  if (topic.deletion) WriteDeletion(*topic.deletion, record->mutable_deletion());
   if (topic.mirror) WriteTopicMirror(topic.id, *topic.mirror, &sink.Next());
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     auto* partition = sink.Next().mutable_partition();
@@ -84,6 +89,8 @@ void WriteConfigs(const DynamicConfigs& configs, Sink& sink) {
   for (const auto& setting : configs.cluster.values) {
     write(setting, configs.cluster.version, sink.Next().mutable_cluster_config());
   }
+  if (configs.agreed != AgreedSettings())
+    WriteAgreedSettings(configs.agreed, sink.Next().mutable_agreed_settings());
   for (const auto& [id, scope] : configs.brokers) {
     for (const auto& setting : scope.values) {
       auto* record = sink.Next().mutable_broker_config();
@@ -157,6 +164,8 @@ void WriteImage(const MetadataImage& image, Sink& sink) {
     record->set_decommissioning(broker.decommissioning);
     record->set_slow_disk(broker.slow_disk);
     record->set_full_disk(broker.full_disk);
+    if (broker.settings)
+      WriteBrokerSettings(id, *broker.settings, sink.Next().mutable_broker_settings());
   }
   WriteConfigs(image.configs(), sink);
   WriteSecurity(*image.security(), sink);
@@ -164,7 +173,7 @@ void WriteImage(const MetadataImage& image, Sink& sink) {
   if (image.bucket()) WriteBucket(*image.bucket(), sink.Next().mutable_bucket());
   for (const auto& [name, mirror] : image.mirrors())
     *sink.Next().mutable_mirror() = ToMessage(MapMirror, {mirror});
-  for (const auto& [name, topic] : image.topics()) WriteTopic(*topic, sink);
+  for (const TopicRef& topic : image.stored_topics()) WriteTopic(*topic, sink);
   const std::vector<TopicId> removed = image.removed_topics();
   if (!removed.empty()) {
     auto* record = sink.Next().mutable_removed_topics();
@@ -190,15 +199,16 @@ std::shared_ptr<const MetadataDelta> DiffImages(const MetadataImage& before,
   auto delta = std::make_shared<MetadataDelta>();
   delta->from = before.revision();
   delta->to = after.revision();
-  for (const auto& [name, topic] : before.topics()) {
+  for (const TopicRef& topic : before.stored_topics()) {
     if (after.FindTopic(topic->id) == nullptr) delta->topics_removed.push_back(topic);
   }
-  for (const auto& [name, topic] : after.topics()) {
+  for (const TopicRef& topic : after.stored_topics()) {
     const TopicRef old = before.FindTopic(topic->id);
     if (old == nullptr || (old != topic && !(*old == *topic))) {
       delta->topics_updated.push_back(topic);
     }
   }
+  ListRemovedNames(before, delta.get());
   for (const auto& [id, broker] : before.brokers()) {
     if (after.brokers().count(id) == 0) delta->brokers_removed.push_back(id);
   }
@@ -211,7 +221,8 @@ std::shared_ptr<const MetadataDelta> DiffImages(const MetadataImage& before,
   delta->controller_changed = before.controller() != after.controller();
   if (before.configs() == after.configs()) return delta;
   delta->configs = after.shared_configs();
-  if (!(before.configs().cluster == after.configs().cluster)) {
+  if (before.configs().cluster != after.configs().cluster ||
+      before.configs().agreed != after.configs().agreed) {
     delta->configs_changed.push_back(kNoBroker);
   }
   std::set<BrokerId> ids;
@@ -267,11 +278,13 @@ TopicsAndBrokers ViewOf(const MetadataImage& image) {
 }
 
 void ApplyDelta(const MetadataDelta& delta, TopicsAndBrokers& view) {
-  for (const TopicRef& topic : delta.topics_removed) {
+  for (const TopicRef& topic : delta.names_removed) {
     auto it = view.topics.find(topic->name);
     if (it != view.topics.end() && it->second->id == topic->id) view.topics.erase(it);
   }
-  for (const TopicRef& topic : delta.topics_updated) view.topics[topic->name] = topic;
+  for (const TopicRef& topic : delta.topics_updated) {
+    if (!topic->deletion) view.topics[topic->name] = topic;
+  }
   for (BrokerId id : delta.brokers_removed) view.brokers.erase(id);
   for (const BrokerInfo& broker : delta.brokers_updated) view.brokers[broker.id] = broker;
   if (delta.configs != nullptr) view.configs = *delta.configs;

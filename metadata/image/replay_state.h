@@ -21,6 +21,9 @@ inline std::optional<TopicId> ReadTopicId(const std::string& bytes) {
   return TopicId{*uuid};
 }
 
+// Fills delta->names_removed from its other lists of topics.
+void ListRemovedNames(const MetadataImage& before, MetadataDelta* delta);
+
 // A topic with pending changes.
 struct TopicEdit {
   explicit TopicEdit(TopicState the_topic)
@@ -31,10 +34,10 @@ struct TopicEdit {
 
 // The indexes of topics, with pending changes.
 struct TopicEdits {
-  TopicEdits(TopicIndex<ByTopicName>* names, TopicIndex<ByTopicId>* ids)
-      : by_name(names), by_id(ids) {}
   TopicIndex<ByTopicName>::Editor by_name;
   TopicIndex<ByTopicId>::Editor by_id;
+  // Most changes need neither.
+  std::optional<TopicIndex<ByTopicDirectory>::Editor> trash = {}, elsewhere = {};
 };
 
 struct ImageBuilder::State {
@@ -79,7 +82,9 @@ struct ImageBuilder::State {
     if (topics == nullptr) {
       auto by_name = std::make_shared<TopicIndex<ByTopicName>>(*next.topics_);
       auto by_id = std::make_shared<TopicIndex<ByTopicId>>(*next.topics_by_id_);
-      topics = std::make_shared<TopicEdits>(by_name.get(), by_id.get());
+      topics =
+          std::make_shared<TopicEdits>(TopicEdits{TopicIndex<ByTopicName>::Editor(by_name.get()),
+                                                  TopicIndex<ByTopicId>::Editor(by_id.get())});
       next.topics_ = std::move(by_name);
       next.topics_by_id_ = std::move(by_id);
     }
@@ -112,6 +117,10 @@ struct ImageBuilder::State {
   // Returns the topic, to change it; null if it doesn't exist.
   TopicEdit* Touch(const std::string& id_bytes);
   void AddTopic(std::shared_ptr<TopicEdit> edit);
+  // Add a topic to the indexes that go by its name and place, and remove it from them.
+  void List(const TopicRef& topic);
+  void Unlist(const TopicState& topic);
+  TopicIndex<ByTopicDirectory>::Editor& OwnDirectories(bool of_trash);
   // A partition is added (1) or removed (-1).
   void Count(const PartitionState& partition, int64_t change);
   void NoteMove(TopicPartitionId partition, bool moves);
@@ -126,6 +135,7 @@ struct ImageBuilder::State {
   absl::Status Dispatch(const Record& record);
   absl::Status Replay(const internal::v1::TopicRecord& record);
   absl::Status Replay(const internal::v1::TopicRemovedRecord& record);
+  absl::Status Replay(const internal::v1::TopicPlaceRecord& record);
   absl::Status Replay(const internal::v1::PartitionRecord& record);
   absl::Status Replay(const internal::v1::PartitionChangeRecord& record);
   absl::Status Replay(const internal::v1::TopicConfigRecord& record);
@@ -138,6 +148,8 @@ struct ImageBuilder::State {
   absl::Status Replay(const internal::v1::BrokerRecord& record);
   absl::Status Replay(const internal::v1::BrokerRemovedRecord& record);
   absl::Status Replay(const internal::v1::BrokerChangeRecord& record);
+  absl::Status Replay(const internal::v1::BrokerSettingsRecord& record);
+  absl::Status Replay(const internal::v1::AgreedSettingsRecord& record);
   absl::Status Replay(const internal::v1::ProducerIdsRecord& record);
   absl::Status Replay(const internal::v1::RequestResultRecord& record);
   absl::Status Replay(const internal::v1::ClusterRecord& record);

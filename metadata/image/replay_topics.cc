@@ -2,6 +2,7 @@
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay_state.h"
 #include "metadata/image/topic_config.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
 
@@ -18,11 +19,33 @@ TopicEdit* ImageBuilder::State::Touch(const std::string& id_bytes) {
 }
 
 void ImageBuilder::State::AddTopic(std::shared_ptr<TopicEdit> edit) {
-  TopicEdits& all = OwnTopics();
-  all.by_name.Set(edit->topic);
-  all.by_id.Set(edit->topic);
+  List(edit->topic);
+  OwnTopics().by_id.Set(edit->topic);
   updated_topics.push_back(edit->topic->id);  // once: from here on the topic is in `touched`
   touched[edit->topic->id] = std::move(edit);
+}
+
+TopicIndex<ByTopicDirectory>::Editor& ImageBuilder::State::OwnDirectories(bool of_trash) {
+  auto& editor = of_trash ? OwnTopics().trash : OwnTopics().elsewhere;
+  if (!editor.has_value()) {
+    auto& index = of_trash ? next.trash_ : next.elsewhere_;
+    auto copy = std::make_shared<TopicIndex<ByTopicDirectory>>(*index);
+    editor.emplace(copy.get());
+    index = std::move(copy);
+  }
+  return *editor;
+}
+
+void ImageBuilder::State::List(const TopicRef& topic) {
+  if (topic->deletion) return OwnDirectories(/*of_trash=*/true).Set(topic);
+  OwnTopics().by_name.Set(topic);
+  if (!topic->other_directory.empty()) OwnDirectories(/*of_trash=*/false).Set(topic);
+}
+
+void ImageBuilder::State::Unlist(const TopicState& topic) {
+  if (topic.deletion) return OwnDirectories(/*of_trash=*/true).Erase(topic.directory());
+  OwnTopics().by_name.Erase(topic.name);
+  if (!topic.other_directory.empty()) OwnDirectories(/*of_trash=*/false).Erase(topic.directory());
 }
 
 void ImageBuilder::State::Count(const PartitionState& partition, int64_t change) {
@@ -57,11 +80,15 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TopicRecord& record
   if (!ValidateTopicName(record.name(), /*internal=*/true).ok()) {
     return Corrupt("the name of a topic isn't valid");
   }
-  if (next.FindTopic(record.name()) != nullptr || next.FindTopic(*id) != nullptr) {
-    return Corrupt(Cat("topic ", record.name(), " exists already"));
-  }
   TopicState topic;
   topic.name = record.name();
+  if (record.directory() != record.name()) topic.other_directory = record.directory();
+  if (record.has_deletion()) topic.deletion = ReadDeletion(record.deletion());
+  if (!IsValidDirectory(topic.directory())) return Corrupt("the directory of a topic isn't valid");
+  if ((!topic.deletion && next.FindTopic(topic.name) != nullptr) ||
+      next.FindTopic(*id) != nullptr || next.FindTopicByDirectory(topic.directory()) != nullptr) {
+    return Corrupt(Cat("topic ", record.name(), " exists already"));
+  }
   topic.id = *id;
   topic.internal = record.internal();
   topic.version = MetadataRevision(record.version());
@@ -81,13 +108,33 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TopicRemovedRecord&
     NoteMove({*id, PartitionIndex(index++)}, false);
   }
   if (next.feature_level_ >= kFeatureLevelOfMoves) NoteRemoved(*id);
-  OwnTopics().by_name.Erase(topic->name);
+  Unlist(*topic);
   OwnTopics().by_id.Erase(*id);
   touched.erase(*id);
   std::erase(updated_topics, *id);
   next.partition_count_ -= static_cast<int64_t>(topic->partitions.size());
   // A topic that was created and removed since the last Build() is in neither list.
   if (TopicRef before = base->FindTopic(*id)) removed_topics.push_back(before);
+  return absl::OkStatus();
+}
+
+absl::Status ImageBuilder::State::Replay(const internal::v1::TopicPlaceRecord& record) {
+  if (next.feature_level_ < kFeatureLevelOfTrash) return Corrupt("its feature level isn't set");
+  TopicEdit* edit = Touch(record.topic_id());
+  if (edit == nullptr) return Corrupt("the place of a topic that isn't there");
+  TopicState& topic = *edit->topic;
+  Unlist(topic);
+  if (!ValidateTopicName(record.name(), /*internal=*/false).ok() ||
+      (!record.has_deletion() && next.FindTopic(record.name()) != nullptr)) {
+    return Corrupt("the name of a topic isn't valid, or is taken");
+  }
+  const std::string directory = topic.directory();
+  topic.name = record.name();
+  topic.other_directory = directory == topic.name ? "" : directory;
+  topic.deletion = {};
+  if (record.has_deletion()) topic.deletion = ReadDeletion(record.deletion());
+  NoteVersion(topic);
+  List(edit->topic);
   return absl::OkStatus();
 }
 

@@ -81,7 +81,8 @@ std::string EncodeCatalog(const MetadataImage& image) {
   Record record;
   bool is_tiered = false;  // the topic whose records these are
   VisitSnapshotRecords(image, &record, [&] {
-    if (record.has_topic()) is_tiered = IsTiered(*image.FindTopic(record.topic().name()));
+    if (record.has_topic())
+      is_tiered = IsTiered(*image.FindTopic(*ReadTopicId(record.topic().topic_id())));
     const bool is_being_restored =
         !record.topic_mirror().stored_name().empty() && record.topic_mirror().phase() == 0;
     const bool of_topic = is_being_restored || record.has_topic() || record.has_partition() ||

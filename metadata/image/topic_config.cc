@@ -107,6 +107,10 @@ constexpr ConfigDefinition kDefinitions[] = {
      "replicas uses 2."},
     {"preallocate", kBool, "false", 0, 0, "", false,
      "Reserve disk space for a whole segment when it is created."},
+    {"protected", kBool, "false", 0, 0, "", true,
+     "true: the cluster refuses to delete the topic or its records, and refuses settings with "
+     "which it keeps fewer records. Only a request that does nothing but set it to false ends "
+     "that. It has no default for all topics."},
     {"remote.copy.lag.bytes", kLong, "-1", -1, kMaxLong, "", false,
      "Bytes by which copying to remote storage is delayed."},
     {"remote.copy.lag.ms", kLong, "0", -1, kMaxLong, "", false,
@@ -330,13 +334,25 @@ absl::Status ValidateTopicConfigs(const std::map<std::string, std::string>& conf
   return absl::OkStatus();
 }
 
+absl::Status CheckCanBeDefault(std::string_view name) {
+  if (name != kProtectedName) return absl::OkStatus();
+  return MakeError(Reason::kInvalidConfig,
+                   "Setting 'protected' has no default for all topics, since some applications "
+                   "delete their own records. Set it in each topic that needs it.",
+                   {{"config", kProtectedName}});
+}
+
+std::string_view EffectiveTopicSetting(std::string_view name,
+                                       const std::map<std::string, std::string>& configs,
+                                       const TopicDefaults& defaults) {
+  const ConfigDefinition* definition = FindTopicConfigDefinition(name);
+  CATAMARAN_CHECK(definition != nullptr, name);
+  return Effective(*definition, configs, defaults, {}).first;
+}
+
 TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& configs,
                                  const TopicDefaults& defaults) {
-  auto text = [&](std::string_view name) {
-    const ConfigDefinition* definition = FindTopicConfigDefinition(name);
-    CATAMARAN_CHECK(definition != nullptr, name);
-    return Effective(*definition, configs, defaults, {}).first;
-  };
+  auto text = [&](std::string_view name) { return EffectiveTopicSetting(name, configs, defaults); };
   auto number = [&](std::string_view name) {
     std::optional<int64_t> value = ParseNumber<int64_t>(text(name));
     CATAMARAN_CHECK(value.has_value(), name);

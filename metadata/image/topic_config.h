@@ -1,6 +1,6 @@
 // Topic settings: one table with their names, types, ranges and defaults, and whether they have an
 // effect. The names are those of Kafka (all settings of 4.4, so that tools that copy settings work)
-// and our own: `durability`, `writes` and those for schemas.
+// and our own: `durability`, `protected`, `writes` and those for schemas.
 #pragma once
 
 #include <cstdint>
@@ -138,15 +138,24 @@ inline bool IsSchemaSetting(std::string_view name) {
 inline constexpr char kDurabilityName[] = "durability";
 inline constexpr char kTieredName[] = "remote.storage.enable";
 inline constexpr char kWritesName[] = "writes";
+// It has no default for all topics, since Kafka Streams deletes its own records.
+inline constexpr char kProtectedName[] = "protected";
+// kInvalidConfig for a setting that can't have a default.
+absl::Status CheckCanBeDefault(std::string_view name);
 
 // Valid values that replace the built-in defaults: those that are set for the cluster, or else
-// those in the broker's configuration (metadata/image/dynamic_config.h).
+// those in the brokers' configurations (metadata/image/dynamic_config.h).
 using TopicDefaults = std::map<std::string, std::string>;
 
 // `configs` must be valid: they were checked when they were set. A value that this version can no
 // longer read counts as its default.
 TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& configs,
                                  const TopicDefaults& defaults = {});
+
+// One value of that, as text. `name` must be a setting's. The result refers to the arguments.
+std::string_view EffectiveTopicSetting(std::string_view name,
+                                       const std::map<std::string, std::string>& configs,
+                                       const TopicDefaults& defaults);
 
 struct DescribedConfig {
   std::string_view name;

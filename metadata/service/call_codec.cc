@@ -92,11 +92,35 @@ void MapCreateTopic(FieldMap<wire::CreateTopicCall> map, CreateTopicCommand& com
   MapByKey(map, command.configs, CATAMARAN_FIELD(configs), MapConfigValue);
   map(command.internal, CATAMARAN_FIELD(internal));
   map(command.assignments, CATAMARAN_FIELD(assignments), MapAssignment);
+  map(command.principal, CATAMARAN_FIELD(principal));
 }
 
 void MapDeleteTopic(FieldMap<wire::DeleteTopicCall> map, DeleteTopicCommand& command) {
   map(command.name, CATAMARAN_FIELD(name));
   MapExpectedTopic(map, command.id);
+  map(command.purge, CATAMARAN_FIELD(purge));
+  map(command.principal, CATAMARAN_FIELD(principal));
+}
+
+void MapUndeleteTopic(FieldMap<wire::UndeleteTopicCall> map, UndeleteTopicCommand& command) {
+  map(command.name, CATAMARAN_FIELD(name));
+  MapExpectedTopic(map, command.id);
+  map(command.new_name, CATAMARAN_FIELD(new_name));
+  map(command.swap, CATAMARAN_FIELD(swap));
+  map(command.principal, CATAMARAN_FIELD(principal));
+  map(command.needs_deleter, CATAMARAN_FIELD(needs_deleter));
+}
+
+void MapPurgeTopic(FieldMap<wire::PurgeTopicCall> map, PurgeTopicCommand& command) {
+  map(command.name, CATAMARAN_FIELD(name));
+  map(command.id, CATAMARAN_FIELD(topic_id));
+  map(command.deletion, CATAMARAN_FIELD(deletion_revision));
+}
+
+void MapReportSettings(FieldMap<wire::ReportSettingsCall> map, ReportSettingsCommand& command) {
+  map(command.broker, CATAMARAN_FIELD(broker_id));
+  map(command.epoch, CATAMARAN_FIELD(broker_epoch));
+  MapByKey(map, command.settings, CATAMARAN_FIELD(settings), MapConfigValue);
 }
 
 void MapCreatePartitions(FieldMap<wire::CreatePartitionsCall> map,
@@ -104,6 +128,7 @@ void MapCreatePartitions(FieldMap<wire::CreatePartitionsCall> map,
   map(command.name, CATAMARAN_FIELD(name));
   map(command.partition_count, CATAMARAN_FIELD(partition_count));
   map(command.assignments, CATAMARAN_FIELD(assignments), MapAssignment);
+  map(command.principal, CATAMARAN_FIELD(principal));
 }
 
 void MapUpdateTopicConfig(FieldMap<wire::UpdateTopicConfigCall> map,
@@ -339,11 +364,14 @@ void MapPromoteTopics(FieldMap<wire::PromoteTopicsCall> map, PromoteTopicsComman
   map(command.now, CATAMARAN_FIELD(now_ms));
 }
 
-static_assert(std::variant_size_v<CommandVariant> == 31,
+static_assert(std::variant_size_v<CommandVariant> == 35,
               "MapCommand needs each command that is sent");
 void MapCommand(FieldMap<MetadataCall> map, Command& command) {
   MapCase(map, command, CATAMARAN_FIELD(create_topic), MapCreateTopic);
   MapCase(map, command, CATAMARAN_FIELD(delete_topic), MapDeleteTopic);
+  MapCase(map, command, CATAMARAN_FIELD(undelete_topic), MapUndeleteTopic);
+  MapCase(map, command, CATAMARAN_FIELD(purge_topic), MapPurgeTopic);
+  MapCase(map, command, CATAMARAN_FIELD(report_settings), MapReportSettings);
   MapCase(map, command, CATAMARAN_FIELD(create_partitions), MapCreatePartitions);
   MapCase(map, command, CATAMARAN_FIELD(update_topic_config), MapUpdateTopicConfig);
   MapCase(map, command, CATAMARAN_FIELD(allocate_producer_ids), MapAllocateProducerIds);
@@ -415,10 +443,22 @@ void MapSchemaAnswer(FieldMap<wire::SchemaAnswer> map, SchemaAnswer& answer) {
   map(answer.created, CATAMARAN_FIELD(created));
 }
 
+void MapTopicTrashed(FieldMap<wire::TopicTrashedAnswer> map, TopicDeletedAnswer& answer) {
+  map(answer.id, CATAMARAN_FIELD(topic_id));
+  map(answer.kept_ms, CATAMARAN_FIELD(kept_ms));
+  map(answer.filling, CATAMARAN_FIELD(filling_brokers));
+}
+
 // Without TopicAnswer, which is sent as records and has their errors.
 static_assert(std::variant_size_v<Answer> == 13, "MapAnswer needs each answer");
 void MapAnswer(FieldMap<MetadataReply> map, Answer& answer) {
-  MapCase(map, answer, CATAMARAN_FIELD(topic_deleted), &TopicDeletedAnswer::id);
+  const auto* const deleted = std::get_if<TopicDeletedAnswer>(&answer);
+  if (map.reads() ? map.message().has_topic_trashed()
+                  : deleted != nullptr && deleted->kept_ms > 0) {
+    MapCase(map, answer, CATAMARAN_FIELD(topic_trashed), MapTopicTrashed);
+  } else {
+    MapCase(map, answer, CATAMARAN_FIELD(topic_deleted), &TopicDeletedAnswer::id);
+  }
   MapCase(map, answer, CATAMARAN_FIELD(producer_ids), MapProducerIds);
   MapCase(map, answer, CATAMARAN_FIELD(broker_epoch), &BrokerAnswer::epoch);
   MapCase(map, answer, CATAMARAN_FIELD(election), MapElectionAnswer);
@@ -505,6 +545,7 @@ Buffer EncodeHeartbeat(const BrokerHeartbeat& heartbeat) {
   out->set_revision(heartbeat.revision.value());
   out->set_disk_pace(static_cast<internal::v1::DiskPace>(heartbeat.disk.pace));
   out->set_disk_slow_ms(heartbeat.disk.slow_for / std::chrono::milliseconds(1));
+  out->set_disk_is_filling(heartbeat.disk.is_filling);
   if (const auto full_for = heartbeat.disk.full_for) {
     out->set_disk_full_ms(*full_for / std::chrono::milliseconds(1));
   }
@@ -519,6 +560,7 @@ BrokerHeartbeat DecodeHeartbeat(const internal::v1::BrokerHeartbeat& in) {
   }
   heartbeat.disk.slow_for = std::chrono::milliseconds(in.disk_slow_ms());
   if (in.has_disk_full_ms()) heartbeat.disk.full_for = std::chrono::milliseconds(in.disk_full_ms());
+  heartbeat.disk.is_filling = in.disk_is_filling();
   return heartbeat;
 }
 

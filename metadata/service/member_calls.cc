@@ -13,6 +13,8 @@ namespace {
 bool TakesRequestId(const Command& command) {
   return std::holds_alternative<CreateTopicCommand>(command) ||
          std::holds_alternative<DeleteTopicCommand>(command) ||
+         std::holds_alternative<UndeleteTopicCommand>(command) ||
+         std::holds_alternative<PurgeTopicCommand>(command) ||
          std::holds_alternative<CreatePartitionsCommand>(command) ||
          std::holds_alternative<UpdateTopicConfigCommand>(command) ||
          std::holds_alternative<UpdateConfigCommand>(command) ||

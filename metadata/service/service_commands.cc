@@ -250,7 +250,7 @@ absl::Status MetadataService::Impl::CheckLoss(const RegisterBrokerCommand& comma
       Cat("The data directory is new, but the previous one of broker ", id, " (", directory,
           ") has the only copy of ", all,
           ". Check that all volumes are mounted, and start the broker with its previous directory. "
-          "If that is lost permanently, delete the topics, or start the broker with "
+          "If that is lost permanently, delete the topics with --purge, or start the broker with "
           "--data.accept_loss=true to give up these partitions."),
       {{"broker_id", id}, {"directory_id", directory}, {"partition", copies.example}});
 }
@@ -277,6 +277,12 @@ MetadataService::Impl::Decided MetadataService::Impl::Decide(PendingCommand pend
       std::holds_alternative<CreatePartitionsCommand>(result.pending.command)) {
     limits_.removed_from_quorum = GoneBrokers(**working);
   }
+  limits_.members.clear();
+  if (std::holds_alternative<ReportSettingsCommand>(result.pending.command)) {
+    for (const raft::MemberView& view : node_->status().members)
+      limits_.members.push_back(view.member.id.node);
+  }
+  UpdateTimeAndDisks();
   absl::StatusOr<Decision> decision =
       Handle(result.pending.command, result.pending.options, **working, limits_, random_);
   if (!decision.ok()) {
@@ -312,6 +318,7 @@ MetadataService::Impl::Decided MetadataService::Impl::Decide(PendingCommand pend
   }
   result.answer = AnswerOf(*decision, *built->image);
   if (result.pending.options.validate_only) return result;
+  result.purges = std::move(decision->purges);
   *entries = std::move(encoded);
   *working = built->image;
   return result;
@@ -331,6 +338,9 @@ void MetadataService::Impl::FinishProposed() {
   for (Decided& each : proposed) {
     if (failed.ok()) failed = each.outcome;
     if (failed.ok()) {
+      for (const UnaskedPurge& purge : each.purges) {
+        if (options_.on_purged) options_.on_purged(*purge.topic, purge.cause);
+      }
       ReplyTo(each.pending, std::move(each.answer));
       continue;
     }

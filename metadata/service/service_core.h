@@ -1,7 +1,7 @@
 // Internal parts of MetadataService. service_core.cc has its start and stop, messages and images,
 // service_commands.cc the processing of commands, service_sessions.cc the broker sessions,
-// service_disks.cc the slow disks, service_moves.cc moves of partitions and removals of brokers,
-// and service_refresh.cc the check that this node's image is up to date.
+// service_disks.cc the slow disks, service_trash.cc the trash, service_moves.cc moves of partitions
+// and removals of brokers, and service_refresh.cc the check that this node's image is up to date.
 #pragma once
 
 #include <atomic>
@@ -74,6 +74,7 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
     absl::StatusOr<Answer> answer;
     size_t entries = 0;    // that it proposed
     absl::Status outcome;  // of the first of them that failed
+    std::vector<UnaskedPurge> purges = {};
   };
   struct Subscriber {
     Executor* executor;
@@ -109,6 +110,8 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   void ArmSessionTick();
   void OnSessionTick();
   void Beat();
+  bool OwesSettings(const BrokerInfo& self) const;
+  void ReportSettings();
   void MaybeUnfence();
   void FenceEnded();
   void FenceAfterShortSession();
@@ -120,6 +123,10 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   // ---- service_disks.cc ----
   void LookAtDisks();
   void LeaveLeadTo(const std::map<BrokerId, DiskReport>& reports);
+
+  // ---- service_trash.cc ----
+  void UpdateTimeAndDisks();
+  void MaybeTendTrash();
 
   // ---- service_moves.cc ----
   void AdvanceReassignments();
@@ -187,6 +194,7 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
     BrokerId broker = kNoBroker;
     int64_t epoch = 0;
     bool unfencing = false;  // asked for, and not answered yet
+    bool reporting = false;  // its settings, likewise
   };
   std::optional<OwnSession> own_session_;
   BrokerSessions sessions_;
@@ -200,6 +208,9 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   MonotonicTime left_lead_at_;                      // since this node's disk is slow
   MonotonicTime spared_at_;      // looked for partitions that wait for slow disks
   MonotonicTime rebalanced_at_;  // or when this node began to lead
+  bool tending_trash_ = false;   // asked for, and not answered yet
+  MonotonicTime tend_trash_at_;  // the next look at the trash
+  size_t purged_for_room_ = 0;   // for each filling disk, in the last round; 0: none is filling
   MetadataRevision hashed_{0};   // the last one that was published
   MonotonicTime hashed_at_;
 

@@ -4,6 +4,8 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <string>
 
 #include "metadata/controller/disk_report.h"
 #include "metadata/image/commands.h"
@@ -29,6 +31,13 @@ struct MetadataServiceOptions {
   std::function<bool()> serving;
   // Asked before each heartbeat, on the executor: how the broker's disk keeps up. Empty: not known.
   std::function<DiskReport()> disk;
+  // What this node's broker reports before it serves (agreed_settings.h). nullopt: it reports none.
+  std::optional<ConfigValues> own_settings;
+  // Asked on the executor: whether things can be deleted by their age at this time. Empty: always.
+  std::function<bool(TimestampMs)> is_time_confirmed;
+  // Called on the controller's executor, when the purge of a topic that no request has named is
+  // committed. Can be empty.
+  std::function<void(const TopicState&, const std::string& cause)> on_purged;
   // Gets each image on the executor, before image() or an answer shows it. Can be empty.
   std::function<void(const ImageRef&)> on_image;
   // How often the controller looks for partitions that their preferred leader could lead, and has

@@ -3,8 +3,10 @@
 #include <utility>
 
 #include "base/periodic.h"
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/partition_rules.h"
+#include "metadata/image/topic_places.h"
 #include "metadata/service/call_codec.h"
 #include "metadata/service/service_core.h"
 
@@ -41,12 +43,14 @@ void MetadataService::Impl::OnSessionTick() {
   LookAtDisks();
   MaybeRebalance();
   AdvanceReassignments();
+  MaybeTendTrash();
   MaybePublishHash();
 }
 
 void MetadataService::Impl::Beat() {
   if (!own_session_ || node_ == nullptr) return;
-  const DiskReport disk = options_.disk ? options_.disk() : DiskReport();
+  DiskReport disk = options_.disk ? options_.disk() : DiskReport();
+  disk.is_filling &= machine_.image()->feature_level() >= kFeatureLevelOfTrash;
   if (options_.serving && !options_.serving()) return;
   // A node whose disk hangs stores nothing, so other brokers should lead.
   if (node_->storage_stalled() && machine_.image()->brokers().size() > 1) return;
@@ -59,14 +63,39 @@ void MetadataService::Impl::Beat() {
   }
 }
 
+bool MetadataService::Impl::OwesSettings(const BrokerInfo& self) const {
+  return options_.own_settings.has_value() &&
+         machine_.image()->feature_level() >= kFeatureLevelOfAgreedSettings &&
+         (!self.settings || *self.settings != *options_.own_settings);
+}
+
+void MetadataService::Impl::ReportSettings() {
+  if (std::exchange(own_session_->reporting, true)) return;
+  PendingCommand pending;
+  pending.command =
+      ReportSettingsCommand{own_session_->broker, own_session_->epoch, *options_.own_settings};
+  pending.reply = [weak = weak_from_this()](const absl::StatusOr<Answer>& answer) {
+    auto self = weak.lock();
+    if (self == nullptr || !self->own_session_) return;
+    self->own_session_->reporting = false;
+    if (!answer.ok()) return;  // the next tick tries again
+    self->executor()->Post([weak] {
+      if (auto later = weak.lock(); later != nullptr && later->node_ != nullptr)
+        later->MaybeUnfence();
+    });
+  };
+  ++pending_count;
+  Submit(std::move(pending));
+}
+
+// A broker reports its settings first, so that it never leads with values that only it has.
 void MetadataService::Impl::MaybeUnfence() {
   if (!own_session_ || own_session_->unfencing) return;
-  if (options_.serving && !options_.serving()) return;
   const MetadataImage& now = *machine_.image();
   const auto it = now.brokers().find(own_session_->broker);
-  if (it == now.brokers().end() || it->second.epoch != own_session_->epoch || !it->second.fenced) {
-    return;
-  }
+  if (it == now.brokers().end() || it->second.epoch != own_session_->epoch) return;
+  if (OwesSettings(it->second)) return ReportSettings();
+  if (!it->second.fenced || (options_.serving && !options_.serving())) return;
   own_session_->unfencing = true;
   PendingCommand pending;
   pending.command = UnfenceBrokerCommand{own_session_->broker, own_session_->epoch, now.revision()};
@@ -123,7 +152,7 @@ void MetadataService::Impl::MaybeRebalance() {
   if (interval == Duration(0) || Now() < rebalanced_at_ + interval) return;
   rebalanced_at_ = Now();
   const MetadataImage& now = *machine_.image();
-  for (const auto& [name, topic] : now.topics()) {
+  for (const TopicRef& topic : now.stored_topics()) {
     for (const PartitionState& partition : topic->partitions) {
       PartitionState moved = partition;
       if (!ElectPreferred({now.brokers()}, moved)) continue;

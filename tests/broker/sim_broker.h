@@ -47,6 +47,7 @@ class SimBroker {
         node_host, life.transport.get(), life.metadata_executor.get(), life.pool.get());
     of_metadata.limits = controller_limits;
     of_metadata.on_image = on_image;
+    of_metadata.disk = [this] { return disk_report; };
     life.metadata =
         std::make_unique<metadata::MetadataService>(world.random().Fork(), std::move(of_metadata));
     std::optional<absl::Status> caught_up;
@@ -67,7 +68,8 @@ class SimBroker {
                         [this](const std::string& partition, const storage::DeletedSegment& segment,
                                bool leads) {
                           deleted.push_back({partition, segment, leads});
-                        }};
+                        },
+                    .on_start_moved = [this](const StartMove& move) { moves.push_back(move); }};
     std::vector<Executor*> shards;
     for (const auto& shard : life.shards) shards.push_back(shard.get());
     NodeOptions options;
@@ -134,9 +136,10 @@ class SimBroker {
                [&](auto reply) { topics().CreateTopic({}, request, std::move(reply)); })
         .status();
   }
-  absl::Status DeleteTopic(const std::string& name) {
+  absl::Status DeleteTopic(const std::string& name, bool purge = false) {
     v1::DeleteTopicRequest request;
     request.set_name(name);
+    request.set_purge(purge);
     return Await<v1::DeleteTopicResponse>(
                [&](auto reply) { topics().DeleteTopic({}, request, std::move(reply)); })
         .status();
@@ -195,7 +198,8 @@ class SimBroker {
   sim::SimFileSystem disk;
   metadata::SimMember member;  // its disk: the metadata's
   TestAuthorizer authorizer;
-  bool cut_off = false;  // what ServiceContext::is_cut_off says
+  bool cut_off = false;              // what ServiceContext::is_cut_off says
+  metadata::DiskReport disk_report;  // what its heartbeats say
   // These six apply from the next Start() on.
   const Authorizer* authorizer_in_use = &authorizer;
   Audit* audit = nullptr;
@@ -210,6 +214,7 @@ class SimBroker {
     bool leads = false;
   };
   std::vector<Deleted> deleted;
+  std::vector<StartMove> moves;
   bool stopped_clean = false;  // what the last Stop() said
 
  private:

@@ -416,8 +416,52 @@ tests:
     input_series:
       - series: 'catamaran_queue_oldest_age_seconds{instance="a:7401", job="catamaran", queue="mail"}'
         values: 0+60x60
+      - series: 'catamaran_queue_waiting_records{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 500x60
+      - series: 'catamaran_queue_behind_transactions_records{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 0x60
+      - series: 'catamaran_queue_locked_records{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 4x60
+      - series: 'catamaran_queue_delayed_records{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 0x60
+      - series: 'catamaran_queue_accepted_last_minute{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 100x60
       - series: 'catamaran_queue_oldest_age_seconds{instance="a:7401", job="catamaran", queue="catching-up"}'
         values: 9000-60x60
+      - series: 'catamaran_queue_waiting_records{instance="a:7401", job="catamaran", queue="catching-up"}'
+        values: 500x60
+      - series: 'catamaran_queue_behind_transactions_records{instance="a:7401", job="catamaran", queue="catching-up"}'
+        values: 0x60
+      - series: 'catamaran_queue_locked_records{instance="a:7401", job="catamaran", queue="catching-up"}'
+        values: 0x60
+      - series: 'catamaran_queue_delayed_records{instance="a:7401", job="catamaran", queue="catching-up"}'
+        values: 0x60
+      - series: 'catamaran_queue_accepted_last_minute{instance="a:7401", job="catamaran", queue="catching-up"}'
+        values: 0x60
+      - series: 'catamaran_queue_oldest_age_seconds{instance="a:7401", job="catamaran", queue="one-in-backoff"}'
+        values: 0+60x60
+      - series: 'catamaran_queue_waiting_records{instance="a:7401", job="catamaran", queue="one-in-backoff"}'
+        values: 0x60
+      - series: 'catamaran_queue_behind_transactions_records{instance="a:7401", job="catamaran", queue="one-in-backoff"}'
+        values: 0x60
+      - series: 'catamaran_queue_locked_records{instance="a:7401", job="catamaran", queue="one-in-backoff"}'
+        values: 0x60
+      - series: 'catamaran_queue_delayed_records{instance="a:7401", job="catamaran", queue="one-in-backoff"}'
+        values: 1x60
+      - series: 'catamaran_queue_accepted_last_minute{instance="a:7401", job="catamaran", queue="one-in-backoff"}'
+        values: 0x60
+      - series: 'catamaran_queue_oldest_age_seconds{instance="a:7401", job="catamaran", queue="busy-with-a-long-job"}'
+        values: 0+60x60
+      - series: 'catamaran_queue_waiting_records{instance="a:7401", job="catamaran", queue="busy-with-a-long-job"}'
+        values: 30x60
+      - series: 'catamaran_queue_behind_transactions_records{instance="a:7401", job="catamaran", queue="busy-with-a-long-job"}'
+        values: 0x60
+      - series: 'catamaran_queue_locked_records{instance="a:7401", job="catamaran", queue="busy-with-a-long-job"}'
+        values: 4x60
+      - series: 'catamaran_queue_delayed_records{instance="a:7401", job="catamaran", queue="busy-with-a-long-job"}'
+        values: 0x60
+      - series: 'catamaran_queue_accepted_last_minute{instance="a:7401", job="catamaran", queue="busy-with-a-long-job"}'
+        values: 100x60
     promql_expr_test:
       - expr: ALERTS{alertname="CatamaranQueueFallsBehind", alertstate="firing"}
         eval_time: 25m

@@ -39,7 +39,8 @@ class Fuzzed {
 
   bool is_worn() {
     const metadata::ImageRef image = broker_.metadata().image();
-    return image->topics().size() > kTopicsMax || image->partition_count() > kPartitionsMax;
+    return image->topics().size() + image->trash().size() > kTopicsMax ||
+           image->partition_count() > kPartitionsMax;
   }
 
  private:
@@ -136,6 +137,11 @@ class Fuzzed {
       &Fuzzed::OfMirrors<&MirrorApi::PreviewMirrorAcls>,
       &Fuzzed::OfMirrors<&MirrorApi::VerifyMirror>,
       &Fuzzed::OfMirrors<&MirrorApi::ReturnMirror>,
+      &Fuzzed::OfMirrors<&MirrorApi::RestoreBackup>,
+      &Fuzzed::OfMirrors<&MirrorApi::RestoreBatches>,
+      &Fuzzed::Topic<&TopicApi::UndeleteTopic>,
+      &Fuzzed::Topic<&TopicApi::PurgeTopic>,
+      &Fuzzed::Topic<&TopicApi::PreviewDeletion>,
   };
 
   SimBroker broker_{1};

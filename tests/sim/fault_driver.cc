@@ -24,7 +24,7 @@ constexpr uint64_t kOperationsToCrashInRecoveryMax = 40;
 // Of every partition that has a replica on `broker`: what that one loses they keep. Of an async
 // topic they might lose it together with power.
 bool OthersAreInSync(const metadata::MetadataImage& image, BrokerId broker) {
-  for (const auto& [name, topic] : image.topics()) {
+  for (const metadata::TopicRef& topic : image.stored_topics()) {
     for (const metadata::PartitionState& state : topic->partitions) {
       const metadata::BrokerList& in_sync = state.in_sync_replicas;
       if (!metadata::Holds(state.replicas, broker)) continue;
@@ -38,7 +38,7 @@ bool OthersAreInSync(const metadata::MetadataImage& image, BrokerId broker) {
 
 // Of a partition that it didn't know when it went down.
 bool IsOnlyHolder(const metadata::MetadataImage& image, SimBroker& broker) {
-  for (const auto& [name, topic] : image.topics()) {
+  for (const metadata::TopicRef& topic : image.stored_topics()) {
     int32_t index = 0;
     for (const metadata::PartitionState& state : topic->partitions) {
       if (broker.newest_image()->FindPartition({topic->id, PartitionIndex(index++)})) continue;

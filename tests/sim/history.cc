@@ -418,7 +418,7 @@ void History::OnTopicAcknowledged(const std::string& topic, TopicId id, int32_t 
 
 void History::OnUnsyncedDataLost(const std::vector<metadata::ImageRef>& images) {
   for (const metadata::ImageRef& image : images) {
-    for (const auto& [name, topic] : image->topics()) {
+    for (const metadata::TopicRef& topic : image->stored_topics()) {
       for (size_t i = 0; i < topic->partitions.size(); ++i) {
         int32_t& lost = lost_epochs_[{topic->id, PartitionIndex(static_cast<int32_t>(i))}];
         lost = std::max(lost, topic->partitions[i].leader_epoch.value());

@@ -77,7 +77,10 @@ class History {
                 int64_t offset, std::optional<ValueId> value);
 
   // ---- administration ----
-  void OnDeleteRequested(TopicId id) { delete_requested_.insert(id); }
+  void OnDeleteRequested(TopicId id);
+  void OnUndeleted(TopicId id);
+  // Odd while a topic with TopicPlan::undelete can be in the trash. It only rises.
+  int64_t trash_phase() const { return trash_phase_; }
   void OnDeleteRecordsRequested(const std::string& topic, int32_t partition, int64_t before);
   void OnDeletedRecords(const std::string& topic, int32_t partition, int64_t log_start);
   // Created (or grown to so many partitions) and acknowledged.
@@ -180,6 +183,7 @@ class History {
   std::map<std::string, int32_t> partitions_max_;
   std::set<TopicId> deleted_;
   std::set<TopicId> delete_requested_;
+  int64_t trash_phase_ = 0;
   // By topic name and partition, over all incarnations: asked for, and acknowledged.
   std::map<std::pair<std::string, int32_t>, int64_t> delete_records_max_;
   std::map<std::pair<std::string, int32_t>, int64_t> deleted_records_;

@@ -1,9 +1,20 @@
-// Where the logs end, as far as clients know.
+// Which topics exist, and where their logs end, as far as clients know.
 #include <algorithm>
 
 #include "tests/sim/history.h"
 
 namespace catamaran::sim {
+
+void History::OnDeleteRequested(TopicId id) {
+  delete_requested_.insert(id);
+  if (PlanOf(id)->undelete) ++trash_phase_;
+}
+
+void History::OnUndeleted(TopicId id) {
+  delete_requested_.erase(id);
+  deleted_.erase(id);
+  if (PlanOf(id)->undelete) ++trash_phase_;
+}
 
 int64_t History::HighestOffset(const std::string& topic, int32_t partition) const {
   int64_t highest = 0;

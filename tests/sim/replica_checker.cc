@@ -174,14 +174,14 @@ std::string ReplicaChecker::Incomplete(const Brokers& brokers) {
     }
     return absl::StrCat(broker->host(), " doesn't know the newest metadata");
   }
-  for (const auto& [name, topic] : image->topics()) {
+  for (const metadata::TopicRef& topic : image->stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const metadata::PartitionState& state = topic->partitions[i];
       if (state.leader != kNoBroker && state.in_sync_replicas.size() == state.replicas.size()) {
         continue;
       }
       const TopicPartitionId id{topic->id, PartitionIndex(static_cast<int32_t>(i))};
-      return absl::StrCat(name, "-", i, " is led by ", state.leader.value(), " and has ",
+      return absl::StrCat(topic->name, "-", i, " is led by ", state.leader.value(), " and has ",
                           state.in_sync_replicas.size(), " of ", state.replicas.size(),
                           " replicas in sync", Describe(brokers, id));
     }
@@ -258,10 +258,11 @@ std::string ReplicaChecker::Damaged(const Brokers& brokers) {
 
 std::string ReplicaChecker::DescribeAll(const Brokers& brokers) {
   std::string text;
-  for (const auto& [name, topic] : Newest(brokers)->topics()) {
+  for (const metadata::TopicRef& topic : Newest(brokers)->stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const PartitionIndex partition(static_cast<int32_t>(i));
-      absl::StrAppend(&text, "\n  ", name, "-", i, ":", Describe(brokers, {topic->id, partition}));
+      absl::StrAppend(&text, "\n  ", topic->name, "-", i, ":",
+                      Describe(brokers, {topic->id, partition}));
     }
   }
   return text;

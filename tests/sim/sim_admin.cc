@@ -24,9 +24,16 @@ constexpr int kReplicasMax = 3;
 
 TopicId IdOf(const std::string& bytes) { return TopicId{Uuid::FromBytes(bytes).value_or(Uuid())}; }
 
+bool IsOfTrash(Method method) {
+  return method == Method::kUndeleteTopic || method == Method::kPurgeTopic;
+}
+
 // Whether the same request has to be sent again to learn what became of it.
-bool IsUnsettled(const absl::Status& status, int brokers) {
+bool IsUnsettled(Method method, const absl::Status& status, int brokers) {
   if (!GetErrorDetail(status).has_value()) return true;
+  // The controller answers for the trash. But a broker that lags can have missed the upgrade.
+  if (IsOfTrash(method) && ReasonOf(status) == Reason::kUnknownTopic) return false;
+  if (IsOfTrash(method) && ReasonOf(status) == Reason::kUnsupportedVersion) return true;
   // A broker that lags, with a full disk for instance, doesn't know a topic that was just made.
   if (brokers > 1 && ReasonOf(status) == Reason::kUnknownTopic) return true;
   // Brokers that a topic needs are down.
@@ -48,7 +55,7 @@ void SimAdmin::Insist(Method method, Request request, std::function<void(const R
       AnyBroker(), method, request, kCallTimeout,
       [this, method, request, done = std::move(done)](absl::StatusOr<Response> response) mutable {
         if (response.ok()) return done(*response);
-        if (IsUnsettled(response.status(), world_.plan->brokers)) {
+        if (IsUnsettled(method, response.status(), world_.plan->brokers)) {
           Duration pause(random_.Between(kRetryPauseMin.count(), kRetryPauseMax.count()));
           executor_->PostAt(Now() + pause, [this, method, request = std::move(request),
                                             done = std::move(done)]() mutable {
@@ -56,17 +63,21 @@ void SimAdmin::Insist(Method method, Request request, std::function<void(const R
           });
           return;
         }
-        // Deleting records is the one that may be refused for good.
         const Reason reason = ReasonOf(response.status());
-        if (method == Method::kDeleteRecords && reason == Reason::kOffsetOutOfRange) {
-          ++(*world_.coverage)["delete-records refused"];
-          busy_ = false;
-          return ChurnLater();
-        }
+        if (method == Method::kDeleteRecords && reason == Reason::kOffsetOutOfRange)
+          return Finish("delete-records refused");
+        if (IsOfTrash(method) && reason == Reason::kUnknownTopic && !world_.plan->keeps_trash())
+          return Finish("the trash had yielded");
         world_.history->Violate(
             absl::StrCat("the administrator's request ", static_cast<int>(method),
                          " was refused: ", std::string(response.status().message())));
       });
+}
+
+void SimAdmin::Finish(const std::string& what) {
+  ++(*world_.coverage)[what];
+  busy_ = false;
+  ChurnLater();
 }
 
 void SimAdmin::CreateNext() {
@@ -99,18 +110,68 @@ void SimAdmin::Create(const TopicPlan& topic, std::function<void()> then) {
       });
 }
 
-void SimAdmin::Delete(const TopicPlan& topic, std::function<void()> then) {
+void SimAdmin::Delete(const TopicPlan& topic, bool purge, std::function<void()> then) {
   v1::DeleteTopicRequest request;
   request.set_name(topic.name);
   request.set_topic_id(topics_[topic.name].id.uuid.ToBytes());
+  request.set_purge(purge);
   request.set_request_id(NextRequestId());
   world_.history->OnDeleteRequested(topics_[topic.name].id);
   Insist<v1::DeleteTopicResponse>(
       Method::kDeleteTopic, std::move(request),
-      [this, then = std::move(then)](const v1::DeleteTopicResponse& response) {
+      [this, &topic, purge, then = std::move(then)](const v1::DeleteTopicResponse& response) {
         world_.history->OnTopicDeleted(IdOf(response.topic_id()));
+        ++(*world_.coverage)["topic deleted"];
+        if (response.trash_retention_ms() > 0) {
+          trash_[topic.name].push_back(topics_[topic.name]);
+        } else if (!purge && world_.plan->keeps_trash()) {
+          return world_.history->Violate("E5: a deletion has erased " + topic.name);
+        }
         then();
       });
+}
+
+void SimAdmin::Replace(const TopicPlan& topic) {
+  if (!trash_[topic.name].empty() && !random_.OneIn(3))
+    return random_.OneIn(3) ? Purge(topic) : Undelete(topic, /*swap=*/true);
+  Delete(topic, /*purge=*/random_.OneIn(4),
+         [this, &topic] { Create(topic, [this] { Finish("topic created again"); }); });
+}
+
+SimAdmin::Known SimAdmin::TakeFromTrash(const TopicPlan& topic) {
+  std::vector<Known>& deleted = trash_[topic.name];
+  std::swap(deleted[random_.Below(deleted.size())], deleted.back());
+  const Known taken = deleted.back();
+  deleted.pop_back();
+  return taken;
+}
+
+void SimAdmin::Undelete(const TopicPlan& topic, bool swap) {
+  const Known back = TakeFromTrash(topic);
+  v1::UndeleteTopicRequest request;
+  request.set_name(topic.name);
+  request.set_topic_id(back.id.uuid.ToBytes());
+  request.set_swap(swap);
+  request.set_request_id(NextRequestId());
+  Insist<v1::UndeleteTopicResponse>(Method::kUndeleteTopic, std::move(request),
+                                    [this, &topic, back, swap](const v1::UndeleteTopicResponse&) {
+                                      const Known other = std::exchange(topics_[topic.name], back);
+                                      world_.history->OnUndeleted(back.id);
+                                      if (!swap) return Finish("topic undeleted");
+                                      world_.history->OnDeleteRequested(other.id);
+                                      world_.history->OnTopicDeleted(other.id);
+                                      trash_[topic.name].push_back(other);
+                                      Finish("topics swapped");
+                                    });
+}
+
+void SimAdmin::Purge(const TopicPlan& topic) {
+  v1::PurgeTopicRequest request;
+  request.set_name(topic.name);
+  request.set_topic_id(TakeFromTrash(topic).id.uuid.ToBytes());
+  request.set_request_id(NextRequestId());
+  Insist<v1::PurgeTopicResponse>(Method::kPurgeTopic, std::move(request),
+                                 [this](const v1::PurgeTopicResponse&) { Finish("topic purged"); });
 }
 
 void SimAdmin::Grow(const TopicPlan& topic) {
@@ -129,9 +190,7 @@ void SimAdmin::Grow(const TopicPlan& topic) {
         Known& grown = topics_[topic.name];
         grown.partitions = response.topic().partitions_size();
         world_.history->OnTopicAcknowledged(topic.name, grown.id, grown.partitions);
-        ++(*world_.coverage)["topic grown"];
-        busy_ = false;
-        ChurnLater();
+        Finish("topic grown");
       });
 }
 
@@ -148,12 +207,9 @@ void SimAdmin::Configure(const TopicPlan& topic) {
     set["min.insync.replicas"] = absl::StrCat(random_.Between(1, 2));
   }
   request.set_request_id(NextRequestId());
-  Insist<v1::UpdateTopicConfigResponse>(Method::kUpdateTopicConfig, std::move(request),
-                                        [this](const v1::UpdateTopicConfigResponse&) {
-                                          ++(*world_.coverage)["topic reconfigured"];
-                                          busy_ = false;
-                                          ChurnLater();
-                                        });
+  Insist<v1::UpdateTopicConfigResponse>(
+      Method::kUpdateTopicConfig, std::move(request),
+      [this](const v1::UpdateTopicConfigResponse&) { Finish("topic reconfigured"); });
 }
 
 void SimAdmin::DeleteRecords(const TopicPlan& topic) {
@@ -169,9 +225,7 @@ void SimAdmin::DeleteRecords(const TopicPlan& topic) {
       Method::kDeleteRecords, request,
       [this, &topic, partition](const v1::DeleteRecordsResponse& response) {
         world_.history->OnDeletedRecords(topic.name, partition, response.log_start_offset());
-        ++(*world_.coverage)["records deleted"];
-        busy_ = false;
-        ChurnLater();
+        Finish("records deleted");
       });
 }
 
@@ -188,14 +242,11 @@ void SimAdmin::Churn() {
   busy_ = true;
   switch (random_.Below(5)) {
     case 0:
-      if (!topic.recreate) break;
-      return Delete(topic, [this, &topic] {
-        ++(*world_.coverage)["topic deleted"];
-        Create(topic, [this] {
-          ++(*world_.coverage)["topic created again"];
-          busy_ = false;
-          ChurnLater();
-        });
+      if (topic.recreate) return Replace(topic);
+      if (!topic.undelete || !world_.plan->keeps_trash()) break;
+      return Delete(topic, /*purge=*/false, [this, &topic] {
+        executor_->PostAt(Now() + Duration(random_.Between(0, kChurnPauseMax.count())),
+                          [this, &topic] { Undelete(topic, /*swap=*/false); });
       });
     case 1:
       if (!topic.grow) break;

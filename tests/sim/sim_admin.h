@@ -1,5 +1,5 @@
-// The clients that aren't producers or consumers: an administrator who creates, deletes and changes
-// topics, and a verifier who reads everything at the end.
+// The clients that aren't producers or consumers: an administrator who creates, deletes, undeletes,
+// purges and changes topics, and a verifier who reads everything at the end.
 #pragma once
 
 #include <map>
@@ -27,7 +27,13 @@ class SimAdmin final : public SimClient {
   };
   void CreateNext();
   void Create(const TopicPlan& topic, std::function<void()> then);
-  void Delete(const TopicPlan& topic, std::function<void()> then);
+  void Delete(const TopicPlan& topic, bool purge, std::function<void()> then);
+  void Replace(const TopicPlan& topic);
+  // These take the topic from `trash_`. With `swap`, the one that has its name goes there.
+  void Undelete(const TopicPlan& topic, bool swap);
+  void Purge(const TopicPlan& topic);
+  Known TakeFromTrash(const TopicPlan& topic);
+  void Finish(const std::string& what);
   void Grow(const TopicPlan& topic);
   void Configure(const TopicPlan& topic);
   void DeleteRecords(const TopicPlan& topic);
@@ -39,6 +45,7 @@ class SimAdmin final : public SimClient {
   std::string NextRequestId() { return random_.NextUuid().ToString(); }
 
   std::map<std::string, Known> topics_;
+  std::map<std::string, std::vector<Known>> trash_;  // the cluster might have purged some
   size_t created_ = 0;
   bool churning_ = true;
   bool busy_ = true;

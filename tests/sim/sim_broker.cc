@@ -260,6 +260,9 @@ broker::NodeOptions SimBroker::NodeOptions() const {
     options.clocks.settle = options.clocks.settle_after_gap = Duration(0);
     options.clocks.tolerance = std::chrono::hours(24 * 365 * 100);
   }
+  // Before the upgrade, each broker goes by its own configuration.
+  if (plan_.odd_broker == id_.value() && !plan_.feature_level.has_value())
+    options.topic_defaults["retention.bytes"] = "1";
   options.tier = plan_.tier.value_or(broker::TierOptions());
   options.limits.stream_window_bytes = plan_.stream_window_bytes;
   options.limits.wide_request_batches = plan_.wide_request_batches;
@@ -271,6 +274,10 @@ metadata::MetadataServiceOptions SimBroker::MetadataOptions() {
   metadata::MetadataServiceOptions options;
   options.limits.first_feature_level = plan_.feature_level.value_or(metadata::kFeatureLevelMax);
   options.sessions.timeout = plan_.session_timeout;
+  if (plan_.odd_broker != 0) options.own_settings.emplace();
+  options.limits.topic_defaults = NodeOptions().topic_defaults;
+  for (const auto& [name, value] : options.limits.topic_defaults)
+    options.own_settings->emplace("topic." + name, value);
   // The broker whose clock is wrong is to lead soon after each start.
   if (plan_.wrong_clock_broker != 0) options.leader_rebalance_interval = kLeadAgain;
   if (plan_.sabotage == Sabotage::kSlowDiskUnseen) {

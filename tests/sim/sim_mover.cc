@@ -94,10 +94,10 @@ std::string SimMover::Unsettled() const {
     const metadata::TopicRef topic = image->FindTopic(image->moving().begin()->topic);
     return absl::StrCat(" a partition of ", topic->name, " is still on its way");
   }
-  for (const auto& [name, topic] : image->topics()) {
+  for (const metadata::TopicRef& topic : image->stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const std::string directory =
-          broker::PartitionName(name, PartitionIndex(static_cast<int32_t>(i)));
+          broker::PartitionDirectory(*topic, PartitionIndex(static_cast<int32_t>(i)));
       for (const auto& broker : *brokers_) {
         if (metadata::Holds(topic->partitions[i].replicas, broker->id())) continue;
         if (broker->disk().Stat(directory).ok()) {

@@ -258,6 +258,14 @@ void MakeKafka(Random random, Plan* plan) {
   plan->topics.front().recreate = false;
 }
 
+// The same.
+void MakeMistakes(Random random, Plan* plan) {
+  if (plan->sabotage != Sabotage::kNone) return;
+  for (TopicPlan& topic : plan->topics) topic.undelete = !topic.recreate && random.OneIn(2);
+  if (plan->brokers > 2 && random.OneIn(4))
+    plan->odd_broker = static_cast<int>(random.Between(1, plan->brokers));
+}
+
 }  // namespace
 
 std::string_view SabotageName(Sabotage sabotage) {
@@ -320,6 +328,7 @@ Plan MakePlan(uint64_t seed, Sabotage sabotage, int brokers) {
   MakeSlowDisks(Random(seed ^ 0x510d), &plan);
   MakeDamage(Random(seed ^ 0xda3a6e), &plan);
   MakeKafka(Random(seed ^ 0x4af4a), &plan);
+  MakeMistakes(Random(seed ^ 0x0095), &plan);
   return plan;
 }
 

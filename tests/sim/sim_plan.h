@@ -54,6 +54,7 @@ struct TopicPlan {
   bool retention = false;       // old records may go
   bool delete_records = false;  // an admin deletes records
   bool recreate = false;        // an admin deletes the topic and makes it again
+  bool undelete = false;        // an admin deletes the topic and brings it back from the trash
   bool grow = false;            // an admin adds partitions
   bool compacted = false;       // every record has a key, and only the last of each must stay
   std::map<std::string, std::string> configs;
@@ -158,6 +159,8 @@ struct Plan {
   // Its clock is wrong at starts and in between: by anything, for as long as it likes; or, where
   // it's alone, until it's set soon after.
   int wrong_clock_broker = 0;  // 0: none
+  // Its configuration alone has a default with which topics keep no records. 0: none.
+  int odd_broker = 0;
   SlowDiskPlan slow_disk;
   KafkaPlan kafka;
   TransactionPlan transactions;
@@ -166,6 +169,11 @@ struct Plan {
   std::optional<broker::TierOptions> tier;  // tier/trial.h
   std::map<std::string, std::string> tier_configs;
 
+  // Nothing in this seed allows the cluster to erase a deleted topic by itself.
+  bool keeps_trash() const {
+    return !feature_level.has_value() && faults.disk_full == Duration(0) &&
+           faults.wall_jump == Duration(0);
+  }
   bool has_transactions() const { return !transactions.topics.empty(); }
   void MakeTiered(TopicPlan* topic) const {
     if (!topic->compacted) topic->configs.insert(tier_configs.begin(), tier_configs.end());

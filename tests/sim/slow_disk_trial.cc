@@ -58,7 +58,7 @@ std::string SlowDiskTrial::WhoWaits(const metadata::MetadataImage& image) const 
   if (metadata != nullptr && metadata->leadership().leads) {
     return "changes of the metadata wait for" + whose;
   }
-  for (const auto& [name, topic] : image.topics()) {
+  for (const metadata::TopicRef& topic : image.stored_topics()) {
     if (!metadata::IsSynced(*topic)) continue;
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const metadata::PartitionState& state = topic->partitions[i];
@@ -67,7 +67,7 @@ std::string SlowDiskTrial::WhoWaits(const metadata::MetadataImage& image) const 
       const int32_t min_in_sync =
           metadata::MinInSync(*topic, {}, metadata::SettledReplicas(state).size());
       if (others >= min_in_sync || (others > 0 && state.leader == slow)) {
-        return absl::StrCat(name, "-", i, " waits for", whose);
+        return absl::StrCat(topic->name, "-", i, " waits for", whose);
       }
     }
   }

@@ -285,7 +285,7 @@ class SnapshotTest : public StartStopTest {
   void CompactAndHeal(bool restarts = false) {
     for (int i = 0; i < 30; ++i) {
       Change(metadata::CreateTopicCommand{.name = "other", .replication_factor = 1});
-      Change(metadata::DeleteTopicCommand{"other"});
+      Change(metadata::DeleteTopicCommand{.name = "other", .purge = true});
     }
     if (restarts) {
       At(3).Die(SimBroker::Death::kProcessOnly);
@@ -303,7 +303,7 @@ TEST_F(SnapshotTest, ADeletedTopicLeavesTheDisk) {
   CreateTopic();
   Produce();
   RestartMajorityAlone();
-  Change(metadata::DeleteTopicCommand{kStartedTopic});
+  Change(metadata::DeleteTopicCommand{.name = kStartedTopic, .purge = true});
   CompactAndHeal();
   EXPECT_FALSE(At(3).disk().Stat("t-0").ok());
 }

@@ -106,7 +106,7 @@ void Vandal::ContinueBlackout(bool may_leave_no_sign) {
 
 std::vector<Vandal::Victim> Vandal::FindVictims(const metadata::MetadataImage& image) const {
   std::vector<Victim> victims;
-  for (const auto& [name, topic] : image.topics()) {
+  for (const metadata::TopicRef& topic : image.stored_topics()) {
     if (topic->was_async) continue;
     const auto policy = topic->configs.find("cleanup.policy");
     const bool is_compacted = policy != topic->configs.end() && policy->second != "delete";
@@ -116,7 +116,7 @@ std::vector<Vandal::Victim> Vandal::FindVictims(const metadata::MetadataImage& i
       for (BrokerId id : state.replicas) {
         victims.push_back({brokers_[static_cast<size_t>(id.value() - 1)].get(),
                            {topic->id, index},
-                           broker::PartitionName(name, index),
+                           broker::PartitionDirectory(*topic, index),
                            &state,
                            is_compacted,
                            metadata::MinInSync(*topic, {}, state.replicas.size()) > 1});

@@ -202,7 +202,7 @@ REMOTE_CALLERS = ["broker/routing", "broker/front/grpc", "broker/node", "broker/
 PAST_THE_SERVICES = [
     ("front-submits", r"(?<!pool)(->|\.)(Submit|AllocateProducerIds|ChangeMembership|TransferLeadership)\(",
      "use SubmitChange (broker/service/admin/changes.h) or another service"),
-    ("front-finds", r"(->|\.)FindTopic\(|\b(image|now)(\(\))?\)?(->|\.)topics\(\)|\bwatch_hub\(",
+    ("front-finds", r"(->|\.)Find(Named)?Topic\(|\b(image|now)(\(\))?\)?(->|\.)topics\(\)|\bwatch_hub\(",
      "use FindTopic, TopicsFor (broker/service/access.h) or ImageWatch"),
 ]
 
@@ -228,6 +228,7 @@ class ExceptionRow:
 EXCEPTIONS = [
     ExceptionRow("topic-access", "broker/service/access.cc", "it is the one place"),
     ExceptionRow("topic-access", "broker/service/read_partition.cc", "it looks at a topic again that was found there"),
+    ExceptionRow("topic-access", "broker/service/transactions/peer_service.cc", "markers also reach the trash"),
     ExceptionRow("front-finds", "broker/front/api/group/group_convert.cc", "it names the ids that Groups has returned"),
     ExceptionRow("front-finds", "broker/front/kafka/groups/administration.cc",
                  "it names the ids that Groups has returned"),

@@ -75,7 +75,7 @@ std::string EncodeConsumerAssignment(const PartitionSet& partitions,
                                      const metadata::MetadataImage& image) {
   std::map<std::string, std::vector<int32_t>> topics;
   for (const TopicPartitionId& each : partitions) {
-    const metadata::TopicRef topic = image.FindTopic(each.topic);
+    const metadata::TopicRef topic = image.FindNamedTopic(each.topic);
     if (topic != nullptr) topics[topic->name].push_back(each.partition.value());
   }
   std::string out = BeginTopics(topics.size());

@@ -4,12 +4,33 @@
 #include <chrono>
 #include <type_traits>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/queue/keeper/keeper.h"
+#include "metadata/image/dynamic_config.h"
 
 namespace catamaran::broker {
+namespace {
+
+// Whether Kafka's members of `group` read a topic that has or had one of these names.
+bool ReadsByName(const Group& group, const std::set<std::string>& names,
+                 const metadata::MetadataImage& image) {
+  if (const ClassicGroup* const classic = group.classic()) {
+    const std::set<std::string> topics = classic->Topics().value_or(std::set<std::string>());
+    return absl::c_any_of(topics, [&](const std::string& one) { return names.contains(one); });
+  }
+  const auto is_named = [&](const auto& offset) {
+    const metadata::TopicRef topic = image.FindTopic(offset.first.topic);
+    return topic != nullptr && names.contains(topic->name);
+  };
+  return absl::c_any_of(group.consumers()->members,
+                        [](const auto& member) { return member.second.is_kafka; }) &&
+         absl::c_any_of(group.offsets, is_named);
+}
+
+}  // namespace
 
 GroupCoordinator::GroupCoordinator(GroupOptions options) : options_(options) {
   queues_ =
@@ -171,11 +192,21 @@ void GroupCoordinator::SetTopics(metadata::ImageRef image, const std::vector<Top
   for (const auto& [name, topic] : image->topics()) {
     if (image_->FindTopic(topic->id) == nullptr) created_.insert(topic->id);
   }
+  std::set<std::string> returned;  // the names of undeleted topics
+  for (const auto& [directory, topic] : image_->trash()) {
+    if (const metadata::TopicRef back = image->FindNamedTopic(topic->id))
+      returned.insert(back->name);
+  }
+  if (!returned.empty()) PutOffExpiry(ticked_);  // their groups need time, as after a load
   image_ = std::move(image);
   offsets_.SetImage(image_);
   queues_->SetTopics(image_, removed);
   for (auto& [name, group] : groups_) {
     for (const TopicId& topic : removed) offsets_.RemoveTopic(group, topic);
+    // Kafka's consumers keep positions by name. One from another topic of that name would skip
+    // records, and its commit would replace the offset that has returned.
+    if (!returned.empty() && ReadsByName(group, returned, *image_))
+      FenceMembers(group, {.mono = ticked_, .may_age = false});
     ConsumerGroup* const consumers = group.consumers();
     if (consumers == nullptr) continue;
     consumers->matches.clear();
@@ -259,9 +290,22 @@ void GroupCoordinator::RemoveVacantGroups() {
   for (const std::string& name : over) RemoveGroup(name);
 }
 
+int64_t GroupCoordinator::OffsetsKeptMs() const {
+  return metadata::OffsetsRetentionMs(image_->configs(),
+                                      options_.offsets_retention / std::chrono::milliseconds(1));
+}
+
+void GroupCoordinator::PutOffExpiry(MonotonicTime now) {
+  expiry_at_ = now + std::clamp<Duration>(std::chrono::milliseconds(OffsetsKeptMs()),
+                                          kExpiryInterval, kExpiryAfterLoadMax);
+}
+
 void GroupCoordinator::ExpireGroups(const Times& now) {
-  const int64_t kept_ms =
-      std::chrono::duration_cast<std::chrono::milliseconds>(options_.offsets_retention).count();
+  const int64_t kept_ms = OffsetsKeptMs();
+  const auto is_in_trash = [this](const auto& offset) {
+    const metadata::TopicRef topic = image_->FindTopic(offset.first.topic);
+    return topic != nullptr && topic->deletion;
+  };
   std::vector<std::string> expired;
   for (const auto& [name, group] : groups_) {
     // Never while the group has members, even if they haven't committed for a long time
@@ -269,6 +313,8 @@ void GroupCoordinator::ExpireGroups(const Times& now) {
     if (MemberCount(group) > 0) continue;
     const TimestampMs last = std::max(group.last_commit, group.empty_since);
     if (!group.pending.empty() || WallTime(now) - last < kept_ms) continue;
+    // E1: the topic might return.
+    if (std::any_of(group.offsets.begin(), group.offsets.end(), is_in_trash)) continue;
     if (!WasMirroredSince(group, WallTime(now) - kept_ms)) expired.push_back(name);
   }
   for (const std::string& name : expired) RemoveGroup(name);

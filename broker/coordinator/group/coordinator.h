@@ -203,6 +203,8 @@ class GroupCoordinator {
                             const Times& now);
   void StoreStarts(Group& group, const Times& now);
   void RemoveGroup(const std::string& name);
+  int64_t OffsetsKeptMs() const;
+  void PutOffExpiry(MonotonicTime now);
   void ExpireGroups(const Times& now);
   absl::Status StoreQueueStarts(ResetQueueCommand command, const Times& now);
   bool HasCopy(const CopiedOffset& copy) const;

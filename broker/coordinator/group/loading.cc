@@ -110,8 +110,7 @@ void GroupCoordinator::FinishLoading(metadata::ImageRef image, const Times& now)
   image_ = std::move(image);
   loaded_ = now;
   proved_ = ticked_ = now.mono;
-  const Duration grace = std::min(options_.offsets_retention, kExpiryAfterLoadMax);
-  expiry_at_ = now.mono + std::max(kExpiryInterval, grace);
+  PutOffExpiry(now.mono);
   offsets_.FinishLoading(image_, now.mono);
   queues_->FinishLoading(image_, now);
   for (auto it = groups_.begin(); it != groups_.end();) {

@@ -15,7 +15,7 @@ using raft::RaftNodeStatus;
 using raft::ReplicaId;
 using raft::RoleName;
 
-static_assert(static_cast<int>(HealthKind::kMirrorDiffers) == v1::HealthFindingKind_MAX);
+static_assert(static_cast<int>(HealthKind::kSettingsDiffer) == v1::HealthFindingKind_MAX);
 static_assert(static_cast<int>(HealthSeverity::kCritical) == v1::HealthSeverity_MAX);
 static_assert(static_cast<int>(ObstacleKind::kReplicaNotInSync) == v1::RestartObstacleKind_MAX);
 // The API's numbers are these plus one.
@@ -120,7 +120,7 @@ void ToProto(BrokerId broker, const BrokerClock& clock, v1::BrokerClock* out) {
 void ToProto(const HealthReport& report, v1::GetClusterHealthResponse* out) {
   HealthSeverity worst = HealthSeverity::kInfo;
   for (const HealthFinding& finding : report.findings) {
-    if (!IsAboutApplications(finding.kind)) worst = std::max(worst, finding.severity);
+    if (!LeavesStatus(finding.kind)) worst = std::max(worst, finding.severity);
   }
   out->set_status(worst == HealthSeverity::kCritical  ? v1::CLUSTER_HEALTH_STATUS_UNAVAILABLE
                   : worst == HealthSeverity::kWarning ? v1::CLUSTER_HEALTH_STATUS_DEGRADED

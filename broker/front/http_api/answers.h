@@ -25,6 +25,9 @@ HttpResponse JsonResponse(std::string json);
 HttpResponse ErrorResponse(const absl::Status& error, std::string_view status = {});
 HttpResponse StreamResponse(std::shared_ptr<HttpStream> stream, std::string_view content_type);
 
+// Says that a request was served, but probably isn't what its sender meant.
+inline constexpr std::string_view kWarningHeader = "Catamaran-Warning";
+
 inline constexpr std::string_view kEventStreamType = "text/event-stream";
 // A stream of events gets a comment after this time without any, so that no proxy ends it.
 inline constexpr Duration kEventsIdleMax = std::chrono::seconds(15);

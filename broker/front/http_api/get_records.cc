@@ -326,6 +326,7 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     if (!scan_.holds().empty()) {
       response.headers.emplace_back("Catamaran-Open-Transactions", HeaderOfHolds(scan_.holds()));
     }
+    if (!query.warning.empty()) response.headers.emplace_back(kWarningHeader, query.warning);
     std::exchange(exchange_.reply, nullptr)(std::move(response));
   }
 

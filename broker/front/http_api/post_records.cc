@@ -14,6 +14,7 @@
 #include "broker/routing/wire_error.h"
 #include "broker/service/access.h"
 #include "broker/service/schemas/registry.h"
+#include "schema/json_text.h"
 
 namespace catamaran::broker {
 namespace {
@@ -65,7 +66,8 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
       return parameters_.contains(side + "_subject") || parameters_.contains(side + "_schema_id");
     };
     const std::string body = std::exchange(exchange_.request.body, {});
-    CATAMARAN_ASSIGN_OR_RETURN(records_, ParseRecordLines(body, encodes("key"), encodes("value")));
+    CATAMARAN_ASSIGN_OR_RETURN(records_,
+                               ParseRecordLines(body, encodes("key"), encodes("value"), &warning_));
     return absl::OkStatus();
   }
 
@@ -149,7 +151,9 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
       absl::StrAppend(&list, i == 0 ? "" : ",", "{\"partition\":", *records_[i].partition, ",",
                       outcomes_[i], "}");
     }
-    if (failure_.ok()) return exchange_.reply(JsonResponse(Cat("{", list, "]}")));
+    list += "]";
+    if (!warning_.empty()) AppendJsonString(&list.append(",\"warning\":"), warning_);
+    if (failure_.ok()) return Answer(JsonResponse(Cat("{", list, "}")));
     if (stored_ == 0) return exchange_.Fail(failure_);
     // Not the status of the error: after some of those, tools repeat the whole request.
     HttpResponse response =
@@ -159,7 +163,12 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
                                     "others failed so: ",
                                     failure_.message())),
                       "409 Conflict");
-    response.body.insert(response.body.rfind('}'), Cat(",", list, "]"));
+    response.body.insert(response.body.rfind('}'), Cat(",", list));
+    Answer(std::move(response));
+  }
+
+  void Answer(HttpResponse response) {
+    if (!warning_.empty()) response.headers.emplace_back(kWarningHeader, warning_);
     exchange_.reply(std::move(response));
   }
 
@@ -167,6 +176,7 @@ class RecordPost : public std::enable_shared_from_this<RecordPost> {
   std::map<std::string, std::string> parameters_;
   CatalogTopicRef topic_;
   std::vector<PostedRecord> records_;
+  std::string warning_;
   std::vector<std::string> outcomes_;             // by record: a member of its JSON
   std::map<int32_t, std::vector<size_t>> lanes_;  // the records of each partition
   size_t open_lanes_ = 0;

@@ -22,7 +22,7 @@ absl::Status RefusalOfPosted(size_t number, std::string_view why) {
 
 // Lowers `options->headers_max` by the record's headers.
 absl::Status AddPosted(std::string_view json, RecordFieldOptions* options,
-                       std::vector<PostedRecord>* records) {
+                       std::vector<PostedRecord>* records, std::string* warning) {
   if (std::ssize(*records) == kRecordsPerRequestMax) {
     return MakeError(Reason::kRequestTooLarge,
                      Cat("A request can have at most ", kRecordsPerRequestMax,
@@ -42,6 +42,9 @@ absl::Status AddPosted(std::string_view json, RecordFieldOptions* options,
     constexpr char kAdvice[] = R"(. Put your data into "value": {"key": ..., "value": ...})";
     return RefusalOfPosted(number,
                            Cat(read.message(), fields.unknown_field.empty() ? "" : kAdvice));
+  }
+  if (warning != nullptr && warning->empty() && !fields.time_doubt.empty()) {
+    *warning = Cat("Record ", number, ": ", fields.time_doubt);
   }
   options->headers_max -= fields.headers.size();
   records->emplace_back().partition = fields.partition;
@@ -89,14 +92,15 @@ void AppendDecoded(std::string* out, const char* side, const std::optional<Decod
 }  // namespace
 
 absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text, bool encodes_key,
-                                                           bool encodes_value) {
+                                                           bool encodes_value,
+                                                           std::string* warning) {
   RecordFieldOptions options = {encodes_key, encodes_value, size_t{kPostedHeadersMax},
                                 /*needs_key_or_value=*/true};
   std::vector<PostedRecord> records;
   JsonSplitter objects;
   JsonNotes skipped;
   for (JsonPiece piece; objects.Next(text, /*finished=*/true, &piece, &skipped);) {
-    CATAMARAN_RETURN_IF_ERROR(AddPosted(piece.text, &options, &records));
+    CATAMARAN_RETURN_IF_ERROR(AddPosted(piece.text, &options, &records, warning));
     text.remove_prefix(piece.consumed);
   }
   if (objects.open_array_line() != 0) {

@@ -22,10 +22,12 @@ struct PostedRecord {
 };
 
 // Parses JSON objects as `catamaran produce --json` does (schema/record_fields.h): at least one,
-// and at most kRecordsPerRequestMax. Fails with kInvalidArgument or kRequestTooLarge.
+// and at most kRecordsPerRequestMax. Fails with kInvalidArgument or kRequestTooLarge. `warning`
+// gets printable ASCII about the first record whose time isn't plausible, if there is one.
 absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text,
                                                            bool encodes_key = false,
-                                                           bool encodes_value = false);
+                                                           bool encodes_value = false,
+                                                           std::string* warning = nullptr);
 
 // A key or a value that names a schema, as JSON.
 struct DecodedPart {

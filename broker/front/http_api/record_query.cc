@@ -83,6 +83,14 @@ bool ReadQueryPoint(std::string text, TimestampMs now, QueryPoint* point) {
   return true;
 }
 
+// Such a time is still used as it is, since a topic can have records of 1970.
+void DoubtQueryTime(std::string_view name, std::string_view text, RecordQuery* query) {
+  const std::string doubt = text.starts_with('@') ? DoubtOfTime(text.substr(1)) : "";
+  if (doubt.empty()) return;
+  query->warning +=
+      Cat(query->warning.empty() ? "" : " ", "`", name, "` isn't a plausible time: ", doubt);
+}
+
 bool ReadQueryFormat(std::string_view text, RecordQuery::Format* format) {
   constexpr std::string_view kNames[] = {"json", "value", "raw", "events"};
   const auto* const found = std::find(std::begin(kNames), std::end(kNames), text);
@@ -185,6 +193,7 @@ absl::StatusOr<RecordQuery> ParseRecordQuery(const HttpRequest& request, Timesta
   RecordQuery query;
   for (const auto& [name, text] : parameters) {
     const std::string advice = ReadQueryParameter(name, text, now, &query);
+    if (advice.empty() && (name == "from" || name == "until")) DoubtQueryTime(name, text, &query);
     if (advice.empty()) continue;
     const std::string shown = Shown(name.substr(0, 50));
     return MakeError(

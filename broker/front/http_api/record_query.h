@@ -40,6 +40,7 @@ struct RecordQuery {
   int64_t newest = kNoQueryLimit;
   Format format = Format::kJson;
   RecordFilter filter;
+  std::string warning;  // about `from` and `until`: printable ASCII. Empty: none
 };
 
 // Also looks at the headers Accept and Last-Event-ID. "@-1h" is relative to `now`.

@@ -139,13 +139,16 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
     ++awaited_;
     SubmitChange(*call_.context->service, call_.caller, metadata::CreateTopicCommand{.name = name},
                  {},
-                 OnShard<Created>(call_, [self = shared_from_this(), name](const Created& created) {
-                   if (created.ok()) {
-                     Charge(self->call_, metadata::QuotaKind::kMutations,
-                            std::get<metadata::TopicAnswer>(*created).topic->partitions.size());
-                   }
-                   self->OnCreated(name, CodeOf(created.status()));
-                 }));
+                 OnShard<Created>(
+                     call_,
+                     [self = shared_from_this(), name](const Created& created) {
+                       if (created.ok()) {
+                         Charge(self->call_, metadata::QuotaKind::kMutations,
+                                std::get<metadata::TopicAnswer>(*created).topic->partitions.size());
+                       }
+                       self->OnCreated(name, CodeOf(created.status()));
+                     }),
+                 /*is_automatic=*/true);
   }
 
   void OnCreated(const std::string& name, ErrorCode code) {

@@ -5,6 +5,7 @@
 #include "broker/mirror/feed/feeds.h"
 #include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/retention_rules.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -329,7 +330,8 @@ void Feed::NoteProgress() {
 }
 
 void Feed::MoveStart() {
-  const bool follows = topic().mirror->follows_deletions && report_.source_epoch.has_value();
+  const bool follows = topic().mirror->follows_deletions && report_.source_epoch.has_value() &&
+                       !metadata::IsProtected(topic().configs);
   const Offset start =
       std::min(committed_, std::max(state_.origin, follows ? report_.source_start : Offset(0)));
   if (start <= start_ || std::exchange(is_deleting_, true)) return;
@@ -338,7 +340,8 @@ void Feed::MoveStart() {
                                     life_.Bind([this](const absl::StatusOr<Offset>& moved) {
                                       is_deleting_ = false;
                                       start_ = moved.value_or(start_);
-                                    })});
+                                    }),
+                                    "the mirror's source has deleted these records"});
 }
 
 // ---- the metadata ----

@@ -1,6 +1,9 @@
 #include "broker/mirror/restore/batches.h"
 
 #include "base/batch/filter.h"
+#include "base/error.h"
+#include "base/text.h"
+#include "metadata/image/topic_config.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -22,6 +25,18 @@ std::string WithoutProducer(std::string batch, LeaderEpoch epoch) {
   RewriteProducer(&batch, kNoProducerId, kNoProducerEpoch, kNoSequence);
   PatchLeaderEpoch(batch.data(), epoch);
   return batch;
+}
+
+// The topic's rules aren't checked: its old records can be from before them.
+absl::Status CheckSavedRecords(std::string_view batch) {
+  if (!BatchCrcMatches(batch))
+    return MakeError(Reason::kCorruptBatch, "A batch has a wrong checksum. Nothing was appended.");
+  CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
+                             BatchRecords::Open(batch, kBatchBytesLimit));
+  RecordIterator reader = records.begin_reading();
+  for (Record record; reader.Next(&record);) {
+  }
+  return reader.status();
 }
 
 }  // namespace
@@ -58,6 +73,40 @@ PlainBatches MakePlain(PlainBatches log, Offset origin, const tier::Stretch& str
   } else {
     log.SkipTo(stretch.end);
   }
+  return log;
+}
+
+absl::StatusOr<PlainBatches> MakePlainOfSaved(PlainBatches log, std::string_view batches,
+                                              Offset next) {
+  log.bytes.reserve(batches.size());
+  for (Offset previous(0); !batches.empty();) {
+    CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(batches));
+    const size_t size = header.size_bytes();
+    if (size > std::min<size_t>(batches.size(), metadata::kMaxMessageBytesLimit) ||
+        header.is_control() || header.record_count <= 0 || header.last_offset_delta < 0 ||
+        header.base_offset < previous || header.base_offset >= next ||
+        header.next_offset() > next ||
+        (header.base_offset < log.end && header.next_offset() > log.end)) {
+      return MakeError(Reason::kInvalidArgument,
+                       Cat("The batch at offset ", header.base_offset.value(),
+                           " is incomplete, has over 8 MiB, has no committed records, or doesn't "
+                           "continue the log. Nothing was appended."));
+    }
+    const std::string_view batch = batches.substr(0, size);
+    batches.remove_prefix(size);
+    previous = header.next_offset();
+    if (previous <= log.end) continue;
+    CATAMARAN_RETURN_IF_ERROR(CheckSavedRecords(batch));
+    log.SkipTo(header.base_offset);
+    if (header.has_producer() || header.is_transactional()) {
+      log.bytes += WithoutProducer(std::string(batch), log.epoch);
+    } else {
+      log.bytes += batch;
+      PatchLeaderEpoch(&log.bytes[log.bytes.size() - size], log.epoch);
+    }
+    log.end = previous;
+  }
+  log.SkipTo(next);
   return log;
 }
 

@@ -20,4 +20,9 @@ struct PlainBatches {
 // Continues `log`, which has no bytes yet. A batch that contains `origin` is taken whole.
 PlainBatches MakePlain(PlainBatches log, Offset origin, const tier::Stretch& stretch);
 
+// Continues `log` up to `next`, with those of a backup's `batches` that it lacks. It reads each
+// record. kCorruptBatch, kInvalidArgument: a batch isn't committed data, or is out of order.
+absl::StatusOr<PlainBatches> MakePlainOfSaved(PlainBatches log, std::string_view batches,
+                                              Offset next);
+
 }  // namespace catamaran::broker::mirror

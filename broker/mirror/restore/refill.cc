@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "broker/mirror/rules/copy.h"
+#include "metadata/image/backup_restore.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -61,9 +62,12 @@ void Refill::OnLooked(OffsetAnswer answer) {
   if (view.log_start < origin && end_ >= origin) {
     return context_.replicas->DeleteRecords(
         *topic_, id_.partition,
-        {origin, home_->Now() + kRefillWriteTime, home_->Then(Step(&Refill::OnStartMoved))});
+        {origin, home_->Now() + kRefillWriteTime, home_->Then(Step(&Refill::OnStartMoved)),
+         "the restored records begin there"});
   }
   if (end_ >= state().source_end) return Finish(view);
+  if (metadata::IsFromBackup(*topic_->topic->mirror))
+    return Fail(absl::UnavailableError("It lacks records. Repeat 'catamaran backup restore'."));
   if (const absl::Status uploads = CheckUploads(); !uploads.ok()) return Fail(uploads);
   if (origin < state().source_end)
     return gate_->Enter(1, std::bind_front(&Refill::Download, shared_from_this()));
@@ -143,8 +147,8 @@ void Refill::Finish(const PartitionView& view) {
   next.stop = metadata::FeedStop::kNone;
   if (!std::exchange(next.is_restored, true)) next.complete_at = now;
   if (topic_->topic->mirror->follows()) return Propose(next);
-  Copy seal =
-      PlanSeal(next, {epoch_, end_}, view.log_start, view.last_stable, /*is_forced=*/true, now);
+  Copy seal = PlanSeal(next, {epoch_, end_}, view.log_start, view.last_stable,
+                       /*is_forced=*/metadata::EndsWithGap(*topic_->topic->mirror), now);
   seal.batches.empty() ? Propose(seal.state) : Append(std::move(seal.batches), seal.end);
 }
 

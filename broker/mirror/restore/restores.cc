@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "broker/service/admin/audited.h"
 #include "broker/tier/tier.h"
+#include "metadata/image/backup_restore.h"
 #include "metadata/image/mirror_records.h"
 
 namespace catamaran::broker::mirror {
@@ -11,6 +12,8 @@ namespace {
 constexpr int64_t kRefillsAtATime = 8;
 constexpr size_t kOpeningsMax = 4;
 constexpr Duration kRestoreTick = std::chrono::milliseconds(500);
+// A seal takes three ticks, and the restore of a backup waits for it.
+constexpr Duration kSealingTick = std::chrono::milliseconds(25);
 constexpr Duration kOpeningAnswerTime = std::chrono::seconds(2);
 constexpr Duration kOpeningKeptTime = std::chrono::seconds(10);
 
@@ -83,16 +86,18 @@ void Restores::AnswerCallers() {
 void Restores::OnImage(const metadata::MetadataDelta& delta) {
   for (const metadata::TopicRef& topic : delta.topics_updated) {
     if (!topic->mirror || !topic->mirror->is_restore() || IsSealed(*topic)) continue;
-    home_->Then([this, id = topic->id] {
-      topics_.insert(id);
+    if (AwaitsBackup(*topic)) continue;  // its records are brought, so only its seal is left
+    home_->Then([this, id = topic->id, is_saved = IsFromBackup(*topic->mirror)] {
+      if (topics_.insert(id).second && is_saved) hurries_until_ = home_->Now() + 4 * kRestoreTick;
       KeepTicking();
     })();
   }
 }
 
 void Restores::KeepTicking() {
+  const Duration tick = home_->Now() < hurries_until_ ? kSealingTick : kRestoreTick;
   if (!std::exchange(is_ticking_, true))
-    home_->executor->PostAt(home_->Now() + kRestoreTick, home_->Then([this] { OnTick(); }));
+    home_->executor->PostAt(home_->Now() + tick, home_->Then([this] { OnTick(); }));
 }
 
 void Restores::OnTick() {

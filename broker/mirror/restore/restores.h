@@ -41,6 +41,7 @@ class Restores {
   std::map<RestoreOrder, Asked> asked_;
   std::set<TopicId> topics_;  // that aren't sealed
   std::map<std::pair<TopicPartitionId, LeaderEpoch>, std::shared_ptr<Refill>> refills_;
+  MonotonicTime hurries_until_ = {};  // it ticks more often
   bool is_ticking_ = false;
   bool is_submitting_ = false;
 };

@@ -3,6 +3,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/group_config.h"
+#include "metadata/image/retention_rules.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::broker::mirror {
@@ -47,6 +48,7 @@ absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValu
                                                       metadata::TopicMirror* state) {
   metadata::ConfigValues set;
   state->differing.clear();
+  const bool may_delete = state->follows_deletions && !metadata::IsProtected(ours);
   for (const char* each : kCopiedSettings) {
     const std::string name = each;
     const std::optional<std::string> wanted = SourceValue(theirs, name);
@@ -58,7 +60,7 @@ absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValu
     const bool is_copied = state->copied.contains(name) && state->copied.at(name) == value;
     if (is_valid && (is_copied || !value.has_value() || value == wanted)) {
       const std::string next =
-          value && !state->follows_deletions ? WithoutNewDeletions(name, *value, *wanted) : *wanted;
+          value && !may_delete ? WithoutNewDeletions(name, *value, *wanted) : *wanted;
       if (next != value) set[name] = next;
       value = state->copied[name] = next;
     }

@@ -63,7 +63,10 @@ bool LedPartition::FollowMetadata() {
   const metadata::ImageRef image = home_->seams->image();
   if (std::exchange(revision_, image->revision()) == image->revision()) return true;
   const metadata::PartitionState* const state = image->FindPartition(id_);
-  if (state == nullptr || state->leader != home_->self || state->leader_epoch != epoch_) {
+  // After an undelete, the partition begins again under the topic's name of that time.
+  const metadata::TopicRef named = image->FindNamedTopic(id_.topic);
+  if (state == nullptr || named == nullptr || named->name != topic_ ||
+      state->leader != home_->self || state->leader_epoch != epoch_) {
     absl::Status why = home_->seams->FindLed(id_).status();
     why.Update(MakeError(Reason::kLeaderUnknown,
                          "The partition's leader is changing. Retry after a short pause."));
@@ -228,9 +231,11 @@ void LedPartition::AnswerPendingInspections() {
       WakeBy(pending.deadline);
       return false;
     }
-    pending.reply(pending.number == 0 ? DelayCause()
-                                      : MakeError(Reason::kOutcomeUnknown,
-                                                  "The redrive might not be stored. Repeat it."));
+    pending.reply(pending.number == 0
+                      ? DelayCause()
+                      : MakeError(Reason::kOutcomeUnknown,
+                                  Cat("The ", pending.inspection.discards ? "discard" : "redrive",
+                                      " might not be stored. Repeat it.")));
     return true;
   });
 }
@@ -247,7 +252,10 @@ bool LedPartition::TryAnswerInspection(PendingInspection& pending) {
   if (!pending.has_probed && !knows_oldest()) return false;
   if (!pending.redriven.has_value()) {
     pending.has_probed = true;
-    pending.redriven = core.Redrive(asked.redrive_first, asked.redrive_end, asked.validate_only);
+    pending.redriven =
+        asked.discards
+            ? core.DiscardDead(asked.redrive_first, asked.redrive_end, asked.validate_only)
+            : core.Redrive(asked.redrive_first, asked.redrive_end, asked.validate_only);
     if (asked.redrive_first < asked.redrive_end) pending.number = core.needed_number();
   }
   if (core.stored_number() < pending.number) return false;

@@ -193,6 +193,15 @@ int64_t QueuePartitionCore::Redrive(Offset first, Offset end, bool validate_only
   return count;
 }
 
+int64_t QueuePartitionCore::DiscardDead(Offset first, Offset end, bool validate_only) {
+  int64_t count = 0;
+  runs_.ForEach(RecordPhase::kDead, first, end, [&](const RecordRun& run) {
+    count += run.size();
+    if (!validate_only) Discard(run);
+  });
+  return count;
+}
+
 Offset QueuePartitionCore::start() const {
   Offset start = next_;
   for (const RecordPhase phase :

@@ -107,6 +107,8 @@ class QueuePartitionCore {
   void ForgetDead(int64_t kept);
   // Makes the dead records in the range wait again, unless `validate_only`. Returns their number.
   int64_t Redrive(Offset first, Offset end, bool validate_only);
+  // Finishes the dead records in the range, unless `validate_only`. Returns their number.
+  int64_t DiscardDead(Offset first, Offset end, bool validate_only);
 
   // ---- storage ----
   // All changes so far are stored once stored_number() has reached this number.

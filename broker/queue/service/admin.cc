@@ -86,6 +86,15 @@ std::string DetailOfRedrive(const RedriveRequest& request) {
              request.offset ? Cat(", offset ", request.offset->value()) : "");
 }
 
+absl::Status CheckDiscardsAvailable(const ServiceContext& context) {
+  const int32_t level = context.metadata->image()->feature_level();
+  if (level >= kFeatureLevelOfDiscards) return absl::OkStatus();
+  return MakeError(Reason::kUnsupportedVersion,
+                   Cat("Discarding dead records needs feature level ", kFeatureLevelOfDiscards,
+                       ", and the cluster has level ", level,
+                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
+}
+
 PartitionSet ForgottenBy(const ResetQueueCommand& command, const metadata::MetadataImage& image) {
   PartitionSet partitions;
   for (const TopicId& id : command.forgotten) {
@@ -409,10 +418,12 @@ void QueueAdmin::DeleteAdmitted(DeleteQueueCommand command) {
 
 void QueueAdmin::Redrive(const CallContext& call, RedriveRequest request,
                          Reply<std::vector<InspectedPartition>> reply) {
-  const absl::Status allowed = Admit(call.caller, Operation::kRead, request.queue);
+  absl::Status allowed = Admit(call.caller, Operation::kRead, request.queue);
+  if (allowed.ok() && request.discards) allowed = CheckDiscardsAvailable(*context_);
   if (!allowed.ok()) return reply(allowed);
-  reply = AuditedQueueChange(*context_, call.caller, "redrive_queue", request.queue,
-                             request.validate_only, DetailOfRedrive(request), std::move(reply));
+  reply = AuditedQueueChange(
+      *context_, call.caller, request.discards ? "discard_dead_records" : "redrive_queue",
+      request.queue, request.validate_only, DetailOfRedrive(request), std::move(reply));
   DescribeQueueCommand command{.group = request.queue};
   command.reply = [this, caller = call.caller, request = std::move(request),
                    reply = std::move(reply)](absl::StatusOr<QueueDescription> found) mutable {
@@ -422,7 +433,8 @@ void QueueAdmin::Redrive(const CallContext& call, RedriveRequest request,
     const QueueInspection model{
         .redrive_first = request.offset.value_or(Offset(0)),
         .redrive_end = Offset(request.offset ? request.offset->value() + 1 : INT64_MAX),
-        .validate_only = request.validate_only};
+        .validate_only = request.validate_only,
+        .discards = request.discards};
     AskLeaders(*context_, {{*std::move(found), *std::move(chosen)}}, model,
                [then = std::move(reply)](std::vector<InspectedQueue> redriven) mutable {
                  then(std::move(redriven[0].partitions));

@@ -63,7 +63,11 @@ struct RedriveRequest {
   std::optional<PartitionIndex> partition = {};  // absent: all
   std::optional<Offset> offset = {};             // absent: all
   bool validate_only = false;
+  bool discards = false;  // the dead records become finished instead of waiting
 };
+
+// From this level on, dead records can be discarded.
+inline constexpr int32_t kFeatureLevelOfDiscards = 19;
 
 // Thread-safe. The constructor's arguments must outlive the object and its calls. Each method
 // authorizes, checks the feature level and replies once. Changes are audited, and answers leave out

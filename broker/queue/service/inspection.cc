@@ -101,7 +101,7 @@ std::vector<InspectedPartition> PartitionsToInspect(const ServiceContext& contex
     if (!context.authorizer->May(caller, Operation::kDescribe, TopicNamed(topic->name))) return;
     topics[topic->name] = topic;
   };
-  for (const TopicId& id : queue.topics) add(image->FindTopic(id));
+  for (const TopicId& id : queue.topics) add(image->FindNamedTopic(id));
   const metadata::QueueConfig config =
       metadata::EffectiveQueueConfig(image->configs().OfGroup(queue.name).values);
   for (const std::string& name : config.topics) add(image->FindTopic(name));

@@ -109,6 +109,7 @@ void MapInspection(FieldMap<internal::v1::InspectQueuesRequest::Inspection> map,
   map(inspection.redrive_first, CATAMARAN_FIELD(redrive_first));
   map(inspection.redrive_end, CATAMARAN_FIELD(redrive_end));
   map(inspection.validate_only, CATAMARAN_FIELD(validate_only));
+  map(inspection.discards, CATAMARAN_FIELD(discards));
   map.Require(IsPrintableName(inspection.queue) && inspection.redrive_first >= Offset(0) &&
               inspection.redrive_end >= Offset(0));
 }

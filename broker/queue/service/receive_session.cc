@@ -55,7 +55,7 @@ absl::Status CheckHeldTopics(const ServiceContext& context, const Caller& caller
   for (const absl::StatusOr<SettledRange>& renewal : renewals) {
     const TopicId id = renewal->partition.topic;
     if (std::exchange(checked, id) == id) continue;
-    if (const metadata::TopicRef topic = image->FindTopic(id)) {
+    if (const metadata::TopicRef topic = image->FindNamedTopic(id)) {
       CATAMARAN_RETURN_IF_ERROR(
           CheckStillAllowed(context, caller, Operation::kRead, TopicNamed(topic->name)));
     }
@@ -160,7 +160,7 @@ absl::Status ReceiveSession::Resume(const std::vector<worker::Held>& deliveries)
     CATAMARAN_ASSIGN_OR_RETURN(const Receipt receipt, Receipt::Parse(queue(), held.receipt));
     if (held.held_ms < 0) return InvalidField("held_ms", "must not be negative.");
     // The broker renews in its own name. Only a topic that was deleted, or is new, isn't checked.
-    if (const metadata::TopicRef topic = image->FindTopic(receipt.partition.topic)) {
+    if (const metadata::TopicRef topic = image->FindNamedTopic(receipt.partition.topic)) {
       CATAMARAN_RETURN_IF_ERROR(
           CheckStillAllowed(*context_, caller_, Operation::kRead, TopicNamed(topic->name)));
     }

@@ -66,6 +66,8 @@ struct ReplicaConfig {
   bool takes_writes = true;     // of clients; markers pass regardless
   bool follows_mirror = false;  // the topic isn't promoted
   TierConfig tier;
+  bool is_deleted = false;  // the topic is in the trash. Only the shard heeds it
+  std::string name = {};    // the partition's, if its directory has another one
 };
 
 // The bounds of a partition as a reader sees them.
@@ -158,6 +160,7 @@ struct ReadCommand {
   bool from_follower = false;
   // Spares a download: the bucket's answer is one empty record with about the right timestamp.
   bool wants_only_time = false;
+  bool reads_deleted = false;          // it's for uploads, which continue in the trash
   uint64_t token = 0;                  // names it to CancelReads; 0: can't be cancelled
   std::shared_ptr<ReadBudget> budget;  // may be absent
   std::shared_ptr<ReadWatch> watch;    // can be null
@@ -201,6 +204,7 @@ struct DeleteRecordsCommand {
   std::optional<Offset> before;  // absent: the high watermark
   MonotonicTime deadline = kNever;
   DeleteRecordsReply reply;  // the new log start
+  std::string cause = {};    // for the broker's log, such as "User:ada asked for it"
 };
 
 }  // namespace catamaran::broker

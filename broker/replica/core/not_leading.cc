@@ -52,7 +52,7 @@ absl::Status ReadOnlyError(const std::string& subject, bool follows_mirror) {
       subject + " is read-only, so the records were rejected. " +
           (follows_mirror
                ? "It follows a mirror. Write to the source, or run 'catamaran mirror promote'. "
-                 "If it's being restored from the bucket, wait for 'catamaran tier restore'."
+                 "If it's being restored, wait for 'catamaran tier restore' or 'backup restore'."
                : "Its topic has the setting writes=off."),
       {{"resource", "topic"}, {"read_only", "true"}});
 }

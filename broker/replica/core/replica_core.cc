@@ -46,6 +46,10 @@ void ReplicaCore::CancelReads(uint64_t token) {
     parts_->readers.Cancel(token, idle->waiting_reads());
 }
 
+void ReplicaCore::RejectParkedReads(const absl::Status& reason) {
+  parts_->readers.RejectParked(reason);
+}
+
 void ReplicaCore::ListOffset(OffsetCommand command) {
   if (parts_->Admit(command) != nullptr) parts_->readers.ServeOffset(std::move(command));
 }

@@ -46,6 +46,8 @@ class ReplicaCore {
   void Read(ReadCommand command, const Times& now);
   // Answers parked reads of this token with no bytes.
   void CancelReads(uint64_t token);
+  // Answers all parked reads with an error, and fires the watches.
+  void RejectParkedReads(const absl::Status& reason);
   void ListOffset(OffsetCommand command);
   void DeleteRecords(DeleteRecordsCommand command, const Times& now);
 

@@ -46,7 +46,7 @@ struct DeadEnd {
 };
 
 struct ReplicaState {
-  const std::string& name() const { return identity.directory; }
+  const std::string& name() const { return config.name.empty() ? identity.directory : config.name; }
   LeaderEpoch epoch() const { return partition.leader_epoch; }
   // According to the metadata. The role begins only when the log is ready for it.
   bool leading() const { return partition.leader == self; }

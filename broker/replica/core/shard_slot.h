@@ -11,10 +11,10 @@
 
 namespace catamaran::broker {
 
-// By name, not by id: a recreated topic has the same directories as before, and one shard must
-// close the old logs and open the new ones.
-inline uint32_t ShardKey(std::string_view topic, PartitionIndex partition) {
-  return static_cast<uint32_t>(Murmur2(topic)) + static_cast<uint32_t>(partition.value());
+// By TopicState::directory(), not by id: a recreated topic can have the same directories as before,
+// and one shard must close the old logs and open the new ones.
+inline uint32_t ShardKey(std::string_view directory, PartitionIndex partition) {
+  return static_cast<uint32_t>(Murmur2(directory)) + static_cast<uint32_t>(partition.value());
 }
 
 // One of `count` shards. By default, it owns all partitions.

@@ -22,6 +22,15 @@ namespace catamaran::broker {
 class ClockWatch;
 class TierSink;
 
+// A leader has moved the start of its log.
+struct StartMove {
+  std::string partition;  // its directory
+  Offset from{0};
+  Offset to{0};
+  std::string cause;
+  bool is_routine = false;  // the partition had another move within a minute
+};
+
 // The interfaces that a node is built from. All must outlive the node and everything that it has
 // submitted.
 struct NodeSeams {
@@ -45,6 +54,8 @@ struct NodeSeams {
   // Called for each deleted segment, with the directory of its partition and whether this broker
   // leads the partition. Thread-safe; can be empty.
   std::function<void(const std::string&, const storage::DeletedSegment&, bool)> on_deleted;
+  // Thread-safe; can be empty.
+  std::function<void(const StartMove&)> on_start_moved;
 };
 
 // How fast stored data is verified. Damage is found within one round: `round_min`, or longer if

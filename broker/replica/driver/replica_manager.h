@@ -102,7 +102,7 @@ class ReplicaManager {
  private:
   struct SpaceWatch;
   size_t ShardIndexOf(const CatalogTopic& topic, PartitionIndex partition) const {
-    return ShardKey(topic.topic->name, partition) % shards_.size();
+    return ShardKey(topic.topic->directory(), partition) % shards_.size();
   }
   ReplicaShard& ShardOf(const CatalogTopic& topic, PartitionIndex partition) {
     return *shards_[ShardIndexOf(topic, partition)];

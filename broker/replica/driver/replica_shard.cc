@@ -101,7 +101,12 @@ void ReplicaShard::Produce(std::vector<std::pair<TopicPartitionId, ProduceComman
 void ReplicaShard::ProduceHere(TopicPartitionId partition, ProduceCommand command) {
   const bool fits = space_->Take(static_cast<int64_t>(command.batch.size())) ||
                     TakeReserve(partition, command.batch);
-  const absl::StatusOr<ReplicaRef> replica = fits ? FindOrCreate(partition) : StorageFull();
+  absl::StatusOr<ReplicaRef> replica = fits ? FindOrCreate(partition) : StorageFull();
+  // Without its marker, the topic would come back with half a transaction.
+  if (replica.ok() && (*replica)->core.config().is_deleted && !command.mirrored &&
+      !ParseMarker(command.batch)) {
+    replica = UnlessDeleted(*replica);
+  }
   if (!replica.ok()) {
     if (command.reply != nullptr) command.reply(replica.status());
     return;
@@ -126,6 +131,8 @@ void ReplicaShard::Read(std::vector<std::pair<TopicPartitionId, ReadCommand>> re
 
 void ReplicaShard::ReadHere(TopicPartitionId partition, ReadCommand command) {
   absl::StatusOr<ReplicaRef> replica = FindOrCreate(partition);
+  if (replica.ok() && (*replica)->core.config().is_deleted && !command.reads_deleted)
+    replica = UnlessDeleted(*replica);
   if (!replica.ok()) {
     ReadOutcome outcome;
     outcome.data.next_offset = command.offset;
@@ -167,6 +174,7 @@ void ReplicaShard::DeleteRecords(TopicPartitionId partition, DeleteRecordsComman
       command.reply(replica.status());
       return;
     }
+    self->LogOutcome(*replica, &command);
     (*replica)->core.DeleteRecords(std::move(command), self->Now());
     self->Drain(*replica);
   });
@@ -202,7 +210,7 @@ absl::StatusOr<ReplicaShard::ReplicaRef> ReplicaShard::FindOrCreate(TopicPartiti
   if (stopping_) return ShuttingDown();
   CATAMARAN_ASSIGN_OR_RETURN(CatalogTopicRef topic, catalog_->FindById(partition.topic));
   // The caller didn't know the topic's name yet.
-  if (!slot_.Owns(ShardKey(topic->topic->name, partition.partition))) {
+  if (!slot_.Owns(ShardKey(topic->topic->directory(), partition.partition))) {
     return MakeError(Reason::kLeaderUnknown,
                      "The topic was just created, and this broker isn't ready to serve it. Retry "
                      "after a short pause.");
@@ -212,10 +220,20 @@ absl::StatusOr<ReplicaShard::ReplicaRef> ReplicaShard::FindOrCreate(TopicPartiti
   return Create(*topic, partition.partition);
 }
 
-// Closes the log of an older topic with the same name. This shard might not have
+// A stream can have looked its topic up before the deletion. And a request can come from after an
+// undelete that this shard hasn't received yet.
+absl::StatusOr<ReplicaShard::ReplicaRef> ReplicaShard::UnlessDeleted(ReplicaRef replica) {
+  CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef topic,
+                             catalog_->FindById(replica->core.identity().partition.topic));
+  if (topic->topic->deletion) return TopicWasDeleted(*topic->topic);
+  Refresh(replica);
+  return replica;
+}
+
+// Closes the log of an older topic with the same directory. This shard might not have
 // received the older topic's deletion yet.
 void ReplicaShard::CloseFormer(const CatalogTopic& topic, TopicPartitionId partition) {
-  const auto it = by_directory_.find(PartitionName(topic.topic->name, partition.partition));
+  const auto it = by_directory_.find(PartitionDirectory(*topic.topic, partition.partition));
   if (it == by_directory_.end()) return;
   const TopicId former = it->second->core.identity().partition.topic;
   CloseReplica(it->second, /*remove=*/catalog_->service()->image()->WasRemoved(former),
@@ -232,9 +250,9 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   // Maximum number of sessions of a core. More would overlap with the numbers of the next one.
   constexpr uint64_t kSessionsPerCore = uint64_t{1} << 32;
   auto replica = std::make_shared<Replica>(
-      catalog_->self(), storage::LogIdentity{PartitionName(topic.topic->name, partition), id},
-      ConfigOf(topic, state), kSessionsPerCore * ++cores_made_);
-  replica->key = ShardKey(topic.topic->name, partition);
+      catalog_->self(), storage::LogIdentity{PartitionDirectory(*topic.topic, partition), id},
+      ConfigOf(topic, partition), kSessionsPerCore * ++cores_made_);
+  replica->key = ShardKey(topic.topic->directory(), partition);
   replica->is_internal = topic.topic->internal;
   bool inserted = replicas_.emplace(id, replica).second;
   CATAMARAN_CHECK(inserted, replica->core.identity().directory);
@@ -247,9 +265,12 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   return replica;
 }
 
-ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic,
-                                     const metadata::PartitionState& state) const {
+ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic, PartitionIndex partition) const {
+  const metadata::PartitionState& state =
+      topic.topic->partitions[static_cast<size_t>(partition.value())];
   ReplicaConfig config = ToReplicaConfig(topic, state);
+  if (!topic.topic->other_directory.empty())
+    config.name = PartitionName(topic.topic->name, partition);
   config.replica_lag_max = replica_lag_max_;
   config.was_async = topic.topic->was_async;
   config.throttle = throttle_;
@@ -285,8 +306,11 @@ void ReplicaShard::Update(const ReplicaRef& replica, const CatalogTopic& topic) 
   const PartitionIndex index = replica->core.identity().partition.partition;
   const metadata::PartitionState& state =
       topic.topic->partitions[static_cast<size_t>(index.value())];
-  const ReplicaConfig config = ConfigOf(topic, state);
+  const ReplicaConfig config = ConfigOf(topic, index);
   const ReplicaConfig& before = replica->core.config();
+  if (config.is_deleted && !before.is_deleted)
+    replica->core.RejectParkedReads(TopicWasDeleted(*topic.topic));
+  MaybeLogTierStart(*replica, state, config);
   // Apply weaker settings only after the new state. Otherwise, a replaced leader could use them to
   // acknowledge its writes.
   const bool is_milder =

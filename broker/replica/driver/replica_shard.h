@@ -119,6 +119,9 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     std::pair<Offset, Offset> marked{0, 0};  // core.committed_offsets() when it was last there
     std::optional<storage::DiskScheduler::Ticket> job;  // until it has ended or was hurried
     size_t cold_requests = 0;                           // that the tier has
+    size_t deletions = 0;                               // of records, without an answer yet
+    Offset logged_start{0};                             // LogStartMove() has reported up to here
+    MonotonicTime starts_routine_until;
     // The replica's current part of the gauges.
     int64_t parked_reads = 0;
     bool open = false;
@@ -145,7 +148,12 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void SweepDirectories(const metadata::ImageRef& image);
   void Sweep(const std::string& directory, const metadata::ImageRef& image);
   // These update the replica's configuration from the current metadata.
-  ReplicaConfig ConfigOf(const CatalogTopic& topic, const metadata::PartitionState& state) const;
+  ReplicaConfig ConfigOf(const CatalogTopic& topic, PartitionIndex partition) const;
+  absl::StatusOr<ReplicaRef> UnlessDeleted(ReplicaRef replica);
+  void LogStartMove(Replica& replica, Offset from, Offset to, std::string cause);
+  void LogOutcome(const ReplicaRef& replica, DeleteRecordsCommand* command);
+  void MaybeLogTierStart(Replica& replica, const metadata::PartitionState& next,
+                         const ReplicaConfig& config);
   void Refresh(const ReplicaRef& replica);
   void Update(const ReplicaRef& replica, const CatalogTopic& topic);
   struct PeerMessageHandler;

@@ -42,7 +42,7 @@ bool IsNotAssigned(FileSystem& fs, const std::string& directory,
                    const metadata::MetadataImage& image, BrokerId self) {
   const auto [name, partition] = NamedAfter(directory);
   if (name == directory) return false;
-  const metadata::TopicRef topic = image.FindTopic(std::string(name));
+  const metadata::TopicRef topic = image.FindTopicByDirectory(name);
   const auto* state = topic == nullptr ? nullptr : image.FindPartition({topic->id, partition});
   if (state != nullptr) return !metadata::Holds(state->replicas, self);
   const auto files = fs.List(directory);

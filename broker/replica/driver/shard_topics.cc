@@ -28,10 +28,7 @@ void ReplicaShard::ApplyDelta(const metadata::ImageRef& image,
       auto it = replicas_.find({removed->id, PartitionIndex(static_cast<int32_t>(i))});
       if (it == replicas_.end()) continue;
       if (!was_deleted) Warn(it->second->core.identity().directory + kStaysOnDisk);
-      CloseReplica(
-          it->second, /*remove=*/was_deleted,
-          MakeError(Reason::kUnknownTopic, absl::StrCat("Topic '", removed->name, "' was deleted."),
-                    {{"topic", removed->name}}));
+      CloseReplica(it->second, /*remove=*/was_deleted, TopicWasDeleted(*removed));
     }
   }
   for (const metadata::TopicRef& updated : delta.topics_updated) {
@@ -100,7 +97,7 @@ void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
     } else if (it != replicas_.end()) {
       HurryOldReads(it->second);
       Update(it->second, topic);
-    } else if (slot_.Owns(ShardKey(now.name, index))) {
+    } else if (slot_.Owns(ShardKey(now.directory(), index))) {
       MaybeOpen(topic, index);
     }
   }
@@ -117,7 +114,7 @@ void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
 void ReplicaShard::MaybeOpen(const CatalogTopic& topic, PartitionIndex index) {
   const metadata::PartitionState& state =
       topic.topic->partitions[static_cast<size_t>(index.value())];
-  const std::string directory = PartitionName(topic.topic->name, index);
+  const std::string directory = PartitionDirectory(*topic.topic, index);
   const bool there = directories_ != nullptr &&
                      std::binary_search(directories_->begin(), directories_->end(), directory);
   const bool was_there =

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/replica/core/not_leading.h"
+#include "metadata/image/backup_restore.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/partition_rules.h"
@@ -39,6 +40,15 @@ std::string PartitionName(std::string_view topic, PartitionIndex partition) {
   return absl::StrCat(std::string(topic), "-", partition.value());
 }
 
+std::string PartitionDirectory(const metadata::TopicState& topic, PartitionIndex partition) {
+  return PartitionName(topic.directory(), partition);
+}
+
+absl::Status TopicWasDeleted(const metadata::TopicState& topic) {
+  return MakeError(Reason::kUnknownTopic, absl::StrCat("Topic '", topic.name, "' was deleted."),
+                   {{"topic", topic.name}});
+}
+
 ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
                               const metadata::PartitionState& partition) {
   const metadata::TopicConfig& config = topic.config;
@@ -57,12 +67,17 @@ ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
   if (config.compact) {
     replica.log.segment_ms = std::min(config.segment_ms, config.max_compaction_lag_ms);
   }
+  if (metadata::AwaitsBackup(*topic.topic)) {  // Z5 in broker/mirror/restore/README.md
+    replica.log.retention_bytes = replica.log.retention_ms = -1;
+    replica.log.compact = false;
+  }
   replica.log.index_interval_bytes = config.index_interval_bytes;
   replica.log.timestamp_type =
       config.log_append_time ? TimestampType::kLogAppendTime : TimestampType::kCreateTime;
   replica.sync = config.durability_sync;
   replica.takes_writes = config.takes_writes || topic.topic->internal;
   replica.follows_mirror = topic.topic->mirror && topic.topic->mirror->follows();
+  replica.is_deleted = static_cast<bool>(topic.topic->deletion);
   replica.flush_records = config.flush_ms == 0 ? 1 : config.flush_messages;
   constexpr int64_t kYearMs = int64_t{365} * 86'400'000;  // more would overflow the clock
   if (config.flush_ms < kYearMs) replica.flush_after = std::chrono::milliseconds(config.flush_ms);
@@ -104,7 +119,8 @@ CatalogTopicRef TopicCatalog::Cached(const metadata::ImageRef& image,
                        topic->configs, metadata::WithClusterDefaults(*configs, defaults_))});
   MutexLock lock(&mu_);
   cache_[topic->id] = made;
-  if (cache_.size() > kCacheSweepMin && cache_.size() > 2 * image->topics().size()) {
+  if (cache_.size() > kCacheSweepMin &&
+      cache_.size() > 2 * (image->topics().size() + image->trash().size())) {
     std::erase_if(cache_,
                   [&](const auto& entry) { return image->FindTopic(entry.first) == nullptr; });
   }

@@ -26,8 +26,12 @@ struct CatalogTopic {
 };
 using CatalogTopicRef = std::shared_ptr<const CatalogTopic>;
 
-// "<topic>-<partition>": the name of a partition's directory, and its name in messages.
+// "<topic>-<partition>": a partition's name in messages.
 std::string PartitionName(std::string_view topic, PartitionIndex partition);
+// Usually the same.
+std::string PartitionDirectory(const metadata::TopicState& topic, PartitionIndex partition);
+// kUnknownTopic.
+absl::Status TopicWasDeleted(const metadata::TopicState& topic);
 
 ReplicaConfig ToReplicaConfig(const CatalogTopic& topic, const metadata::PartitionState& partition);
 
@@ -46,6 +50,7 @@ class TopicCatalog {
   // Errors: kInvalidArgument (no name, or an id that isn't 16 bytes), kInvalidTopicName,
   // kUnknownTopic, kTopicIdMismatch. `id_bytes` can be empty: then it isn't checked.
   absl::StatusOr<CatalogTopicRef> FindByName(std::string_view name, std::string_view id_bytes = {});
+  // Also finds a topic in the trash. Clients go through broker/service/access.h.
   absl::StatusOr<CatalogTopicRef> FindById(TopicId id);
 
   // OK if this broker leads the partition. Otherwise kUnknownPartition, kNotLeader (metadata:

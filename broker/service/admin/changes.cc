@@ -12,6 +12,7 @@
 #include "broker/security/budgets.h"
 #include "broker/service/admin/audited.h"
 #include "metadata/image/queue_author.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {
@@ -23,6 +24,12 @@ struct NeededRight {
     return {Operation::kCreate, TopicNamed(command.name)};
   }
   Right operator()(const metadata::DeleteTopicCommand& command) const {
+    return {Operation::kDelete, TopicNamed(command.name)};
+  }
+  Right operator()(const metadata::UndeleteTopicCommand& command) const {
+    return {Operation::kDelete, TopicNamed(command.name)};
+  }
+  Right operator()(const metadata::PurgeTopicCommand& command) const {
     return {Operation::kDelete, TopicNamed(command.name)};
   }
   Right operator()(const metadata::CreatePartitionsCommand& command) const {
@@ -40,10 +47,40 @@ struct NeededRight {
   }
 };
 
+// The rights that an undelete needs besides deleting the name.
+absl::Status AuthorizeUndelete(const Authorizer& authorizer, const Caller& caller,
+                               metadata::UndeleteTopicCommand* command) {
+  if (!command->new_name.empty() && command->new_name != command->name) {
+    CATAMARAN_RETURN_IF_ERROR(authorizer.Authorize(caller, Operation::kAlter, kTheCluster));
+    return command->swap
+               ? authorizer.Authorize(caller, Operation::kDelete, TopicNamed(command->new_name))
+               : absl::OkStatus();
+  }
+  command->needs_deleter = !authorizer.May(caller, Operation::kAlter, kTheCluster);
+  return command->needs_deleter
+             ? authorizer.Authorize(caller, Operation::kCreate, TopicNamed(command->name))
+             : absl::OkStatus();
+}
+
+// The trash knows who has deleted a topic, and makes room only for that principal.
+void SetPrincipal(const ServiceContext& context, const Caller& caller, AdminCommand& command) {
+  if (caller.is_broker ||
+      context.metadata->image()->feature_level() < metadata::kFeatureLevelOfTrash) {
+    return;
+  }
+  std::visit(
+      [&caller](auto& one) {
+        if constexpr (requires { one.principal; }) one.principal = caller.principal;
+      },
+      command);
+}
+
 absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
                              AdminCommand& command, metadata::CommandOptions& options) {
   const auto [operation, resource] = std::visit(NeededRight(), command);
   CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, resource));
+  if (auto* undelete = std::get_if<metadata::UndeleteTopicCommand>(&command))
+    return AuthorizeUndelete(*context.authorizer, caller, undelete);
   auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
   if (update == nullptr || !update->group) return absl::OkStatus();
   update->owner = OwnerOf(context.security, caller);
@@ -80,7 +117,16 @@ struct ChangesOfCommand {
     return {{"create_topic", "topic", command.name, AuditedSettings(command.configs)}};
   }
   Changes operator()(const metadata::DeleteTopicCommand& command) const {
-    return {{"delete_topic", "topic", command.name}};
+    return {{"delete_topic", "topic", command.name, command.purge ? "purge" : ""}};
+  }
+  Changes operator()(const metadata::UndeleteTopicCommand& command) const {
+    const std::string& name = command.new_name.empty() ? command.name : command.new_name;
+    return {{"undelete_topic", "topic", command.name,
+             Cat("as ", Shown(name.substr(0, metadata::kTopicNameBytesMax)),
+                 command.swap ? ", swap" : "")}};
+  }
+  Changes operator()(const metadata::PurgeTopicCommand& command) const {
+    return {{"purge_topic", "topic", command.name, command.id.uuid.ToString()}};
   }
   Changes operator()(const metadata::CreatePartitionsCommand& command) const {
     return {{"create_partitions", "topic", command.name, Cat(command.partition_count, " in all")}};
@@ -137,9 +183,11 @@ absl::Status HideOtherTopic(const Authorizer& authorizer, const Caller& caller,
 }  // namespace
 
 void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
-                  metadata::CommandOptions options, Reply<metadata::Answer> reply) {
+                  metadata::CommandOptions options, Reply<metadata::Answer> reply,
+                  bool is_automatic) {
   const absl::Status allowed = AuthorizeChange(context, caller, command, options);
   if (!allowed.ok()) return reply(allowed);
+  if (!is_automatic) SetPrincipal(context, caller, command);
   if (context.security.audit != nullptr && !options.validate_only) {
     reply = Audited(context.security.audit, caller, std::visit(ChangesOfCommand(), command),
                     std::move(reply));

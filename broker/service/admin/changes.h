@@ -15,10 +15,13 @@ using AdminCommand =
                  metadata::CreatePartitionsCommand, metadata::UpdateTopicConfigCommand,
                  metadata::UpdateConfigCommand, metadata::ElectLeadersCommand,
                  metadata::ReassignPartitionsCommand, metadata::DrainBrokerCommand,
-                 metadata::DecommissionBrokerCommand, metadata::RaiseFeatureLevelCommand>;
+                 metadata::DecommissionBrokerCommand, metadata::RaiseFeatureLevelCommand,
+                 metadata::UndeleteTopicCommand, metadata::PurgeTopicCommand>;
 
 // Replies at once with a denial, or as MetadataService::Submit does. The outcome is audited.
+// `is_automatic`: no person has asked for this creation, so it displaces nothing in the trash.
 void SubmitChange(const ServiceContext& context, const Caller& caller, AdminCommand command,
-                  metadata::CommandOptions options, Reply<metadata::Answer> reply);
+                  metadata::CommandOptions options, Reply<metadata::Answer> reply,
+                  bool is_automatic = false);
 
 }  // namespace catamaran::broker

@@ -11,6 +11,7 @@
 #include "base/duration_text.h"
 #include "base/text.h"
 #include "broker/service/admin/partition_findings.h"
+#include "broker/service/admin/settings_finding.h"
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::broker {
@@ -71,6 +72,7 @@ class Assessor {
     AssessQuorum();
     AssessBrokers();
     AddPartitionFindings(inputs_, &findings_);
+    AddSettingsFinding(inputs_.image, &findings_);
     AssessUpgrade();
     AssessClocks();
     AssessDisks();
@@ -187,7 +189,8 @@ void Assessor::TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers) {
           " writes: the free disk space is down to storage.free_bytes_reserve. Reads still work.");
       action =
           "Delete records or topics, lower retention.ms or retention.bytes, move partitions, or "
-          "use a larger disk. Whole segments are freed, and writes then resume automatically.";
+          "use a larger disk. Whole segments are freed, and writes then resume automatically. A "
+          "deleted topic frees its space only when it's purged from the trash.";
       break;
     case HealthKind::kStorageFailed:
       severity = HealthSeverity::kCritical;

@@ -71,7 +71,7 @@ void WalkPartitions(const MetadataImage& image, const metadata::TopicDefaults& d
   // The setting is read once per topic, since that takes a search in two maps.
   const metadata::TopicDefaults in_force = metadata::WithClusterDefaults(image.configs(), defaults);
   for (const bool internal : {false, true}) {  // findings name users' topics first
-    for (const auto& [name, topic] : image.topics()) {
+    for (const metadata::TopicRef& topic : image.stored_topics()) {
       if (topic->internal != internal) continue;
       const std::optional<int32_t> wanted = metadata::ConfiguredMinInSync(*topic, in_force);
       for (size_t i = 0; i < topic->partitions.size(); ++i) {

@@ -9,6 +9,7 @@
 #include "broker/service/access.h"
 #include "broker/service/admin/health.h"
 #include "broker/service/admin/quorum.h"
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/dynamic_config.h"
 
@@ -238,6 +239,8 @@ Results JudgeReplication(const DoctorInputs& inputs) {
 
 Results JudgeSettings(const DoctorInputs& inputs) {
   const metadata::TopicDefaults of_cluster = metadata::ClusterTopicDefaults(inputs.image.configs());
+  const metadata::TopicDefaults of_brokers = metadata::InPlaceOfOwn(
+      inputs.image.configs().agreed, inputs.defaults, metadata::kTopicDefaultPrefix);
   std::vector<std::string> misleading;
   std::vector<std::string> weakened;
   for (const metadata::TopicRef& topic : inputs.topics) {
@@ -245,7 +248,7 @@ Results JudgeSettings(const DoctorInputs& inputs) {
     bool is_async = false;
     bool flushes = false;
     for (const metadata::DescribedConfig& setting : metadata::DescribeTopic(
-             *topic, inputs.defaults, of_cluster, static_cast<bool>(inputs.image.bucket()))) {
+             *topic, of_brokers, of_cluster, static_cast<bool>(inputs.image.bucket()))) {
       is_async |= setting.name == "durability" && setting.value == "async";
       flushes |=
           setting.name == "flush.messages" && setting.origin != metadata::ConfigOrigin::kDefault;
@@ -299,7 +302,7 @@ Results JudgeHealth(const DoctorInputs& inputs) {
   Results results;
   for (const HealthFinding& finding : inputs.health) {
     if (finding.severity == HealthSeverity::kInfo || HasOwnCheck(finding.kind)) continue;
-    const auto judged = IsAboutApplications(finding.kind) ? Warned : Failed;
+    const auto judged = LeavesStatus(finding.kind) ? Warned : Failed;
     results.push_back(
         judged(std::string(NameOfKind(finding.kind)), finding.message, finding.action));
   }
@@ -378,7 +381,8 @@ std::string_view NameOfKind(HealthKind kind) {
                                                 "bucket_contested",
                                                 "mirror_stopped",
                                                 "mirror_behind",
-                                                "mirror_differs"};
+                                                "mirror_differs",
+                                                "settings_differ"};
   const auto number = static_cast<size_t>(kind);
   return kNames[number < std::size(kNames) ? number : 0];
 }

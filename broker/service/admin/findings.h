@@ -57,11 +57,12 @@ enum class HealthKind : uint8_t {
   kMirrorStopped,
   kMirrorBehind,
   kMirrorDiffers,
+  kSettingsDiffer,
 };
 // Such findings leave the cluster's status as it is, since rolling restarts wait for that.
-constexpr bool IsAboutApplications(HealthKind kind) {
+constexpr bool LeavesStatus(HealthKind kind) {
   return (kind >= HealthKind::kQueueHeldUp && kind <= HealthKind::kTransactionOpenLong) ||
-         (kind >= HealthKind::kMirrorStopped && kind <= HealthKind::kMirrorDiffers);
+         (kind >= HealthKind::kMirrorStopped && kind <= HealthKind::kSettingsDiffer);
 }
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 

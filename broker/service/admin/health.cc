@@ -1,5 +1,6 @@
 #include "broker/service/admin/health.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -20,7 +21,7 @@ void NoteTrouble(BrokerId broker, const HealthFinding& finding, StorageTrouble* 
     trouble->outdated.insert(finding.brokers.begin(), finding.brokers.end());
   if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing ||
       kind == HealthKind::kCertificateExpiring || kind == HealthKind::kPermissionsNotEnforced ||
-      kind >= HealthKind::kDeadLettersStuck) {
+      (kind >= HealthKind::kDeadLettersStuck && kind <= HealthKind::kMirrorDiffers)) {
     trouble->losses[kind][broker] = finding;
   }
   if (finding.clocks.contains(broker)) trouble->clocks[broker] = finding.clocks.at(broker);
@@ -92,7 +93,13 @@ void HideTopicsOfFindings(const ServiceContext& context, const Caller& caller,
     HideExamples(context, caller, &finding.partitions);
     const char* const without_names = MessageWithoutNames(finding.kind);
     if (without_names == nullptr) continue;
-    if (TopicsFor(context, *image, caller).size() == image->topics().size()) continue;
+    const auto is_hidden = [&](const auto& entry) {
+      return !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(entry.second->name));
+    };
+    if (std::none_of(image->topics().begin(), image->topics().end(), is_hidden) &&
+        std::none_of(image->trash().begin(), image->trash().end(), is_hidden)) {
+      continue;
+    }
     finding.message = without_names;
     finding.action = "For the details, ask again as a user who can describe all topics.";
   }

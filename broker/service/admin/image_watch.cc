@@ -48,7 +48,11 @@ struct ImageWatch::State {
     const auto is_hidden = [this](const metadata::TopicRef& topic) {
       return !context->authorizer->May(caller, Operation::kDescribe, TopicNamed(topic->name));
     };
-    std::erase_if(seen.delta.topics_updated, is_hidden);
+    // To a client, a topic is removed when it loses its name, and created when it gets one.
+    seen.delta.topics_removed = std::exchange(seen.delta.names_removed, {});
+    std::erase_if(seen.delta.topics_updated, [&](const metadata::TopicRef& topic) {
+      return topic->deletion || is_hidden(topic);
+    });
     std::erase_if(seen.delta.topics_removed, is_hidden);
     return seen;
   }

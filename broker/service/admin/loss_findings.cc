@@ -8,6 +8,7 @@
 #include "broker/coordinator/transaction_coordinators.h"
 #include "broker/replica/driver/topic_catalog.h"
 #include "broker/service/admin/partition_findings.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {
@@ -89,7 +90,8 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
   for (const auto& [id, unreadable] : losses.unreadable) {
     const metadata::TopicRef topic = image.FindTopic(id.topic);
     if (topic == nullptr) continue;
-    const std::string name = PartitionName(topic->name, id.partition);
+    const std::string name =
+        Cat(PartitionName(topic->name, id.partition), topic->deletion ? " (in the trash)" : "");
     const auto& range = unreadable.range;
     items.push_back(range ? OffsetsOf(name, range->from, range->to)
                           : Cat(name, " (", Shown(FromAbsl(unreadable.cause.message())), ")"));
@@ -106,6 +108,10 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
           "of one is lost, start it with an empty data directory. If one is running, its log says "
           "why it can't read its replica: repair that, or stop it and remove the directory of "
           "the partition.";
+    }
+    if (topic->deletion && finding.action.empty()) {
+      finding.action =
+          Cat("To read the other records, undelete the topic.", metadata::AdviceIfInTrash(*topic));
     }
     if (range && finding.action.empty()) {
       finding.action =

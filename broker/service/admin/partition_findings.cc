@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "metadata/image/log_comparison.h"
 #include "metadata/image/partition_rules.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {
@@ -19,6 +20,7 @@ struct Gathered {
   std::set<BrokerId> brokers;
   std::vector<PartitionHealth> examples;
   std::vector<std::string> shortfalls;  // of some lost ones: what their longest log lacks
+  std::string of_trash;                 // advice, if some are in the trash
 };
 
 // Whether its logs are being compared, since a broker with an eligible replica is running.
@@ -224,6 +226,7 @@ void AddPartitionFindings(const HealthInputs& inputs, std::vector<HealthFinding>
     if (kind == HealthKind::kUnspecified) return;
     Gathered& all = gathered[kind];
     ++all.count;
+    if (all.of_trash.empty()) all.of_trash = metadata::AdviceIfInTrash(partition.topic);
     AddBrokers(partition.state, kind, inputs.image, &all.brokers);
     if (all.examples.size() < kHealthPartitionsMax) {
       all.examples.push_back(ExampleOf(partition));
@@ -233,6 +236,7 @@ void AddPartitionFindings(const HealthInputs& inputs, std::vector<HealthFinding>
   });
   for (const auto& [kind, all] : gathered) {
     Words words = WordsOf(kind, all);
+    if (words.severity == HealthSeverity::kCritical) words.action += all.of_trash;
     findings->push_back({kind, words.severity, std::move(words.message), std::move(words.action)});
     findings->back().count = all.count;
     findings->back().partitions = all.examples;

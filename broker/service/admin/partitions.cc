@@ -25,17 +25,22 @@ void PlanMoves(const ServiceContext& context, const Caller& caller, size_t copie
   });
 }
 
-void MeasureReplicas(const ServiceContext& context, const Caller& caller,
-                     Reply<ReplicaSizes> reply) {
+void MeasureReplicas(const ServiceContext& context, const Caller& caller, Reply<ReplicaSizes> reply,
+                     bool of_trash) {
   const absl::StatusOr<metadata::ImageRef> image = ImageFor(context, caller, Operation::kDescribe);
   if (!image.ok()) return reply(image.status());
   // The shards only copy numbers, since they serve no client meanwhile.
   using Found = std::vector<std::pair<TopicId, ReplicaSize>>;
-  auto finish = [&context, caller, image = *image, reply = std::move(reply)](Found found) mutable {
+  auto finish = [&context, caller, of_trash, image = *image,
+                 reply = std::move(reply)](Found found) mutable {
     ReplicaSizes sizes;
     for (auto& [id, size] : found) {
       const metadata::TopicRef topic = image->FindTopic(id);
-      if (topic == nullptr || !MayDescribe(context, *image, caller, id)) continue;
+      if (topic == nullptr || static_cast<bool>(topic->deletion) != of_trash ||
+          !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(topic->name))) {
+        continue;
+      }
+      size.topic_id = id;
       sizes.emplace_back(std::move(size)).topic = topic->name;
     }
     std::sort(sizes.begin(), sizes.end(), [](const ReplicaSize& a, const ReplicaSize& b) {

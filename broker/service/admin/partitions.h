@@ -19,11 +19,12 @@ struct ReplicaSize {
   PartitionIndex partition{0};
   int64_t bytes = 0;
   PartitionView view;
+  TopicId topic_id = {};
 };
 // By topic and partition, without replicas that never had a record, and without topics that the
-// caller can't describe.
+// caller can't describe. `of_trash`: the topics in the trash, instead of the others.
 using ReplicaSizes = std::vector<ReplicaSize>;
-void MeasureReplicas(const ServiceContext& context, const Caller& caller,
-                     Reply<ReplicaSizes> reply);
+void MeasureReplicas(const ServiceContext& context, const Caller& caller, Reply<ReplicaSizes> reply,
+                     bool of_trash = false);
 
 }  // namespace catamaran::broker

@@ -23,6 +23,7 @@ class Gathering {
 
   void Add(const WalkedPartition& partition) {
     ++obstacle_.count;
+    is_only_trash_ &= static_cast<bool>(partition.topic.deletion);
     if (obstacle_.examples.size() < kHealthPartitionsMax)
       obstacle_.examples.push_back(ExampleOf(partition));
   }
@@ -30,12 +31,16 @@ class Gathering {
   void MoveInto(std::vector<RestartObstacle>* obstacles, std::string_view rest) {
     if (obstacle_.count == 0) return;
     obstacle_.message =
-        Cat(obstacle_.count, obstacle_.count == 1 ? " partition " : " partitions ", rest);
+        Cat(obstacle_.count, obstacle_.count == 1 ? " partition " : " partitions ", rest,
+            is_only_trash_ ? " Only topics in the trash are affected. If their records aren't "
+                             "needed, 'catamaran topic purge' erases them."
+                           : "");
     obstacles->push_back(std::move(obstacle_));
   }
 
  private:
   RestartObstacle obstacle_;
+  bool is_only_trash_ = true;
 };
 
 void CheckController(const RestartInputs& inputs, std::vector<RestartObstacle>* obstacles) {

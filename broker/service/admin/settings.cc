@@ -7,8 +7,10 @@
 #include "broker/service/admin/changes.h"
 #include "broker/service/rights.h"
 #include "broker/service/schemas/subject_rights.h"
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/group_config.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {
@@ -17,11 +19,22 @@ namespace {
 DescribedSettings SettingsIn(const ServiceContext& context, const SettingsScope& scope,
                              const metadata::ScopedConfigs& of_scope) {
   if (scope.group) return {metadata::DescribeGroupConfig(of_scope.values), of_scope.version};
-  metadata::DynamicConfigs configs{.cluster = context.metadata->image()->configs().cluster};
+  const metadata::ImageRef image = context.metadata->image();
+  metadata::DynamicConfigs configs{.cluster = image->configs().cluster,
+                                   .agreed = image->configs().agreed};
   (scope.broker == kNoBroker ? configs.cluster : configs.brokers[scope.broker]) = of_scope;
   std::optional<metadata::ConfigValues> own;
   if (scope.broker == kNoBroker || scope.broker == context.self) own = context.own_config;
-  return {metadata::DescribeDynamicConfig(configs, scope.broker, own), of_scope.version};
+  std::vector<metadata::DescribedSetting> all = DescribeDynamicConfig(configs, scope.broker, own);
+  for (metadata::DescribedSetting& setting : all) {
+    if (setting.name != metadata::kTrashRetentionName ||
+        image->feature_level() >= metadata::kFeatureLevelOfTrash) {
+      continue;
+    }
+    setting.value = "0";
+    setting.note = "There is no trash until the upgrade is finalized.";
+  }
+  return {std::move(all), of_scope.version};
 }
 
 }  // namespace
@@ -90,9 +103,11 @@ std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& con
   if (!context.authorizer->May(caller, Operation::kDescribeConfigs, TopicNamed(topic.name)))
     return {};
   const metadata::ImageRef image = context.metadata->image();
-  return metadata::DescribeTopic(topic, context.topic_defaults,
-                                 metadata::ClusterTopicDefaults(image->configs()),
-                                 static_cast<bool>(image->bucket()));
+  return metadata::DescribeTopic(
+      topic,
+      metadata::InPlaceOfOwn(image->configs().agreed, context.topic_defaults,
+                             metadata::kTopicDefaultPrefix),
+      metadata::ClusterTopicDefaults(image->configs()), static_cast<bool>(image->bucket()));
 }
 
 }  // namespace catamaran::broker

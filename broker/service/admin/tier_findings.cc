@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/partition_findings.h"
+#include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
 namespace {
@@ -50,7 +51,9 @@ void AddTierFindings(const TierStatus& status, const metadata::MetadataImage& im
     if (topic == nullptr) continue;
     if (led.state->is_damaged() && ++damaged.count == 1) {
       damaged.message = TierDamageText(led, topic->name);
-      damaged.action = TierRepairAdvice(led, topic->name);
+      damaged.action = topic->deletion ? Cat("To repair it, undelete the topic first.",
+                                             metadata::AdviceIfInTrash(*topic))
+                                       : TierRepairAdvice(led, topic->name);
     }
     if (!led.stall.empty() && ++stalled.count == 1) {
       stalled.message = Cat("Tiering of ", topic->name, "-", led.partition.partition.value(),

@@ -84,7 +84,8 @@ void AddWorkFindings(const std::vector<QueueWatch::Sample>& queues,
   add(HealthKind::kQueueHasDeadRecords,
       FindingOfQueues(queues, &QueueCounts::dead, DeadRecordsSentence,
                       "'catamaran queue describe QUEUE' names the topic with their dead letters. "
-                      "Fix the cause, and then run 'catamaran queue redrive QUEUE'."));
+                      "Fix the cause, and then run 'catamaran queue redrive QUEUE'. If they "
+                      "were rightly rejected, run 'catamaran queue discard QUEUE'."));
   add(HealthKind::kTransactionOpenLong, FindingOfTransactions(transactions, image));
 }
 

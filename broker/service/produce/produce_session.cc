@@ -211,8 +211,9 @@ void ProduceSessionHandler::CheckRight() {
 void ProduceSessionHandler::CheckTopic() {
   absl::StatusOr<CatalogTopicRef> topic =
       FindTopic(*context_, BrokerItself(), Operation::kWrite, core_->topic().id);
-  if (topic.ok()) return core_->SetTopic(*std::move(topic));
   const std::string& name = core_->topic().name;
+  // An undelete can have given it another name.
+  if (topic.ok() && (*topic)->topic->name == name) return core_->SetTopic(*std::move(topic));
   EndAfterFlight(MakeError(Reason::kUnknownTopic,
                            "Topic '" + name +
                                "' was deleted. If it has been created again, open a new session.",

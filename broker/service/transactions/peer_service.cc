@@ -178,11 +178,14 @@ void TransactionManager::WritePart(BrokerId broker, TransactionPart part,
 
 void TransactionManager::AppendMarker(const PartitionAddress& address, const Marker& marker,
                                       std::optional<Offset> orphan_at, ProduceReply reply) {
-  // The replica decides whether a mirrored topic takes it.
-  const auto found = FindLedPartition(*context_, BrokerItself(), Operation::kDescribe, address);
-  if (!found.ok()) return reply(found.status());
-  if (found->topic->topic->internal) return reply(CheckNotInternal(*found->topic->topic));
-  context_->replicas->Produce(*found->topic, found->partition,
+  if (!address.topic.ok()) return reply(address.topic.status());
+  // A topic in the trash takes it, too. The replica decides whether a mirrored topic does.
+  const absl::StatusOr<CatalogTopicRef> topic = context_->catalog->FindById(*address.topic);
+  if (!topic.ok()) return reply(topic.status());
+  absl::Status takes = context_->catalog->CheckLeader(**topic, address.partition);
+  takes.Update(CheckNotInternal(*(*topic)->topic));
+  if (!takes.ok()) return reply(takes);
+  context_->replicas->Produce(**topic, address.partition,
                               {.batch = EncodeMarker(marker, context_->clock->WallNow()),
                                .raise_to_sync = true,
                                .deadline = context_->clock->Now() + kMarkerTimeMax,

@@ -211,7 +211,7 @@ class Stocktaker : public Steps<Stocktaker> {
     const metadata::ImageRef image = home_->metadata->image();
     // Another cluster's topic can also be younger than all catalogs.
     topic.is_deleted = image->cluster_id().uuid == folder_.cluster
-                           ? image->FindTopic(id) == nullptr
+                           ? image->FindNamedTopic(id) == nullptr
                            : topic.catalog_at != kNoTimestamp && topic.catalog_at < latest_;
     if (topic.name.empty()) {
       result_.notes.push_back(

@@ -293,6 +293,9 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_MIRROR_BEHIND HealthFindingKind = 39
 	// Mirrors that differ from their source in something else, such as group offsets.
 	HealthFindingKind_HEALTH_FINDING_KIND_MIRROR_DIFFERS HealthFindingKind = 40
+	// The brokers' configurations differ in settings that they must agree on. A rolling restart with
+	// a changed setting causes this for a while, so it leaves the cluster's status as it is.
+	HealthFindingKind_HEALTH_FINDING_KIND_SETTINGS_DIFFER HealthFindingKind = 41
 )
 
 // Enum value maps for HealthFindingKind.
@@ -339,6 +342,7 @@ var (
 		38: "HEALTH_FINDING_KIND_MIRROR_STOPPED",
 		39: "HEALTH_FINDING_KIND_MIRROR_BEHIND",
 		40: "HEALTH_FINDING_KIND_MIRROR_DIFFERS",
+		41: "HEALTH_FINDING_KIND_SETTINGS_DIFFER",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -382,6 +386,7 @@ var (
 		"HEALTH_FINDING_KIND_MIRROR_STOPPED":              38,
 		"HEALTH_FINDING_KIND_MIRROR_BEHIND":               39,
 		"HEALTH_FINDING_KIND_MIRROR_DIFFERS":              40,
+		"HEALTH_FINDING_KIND_SETTINGS_DIFFER":             41,
 	}
 )
 
@@ -2797,7 +2802,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xe5\r\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\x8e\x0e\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2840,7 +2845,8 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"$HEALTH_FINDING_KIND_BUCKET_CONTESTED\x10%\x12&\n" +
 	"\"HEALTH_FINDING_KIND_MIRROR_STOPPED\x10&\x12%\n" +
 	"!HEALTH_FINDING_KIND_MIRROR_BEHIND\x10'\x12&\n" +
-	"\"HEALTH_FINDING_KIND_MIRROR_DIFFERS\x10(*\xa3\x01\n" +
+	"\"HEALTH_FINDING_KIND_MIRROR_DIFFERS\x10(\x12'\n" +
+	"#HEALTH_FINDING_KIND_SETTINGS_DIFFER\x10)*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -305,7 +305,9 @@ func (x *PlanRebalanceResponse) GetAssignments() []*PartitionAssignment {
 
 // Empty.
 type ListReplicaSizesRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether to list the replicas of topics in the trash instead.
+	Deleted       bool `protobuf:"varint,1,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -338,6 +340,13 @@ func (x *ListReplicaSizesRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use ListReplicaSizesRequest.ProtoReflect.Descriptor instead.
 func (*ListReplicaSizesRequest) Descriptor() ([]byte, []int) {
 	return file_catamaran_v1_partition_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ListReplicaSizesRequest) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
 }
 
 // The replicas of one broker.
@@ -403,7 +412,9 @@ type ReplicaSize struct {
 	// From 0.
 	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// Size on disk, in bytes.
-	SizeBytes     int64 `protobuf:"varint,3,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	SizeBytes int64 `protobuf:"varint,3,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	// Only for a topic in the trash, where several can have one name: its id, 16 bytes.
+	TopicId       []byte `protobuf:"bytes,4,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -459,6 +470,13 @@ func (x *ReplicaSize) GetSizeBytes() int64 {
 	return 0
 }
 
+func (x *ReplicaSize) GetTopicId() []byte {
+	if x != nil {
+		return x.TopicId
+	}
+	return nil
+}
+
 var File_catamaran_v1_partition_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_partition_service_proto_rawDesc = "" +
@@ -479,16 +497,18 @@ const file_catamaran_v1_partition_service_proto_rawDesc = "" +
 	"\n" +
 	"copies_max\x18\x01 \x01(\x05R\tcopiesMax\"\\\n" +
 	"\x15PlanRebalanceResponse\x12C\n" +
-	"\vassignments\x18\x01 \x03(\v2!.catamaran.v1.PartitionAssignmentR\vassignments\"\x19\n" +
-	"\x17ListReplicaSizesRequest\"n\n" +
+	"\vassignments\x18\x01 \x03(\v2!.catamaran.v1.PartitionAssignmentR\vassignments\"3\n" +
+	"\x17ListReplicaSizesRequest\x12\x18\n" +
+	"\adeleted\x18\x01 \x01(\bR\adeleted\"n\n" +
 	"\x18ListReplicaSizesResponse\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x125\n" +
-	"\breplicas\x18\x02 \x03(\v2\x19.catamaran.v1.ReplicaSizeR\breplicas\"`\n" +
+	"\breplicas\x18\x02 \x03(\v2\x19.catamaran.v1.ReplicaSizeR\breplicas\"{\n" +
 	"\vReplicaSize\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1d\n" +
 	"\n" +
-	"size_bytes\x18\x03 \x01(\x03R\tsizeBytes2\xc7\x02\n" +
+	"size_bytes\x18\x03 \x01(\x03R\tsizeBytes\x12\x19\n" +
+	"\btopic_id\x18\x04 \x01(\fR\atopicId2\xc7\x02\n" +
 	"\x10PartitionService\x12l\n" +
 	"\x12ReassignPartitions\x12'.catamaran.v1.ReassignPartitionsRequest\x1a(.catamaran.v1.ReassignPartitionsResponse\"\x03\x90\x02\x02\x12]\n" +
 	"\rPlanRebalance\x12\".catamaran.v1.PlanRebalanceRequest\x1a#.catamaran.v1.PlanRebalanceResponse\"\x03\x90\x02\x01\x12f\n" +

@@ -2124,6 +2124,143 @@ func (x *RedriveQueueResponse) GetFailed() []*QueuePartition {
 	return nil
 }
 
+// Chooses dead records.
+type DiscardDeadRecordsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The queue's name.
+	Queue string `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	// Empty: all of its topics.
+	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
+	// Needs `topic`. Absent: all of its partitions.
+	Partition *int32 `protobuf:"varint,3,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
+	// Needs `partition`. Absent: all of its dead records.
+	Offset *int64 `protobuf:"varint,4,opt,name=offset,proto3,oneof" json:"offset,omitempty"`
+	// Only counts them.
+	ValidateOnly  bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardDeadRecordsRequest) Reset() {
+	*x = DiscardDeadRecordsRequest{}
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardDeadRecordsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardDeadRecordsRequest) ProtoMessage() {}
+
+func (x *DiscardDeadRecordsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardDeadRecordsRequest.ProtoReflect.Descriptor instead.
+func (*DiscardDeadRecordsRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *DiscardDeadRecordsRequest) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *DiscardDeadRecordsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *DiscardDeadRecordsRequest) GetPartition() int32 {
+	if x != nil && x.Partition != nil {
+		return *x.Partition
+	}
+	return 0
+}
+
+func (x *DiscardDeadRecordsRequest) GetOffset() int64 {
+	if x != nil && x.Offset != nil {
+		return *x.Offset
+	}
+	return 0
+}
+
+func (x *DiscardDeadRecordsRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+// What was discarded.
+type DiscardDeadRecordsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The records that are no longer dead.
+	Records int64 `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
+	// The partitions that didn't confirm it, with `error`. The call can be repeated.
+	Failed        []*QueuePartition `protobuf:"bytes,2,rep,name=failed,proto3" json:"failed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DiscardDeadRecordsResponse) Reset() {
+	*x = DiscardDeadRecordsResponse{}
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DiscardDeadRecordsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DiscardDeadRecordsResponse) ProtoMessage() {}
+
+func (x *DiscardDeadRecordsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DiscardDeadRecordsResponse.ProtoReflect.Descriptor instead.
+func (*DiscardDeadRecordsResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *DiscardDeadRecordsResponse) GetRecords() int64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
+func (x *DiscardDeadRecordsResponse) GetFailed() []*QueuePartition {
+	if x != nil {
+		return x.Failed
+	}
+	return nil
+}
+
 // Chooses the queue.
 type ReceiveRequest_Open struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2148,7 +2285,7 @@ type ReceiveRequest_Open struct {
 
 func (x *ReceiveRequest_Open) Reset() {
 	*x = ReceiveRequest_Open{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2160,7 +2297,7 @@ func (x *ReceiveRequest_Open) String() string {
 func (*ReceiveRequest_Open) ProtoMessage() {}
 
 func (x *ReceiveRequest_Open) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2231,7 +2368,7 @@ type ReceiveRequest_Held struct {
 
 func (x *ReceiveRequest_Held) Reset() {
 	*x = ReceiveRequest_Held{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2380,7 @@ func (x *ReceiveRequest_Held) String() string {
 func (*ReceiveRequest_Held) ProtoMessage() {}
 
 func (x *ReceiveRequest_Held) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2284,7 +2421,7 @@ type ReceiveRequest_Credit struct {
 
 func (x *ReceiveRequest_Credit) Reset() {
 	*x = ReceiveRequest_Credit{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2296,7 +2433,7 @@ func (x *ReceiveRequest_Credit) String() string {
 func (*ReceiveRequest_Credit) ProtoMessage() {}
 
 func (x *ReceiveRequest_Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2332,7 +2469,7 @@ type ReceiveRequest_Settle struct {
 
 func (x *ReceiveRequest_Settle) Reset() {
 	*x = ReceiveRequest_Settle{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2481,7 @@ func (x *ReceiveRequest_Settle) String() string {
 func (*ReceiveRequest_Settle) ProtoMessage() {}
 
 func (x *ReceiveRequest_Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2388,7 +2525,7 @@ type ReceiveResponse_Alive struct {
 
 func (x *ReceiveResponse_Alive) Reset() {
 	*x = ReceiveResponse_Alive{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2400,7 +2537,7 @@ func (x *ReceiveResponse_Alive) String() string {
 func (*ReceiveResponse_Alive) ProtoMessage() {}
 
 func (x *ReceiveResponse_Alive) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2441,7 +2578,7 @@ type ReceiveResponse_Deliveries struct {
 
 func (x *ReceiveResponse_Deliveries) Reset() {
 	*x = ReceiveResponse_Deliveries{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2453,7 +2590,7 @@ func (x *ReceiveResponse_Deliveries) String() string {
 func (*ReceiveResponse_Deliveries) ProtoMessage() {}
 
 func (x *ReceiveResponse_Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2488,7 +2625,7 @@ type ReceiveResponse_Lost struct {
 
 func (x *ReceiveResponse_Lost) Reset() {
 	*x = ReceiveResponse_Lost{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2500,7 +2637,7 @@ func (x *ReceiveResponse_Lost) String() string {
 func (*ReceiveResponse_Lost) ProtoMessage() {}
 
 func (x *ReceiveResponse_Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2673,7 @@ type ReceiveResponse_Settled struct {
 
 func (x *ReceiveResponse_Settled) Reset() {
 	*x = ReceiveResponse_Settled{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2685,7 @@ func (x *ReceiveResponse_Settled) String() string {
 func (*ReceiveResponse_Settled) ProtoMessage() {}
 
 func (x *ReceiveResponse_Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2773,7 +2910,19 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\a_offset\"f\n" +
 	"\x14RedriveQueueResponse\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x03R\arecords\x124\n" +
-	"\x06failed\x18\x02 \x03(\v2\x1c.catamaran.v1.QueuePartitionR\x06failed2\xe3\x05\n" +
+	"\x06failed\x18\x02 \x03(\v2\x1c.catamaran.v1.QueuePartitionR\x06failed\"\xc5\x01\n" +
+	"\x19DiscardDeadRecordsRequest\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x14\n" +
+	"\x05topic\x18\x02 \x01(\tR\x05topic\x12!\n" +
+	"\tpartition\x18\x03 \x01(\x05H\x00R\tpartition\x88\x01\x01\x12\x1b\n" +
+	"\x06offset\x18\x04 \x01(\x03H\x01R\x06offset\x88\x01\x01\x12#\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnlyB\f\n" +
+	"\n" +
+	"_partitionB\t\n" +
+	"\a_offset\"l\n" +
+	"\x1aDiscardDeadRecordsResponse\x12\x18\n" +
+	"\arecords\x18\x01 \x01(\x03R\arecords\x124\n" +
+	"\x06failed\x18\x02 \x03(\v2\x1c.catamaran.v1.QueuePartitionR\x06failed2\xcc\x06\n" +
 	"\fQueueService\x12J\n" +
 	"\aReceive\x12\x1c.catamaran.v1.ReceiveRequest\x1a\x1d.catamaran.v1.ReceiveResponse(\x010\x01\x12=\n" +
 	"\x04Pull\x12\x19.catamaran.v1.PullRequest\x1a\x1a.catamaran.v1.PullResponse\x12C\n" +
@@ -2785,7 +2934,8 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\vDeleteQueue\x12 .catamaran.v1.DeleteQueueRequest\x1a!.catamaran.v1.DeleteQueueResponse\x12O\n" +
 	"\n" +
 	"ResetQueue\x12\x1f.catamaran.v1.ResetQueueRequest\x1a .catamaran.v1.ResetQueueResponse\x12U\n" +
-	"\fRedriveQueue\x12!.catamaran.v1.RedriveQueueRequest\x1a\".catamaran.v1.RedriveQueueResponseBW\n" +
+	"\fRedriveQueue\x12!.catamaran.v1.RedriveQueueRequest\x1a\".catamaran.v1.RedriveQueueResponse\x12g\n" +
+	"\x12DiscardDeadRecords\x12'.catamaran.v1.DiscardDeadRecordsRequest\x1a(.catamaran.v1.DiscardDeadRecordsResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
 var (
@@ -2801,7 +2951,7 @@ func file_catamaran_v1_queue_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_queue_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
+var file_catamaran_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_catamaran_v1_queue_service_proto_goTypes = []any{
 	(Settlement_Outcome)(0),            // 0: catamaran.v1.Settlement.Outcome
 	(*Delivery)(nil),                   // 1: catamaran.v1.Delivery
@@ -2832,44 +2982,46 @@ var file_catamaran_v1_queue_service_proto_goTypes = []any{
 	(*ResetQueueResponse)(nil),         // 26: catamaran.v1.ResetQueueResponse
 	(*RedriveQueueRequest)(nil),        // 27: catamaran.v1.RedriveQueueRequest
 	(*RedriveQueueResponse)(nil),       // 28: catamaran.v1.RedriveQueueResponse
-	(*ReceiveRequest_Open)(nil),        // 29: catamaran.v1.ReceiveRequest.Open
-	(*ReceiveRequest_Held)(nil),        // 30: catamaran.v1.ReceiveRequest.Held
-	(*ReceiveRequest_Credit)(nil),      // 31: catamaran.v1.ReceiveRequest.Credit
-	(*ReceiveRequest_Settle)(nil),      // 32: catamaran.v1.ReceiveRequest.Settle
-	(*ReceiveResponse_Alive)(nil),      // 33: catamaran.v1.ReceiveResponse.Alive
-	(*ReceiveResponse_Deliveries)(nil), // 34: catamaran.v1.ReceiveResponse.Deliveries
-	(*ReceiveResponse_Lost)(nil),       // 35: catamaran.v1.ReceiveResponse.Lost
-	(*ReceiveResponse_Settled)(nil),    // 36: catamaran.v1.ReceiveResponse.Settled
-	nil,                                // 37: catamaran.v1.CreateQueueRequest.ConfigsEntry
-	nil,                                // 38: catamaran.v1.CreateQueueResponse.ConfigsEntry
-	(*StoredRecord)(nil),               // 39: catamaran.v1.StoredRecord
-	(*Error)(nil),                      // 40: catamaran.v1.Error
-	(*OpenTransaction)(nil),            // 41: catamaran.v1.OpenTransaction
+	(*DiscardDeadRecordsRequest)(nil),  // 29: catamaran.v1.DiscardDeadRecordsRequest
+	(*DiscardDeadRecordsResponse)(nil), // 30: catamaran.v1.DiscardDeadRecordsResponse
+	(*ReceiveRequest_Open)(nil),        // 31: catamaran.v1.ReceiveRequest.Open
+	(*ReceiveRequest_Held)(nil),        // 32: catamaran.v1.ReceiveRequest.Held
+	(*ReceiveRequest_Credit)(nil),      // 33: catamaran.v1.ReceiveRequest.Credit
+	(*ReceiveRequest_Settle)(nil),      // 34: catamaran.v1.ReceiveRequest.Settle
+	(*ReceiveResponse_Alive)(nil),      // 35: catamaran.v1.ReceiveResponse.Alive
+	(*ReceiveResponse_Deliveries)(nil), // 36: catamaran.v1.ReceiveResponse.Deliveries
+	(*ReceiveResponse_Lost)(nil),       // 37: catamaran.v1.ReceiveResponse.Lost
+	(*ReceiveResponse_Settled)(nil),    // 38: catamaran.v1.ReceiveResponse.Settled
+	nil,                                // 39: catamaran.v1.CreateQueueRequest.ConfigsEntry
+	nil,                                // 40: catamaran.v1.CreateQueueResponse.ConfigsEntry
+	(*StoredRecord)(nil),               // 41: catamaran.v1.StoredRecord
+	(*Error)(nil),                      // 42: catamaran.v1.Error
+	(*OpenTransaction)(nil),            // 43: catamaran.v1.OpenTransaction
 }
 var file_catamaran_v1_queue_service_proto_depIdxs = []int32{
-	39, // 0: catamaran.v1.Delivery.record:type_name -> catamaran.v1.StoredRecord
+	41, // 0: catamaran.v1.Delivery.record:type_name -> catamaran.v1.StoredRecord
 	0,  // 1: catamaran.v1.Settlement.outcome:type_name -> catamaran.v1.Settlement.Outcome
-	40, // 2: catamaran.v1.SettleFailure.error:type_name -> catamaran.v1.Error
-	29, // 3: catamaran.v1.ReceiveRequest.open:type_name -> catamaran.v1.ReceiveRequest.Open
-	31, // 4: catamaran.v1.ReceiveRequest.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
-	32, // 5: catamaran.v1.ReceiveRequest.settle:type_name -> catamaran.v1.ReceiveRequest.Settle
-	33, // 6: catamaran.v1.ReceiveResponse.alive:type_name -> catamaran.v1.ReceiveResponse.Alive
-	34, // 7: catamaran.v1.ReceiveResponse.deliveries:type_name -> catamaran.v1.ReceiveResponse.Deliveries
-	36, // 8: catamaran.v1.ReceiveResponse.settled:type_name -> catamaran.v1.ReceiveResponse.Settled
+	42, // 2: catamaran.v1.SettleFailure.error:type_name -> catamaran.v1.Error
+	31, // 3: catamaran.v1.ReceiveRequest.open:type_name -> catamaran.v1.ReceiveRequest.Open
+	33, // 4: catamaran.v1.ReceiveRequest.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
+	34, // 5: catamaran.v1.ReceiveRequest.settle:type_name -> catamaran.v1.ReceiveRequest.Settle
+	35, // 6: catamaran.v1.ReceiveResponse.alive:type_name -> catamaran.v1.ReceiveResponse.Alive
+	36, // 7: catamaran.v1.ReceiveResponse.deliveries:type_name -> catamaran.v1.ReceiveResponse.Deliveries
+	38, // 8: catamaran.v1.ReceiveResponse.settled:type_name -> catamaran.v1.ReceiveResponse.Settled
 	2,  // 9: catamaran.v1.ReceiveResponse.deleted:type_name -> catamaran.v1.DeletedRecords
-	35, // 10: catamaran.v1.ReceiveResponse.lost:type_name -> catamaran.v1.ReceiveResponse.Lost
+	37, // 10: catamaran.v1.ReceiveResponse.lost:type_name -> catamaran.v1.ReceiveResponse.Lost
 	1,  // 11: catamaran.v1.PullResponse.deliveries:type_name -> catamaran.v1.Delivery
 	2,  // 12: catamaran.v1.PullResponse.deleted:type_name -> catamaran.v1.DeletedRecords
 	3,  // 13: catamaran.v1.SettleRequest.settlements:type_name -> catamaran.v1.Settlement
 	4,  // 14: catamaran.v1.SettleResponse.failures:type_name -> catamaran.v1.SettleFailure
 	11, // 15: catamaran.v1.QueueSummary.counts:type_name -> catamaran.v1.QueueCounts
-	40, // 16: catamaran.v1.QueueSummary.error:type_name -> catamaran.v1.Error
+	42, // 16: catamaran.v1.QueueSummary.error:type_name -> catamaran.v1.Error
 	11, // 17: catamaran.v1.QueuePartition.counts:type_name -> catamaran.v1.QueueCounts
-	40, // 18: catamaran.v1.QueuePartition.error:type_name -> catamaran.v1.Error
-	40, // 19: catamaran.v1.QueuePartition.dead_letter_error:type_name -> catamaran.v1.Error
-	41, // 20: catamaran.v1.QueuePartition.open_transaction:type_name -> catamaran.v1.OpenTransaction
-	37, // 21: catamaran.v1.CreateQueueRequest.configs:type_name -> catamaran.v1.CreateQueueRequest.ConfigsEntry
-	38, // 22: catamaran.v1.CreateQueueResponse.configs:type_name -> catamaran.v1.CreateQueueResponse.ConfigsEntry
+	42, // 18: catamaran.v1.QueuePartition.error:type_name -> catamaran.v1.Error
+	42, // 19: catamaran.v1.QueuePartition.dead_letter_error:type_name -> catamaran.v1.Error
+	43, // 20: catamaran.v1.QueuePartition.open_transaction:type_name -> catamaran.v1.OpenTransaction
+	39, // 21: catamaran.v1.CreateQueueRequest.configs:type_name -> catamaran.v1.CreateQueueRequest.ConfigsEntry
+	40, // 22: catamaran.v1.CreateQueueResponse.configs:type_name -> catamaran.v1.CreateQueueResponse.ConfigsEntry
 	12, // 23: catamaran.v1.ListQueuesResponse.queues:type_name -> catamaran.v1.QueueSummary
 	12, // 24: catamaran.v1.DescribeQueueResponse.queue:type_name -> catamaran.v1.QueueSummary
 	13, // 25: catamaran.v1.DescribeQueueResponse.partitions:type_name -> catamaran.v1.QueuePartition
@@ -2877,35 +3029,38 @@ var file_catamaran_v1_queue_service_proto_depIdxs = []int32{
 	14, // 27: catamaran.v1.DescribeQueueResponse.workers:type_name -> catamaran.v1.QueueWorker
 	24, // 28: catamaran.v1.ResetQueueRequest.starts:type_name -> catamaran.v1.QueueStart
 	13, // 29: catamaran.v1.RedriveQueueResponse.failed:type_name -> catamaran.v1.QueuePartition
-	31, // 30: catamaran.v1.ReceiveRequest.Open.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
-	30, // 31: catamaran.v1.ReceiveRequest.Open.held:type_name -> catamaran.v1.ReceiveRequest.Held
-	3,  // 32: catamaran.v1.ReceiveRequest.Settle.settlements:type_name -> catamaran.v1.Settlement
-	40, // 33: catamaran.v1.ReceiveResponse.Alive.delay:type_name -> catamaran.v1.Error
-	1,  // 34: catamaran.v1.ReceiveResponse.Deliveries.deliveries:type_name -> catamaran.v1.Delivery
-	4,  // 35: catamaran.v1.ReceiveResponse.Settled.failures:type_name -> catamaran.v1.SettleFailure
-	5,  // 36: catamaran.v1.QueueService.Receive:input_type -> catamaran.v1.ReceiveRequest
-	7,  // 37: catamaran.v1.QueueService.Pull:input_type -> catamaran.v1.PullRequest
-	9,  // 38: catamaran.v1.QueueService.Settle:input_type -> catamaran.v1.SettleRequest
-	16, // 39: catamaran.v1.QueueService.CreateQueue:input_type -> catamaran.v1.CreateQueueRequest
-	18, // 40: catamaran.v1.QueueService.ListQueues:input_type -> catamaran.v1.ListQueuesRequest
-	20, // 41: catamaran.v1.QueueService.DescribeQueue:input_type -> catamaran.v1.DescribeQueueRequest
-	22, // 42: catamaran.v1.QueueService.DeleteQueue:input_type -> catamaran.v1.DeleteQueueRequest
-	25, // 43: catamaran.v1.QueueService.ResetQueue:input_type -> catamaran.v1.ResetQueueRequest
-	27, // 44: catamaran.v1.QueueService.RedriveQueue:input_type -> catamaran.v1.RedriveQueueRequest
-	6,  // 45: catamaran.v1.QueueService.Receive:output_type -> catamaran.v1.ReceiveResponse
-	8,  // 46: catamaran.v1.QueueService.Pull:output_type -> catamaran.v1.PullResponse
-	10, // 47: catamaran.v1.QueueService.Settle:output_type -> catamaran.v1.SettleResponse
-	17, // 48: catamaran.v1.QueueService.CreateQueue:output_type -> catamaran.v1.CreateQueueResponse
-	19, // 49: catamaran.v1.QueueService.ListQueues:output_type -> catamaran.v1.ListQueuesResponse
-	21, // 50: catamaran.v1.QueueService.DescribeQueue:output_type -> catamaran.v1.DescribeQueueResponse
-	23, // 51: catamaran.v1.QueueService.DeleteQueue:output_type -> catamaran.v1.DeleteQueueResponse
-	26, // 52: catamaran.v1.QueueService.ResetQueue:output_type -> catamaran.v1.ResetQueueResponse
-	28, // 53: catamaran.v1.QueueService.RedriveQueue:output_type -> catamaran.v1.RedriveQueueResponse
-	45, // [45:54] is the sub-list for method output_type
-	36, // [36:45] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	13, // 30: catamaran.v1.DiscardDeadRecordsResponse.failed:type_name -> catamaran.v1.QueuePartition
+	33, // 31: catamaran.v1.ReceiveRequest.Open.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
+	32, // 32: catamaran.v1.ReceiveRequest.Open.held:type_name -> catamaran.v1.ReceiveRequest.Held
+	3,  // 33: catamaran.v1.ReceiveRequest.Settle.settlements:type_name -> catamaran.v1.Settlement
+	42, // 34: catamaran.v1.ReceiveResponse.Alive.delay:type_name -> catamaran.v1.Error
+	1,  // 35: catamaran.v1.ReceiveResponse.Deliveries.deliveries:type_name -> catamaran.v1.Delivery
+	4,  // 36: catamaran.v1.ReceiveResponse.Settled.failures:type_name -> catamaran.v1.SettleFailure
+	5,  // 37: catamaran.v1.QueueService.Receive:input_type -> catamaran.v1.ReceiveRequest
+	7,  // 38: catamaran.v1.QueueService.Pull:input_type -> catamaran.v1.PullRequest
+	9,  // 39: catamaran.v1.QueueService.Settle:input_type -> catamaran.v1.SettleRequest
+	16, // 40: catamaran.v1.QueueService.CreateQueue:input_type -> catamaran.v1.CreateQueueRequest
+	18, // 41: catamaran.v1.QueueService.ListQueues:input_type -> catamaran.v1.ListQueuesRequest
+	20, // 42: catamaran.v1.QueueService.DescribeQueue:input_type -> catamaran.v1.DescribeQueueRequest
+	22, // 43: catamaran.v1.QueueService.DeleteQueue:input_type -> catamaran.v1.DeleteQueueRequest
+	25, // 44: catamaran.v1.QueueService.ResetQueue:input_type -> catamaran.v1.ResetQueueRequest
+	27, // 45: catamaran.v1.QueueService.RedriveQueue:input_type -> catamaran.v1.RedriveQueueRequest
+	29, // 46: catamaran.v1.QueueService.DiscardDeadRecords:input_type -> catamaran.v1.DiscardDeadRecordsRequest
+	6,  // 47: catamaran.v1.QueueService.Receive:output_type -> catamaran.v1.ReceiveResponse
+	8,  // 48: catamaran.v1.QueueService.Pull:output_type -> catamaran.v1.PullResponse
+	10, // 49: catamaran.v1.QueueService.Settle:output_type -> catamaran.v1.SettleResponse
+	17, // 50: catamaran.v1.QueueService.CreateQueue:output_type -> catamaran.v1.CreateQueueResponse
+	19, // 51: catamaran.v1.QueueService.ListQueues:output_type -> catamaran.v1.ListQueuesResponse
+	21, // 52: catamaran.v1.QueueService.DescribeQueue:output_type -> catamaran.v1.DescribeQueueResponse
+	23, // 53: catamaran.v1.QueueService.DeleteQueue:output_type -> catamaran.v1.DeleteQueueResponse
+	26, // 54: catamaran.v1.QueueService.ResetQueue:output_type -> catamaran.v1.ResetQueueResponse
+	28, // 55: catamaran.v1.QueueService.RedriveQueue:output_type -> catamaran.v1.RedriveQueueResponse
+	30, // 56: catamaran.v1.QueueService.DiscardDeadRecords:output_type -> catamaran.v1.DiscardDeadRecordsResponse
+	47, // [47:57] is the sub-list for method output_type
+	37, // [37:47] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_queue_service_proto_init() }
@@ -2930,6 +3085,7 @@ func file_catamaran_v1_queue_service_proto_init() {
 	}
 	file_catamaran_v1_queue_service_proto_msgTypes[11].OneofWrappers = []any{}
 	file_catamaran_v1_queue_service_proto_msgTypes[26].OneofWrappers = []any{}
+	file_catamaran_v1_queue_service_proto_msgTypes[28].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -2938,7 +3094,7 @@ func file_catamaran_v1_queue_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_queue_service_proto_rawDesc), len(file_catamaran_v1_queue_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   38,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -21,15 +21,16 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	QueueService_Receive_FullMethodName       = "/catamaran.v1.QueueService/Receive"
-	QueueService_Pull_FullMethodName          = "/catamaran.v1.QueueService/Pull"
-	QueueService_Settle_FullMethodName        = "/catamaran.v1.QueueService/Settle"
-	QueueService_CreateQueue_FullMethodName   = "/catamaran.v1.QueueService/CreateQueue"
-	QueueService_ListQueues_FullMethodName    = "/catamaran.v1.QueueService/ListQueues"
-	QueueService_DescribeQueue_FullMethodName = "/catamaran.v1.QueueService/DescribeQueue"
-	QueueService_DeleteQueue_FullMethodName   = "/catamaran.v1.QueueService/DeleteQueue"
-	QueueService_ResetQueue_FullMethodName    = "/catamaran.v1.QueueService/ResetQueue"
-	QueueService_RedriveQueue_FullMethodName  = "/catamaran.v1.QueueService/RedriveQueue"
+	QueueService_Receive_FullMethodName            = "/catamaran.v1.QueueService/Receive"
+	QueueService_Pull_FullMethodName               = "/catamaran.v1.QueueService/Pull"
+	QueueService_Settle_FullMethodName             = "/catamaran.v1.QueueService/Settle"
+	QueueService_CreateQueue_FullMethodName        = "/catamaran.v1.QueueService/CreateQueue"
+	QueueService_ListQueues_FullMethodName         = "/catamaran.v1.QueueService/ListQueues"
+	QueueService_DescribeQueue_FullMethodName      = "/catamaran.v1.QueueService/DescribeQueue"
+	QueueService_DeleteQueue_FullMethodName        = "/catamaran.v1.QueueService/DeleteQueue"
+	QueueService_ResetQueue_FullMethodName         = "/catamaran.v1.QueueService/ResetQueue"
+	QueueService_RedriveQueue_FullMethodName       = "/catamaran.v1.QueueService/RedriveQueue"
+	QueueService_DiscardDeadRecords_FullMethodName = "/catamaran.v1.QueueService/DiscardDeadRecords"
 )
 
 // QueueServiceClient is the client API for QueueService service.
@@ -68,6 +69,10 @@ type QueueServiceClient interface {
 	// Makes dead records wait again, for this queue only and with all their attempts. Their dead
 	// letters stay in their topic. UNKNOWN_QUEUE.
 	RedriveQueue(ctx context.Context, in *RedriveQueueRequest, opts ...grpc.CallOption) (*RedriveQueueResponse, error)
+	// Gives dead records up: they no longer count as dead, and can't be redriven. They stay in their
+	// topic, and their dead letters in theirs. UNKNOWN_QUEUE; UNSUPPORTED_VERSION below feature
+	// level 19.
+	DiscardDeadRecords(ctx context.Context, in *DiscardDeadRecordsRequest, opts ...grpc.CallOption) (*DiscardDeadRecordsResponse, error)
 }
 
 type queueServiceClient struct {
@@ -171,6 +176,16 @@ func (c *queueServiceClient) RedriveQueue(ctx context.Context, in *RedriveQueueR
 	return out, nil
 }
 
+func (c *queueServiceClient) DiscardDeadRecords(ctx context.Context, in *DiscardDeadRecordsRequest, opts ...grpc.CallOption) (*DiscardDeadRecordsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DiscardDeadRecordsResponse)
+	err := c.cc.Invoke(ctx, QueueService_DiscardDeadRecords_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // QueueServiceServer is the server API for QueueService service.
 // All implementations must embed UnimplementedQueueServiceServer
 // for forward compatibility.
@@ -207,6 +222,10 @@ type QueueServiceServer interface {
 	// Makes dead records wait again, for this queue only and with all their attempts. Their dead
 	// letters stay in their topic. UNKNOWN_QUEUE.
 	RedriveQueue(context.Context, *RedriveQueueRequest) (*RedriveQueueResponse, error)
+	// Gives dead records up: they no longer count as dead, and can't be redriven. They stay in their
+	// topic, and their dead letters in theirs. UNKNOWN_QUEUE; UNSUPPORTED_VERSION below feature
+	// level 19.
+	DiscardDeadRecords(context.Context, *DiscardDeadRecordsRequest) (*DiscardDeadRecordsResponse, error)
 	mustEmbedUnimplementedQueueServiceServer()
 }
 
@@ -243,6 +262,9 @@ func (UnimplementedQueueServiceServer) ResetQueue(context.Context, *ResetQueueRe
 }
 func (UnimplementedQueueServiceServer) RedriveQueue(context.Context, *RedriveQueueRequest) (*RedriveQueueResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method RedriveQueue not implemented")
+}
+func (UnimplementedQueueServiceServer) DiscardDeadRecords(context.Context, *DiscardDeadRecordsRequest) (*DiscardDeadRecordsResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method DiscardDeadRecords not implemented")
 }
 func (UnimplementedQueueServiceServer) mustEmbedUnimplementedQueueServiceServer() {}
 func (UnimplementedQueueServiceServer) testEmbeddedByValue()                      {}
@@ -416,6 +438,24 @@ func _QueueService_RedriveQueue_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _QueueService_DiscardDeadRecords_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DiscardDeadRecordsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(QueueServiceServer).DiscardDeadRecords(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: QueueService_DiscardDeadRecords_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(QueueServiceServer).DiscardDeadRecords(ctx, req.(*DiscardDeadRecordsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // QueueService_ServiceDesc is the grpc.ServiceDesc for QueueService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -454,6 +494,10 @@ var QueueService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RedriveQueue",
 			Handler:    _QueueService_RedriveQueue_Handler,
+		},
+		{
+			MethodName: "DiscardDeadRecords",
+			Handler:    _QueueService_DiscardDeadRecords_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -109,7 +109,12 @@ type Topic struct {
 	// settings or its number of partitions.
 	Version int64 `protobuf:"varint,5,opt,name=version,proto3" json:"version,omitempty"`
 	// Whether the cluster itself created and uses the topic.
-	Internal      bool `protobuf:"varint,6,opt,name=internal,proto3" json:"internal,omitempty"`
+	Internal bool `protobuf:"varint,6,opt,name=internal,proto3" json:"internal,omitempty"`
+	// How long it keeps records, by its effective settings. Also in lists. Absent if the caller can't
+	// read the topic's settings.
+	Retention *TopicRetention `protobuf:"bytes,7,opt,name=retention,proto3" json:"retention,omitempty"`
+	// Only for a topic in the trash.
+	Deletion      *TopicDeletion `protobuf:"bytes,8,opt,name=deletion,proto3" json:"deletion,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,6 +191,177 @@ func (x *Topic) GetInternal() bool {
 	return false
 }
 
+func (x *Topic) GetRetention() *TopicRetention {
+	if x != nil {
+		return x.Retention
+	}
+	return nil
+}
+
+func (x *Topic) GetDeletion() *TopicDeletion {
+	if x != nil {
+		return x.Deletion
+	}
+	return nil
+}
+
+// How long a topic keeps its records.
+type TopicRetention struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Records are deleted at this age. -1: at no age.
+	AgeMs int64 `protobuf:"varint,1,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	// The oldest records of a partition are deleted above this size. -1: at no size.
+	PartitionBytes int64 `protobuf:"varint,2,opt,name=partition_bytes,json=partitionBytes,proto3" json:"partition_bytes,omitempty"`
+	// Whether only the last record of each key is kept.
+	IsCompacted bool `protobuf:"varint,3,opt,name=is_compacted,json=isCompacted,proto3" json:"is_compacted,omitempty"`
+	// Whether the topic has protected=true. Then the cluster refuses to delete it or its records, and
+	// refuses settings with which it keeps fewer records.
+	IsProtected   bool `protobuf:"varint,4,opt,name=is_protected,json=isProtected,proto3" json:"is_protected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicRetention) Reset() {
+	*x = TopicRetention{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicRetention) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicRetention) ProtoMessage() {}
+
+func (x *TopicRetention) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicRetention.ProtoReflect.Descriptor instead.
+func (*TopicRetention) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *TopicRetention) GetAgeMs() int64 {
+	if x != nil {
+		return x.AgeMs
+	}
+	return 0
+}
+
+func (x *TopicRetention) GetPartitionBytes() int64 {
+	if x != nil {
+		return x.PartitionBytes
+	}
+	return 0
+}
+
+func (x *TopicRetention) GetIsCompacted() bool {
+	if x != nil {
+		return x.IsCompacted
+	}
+	return false
+}
+
+func (x *TopicRetention) GetIsProtected() bool {
+	if x != nil {
+		return x.IsProtected
+	}
+	return false
+}
+
+// How a topic came into the trash.
+type TopicDeletion struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// When, in milliseconds since 1970, by the controller's clock.
+	TimeMs int64 `protobuf:"varint,1,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
+	// Who deleted it, such as "User:terraform".
+	Principal string `protobuf:"bytes,2,opt,name=principal,proto3" json:"principal,omitempty"`
+	// The metadata revision of the deletion. A later deletion has a higher one.
+	Revision int64 `protobuf:"varint,3,opt,name=revision,proto3" json:"revision,omitempty"`
+	// When the topic will be erased, in milliseconds since 1970, unless a disk fills up first. 0: not
+	// dated yet. The time in the trash begins only when the controller's clock is confirmed.
+	PurgeTimeMs int64 `protobuf:"varint,4,opt,name=purge_time_ms,json=purgeTimeMs,proto3" json:"purge_time_ms,omitempty"`
+	// The size of one copy of its records on the brokers' disks. Absent: not known.
+	SizeBytes     *int64 `protobuf:"varint,5,opt,name=size_bytes,json=sizeBytes,proto3,oneof" json:"size_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicDeletion) Reset() {
+	*x = TopicDeletion{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicDeletion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicDeletion) ProtoMessage() {}
+
+func (x *TopicDeletion) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicDeletion.ProtoReflect.Descriptor instead.
+func (*TopicDeletion) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *TopicDeletion) GetTimeMs() int64 {
+	if x != nil {
+		return x.TimeMs
+	}
+	return 0
+}
+
+func (x *TopicDeletion) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *TopicDeletion) GetRevision() int64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *TopicDeletion) GetPurgeTimeMs() int64 {
+	if x != nil {
+		return x.PurgeTimeMs
+	}
+	return 0
+}
+
+func (x *TopicDeletion) GetSizeBytes() int64 {
+	if x != nil && x.SizeBytes != nil {
+		return *x.SizeBytes
+	}
+	return 0
+}
+
 // A partition of a topic.
 type Partition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -211,7 +387,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[1]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -223,7 +399,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[1]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -236,7 +412,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{1}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Partition) GetPartition() int32 {
@@ -306,7 +482,7 @@ type ConfigEntry struct {
 
 func (x *ConfigEntry) Reset() {
 	*x = ConfigEntry{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[2]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -318,7 +494,7 @@ func (x *ConfigEntry) String() string {
 func (*ConfigEntry) ProtoMessage() {}
 
 func (x *ConfigEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[2]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -331,7 +507,7 @@ func (x *ConfigEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigEntry.ProtoReflect.Descriptor instead.
 func (*ConfigEntry) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{2}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *ConfigEntry) GetName() string {
@@ -386,7 +562,7 @@ type CreateTopicRequest struct {
 
 func (x *CreateTopicRequest) Reset() {
 	*x = CreateTopicRequest{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[3]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -398,7 +574,7 @@ func (x *CreateTopicRequest) String() string {
 func (*CreateTopicRequest) ProtoMessage() {}
 
 func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[3]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -411,7 +587,7 @@ func (x *CreateTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicRequest.ProtoReflect.Descriptor instead.
 func (*CreateTopicRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{3}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CreateTopicRequest) GetName() string {
@@ -475,7 +651,7 @@ type ReplicaAssignment struct {
 
 func (x *ReplicaAssignment) Reset() {
 	*x = ReplicaAssignment{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[4]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -487,7 +663,7 @@ func (x *ReplicaAssignment) String() string {
 func (*ReplicaAssignment) ProtoMessage() {}
 
 func (x *ReplicaAssignment) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[4]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -500,7 +676,7 @@ func (x *ReplicaAssignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaAssignment.ProtoReflect.Descriptor instead.
 func (*ReplicaAssignment) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{4}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ReplicaAssignment) GetReplicas() []int32 {
@@ -521,7 +697,7 @@ type CreateTopicResponse struct {
 
 func (x *CreateTopicResponse) Reset() {
 	*x = CreateTopicResponse{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[5]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -533,7 +709,7 @@ func (x *CreateTopicResponse) String() string {
 func (*CreateTopicResponse) ProtoMessage() {}
 
 func (x *CreateTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[5]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -546,7 +722,7 @@ func (x *CreateTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTopicResponse.ProtoReflect.Descriptor instead.
 func (*CreateTopicResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{5}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *CreateTopicResponse) GetTopic() *Topic {
@@ -570,7 +746,7 @@ type GetTopicRequest struct {
 
 func (x *GetTopicRequest) Reset() {
 	*x = GetTopicRequest{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[6]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -582,7 +758,7 @@ func (x *GetTopicRequest) String() string {
 func (*GetTopicRequest) ProtoMessage() {}
 
 func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[6]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -595,7 +771,7 @@ func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicRequest.ProtoReflect.Descriptor instead.
 func (*GetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{6}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetTopicRequest) GetName() string {
@@ -623,7 +799,7 @@ type GetTopicResponse struct {
 
 func (x *GetTopicResponse) Reset() {
 	*x = GetTopicResponse{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[7]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -635,7 +811,7 @@ func (x *GetTopicResponse) String() string {
 func (*GetTopicResponse) ProtoMessage() {}
 
 func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[7]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -648,7 +824,7 @@ func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicResponse.ProtoReflect.Descriptor instead.
 func (*GetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{7}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetTopicResponse) GetTopic() *Topic {
@@ -668,13 +844,16 @@ type ListTopicsRequest struct {
 	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// Whether to include internal topics.
 	IncludeInternal bool `protobuf:"varint,3,opt,name=include_internal,json=includeInternal,proto3" json:"include_internal,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Whether to list the trash instead, sorted by name and then by the revision of the deletion.
+	// Brokers of version 0.4.0 ignore this, and then no topic of the answer has `deletion`.
+	Deleted       bool `protobuf:"varint,4,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListTopicsRequest) Reset() {
 	*x = ListTopicsRequest{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[8]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -686,7 +865,7 @@ func (x *ListTopicsRequest) String() string {
 func (*ListTopicsRequest) ProtoMessage() {}
 
 func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[8]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -699,7 +878,7 @@ func (x *ListTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{8}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ListTopicsRequest) GetPageSize() int32 {
@@ -723,6 +902,13 @@ func (x *ListTopicsRequest) GetIncludeInternal() bool {
 	return false
 }
 
+func (x *ListTopicsRequest) GetDeleted() bool {
+	if x != nil {
+		return x.Deleted
+	}
+	return false
+}
+
 // One page of topics.
 type ListTopicsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -736,7 +922,7 @@ type ListTopicsResponse struct {
 
 func (x *ListTopicsResponse) Reset() {
 	*x = ListTopicsResponse{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[9]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -748,7 +934,7 @@ func (x *ListTopicsResponse) String() string {
 func (*ListTopicsResponse) ProtoMessage() {}
 
 func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[9]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -761,7 +947,7 @@ func (x *ListTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{9}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ListTopicsResponse) GetTopics() []*Topic {
@@ -799,7 +985,7 @@ type UpdateTopicConfigRequest struct {
 
 func (x *UpdateTopicConfigRequest) Reset() {
 	*x = UpdateTopicConfigRequest{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[10]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +997,7 @@ func (x *UpdateTopicConfigRequest) String() string {
 func (*UpdateTopicConfigRequest) ProtoMessage() {}
 
 func (x *UpdateTopicConfigRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[10]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +1010,7 @@ func (x *UpdateTopicConfigRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTopicConfigRequest.ProtoReflect.Descriptor instead.
 func (*UpdateTopicConfigRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{10}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UpdateTopicConfigRequest) GetName() string {
@@ -880,7 +1066,7 @@ type UpdateTopicConfigResponse struct {
 
 func (x *UpdateTopicConfigResponse) Reset() {
 	*x = UpdateTopicConfigResponse{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +1078,7 @@ func (x *UpdateTopicConfigResponse) String() string {
 func (*UpdateTopicConfigResponse) ProtoMessage() {}
 
 func (x *UpdateTopicConfigResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +1091,7 @@ func (x *UpdateTopicConfigResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateTopicConfigResponse.ProtoReflect.Descriptor instead.
 func (*UpdateTopicConfigResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{11}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateTopicConfigResponse) GetTopic() *Topic {
@@ -935,7 +1121,7 @@ type CreatePartitionsRequest struct {
 
 func (x *CreatePartitionsRequest) Reset() {
 	*x = CreatePartitionsRequest{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -947,7 +1133,7 @@ func (x *CreatePartitionsRequest) String() string {
 func (*CreatePartitionsRequest) ProtoMessage() {}
 
 func (x *CreatePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -960,7 +1146,7 @@ func (x *CreatePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*CreatePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{12}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CreatePartitionsRequest) GetName() string {
@@ -1009,7 +1195,7 @@ type CreatePartitionsResponse struct {
 
 func (x *CreatePartitionsResponse) Reset() {
 	*x = CreatePartitionsResponse{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1021,7 +1207,7 @@ func (x *CreatePartitionsResponse) String() string {
 func (*CreatePartitionsResponse) ProtoMessage() {}
 
 func (x *CreatePartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1034,7 +1220,7 @@ func (x *CreatePartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePartitionsResponse.ProtoReflect.Descriptor instead.
 func (*CreatePartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{13}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CreatePartitionsResponse) GetTopic() *Topic {
@@ -1055,14 +1241,16 @@ type DeleteTopicRequest struct {
 	// See TopicService.
 	RequestId string `protobuf:"bytes,3,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// See TopicService.
-	ValidateOnly  bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Whether to erase the topic and its records at once, without the trash.
+	Purge         bool `protobuf:"varint,5,opt,name=purge,proto3" json:"purge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteTopicRequest) Reset() {
 	*x = DeleteTopicRequest{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1262,7 @@ func (x *DeleteTopicRequest) String() string {
 func (*DeleteTopicRequest) ProtoMessage() {}
 
 func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1275,7 @@ func (x *DeleteTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicRequest.ProtoReflect.Descriptor instead.
 func (*DeleteTopicRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{14}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DeleteTopicRequest) GetName() string {
@@ -1118,18 +1306,30 @@ func (x *DeleteTopicRequest) GetValidateOnly() bool {
 	return false
 }
 
+func (x *DeleteTopicRequest) GetPurge() bool {
+	if x != nil {
+		return x.Purge
+	}
+	return false
+}
+
 // The deleted topic.
 type DeleteTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 16 bytes.
-	TopicId       []byte `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	TopicId []byte `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	// For how long the trash keeps the topic, unless a disk fills up first. 0: the topic was erased.
+	TrashRetentionMs int64 `protobuf:"varint,2,opt,name=trash_retention_ms,json=trashRetentionMs,proto3" json:"trash_retention_ms,omitempty"`
+	// For a person: why the topic might be erased sooner, such as a disk that is nearly full. Usually
+	// empty.
+	Warning       string `protobuf:"bytes,3,opt,name=warning,proto3" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DeleteTopicResponse) Reset() {
 	*x = DeleteTopicResponse{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1341,7 @@ func (x *DeleteTopicResponse) String() string {
 func (*DeleteTopicResponse) ProtoMessage() {}
 
 func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1354,7 @@ func (x *DeleteTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteTopicResponse.ProtoReflect.Descriptor instead.
 func (*DeleteTopicResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{15}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DeleteTopicResponse) GetTopicId() []byte {
@@ -1162,6 +1362,547 @@ func (x *DeleteTopicResponse) GetTopicId() []byte {
 		return x.TopicId
 	}
 	return nil
+}
+
+func (x *DeleteTopicResponse) GetTrashRetentionMs() int64 {
+	if x != nil {
+		return x.TrashRetentionMs
+	}
+	return 0
+}
+
+func (x *DeleteTopicResponse) GetWarning() string {
+	if x != nil {
+		return x.Warning
+	}
+	return ""
+}
+
+// The topic to bring back.
+type UndeleteTopicRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name that it had.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// 16 bytes. Empty: the topic of this name that was deleted last.
+	TopicId []byte `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	// The name that it gets. Empty: the one that it had.
+	NewName string `protobuf:"bytes,3,opt,name=new_name,json=newName,proto3" json:"new_name,omitempty"`
+	// If another topic has that name, whether to put that one into the trash, in the same step.
+	Swap bool `protobuf:"varint,4,opt,name=swap,proto3" json:"swap,omitempty"`
+	// See TopicService.
+	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// See TopicService.
+	ValidateOnly  bool `protobuf:"varint,6,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndeleteTopicRequest) Reset() {
+	*x = UndeleteTopicRequest{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndeleteTopicRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndeleteTopicRequest) ProtoMessage() {}
+
+func (x *UndeleteTopicRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndeleteTopicRequest.ProtoReflect.Descriptor instead.
+func (*UndeleteTopicRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *UndeleteTopicRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UndeleteTopicRequest) GetTopicId() []byte {
+	if x != nil {
+		return x.TopicId
+	}
+	return nil
+}
+
+func (x *UndeleteTopicRequest) GetNewName() string {
+	if x != nil {
+		return x.NewName
+	}
+	return ""
+}
+
+func (x *UndeleteTopicRequest) GetSwap() bool {
+	if x != nil {
+		return x.Swap
+	}
+	return false
+}
+
+func (x *UndeleteTopicRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *UndeleteTopicRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+// The topic that is back.
+type UndeleteTopicResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// With partitions and settings.
+	Topic         *Topic `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UndeleteTopicResponse) Reset() {
+	*x = UndeleteTopicResponse{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UndeleteTopicResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UndeleteTopicResponse) ProtoMessage() {}
+
+func (x *UndeleteTopicResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UndeleteTopicResponse.ProtoReflect.Descriptor instead.
+func (*UndeleteTopicResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *UndeleteTopicResponse) GetTopic() *Topic {
+	if x != nil {
+		return x.Topic
+	}
+	return nil
+}
+
+// The topic to erase.
+type PurgeTopicRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The name that it had.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// 16 bytes, from ListTopics.
+	TopicId []byte `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	// TopicDeletion.revision. If it isn't 0, the request is rejected (VERSION_MISMATCH) if the topic
+	// has been undeleted and deleted again.
+	DeletionRevision int64 `protobuf:"varint,3,opt,name=deletion_revision,json=deletionRevision,proto3" json:"deletion_revision,omitempty"`
+	// See TopicService.
+	RequestId string `protobuf:"bytes,4,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// See TopicService.
+	ValidateOnly  bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeTopicRequest) Reset() {
+	*x = PurgeTopicRequest{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeTopicRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeTopicRequest) ProtoMessage() {}
+
+func (x *PurgeTopicRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeTopicRequest.ProtoReflect.Descriptor instead.
+func (*PurgeTopicRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *PurgeTopicRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *PurgeTopicRequest) GetTopicId() []byte {
+	if x != nil {
+		return x.TopicId
+	}
+	return nil
+}
+
+func (x *PurgeTopicRequest) GetDeletionRevision() int64 {
+	if x != nil {
+		return x.DeletionRevision
+	}
+	return 0
+}
+
+func (x *PurgeTopicRequest) GetRequestId() string {
+	if x != nil {
+		return x.RequestId
+	}
+	return ""
+}
+
+func (x *PurgeTopicRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+// Empty.
+type PurgeTopicResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PurgeTopicResponse) Reset() {
+	*x = PurgeTopicResponse{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PurgeTopicResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PurgeTopicResponse) ProtoMessage() {}
+
+func (x *PurgeTopicResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PurgeTopicResponse.ProtoReflect.Descriptor instead.
+func (*PurgeTopicResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{21}
+}
+
+// Changes to look at, as if all were made together.
+type PreviewDeletionRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 10,000, each topic once. The caller needs the right to describe them, and for changes
+	// of settings the right to describe their settings.
+	Topics []*PreviewDeletionRequest_TopicChange `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
+	// As in UpdateClusterConfigRequest. This and the next need the right to describe the cluster's
+	// settings.
+	SetClusterConfigs map[string]string `protobuf:"bytes,2,rep,name=set_cluster_configs,json=setClusterConfigs,proto3" json:"set_cluster_configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// As in UpdateClusterConfigRequest.
+	RemoveClusterConfigs []string `protobuf:"bytes,3,rep,name=remove_cluster_configs,json=removeClusterConfigs,proto3" json:"remove_cluster_configs,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
+}
+
+func (x *PreviewDeletionRequest) Reset() {
+	*x = PreviewDeletionRequest{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewDeletionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewDeletionRequest) ProtoMessage() {}
+
+func (x *PreviewDeletionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewDeletionRequest.ProtoReflect.Descriptor instead.
+func (*PreviewDeletionRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *PreviewDeletionRequest) GetTopics() []*PreviewDeletionRequest_TopicChange {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *PreviewDeletionRequest) GetSetClusterConfigs() map[string]string {
+	if x != nil {
+		return x.SetClusterConfigs
+	}
+	return nil
+}
+
+func (x *PreviewDeletionRequest) GetRemoveClusterConfigs() []string {
+	if x != nil {
+		return x.RemoveClusterConfigs
+	}
+	return nil
+}
+
+// What the changes would delete.
+type PreviewDeletionResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topics that would lose records, now or later, sorted by name. Empty: the changes delete
+	// nothing.
+	Topics []*TopicDeletionPreview `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
+	// The number of further such topics, which the caller can't describe or which are in the trash.
+	UnlistedTopicCount int32 `protobuf:"varint,2,opt,name=unlisted_topic_count,json=unlistedTopicCount,proto3" json:"unlisted_topic_count,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *PreviewDeletionResponse) Reset() {
+	*x = PreviewDeletionResponse{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewDeletionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewDeletionResponse) ProtoMessage() {}
+
+func (x *PreviewDeletionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewDeletionResponse.ProtoReflect.Descriptor instead.
+func (*PreviewDeletionResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *PreviewDeletionResponse) GetTopics() []*TopicDeletionPreview {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *PreviewDeletionResponse) GetUnlistedTopicCount() int32 {
+	if x != nil {
+		return x.UnlistedTopicCount
+	}
+	return 0
+}
+
+// What one topic would lose.
+type TopicDeletionPreview struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// For a person: why records go, such as "retention.ms falls from 7d to 30ms". Never empty.
+	Reasons []string `protobuf:"bytes,2,rep,name=reasons,proto3" json:"reasons,omitempty"`
+	// The records that would be deleted now, counted by their offsets. Retention deletes whole
+	// segments, so some of them can stay a little longer. 0: records would only go sooner in future.
+	Records int64 `protobuf:"varint,3,opt,name=records,proto3" json:"records,omitempty"`
+	// The approximate size of one copy of these records.
+	Bytes int64 `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	// Of `records`, those that are in the bucket.
+	BucketRecords int64 `protobuf:"varint,5,opt,name=bucket_records,json=bucketRecords,proto3" json:"bucket_records,omitempty"`
+	// Of `bytes`, those that are in the bucket.
+	BucketBytes int64 `protobuf:"varint,6,opt,name=bucket_bytes,json=bucketBytes,proto3" json:"bucket_bytes,omitempty"`
+	// Whether compaction would delete: then the numbers are upper limits, since the last record of
+	// each key stays.
+	IsUpperLimit bool `protobuf:"varint,7,opt,name=is_upper_limit,json=isUpperLimit,proto3" json:"is_upper_limit,omitempty"`
+	// All records that the topic has, counted by their offsets.
+	TotalRecords int64 `protobuf:"varint,8,opt,name=total_records,json=totalRecords,proto3" json:"total_records,omitempty"`
+	// The queues, and then the groups, that the caller can describe.
+	Readers []*TopicDeletionPreview_Reader `protobuf:"bytes,9,rep,name=readers,proto3" json:"readers,omitempty"`
+	// The queues that write their dead letters to the topic.
+	DeadLettersOf []string `protobuf:"bytes,10,rep,name=dead_letters_of,json=deadLettersOf,proto3" json:"dead_letters_of,omitempty"`
+	// For a person: what couldn't be counted, such as partitions without a leader. Empty: the numbers
+	// and the readers are complete. If it isn't empty, `records` can be too low.
+	Incomplete string `protobuf:"bytes,11,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
+	// Whether the topic is protected, so that the cluster would refuse the change.
+	IsProtected   bool `protobuf:"varint,12,opt,name=is_protected,json=isProtected,proto3" json:"is_protected,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicDeletionPreview) Reset() {
+	*x = TopicDeletionPreview{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicDeletionPreview) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicDeletionPreview) ProtoMessage() {}
+
+func (x *TopicDeletionPreview) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicDeletionPreview.ProtoReflect.Descriptor instead.
+func (*TopicDeletionPreview) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *TopicDeletionPreview) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *TopicDeletionPreview) GetReasons() []string {
+	if x != nil {
+		return x.Reasons
+	}
+	return nil
+}
+
+func (x *TopicDeletionPreview) GetRecords() int64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
+func (x *TopicDeletionPreview) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *TopicDeletionPreview) GetBucketRecords() int64 {
+	if x != nil {
+		return x.BucketRecords
+	}
+	return 0
+}
+
+func (x *TopicDeletionPreview) GetBucketBytes() int64 {
+	if x != nil {
+		return x.BucketBytes
+	}
+	return 0
+}
+
+func (x *TopicDeletionPreview) GetIsUpperLimit() bool {
+	if x != nil {
+		return x.IsUpperLimit
+	}
+	return false
+}
+
+func (x *TopicDeletionPreview) GetTotalRecords() int64 {
+	if x != nil {
+		return x.TotalRecords
+	}
+	return 0
+}
+
+func (x *TopicDeletionPreview) GetReaders() []*TopicDeletionPreview_Reader {
+	if x != nil {
+		return x.Readers
+	}
+	return nil
+}
+
+func (x *TopicDeletionPreview) GetDeadLettersOf() []string {
+	if x != nil {
+		return x.DeadLettersOf
+	}
+	return nil
+}
+
+func (x *TopicDeletionPreview) GetIncomplete() string {
+	if x != nil {
+		return x.Incomplete
+	}
+	return ""
+}
+
+func (x *TopicDeletionPreview) GetIsProtected() bool {
+	if x != nil {
+		return x.IsProtected
+	}
+	return false
 }
 
 // The records to delete.
@@ -1181,7 +1922,7 @@ type DeleteRecordsRequest struct {
 
 func (x *DeleteRecordsRequest) Reset() {
 	*x = DeleteRecordsRequest{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1193,7 +1934,7 @@ func (x *DeleteRecordsRequest) String() string {
 func (*DeleteRecordsRequest) ProtoMessage() {}
 
 func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1206,7 +1947,7 @@ func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{16}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteRecordsRequest) GetTopic() string {
@@ -1241,7 +1982,7 @@ type DeleteRecordsResponse struct {
 
 func (x *DeleteRecordsResponse) Reset() {
 	*x = DeleteRecordsResponse{}
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1253,7 +1994,7 @@ func (x *DeleteRecordsResponse) String() string {
 func (*DeleteRecordsResponse) ProtoMessage() {}
 
 func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_topic_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1266,7 +2007,7 @@ func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{17}
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DeleteRecordsResponse) GetLogStartOffset() int64 {
@@ -1276,11 +2017,167 @@ func (x *DeleteRecordsResponse) GetLogStartOffset() int64 {
 	return 0
 }
 
+// A change of one topic.
+type PreviewDeletionRequest_TopicChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// As in UpdateTopicConfigRequest.
+	SetConfigs map[string]string `protobuf:"bytes,2,rep,name=set_configs,json=setConfigs,proto3" json:"set_configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// As in UpdateTopicConfigRequest.
+	RemoveConfigs []string `protobuf:"bytes,3,rep,name=remove_configs,json=removeConfigs,proto3" json:"remove_configs,omitempty"`
+	// Whether the topic is deleted.
+	DeleteTopic bool `protobuf:"varint,4,opt,name=delete_topic,json=deleteTopic,proto3" json:"delete_topic,omitempty"`
+	// By partition, as DeleteRecordsRequest.before_offset.
+	BeforeOffsets map[int32]int64 `protobuf:"bytes,5,rep,name=before_offsets,json=beforeOffsets,proto3" json:"before_offsets,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PreviewDeletionRequest_TopicChange) Reset() {
+	*x = PreviewDeletionRequest_TopicChange{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PreviewDeletionRequest_TopicChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PreviewDeletionRequest_TopicChange) ProtoMessage() {}
+
+func (x *PreviewDeletionRequest_TopicChange) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PreviewDeletionRequest_TopicChange.ProtoReflect.Descriptor instead.
+func (*PreviewDeletionRequest_TopicChange) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{22, 0}
+}
+
+func (x *PreviewDeletionRequest_TopicChange) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *PreviewDeletionRequest_TopicChange) GetSetConfigs() map[string]string {
+	if x != nil {
+		return x.SetConfigs
+	}
+	return nil
+}
+
+func (x *PreviewDeletionRequest_TopicChange) GetRemoveConfigs() []string {
+	if x != nil {
+		return x.RemoveConfigs
+	}
+	return nil
+}
+
+func (x *PreviewDeletionRequest_TopicChange) GetDeleteTopic() bool {
+	if x != nil {
+		return x.DeleteTopic
+	}
+	return false
+}
+
+func (x *PreviewDeletionRequest_TopicChange) GetBeforeOffsets() map[int32]int64 {
+	if x != nil {
+		return x.BeforeOffsets
+	}
+	return nil
+}
+
+// A consumer group or a queue that reads the topic.
+type TopicDeletionPreview_Reader struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The group's id or the queue's name.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Whether it's a queue.
+	IsQueue bool `protobuf:"varint,2,opt,name=is_queue,json=isQueue,proto3" json:"is_queue,omitempty"`
+	// Its members or workers that are connected now.
+	MemberCount int32 `protobuf:"varint,3,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
+	// Of the records that would be deleted, those that it hasn't read or finished. Absent: not
+	// known.
+	UnreadRecords *int64 `protobuf:"varint,4,opt,name=unread_records,json=unreadRecords,proto3,oneof" json:"unread_records,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TopicDeletionPreview_Reader) Reset() {
+	*x = TopicDeletionPreview_Reader{}
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicDeletionPreview_Reader) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicDeletionPreview_Reader) ProtoMessage() {}
+
+func (x *TopicDeletionPreview_Reader) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_topic_service_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicDeletionPreview_Reader.ProtoReflect.Descriptor instead.
+func (*TopicDeletionPreview_Reader) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_topic_service_proto_rawDescGZIP(), []int{24, 0}
+}
+
+func (x *TopicDeletionPreview_Reader) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *TopicDeletionPreview_Reader) GetIsQueue() bool {
+	if x != nil {
+		return x.IsQueue
+	}
+	return false
+}
+
+func (x *TopicDeletionPreview_Reader) GetMemberCount() int32 {
+	if x != nil {
+		return x.MemberCount
+	}
+	return 0
+}
+
+func (x *TopicDeletionPreview_Reader) GetUnreadRecords() int64 {
+	if x != nil && x.UnreadRecords != nil {
+		return *x.UnreadRecords
+	}
+	return 0
+}
+
 var File_catamaran_v1_topic_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\n" +
-	" catamaran/v1/topic_service.proto\x12\fcatamaran.v1\"\xda\x01\n" +
+	" catamaran/v1/topic_service.proto\x12\fcatamaran.v1\"\xcf\x02\n" +
 	"\x05Topic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x127\n" +
@@ -1289,7 +2186,22 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"partitions\x123\n" +
 	"\aconfigs\x18\x04 \x03(\v2\x19.catamaran.v1.ConfigEntryR\aconfigs\x12\x18\n" +
 	"\aversion\x18\x05 \x01(\x03R\aversion\x12\x1a\n" +
-	"\binternal\x18\x06 \x01(\bR\binternal\"\x8d\x02\n" +
+	"\binternal\x18\x06 \x01(\bR\binternal\x12:\n" +
+	"\tretention\x18\a \x01(\v2\x1c.catamaran.v1.TopicRetentionR\tretention\x127\n" +
+	"\bdeletion\x18\b \x01(\v2\x1b.catamaran.v1.TopicDeletionR\bdeletion\"\x96\x01\n" +
+	"\x0eTopicRetention\x12\x15\n" +
+	"\x06age_ms\x18\x01 \x01(\x03R\x05ageMs\x12'\n" +
+	"\x0fpartition_bytes\x18\x02 \x01(\x03R\x0epartitionBytes\x12!\n" +
+	"\fis_compacted\x18\x03 \x01(\bR\visCompacted\x12!\n" +
+	"\fis_protected\x18\x04 \x01(\bR\visProtected\"\xb9\x01\n" +
+	"\rTopicDeletion\x12\x17\n" +
+	"\atime_ms\x18\x01 \x01(\x03R\x06timeMs\x12\x1c\n" +
+	"\tprincipal\x18\x02 \x01(\tR\tprincipal\x12\x1a\n" +
+	"\brevision\x18\x03 \x01(\x03R\brevision\x12\"\n" +
+	"\rpurge_time_ms\x18\x04 \x01(\x03R\vpurgeTimeMs\x12\"\n" +
+	"\n" +
+	"size_bytes\x18\x05 \x01(\x03H\x00R\tsizeBytes\x88\x01\x01B\r\n" +
+	"\v_size_bytes\"\x8d\x02\n" +
 	"\tPartition\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x16\n" +
 	"\x06leader\x18\x02 \x01(\x05R\x06leader\x12!\n" +
@@ -1323,12 +2235,13 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\"=\n" +
 	"\x10GetTopicResponse\x12)\n" +
-	"\x05topic\x18\x01 \x01(\v2\x13.catamaran.v1.TopicR\x05topic\"z\n" +
+	"\x05topic\x18\x01 \x01(\v2\x13.catamaran.v1.TopicR\x05topic\"\x94\x01\n" +
 	"\x11ListTopicsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\x12)\n" +
-	"\x10include_internal\x18\x03 \x01(\bR\x0fincludeInternal\"i\n" +
+	"\x10include_internal\x18\x03 \x01(\bR\x0fincludeInternal\x12\x18\n" +
+	"\adeleted\x18\x04 \x01(\bR\adeleted\"i\n" +
 	"\x12ListTopicsResponse\x12+\n" +
 	"\x06topics\x18\x01 \x03(\v2\x13.catamaran.v1.TopicR\x06topics\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xf6\x02\n" +
@@ -1355,15 +2268,81 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\x12A\n" +
 	"\vassignments\x18\x05 \x03(\v2\x1f.catamaran.v1.ReplicaAssignmentR\vassignments\"E\n" +
 	"\x18CreatePartitionsResponse\x12)\n" +
-	"\x05topic\x18\x01 \x01(\v2\x13.catamaran.v1.TopicR\x05topic\"\x87\x01\n" +
+	"\x05topic\x18\x01 \x01(\v2\x13.catamaran.v1.TopicR\x05topic\"\x9d\x01\n" +
 	"\x12DeleteTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x03 \x01(\tR\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"0\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\x12\x14\n" +
+	"\x05purge\x18\x05 \x01(\bR\x05purge\"x\n" +
 	"\x13DeleteTopicResponse\x12\x19\n" +
-	"\btopic_id\x18\x01 \x01(\fR\atopicId\"o\n" +
+	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12,\n" +
+	"\x12trash_retention_ms\x18\x02 \x01(\x03R\x10trashRetentionMs\x12\x18\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\xb8\x01\n" +
+	"\x14UndeleteTopicRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x19\n" +
+	"\bnew_name\x18\x03 \x01(\tR\anewName\x12\x12\n" +
+	"\x04swap\x18\x04 \x01(\bR\x04swap\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x05 \x01(\tR\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"B\n" +
+	"\x15UndeleteTopicResponse\x12)\n" +
+	"\x05topic\x18\x01 \x01(\v2\x13.catamaran.v1.TopicR\x05topic\"\xb3\x01\n" +
+	"\x11PurgeTopicRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12+\n" +
+	"\x11deletion_revision\x18\x03 \x01(\x03R\x10deletionRevision\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x04 \x01(\tR\trequestId\x12#\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\x14\n" +
+	"\x12PurgeTopicResponse\"\x8b\x06\n" +
+	"\x16PreviewDeletionRequest\x12H\n" +
+	"\x06topics\x18\x01 \x03(\v20.catamaran.v1.PreviewDeletionRequest.TopicChangeR\x06topics\x12k\n" +
+	"\x13set_cluster_configs\x18\x02 \x03(\v2;.catamaran.v1.PreviewDeletionRequest.SetClusterConfigsEntryR\x11setClusterConfigs\x124\n" +
+	"\x16remove_cluster_configs\x18\x03 \x03(\tR\x14removeClusterConfigs\x1a\xbd\x03\n" +
+	"\vTopicChange\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12a\n" +
+	"\vset_configs\x18\x02 \x03(\v2@.catamaran.v1.PreviewDeletionRequest.TopicChange.SetConfigsEntryR\n" +
+	"setConfigs\x12%\n" +
+	"\x0eremove_configs\x18\x03 \x03(\tR\rremoveConfigs\x12!\n" +
+	"\fdelete_topic\x18\x04 \x01(\bR\vdeleteTopic\x12j\n" +
+	"\x0ebefore_offsets\x18\x05 \x03(\v2C.catamaran.v1.PreviewDeletionRequest.TopicChange.BeforeOffsetsEntryR\rbeforeOffsets\x1a=\n" +
+	"\x0fSetConfigsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a@\n" +
+	"\x12BeforeOffsetsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x05R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1aD\n" +
+	"\x16SetClusterConfigsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x01\n" +
+	"\x17PreviewDeletionResponse\x12:\n" +
+	"\x06topics\x18\x01 \x03(\v2\".catamaran.v1.TopicDeletionPreviewR\x06topics\x120\n" +
+	"\x14unlisted_topic_count\x18\x02 \x01(\x05R\x12unlistedTopicCount\"\xd7\x04\n" +
+	"\x14TopicDeletionPreview\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
+	"\areasons\x18\x02 \x03(\tR\areasons\x12\x18\n" +
+	"\arecords\x18\x03 \x01(\x03R\arecords\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12%\n" +
+	"\x0ebucket_records\x18\x05 \x01(\x03R\rbucketRecords\x12!\n" +
+	"\fbucket_bytes\x18\x06 \x01(\x03R\vbucketBytes\x12$\n" +
+	"\x0eis_upper_limit\x18\a \x01(\bR\fisUpperLimit\x12#\n" +
+	"\rtotal_records\x18\b \x01(\x03R\ftotalRecords\x12C\n" +
+	"\areaders\x18\t \x03(\v2).catamaran.v1.TopicDeletionPreview.ReaderR\areaders\x12&\n" +
+	"\x0fdead_letters_of\x18\n" +
+	" \x03(\tR\rdeadLettersOf\x12\x1e\n" +
+	"\n" +
+	"incomplete\x18\v \x01(\tR\n" +
+	"incomplete\x12!\n" +
+	"\fis_protected\x18\f \x01(\bR\visProtected\x1a\x99\x01\n" +
+	"\x06Reader\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
+	"\bis_queue\x18\x02 \x01(\bR\aisQueue\x12!\n" +
+	"\fmember_count\x18\x03 \x01(\x05R\vmemberCount\x12*\n" +
+	"\x0eunread_records\x18\x04 \x01(\x03H\x00R\runreadRecords\x88\x01\x01B\x11\n" +
+	"\x0f_unread_records\"o\n" +
 	"\x14DeleteRecordsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12#\n" +
@@ -1377,7 +2356,7 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\x14CONFIG_ORIGIN_BROKER\x10\x03\x12\x17\n" +
 	"\x13CONFIG_ORIGIN_TOPIC\x10\x04\x12!\n" +
 	"\x1dCONFIG_ORIGIN_BROKER_OVERRIDE\x10\x05\x12\x17\n" +
-	"\x13CONFIG_ORIGIN_GROUP\x10\x062\xff\x04\n" +
+	"\x13CONFIG_ORIGIN_GROUP\x10\x062\x8f\a\n" +
 	"\fTopicService\x12R\n" +
 	"\vCreateTopic\x12 .catamaran.v1.CreateTopicRequest\x1a!.catamaran.v1.CreateTopicResponse\x12N\n" +
 	"\bGetTopic\x12\x1d.catamaran.v1.GetTopicRequest\x1a\x1e.catamaran.v1.GetTopicResponse\"\x03\x90\x02\x01\x12T\n" +
@@ -1386,6 +2365,10 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\x11UpdateTopicConfig\x12&.catamaran.v1.UpdateTopicConfigRequest\x1a'.catamaran.v1.UpdateTopicConfigResponse\x12a\n" +
 	"\x10CreatePartitions\x12%.catamaran.v1.CreatePartitionsRequest\x1a&.catamaran.v1.CreatePartitionsResponse\x12R\n" +
 	"\vDeleteTopic\x12 .catamaran.v1.DeleteTopicRequest\x1a!.catamaran.v1.DeleteTopicResponse\x12X\n" +
+	"\rUndeleteTopic\x12\".catamaran.v1.UndeleteTopicRequest\x1a#.catamaran.v1.UndeleteTopicResponse\x12O\n" +
+	"\n" +
+	"PurgeTopic\x12\x1f.catamaran.v1.PurgeTopicRequest\x1a .catamaran.v1.PurgeTopicResponse\x12c\n" +
+	"\x0fPreviewDeletion\x12$.catamaran.v1.PreviewDeletionRequest\x1a%.catamaran.v1.PreviewDeletionResponse\"\x03\x90\x02\x01\x12X\n" +
 	"\rDeleteRecords\x12\".catamaran.v1.DeleteRecordsRequest\x1a#.catamaran.v1.DeleteRecordsResponseBW\n" +
 	"\x0fio.catamaran.v1P\x01ZBgithub.com/catamaran-log/catamaran/gen/go/catamaran/v1;catamaranv1b\x06proto3"
 
@@ -1402,62 +2385,91 @@ func file_catamaran_v1_topic_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_topic_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_catamaran_v1_topic_service_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_catamaran_v1_topic_service_proto_goTypes = []any{
-	(ConfigOrigin)(0),                 // 0: catamaran.v1.ConfigOrigin
-	(*Topic)(nil),                     // 1: catamaran.v1.Topic
-	(*Partition)(nil),                 // 2: catamaran.v1.Partition
-	(*ConfigEntry)(nil),               // 3: catamaran.v1.ConfigEntry
-	(*CreateTopicRequest)(nil),        // 4: catamaran.v1.CreateTopicRequest
-	(*ReplicaAssignment)(nil),         // 5: catamaran.v1.ReplicaAssignment
-	(*CreateTopicResponse)(nil),       // 6: catamaran.v1.CreateTopicResponse
-	(*GetTopicRequest)(nil),           // 7: catamaran.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),          // 8: catamaran.v1.GetTopicResponse
-	(*ListTopicsRequest)(nil),         // 9: catamaran.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),        // 10: catamaran.v1.ListTopicsResponse
-	(*UpdateTopicConfigRequest)(nil),  // 11: catamaran.v1.UpdateTopicConfigRequest
-	(*UpdateTopicConfigResponse)(nil), // 12: catamaran.v1.UpdateTopicConfigResponse
-	(*CreatePartitionsRequest)(nil),   // 13: catamaran.v1.CreatePartitionsRequest
-	(*CreatePartitionsResponse)(nil),  // 14: catamaran.v1.CreatePartitionsResponse
-	(*DeleteTopicRequest)(nil),        // 15: catamaran.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),       // 16: catamaran.v1.DeleteTopicResponse
-	(*DeleteRecordsRequest)(nil),      // 17: catamaran.v1.DeleteRecordsRequest
-	(*DeleteRecordsResponse)(nil),     // 18: catamaran.v1.DeleteRecordsResponse
-	nil,                               // 19: catamaran.v1.CreateTopicRequest.ConfigsEntry
-	nil,                               // 20: catamaran.v1.UpdateTopicConfigRequest.SetConfigsEntry
+	(ConfigOrigin)(0),                          // 0: catamaran.v1.ConfigOrigin
+	(*Topic)(nil),                              // 1: catamaran.v1.Topic
+	(*TopicRetention)(nil),                     // 2: catamaran.v1.TopicRetention
+	(*TopicDeletion)(nil),                      // 3: catamaran.v1.TopicDeletion
+	(*Partition)(nil),                          // 4: catamaran.v1.Partition
+	(*ConfigEntry)(nil),                        // 5: catamaran.v1.ConfigEntry
+	(*CreateTopicRequest)(nil),                 // 6: catamaran.v1.CreateTopicRequest
+	(*ReplicaAssignment)(nil),                  // 7: catamaran.v1.ReplicaAssignment
+	(*CreateTopicResponse)(nil),                // 8: catamaran.v1.CreateTopicResponse
+	(*GetTopicRequest)(nil),                    // 9: catamaran.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),                   // 10: catamaran.v1.GetTopicResponse
+	(*ListTopicsRequest)(nil),                  // 11: catamaran.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),                 // 12: catamaran.v1.ListTopicsResponse
+	(*UpdateTopicConfigRequest)(nil),           // 13: catamaran.v1.UpdateTopicConfigRequest
+	(*UpdateTopicConfigResponse)(nil),          // 14: catamaran.v1.UpdateTopicConfigResponse
+	(*CreatePartitionsRequest)(nil),            // 15: catamaran.v1.CreatePartitionsRequest
+	(*CreatePartitionsResponse)(nil),           // 16: catamaran.v1.CreatePartitionsResponse
+	(*DeleteTopicRequest)(nil),                 // 17: catamaran.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),                // 18: catamaran.v1.DeleteTopicResponse
+	(*UndeleteTopicRequest)(nil),               // 19: catamaran.v1.UndeleteTopicRequest
+	(*UndeleteTopicResponse)(nil),              // 20: catamaran.v1.UndeleteTopicResponse
+	(*PurgeTopicRequest)(nil),                  // 21: catamaran.v1.PurgeTopicRequest
+	(*PurgeTopicResponse)(nil),                 // 22: catamaran.v1.PurgeTopicResponse
+	(*PreviewDeletionRequest)(nil),             // 23: catamaran.v1.PreviewDeletionRequest
+	(*PreviewDeletionResponse)(nil),            // 24: catamaran.v1.PreviewDeletionResponse
+	(*TopicDeletionPreview)(nil),               // 25: catamaran.v1.TopicDeletionPreview
+	(*DeleteRecordsRequest)(nil),               // 26: catamaran.v1.DeleteRecordsRequest
+	(*DeleteRecordsResponse)(nil),              // 27: catamaran.v1.DeleteRecordsResponse
+	nil,                                        // 28: catamaran.v1.CreateTopicRequest.ConfigsEntry
+	nil,                                        // 29: catamaran.v1.UpdateTopicConfigRequest.SetConfigsEntry
+	(*PreviewDeletionRequest_TopicChange)(nil), // 30: catamaran.v1.PreviewDeletionRequest.TopicChange
+	nil,                                 // 31: catamaran.v1.PreviewDeletionRequest.SetClusterConfigsEntry
+	nil,                                 // 32: catamaran.v1.PreviewDeletionRequest.TopicChange.SetConfigsEntry
+	nil,                                 // 33: catamaran.v1.PreviewDeletionRequest.TopicChange.BeforeOffsetsEntry
+	(*TopicDeletionPreview_Reader)(nil), // 34: catamaran.v1.TopicDeletionPreview.Reader
 }
 var file_catamaran_v1_topic_service_proto_depIdxs = []int32{
-	2,  // 0: catamaran.v1.Topic.partitions:type_name -> catamaran.v1.Partition
-	3,  // 1: catamaran.v1.Topic.configs:type_name -> catamaran.v1.ConfigEntry
-	0,  // 2: catamaran.v1.ConfigEntry.origin:type_name -> catamaran.v1.ConfigOrigin
-	19, // 3: catamaran.v1.CreateTopicRequest.configs:type_name -> catamaran.v1.CreateTopicRequest.ConfigsEntry
-	5,  // 4: catamaran.v1.CreateTopicRequest.assignments:type_name -> catamaran.v1.ReplicaAssignment
-	1,  // 5: catamaran.v1.CreateTopicResponse.topic:type_name -> catamaran.v1.Topic
-	1,  // 6: catamaran.v1.GetTopicResponse.topic:type_name -> catamaran.v1.Topic
-	1,  // 7: catamaran.v1.ListTopicsResponse.topics:type_name -> catamaran.v1.Topic
-	20, // 8: catamaran.v1.UpdateTopicConfigRequest.set_configs:type_name -> catamaran.v1.UpdateTopicConfigRequest.SetConfigsEntry
-	1,  // 9: catamaran.v1.UpdateTopicConfigResponse.topic:type_name -> catamaran.v1.Topic
-	5,  // 10: catamaran.v1.CreatePartitionsRequest.assignments:type_name -> catamaran.v1.ReplicaAssignment
-	1,  // 11: catamaran.v1.CreatePartitionsResponse.topic:type_name -> catamaran.v1.Topic
-	4,  // 12: catamaran.v1.TopicService.CreateTopic:input_type -> catamaran.v1.CreateTopicRequest
-	7,  // 13: catamaran.v1.TopicService.GetTopic:input_type -> catamaran.v1.GetTopicRequest
-	9,  // 14: catamaran.v1.TopicService.ListTopics:input_type -> catamaran.v1.ListTopicsRequest
-	11, // 15: catamaran.v1.TopicService.UpdateTopicConfig:input_type -> catamaran.v1.UpdateTopicConfigRequest
-	13, // 16: catamaran.v1.TopicService.CreatePartitions:input_type -> catamaran.v1.CreatePartitionsRequest
-	15, // 17: catamaran.v1.TopicService.DeleteTopic:input_type -> catamaran.v1.DeleteTopicRequest
-	17, // 18: catamaran.v1.TopicService.DeleteRecords:input_type -> catamaran.v1.DeleteRecordsRequest
-	6,  // 19: catamaran.v1.TopicService.CreateTopic:output_type -> catamaran.v1.CreateTopicResponse
-	8,  // 20: catamaran.v1.TopicService.GetTopic:output_type -> catamaran.v1.GetTopicResponse
-	10, // 21: catamaran.v1.TopicService.ListTopics:output_type -> catamaran.v1.ListTopicsResponse
-	12, // 22: catamaran.v1.TopicService.UpdateTopicConfig:output_type -> catamaran.v1.UpdateTopicConfigResponse
-	14, // 23: catamaran.v1.TopicService.CreatePartitions:output_type -> catamaran.v1.CreatePartitionsResponse
-	16, // 24: catamaran.v1.TopicService.DeleteTopic:output_type -> catamaran.v1.DeleteTopicResponse
-	18, // 25: catamaran.v1.TopicService.DeleteRecords:output_type -> catamaran.v1.DeleteRecordsResponse
-	19, // [19:26] is the sub-list for method output_type
-	12, // [12:19] is the sub-list for method input_type
-	12, // [12:12] is the sub-list for extension type_name
-	12, // [12:12] is the sub-list for extension extendee
-	0,  // [0:12] is the sub-list for field type_name
+	4,  // 0: catamaran.v1.Topic.partitions:type_name -> catamaran.v1.Partition
+	5,  // 1: catamaran.v1.Topic.configs:type_name -> catamaran.v1.ConfigEntry
+	2,  // 2: catamaran.v1.Topic.retention:type_name -> catamaran.v1.TopicRetention
+	3,  // 3: catamaran.v1.Topic.deletion:type_name -> catamaran.v1.TopicDeletion
+	0,  // 4: catamaran.v1.ConfigEntry.origin:type_name -> catamaran.v1.ConfigOrigin
+	28, // 5: catamaran.v1.CreateTopicRequest.configs:type_name -> catamaran.v1.CreateTopicRequest.ConfigsEntry
+	7,  // 6: catamaran.v1.CreateTopicRequest.assignments:type_name -> catamaran.v1.ReplicaAssignment
+	1,  // 7: catamaran.v1.CreateTopicResponse.topic:type_name -> catamaran.v1.Topic
+	1,  // 8: catamaran.v1.GetTopicResponse.topic:type_name -> catamaran.v1.Topic
+	1,  // 9: catamaran.v1.ListTopicsResponse.topics:type_name -> catamaran.v1.Topic
+	29, // 10: catamaran.v1.UpdateTopicConfigRequest.set_configs:type_name -> catamaran.v1.UpdateTopicConfigRequest.SetConfigsEntry
+	1,  // 11: catamaran.v1.UpdateTopicConfigResponse.topic:type_name -> catamaran.v1.Topic
+	7,  // 12: catamaran.v1.CreatePartitionsRequest.assignments:type_name -> catamaran.v1.ReplicaAssignment
+	1,  // 13: catamaran.v1.CreatePartitionsResponse.topic:type_name -> catamaran.v1.Topic
+	1,  // 14: catamaran.v1.UndeleteTopicResponse.topic:type_name -> catamaran.v1.Topic
+	30, // 15: catamaran.v1.PreviewDeletionRequest.topics:type_name -> catamaran.v1.PreviewDeletionRequest.TopicChange
+	31, // 16: catamaran.v1.PreviewDeletionRequest.set_cluster_configs:type_name -> catamaran.v1.PreviewDeletionRequest.SetClusterConfigsEntry
+	25, // 17: catamaran.v1.PreviewDeletionResponse.topics:type_name -> catamaran.v1.TopicDeletionPreview
+	34, // 18: catamaran.v1.TopicDeletionPreview.readers:type_name -> catamaran.v1.TopicDeletionPreview.Reader
+	32, // 19: catamaran.v1.PreviewDeletionRequest.TopicChange.set_configs:type_name -> catamaran.v1.PreviewDeletionRequest.TopicChange.SetConfigsEntry
+	33, // 20: catamaran.v1.PreviewDeletionRequest.TopicChange.before_offsets:type_name -> catamaran.v1.PreviewDeletionRequest.TopicChange.BeforeOffsetsEntry
+	6,  // 21: catamaran.v1.TopicService.CreateTopic:input_type -> catamaran.v1.CreateTopicRequest
+	9,  // 22: catamaran.v1.TopicService.GetTopic:input_type -> catamaran.v1.GetTopicRequest
+	11, // 23: catamaran.v1.TopicService.ListTopics:input_type -> catamaran.v1.ListTopicsRequest
+	13, // 24: catamaran.v1.TopicService.UpdateTopicConfig:input_type -> catamaran.v1.UpdateTopicConfigRequest
+	15, // 25: catamaran.v1.TopicService.CreatePartitions:input_type -> catamaran.v1.CreatePartitionsRequest
+	17, // 26: catamaran.v1.TopicService.DeleteTopic:input_type -> catamaran.v1.DeleteTopicRequest
+	19, // 27: catamaran.v1.TopicService.UndeleteTopic:input_type -> catamaran.v1.UndeleteTopicRequest
+	21, // 28: catamaran.v1.TopicService.PurgeTopic:input_type -> catamaran.v1.PurgeTopicRequest
+	23, // 29: catamaran.v1.TopicService.PreviewDeletion:input_type -> catamaran.v1.PreviewDeletionRequest
+	26, // 30: catamaran.v1.TopicService.DeleteRecords:input_type -> catamaran.v1.DeleteRecordsRequest
+	8,  // 31: catamaran.v1.TopicService.CreateTopic:output_type -> catamaran.v1.CreateTopicResponse
+	10, // 32: catamaran.v1.TopicService.GetTopic:output_type -> catamaran.v1.GetTopicResponse
+	12, // 33: catamaran.v1.TopicService.ListTopics:output_type -> catamaran.v1.ListTopicsResponse
+	14, // 34: catamaran.v1.TopicService.UpdateTopicConfig:output_type -> catamaran.v1.UpdateTopicConfigResponse
+	16, // 35: catamaran.v1.TopicService.CreatePartitions:output_type -> catamaran.v1.CreatePartitionsResponse
+	18, // 36: catamaran.v1.TopicService.DeleteTopic:output_type -> catamaran.v1.DeleteTopicResponse
+	20, // 37: catamaran.v1.TopicService.UndeleteTopic:output_type -> catamaran.v1.UndeleteTopicResponse
+	22, // 38: catamaran.v1.TopicService.PurgeTopic:output_type -> catamaran.v1.PurgeTopicResponse
+	24, // 39: catamaran.v1.TopicService.PreviewDeletion:output_type -> catamaran.v1.PreviewDeletionResponse
+	27, // 40: catamaran.v1.TopicService.DeleteRecords:output_type -> catamaran.v1.DeleteRecordsResponse
+	31, // [31:41] is the sub-list for method output_type
+	21, // [21:31] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_topic_service_proto_init() }
@@ -1465,7 +2477,9 @@ func file_catamaran_v1_topic_service_proto_init() {
 	if File_catamaran_v1_topic_service_proto != nil {
 		return
 	}
-	file_catamaran_v1_topic_service_proto_msgTypes[10].OneofWrappers = []any{}
+	file_catamaran_v1_topic_service_proto_msgTypes[2].OneofWrappers = []any{}
+	file_catamaran_v1_topic_service_proto_msgTypes[12].OneofWrappers = []any{}
+	file_catamaran_v1_topic_service_proto_msgTypes[33].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -1474,7 +2488,7 @@ func file_catamaran_v1_topic_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_topic_service_proto_rawDesc), len(file_catamaran_v1_topic_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   20,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

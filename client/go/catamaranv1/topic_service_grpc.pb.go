@@ -27,6 +27,9 @@ const (
 	TopicService_UpdateTopicConfig_FullMethodName = "/catamaran.v1.TopicService/UpdateTopicConfig"
 	TopicService_CreatePartitions_FullMethodName  = "/catamaran.v1.TopicService/CreatePartitions"
 	TopicService_DeleteTopic_FullMethodName       = "/catamaran.v1.TopicService/DeleteTopic"
+	TopicService_UndeleteTopic_FullMethodName     = "/catamaran.v1.TopicService/UndeleteTopic"
+	TopicService_PurgeTopic_FullMethodName        = "/catamaran.v1.TopicService/PurgeTopic"
+	TopicService_PreviewDeletion_FullMethodName   = "/catamaran.v1.TopicService/PreviewDeletion"
 	TopicService_DeleteRecords_FullMethodName     = "/catamaran.v1.TopicService/DeleteRecords"
 )
 
@@ -44,16 +47,33 @@ type TopicServiceClient interface {
 	GetTopic(ctx context.Context, in *GetTopicRequest, opts ...grpc.CallOption) (*GetTopicResponse, error)
 	// Returns topics, sorted by name, in pages.
 	ListTopics(ctx context.Context, in *ListTopicsRequest, opts ...grpc.CallOption) (*ListTopicsResponse, error)
-	// Sets and removes settings. If one change is invalid, nothing changes.
+	// Sets and removes settings. If one change is invalid, nothing changes. TOPIC_IN_USE: the topic
+	// is protected, and would keep fewer records. Only a request that does nothing but set
+	// protected=false ends the protection.
 	UpdateTopicConfig(ctx context.Context, in *UpdateTopicConfigRequest, opts ...grpc.CallOption) (*UpdateTopicConfigResponse, error)
 	// Adds partitions. New records with an existing key might then go to a different partition.
 	CreatePartitions(ctx context.Context, in *CreatePartitionsRequest, opts ...grpc.CallOption) (*CreatePartitionsResponse, error)
-	// Deletes a topic and its records permanently. UNKNOWN_TOPIC.
+	// Deletes a topic. Its name is free at once. The topic stays in the trash for the cluster's
+	// trash.retention.ms, and is then erased with its records. UNKNOWN_TOPIC. TOPIC_IN_USE: a
+	// setting forbids it, which the error's metadata has as "config": "protected" or
+	// "delete.topic.enable".
 	DeleteTopic(ctx context.Context, in *DeleteTopicRequest, opts ...grpc.CallOption) (*DeleteTopicResponse, error)
+	// Brings a topic back from the trash, with its id, records, settings, groups' offsets and queues.
+	// The caller must have deleted it, and needs the rights to delete and create its name. Otherwise,
+	// and for another name, the caller needs the right to alter the cluster. UNKNOWN_TOPIC: it isn't
+	// in the trash. TOPIC_EXISTS: another topic has the name. TOPIC_IN_USE: a setting forbids the
+	// deletion that a swap needs, as for DeleteTopic.
+	UndeleteTopic(ctx context.Context, in *UndeleteTopicRequest, opts ...grpc.CallOption) (*UndeleteTopicResponse, error)
+	// Erases a topic in the trash with its records, permanently. Its objects in the bucket stay.
+	// UNKNOWN_TOPIC: it isn't in the trash.
+	PurgeTopic(ctx context.Context, in *PurgeTopicRequest, opts ...grpc.CallOption) (*PurgeTopicResponse, error)
+	// Says which records would be deleted by changes of settings, by DeleteTopic or by DeleteRecords,
+	// and who hasn't read them. Changes nothing. UNKNOWN_TOPIC, INVALID_CONFIG.
+	PreviewDeletion(ctx context.Context, in *PreviewDeletionRequest, opts ...grpc.CallOption) (*PreviewDeletionResponse, error)
 	// Deletes the records of a partition before an offset, by moving the log start offset.
 	// OFFSET_OUT_OF_RANGE. OUTCOME_UNKNOWN: some replicas might have deleted the records. Repeat the
 	// request with the same offset. If the request was for all records, the error's metadata has the
-	// offset as "before_offset".
+	// offset as "before_offset". TOPIC_IN_USE: the topic is protected.
 	DeleteRecords(ctx context.Context, in *DeleteRecordsRequest, opts ...grpc.CallOption) (*DeleteRecordsResponse, error)
 }
 
@@ -125,6 +145,36 @@ func (c *topicServiceClient) DeleteTopic(ctx context.Context, in *DeleteTopicReq
 	return out, nil
 }
 
+func (c *topicServiceClient) UndeleteTopic(ctx context.Context, in *UndeleteTopicRequest, opts ...grpc.CallOption) (*UndeleteTopicResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UndeleteTopicResponse)
+	err := c.cc.Invoke(ctx, TopicService_UndeleteTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *topicServiceClient) PurgeTopic(ctx context.Context, in *PurgeTopicRequest, opts ...grpc.CallOption) (*PurgeTopicResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PurgeTopicResponse)
+	err := c.cc.Invoke(ctx, TopicService_PurgeTopic_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *topicServiceClient) PreviewDeletion(ctx context.Context, in *PreviewDeletionRequest, opts ...grpc.CallOption) (*PreviewDeletionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PreviewDeletionResponse)
+	err := c.cc.Invoke(ctx, TopicService_PreviewDeletion_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *topicServiceClient) DeleteRecords(ctx context.Context, in *DeleteRecordsRequest, opts ...grpc.CallOption) (*DeleteRecordsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteRecordsResponse)
@@ -149,16 +199,33 @@ type TopicServiceServer interface {
 	GetTopic(context.Context, *GetTopicRequest) (*GetTopicResponse, error)
 	// Returns topics, sorted by name, in pages.
 	ListTopics(context.Context, *ListTopicsRequest) (*ListTopicsResponse, error)
-	// Sets and removes settings. If one change is invalid, nothing changes.
+	// Sets and removes settings. If one change is invalid, nothing changes. TOPIC_IN_USE: the topic
+	// is protected, and would keep fewer records. Only a request that does nothing but set
+	// protected=false ends the protection.
 	UpdateTopicConfig(context.Context, *UpdateTopicConfigRequest) (*UpdateTopicConfigResponse, error)
 	// Adds partitions. New records with an existing key might then go to a different partition.
 	CreatePartitions(context.Context, *CreatePartitionsRequest) (*CreatePartitionsResponse, error)
-	// Deletes a topic and its records permanently. UNKNOWN_TOPIC.
+	// Deletes a topic. Its name is free at once. The topic stays in the trash for the cluster's
+	// trash.retention.ms, and is then erased with its records. UNKNOWN_TOPIC. TOPIC_IN_USE: a
+	// setting forbids it, which the error's metadata has as "config": "protected" or
+	// "delete.topic.enable".
 	DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error)
+	// Brings a topic back from the trash, with its id, records, settings, groups' offsets and queues.
+	// The caller must have deleted it, and needs the rights to delete and create its name. Otherwise,
+	// and for another name, the caller needs the right to alter the cluster. UNKNOWN_TOPIC: it isn't
+	// in the trash. TOPIC_EXISTS: another topic has the name. TOPIC_IN_USE: a setting forbids the
+	// deletion that a swap needs, as for DeleteTopic.
+	UndeleteTopic(context.Context, *UndeleteTopicRequest) (*UndeleteTopicResponse, error)
+	// Erases a topic in the trash with its records, permanently. Its objects in the bucket stay.
+	// UNKNOWN_TOPIC: it isn't in the trash.
+	PurgeTopic(context.Context, *PurgeTopicRequest) (*PurgeTopicResponse, error)
+	// Says which records would be deleted by changes of settings, by DeleteTopic or by DeleteRecords,
+	// and who hasn't read them. Changes nothing. UNKNOWN_TOPIC, INVALID_CONFIG.
+	PreviewDeletion(context.Context, *PreviewDeletionRequest) (*PreviewDeletionResponse, error)
 	// Deletes the records of a partition before an offset, by moving the log start offset.
 	// OFFSET_OUT_OF_RANGE. OUTCOME_UNKNOWN: some replicas might have deleted the records. Repeat the
 	// request with the same offset. If the request was for all records, the error's metadata has the
-	// offset as "before_offset".
+	// offset as "before_offset". TOPIC_IN_USE: the topic is protected.
 	DeleteRecords(context.Context, *DeleteRecordsRequest) (*DeleteRecordsResponse, error)
 	mustEmbedUnimplementedTopicServiceServer()
 }
@@ -187,6 +254,15 @@ func (UnimplementedTopicServiceServer) CreatePartitions(context.Context, *Create
 }
 func (UnimplementedTopicServiceServer) DeleteTopic(context.Context, *DeleteTopicRequest) (*DeleteTopicResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method DeleteTopic not implemented")
+}
+func (UnimplementedTopicServiceServer) UndeleteTopic(context.Context, *UndeleteTopicRequest) (*UndeleteTopicResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method UndeleteTopic not implemented")
+}
+func (UnimplementedTopicServiceServer) PurgeTopic(context.Context, *PurgeTopicRequest) (*PurgeTopicResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method PurgeTopic not implemented")
+}
+func (UnimplementedTopicServiceServer) PreviewDeletion(context.Context, *PreviewDeletionRequest) (*PreviewDeletionResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method PreviewDeletion not implemented")
 }
 func (UnimplementedTopicServiceServer) DeleteRecords(context.Context, *DeleteRecordsRequest) (*DeleteRecordsResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method DeleteRecords not implemented")
@@ -320,6 +396,60 @@ func _TopicService_DeleteTopic_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _TopicService_UndeleteTopic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UndeleteTopicRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TopicServiceServer).UndeleteTopic(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TopicService_UndeleteTopic_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TopicServiceServer).UndeleteTopic(ctx, req.(*UndeleteTopicRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _TopicService_PurgeTopic_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PurgeTopicRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TopicServiceServer).PurgeTopic(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TopicService_PurgeTopic_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TopicServiceServer).PurgeTopic(ctx, req.(*PurgeTopicRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _TopicService_PreviewDeletion_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PreviewDeletionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TopicServiceServer).PreviewDeletion(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TopicService_PreviewDeletion_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TopicServiceServer).PreviewDeletion(ctx, req.(*PreviewDeletionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _TopicService_DeleteRecords_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DeleteRecordsRequest)
 	if err := dec(in); err != nil {
@@ -368,6 +498,18 @@ var TopicService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteTopic",
 			Handler:    _TopicService_DeleteTopic_Handler,
+		},
+		{
+			MethodName: "UndeleteTopic",
+			Handler:    _TopicService_UndeleteTopic_Handler,
+		},
+		{
+			MethodName: "PurgeTopic",
+			Handler:    _TopicService_PurgeTopic_Handler,
+		},
+		{
+			MethodName: "PreviewDeletion",
+			Handler:    _TopicService_PreviewDeletion_Handler,
 		},
 		{
 			MethodName: "DeleteRecords",

@@ -40,6 +40,15 @@ function single(field, value) {
 }
 
 /**
+ * Protobuf would take any other text for the number 0.
+ * @type {(field: protobuf.FieldBase, key: string) => unknown}
+ */
+function keyOf(field, key) {
+  const { name, keyType } = /** @type {protobuf.MapField} */ (field);
+  return SCALARS[keyType](`a key of ${name}`, keyType !== 'string' && /^-?\d+$/.test(key) ? Number(key) : key);
+}
+
+/**
  * Returns a copy with numbers for the names of enums. A field that is null or undefined isn't set.
  * @type {(type: protobuf.Type, given: unknown) => Record<string, unknown>}
  */
@@ -53,7 +62,8 @@ function checked(type, given) {
     const rival = field.partOf?.oneof.find((other) => other in fields);
     if (rival) refuse('the field', name, `either it or ${rival}`);
     if (field.map) {
-      fields[name] = Object.fromEntries(entriesOf(name, value).map(([key, each]) => [key, single(field, each)]));
+      const entries = entriesOf(name, value).map(([key, each]) => [keyOf(field, key), single(field, each)]);
+      fields[name] = Object.fromEntries(entries);
     } else if (field.repeated) {
       fields[name] = Array.isArray(value) ? value.map((each) => single(field, each)) : refuse(name, value, 'an array');
     } else {

@@ -18,6 +18,7 @@ test('a request that protobuf would change in silence is refused', async () => {
     ['TopicService/CreateTopic', { name: 'cars', configs: { 'retention.ms': 1 } }, /a string/],
     ['SecurityService/DeleteAcls', { filters: [{ user: 'ada' }] }, /field 'user'/],
     ['SecurityService/DeleteAcls', { filters: [{ effect: 'ALLOW' }] }, /ACL_EFFECT_ALLOW/],
+    ['TopicService/PreviewDeletion', { topics: [{ before_offsets: { all: 1 } }] }, /a key of before_offsets/],
     ['SecurityService/DeleteAcls', { filters: {} }, /an array/],
     ['ClusterService/WatchMetadata', {}, /without streams/],
     ['ListBrokers', {}, /BrokerService\/ListBrokers/],
@@ -35,7 +36,7 @@ test('each field of each request can be set', () => {
     let values = [SAMPLES[field.type] ?? 1];
     if (resolvedType instanceof protobuf.Enum) values = Object.keys(resolvedType.values);
     if (resolvedType instanceof protobuf.Type) values = samples(resolvedType);
-    const shaped = (value) => (field.map ? { key: value } : field.repeated ? [value] : value);
+    const shaped = (value) => (field.map ? { 7: value } : field.repeated ? [value] : value);
     return values.map((value) => ({ [field.name]: shaped(value) }));
   });
   let count = 0;

@@ -38,6 +38,29 @@ class SettingsTest(unittest.TestCase):
             with self.assertRaisesRegex(TypeError, "isn't a valid value of retention.bytes"):
                 self.admin.create_topic("t", configs={"retention.bytes": value})  # type: ignore[dict-item]
 
+    def test_times_and_sizes_can_have_a_unit(self) -> None:
+        for name, value, sent in [
+            ("retention.ms", "7d", "604800000"),
+            ("segment.ms", "250ms", "250"),
+            ("retention.bytes", "1GB", "1000000000"),
+            ("segment.bytes", "512MiB", "536870912"),
+            ("max.message.bytes", "2m", "2097152"),
+            ("share.retry.backoff.ms", "1s,0,2m", "1000,0,120000"),
+            ("retention.ms", "-1", "-1"),
+            ("retention.ms", "1GB", "1GB"),
+            ("retention.ms", "1M", "1M"),
+            ("retention.ms", "1w1.5h", "610200000"),
+            ("retention.bytes", "1.5Gi", "1610612736"),
+            ("share.retry.backoff.ms", "1s, 5s", "1000,5000"),
+            ("retention.ms", "1.500s", "1.500s"),
+            ("retention.ms", "1h30", "1h30"),
+            ("retention.ms", "0.5ms", "0.5ms"),
+            ("retention.bytes", "7d", "7d"),
+            ("errors.deadletterqueue.topic.name", "7d", "7d"),
+        ]:
+            self.admin.create_topic("t", configs={name: value})
+            self.assertEqual({name: sent}, dict(self.request.configs))
+
     def test_a_queue_takes_the_words_of_the_command_line(self) -> None:
         cases: list[tuple[dict[str, Any], str, str]] = [
             ({"attempts": 3}, "share.delivery.count.limit", "3"),

@@ -207,6 +207,10 @@ TEST(FollowSettings, NeverDeletesWhatOneSideKeeps) {
   ours["retention.ms"] = "80";
   EXPECT_EQ(follow("retention.ms", "80"), "80");
   EXPECT_EQ(follow("retention.ms", "90"), "90");
+  state.follows_deletions = true;
+  EXPECT_EQ(follow("retention.ms", "85"), "85");
+  ours["protected"] = "true";
+  EXPECT_EQ(follow("retention.ms", "2"), "85");
   theirs.erase("retention.ms");
   EXPECT_FALSE(FollowSettings(theirs, {}, &state).ok());
 }

@@ -16,7 +16,7 @@ void MakeStray(SimBroker* broker, const std::string& topic = "other") {
   broker->Kill();
   ASSERT_TRUE(broker->Start().ok());
   if (topic == "t") {
-    ASSERT_TRUE(broker->DeleteTopic("t").ok());
+    ASSERT_TRUE(broker->DeleteTopic("t", /*purge=*/true).ok());
   }
   broker->world.RunFor(std::chrono::seconds(1));
   ASSERT_TRUE(broker->disk.Rename("kept", "t-0").ok());
@@ -36,7 +36,7 @@ TEST(NodeDirectoriesTest, WhatADeletedTopicLeftGoes) {
   ASSERT_TRUE(broker.disk.Rename("t-0", "stray.0").ok());
   broker.Kill();
   ASSERT_TRUE(broker.Start().ok());
-  ASSERT_TRUE(broker.DeleteTopic("t").ok());
+  ASSERT_TRUE(broker.DeleteTopic("t", /*purge=*/true).ok());
   ASSERT_TRUE(broker.Stop());
   broker.Kill();
   ASSERT_TRUE(broker.Start().ok());

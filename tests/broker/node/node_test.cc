@@ -305,7 +305,7 @@ TEST(NodeTest, DeletedAndCreatedAgainIsEmpty) {
     auto fetched = broker.Fetch("t", 0);
     ASSERT_TRUE(fetched.ok());
     EXPECT_THAT(Values(*fetched), ElementsAre(value));
-    ASSERT_TRUE(broker.DeleteTopic("t").ok());
+    ASSERT_TRUE(broker.DeleteTopic("t", /*purge=*/true).ok());
   }
   broker.world.RunFor(std::chrono::seconds(1));
   EXPECT_TRUE(absl::IsNotFound(broker.disk.Stat("t-0").status()));
@@ -348,7 +348,7 @@ TEST(NodeTest, ADeletedTopicsReadsDontMeetTheNextOnesFiles) {
         ++read;
       });
     }
-    ASSERT_TRUE(broker.DeleteTopic("t").ok());
+    ASSERT_TRUE(broker.DeleteTopic("t", /*purge=*/true).ok());
     EXPECT_LT(answered, kReads) << "the deletion comes while reads are in flight";
     ASSERT_TRUE(broker.CreateTopic("t").ok());
     auto produced = broker.Produce("t", "new");

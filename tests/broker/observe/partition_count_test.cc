@@ -35,7 +35,7 @@ TEST_F(PartitionCountTest, FollowsFailoversAndDeletions) {
   ComeBack(2);
   Topic("lonely", 1, {2});
   EXPECT_EQ(Apply(), 1);
-  Run(metadata::DeleteTopicCommand{"lonely", {}});
+  Run(metadata::DeleteTopicCommand{.name = "lonely", .purge = true});
   EXPECT_EQ(Apply(), -1);
 }
 

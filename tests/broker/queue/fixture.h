@@ -145,7 +145,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   metadata::ImageRef image() const override { return image_; }
   void Refresh(absl::AnyInvocable<void(bool)> done) override { done(true); }
   absl::StatusOr<metadata::TopicRef> FindLed(const TopicPartitionId& id) override {
-    if (metadata::TopicRef topic = image_->FindTopic(id.topic)) return topic;
+    if (metadata::TopicRef topic = image_->FindNamedTopic(id.topic)) return topic;
     return MakeError(Reason::kUnknownTopic, "It's gone.");
   }
   PartitionView View() const {

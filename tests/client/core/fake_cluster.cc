@@ -55,6 +55,12 @@ void FakeCluster::DeleteTopic(const std::string& name) {
   ++revision_;
 }
 
+void FakeCluster::SwapTopics(const std::string& one, const std::string& other) {
+  std::swap(topics_.at(name_to_id_.at(one)).name, topics_.at(name_to_id_.at(other)).name);
+  std::swap(name_to_id_.at(one), name_to_id_.at(other));
+  ++revision_;
+}
+
 void FakeCluster::MoveLeader(FakePartition* partition, bool in_metadata) {
   partition->leader = BrokerId((partition->leader.value() + 1) % brokers_);
   partition->epoch = LeaderEpoch(partition->epoch.value() + 1);

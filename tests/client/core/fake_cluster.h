@@ -90,6 +90,8 @@ class FakeCluster {
   void CreateTopic(const std::string& name, int partitions);
   void AddPartitions(const std::string& name, int count);
   void DeleteTopic(const std::string& name);
+  // Each topic gets the other's name.
+  void SwapTopics(const std::string& one, const std::string& other);
   FakePartition& Partition(const std::string& topic, int partition) {
     return topics_.at(name_to_id_.at(topic)).partitions[static_cast<size_t>(partition)];
   }

@@ -329,6 +329,19 @@ TEST_F(ProducerCoreTest, ATopicMadeAgainStartsItsSequencesAnew) {
   EXPECT_EQ(outcomes.delivered[0].size(), 2u);
 }
 
+TEST_F(ProducerCoreTest, ATopicThatReturnsTakesNoNewBatchForADuplicate) {
+  Start({});
+  cluster->CreateTopic("other", 2);
+  for (const char* value : {"before", "meanwhile", "after"}) {
+    RunFor(ClientOptions().metadata_age_max + seconds(1));
+    SendValue(value);
+    RunFor(seconds(10));
+    cluster->SwapTopics("t", "other");
+  }
+  EXPECT_EQ(cluster->Values("other", 0), (std::vector<std::string>{"before", "after"}));
+  EXPECT_EQ(cluster->Values("t", 0), std::vector<std::string>{"meanwhile"});
+}
+
 TEST_F(ProducerCoreTest, TheBufferIsBoundedAndRoomComesBack) {
   ProducerOptions options;
   options.buffer_bytes_max = 1 << 20;

@@ -272,7 +272,7 @@ TEST_F(ControllerTest, WhatAnotherDirectoryHeldIsLostAndNotEmpty) {
   // New topics may be put there, and the lost one can be made anew.
   ASSERT_TRUE(machine_.Run(CreateTopic("b")).ok());
   EXPECT_EQ(machine_.image()->FindTopic("b")->partitions[0].leader, BrokerId(1));
-  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{"a", {}}).ok());
+  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{.name = "a", .purge = true}).ok());
   ASSERT_TRUE(machine_.Run(CreateTopic("a", 2)).ok());
   CheckRebuild(*machine_.image());
 }

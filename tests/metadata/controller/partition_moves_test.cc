@@ -288,7 +288,7 @@ TEST_F(MovesTest, OnlySoManyAreCopiedAtATime) {
   EXPECT_EQ(copying(), 2);
   Move("a", {}, 3);
   EXPECT_FALSE(At("a", 3).move) << "what only waited is given up at once";
-  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{"a", {}}).ok());
+  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{.name = "a", .purge = true}).ok());
   EXPECT_TRUE(machine_.image()->moving().empty());
 }
 

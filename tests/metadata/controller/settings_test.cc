@@ -77,7 +77,7 @@ TEST_F(SettingsTest, SettingsOfGroupsSurviveASnapshotAndLeaveNothingBehind) {
   ASSERT_TRUE(
       machine_.Run(UpdateConfigCommand{.remove = {"consumer.session.timeout.ms"}, .group = "g"})
           .ok());
-  EXPECT_TRUE(machine_.image()->configs().empty());
+  EXPECT_TRUE(machine_.image()->configs().groups.empty());
 }
 
 TEST_F(SettingsTest, OnlyOurOwnInternalNamesAreReserved) {

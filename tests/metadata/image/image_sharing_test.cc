@@ -121,7 +121,8 @@ TEST(ImageSharing, ReplicasAreCountedAsTopicsComeAndGo) {
   }
   EXPECT_GT(machine.image()->partition_count(), 0);
   CheckRebuild(*machine.image());
-  for (int i = 0; i < 20; ++i) (void)machine.Run(DeleteTopicCommand{"t" + std::to_string(i), {}});
+  for (int i = 0; i < 20; ++i)
+    (void)machine.Run(DeleteTopicCommand{.name = "t" + std::to_string(i), .purge = true});
   EXPECT_TRUE(machine.image()->replica_counts().empty());
 }
 

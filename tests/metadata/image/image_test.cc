@@ -130,7 +130,7 @@ TEST(Replay, RemembersDeletedTopics) {
   for (int i = 0; i < 3; ++i) {
     removed.push_back(TopicOf(machine.Run(CreateTopic("a")))->id);
     EXPECT_FALSE(machine.image()->WasRemoved(removed.back()));
-    ASSERT_TRUE(machine.Run(DeleteTopicCommand{"a", {}}).ok());
+    ASSERT_TRUE(machine.Run(DeleteTopicCommand{.name = "a", .purge = true}).ok());
     EXPECT_TRUE(machine.image()->WasRemoved(removed.back()));
   }
   EXPECT_EQ(machine.image()->removed_topics(), removed);

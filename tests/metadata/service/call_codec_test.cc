@@ -29,6 +29,31 @@ absl::StatusOr<Answer> RoundTrip(const absl::StatusOr<Answer>& answer) {
   return DecodeReply(message->reply());
 }
 
+TEST(CallCodec, CarriesTheTrashAndTheSettingsOfBrokers) {
+  const TopicId id{Uuid::FromRandom(1, 9)};
+  const auto deletion =
+      std::get<DeleteTopicCommand>(RoundTrip(DeleteTopicCommand{"x", id, true, "User:a"}).command);
+  EXPECT_EQ(std::tie(deletion.purge, deletion.principal), std::tuple(true, "User:a"));
+  const auto back = std::get<UndeleteTopicCommand>(
+      RoundTrip(UndeleteTopicCommand{"x", id, "y", true, "User:a", true}).command);
+  EXPECT_EQ(
+      std::tie(back.name, back.id, back.new_name, back.swap, back.principal, back.needs_deleter),
+      std::tuple("x", id, "y", true, "User:a", true));
+  const auto purge = std::get<PurgeTopicCommand>(
+      RoundTrip(PurgeTopicCommand{"x", id, MetadataRevision(7)}).command);
+  EXPECT_EQ(std::tie(purge.name, purge.id, purge.deletion),
+            std::tuple("x", id, MetadataRevision(7)));
+  const ConfigValues settings = {{"a", "1"}, {"b", ""}};
+  const auto report = std::get<ReportSettingsCommand>(
+      RoundTrip(ReportSettingsCommand{BrokerId(2), 5, settings}).command);
+  EXPECT_EQ(std::tie(report.broker, report.epoch, report.settings),
+            std::tuple(BrokerId(2), 5, settings));
+  const auto trashed = std::get<TopicDeletedAnswer>(
+      RoundTrip(absl::StatusOr<Answer>(TopicDeletedAnswer{id, 9, {BrokerId(3)}})).value());
+  EXPECT_EQ(std::tie(trashed.id, trashed.kept_ms, trashed.filling),
+            std::tuple(id, 9, std::vector{BrokerId(3)}));
+}
+
 TEST(CallCodec, CarriesEveryCommand) {
   CreateTopicCommand create = CreateTopic("cars", 7);
   create.replication_factor = 3;

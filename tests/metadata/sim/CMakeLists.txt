@@ -1,7 +1,7 @@
 catamaran_binary(
   NAME catamaran_metadata_sim
   SOURCES checker.cc checker_answers.cc checker_brokers.cc checker_partitions.cc cluster.cc faults.cc
-          metadata_sim_main.cc node.cc plan.cc schemas.cc watcher.cc workload.cc
+          metadata_sim_main.cc mistakes.cc node.cc plan.cc schemas.cc watcher.cc workload.cc
   DEPS catamaran_campaign catamaran_metadata catamaran_raft_sim_store catamaran_sim
   GRPC)
 catamaran_only_for(catamaran_simulations catamaran_metadata_sim)

@@ -124,6 +124,9 @@ void Checker::CheckStep(const Step& step) {
   CheckBrokers(step);
   CheckPartitions(step);
   CheckSchemas(step);
+  if (!plan_.mistakes) return;
+  CheckTrash(step);
+  CheckAgreement(step);
 }
 
 // M2.
@@ -137,10 +140,10 @@ void Checker::CheckRebuild(const MetadataImage& image) {
 
 // M5.
 void Checker::CheckTopics(const Step& step) {
-  for (const auto& [name, topic] : step.after->topics()) {
+  for (const metadata::TopicRef& topic : step.after->stored_topics()) {
     if (step.before->FindTopic(topic->id) != nullptr) continue;
     if (!topic_ids_.insert(topic->id).second) {
-      Fail(Cat("topic ", name, " has an id that another topic had before", Where(step)));
+      Fail(Cat("topic ", topic->name, " has an id that another topic had before", Where(step)));
     }
   }
 }

@@ -1,5 +1,5 @@
-// What must hold of a metadata cluster (invariants.md M1 to M8, P11, V1 to V4), checked from
-// outside.
+// What must hold of a metadata cluster (invariants.md M1 to M8, E3 to E8, P11, V1 to V4), checked
+// from outside.
 //
 // The checker takes every committed entry from the log of whichever node commits it first, and
 // keeps its own sequence of images: a batch of entries counts as one step, when it ends. Every
@@ -29,6 +29,9 @@ namespace catamaran::metasim {
 
 // The setting that carries the token of a client's operation.
 inline constexpr char kTokenConfig[] = "retention.ms";
+
+// The setting in which the brokers' configurations can differ.
+inline constexpr char kAgreedConfig[] = "topic.retention.bytes";
 
 using Coverage = std::map<std::string, uint64_t>;
 
@@ -69,6 +72,10 @@ class Checker {
   // What the log of a broker ends with, in this simulation, for as long as it's registered so.
   static metadata::LogEnd LogEndOf(const metadata::BrokerInfo& broker, PartitionIndex partition);
   void OnUncleanAsked(const std::string& topic) { unclean_asked_.insert(topic); }
+  // `deletion`: only if that is the revision of its deletion.
+  void OnPurgeAsked(TopicId topic, std::optional<MetadataRevision> deletion) {
+    purges_asked_.emplace(topic, deletion);
+  }
   // From here on no broker that runs may be fenced.
   void ForbidFencing() { fencing_forbidden_ = true; }
 
@@ -135,6 +142,11 @@ class Checker {
   void CheckRegistered(const metadata::RegisterSchemaCommand& command,
                        const metadata::SchemaAnswer& answer);
 
+  // ---- mistakes.cc ----
+  void CheckTrash(const Step& step);
+  void CheckErasure(const metadata::TopicState& topic, const Step& step);
+  void CheckAgreement(const Step& step);
+
   // ---- checker_answers.cc ----
   void CheckRefused(const Operation& operation, const absl::Status& why);
   void CheckToken(const Operation& operation, TopicId topic, const metadata::MetadataImage& there);
@@ -176,6 +188,8 @@ class Checker {
   std::map<int64_t, int64_t> blocks_;  // producer ids that were answered: first, end
   std::map<std::string, TopicId> done_requests_;
   std::set<std::string> unclean_asked_;
+  std::set<std::pair<TopicId, std::optional<MetadataRevision>>> purges_asked_;
+  std::map<TopicId, MonotonicTime> trashed_;   // ever, and when that was last decided
   std::map<int32_t, std::string> schema_ids_;  // ever, with their contents
   std::set<std::tuple<std::string, int32_t, int32_t>> schema_versions_;  // ever, with their ids
   bool fencing_forbidden_ = false;

@@ -53,6 +53,10 @@ struct Namer {
   const char* operator()(const metadata::MirrorTopicCommand&) { return "mirror topic"; }
   const char* operator()(const metadata::UpdateFeedsCommand&) { return "update feeds"; }
   const char* operator()(const metadata::PromoteTopicsCommand&) { return "promote topics"; }
+  const char* operator()(const metadata::UndeleteTopicCommand&) { return "undelete topic"; }
+  const char* operator()(const metadata::PurgeTopicCommand&) { return "purge topic"; }
+  const char* operator()(const metadata::TendTrashCommand&) { return "tend trash"; }
+  const char* operator()(const metadata::ReportSettingsCommand&) { return "report settings"; }
 };
 
 std::vector<BrokerId> Sorted(std::vector<BrokerId> ids) {
@@ -86,10 +90,14 @@ void Checker::OnAnswer(const Operation& operation, const absl::StatusOr<Answer>&
   if (const auto* topic = std::get_if<TopicAnswer>(&*answer)) {
     CheckTopicAnswer(operation, *topic, *image_there);
   } else if (const auto* deleted = std::get_if<metadata::TopicDeletedAnswer>(&*answer)) {
-    const bool shown = operation.in_time && image_there->FindTopic(deleted->id) != nullptr;
-    if (shown || image_->FindTopic(deleted->id) != nullptr) {
+    // A repeated request can find its topic undeleted, and then tells no time in the trash.
+    const auto* const purge = std::get_if<metadata::PurgeTopicCommand>(&operation.command);
+    const auto has = [&](const MetadataImage& image) {
+      if (purge == nullptr && trashed_.contains(deleted->id)) return false;
+      return image.FindTopic(deleted->id) != nullptr;
+    };
+    if ((operation.in_time && has(*image_there)) || has(*image_))
       Fail("a topic that was deleted is still there");
-    }
   } else if (const auto* block = std::get_if<metadata::ProducerIdBlock>(&*answer)) {
     CheckBlock(*block);
   } else if (const auto* partition = std::get_if<metadata::PartitionAnswer>(&*answer)) {

@@ -50,13 +50,13 @@ void Checker::CheckRemoved(const Step& step, const BrokerInfo& broker) {
   if (!broker.decommissioning) {
     Fail(Cat("broker ", broker.id.value(), " was removed, and nobody wanted it", Where(step)));
   }
-  for (const auto& [name, topic] : step.after->topics()) {
+  for (const metadata::TopicRef& topic : step.after->stored_topics()) {
     for (const PartitionState& state : topic->partitions) {
       if (!Holds(state.replicas, broker.id) &&
           !(state.move && Holds(state.move->target, broker.id))) {
         continue;
       }
-      Fail(Cat("broker ", broker.id.value(), " was removed and holds a replica of ", name,
+      Fail(Cat("broker ", broker.id.value(), " was removed and holds a replica of ", topic->name,
                Where(step)));
     }
   }
@@ -82,17 +82,17 @@ void Checker::CheckRegistration(const Step& step, const BrokerInfo& broker) {
            : (proven ? "registered after a clean stop" : "registered after a crash"));
   if (proven) return;
   if (lost) CheckLoss(step, broker);
-  for (const auto& [name, topic] : step.after->topics()) {
+  for (const metadata::TopicRef& topic : step.after->stored_topics()) {
     for (const PartitionState& state : topic->partitions) {
       // What was acknowledged is on disk where that was always promised, and lost nowhere else.
       const bool synced = !lost && !topic->was_async;
       if (Holds(state.in_sync_replicas, broker.id) || state.leader == broker.id ||
           (!synced && Holds(state.eligible_leader_replicas, broker.id))) {
-        Fail(Cat("broker ", broker.id.value(), " kept its standing in ", name,
+        Fail(Cat("broker ", broker.id.value(), " kept its standing in ", topic->name,
                  " without proof that it lost nothing", Where(step)));
       }
       if (lost && Holds(state.last_known_eligible, broker.id)) {
-        Fail(Cat("broker ", broker.id.value(), " counts as known in ", name,
+        Fail(Cat("broker ", broker.id.value(), " counts as known in ", topic->name,
                  ", whose directory it lost", Where(step)));
       }
     }
@@ -103,7 +103,7 @@ void Checker::CheckRegistration(const Step& step, const BrokerInfo& broker) {
 void Checker::CheckLoss(const Step& step, const BrokerInfo& broker) {
   const auto life = lives_.find(broker.incarnation.uuid);
   const bool accepted = life != lives_.end() && life->second->accepts_loss;
-  for (const auto& [name, topic] : step.before->topics()) {
+  for (const metadata::TopicRef& topic : step.before->stored_topics()) {
     for (const PartitionState& state : topic->partitions) {
       std::set<BrokerId> holders;
       for (const metadata::BrokerList* list :
@@ -113,7 +113,7 @@ void Checker::CheckLoss(const Step& step, const BrokerInfo& broker) {
       if (holders != std::set<BrokerId>{broker.id}) continue;
       Saw("only copy given up");
       if (accepted) continue;
-      Fail(Cat("the only copy of ", name, " was given up with a directory of broker ",
+      Fail(Cat("the only copy of ", topic->name, " was given up with a directory of broker ",
                broker.id.value(), ", and nobody was asked", Where(step)));
     }
   }

@@ -62,7 +62,7 @@ bool Checker::IsLeaving(BrokerId id, const MetadataImage& image) {
 }
 
 void Checker::CheckPartitions(const Step& step) {
-  for (const auto& [name, topic] : step.after->topics()) {
+  for (const metadata::TopicRef& topic : step.after->stored_topics()) {
     const TopicRef old = step.before->FindTopic(topic->id);
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       CheckSets(*topic, i, step);
@@ -74,7 +74,7 @@ void Checker::CheckPartitions(const Step& step) {
       }
     }
     if (old != nullptr && old->partitions.size() > topic->partitions.size()) {
-      Fail(Cat("topic ", name, " has lost partitions", Where(step)));
+      Fail(Cat("topic ", topic->name, " has lost partitions", Where(step)));
     }
   }
 }

@@ -260,7 +260,7 @@ void Cluster::TellLogEnds(Node& node) {
   const auto self = image->brokers().find(node.broker());
   if (!node.has_session() || self == image->brokers().end()) return;
   metadata::ReportLogEndsCommand command{node.broker(), node.life()->epoch, {}};
-  for (const auto& [name, topic] : image->topics()) {
+  for (const metadata::TopicRef& topic : image->stored_topics()) {
     int32_t index = 0;
     for (const metadata::PartitionState& state : topic->partitions) {
       const PartitionIndex partition(index++);
@@ -402,14 +402,14 @@ std::string Cluster::WhatIsMissing() {
   for (const auto& [id, broker] : checker_->image()->brokers()) {
     if (broker.decommissioning) return Cat("broker ", id.value(), " is on its way out");
   }
-  for (const auto& [name, topic] : checker_->image()->topics()) {
+  for (const metadata::TopicRef& topic : checker_->image()->stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const metadata::PartitionState& state = topic->partitions[i];
       const bool hopeless = state.in_sync_replicas.empty() &&
                             state.eligible_leader_replicas.empty() &&
                             state.last_known_eligible.empty();
       if (state.leader == kNoBroker && !hopeless) {
-        return Cat("partition ", i, " of ", name, " has no leader");
+        return Cat("partition ", i, " of ", topic->name, " has no leader");
       }
     }
   }

@@ -91,6 +91,7 @@ class Cluster {
   void AskForMoves(Node& node);
   void AskAboutSecurity(Node& node);
   void AskAboutSchemas(Node& node);  // schemas.cc
+  void AskAboutTrash(Node& node);    // mistakes.cc
   void Create(Node& node);
   void Update(Node& node);
   void Report();

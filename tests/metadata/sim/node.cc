@@ -138,6 +138,12 @@ void Node::MakeService() {
   options.entry_bytes_max = plan.entry_bytes_max;
   options.watch.deltas_kept_max = plan.deltas_kept_max;
   options.command_timeout = seconds(random_.Between(2, 15));
+  if (plan.mistakes) {
+    // The operator wants another value every 15 s, and sometimes forgets a broker.
+    const int64_t wanted = process_.world().Now().since_start / seconds(15) + 1;
+    life_->setting = std::to_string(random_.OneIn(6) ? 1 : wanted * 1'000);
+    options.own_settings = {{kAgreedConfig, life_->setting}};
+  }
   service_ = std::make_unique<metadata::MetadataService>(random_.Fork(), std::move(options));
 }
 

@@ -30,6 +30,7 @@ struct Life {
   bool clean = false;         // it has put all on disk and does no more work
   bool over = false;          // another life of the node has begun
   bool accepts_loss = false;  // somebody has read why it was refused
+  std::string setting;        // its own value of kAgreedConfig
   MetadataRevision seen{0};   // of its image
   MetadataRevision asked{0};  // of its image when it asked to be registered
 };

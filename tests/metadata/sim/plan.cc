@@ -47,6 +47,7 @@ Plan MakePlan(uint64_t seed) {
   plan.seed = seed;
   plan.security = seed % 4 == 2;  // not by chance: the seeds of past failures must run as they did
   plan.schemas = seed % 4 == 3;
+  plan.mistakes = seed % 8 == 0;
   plan.founders = kFounders[random.Below(std::size(kFounders))];
   plan.nodes = static_cast<int>(random.Between(std::max(3, plan.founders), 9));
   plan.turmoil = seconds(random.Between(25, 50));

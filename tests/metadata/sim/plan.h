@@ -42,6 +42,7 @@ struct Plan {
   int topics_max = 12;
   bool security = false;  // clients also change users, ACLs and quotas
   bool schemas = false;   // and schemas
+  bool mistakes = false;  // they use the trash and protect topics, and brokers' settings differ
   FaultPlan faults;
   metadata::SessionConfig sessions;
   Duration voter_dead_after{0};

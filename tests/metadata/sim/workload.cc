@@ -95,6 +95,7 @@ void Cluster::AskSomething() {
   if (node == nullptr) return;
   if (plan_.security && random_.OneIn(5)) return AskAboutSecurity(*node);
   if (plan_.schemas && random_.OneIn(2)) return AskAboutSchemas(*node);
+  if (plan_.mistakes && random_.OneIn(3)) return AskAboutTrash(*node);
   if (random_.OneIn(3)) return AskOfBrokers(*node);
   if (random_.OneIn(4)) return AskForMoves(*node);
   AskAboutTopic(*node);
@@ -113,6 +114,9 @@ void Cluster::AskAboutTopic(Node& node) {
   if (pick < 18) {
     metadata::DeleteTopicCommand command{topic->name, {}};
     if (random_.OneIn(2)) command.id = topic->id;
+    command.purge = !plan_.mistakes || random_.OneIn(8);
+    if (plan_.mistakes && command.purge) command.id = topic->id;
+    if (command.purge) checker_->OnPurgeAsked(topic->id, std::nullopt);
     operation.command = command;
   } else {
     metadata::CreatePartitionsCommand command;
@@ -263,7 +267,7 @@ void Cluster::Report() {
   if (node == nullptr || !node->has_session()) return;
   const ImageRef image = node->service()->image();
   std::vector<std::pair<TopicRef, size_t>> led;
-  for (const auto& [name, topic] : image->topics()) {
+  for (const metadata::TopicRef& topic : image->stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       if (topic->partitions[i].leader == node->broker() &&
           topic->partitions[i].replicas.size() > 1) {

@@ -128,23 +128,26 @@ void KafkaMember::FetchOffsets() {
   for (const auto& [partition, leader] : leaders_) {
     EntryOf(partition.topic, &topics).partition_indexes.push_back(partition.partition.value());
   }
-  CallCoordinator(std::move(request), [this, asked = commits_->Now()](
-                                          const kafka::OffsetFetchResponse& response) {
-    for (const auto& topic : response.groups[0].topics) {
-      for (const auto& found : topic.partitions) {
-        if (!Accept(found.error_code, "OffsetFetch")) continue;
-        const Partition partition{topic.name, PartitionIndex(found.partition_index)};
-        const int64_t offset = found.committed_offset;
-        commits_->OnFetched(partition, asked, std::atoll(found.metadata.value_or("").c_str()),
-                            offset);
-        const auto it = assigned_.find(partition);
-        if (it == assigned_.end() || it->second.position != kAtCommit) continue;
-        it->second.position = offset;
-        it->second.reader = {offset, true};
-        if (offset >= 0) Count("member resumed at a commit");
-      }
-    }
-  });
+  CallCoordinator(
+      std::move(request), [this, asked = commits_->Now(), phase = world_.history->trash_phase()](
+                              const kafka::OffsetFetchResponse& response) {
+        for (const auto& topic : response.groups[0].topics) {
+          for (const auto& found : topic.partitions) {
+            if (!Accept(found.error_code, "OffsetFetch")) continue;
+            const Partition partition{topic.name, PartitionIndex(found.partition_index)};
+            const int64_t offset = found.committed_offset;
+            // A deleted topic has no offsets, and a real client doesn't ask for them.
+            if (offset < 0 && (phase % 2 == 1 || phase != world_.history->trash_phase())) continue;
+            commits_->OnFetched(partition, asked, std::atoll(found.metadata.value_or("").c_str()),
+                                offset);
+            const auto it = assigned_.find(partition);
+            if (it == assigned_.end() || it->second.position != kAtCommit) continue;
+            it->second.position = offset;
+            it->second.reader = {offset, true};
+            if (offset >= 0) Count("member resumed at a commit");
+          }
+        }
+      });
 }
 
 }  // namespace catamaran::sim

@@ -13,12 +13,12 @@ void TierChecker::Observe() {
     if (auto own = broker->newest_image(); own->revision() > image_->revision()) image_ = own;
   }
   if (image_ != before) {
-    for (const auto& [name, topic] : image_->topics()) {
+    for (const metadata::TopicRef& topic : image_->stored_topics()) {
       TopicPartitionId id{topic->id, PartitionIndex(0)};
       for (const metadata::PartitionState& state : topic->partitions) {
         if (state.tier && !partitions_.contains(id)) {
           partitions_[id] = {
-              .name = broker::PartitionName(name, id.partition),
+              .name = broker::PartitionDirectory(*topic, id.partition),
               .folder = Cat(image_->cluster_id().uuid.ToString(), "/", tier::FolderOf(id)),
               .is_sync = !topic->was_async};
         }

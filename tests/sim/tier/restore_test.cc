@@ -15,7 +15,7 @@ class TierRestoreTest : public TieringFixture {
   explicit TierRestoreTest(int brokers = 3) : TieringFixture(brokers) { request_.set_topic("t"); }
 
   metadata::ImageRef Image() { return Running().metadata()->image(); }
-  void Delete() { Change(metadata::DeleteTopicCommand{"t"}); }
+  void Delete() { Change(metadata::DeleteTopicCommand{.name = "t", .purge = true}); }
   // Each object has 20 records.
   void Upload(int objects) {
     for (int i = 0; i < objects; ++i) {

@@ -209,7 +209,7 @@ TEST_F(TierUploadsTest, OnlyBothSettingsEndTiering) {
 TEST_F(TierUploadsTest, TheObjectsOfADeletedTopicStayAndExplainThemselves) {
   Create();
   WriteAndWait(200);
-  Change(metadata::DeleteTopicCommand{"t"});
+  Change(metadata::DeleteTopicCommand{.name = "t", .purge = true});
   PassDays(3);
   ASSERT_EQ(Keys().size(), 10u);
   const auto trailer =

@@ -18,7 +18,7 @@ void PowerCuts::Observe(const std::vector<std::unique_ptr<SimBroker>>& brokers, 
     if (image->revision() > image_->revision()) image_ = std::move(image);
   }
   if (image_->revision() == before) return;
-  for (const auto& [name, topic] : image_->topics()) {
+  for (const metadata::TopicRef& topic : image_->stored_topics()) {
     for (size_t i = 0; topic->was_async && i < topic->partitions.size(); ++i) {
       const metadata::PartitionState& state = topic->partitions[i];
       std::set<BrokerId> holders(state.in_sync_replicas.begin(), state.in_sync_replicas.end());

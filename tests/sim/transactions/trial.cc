@@ -25,7 +25,7 @@ constexpr Duration kTrialStepLimit = std::chrono::seconds(300);
 // Rises with each change of a leader.
 int64_t SumOfLeaderEpochs(const metadata::MetadataImage& image) {
   int64_t sum = 0;
-  for (const auto& [name, topic] : image.topics()) {
+  for (const metadata::TopicRef& topic : image.stored_topics()) {
     for (const metadata::PartitionState& state : topic->partitions) {
       sum += state.leader_epoch.value();
     }

@@ -118,7 +118,16 @@ void FetchSession::Pump() {
     last_served_ = key;
     Partition& partition = partitions_.at(key);
     if (absl::Status right = CheckRight(partition); !right.ok()) return FinishWith(right);
-    Read(key, &partition);
+    // An undelete can have given the topic another name, which other rights guard.
+    const metadata::TopicState& known = *partition.target.topic->topic;
+    const absl::StatusOr<metadata::TopicRef> now = FindTopic(
+        *context_, *context_->metadata->image(), BrokerItself(), Operation::kDescribe, known.id);
+    if (!now.ok() || (*now)->name == known.name) {
+      Read(key, &partition);
+      continue;
+    }
+    SendError(key, partition.generation, TopicWasDeleted(known), {});
+    partitions_.erase(key);
   }
 }
 

@@ -105,7 +105,8 @@ void ToProto(const PartitionSet& partitions, const metadata::MetadataImage& imag
       topic = partition.topic;
       last = out->Add();
       last->set_topic_id(topic.uuid.ToBytes());
-      if (const metadata::TopicRef known = image.FindTopic(topic)) last->set_topic(known->name);
+      if (const metadata::TopicRef known = image.FindNamedTopic(topic))
+        last->set_topic(known->name);
     }
     last->add_partitions(partition.partition.value());
   }

@@ -58,19 +58,22 @@ void PartitionApi::PlanRebalance(const CallContext& call, v1::PlanRebalanceReque
             Translating<Moves>(std::move(reply), fill));
 }
 
-void PartitionApi::ListReplicaSizes(const CallContext& call, v1::ListReplicaSizesRequest,
+void PartitionApi::ListReplicaSizes(const CallContext& call, v1::ListReplicaSizesRequest request,
                                     Reply<v1::ListReplicaSizesResponse> reply) {
-  const auto fill = [this](const ReplicaSizes& sizes, v1::ListReplicaSizesResponse* response) {
-    response->set_broker_id(context_->self.value());
+  const auto fill = [self = context_->self, of_trash = request.deleted()](
+                        const ReplicaSizes& sizes, v1::ListReplicaSizesResponse* response) {
+    response->set_broker_id(self.value());
     for (const ReplicaSize& replica : sizes) {
       if (replica.bytes == 0) continue;
       v1::ReplicaSize* out = response->add_replicas();
       out->set_topic(replica.topic);
       out->set_partition(replica.partition.value());
       out->set_size_bytes(replica.bytes);
+      if (of_trash) out->set_topic_id(replica.topic_id.uuid.ToBytes());
     }
   };
-  MeasureReplicas(*context_, call.caller, Translating<ReplicaSizes>(std::move(reply), fill));
+  MeasureReplicas(*context_, call.caller, Translating<ReplicaSizes>(std::move(reply), fill),
+                  request.deleted());
 }
 
 }  // namespace catamaran::broker

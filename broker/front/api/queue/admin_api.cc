@@ -76,7 +76,8 @@ absl::Status CheckAdminRequest(const v1::ResetQueueRequest& request) {
   return CheckQueueField(request);
 }
 
-absl::Status CheckAdminRequest(const v1::RedriveQueueRequest& request) {
+template <class Request>
+absl::Status CheckChoiceOfDeadRecords(const Request& request) {
   if (!request.topic().empty()) {
     CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(request.topic(), /*internal=*/true));
   } else if (request.has_partition()) {
@@ -89,6 +90,14 @@ absl::Status CheckAdminRequest(const v1::RedriveQueueRequest& request) {
     return InvalidField("offset", Cat("must be 0 to ", INT64_MAX - 1, "."));
   }
   return CheckQueueField(request);
+}
+
+absl::Status CheckAdminRequest(const v1::RedriveQueueRequest& request) {
+  return CheckChoiceOfDeadRecords(request);
+}
+
+absl::Status CheckAdminRequest(const v1::DiscardDeadRecordsRequest& request) {
+  return CheckChoiceOfDeadRecords(request);
 }
 
 // Calls `here` on the coordinator's broker.
@@ -155,9 +164,14 @@ void SetQueueSummary(const ServiceContext& context, const Caller& caller,
     if (!context.authorizer->May(caller, Operation::kDescribe, TopicNamed(topic))) continue;
     out->add_topics(topic);
     if (out->has_error() || inspected.contains(topic)) continue;
+    const metadata::ImageRef image = context.metadata->image();
+    const bool is_in_trash =
+        std::any_of(image->trash().begin(), image->trash().end(),
+                    [&topic](const auto& entry) { return entry.second->name == topic; });
     ToProto(MakeError(Reason::kUnknownTopic,
-                      Cat("Its topic '", topic,
-                          "' doesn't exist. Create it, or remove it from share.topics."),
+                      Cat("Its topic '", topic, "' ",
+                          is_in_trash ? "is in the trash. Undelete it" : "doesn't exist. Create it",
+                          ", or remove it from share.topics."),
                       {{"topic", topic}}),
             out->mutable_error());
   }
@@ -293,11 +307,14 @@ void ResetQueueHere(const ServiceContext& context, const CallContext& call,
   context.queue_admin->Reset(call, std::move(command));
 }
 
-void RedriveQueueHere(const ServiceContext& context, const CallContext& call,
-                      const v1::RedriveQueueRequest& request,
-                      Reply<v1::RedriveQueueResponse> reply) {
-  RedriveRequest redrive{
-      .queue = request.queue(), .topic = request.topic(), .validate_only = request.validate_only()};
+// For RedriveQueue and DiscardDeadRecords, whose messages have the same fields.
+template <class Request, class Response>
+void ChangeDeadRecordsHere(const ServiceContext& context, const CallContext& call,
+                           const Request& request, Reply<Response> reply) {
+  RedriveRequest redrive{.queue = request.queue(),
+                         .topic = request.topic(),
+                         .validate_only = request.validate_only(),
+                         .discards = std::is_same_v<Request, v1::DiscardDeadRecordsRequest>};
   if (request.has_partition()) redrive.partition = PartitionIndex(request.partition());
   if (request.has_offset()) redrive.offset = Offset(request.offset());
   context.queue_admin->Redrive(
@@ -305,7 +322,7 @@ void RedriveQueueHere(const ServiceContext& context, const CallContext& call,
       [reply = std::move(reply)](
           const absl::StatusOr<std::vector<InspectedPartition>>& partitions) mutable {
         if (!partitions.ok()) return reply(partitions.status());
-        v1::RedriveQueueResponse response;
+        Response response;
         for (const InspectedPartition& partition : *partitions) {
           if (partition.report.ok()) {
             response.set_records(response.records() + partition.report->redriven);
@@ -368,7 +385,14 @@ void QueueApi::ResetQueue(const CallContext& call, v1::ResetQueueRequest request
 void QueueApi::RedriveQueue(const CallContext& call, v1::RedriveQueueRequest request,
                             Reply<v1::RedriveQueueResponse> reply) {
   RouteToQueue(*context_, call, Method::kRedriveQueue, std::move(request), std::move(reply),
-               RedriveQueueHere);
+               ChangeDeadRecordsHere<v1::RedriveQueueRequest, v1::RedriveQueueResponse>);
+}
+
+void QueueApi::DiscardDeadRecords(const CallContext& call, v1::DiscardDeadRecordsRequest request,
+                                  Reply<v1::DiscardDeadRecordsResponse> reply) {
+  RouteToQueue(
+      *context_, call, Method::kDiscardDeadRecords, std::move(request), std::move(reply),
+      ChangeDeadRecordsHere<v1::DiscardDeadRecordsRequest, v1::DiscardDeadRecordsResponse>);
 }
 
 }  // namespace catamaran::broker

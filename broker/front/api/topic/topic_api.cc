@@ -9,20 +9,18 @@
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/pages.h"
 #include "broker/front/api/proto_convert.h"
+#include "broker/front/api/topic/topic_convert.h"
 #include "broker/security/quotas.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
 #include "broker/service/admin/settings.h"
 #include "broker/service/offsets.h"
 #include "broker/service/rights.h"
+#include "metadata/image/dynamic_config.h"
+#include "metadata/image/retention_rules.h"
 
 namespace catamaran::broker {
 namespace {
-
-constexpr int32_t kListTopicsPageSizeDefault = 1'000;
-constexpr int32_t kListTopicsPageSizeMax = 10'000;
-// An answer with all partitions of a topic must fit into a message: a page ends early at this many.
-constexpr int32_t kListTopicsPartitionsPerPageMax = 100'000;
 
 metadata::Assignments AssignmentsOf(
     const google::protobuf::RepeatedPtrField<v1::ReplicaAssignment>& assignments) {
@@ -31,18 +29,6 @@ metadata::Assignments AssignmentsOf(
     result.push_back(IdsFromProto(assignment.replicas()));
   }
   return result;
-}
-
-void ToProtoWithSettings(const ServiceContext& context, const Caller& caller,
-                         const metadata::TopicState& topic, v1::Topic* out) {
-  ToProto(topic, out);
-  for (const metadata::DescribedConfig& config : SettingsOfTopic(context, caller, topic)) {
-    v1::ConfigEntry* entry = out->add_configs();
-    entry->set_name(std::string(config.name));
-    entry->set_value(config.value);
-    entry->set_origin(OriginToProto(config.origin));
-    entry->set_note(config.note);
-  }
 }
 
 // Answers with the topic as the command has left it.
@@ -116,6 +102,33 @@ absl::StatusOr<metadata::TopicRef> FindAsked(const ServiceContext& context, cons
 
 }  // namespace
 
+void ToListedProto(const ServiceContext& context, const Caller& caller,
+                   const metadata::TopicState& topic, const metadata::TopicDefaults& defaults,
+                   v1::Topic* out) {
+  ToProto(topic, out);
+  if (!context.authorizer->May(caller, Operation::kDescribeConfigs, TopicNamed(topic.name))) return;
+  const metadata::Retention retention = metadata::RetentionOf(topic.configs, defaults);
+  out->mutable_retention()->set_age_ms(retention.age_ms);
+  out->mutable_retention()->set_partition_bytes(retention.partition_bytes);
+  out->mutable_retention()->set_is_compacted(retention.compacts);
+  out->mutable_retention()->set_is_protected(metadata::IsProtected(topic.configs));
+}
+
+void ToProtoWithSettings(const ServiceContext& context, const Caller& caller,
+                         const metadata::TopicState& topic, v1::Topic* out) {
+  ToListedProto(
+      context, caller, topic,
+      metadata::WithClusterDefaults(context.metadata->image()->configs(), context.topic_defaults),
+      out);
+  for (const metadata::DescribedConfig& config : SettingsOfTopic(context, caller, topic)) {
+    v1::ConfigEntry* entry = out->add_configs();
+    entry->set_name(std::string(config.name));
+    entry->set_value(config.value);
+    entry->set_origin(OriginToProto(config.origin));
+    entry->set_note(config.note);
+  }
+}
+
 void TopicApi::CreateTopic(const CallContext& call, v1::CreateTopicRequest request,
                            Reply<v1::CreateTopicResponse> reply) {
   reply = ChargingPartitions(*context_, call.caller, request, std::move(reply));
@@ -142,13 +155,18 @@ void TopicApi::ListTopics(const CallContext& call, v1::ListTopicsRequest request
   const auto page_size =
       PageSizeOf(request.page_size(), kListTopicsPageSizeDefault, kListTopicsPageSizeMax);
   if (!page_size.ok()) return reply(page_size.status());
-  const absl::StatusOr<std::string> after = AfterName(request.page_token());
-  if (!after.ok()) return reply(after.status());
   const absl::Status admitted = CheckAdmitted(*context_->authorizer, call.caller);
   if (!admitted.ok()) return reply(admitted);
+  if (request.deleted())
+    return ListTrash(*context_, call, *page_size, request.page_token(), std::move(reply));
+  const absl::StatusOr<std::string> after = AfterName(request.page_token());
+  if (!after.ok()) return reply(after.status());
+  const metadata::ImageRef image = context_->metadata->image();
+  const metadata::TopicDefaults defaults =
+      metadata::WithClusterDefaults(image->configs(), context_->topic_defaults);
   v1::ListTopicsResponse response;
   int64_t partitions = 0;
-  for (const auto& topic : TopicsFor(*context_, *context_->metadata->image(), call.caller)) {
+  for (const auto& topic : TopicsFor(*context_, *image, call.caller)) {
     if (topic->name <= *after || (topic->internal && !request.include_internal())) continue;
     partitions += static_cast<int64_t>(topic->partitions.size());
     bool is_full = response.topics_size() >= *page_size ||
@@ -158,7 +176,7 @@ void TopicApi::ListTopics(const CallContext& call, v1::ListTopicsRequest request
       response.set_next_page_token(kTopicTokenMark + last);
       break;
     }
-    ToProto(*topic, response.add_topics());
+    ToListedProto(*context_, call.caller, *topic, defaults, response.add_topics());
   }
   reply(std::move(response));
 }
@@ -184,13 +202,20 @@ void TopicApi::DeleteTopic(const CallContext& call, v1::DeleteTopicRequest reque
   reply = ChargingPartitions(*context_, call.caller, request, std::move(reply));
   metadata::DeleteTopicCommand command;
   command.name = request.name();
+  command.purge = request.purge();
   if (!request.topic_id().empty()) {
     absl::StatusOr<TopicId> id = TopicIdFromProto(request.topic_id());
     if (!id.ok()) return reply(id.status());
     command.id = *id;
   }
   const auto fill = [](const metadata::Answer& answer, v1::DeleteTopicResponse* out) {
-    out->set_topic_id(std::get<metadata::TopicDeletedAnswer>(answer).id.uuid.ToBytes());
+    const auto& deleted = std::get<metadata::TopicDeletedAnswer>(answer);
+    out->set_topic_id(deleted.id.uuid.ToBytes());
+    out->set_trash_retention_ms(deleted.kept_ms);
+    if (deleted.filling.empty()) return;
+    out->set_warning(Cat("The disk of broker ", deleted.filling.front().value(),
+                         " is nearly full. The trash yields there, the oldest topics first, so "
+                         "this topic can be erased within seconds."));
   };
   SubmitChange(*context_, call.caller, std::move(command), OptionsOf(call, request),
                Translating<metadata::Answer>(std::move(reply), fill));

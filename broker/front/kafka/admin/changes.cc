@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
+#include "metadata/image/topic_places.h"
 #include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker::kafka {
@@ -104,6 +106,12 @@ ErrorCode CodeOfChange(const absl::Status& status, ErrorCode invalid) {
     case Reason::kOverloaded:
     case Reason::kShuttingDown:  // Nothing was changed, and admin clients retry after this code.
       return ErrorCode::kNotController;
+    case Reason::kTopicInUse: {
+      const ErrorMetadata::value_type disabled("config", metadata::kDeletionEnabledName);
+      return absl::c_linear_search(GetErrorDetail(status)->metadata, disabled)
+                 ? ErrorCode::kTopicDeletionDisabled
+                 : CodeOf(status);
+    }
     default:
       return CodeOf(status);
   }

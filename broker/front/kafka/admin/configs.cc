@@ -131,11 +131,12 @@ absl::StatusOr<std::string> EditList(const Call& call, const SettingsOwner& owne
 
 // Whether AlterConfigs keeps a setting that it doesn't name. The controller writes these into a
 // topic in the place of defaults, and the topic would be less safe or slower without them. No
-// listing has `writes`.
+// listing has `writes` or `protected`.
 bool StandsForDefault(const metadata::MetadataImage& image, const std::string& name,
                       const std::string& value) {
   const bool stores_minimum = image.feature_level() < metadata::kFeatureLevelOfComputedMinInSync;
   return name == metadata::kDurabilityName || name == metadata::kWritesName ||
+         name == metadata::kProtectedName ||
          (stores_minimum && name == "min.insync.replicas" && value == "2");
 }
 

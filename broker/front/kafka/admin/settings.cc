@@ -11,10 +11,12 @@
 #include "broker/coordinator/transaction_coordinators.h"
 #include "broker/front/kafka/translate.h"
 #include "metadata/controller/placement.h"
+#include "metadata/image/agreed_settings.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/partition_rules.h"
+#include "metadata/image/topic_places.h"
 #include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker::kafka {
@@ -175,12 +177,12 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
   add("broker.id", ConfigType::kInt, Cat(config.node_id));
   if (!config.node_rack.empty()) add("broker.rack", ConfigType::kString, config.node_rack);
   add("broker.session.timeout.ms", ConfigType::kInt, Cat(config.cluster_session_timeout_ms));
-  add("delete.topic.enable", ConfigType::kBool, "true");
   add("listeners", ConfigType::kList, absl::StrJoin(listening, ","));
   add("log.dirs", ConfigType::kList, config.data_directory);
   add("node.id", ConfigType::kInt, Cat(config.node_id));
   add("offsets.retention.minutes", ConfigType::kInt,
-      Cat(config.groups_offsets_retention_ms / 60'000));
+      Cat(metadata::OffsetsRetentionMs(image.configs(), config.groups_offsets_retention_ms) /
+          60'000));
   add("process.roles", ConfigType::kList, "broker,controller");
   add("socket.request.max.bytes", ConfigType::kInt,
       Cat(std::max(config.kafka_request_bytes, config.request_bytes)));
@@ -197,11 +199,14 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
 std::vector<ListedSetting> ListTopicSettings(const Context& context,
                                              const metadata::TopicState& topic) {
   const metadata::ImageRef image = context.metadata->image();
-  const ConfigValues file = LiveValuesOf(*context.config);
+  const ConfigValues file =
+      metadata::InPlaceOfOwn(image->configs().agreed, LiveValuesOf(*context.config));
   std::vector<ListedSetting> all;
   for (const ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
-    if (definition.name == metadata::kDurabilityName || definition.name == metadata::kWritesName)
+    if (definition.name == metadata::kDurabilityName || definition.name == metadata::kWritesName ||
+        definition.name == metadata::kProtectedName) {
       continue;
+    }
     ListedSetting setting = WithoutValue(definition.name, definition);
     MaybeAddLevel(topic.configs, setting.name, kFromTopic, &setting);
     const bool unlisted = std::count(std::begin(kUnlistedSettings), std::end(kUnlistedSettings),
@@ -220,7 +225,8 @@ std::vector<ListedSetting> ListTopicSettings(const Context& context,
 
 std::vector<ListedSetting> ListBrokerSettings(const Context& context, BrokerId broker) {
   const metadata::ImageRef image = context.metadata->image();
-  const ConfigValues file = LiveValuesOf(*context.config);
+  const ConfigValues file =
+      metadata::InPlaceOfOwn(image->configs().agreed, LiveValuesOf(*context.config));
   const ConfigValues overrides =
       broker == kNoBroker ? ConfigValues() : image->configs().Of(broker).values;
   std::vector<ListedSetting> all;
@@ -239,7 +245,10 @@ std::vector<ListedSetting> ListBrokerSettings(const Context& context, BrokerId b
     if (setting.value.has_value()) all.push_back(std::move(setting));
   };
   for (const metadata::DynamicSetting& setting : metadata::DynamicSettings()) {
-    add(std::string(setting.definition.name), setting.definition);
+    if (setting.definition.name != metadata::kTrashRetentionName ||
+        image->feature_level() >= metadata::kFeatureLevelOfTrash) {
+      add(std::string(setting.definition.name), setting.definition);
+    }
   }
   for (const ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
     add(Cat(metadata::kTopicDefaultPrefix, definition.name), definition);

@@ -98,7 +98,7 @@ ConsumerGroupDescribeResponse::Assignment ToAssignment(const PartitionSet& parti
   ConsumerGroupDescribeResponse::Assignment out;
   ListByTopic(partitions, &out.topic_partitions);
   for (auto& each : out.topic_partitions) {
-    if (const metadata::TopicRef topic = image.FindTopic(TopicId{each.topic_id})) {
+    if (const metadata::TopicRef topic = image.FindNamedTopic(TopicId{each.topic_id})) {
       each.topic_name = topic->name;
     }
   }

@@ -241,7 +241,8 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, bool require_st
     // This broker might not know a topic yet that has offsets. Then the names are looked up later.
     command.partitions = PartitionsIfAllKnown(call, *asked);
   }
-  command.reply = [out, asked = std::move(asked), caller = call.caller,
+  command.reply = [out, asked = std::move(asked), looked_up = command.partitions,
+                   caller = call.caller,
                    context = call.context](absl::StatusOr<PartitionOffsets> found) mutable {
     const bool wants_all = !asked.has_value();
     NamedOffsets offsets = std::move(asked).value_or(NamedOffsets());
@@ -258,6 +259,12 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, bool require_st
     }
     // A login that has ended meanwhile sees no topic. That mustn't look like "nothing committed".
     if (!CheckAdmitted(*context->service->authorizer, caller).ok()) out->error_code = kAskAgain;
+    // Nor must a name that an undelete has just given to another topic.
+    for (const TopicPartitionId& id : std::move(looked_up).value_or(PartitionSet())) {
+      if (!FindTopic(*context->service, *image, BrokerItself(), Operation::kDescribe, id.topic)
+               .ok())
+        out->error_code = kAskAgain;
+    }
     // Version 1 has errors only for partitions.
     ListOffsetsByTopic(*context->service, caller, offsets, out->error_code, &out->topics);
   };

@@ -91,13 +91,20 @@ class Producing : public std::enable_shared_from_this<Producing> {
     std::vector<Result>& results = response_.responses.back().partition_responses;
     results.reserve(topic.partition_data.size());
     const size_t shards = call_.context->service->replicas->shards().size();
+    metadata::TopicRef known;
+    if (id.ok()) {
+      known = FindTopic(*call_.context->service, *call_.context->metadata->image(), BrokerItself(),
+                        Operation::kDescribe, *id)
+                  .value_or(nullptr);
+    }
+    const std::string& directory = known != nullptr ? known->directory() : topic.name;
     for (const ProduceRequest::PartitionData& data : topic.partition_data) {
       results.push_back({.index = data.index, .error_code = error, .base_offset = -1});
       if (error != ErrorCode::kNone) continue;
       const PartitionIndex index(data.index);
       results.back().error_code =
           AddBatch({&results.back(), {topic.name, data.index}}, {id, index}, BatchOf(data));
-      call_.conversation->NoteBatchFor(ShardKey(topic.name, index) % shards);
+      call_.conversation->NoteBatchFor(ShardKey(directory, index) % shards);
     }
   }
 

@@ -64,6 +64,7 @@ enum class ErrorCode : int16_t {
   kGroupIdNotFound = 69,
   kFetchSessionIdNotFound = 70,
   kInvalidFetchSessionEpoch = 71,
+  kTopicDeletionDisabled = 73,
   kFencedLeaderEpoch = 74,
   kUnknownLeaderEpoch = 75,
   kUnsupportedCompressionType = 76,

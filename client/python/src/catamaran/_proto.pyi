@@ -1202,6 +1202,10 @@ class Topic(Message):
     def configs(self) -> RepeatedCompositeFieldContainer[ConfigEntry]: ...
     version: int
     internal: bool
+    @property
+    def retention(self) -> TopicRetention: ...
+    @property
+    def deletion(self) -> TopicDeletion: ...
     def __init__(
         self,
         *,
@@ -1211,6 +1215,38 @@ class Topic(Message):
         configs: Iterable[ConfigEntry] | None = ...,
         version: int | None = ...,
         internal: bool | None = ...,
+        retention: TopicRetention | None = ...,
+        deletion: TopicDeletion | None = ...,
+    ) -> None: ...
+
+class TopicRetention(Message):
+    age_ms: int
+    partition_bytes: int
+    is_compacted: bool
+    is_protected: bool
+    def __init__(
+        self,
+        *,
+        age_ms: int | None = ...,
+        partition_bytes: int | None = ...,
+        is_compacted: bool | None = ...,
+        is_protected: bool | None = ...,
+    ) -> None: ...
+
+class TopicDeletion(Message):
+    time_ms: int
+    principal: str
+    revision: int
+    purge_time_ms: int
+    size_bytes: int
+    def __init__(
+        self,
+        *,
+        time_ms: int | None = ...,
+        principal: str | None = ...,
+        revision: int | None = ...,
+        purge_time_ms: int | None = ...,
+        size_bytes: int | None = ...,
     ) -> None: ...
 
 class Partition(Message):
@@ -1323,12 +1359,14 @@ class ListTopicsRequest(Message):
     page_size: int
     page_token: str
     include_internal: bool
+    deleted: bool
     def __init__(
         self,
         *,
         page_size: int | None = ...,
         page_token: str | None = ...,
         include_internal: bool | None = ...,
+        deleted: bool | None = ...,
     ) -> None: ...
 
 class ListTopicsResponse(Message):
@@ -1411,6 +1449,7 @@ class DeleteTopicRequest(Message):
     topic_id: bytes
     request_id: str
     validate_only: bool
+    purge: bool
     def __init__(
         self,
         *,
@@ -1418,14 +1457,165 @@ class DeleteTopicRequest(Message):
         topic_id: bytes | None = ...,
         request_id: str | None = ...,
         validate_only: bool | None = ...,
+        purge: bool | None = ...,
     ) -> None: ...
 
 class DeleteTopicResponse(Message):
     topic_id: bytes
+    trash_retention_ms: int
+    warning: str
     def __init__(
         self,
         *,
         topic_id: bytes | None = ...,
+        trash_retention_ms: int | None = ...,
+        warning: str | None = ...,
+    ) -> None: ...
+
+class UndeleteTopicRequest(Message):
+    _method: str
+    _response: type[UndeleteTopicResponse]
+    _idempotency: str
+    name: str
+    topic_id: bytes
+    new_name: str
+    swap: bool
+    request_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        topic_id: bytes | None = ...,
+        new_name: str | None = ...,
+        swap: bool | None = ...,
+        request_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class UndeleteTopicResponse(Message):
+    @property
+    def topic(self) -> Topic: ...
+    def __init__(
+        self,
+        *,
+        topic: Topic | None = ...,
+    ) -> None: ...
+
+class PurgeTopicRequest(Message):
+    _method: str
+    _response: type[PurgeTopicResponse]
+    _idempotency: str
+    name: str
+    topic_id: bytes
+    deletion_revision: int
+    request_id: str
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        name: str | None = ...,
+        topic_id: bytes | None = ...,
+        deletion_revision: int | None = ...,
+        request_id: str | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class PurgeTopicResponse(Message): ...
+
+class PreviewDeletionRequest(Message):
+    _method: str
+    _response: type[PreviewDeletionResponse]
+    _idempotency: str
+    class TopicChange(Message):
+        topic: str
+        @property
+        def set_configs(self) -> MutableMapping[str, str]: ...
+        @property
+        def remove_configs(self) -> RepeatedScalarFieldContainer[str]: ...
+        delete_topic: bool
+        @property
+        def before_offsets(self) -> MutableMapping[int, int]: ...
+        def __init__(
+            self,
+            *,
+            topic: str | None = ...,
+            set_configs: Mapping[str, str] | None = ...,
+            remove_configs: Iterable[str] | None = ...,
+            delete_topic: bool | None = ...,
+            before_offsets: Mapping[int, int] | None = ...,
+        ) -> None: ...
+
+    @property
+    def topics(self) -> RepeatedCompositeFieldContainer[PreviewDeletionRequest.TopicChange]: ...
+    @property
+    def set_cluster_configs(self) -> MutableMapping[str, str]: ...
+    @property
+    def remove_cluster_configs(self) -> RepeatedScalarFieldContainer[str]: ...
+    def __init__(
+        self,
+        *,
+        topics: Iterable[PreviewDeletionRequest.TopicChange] | None = ...,
+        set_cluster_configs: Mapping[str, str] | None = ...,
+        remove_cluster_configs: Iterable[str] | None = ...,
+    ) -> None: ...
+
+class PreviewDeletionResponse(Message):
+    @property
+    def topics(self) -> RepeatedCompositeFieldContainer[TopicDeletionPreview]: ...
+    unlisted_topic_count: int
+    def __init__(
+        self,
+        *,
+        topics: Iterable[TopicDeletionPreview] | None = ...,
+        unlisted_topic_count: int | None = ...,
+    ) -> None: ...
+
+class TopicDeletionPreview(Message):
+    class Reader(Message):
+        name: str
+        is_queue: bool
+        member_count: int
+        unread_records: int
+        def __init__(
+            self,
+            *,
+            name: str | None = ...,
+            is_queue: bool | None = ...,
+            member_count: int | None = ...,
+            unread_records: int | None = ...,
+        ) -> None: ...
+
+    topic: str
+    @property
+    def reasons(self) -> RepeatedScalarFieldContainer[str]: ...
+    records: int
+    bytes: int
+    bucket_records: int
+    bucket_bytes: int
+    is_upper_limit: bool
+    total_records: int
+    @property
+    def readers(self) -> RepeatedCompositeFieldContainer[TopicDeletionPreview.Reader]: ...
+    @property
+    def dead_letters_of(self) -> RepeatedScalarFieldContainer[str]: ...
+    incomplete: str
+    is_protected: bool
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        reasons: Iterable[str] | None = ...,
+        records: int | None = ...,
+        bytes: int | None = ...,
+        bucket_records: int | None = ...,
+        bucket_bytes: int | None = ...,
+        is_upper_limit: bool | None = ...,
+        total_records: int | None = ...,
+        readers: Iterable[TopicDeletionPreview.Reader] | None = ...,
+        dead_letters_of: Iterable[str] | None = ...,
+        incomplete: str | None = ...,
+        is_protected: bool | None = ...,
     ) -> None: ...
 
 class DeleteRecordsRequest(Message):
@@ -1504,6 +1694,7 @@ HEALTH_FINDING_KIND_BUCKET_CONTESTED: int
 HEALTH_FINDING_KIND_MIRROR_STOPPED: int
 HEALTH_FINDING_KIND_MIRROR_BEHIND: int
 HEALTH_FINDING_KIND_MIRROR_DIFFERS: int
+HEALTH_FINDING_KIND_SETTINGS_DIFFER: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -2930,6 +3121,84 @@ class ReturnMirrorResponse(Message):
         topic_count: int | None = ...,
     ) -> None: ...
 
+class RestoreBackupRequest(Message):
+    _method: str
+    _response: type[RestoreBackupResponse]
+    _idempotency: str
+    class SavedPartition(Message):
+        start_offset: int
+        end_offset: int
+        def __init__(
+            self,
+            *,
+            start_offset: int | None = ...,
+            end_offset: int | None = ...,
+        ) -> None: ...
+
+    topic: str
+    source: str
+    @property
+    def partitions(self) -> RepeatedCompositeFieldContainer[RestoreBackupRequest.SavedPartition]: ...
+    replication_factor: int
+    @property
+    def configs(self) -> MutableMapping[str, str]: ...
+    no_gap: bool
+    finish: bool
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        source: str | None = ...,
+        partitions: Iterable[RestoreBackupRequest.SavedPartition] | None = ...,
+        replication_factor: int | None = ...,
+        configs: Mapping[str, str] | None = ...,
+        no_gap: bool | None = ...,
+        finish: bool | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class RestoreBackupResponse(Message):
+    topic_id: bytes
+    finishing: bool
+    finished: bool
+    def __init__(
+        self,
+        *,
+        topic_id: bytes | None = ...,
+        finishing: bool | None = ...,
+        finished: bool | None = ...,
+    ) -> None: ...
+
+class RestoreBatchesRequest(Message):
+    _method: str
+    _response: type[RestoreBatchesResponse]
+    _idempotency: str
+    topic: str
+    topic_id: bytes
+    partition: int
+    offset: int
+    next_offset: int
+    batches: bytes
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        offset: int | None = ...,
+        next_offset: int | None = ...,
+        batches: bytes | None = ...,
+    ) -> None: ...
+
+class RestoreBatchesResponse(Message):
+    end_offset: int
+    def __init__(
+        self,
+        *,
+        end_offset: int | None = ...,
+    ) -> None: ...
+
 class PartitionAssignment(Message):
     topic: str
     topic_id: bytes
@@ -2994,6 +3263,12 @@ class ListReplicaSizesRequest(Message):
     _method: str
     _response: type[ListReplicaSizesResponse]
     _idempotency: str
+    deleted: bool
+    def __init__(
+        self,
+        *,
+        deleted: bool | None = ...,
+    ) -> None: ...
 
 class ListReplicaSizesResponse(Message):
     broker_id: int
@@ -3010,12 +3285,14 @@ class ReplicaSize(Message):
     topic: str
     partition: int
     size_bytes: int
+    topic_id: bytes
     def __init__(
         self,
         *,
         topic: str | None = ...,
         partition: int | None = ...,
         size_bytes: int | None = ...,
+        topic_id: bytes | None = ...,
     ) -> None: ...
 
 class InitProducerIdRequest(Message):
@@ -3716,6 +3993,36 @@ class RedriveQueueRequest(Message):
     ) -> None: ...
 
 class RedriveQueueResponse(Message):
+    records: int
+    @property
+    def failed(self) -> RepeatedCompositeFieldContainer[QueuePartition]: ...
+    def __init__(
+        self,
+        *,
+        records: int | None = ...,
+        failed: Iterable[QueuePartition] | None = ...,
+    ) -> None: ...
+
+class DiscardDeadRecordsRequest(Message):
+    _method: str
+    _response: type[DiscardDeadRecordsResponse]
+    _idempotency: str
+    queue: str
+    topic: str
+    partition: int
+    offset: int
+    validate_only: bool
+    def __init__(
+        self,
+        *,
+        queue: str | None = ...,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        offset: int | None = ...,
+        validate_only: bool | None = ...,
+    ) -> None: ...
+
+class DiscardDeadRecordsResponse(Message):
     records: int
     @property
     def failed(self) -> RepeatedCompositeFieldContainer[QueuePartition]: ...

@@ -3,12 +3,23 @@
 from __future__ import annotations
 
 import math
+import re
 from collections.abc import Iterable, Mapping
 from datetime import timedelta
+from fractions import Fraction
 from typing import Any, Union
 
 Seconds = Union[float, timedelta]
 Setting = Union[str, int, float, bool, timedelta, Iterable[Union[str, int, timedelta]]]
+
+_MILLISECONDS = {"ms": 1, "s": 1_000, "m": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000}
+_BYTES = {"b": 1} | {
+    letter + ending: base**power
+    for power, letter in enumerate("kmgt", 1)
+    for ending, base in (("", 1024), ("i", 1024), ("ib", 1024), ("b", 1000))
+}
+# Without three decimals, since 1.500 also means 1500.
+_QUANTITY = r"([0-9]+(?:\.[0-9]{1,2})?)([A-Za-z]+)"
 
 
 def to_configs(configs: Mapping[str, Setting] | None) -> dict[str, str]:
@@ -24,9 +35,28 @@ def to_duration(name: str, value: Any) -> timedelta:
     return timedelta(seconds=seconds)
 
 
+def _without_unit(name: str, text: str) -> str:
+    """The number for "7d" or "1GB", with the units of the command line. The broker judges any other text."""
+    if name == "share.retry.backoff.ms" and "," in text:
+        return ",".join(_without_unit(name, one.strip()) for one in text.split(","))
+    if name.endswith((".ms", "_ms")) and re.fullmatch(f"(?:{_QUANTITY})+", text):
+        units = _MILLISECONDS
+    elif ("bytes" in name or name.endswith(".throttled.rate")) and re.fullmatch(_QUANTITY, text):
+        units = _BYTES
+    else:
+        return text
+    total = Fraction(0)
+    for number, unit in re.findall(_QUANTITY, text):
+        # M could be a month.
+        if unit.lower() not in units or (unit == "M" and units is _MILLISECONDS):
+            return text
+        total += Fraction(number) * units[unit.lower()]
+    return str(total) if total.denominator == 1 else text
+
+
 def _to_text(name: str, value: object) -> str:
     if isinstance(value, str):
-        return value
+        return _without_unit(name, value)
     if isinstance(value, bytes):
         return value.decode()
     if isinstance(value, bool):

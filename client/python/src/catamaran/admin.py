@@ -141,6 +141,7 @@ class Admin:
         """Creates a topic. None: the cluster's default. Raises TopicExistsError.
 
         A value in `configs` is a string, a number, a bool, a list, or a timedelta for a setting that ends with `.ms`.
+        Times and sizes can have a unit, as on the command line: "7d", "1GB", "512MiB".
         """
         request = _proto.CreateTopicRequest(
             name=name,
@@ -151,7 +152,7 @@ class Admin:
         return _topic(self.call(request).topic)
 
     def delete_topic(self, name: str) -> None:
-        """Deletes a topic and its records permanently. Raises UnknownTopicError."""
+        """Deletes a topic, which the trash keeps for the cluster's trash.retention.ms. Raises UnknownTopicError."""
         self.call(_proto.DeleteTopicRequest(name=name))
 
     def add_partitions(self, name: str, partitions: int) -> Topic:

@@ -42,7 +42,9 @@ class TestTopics {
   void Grow(const std::string& name, int32_t partitions) {
     Run(metadata::CreatePartitionsCommand{name, partitions, {}});
   }
-  void Delete(const std::string& name) { Run(metadata::DeleteTopicCommand{name, {}}); }
+  void Delete(const std::string& name) {
+    Run(metadata::DeleteTopicCommand{.name = name, .purge = true});
+  }
   // Settings of groups and the list of deleted topics need it.
   void Finalize() { Run(metadata::RaiseFeatureLevelCommand{}); }
   void Configure(const std::string& group, metadata::ConfigValues values) {

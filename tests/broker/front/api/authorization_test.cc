@@ -447,10 +447,13 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
   Allow(operations.at(info.operation), resource, name);
   if (info.resource == Resource::kGroup) Allow(AclOperation::kRead, AclResource::kTopic, "cars");
   if (info.method == Method::kCreateQueue) Allow(AclOperation::kRead, resource, name);
+  if (info.method == Method::kUndeleteTopic) Allow(AclOperation::kCreate, resource, name);
   if (info.method == Method::kRepairTier)
     Allow(AclOperation::kDescribe, AclResource::kTopic, "cars");
   const std::string answer = Ask(info.method, kValidRequests.at(info.method));
-  const bool needs_more = !info.is_public() || info.method == Method::kExportPasswordHashes;
+  const bool needs_more = !info.is_public() || info.method == Method::kExportPasswordHashes ||
+                          info.method == Method::kRestoreBackup ||
+                          info.method == Method::kRestoreBatches;
   EXPECT_EQ(IsDenial(answer) || IsUnknownId(answer), needs_more) << answer;
   if (kListingMethods.contains(info.method)) {
     EXPECT_THAT(answer, testing::HasSubstr(name));

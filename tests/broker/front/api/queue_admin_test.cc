@@ -268,6 +268,24 @@ TEST_F(QueueAdminTest, RedrivesWhatIsChosen) {
   EXPECT_EQ(Mail().queue().counts().waiting(), 3);
 }
 
+TEST_F(QueueAdminTest, DiscardsWhatIsChosenAndNothingThatWaits) {
+  ASSERT_EQ(Create(kMail), "OK");
+  for (int i = 0; i < 3; ++i) ASSERT_EQ(Work("REJECT"), i);
+  const int64_t waiting = Mail().queue().counts().waiting();
+  const auto discard = [&](const std::string& more) {
+    const auto answer = Call(&Admin::DiscardDeadRecords, "queue: 'mail' " + more);
+    return answer.ok() ? Cat(answer->records()) : Outcome(answer);
+  };
+  EXPECT_EQ(discard("validate_only: true"), "3");
+  EXPECT_EQ(discard("topic: 'jobs' offset: 1"), "INVALID_ARGUMENT");
+  EXPECT_EQ(discard("topic: 'jobs' partition: 0 offset: 1"), "1");
+  EXPECT_EQ(Mail().queue().counts().dead(), 2);
+  EXPECT_EQ(discard(""), "2");
+  EXPECT_EQ(Call(&Admin::RedriveQueue, "queue: 'mail'").value().records(), 0);
+  EXPECT_EQ(Mail().queue().counts().dead(), 0);
+  EXPECT_EQ(Mail().queue().counts().waiting(), waiting);
+}
+
 TEST_F(QueueAdminTest, AResetHasItsEffectWhenItIsAnswered) {
   ASSERT_EQ(Create(kMail), "OK");
   ASSERT_EQ(Work("ACCEPT"), 0);
@@ -423,11 +441,13 @@ TEST_F(QueueAdminTest, AuditsChangesButNotChecks) {
     const std::string mail = end + " queue: 'mail' ";
     EXPECT_TRUE(Call(&Admin::ResetQueue, mail + "starts { topic: 'jobs' offset: 2 }").ok());
     EXPECT_TRUE(Call(&Admin::RedriveQueue, mail + "topic: 'jobs' partition: 0 offset: 1").ok());
+    EXPECT_TRUE(Call(&Admin::DiscardDeadRecords, mail + "topic: 'jobs'").ok());
     EXPECT_TRUE(Call(&Admin::DeleteQueue, mail).ok());
   }
   EXPECT_THAT(audit_.lines,
               ElementsAre("User:ANONYMOUS reset_queue group 'mail' (jobs-0=2): OK",
                           "User:ANONYMOUS redrive_queue group 'mail' (jobs-0, offset 1): OK",
+                          "User:ANONYMOUS discard_dead_records group 'mail' (jobs): OK",
                           "User:ANONYMOUS delete_queue group 'mail' (): OK"));
 }
 

@@ -42,10 +42,20 @@ TEST(RecordLinesTest, ARefusalNamesTheRecordAndItsFault) {
            {R"({"key": "a", "key_base64": "YQ=="})", "\"key\" twice"},
            {R"({"value_base64": "*"})", "base64"},
            {R"({"value": 1, "partition": 1.5})", "whole number"},
-           {R"({"value": 1, "headers": {"a": "b"}})", "array"},
+           {R"({"value": 1, "headers": {"key": "a", "value": "b"}})", "outside of an array"},
            {R"({"value": "ab", "value_bytes": 9})", "shortened"}}) {
     EXPECT_THAT(ParseRecordLines(body).status().ToString(), HasSubstr(fault)) << body;
   }
+}
+
+TEST(RecordLinesTest, ATimeInSecondsIsStoredWithAWarning) {
+  std::string warning;
+  const auto records = ParseRecordLines(
+      R"({"value": 1, "timestamp_ms": 1700000000000} {"value": 2, "timestamp_ms": 1700000000})",
+      false, false, &warning);
+  EXPECT_EQ(records.value()[1].record.timestamp_ms(), 1'700'000'000);
+  EXPECT_THAT(warning, HasSubstr("Record 2: "));
+  EXPECT_THAT(warning, HasSubstr("It looks like seconds: did you mean 1700000000000"));
 }
 
 TEST(RecordLinesTest, TextIsCutBetweenCharacters) {
@@ -67,6 +77,15 @@ TEST(RecordQueryTest, ReadsTimesAndRanges) {
   EXPECT_THAT(QueryOfText("partition=7,0-2")->partitions, ElementsAre(7, 0, 1, 2));
   EXPECT_THAT(QueryOfText("from=@-1h")->from.values, ElementsAre(6'400'000));
   EXPECT_THAT(QueryOfText("until=@1970-01-01T01:00:05+01:00")->until.values, ElementsAre(5'000));
+}
+
+TEST(RecordQueryTest, WarnsOfATimeInSeconds) {
+  EXPECT_THAT(QueryOfText("from=@1700000000")->from.values, ElementsAre(1'700'000'000));
+  EXPECT_THAT(QueryOfText("from=@1700000000")->warning, HasSubstr("It looks like seconds"));
+  EXPECT_THAT(QueryOfText("until=@1700000000")->warning, HasSubstr("`until`"));
+  for (const char* text : {"from=1700000000", "from=@1700000000000", "from=@-1h", "key=@5"}) {
+    EXPECT_EQ(QueryOfText(text)->warning, "") << text;
+  }
 }
 
 TEST(RecordQueryTest, NothingIsIgnored) {

@@ -1,5 +1,6 @@
 // JoinGroup, SyncGroup, Heartbeat and LeaveGroup.
 #include "tests/broker/front/kafka/groups/groups_fixture.h"
+#include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -21,6 +22,13 @@ TEST_F(KafkaGroupsTest, JoinGroupAdmitsANewMemberAtOnceInOldVersions) {
   const JoinGroupResponse joined = Ask(Joining(), 0);
   EXPECT_EQ(joined.error_code, kNone);
   EXPECT_EQ(Described().members.at(0).member_id, joined.member_id);
+}
+
+TEST_F(KafkaGroupsTest, AMemberCantCommitItsPositionToATopicThatReturns) {
+  ASSERT_TRUE(broker().DeleteTopic("t").ok() && broker().CreateTopic("t").ok());
+  const std::string member = StableMember();
+  ASSERT_TRUE(broker().Submit(metadata::UndeleteTopicCommand{.name = "t", .swap = true}).ok());
+  EXPECT_EQ(Heartbeat(member, 1), kUnknownMemberId);
 }
 
 TEST_F(KafkaGroupsTest, JoinGroupRefusesInvalidMembers) {

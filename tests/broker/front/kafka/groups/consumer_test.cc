@@ -32,6 +32,16 @@ TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatMovesAPartitionAfterItsRelease) {
   EXPECT_EQ(Described().members.size(), 1u);
 }
 
+TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatFencesAMemberWhoseTopicReturns) {
+  const int32_t epoch = Ask(Subscribing("a")).member_epoch;
+  const OffsetCommitRequest commit{"g", epoch, "a", {}, -1, {{"t", {{0, 1}}}}};
+  ASSERT_EQ(Ask(commit).topics.at(0).partitions.at(0).error_code, kNone);
+  ASSERT_TRUE(broker().DeleteTopic("t").ok());
+  ASSERT_TRUE(broker().Submit(metadata::UndeleteTopicCommand{.name = "t"}).ok());
+  EXPECT_EQ(Ask(commit).topics.at(0).partitions.at(0).error_code, kStaleMemberEpoch);
+  EXPECT_EQ(Report("a", epoch, {0, 1}).error_code, kFencedMemberEpoch);
+}
+
 TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatNamesTheMemberInVersion0) {
   const auto joined = Ask(Subscribing(""), 0);
   EXPECT_EQ(AssignedBy(joined), (Numbers{0, 1}));

@@ -1,0 +1,169 @@
+// TopicApi: the trash (metadata/controller/trash.h).
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/error.h"
+#include "base/join.h"
+#include "base/text.h"
+#include "broker/front/api/pages.h"
+#include "broker/front/api/proto_convert.h"
+#include "broker/front/api/topic/replica_sizes.h"
+#include "broker/front/api/topic/topic_convert.h"
+#include "broker/service/admin/changes.h"
+#include "metadata/image/dynamic_config.h"
+#include "metadata/image/topic_places.h"
+
+namespace catamaran::broker {
+namespace {
+
+// A list doesn't wait long for its extras.
+constexpr Duration kTrashSizesTime = std::chrono::milliseconds(500);
+
+// The order of the list. A token is "d", the revision, ":" and the name of a page's last topic.
+using PlaceInTrash = std::pair<std::string, int64_t>;
+
+PlaceInTrash PlaceOf(const metadata::TopicRef& topic) {
+  return {topic->name, topic->deletion->revision.value()};
+}
+
+absl::StatusOr<PlaceInTrash> PlaceBeforePage(std::string_view token) {
+  if (token.empty()) return PlaceInTrash();
+  const size_t colon = token.find(':');
+  if (token[0] != 'd' || colon == token.npos) return InvalidPageToken();
+  const std::optional<int64_t> revision = ParseNumber<int64_t>(token.substr(1, colon - 1));
+  if (!revision.has_value()) return InvalidPageToken();
+  return PlaceInTrash(token.substr(colon + 1), *revision);
+}
+
+// A topic gets the sum of its leaders' sizes, if all of them have answered.
+void SetSizes(const std::vector<v1::ListReplicaSizesResponse>& answers,
+              v1::ListTopicsResponse* page) {
+  std::set<int32_t> answered;
+  std::map<std::tuple<std::string, int32_t, int32_t>, int64_t> sizes;
+  for (const v1::ListReplicaSizesResponse& answer : answers) {
+    answered.insert(answer.broker_id());
+    for (const v1::ReplicaSize& replica : answer.replicas())
+      sizes[{replica.topic_id(), replica.partition(), answer.broker_id()}] = replica.size_bytes();
+  }
+  for (v1::Topic& topic : *page->mutable_topics()) {
+    int64_t bytes = 0;
+    bool is_known = true;
+    for (const v1::Partition& partition : topic.partitions()) {
+      is_known &= answered.contains(partition.leader());
+      bytes += sizes[{topic.topic_id(), partition.partition(), partition.leader()}];
+    }
+    if (is_known) topic.mutable_deletion()->set_size_bytes(bytes);
+  }
+}
+
+void AnswerWithSizes(const ServiceContext& context, v1::ListTopicsResponse page,
+                     Reply<v1::ListTopicsResponse> reply) {
+  std::set<BrokerId> leaders;
+  for (const v1::Topic& topic : page.topics()) {
+    for (const v1::Partition& partition : topic.partitions()) leaders.emplace(partition.leader());
+  }
+  leaders.erase(kNoBroker);
+  using Answers = std::vector<v1::ListReplicaSizesResponse>;
+  const auto join = Join<Answers>::Of(
+      leaders.size(), {}, [page = std::move(page), reply = std::move(reply)](Answers all) mutable {
+        SetSizes(all, &page);
+        reply(std::move(page));
+      });
+  for (const BrokerId leader : leaders) {
+    AskForReplicaSizes(context, leader, /*of_trash=*/true, context.clock->Now() + kTrashSizesTime,
+                       [join](absl::StatusOr<v1::ListReplicaSizesResponse> answer) {
+                         join->Add([&](Answers& all) {
+                           if (answer.ok()) all.push_back(*std::move(answer));
+                         });
+                       });
+  }
+}
+
+// An older controller would refuse the command without a word about the trash.
+absl::Status CheckTrashLevel(const ServiceContext& context, const Caller& caller,
+                             const std::string& name) {
+  const int32_t level = context.metadata->image()->feature_level();
+  if (level >= metadata::kFeatureLevelOfTrash) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(
+      context.authorizer->Authorize(caller, Operation::kDelete, TopicNamed(name)));
+  return MakeError(
+      Reason::kUnsupportedVersion,
+      Cat("The trash needs feature level ", metadata::kFeatureLevelOfTrash,
+          ", and the cluster uses ", level, ". So deleted topics were erased at once."),
+      {{"feature_level", Cat(level)}});
+}
+
+}  // namespace
+
+void ListTrash(const ServiceContext& context, const CallContext& call, int32_t page_size,
+               const std::string& page_token, Reply<v1::ListTopicsResponse> reply) {
+  const absl::StatusOr<PlaceInTrash> after = PlaceBeforePage(page_token);
+  if (!after.ok()) return reply(after.status());
+  const metadata::ImageRef image = context.metadata->image();
+  std::map<PlaceInTrash, metadata::TopicRef> listed;
+  for (const auto& [directory, topic] : image->trash()) {
+    if (PlaceOf(topic) > *after &&
+        context.authorizer->May(call.caller, Operation::kDescribe, TopicNamed(topic->name))) {
+      listed.emplace(PlaceOf(topic), topic);
+    }
+  }
+  const metadata::TopicDefaults defaults =
+      metadata::WithClusterDefaults(image->configs(), context.topic_defaults);
+  v1::ListTopicsResponse page;
+  int64_t partitions = 0;
+  const PlaceInTrash* last = nullptr;
+  for (const auto& [place, topic] : listed) {
+    partitions += std::ssize(topic->partitions);
+    if (last != nullptr &&
+        (page.topics_size() >= page_size || partitions > kListTopicsPartitionsPerPageMax)) {
+      page.set_next_page_token(Cat("d", last->second, ":", last->first));
+      break;
+    }
+    last = &place;
+    v1::Topic* const out = page.add_topics();
+    ToListedProto(context, call.caller, *topic, defaults, out);
+    out->mutable_deletion()->set_time_ms(topic->deletion->time.value());
+    out->mutable_deletion()->set_principal(topic->deletion->principal);
+    out->mutable_deletion()->set_revision(topic->deletion->revision.value());
+    out->mutable_deletion()->set_purge_time_ms(topic->deletion->purge_time.value());
+  }
+  AnswerWithSizes(context, std::move(page), std::move(reply));
+}
+
+void TopicApi::UndeleteTopic(const CallContext& call, v1::UndeleteTopicRequest request,
+                             Reply<v1::UndeleteTopicResponse> reply) {
+  if (absl::Status has = CheckTrashLevel(*context_, call.caller, request.name()); !has.ok())
+    return reply(has);
+  metadata::UndeleteTopicCommand command{
+      .name = request.name(), .new_name = request.new_name(), .swap = request.swap()};
+  if (!request.topic_id().empty()) {
+    const absl::StatusOr<TopicId> id = TopicIdFromProto(request.topic_id());
+    if (!id.ok()) return reply(id.status());
+    command.id = *id;
+  }
+  const auto fill = [context = context_, caller = call.caller](const metadata::Answer& answer,
+                                                               v1::UndeleteTopicResponse* out) {
+    ToProtoWithSettings(*context, caller, *std::get<metadata::TopicAnswer>(answer).topic,
+                        out->mutable_topic());
+  };
+  SubmitChange(*context_, call.caller, std::move(command), OptionsOf(call, request),
+               Translating<metadata::Answer>(std::move(reply), fill));
+}
+
+void TopicApi::PurgeTopic(const CallContext& call, v1::PurgeTopicRequest request,
+                          Reply<v1::PurgeTopicResponse> reply) {
+  if (absl::Status has = CheckTrashLevel(*context_, call.caller, request.name()); !has.ok())
+    return reply(has);
+  const absl::StatusOr<TopicId> id = TopicIdFromProto(request.topic_id());
+  if (!id.ok()) return reply(id.status());
+  metadata::PurgeTopicCommand command{request.name(), *id};
+  if (request.deletion_revision() != 0)
+    command.deletion = MetadataRevision(request.deletion_revision());
+  SubmitChange(*context_, call.caller, std::move(command), OptionsOf(call, request),
+               Translating<metadata::Answer>(std::move(reply), [](const auto&, auto*) {}));
+}
+
+}  // namespace catamaran::broker
