@@ -23,7 +23,9 @@ constexpr Duration kProgressInterval = std::chrono::milliseconds(100);
 }  // namespace
 
 Console::Console(const ConsoleOptions& options)
-    : options_(options), error_is_terminal_(isatty(STDERR_FILENO) == 1), output_(STDOUT_FILENO) {}
+    : options_(options),
+      error_is_terminal_(options.captured == nullptr && isatty(STDERR_FILENO) == 1),
+      output_(STDOUT_FILENO) {}
 
 Console::~Console() {
   EndProgress();
@@ -36,6 +38,7 @@ void Console::WriteOut(std::string_view text) {
 }
 
 bool Console::FlushOut() {
+  if (options_.captured != nullptr) options_.captured->out += std::exchange(out_, {});
   if (out_.empty()) return !out_broken_;
   const int error = out_broken_ ? EPIPE : output_.Write(out_);
   out_.clear();
@@ -56,6 +59,7 @@ bool Console::out_broken() {
 }
 
 void Console::WriteError(std::string_view text) {
+  if (options_.captured != nullptr) return void(options_.captured->error += text);
   while (!text.empty()) {
     const ssize_t written = write(STDERR_FILENO, text.data(), text.size());
     if (written >= 0) {
@@ -107,11 +111,14 @@ void Console::EndProgress() {
   progress_shown_ = false;
 }
 
+bool Console::can_ask() const { return isatty(STDIN_FILENO) == 1 && error_is_terminal_; }
+
 absl::StatusOr<bool> Console::Confirm(std::string_view question) {
-  if (isatty(STDIN_FILENO) != 1 || !error_is_terminal_) {
+  if (!can_ask()) {
+    const std::string one_line = Join(Split(question, '\n'), " ");
     return MakeFailure(
         absl::StatusCode::kInvalidArgument, "CONFIRMATION_NEEDED",
-        Cat(question, " This needs a confirmation, and standard input isn't a terminal."),
+        Cat(one_line, " This needs a confirmation, and standard input isn't a terminal."),
         "Pass --yes to confirm.");
   }
   EndProgress();

@@ -16,10 +16,17 @@
 
 namespace catamaran::cli {
 
+// What a command has written, if another command runs it.
+struct CapturedOutput {
+  std::string out;
+  std::string error;
+};
+
 struct ConsoleOptions {
   OutputFormat format = OutputFormat::kTable;
-  bool quiet = false;  // no notes, no progress
-  bool colour = true;  // still only on a terminal
+  bool quiet = false;                  // no notes, no progress
+  bool colour = true;                  // still only on a terminal
+  CapturedOutput* captured = nullptr;  // replaces the standard streams, and outlives the console
 };
 
 class Console {
@@ -58,6 +65,8 @@ class Console {
   void Progress(std::string_view text);
   void EndProgress();
 
+  // Whether a person is there: standard input and standard error are a terminal.
+  bool can_ask() const;
   // Asks on the terminal. False: the answer isn't yes. FailedPrecondition: there is no terminal.
   // The message then suggests --yes.
   absl::StatusOr<bool> Confirm(std::string_view question);

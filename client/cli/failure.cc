@@ -18,7 +18,7 @@ std::string ToString(absl::string_view text) { return std::string(text.data(), t
 std::string HintOf(Reason reason) {
   switch (reason) {
     case Reason::kUnknownTopic:
-      return "catamaran topic list shows all topics.";
+      return "catamaran topic list shows all topics, and with --deleted the trash.";
     case Reason::kUnknownPartition:
       return "catamaran topic describe TOPIC shows its partitions.";
     case Reason::kUnknownGroup:

@@ -54,14 +54,7 @@ std::optional<std::string> Unescape(std::string_view text);
 std::optional<int64_t> ParseInt64(std::string_view text);
 // A whole number of bytes, alone or with KiB to TiB or k, m, g, t (1024-based), or kB to TB.
 std::optional<int64_t> ParseByteSize(std::string_view text);
-// Checks a time that a person gave as a number, since it might be in seconds or microseconds, as in
-// other tools. Empty: `ms` is plausible as milliseconds since 1970 (the years 1973 to 2286).
-// Otherwise a text with its meaning and the number that was probably intended.
-std::string DoubtOfTime(int64_t ms);
-// The same for any text that ParseTimestamp accepts. Dates are always plausible.
-std::string DoubtOfTime(std::string_view text);
 
-std::string FormatTimestamp(TimestampMs time);  // "2026-11-21T13:00:00.000Z"; "-" for none
 // "3s ago", "5m ago", "in 2h"; the date beyond 30 days; "-" for none.
 std::string FormatRelativeTime(TimestampMs time, TimestampMs now);
 std::string FormatDuration(Duration duration);  // "1.24 ms", "13.0 s", "18 min 45 s", "2 d 4 h"

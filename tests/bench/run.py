@@ -96,6 +96,8 @@ BENCHMARKS: dict[str, Script | Program] = {
     "queues": Script("queues beside Apache Kafka's share groups, and what idle queues cost"),
     "shapes": Script("up to 3,000 partitions, 1,000 producers or 50 readers, and a reader of old data"),
     "stalls": Script("the slowest write while a topic of 3,000 partitions is created, moved or deleted"),
+    "trash": Script("the deletion of a topic of 4,000 partitions, and its return from the trash"),
+    "backup": Script("a backup beside a consumer, a restore beside a producer, and their memory"),
     "scale": Script("100,000 partitions: creation, writes, failover, restarts, memory and /metrics"),
     "schemas": Script("the check of records against schemas, and a registry with 50,000 schemas"),
     "tier": Script("tiered storage with MinIO: writers, readers of the bucket, a new replica, and 100,000 objects"),

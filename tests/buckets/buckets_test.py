@@ -231,7 +231,7 @@ class TieredWithMinio(TieredCase):
         self.expect_recovery()
 
     def test_a_deleted_topic_is_restored(self):
-        self.cluster.run("topic", "delete", "cars", "--yes")
+        self.cluster.run("topic", "delete", "cars", "--purge", "--yes")
         self.cluster.run("tier", "restore", "cars")
         self.topic.check_records()
 

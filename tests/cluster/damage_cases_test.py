@@ -274,7 +274,7 @@ class Holes(Story):
         log = three.data / "t-0"
         for file in (log / "topic-id", log / "history", *damage.checkpoints(log)):
             file.write_bytes(b"")
-        cluster.run("topic", "delete", "t", "--yes")
+        cluster.run("topic", "delete", "t", "--purge", "--yes")
         self.create("t", "1,2")
         three.start()
         brokers.wait_for("the new name", (three.data / "stray.0").exists)

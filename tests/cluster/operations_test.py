@@ -138,7 +138,7 @@ class Operations(unittest.TestCase):
         health = json.loads(self.cli("cluster", "health", "-o", "json", code=10))
         self.assertEqual([finding["kind"] for finding in health["findings"]], ["partition_lost"])
         self.assertIn("topic", health["findings"][0]["action"])
-        self.cli("topic", "delete", "gone", "--yes")
+        self.cli("topic", "delete", "gone", "--purge", "--yes")
         self.cli("cluster", "health")
 
     def records_of(self, topic):

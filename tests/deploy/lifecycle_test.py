@@ -148,7 +148,7 @@ class Life:
         if sorted(read) != written:
             raise AssertionError(f"kcat has read {read}")
         # Its partitions have one replica, which the next steps would lose.
-        self.cluster.cli("topic", "delete", topic, "--yes")
+        self.cluster.cli("topic", "delete", topic, "--purge", "--yes")
 
     def rolling_restart(self, end=pods.Pod.terminate):
         """The highest ordinal first, as the controller does it, and with the checks that an operator has."""

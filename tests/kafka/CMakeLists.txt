@@ -14,6 +14,8 @@ endfunction()
 
 kafka_check(kafka_admin admin_test.py)
 kafka_check(kafka_groups groups_test.py)
+kafka_check(kafka_backup backup_test.py)
+kafka_check(kafka_undelete undelete_test.py Confluent.test_continues_after_an_undelete)
 kafka_check(kafka_kcat clients_test.py Kcat)
 kafka_check(kafka_confluent clients_test.py Confluent)
 kafka_check(kafka_confluent_kip848 clients_test.py ConfluentKip848.test_shares_a_group)

@@ -3,16 +3,48 @@
 #include <openssl/rand.h>
 
 #include "catamaran/v1/security_service.pb.h"
+#include "catamaran/v1/topic_service.pb.h"
 #include "client/cli/cluster_file/refusal.h"
 
 namespace catamaran::cli::cluster_file {
 namespace {
 
-// Thread-safe.
+// The setting that a broker's error names. Empty: none.
+std::string SettingNamedBy(const absl::Status& status) {
+  for (const auto& [key, value] : DescribeFailure(status).metadata) {
+    if (key == "config") return value;
+  }
+  return "";
+}
+
+absl::Status AtStep(const absl::Status& status, const Step& step) {
+  return AtPlace(status, step.place, step.changes.size() == 1 ? step.changes[0].What() : "ACLs");
+}
+
+// Makes the calls of one step.
 struct Performer {
-  absl::Status Perform(const Step& step) const {
-    return AtPlace(std::visit(*this, step.action), step.place,
-                   step.changes.size() == 1 ? step.changes[0].What() : "ACLs");
+  Performer(const Clients& clients, bool only_checks, StepResult* step_result)
+      : admin(*clients.admin),
+        registry(*clients.registry),
+        queues(*clients.queues),
+        checks(only_checks),
+        answered(*step_result) {}
+
+  absl::Status Keep(absl::StatusOr<client::TopicDescription> topic) const {
+    if (topic.ok()) answered.topic = *std::move(topic);
+    return topic.status();
+  }
+  absl::Status Keep(absl::StatusOr<client::ConfigDescription> config) const {
+    if (config.ok()) answered.settings = std::move(config->settings);
+    return config.status();
+  }
+
+  // An earlier step can end a protection, or give the topic a retention of its own. The preview of
+  // the whole plan tells whether a protection stands in its way.
+  absl::Status UnlessProtected(const absl::Status& status) const {
+    const bool is_protected =
+        ReasonOf(status) == Reason::kTopicInUse && SettingNamedBy(status) == kProtected;
+    return checks && is_protected ? absl::OkStatus() : status;
   }
 
   // A check can't know what an earlier step will create.
@@ -35,25 +67,32 @@ struct Performer {
   absl::Status operator()(const SetSettings& set) const {
     switch (set.of) {
       case SetSettings::Of::kCluster:
-        return admin.AlterClusterConfig(set.change, checks).status();
+        return UnlessProtected(Keep(admin.AlterClusterConfig(set.change, checks)));
       case SetSettings::Of::kBroker:
-        return admin.AlterBrokerConfig(set.broker, set.change, checks).status();
+        return Keep(admin.AlterBrokerConfig(set.broker, set.change, checks));
       case SetSettings::Of::kTopic:
-        return admin.AlterTopicConfig(set.name, set.change, checks).status();
+        return UnlessProtected(Keep(admin.AlterTopicConfig(set.name, set.change, checks)));
       case SetSettings::Of::kGroup:
         break;
     }
-    return admin.AlterGroupConfig(set.name, set.change, checks).status();
+    return Keep(admin.AlterGroupConfig(set.name, set.change, checks));
   }
 
   absl::Status operator()(const client::NewTopic& topic) const {
-    return admin.CreateTopic(topic, checks).status();
+    return Keep(admin.CreateTopic(topic, checks));
   }
   absl::Status operator()(const AddPartitions& add) const {
     return admin.CreatePartitions(add.topic, add.count, checks).status();
   }
   absl::Status operator()(const DeleteTopic& deletion) const {
-    return admin.DeleteTopic(deletion.topic, deletion.id, checks).status();
+    v1::DeleteTopicRequest request;
+    request.set_name(deletion.topic);
+    request.set_topic_id(deletion.id.uuid.ToBytes());
+    request.set_validate_only(checks);
+    CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin.Call<v1::DeleteTopicResponse>(request));
+    answered.trash_retention_ms = response.trash_retention_ms();
+    answered.warning = response.warning();
+    return absl::OkStatus();
   }
 
   absl::Status operator()(const SetQueue& set) const {
@@ -180,19 +219,64 @@ struct Performer {
   client::SchemaRegistry& registry;
   client::QueueAdmin& queues;
   const bool checks;  // only validates
+  StepResult& answered;
 };
+
+// False: the action doesn't set it.
+bool DropSetting(const std::string& name, Action* action) {
+  if (auto* set = std::get_if<SetSettings>(action)) return set->change.set.erase(name) > 0;
+  if (auto* topic = std::get_if<client::NewTopic>(action)) return topic->configs.erase(name) > 0;
+  if (auto* set = std::get_if<SetQueue>(action)) return set->queue.configs.erase(name) > 0;
+  return false;
+}
+
+// A broker names only the first invalid setting, so this asks again without that one. Fails if
+// further checks are useless.
+absl::Status CheckOneStep(const Clients& clients, const Step& step, StepResult* result) {
+  constexpr size_t kFailuresOfStepMax = 20;
+  Action action = step.action;
+  while (result->failures.size() < kFailuresOfStepMax) {
+    const absl::Status status =
+        std::visit(Performer(clients, /*only_checks=*/true, result), action);
+    if (status.ok()) break;
+    result->failures.push_back(AtStep(status, step));
+    const ExitCode code = ExitCodeOf(status);
+    if (code == ExitCode::kUnavailable || code == ExitCode::kDeadline) return status;
+    if (ReasonOf(status) != Reason::kInvalidConfig) break;
+    if (!DropSetting(SettingNamedBy(status), &action)) break;
+    // A change of nothing would be another error.
+    const auto* const set = std::get_if<SetSettings>(&action);
+    if (set != nullptr && set->change.set.empty()) break;
+  }
+  return absl::OkStatus();
+}
 
 }  // namespace
 
+std::vector<StepResult> CheckEachStep(const Clients& clients, const std::vector<Step>& steps) {
+  std::vector<StepResult> results(steps.size());
+  RunJobs(clients.console, "Checking", steps.size(),
+          [&](size_t i) { return CheckOneStep(clients, steps[i], &results[i]); });
+  return results;
+}
+
 absl::Status CheckSteps(const Clients& clients, const std::vector<Step>& steps) {
-  const Performer performer{*clients.admin, *clients.registry, *clients.queues, /*checks=*/true};
-  return RunAll(clients.console, "Checking", steps.size(),
-                [&](size_t i) { return performer.Perform(steps[i]); });
+  for (const StepResult& result : CheckEachStep(clients, steps)) {
+    if (!result.failures.empty()) return result.failures.front();
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RunSteps(const Clients& clients, const std::vector<Step>& steps,
-                      std::vector<bool>* done) {
-  const Performer performer{*clients.admin, *clients.registry, *clients.queues, /*checks=*/false};
+                      std::vector<bool>* done, std::vector<StepResult>* results) {
+  const auto perform = [&](size_t i) {
+    StepResult result;
+    const absl::Status status =
+        std::visit(Performer(clients, /*only_checks=*/false, &result), steps[i].action);
+    if (results != nullptr) (*results)[i] = std::move(result);
+    return AtStep(status, steps[i]);
+  };
+  if (results != nullptr) results->assign(steps.size(), {});
   done->assign(steps.size(), false);
   absl::Status status;
   for (size_t first = 0, end = 0; first < steps.size() && status.ok(); first = end) {
@@ -200,12 +284,12 @@ absl::Status RunSteps(const Clients& clients, const std::vector<Step>& steps,
            steps[end].round == steps[first].round) {
       ++end;
     }
-    const auto results = RunJobs(clients.console, "Applying", end - first,
-                                 [&](size_t i) { return performer.Perform(steps[first + i]); });
-    for (size_t i = 0; i < results.size(); ++i) {
-      if (!results[i].has_value()) continue;
-      (*done)[first + i] = results[i]->ok();
-      status.Update(*results[i]);
+    const auto ends = RunJobs(clients.console, "Applying", end - first,
+                              [&](size_t i) { return perform(first + i); });
+    for (size_t i = 0; i < ends.size(); ++i) {
+      if (!ends[i].has_value()) continue;
+      (*done)[first + i] = ends[i]->ok();
+      status.Update(*ends[i]);
     }
     if (Interrupted()) break;
   }

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -23,16 +24,24 @@ inline constexpr const char* kSections[] = {"settings", "brokers", "topics", "sc
 
 using Settings = std::map<std::string, std::string>;
 
-// Where the file has something. 0: it isn't from a file.
+struct Line {
+  int number = 0;                                // 0: it isn't from a file, or is the whole file
+  std::shared_ptr<const std::string> file = {};  // null: there is only one
+};
+
+// Where the file has something.
 struct Place {
-  int line = 0;
-  std::map<std::string, int> settings = {};
+  Line line = {};
+  std::map<std::string, Line> settings = {};
 };
 
 // The cluster, a broker or a group.
 struct Scope {
   Settings settings;
   Place place;
+  // Only of the cluster: the defaults that decide what is kept, where the brokers' configuration
+  // sets them. A plan only compares them, since setting one would override that configuration.
+  Settings broker_defaults = {};
 };
 
 struct Topic {
@@ -51,20 +60,20 @@ struct Queue {
 struct Version {
   client::Schema schema;
   bool deleted = false;
-  int line = 0;
+  Line line = {};
 };
 
 struct Subject {
   client::SchemaSettings settings;
   std::map<int32_t, Version> versions;
-  int line = 0;
+  Line line = {};
 };
 
 struct Registry {
   client::SchemaSettings settings;  // without the reserved ids
   int32_t last_id = 0;              // the highest that was given out or reserved
   std::map<std::string, Subject> subjects;
-  int line = 0;
+  Line line = {};
 };
 
 struct PasswordHash {
@@ -80,7 +89,7 @@ struct User {
   std::set<std::string> groups;
   std::optional<bool> has_password;  // absent: as it is
   std::vector<PasswordHash> hashes;
-  int line = 0;
+  Line line = {};
 };
 
 struct AclOrder {
@@ -104,12 +113,16 @@ struct Reader {
 struct Position {
   Offset offset{0};
   std::string metadata;
-  int line = 0;
+  Line line = {};
 };
 using Positions = std::map<client::TopicPartition, Position>;
 
+using Prefixes = std::set<std::string, std::less<>>;
+
 struct Model {
   std::vector<std::string> incomplete;  // what the export has left out, as sentences
+  // By section: see ownership.h. Absent: the file names no prefixes.
+  std::optional<std::map<std::string, Prefixes>> owns;
   std::optional<Scope> settings;
   std::optional<std::map<BrokerId, Scope>> brokers;
   std::optional<std::map<std::string, Topic>> topics;
@@ -143,10 +156,7 @@ inline bool IsSetAtCreation(std::string_view setting) {
          setting == kDeadLetterTopic || setting == "errors.deadletterqueue.copy.record.enable";
 }
 
-// These decide which records a topic keeps.
-inline constexpr const char* kKeepingSettings[] = {"cleanup.policy", "retention.ms",
-                                                   "retention.bytes", "delete.retention.ms",
-                                                   "min.compaction.lag.ms"};
+inline constexpr char kProtected[] = "protected";  // a setting of topics
 
 // Null: there is none.
 template <class Map>

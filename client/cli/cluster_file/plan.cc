@@ -40,14 +40,15 @@ Edit EditOf(const Settings& now, const Settings& wanted, const Settings& cluster
 Edit EditOfCluster(const Model& file, const Snapshot& now, bool deletes) {
   Settings before = now.model.settings->settings;
   const Settings& wanted = file.settings->settings;
-  std::erase_if(before, [&](const auto& each) { return !deletes && !wanted.contains(each.first); });
+  const bool resets = deletes && !file.owns.has_value();
+  std::erase_if(before, [&](const auto& each) { return !resets && !wanted.contains(each.first); });
   return EditOf(before, wanted);
 }
 
 Plan MakePlan(const Model& file, const Snapshot& now, bool deletes) {
   Plan plan{.deletes = deletes};
   PlanSettingsAndTopics(file, now, &plan);
-  if (file.schemas) PlanSchemas(*file.schemas, *now.model.schemas, &plan);
+  if (file.schemas) PlanSchemas(file, *now.model.schemas, &plan);
   PlanQueuesAndGroups(file, now, &plan);
   if (file.offsets) PlanOffsets(file, now, &plan);
   PlanSecurity(file, now, &plan);

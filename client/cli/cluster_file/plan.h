@@ -16,10 +16,12 @@ enum class Stage : uint8_t {
   kRegistry,
   kSchemas,  // before a topic checks them
   kSubjects,
+  kUnprotect,  // a broker takes that only as a call of its own
   // A topic gets its own retention before the cluster's falls, and loses it after that has risen.
   kTopicSettings,
   kSettings,
   kTopicResets,
+  kProtect,  // the stages above might shorten the topic's retention
   kTopics,
   kGroups,
   kQueues,
@@ -103,7 +105,8 @@ struct Change {
   std::string kind;  // "topic"
   std::string name;
   std::vector<std::string> details = {};
-  bool deletes_records = false;  // by retention or compaction
+  // MakePlan sets it wherever that might be so. NoteLosses (losses.h) makes it exact.
+  bool deletes_records = false;
 
   std::string What() const;  // "topic cars"
 };
@@ -127,7 +130,7 @@ struct Plan {
   std::vector<std::string> warnings;
 };
 
-// `deletes`: also deletes what the file's sections lack.
+// `deletes`: also deletes what the file owns and its sections lack.
 Plan MakePlan(const Model& file, const Snapshot& now, bool deletes);
 
 // ---- for the parts of the plan ----
@@ -145,7 +148,7 @@ bool IsAboutCaller(const client::Acl& acl, const Snapshot& now);
 void PlanSettingsAndTopics(const Model& file, const Snapshot& now, Plan* plan);
 void PlanQueuesAndGroups(const Model& file, const Snapshot& now, Plan* plan);
 void PlanOffsets(const Model& file, const Snapshot& now, Plan* plan);
-void PlanSchemas(const Registry& file, const Registry& now, Plan* plan);
+void PlanSchemas(const Model& file, const Registry& now, Plan* plan);
 void PlanSecurity(const Model& file, const Snapshot& now, Plan* plan);
 
 }  // namespace catamaran::cli::cluster_file

@@ -1,6 +1,7 @@
 // The plan for queues, the settings of groups, and offsets.
 #include <algorithm>
 
+#include "client/cli/cluster_file/ownership.h"
 #include "client/cli/cluster_file/plan.h"
 #include "client/cli/cluster_file/refusal.h"
 
@@ -12,6 +13,11 @@ int32_t PartitionsAfter(const Model& file, const Snapshot& now, const std::strin
   const Topic* const wanted = file.topics ? Lookup(*file.topics, name) : nullptr;
   const int32_t* const count = Lookup(now.partitions, name);
   return std::max(wanted ? std::max(wanted->partitions, 1) : 0, count ? *count : 0);
+}
+
+// Whether the plan removes what the file lacks of this queue, or else the queue itself.
+bool TrimsQueue(const Model& file, const Plan& plan, const std::string& name) {
+  return plan.deletes && Owns(file, "queues", name);
 }
 
 // False also for null: there is no such topic, or its settings are hidden.
@@ -40,7 +46,7 @@ void CheckDeadLetters(const std::string& name, const client::QueueSummary* befor
   const std::string letters = named ? *named : before ? before->dead_letter_topic : "dlq." + name;
   const Topic* const topic = Lookup(*now.model.topics, letters);
   const Topic* const listed = file.topics ? Lookup(*file.topics, letters) : nullptr;
-  const bool keeps_topics = before && !(wanted && plan->deletes);
+  const bool keeps_topics = before && !(wanted && TrimsQueue(file, *plan, name));
   const bool reads_them =
       (wanted && IsIn(wanted->topics, letters)) || (keeps_topics && IsIn(before->topics, letters));
   if (!reads_them && !RefusesDeadLetters(listed ? listed : topic, now.effective_after)) return;
@@ -52,7 +58,7 @@ void CheckDeadLetters(const std::string& name, const client::QueueSummary* befor
   const bool was_so = before && letters == before->dead_letter_topic &&
                       (IsIn(before->topics, letters) || RefusesDeadLetters(topic, now.effective));
   if (!was_so) {
-    const int line = listed ? listed->place.line : wanted ? wanted->place.line : 0;
+    const Line line = listed ? listed->place.line : wanted ? wanted->place.line : Line();
     plan->refusals.push_back(Impossible(line, fault, kHint));
   } else if (wanted || listed) {
     plan->warnings.push_back(Cat(fault, " ", kHint));
@@ -65,7 +71,7 @@ void CheckAllDeadLetters(const Model& file, const Snapshot& now, Plan* plan) {
   for (const client::QueueSummary& queue : now.queues) {
     const Queue* const wanted = file.queues ? Lookup(*file.queues, queue.name) : nullptr;
     const bool is_managed = file.queues && now.model.queues->contains(queue.name);
-    if (wanted ? !is_managed : is_managed && plan->deletes) continue;
+    if (wanted ? !is_managed : is_managed && TrimsQueue(file, *plan, queue.name)) continue;
     existing.insert(queue.name);
     CheckDeadLetters(queue.name, &queue, wanted, file, now, plan);
   }
@@ -105,8 +111,8 @@ void PlanQueue(const std::string& name, const Queue& wanted, const Model& file, 
   for (const std::string& topic : had) {
     if (IsIn(wanted.topics, topic)) continue;
     // The queue would forget which of the topic's records are finished.
-    (plan->deletes ? action.forgotten : topics).push_back(topic);
-    if (plan->deletes) continue;
+    (TrimsQueue(file, *plan, name) ? action.forgotten : topics).push_back(topic);
+    if (plan->deletes || !Owns(file, "queues", name)) continue;
     plan->kept.push_back({Change::Verb::kDelete, "topic", Cat(topic, " in queue ", name)});
   }
   if (!std::is_permutation(had.begin(), had.end(), topics.begin(), topics.end())) {
@@ -157,7 +163,7 @@ void PlanGroups(const Model& file, const Snapshot& now, Plan* plan) {
     if (!change.changes[0].details.empty()) plan->steps.push_back(std::move(change));
   }
   for (const auto& [name, group] : *now.model.groups) {
-    if (file.groups->contains(name)) continue;
+    if (file.groups->contains(name) || !Owns(file, "groups", name)) continue;
     Step deletion = step(name, Change::Verb::kDelete, {});
     if (!deletion.changes[0].details.empty()) plan->AddDeletion(std::move(deletion));
   }
@@ -196,7 +202,7 @@ void PlanQueuesAndGroups(const Model& file, const Snapshot& now, Plan* plan) {
   if (!file.queues) return;
   for (const auto& [name, wanted] : *file.queues) PlanQueue(name, wanted, file, now, plan);
   for (const auto& [name, queue] : *now.model.queues) {
-    if (file.queues->contains(name)) continue;
+    if (file.queues->contains(name) || !Owns(file, "queues", name)) continue;
     plan->AddDeletion({Stage::kDeleteQueues,
                        DeleteQueue{name},
                        {{Change::Verb::kDelete, "queue", name, WhatIsLeftOf(name, now)}}});
@@ -208,7 +214,7 @@ void PlanOffsets(const Model& file, const Snapshot& now, Plan* plan) {
     const Positions* const stored = Lookup(*now.model.offsets, reader);
     const Place place{positions.begin()->second.line};
     const bool is_in_file = file.queues && file.queues->contains(reader.name);
-    const bool goes = file.queues && plan->deletes && !is_in_file;
+    const bool goes = file.queues && TrimsQueue(file, *plan, reader.name) && !is_in_file;
     if (reader.is_queue && !is_in_file && (stored == nullptr || goes)) {
       plan->refusals.push_back(
           Impossible(place.line, Cat("There would be no queue ", Quoted(reader.name), ".")));

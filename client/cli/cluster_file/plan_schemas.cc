@@ -1,6 +1,7 @@
 // The plan for the schema registry. Stored records name schemas by id, so an id never changes.
 #include <algorithm>
 
+#include "client/cli/cluster_file/ownership.h"
 #include "client/cli/cluster_file/plan.h"
 #include "client/cli/cluster_file/refusal.h"
 #include "client/cli/cluster_file/write.h"
@@ -11,8 +12,8 @@ namespace {
 
 class SchemaPlanner {
  public:
-  SchemaPlanner(const Registry& file, const Registry& now, Plan* plan)
-      : file_(file), now_(now), plan_(plan) {}
+  SchemaPlanner(const Model& file, const Registry& now, Plan* plan)
+      : model_(file), file_(*file.schemas), now_(now), plan_(plan) {}
 
   void Run() {
     const size_t first_step = plan_->steps.size();
@@ -21,7 +22,9 @@ class SchemaPlanner {
     PlanAdditions();
     PlanSubjects();
     constexpr auto kLocked = client::SchemaMode::kReadOnlyOverride;
-    const bool locks = file_.settings.mode == kLocked;
+    // A team's file leaves the registry's settings alone, unless it has some.
+    const bool keeps = model_.owns.has_value() && file_.settings == client::SchemaSettings();
+    const bool locks = (keeps ? now_ : file_).settings.mode == kLocked;
     if (locks && now_.settings.mode == kLocked && plan_->steps.size() > first_step) {
       plan_->refusals.push_back(Impossible(
           file_.line, "The registry's mode READONLY_OVERRIDE allows no change of subjects."));
@@ -36,7 +39,7 @@ class SchemaPlanner {
                               {file_.line},
                               /*round=*/-1});
     }
-    if (file_.settings == now_.settings) return;
+    if (keeps || file_.settings == now_.settings) return;
     plan_->steps.push_back(SettingsStep(locks ? Stage::kLockRegistry : Stage::kRegistry, "",
                                         now_.settings, file_.settings, file_.line));
   }
@@ -57,7 +60,7 @@ class SchemaPlanner {
 
   static Step SettingsStep(Stage stage, const std::string& subject,
                            const client::SchemaSettings& from, const client::SchemaSettings& to,
-                           int line) {
+                           const Line& line) {
     const std::string detail = Cat("settings: ", YamlLine(SchemaSettingsDocument(from)), " -> ",
                                    YamlLine(SchemaSettingsDocument(to)));
     return {stage,
@@ -188,9 +191,10 @@ class SchemaPlanner {
           SettingsStep(Stage::kSubjects, name, before, wanted.settings, wanted.line));
     }
     for (const auto& [name, subject] : now_.subjects) {
+      if (!Owns(model_, "schemas", name)) continue;
       const Subject* const wanted = Lookup(file_.subjects, name);
       if (wanted == nullptr && subject.settings != client::SchemaSettings()) {
-        Step reset = SettingsStep(Stage::kSubjects, name, subject.settings, {}, 0);
+        Step reset = SettingsStep(Stage::kSubjects, name, subject.settings, {}, {});
         reset.changes[0].verb = Change::Verb::kDelete;
         reset.changes[0].kind = "settings of subject";
         plan_->AddDeletion(std::move(reset));
@@ -208,6 +212,7 @@ class SchemaPlanner {
     }
   }
 
+  const Model& model_;
   const Registry& file_;
   const Registry& now_;
   Plan* const plan_;
@@ -219,7 +224,7 @@ class SchemaPlanner {
 
 }  // namespace
 
-void PlanSchemas(const Registry& file, const Registry& now, Plan* plan) {
+void PlanSchemas(const Model& file, const Registry& now, Plan* plan) {
   SchemaPlanner(file, now, plan).Run();
 }
 

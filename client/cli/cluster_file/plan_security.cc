@@ -1,6 +1,7 @@
 // The plan for users, ACLs and quotas. Rights are given first, and taken last.
 #include <algorithm>
 
+#include "client/cli/cluster_file/ownership.h"
 #include "client/cli/cluster_file/plan.h"
 #include "client/cli/cluster_file/refusal.h"
 #include "client/cli/cluster_file/write.h"
@@ -39,7 +40,7 @@ class SecurityPlanner {
       PlanGroupsOf(name, user ? user->groups : std::set<std::string>(), wanted.groups, &is_new);
     }
     for (const auto& [name, user] : *now_.model.users) {
-      if (file_.users->contains(name)) continue;
+      if (file_.users->contains(name) || !Owns(file_, "users", name)) continue;
       plan_->AddDeletion({IsCaller(name) ? Stage::kLockOut : Stage::kTakeRights,
                           DeleteUser{name},
                           {{Change::Verb::kDelete, "user", name}}});
@@ -61,7 +62,7 @@ class SecurityPlanner {
       }
     }
     for (const client::Acl& acl : *now_.model.acls) {
-      if (file_.acls->contains(acl)) continue;
+      if (file_.acls->contains(acl) || !Owns(file_, acl)) continue;
       const bool restricts = acl.effect == client::AclEffect::kAllow && ConcernsCaller(acl);
       removed[restricts ? StageOfRestriction(acl) : Stage::kTakeRights].push_back(acl);
     }
@@ -80,7 +81,7 @@ class SecurityPlanner {
                                        limits ? *limits : client::QuotaLimits(), wanted));
     }
     for (const auto& [key, limits] : *now_.model.quotas) {
-      if (file_.quotas->contains(key)) continue;
+      if (file_.quotas->contains(key) || !Owns(file_, key)) continue;
       plan_->AddDeletion(QuotaStep(Change::Verb::kDelete, key, limits, {}));
     }
   }
@@ -94,7 +95,7 @@ class SecurityPlanner {
       plan_->warnings.push_back(Cat("The last change might end your own access: ", last[0], "."));
     } else if (last.size() > 1) {
       plan_->refusals.push_back(
-          Impossible(0,
+          Impossible({},
                      Cat("Several changes might end your own access, and the first would prevent "
                          "the others: ",
                          Join(last, "; "), "."),

@@ -1,30 +1,26 @@
 // The plan for the settings of the cluster and of brokers, and for topics.
 #include "absl/strings/match.h"
+#include "client/cli/cluster_file/ownership.h"
 #include "client/cli/cluster_file/plan.h"
 #include "client/cli/cluster_file/refusal.h"
 
 namespace catamaran::cli::cluster_file {
 namespace {
 
-// Both have kKeepingSettings, or else the answer isn't known.
-bool KeepsFewerRecords(const Settings& before, const Settings& after) {
-  if (before == after) return false;
-  for (const char* name : kKeepingSettings) {
-    if (!before.contains(name) || !after.contains(name)) return true;
+// Whether the change is of a setting that a broker looks at when it previews a deletion. This says
+// nothing about the values. It only counts where no broker can be asked, and there it errs on the
+// safe side. `prefix`: "topic." for the cluster's defaults.
+bool MightDeleteRecords(const Settings& now, const client::ConfigChange& change,
+                        std::string_view prefix = "") {
+  for (const char* each :
+       {"cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms",
+        "min.compaction.lag.ms", "remote.storage.enable", "remote.log.delete.on.disable"}) {
+    const std::string name = Cat(prefix, each);
+    const std::string* const before = Lookup(now, name);
+    const std::string* const after = Lookup(change.set, name);
+    if (after ? !before || *before != *after : IsIn(change.remove, name)) return true;
   }
-  const auto has = [](const Settings& settings, const char* policy) {
-    return settings.at("cleanup.policy").find(policy) != std::string::npos;
-  };
-  const auto limit = [&has](const Settings& settings, const char* policy, const char* name) {
-    std::string_view text = StripSpaces(settings.at(name));
-    const int64_t number = ParseNumber<int64_t>(text).value_or(0);
-    return has(settings, policy) && number >= 0 ? number : INT64_MAX;
-  };
-  const auto falls = [&](const char* policy, const char* name) {
-    return limit(after, policy, name) < limit(before, policy, name);
-  };
-  return falls("delete", "retention.ms") || falls("delete", "retention.bytes") ||
-         falls("compact", "delete.retention.ms") || falls("compact", "min.compaction.lag.ms");
+  return false;
 }
 
 bool HasValue(const Settings& settings, const char* name, const char* value) {
@@ -32,39 +28,36 @@ bool HasValue(const Settings& settings, const char* name, const char* value) {
          absl::EqualsIgnoreCase(Cat(StripSpaces(settings.at(name))), value);
 }
 
-// Of a topic's own settings, since no default ends its tiering.
-bool EndsTiering(const Settings& settings) {
-  return HasValue(settings, "remote.storage.enable", "false") &&
-         HasValue(settings, "remote.log.delete.on.disable", "true");
-}
-
 class TopicPlanner {
  public:
   TopicPlanner(const Model& file, const Snapshot& now, Plan* plan)
       : file_(file), now_(now), plan_(plan) {}
 
+  void CompareBrokerDefaults() {
+    for (const auto& [name, value] : file_.settings->broker_defaults) {
+      const std::string* const here = Lookup(now_.effective_after, name);
+      if (file_.settings->settings.contains(name) || (here && *here == value)) continue;
+      plan_->warnings.push_back(
+          Printable(Cat("The exported cluster had ", name, "=", value,
+                        " from its brokers' configuration, but this cluster has ",
+                        here ? *here : "its default", ". To keep the former value, run 'catamaran ",
+                        "config set cluster ", ShellWord(Cat(name, "=", value)), "'.")));
+    }
+  }
+
   void PlanCluster() {
+    CompareBrokerDefaults();
     for (const auto& [name, value] : now_.model.settings->settings) {
-      if (plan_->deletes || file_.settings->settings.contains(name)) continue;
+      if (plan_->deletes || file_.owns || file_.settings->settings.contains(name)) continue;
       plan_->kept.push_back({Change::Verb::kDelete, "setting", name});
     }
     const Edit edit = EditOfCluster(file_, now_, plan_->deletes);
     if (edit.details.empty()) return;
     changes_cluster_ = true;
     Change change{Change::Verb::kChange, "settings", "", edit.details};
-    std::vector<std::string> losing;
-    for (const auto& [name, topic] : *now_.model.topics) {
-      const Topic* const wanted = file_.topics ? Lookup(*file_.topics, name) : nullptr;
-      if (LosesRecords(name, (wanted ? *wanted : topic).settings)) losing.push_back(name);
-    }
-    const Settings before = KeepingDefaults(now_.effective);
-    const Settings after = KeepingDefaults(now_.effective_after);
-    if (before != after && !now_.sees_all) losing.push_back("those that you can't see");
-    if (before != after && !losing.empty()) {
-      change.deletes_records = true;
-      change.details.push_back(
-          Cat("topics that keep fewer records: ", PrintableCut(Join(losing, ", "), 200)));
-    }
+    change.deletes_records =
+        (!now_.sees_all || !now_.topics.empty()) &&
+        MightDeleteRecords(now_.model.settings->settings, edit.change, "topic.");
     plan_->steps.push_back({Stage::kSettings,
                             SetSettings{.change = edit.change},
                             {std::move(change)},
@@ -85,7 +78,7 @@ class TopicPlanner {
       plan_->steps.push_back(step(id, Change::Verb::kChange, edit, wanted.place));
     }
     for (const auto& [id, broker] : *now_.model.brokers) {
-      if (file_.brokers->contains(id)) continue;
+      if (file_.brokers->contains(id) || file_.owns) continue;
       plan_->AddDeletion(step(id, Change::Verb::kDelete, EditOf(broker.settings, {}), {}));
     }
   }
@@ -102,44 +95,42 @@ class TopicPlanner {
     const std::string* const limit = Lookup(now_.effective_after, "limits.partitions");
     if (limit && partitions > before && partitions > ParseInt64(*limit).value_or(INT64_MAX)) {
       plan_->refusals.push_back(
-          Impossible(0, Cat("There would be ", partitions, " partitions, and limits.partitions is ",
-                            *limit, ".")));
+          Impossible({}, Cat("There would be ", partitions,
+                             " partitions, and limits.partitions is ", *limit, ".")));
     }
     const std::set<std::string> used = TopicsOfQueues();
     for (const auto& [name, facts] : now_.topics) {
       if (file_.topics->contains(name) || used.contains(name)) continue;
-      Change change{Change::Verb::kDelete, "topic", name, {"with all its records"}};
-      if (now_.model.topics->at(name).settings.contains("remote.storage.enable") ||
-          HasValue(now_.effective, "topic.remote.storage.enable", "true")) {
-        change.details.push_back(
-            Cat("any objects stay in the bucket, in CLUSTER_ID/", facts.id.uuid.ToString(), "/"));
-      }
-      plan_->AddDeletion({Stage::kDeleteTopics, DeleteTopic{name, facts.id}, {change}});
+      if (Owns(file_, "topics", name)) Delete(name, facts.id);
     }
+    if (still_protected_.empty()) return;
+    plan_->warnings.push_back(Cat("These topics stay protected, although the file doesn't say so: ",
+                                  PrintableCut(Join(still_protected_, ", "), 200),
+                                  ". Only the setting protected: false ends a protection."));
   }
 
  private:
-  static Settings KeepingDefaults(const Settings& cluster) {
-    Settings defaults;
-    for (const char* name : kKeepingSettings) {
-      if (const std::string* value = Lookup(cluster, Cat("topic.", name))) defaults[name] = *value;
+  void Delete(const std::string& name, const TopicId& id) {
+    const Settings& settings = now_.model.topics->at(name).settings;
+    if (plan_->deletes && HasValue(settings, kProtected, "true")) {
+      return plan_->refusals.push_back(Impossible(
+          {}, Cat("Topic ", name, " isn't in the file, but is protected."),
+          file_.owns
+              ? "To delete it, first apply a file that gives it the setting protected: false."
+              : "Without the key owns, --delete removes all topics that the file lacks. "
+                "Add the topic, or name the prefixes that the file owns."));
     }
-    return defaults;
-  }
-
-  bool LosesRecords(const std::string& topic, const Settings& wanted) const {
-    if (EndsTiering(wanted) && !EndsTiering(now_.model.topics->at(topic).settings)) return true;
-    Settings before = now_.topics.at(topic).effective;
-    before.erase("durability");
-    Settings after = KeepingDefaults(now_.effective_after);
-    for (const auto& [name, value] : before) {
-      if (wanted.contains(name)) {
-        after[name] = wanted.at(name);
-      } else if (!now_.model.topics->at(topic).settings.contains(name)) {
-        after.emplace(name, value);  // for a caller that can't read the defaults
-      }
+    Change change{Change::Verb::kDelete,
+                  "topic",
+                  name,
+                  {"with all its records"},
+                  /*deletes_records=*/true};
+    if (settings.contains("remote.storage.enable") ||
+        HasValue(now_.effective, "topic.remote.storage.enable", "true")) {
+      change.details.push_back(
+          Cat("any objects stay in the bucket, in CLUSTER_ID/", id.uuid.ToString(), "/"));
     }
-    return KeepsFewerRecords(before, after);
+    plan_->AddDeletion({Stage::kDeleteTopics, DeleteTopic{name, id}, {change}});
   }
 
   // A queue that stays keeps its topics, also that for dead letters, which the cluster has created.
@@ -147,11 +138,12 @@ class TopicPlanner {
     std::set<std::string> topics;
     for (const client::QueueSummary& queue : now_.queues) {
       const Queue* const wanted = file_.queues ? Lookup(*file_.queues, queue.name) : nullptr;
-      if (file_.queues && wanted == nullptr && now_.model.queues->contains(queue.name)) continue;
+      const bool is_owned = file_.queues && Owns(file_, "queues", queue.name);
+      if (is_owned && wanted == nullptr && now_.model.queues->contains(queue.name)) continue;
       if (!wanted || !wanted->settings.contains(kDeadLetterTopic)) {
         topics.insert(queue.dead_letter_topic);
       }
-      if (!wanted) KeepSources(queue.name, queue.topics, &topics);
+      if (!wanted || !is_owned) KeepSources(queue.name, queue.topics, &topics);
     }
     if (!file_.queues) return topics;
     for (const auto& [name, queue] : *file_.queues) {
@@ -166,7 +158,7 @@ class TopicPlanner {
                    std::set<std::string>* topics) const {
     for (const std::string& topic : sources) {
       if (file_.topics->contains(topic) || !now_.topics.contains(topic)) continue;
-      if (!topics->insert(topic).second) continue;
+      if (!topics->insert(topic).second || !Owns(file_, "topics", topic)) continue;
       plan_->warnings.push_back(Cat("Topic ", topic, " isn't in the file, but stays, since queue ",
                                     Printable(queue), " reads it."));
     }
@@ -216,9 +208,7 @@ class TopicPlanner {
   void AlterSettings(const std::string& name, Settings before, const Topic& wanted) {
     const TopicFacts& facts = now_.topics.at(name);
     before.erase("durability");
-    if (wanted.settings.contains("durability")) {
-      before["durability"] = facts.effective.at("durability");
-    }
+    if (wanted.settings.contains("durability")) before["durability"] = facts.durability;
     std::optional<int64_t> version = facts.version;
     const auto add = [&](Stage stage, const Settings& from, const Settings& to) {
       Edit edit = EditOf(from, to, now_.effective_after);
@@ -227,19 +217,30 @@ class TopicPlanner {
       plan_->steps.push_back({stage,
                               SetSettings{SetSettings::Of::kTopic, name, kNoBroker, edit.change},
                               {{Change::Verb::kChange, "topic", name, edit.details,
-                                LosesRecords(name, wanted.settings)}},
+                                MightDeleteRecords(from, edit.change)}},
                               wanted.place});
     };
-    Settings between = wanted.settings;
+    // A protection begins and ends in steps of its own, and no other step names it.
+    Settings after = wanted.settings;
+    const bool was_protected = HasValue(before, kProtected, "true");
+    const bool protects = HasValue(after, kProtected, "true");
+    const bool unprotects = was_protected && HasValue(after, kProtected, "false");
+    if (was_protected && !after.contains(kProtected)) still_protected_.push_back(name);
+    if (was_protected || protects) before.erase(kProtected);
+    if (protects || unprotects) after.erase(kProtected);
+    if (unprotects) add(Stage::kUnprotect, {{kProtected, "true"}}, {{kProtected, "false"}});
+    Settings between = after;
     if (changes_cluster_) between.insert(before.begin(), before.end());
     add(Stage::kTopicSettings, before, between);
-    add(Stage::kTopicResets, between, wanted.settings);
+    add(Stage::kTopicResets, between, after);
+    if (protects && !was_protected) add(Stage::kProtect, {}, {{kProtected, "true"}});
   }
 
   const Model& file_;
   const Snapshot& now_;
   Plan* const plan_;
   bool changes_cluster_ = false;
+  std::vector<std::string> still_protected_;
 };
 
 }  // namespace

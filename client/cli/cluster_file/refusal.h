@@ -12,17 +12,22 @@ inline std::string Quoted(std::string_view text) {
   return Cat("\"", PrintableCut(text, 255), "\"");
 }
 
-inline std::string OnLine(int line, std::string_view message) {
-  return line == 0 ? std::string(message) : Cat("Line ", line, ": ", message);
+inline std::string OnLine(const Line& line, std::string_view message) {
+  if (line.file == nullptr) {
+    return line.number == 0 ? std::string(message) : Cat("Line ", line.number, ": ", message);
+  }
+  return Cat(Printable(*line.file), line.number == 0 ? "" : Cat(", line ", line.number), ": ",
+             message);
 }
 
 // No cluster would take the file.
-inline absl::Status InvalidFile(int line, std::string_view message) {
+inline absl::Status InvalidFile(const Line& line, std::string_view message) {
   return MakeFailure(absl::StatusCode::kInvalidArgument, "INVALID_FILE", OnLine(line, message));
 }
 
 // This cluster can't be made what the file says.
-inline absl::Status Impossible(int line, std::string_view message, std::string_view hint = "") {
+inline absl::Status Impossible(const Line& line, std::string_view message,
+                               std::string_view hint = "") {
   return MakeFailure(absl::StatusCode::kFailedPrecondition, "IMPOSSIBLE_CHANGE",
                      OnLine(line, message), hint);
 }
@@ -31,7 +36,7 @@ inline absl::Status Impossible(int line, std::string_view message, std::string_v
 inline absl::Status AtPlace(const absl::Status& status, const Place& place, std::string_view what) {
   if (status.ok()) return status;
   const Failure failure = DescribeFailure(status);
-  int line = place.line;
+  Line line = place.line;
   for (const auto& [key, value] : failure.metadata) {
     if (key == "config" && place.settings.contains(value)) line = place.settings.at(value);
   }

@@ -25,8 +25,8 @@ Settings EffectiveOf(const std::vector<client::ConfigValue>& all) {
 class ClusterReader {
  public:
   // `file`: null for an export.
-  ClusterReader(const Clients& clients, const Model* file)
-      : clients_(clients), admin_(clients.admin), file_(file) {}
+  ClusterReader(const Clients& clients, const Model* file, bool warns = false)
+      : clients_(clients), admin_(clients.admin), file_(file), warns_(warns) {}
 
   absl::StatusOr<Snapshot> Read(const std::set<std::string>& sections) {
     const auto has = [&sections](std::initializer_list<const char*> names) {
@@ -128,6 +128,13 @@ class ClusterReader {
   absl::Status ReadSettings() {
     CATAMARAN_ASSIGN_OR_RETURN(const auto config, admin_->DescribeClusterConfig());
     model_.settings = Scope{WithOrigin(config.settings, client::ConfigOrigin::kCluster)};
+    Settings& defaults = model_.settings->broker_defaults;
+    defaults = WithOrigin(config.settings, client::ConfigOrigin::kBroker);
+    std::erase_if(defaults, [](const auto& each) {
+      // A broker reports this one as its own also if it isn't configured.
+      if (each.first == "groups.offsets_retention_ms") return each.second == "604800000";
+      return !each.first.starts_with("topic.");
+    });
     now_.effective_after = now_.effective = EffectiveOf(config.settings);
     return absl::OkStatus();
   }
@@ -165,8 +172,7 @@ class ClusterReader {
     }
     topic->settings = WithOrigin(found->configs, client::ConfigOrigin::kTopic);
     Settings effective = EffectiveOf(found->configs);
-    *facts = {found->topic_id, found->version, {{"durability", effective["durability"]}}};
-    for (const char* setting : kKeepingSettings) facts->effective[setting] = effective[setting];
+    *facts = {found->topic_id, found->version, effective["durability"]};
     // The topic is older than the default, which it would get when it's created again.
     const std::string* const usual = Lookup(now_.effective, "topic.durability");
     if (usual != nullptr && *usual != effective["durability"]) {
@@ -184,7 +190,7 @@ class ClusterReader {
     model_.topics = std::map<std::string, Topic>();
     for (size_t i = 0; i < listed.size(); ++i) {
       now_.partitions[listed[i].name] = read[i].first.partitions;
-      if (read[i].second.effective.empty()) continue;
+      if (read[i].second.durability.empty()) continue;
       model_.topics->emplace(listed[i].name, std::move(read[i].first));
       now_.topics.emplace(listed[i].name, std::move(read[i].second));
     }
@@ -228,7 +234,7 @@ class ClusterReader {
     if (summary != nullptr && !summary->topics.empty() && !all.empty()) {
       Queue& queue = (*model_.queues)[name];
       queue.topics = summary->topics;
-      if (file_ == nullptr && ReasonOf(summary->incomplete) == Reason::kUnknownTopic) {
+      if (warns_ && ReasonOf(summary->incomplete) == Reason::kUnknownTopic) {
         clients_.console->Warn(Printable(Cat("Queue ", name, " can't be restored as it is. ",
                                              std::string(summary->incomplete.message()))));
       }
@@ -334,6 +340,7 @@ class ClusterReader {
   const Clients& clients_;
   client::Admin* const admin_;
   const Model* const file_;
+  const bool warns_;  // see ReadForExport
   Snapshot now_;
   Model& model_ = now_.model;
   std::set<std::string> groups_;    // that might have settings
@@ -391,8 +398,9 @@ absl::Status CompareHashes(const Clients& clients, const Model& file, Snapshot* 
 
 }  // namespace
 
-absl::StatusOr<Model> ReadForExport(const Clients& clients, const std::set<std::string>& sections) {
-  CATAMARAN_ASSIGN_OR_RETURN(Snapshot now, ClusterReader(clients, nullptr).Read(sections));
+absl::StatusOr<Model> ReadForExport(const Clients& clients, const std::set<std::string>& sections,
+                                    bool warns) {
+  CATAMARAN_ASSIGN_OR_RETURN(Snapshot now, ClusterReader(clients, nullptr, warns).Read(sections));
   return std::move(now.model);
 }
 
@@ -414,6 +422,14 @@ absl::StatusOr<Snapshot> ReadForApply(const Clients& clients, const Model& file,
   const Edit edit = EditOfCluster(file, now, deletes);
   if (edit.details.empty()) return now;
   const auto after = clients.admin->AlterClusterConfig(edit.change, /*validate_only=*/true);
+  // The check of the plan's steps reports an invalid setting, together with the other errors. A
+  // protection might not stand in the way once the file's topics have their settings.
+  const Reason reason = ReasonOf(after.status());
+  if (reason == Reason::kInvalidConfig || reason == Reason::kTopicInUse) {
+    for (const auto& [name, value] : edit.change.set) now.effective_after[name] = value;
+    for (const std::string& name : edit.change.remove) now.effective_after.erase(name);
+    return now;
+  }
   CATAMARAN_RETURN_IF_ERROR(AtPlace(after.status(), file.settings->place, "settings"));
   now.effective_after = EffectiveOf(after->settings);
   return now;

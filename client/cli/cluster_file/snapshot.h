@@ -9,7 +9,7 @@ namespace catamaran::cli::cluster_file {
 struct TopicFacts {
   TopicId id;
   int64_t version = 0;
-  Settings effective;  // of kKeepingSettings, and the durability
+  std::string durability;  // the effective one
 };
 
 struct Bounds {
@@ -35,7 +35,9 @@ struct Snapshot {
 
 // Reads `sections`, which are of kSections or "offsets". What the caller isn't allowed to read is
 // left out, and is named in Model::incomplete.
-absl::StatusOr<Model> ReadForExport(const Clients& clients, const std::set<std::string>& sections);
+// `warns`: of queues that couldn't be restored from the result.
+absl::StatusOr<Model> ReadForExport(const Clients& clients, const std::set<std::string>& sections,
+                                    bool warns = true);
 
 // Reads what `file` manages, and what its changes affect. `deletes`: see MakePlan.
 absl::StatusOr<Snapshot> ReadForApply(const Clients& clients, const Model& file, bool deletes);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "client/cli/acl_check.h"
 #include "client/cli/registry/schema_text.h"
 #include "client/cli/report/security_report.h"
 #include "client/cli/text.h"
@@ -187,13 +188,15 @@ void AppendMembers(const Value::Object& members, size_t indent, bool follows_das
 }  // namespace
 
 Value AclDocument(const client::Acl& acl) {
+  const bool is_prefix = acl.pattern == client::AclPattern::kPrefixed;
   return WithoutEmpty(
       {{"principal", acl.principal},
        {"effect", acl.effect == client::AclEffect::kDeny ? "deny" : "allow"},
        {"operation", WordAmong(acl.operation, kAclOperations)},
        {"resource", WordAmong(acl.resource, kAclResources)},
        {"name", Unless(acl.resource == client::AclResource::kCluster, acl.name)},
-       {"pattern", Unless(acl.pattern != client::AclPattern::kPrefixed, "prefixed")},
+       // Without a pattern, a * at the end can make a prefix.
+       {"pattern", Unless(!is_prefix && !EndsInStar(acl.name), is_prefix ? "prefixed" : "literal")},
        {"host", Unless(acl.host == "*", acl.host)}});
 }
 
@@ -219,6 +222,9 @@ Value SchemaSettingsDocument(const client::SchemaSettings& settings) {
 Value FileDocument(const Model& model) {
   Value file = WithoutEmpty({{"format", kFormat}, {"incomplete", model.incomplete}});
   if (model.settings) file.Add("settings", SettingsDocument(model.settings->settings));
+  if (model.settings && !model.settings->broker_defaults.empty()) {
+    file.Add("broker_defaults", SettingsDocument(model.settings->broker_defaults));
+  }
   if (model.brokers) {
     Value brokers = Value::Object();
     for (const auto& [id, each] : *model.brokers) brokers.Add(Cat(id.value()), ScopeDocument(each));

@@ -3,7 +3,7 @@
 namespace catamaran::cli {
 
 const std::vector<CommandEntry> kCommands = {
-    {"topic", nullptr, "Create, list, change and delete topics",
+    {"topic", nullptr, "Create, list, change, delete and undelete topics",
      "  catamaran topic list\n"
      "  catamaran topic describe cars -o wide"},
     {"topic create", New<class TopicCreate>},
@@ -12,6 +12,8 @@ const std::vector<CommandEntry> kCommands = {
     {"topic alter", New<class TopicAlter>},
     {"topic add-partitions", New<class TopicAddPartitions>},
     {"topic delete", New<class TopicDelete>},
+    {"topic undelete", New<class TopicUndelete>},
+    {"topic purge", New<class TopicPurge>},
     {"topic delete-records", New<class TopicDeleteRecords>},
     {"produce", New<class Produce>},
     {"consume", New<class Consume>},
@@ -33,6 +35,7 @@ const std::vector<CommandEntry> kCommands = {
     {"queue delete", New<class QueueDelete>},
     {"queue reset", New<class QueueReset>},
     {"queue redrive", New<class QueueRedrive>},
+    {"queue discard", New<class QueueDiscard>},
     {"queue receive", New<class QueueReceive>},
     {"transaction", nullptr,
      "Show transactions, abort one that holds back readers, and delete writers",
@@ -55,13 +58,15 @@ const std::vector<CommandEntry> kCommands = {
     {"schema delete", New<class SchemaDelete>},
     {"schema settings", New<class SchemaSettings>},
     {"schema import", New<class SchemaImport>},
-    {"cluster", nullptr, "Show the cluster and check its health",
+    {"cluster", nullptr, "Show the cluster, check its health, export it as a file and apply one",
      "  catamaran cluster info\n"
      "  catamaran cluster doctor\n"
-     "  catamaran cluster health"},
+     "  catamaran cluster health\n"
+     "  catamaran cluster export > cluster.yaml"},
     {"cluster info", New<class ClusterInfo>},
     {"cluster doctor", New<class ClusterDoctor>},
     {"cluster health", New<class ClusterHealth>},
+    {"cluster bundle", New<class ClusterBundle>},
     {"cluster export", New<class ClusterExport>},
     {"cluster apply", New<class ClusterApply>},
     {"cluster finalize-upgrade", New<class ClusterFinalizeUpgrade>},
@@ -146,6 +151,12 @@ const std::vector<CommandEntry> kCommands = {
     {"mirror promote", New<class MirrorPromote>},
     {"mirror return", New<class MirrorReturn>},
     {"mirror delete", New<class MirrorDelete>},
+    {"backup", nullptr, "Save a cluster in a folder, verify it, and restore all or one topic",
+     "  catamaran backup create /backups/log\n"
+     "  catamaran backup restore /backups/log --topic orders"},
+    {"backup create", New<class BackupCreate>},
+    {"backup verify", New<class BackupVerify>},
+    {"backup restore", New<class BackupRestore>},
     {"whoami", New<class Whoami>},
     {"token", New<class Token>},
     {"context", nullptr, "Store the brokers, TLS files and login of each cluster under a name",

@@ -20,7 +20,7 @@ struct CommandEntry {
   const char* examples = "";           // of a group
 };
 
-// In the order of the help.
+// In the order of the help. The sections of the root's help are in help.cc.
 extern const std::vector<CommandEntry> kCommands;
 
 }  // namespace catamaran::cli

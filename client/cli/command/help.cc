@@ -8,6 +8,20 @@ namespace {
 constexpr size_t kLeftColumns = 36;
 constexpr size_t kTextColumns = 64;
 
+// The sections of the root's help. Commands that none of them names come last.
+struct HelpSection {
+  const char* title;
+  const char* commands;
+};
+constexpr HelpSection kHelpSections[] = {
+    {"Get started", "dev topic produce consume"},
+    {"Applications", "group queue transaction schema"},
+    {"Run the cluster", "cluster config broker partition quorum bench"},
+    {"Copies of the data", "backup tier mirror"},
+    {"Access", "user acl quota whoami token"},
+    {"This program", "context completion version"},
+};
+
 // "-b, --brokers HOST:PORT,..."
 std::string LabelOf(const CLI::Option* option) {
   std::vector<std::string> names;
@@ -61,6 +75,29 @@ std::string UsageOf(const CLI::App* app) {
   return usage + " [flags]";
 }
 
+void AppendCommands(std::string* out, const CLI::App* app) {
+  std::vector<const CLI::App*> rest = CommandsOf(app);
+  const auto append = [out](const char* title, const std::vector<const CLI::App*>& commands) {
+    if (!commands.empty()) out->append(Cat("\n", title, ":\n"));
+    for (const CLI::App* command : commands) {
+      AppendEntry(out, command->get_name(), command->get_description());
+    }
+  };
+  if (app->get_parent() != nullptr) return append("Commands", rest);
+  for (const HelpSection& section : kHelpSections) {
+    std::vector<const CLI::App*> named;
+    for (const std::string& name : Split(section.commands, ' ')) {
+      const auto found = std::find_if(
+          rest.begin(), rest.end(), [&](const CLI::App* each) { return each->get_name() == name; });
+      if (found == rest.end()) continue;
+      named.push_back(*found);
+      rest.erase(found);
+    }
+    append(section.title, named);
+  }
+  append("Other commands", rest);
+}
+
 // The help flag is listed only with the global flags.
 void AppendFlags(std::string* out, const CLI::App* app, const std::string& title) {
   bool global = app->get_parent() == nullptr;
@@ -100,7 +137,7 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
 | 7 | not answered in time; the outcome may be unknown |
 | 8 | some of several things failed, or `consume --require-all` might have missed records |
-| 10 | a health check, `acl check`, `schema check` or a `tier` or `mirror` command says no |
+| 10 | a check says no: of health, an ACL, a schema, drift, or a `tier` or `mirror` command |
 | 130 | interrupted (Ctrl-C) |
 
 ## Logins and contexts
@@ -159,8 +196,12 @@ text after their token in the template, those that end in CR, and headers with a
 For bytes that aren't UTF-8, use base64 in `key_base64` and `value_base64`. `produce --json` accepts
 the output of `consume -o json`, and ignores `topic`, `offset`, `leader_epoch` and the fields of
 schemas. A key or value that is neither a string nor null is stored as it's written. As a partition
-or time, -1 means none. Everything else is rejected with its line number: unknown or duplicate
-fields, other negative numbers, and headers that aren't an array.
+or time, -1 means none.
+
+`timestamp` can replace `timestamp_ms`, and can also be a date. Headers can be an object, such as
+`{"trace":"7"}`. The output of `kcat -J` is accepted, too, if its keys and values are UTF-8.
+Everything else is rejected with its line number, such as unknown or duplicate fields, and other
+negative numbers.
 
 ## Schemas
 
@@ -279,12 +320,8 @@ wrong clock.
 
 std::string HelpFormatter::make_help(const CLI::App* app, std::string, CLI::AppFormatMode) const {
   std::string out = Cat(app->get_description(), "\n\n", UsageOf(app), "\n");
-  std::vector<const CLI::App*> commands = CommandsOf(app);
-  if (!commands.empty()) out += "\nCommands:\n";
-  for (const CLI::App* command : commands) {
-    AppendEntry(&out, command->get_name(), command->get_description());
-  }
-  if (commands.empty()) AppendFlags(&out, app, "Flags");
+  AppendCommands(&out, app);
+  if (CommandsOf(app).empty()) AppendFlags(&out, app, "Flags");
   const bool is_root = app->get_parent() == nullptr;
   if (is_root) AppendFlags(&out, app, "Global flags");
   if (!app->get_footer().empty()) out += Cat("\nExamples:\n", app->get_footer(), "\n");

@@ -1,8 +1,11 @@
 #include "client/cli/command/reset_command.h"
 
+#include <cstdlib>
+
 namespace catamaran::cli {
 
-void ResetCommand::DefineTargets(Flags& flags, const std::string& about_topic) {
+void ResetCommand::DefineTargets(Flags& flags, const std::string& about_topic,
+                                 const std::string& about_offsets) {
   const Flag topic =
       flags.Plain("-t,--topic", "TOPIC", &topics_, about_topic).Completes(Names::kTopics);
   const Flag partition = flags.Partitions(&partitions_);
@@ -22,6 +25,8 @@ void ResetCommand::DefineTargets(Flags& flags, const std::string& about_topic) {
       flags.Parsed("--shift-by", "N", &shift_, ParseInt64,
                    "Skip this many records, or read them again if the number is negative",
                    "number: use a whole number, such as -100"));
+  ways.push_back(flags.Plain("--offsets", "TOPIC:P=N,...", &offset_words_, about_offsets));
+  ways.back().Excludes({topic, partition});
   ways.push_back(flags
                      .Plain("--from-file", "FILE", &file_,
                             "Use the offsets in this JSON file (-: standard input)")
@@ -36,13 +41,63 @@ absl::Status ResetCommand::Validate() {
   if (to_latest_) point_ = {Kind::kEnd, 0};
   if (to_time_.has_value()) point_ = {Kind::kTime, to_time_->value()};
   if (to_offset_.has_value()) point_ = {Kind::kOffset, *to_offset_};
-  if (!point_.has_value() && !shift_.has_value() && file_.empty()) {
+  for (const std::string& word : offset_words_) {
+    CATAMARAN_ASSIGN_OR_RETURN(const TopicOffsets parsed, ParseTopicOffsets(word));
+    for (const auto& [partition, offset] : parsed.offsets) {
+      if (offsets_[parsed.topic].emplace(partition, offset).second) continue;
+      return WrongUsage(Cat("--offsets has ", Printable(parsed.topic), "-", partition.value(),
+                            " twice. Give each partition one offset."));
+    }
+  }
+  if (!point_.has_value() && !shift_.has_value() && file_.empty() && offsets_.empty()) {
     return WrongUsage(
         "The new offsets are missing. Pass --to-earliest, --to-latest, --to-datetime, "
-        "--to-offset, --shift-by or --from-file.");
+        "--to-offset, --shift-by, --offsets or --from-file.");
   }
   if (partitions_.empty() || topics_.size() == 1) return absl::OkStatus();
   return WrongUsage("--partition needs --topic: pass the topic of the partition, and only one.");
+}
+
+absl::Status ResetCommand::PlanMoves() {
+  return !offsets_.empty() ? PlanOffsets() : file_.empty() ? PlanTopics() : PlanFile();
+}
+
+void ResetCommand::UpdateOrigins() {
+  for (PositionMove& move : moves_) move.from = stored_[move.partition];
+}
+
+ExitCode ResetCommand::ShowWithUndo(Report report, UndoneReset reset,
+                                    const std::vector<PositionMove>& undone,
+                                    std::string_view heading) {
+  // These might have been set for this one command, and the undo must reach the same cluster.
+  for (const char* name : {"CATAMARAN_BROKERS", "CATAMARAN_CONTEXT", "CATAMARAN_CLIENT_CONFIG"}) {
+    const char* const value = std::getenv(name);
+    if (value != nullptr && *value != '\0') reset.variables[name] = value;
+  }
+  reset.typed = global_.typed;
+  if (yes_) reset.flags.push_back("--yes");
+  const std::string undo = dry_run_ ? "" : UndoCommandOf(reset, undone);
+  if (undo.empty()) return Show(report);
+  report.document.Add("undo", undo);
+  Show(report);
+  if (IsForPeople(global_.output)) console_->Note(Cat(heading, "\n  ", undo));
+  return ExitCode::kOk;
+}
+
+absl::Status ResetCommand::PlanOffsets() {
+  for (const auto& [topic, offsets] : offsets_) {
+    std::vector<PartitionIndex> partitions;
+    for (const auto& [partition, offset] : offsets) partitions.push_back(partition);
+    CATAMARAN_ASSIGN_OR_RETURN(
+        const auto bounds,
+        LookUpBounds(admin_.get(), topic, partitions, client::IsolationLevel::kReadUncommitted));
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      const std::optional<Offset> offset = offsets.at(partitions[i]);
+      Plan({topic, partitions[i]}, offset.value_or(bounds[i].end), bounds[i]);
+      moves_.back().removes = !offset.has_value();
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ResetCommand::PlanTopics() {

@@ -2,18 +2,25 @@
 #pragma once
 
 #include "client/cli/command/command.h"
+#include "client/cli/command/undo_command.h"
 #include "client/cli/report/group_report.h"
 
 namespace catamaran::cli {
 
 class ResetCommand : public AdminCommand {
  protected:
-  void DefineTargets(Flags& flags, const std::string& about_topic);
+  void DefineTargets(Flags& flags, const std::string& about_topic,
+                     const std::string& about_offsets);
   absl::Status Validate() override;
   // Otherwise the topics are those of stored_.
-  bool names_topics() const { return !topics_.empty() || !file_.empty(); }
+  bool names_topics() const { return !topics_.empty() || !file_.empty() || !offsets_.empty(); }
   // Fills moves_. Set stored_ first.
-  absl::Status PlanMoves() { return file_.empty() ? PlanTopics() : PlanFile(); }
+  absl::Status PlanMoves();
+  // Takes `from` of moves_ from stored_ again, which can change while the user is asked.
+  void UpdateOrigins();
+  // Shows the report, and the command that takes `undone` back. `heading` says what that does.
+  ExitCode ShowWithUndo(Report report, UndoneReset reset, const std::vector<PositionMove>& undone,
+                        std::string_view heading);
 
   std::map<client::TopicPartition, std::optional<Offset>> stored_;
   std::vector<PositionMove> moves_;
@@ -21,6 +28,7 @@ class ResetCommand : public AdminCommand {
  private:
   absl::Status PlanTopics();
   absl::Status PlanFile();
+  absl::Status PlanOffsets();
   // Limits the offset to the log's range, and reports this to the user when it matters.
   void Plan(const client::TopicPartition& partition, Offset wanted, const PartitionBounds& bounds);
 
@@ -30,10 +38,12 @@ class ResetCommand : public AdminCommand {
   bool to_latest_ = false;
   std::optional<TimestampMs> to_time_;
   std::optional<int64_t> to_offset_;
-  // Exactly one of the next three is set.
+  std::vector<std::string> offset_words_;
+  // Exactly one of the next four is set.
   std::optional<OffsetPoint> point_;
   std::optional<int64_t> shift_;
   std::string file_;
+  std::map<std::string, std::map<PartitionIndex, std::optional<Offset>>> offsets_;  // by topic
 };
 
 }  // namespace catamaran::cli

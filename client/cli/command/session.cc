@@ -66,6 +66,7 @@ absl::StatusOr<client::LoginOptions> LoginOf(Context& chosen, bool asks) {
 }  // namespace
 
 absl::Status ApplyContext(GlobalOptions* global, bool asks) {
+  if (global->has_context) return absl::OkStatus();
   CATAMARAN_ASSIGN_OR_RETURN(Context chosen, ChooseContext(global->typed));
   const auto brokers =
       ParseBrokers(chosen.contains("brokers") ? chosen["brokers"] : kDefaultBroker);
@@ -80,6 +81,7 @@ absl::Status ApplyContext(GlobalOptions* global, bool asks) {
                  .key_file = chosen["tls_key"],
                  .server_name = chosen["tls_server_name"]};
   CATAMARAN_ASSIGN_OR_RETURN(global->login, LoginOf(chosen, asks));
+  global->has_context = true;
   return absl::OkStatus();
 }
 

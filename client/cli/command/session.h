@@ -34,13 +34,14 @@ struct GlobalOptions {
   // From ApplyContext.
   client::TlsOptions tls;
   client::LoginOptions login;
+  bool has_context = false;
 };
 
 inline constexpr char kBrokersExpected[] = "list of brokers: use HOST:PORT, separated by commas";
 std::optional<std::vector<std::string>> ParseBrokers(std::string_view text);
 
 // Sets brokers, TLS and login from flags, variables and the context. With `asks`, it asks for a
-// missing password on the terminal.
+// missing password on the terminal. A second call does nothing, so it doesn't ask again.
 absl::Status ApplyContext(GlobalOptions* global, bool asks);
 
 client::ClientOptions MakeClientOptions(const GlobalOptions& global);

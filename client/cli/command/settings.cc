@@ -3,7 +3,9 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
+#include "client/cli/command/deletion_preview.h"
 #include "client/cli/command/validation_advice.h"
+#include "client/cli/report/deletion_report.h"
 #include "client/cli/report/setting_units.h"
 
 namespace catamaran::cli {
@@ -38,43 +40,6 @@ bool HasRecordsBefore(client::Admin* admin, const client::TopicDescription& topi
   return !firsts.ok() || std::any_of(firsts->begin(), firsts->end(), [&](const auto& first) {
     return !first.status.ok() || (first.offset.value() >= 0 && first.timestamp < time);
   });
-}
-
-void WarnOfClocks(client::Admin* admin, const client::TopicDescription& topic, Console* console) {
-  const client::ConfigValue* const age = LowestAge(topic);
-  if (age == nullptr) return;
-  std::set<BrokerId> leaders;
-  for (const client::PartitionDescription& partition : topic.partitions) {
-    if (partition.leader != kNoBroker) leaders.insert(partition.leader);
-  }
-  std::vector<std::string> waiting;
-  int64_t wait_ms = 0;
-  TimestampMs now{0};
-  bool is_contradicted = false;
-  for (BrokerId leader : leaders) {
-    const absl::StatusOr<client::BrokerClock> clock = admin->DescribeClock(leader);
-    if (!clock.ok()) break;  // the next one might take as long to fail
-    const bool settles = clock->state == client::ClockState::kSettling;
-    if (!settles && clock->state != client::ClockState::kContradicted) continue;
-    is_contradicted |= !settles;
-    wait_ms = std::max(wait_ms, clock->settles_in_ms);
-    now = clock->time;
-    waiting.push_back(std::to_string(leader.value()));
-  }
-  if (waiting.empty()) return;
-  // The wait matters only if a record becomes old enough before it ends.
-  const int64_t spare_ms = *ParseInt64(age->value) - wait_ms;
-  if (!is_contradicted && spare_ms >= 0 && !HasRecordsBefore(admin, topic, now - spare_ms)) return;
-  const std::string brokers =
-      Cat(waiting.size() == 1 ? "broker " : "brokers ", Join(waiting, ", "));
-  console->Warn(
-      Cat(topic.name, ": ", age->name, " deletes nothing on ", brokers,
-          is_contradicted
-              ? " until the clock agrees with those of other brokers."
-              : Cat(" for the next ", FormatDuration(std::chrono::seconds((wait_ms + 999) / 1000)),
-                    ", since a clock isn't trusted right after a start."),
-          " If the clock is right, run 'catamaran broker confirm-clock ",
-          waiting.size() == 1 ? waiting[0] : "ID", "'."));
 }
 
 absl::StatusOr<ConfigDescription> OfTopic(absl::StatusOr<client::TopicDescription> topic) {
@@ -124,6 +89,45 @@ void WarnOfNotes(const std::vector<client::ConfigValue>& settings, const std::st
   }
 }
 
+bool WarnOfClocks(client::Admin* admin, const client::TopicDescription& topic, Console* console) {
+  const client::ConfigValue* const age = LowestAge(topic);
+  if (age == nullptr) return false;
+  std::set<BrokerId> leaders;
+  for (const client::PartitionDescription& partition : topic.partitions) {
+    if (partition.leader != kNoBroker) leaders.insert(partition.leader);
+  }
+  std::vector<std::string> waiting;
+  int64_t wait_ms = 0;
+  TimestampMs now{0};
+  bool is_contradicted = false;
+  for (BrokerId leader : leaders) {
+    const absl::StatusOr<client::BrokerClock> clock = admin->DescribeClock(leader);
+    if (!clock.ok()) break;  // the next one might take as long to fail
+    const bool settles = clock->state == client::ClockState::kSettling;
+    if (!settles && clock->state != client::ClockState::kContradicted) continue;
+    is_contradicted |= !settles;
+    wait_ms = std::max(wait_ms, clock->settles_in_ms);
+    now = clock->time;
+    waiting.push_back(std::to_string(leader.value()));
+  }
+  if (waiting.empty()) return false;
+  // The wait matters only if a record becomes old enough before it ends.
+  const int64_t spare_ms = *ParseInt64(age->value) - wait_ms;
+  if (!is_contradicted && spare_ms >= 0 && !HasRecordsBefore(admin, topic, now - spare_ms))
+    return false;
+  const std::string brokers =
+      Cat(waiting.size() == 1 ? "broker " : "brokers ", Join(waiting, ", "));
+  console->Warn(
+      Cat(topic.name, ": ", age->name, " deletes nothing on ", brokers,
+          is_contradicted
+              ? " until the clock agrees with those of other brokers."
+              : Cat(" for the next ", FormatDuration(std::chrono::seconds((wait_ms + 999) / 1000)),
+                    ", since a clock isn't trusted right after a start."),
+          " If the clock is right, run 'catamaran broker confirm-clock ",
+          waiting.size() == 1 ? waiting[0] : "ID", "'."));
+  return true;
+}
+
 void WarnOfSettings(client::Admin* admin, const client::TopicDescription& topic, Console* console) {
   WarnOfNotes(topic.configs, topic.name, console);
   WarnOfClocks(admin, topic, console);
@@ -139,7 +143,61 @@ void ConfigCommand::DefineScope(Flags& flags) {
 void ConfigCommand::DefineChange(Flags& flags) {
   flags.Plain("--expected-version", "N", &change_.expected_version,
               "Change the settings only if they still have this version (see config list -o json)");
+  DefineReview(flags);
+}
+
+void ConfigCommand::DefineReview(Flags& flags) {
+  flags.Switch("-y,--yes", &yes_,
+               "Don't ask before a change that deletes records. Without a terminal, the command "
+               "only warns of it");
   flags.DryRun(&dry_run_);
+}
+
+absl::StatusOr<ConfigDescription> ConfigCommand::ValidateChange() {
+  if (scope_.topic.empty()) return admin_->AlterClusterConfig(change_, /*validate_only=*/true);
+  return OfTopic(admin_->AlterTopicConfig(scope_.topic, change_, /*validate_only=*/true));
+}
+
+bool ConfigCommand::WarnOfDeletions(bool is_doubtful) {
+  v1::PreviewDeletionRequest request;
+  if (scope_.topic.empty()) {
+    request.mutable_set_cluster_configs()->insert(change_.set.begin(), change_.set.end());
+    for (const std::string& name : change_.remove) request.add_remove_cluster_configs(name);
+  } else {
+    v1::PreviewDeletionRequest::TopicChange* const topic = request.add_topics();
+    topic->set_topic(scope_.topic);
+    topic->mutable_set_configs()->insert(change_.set.begin(), change_.set.end());
+    for (const std::string& name : change_.remove) topic->add_remove_configs(name);
+  }
+  const auto previews = TryPreview(global_, request, console_);
+  if (absl::IsUnimplemented(previews.status())) {
+    console_->Note("This broker is too old to say whether the change deletes records.");
+    return is_doubtful;
+  }
+  if (!previews.ok()) return true;
+  const std::vector<std::string> sentences = DescribeDeletions(*previews);
+  for (const std::string& sentence : sentences) console_->Warn(sentence);
+  return !sentences.empty();
+}
+
+absl::Status ConfigCommand::Review() {
+  const bool affects_records = scope_.group.empty() && scope_.broker == kNoBroker;
+  ConfigDescription after;
+  absl::Status valid;
+  if (affects_records) {
+    absl::StatusOr<ConfigDescription> validated = ValidateChange();
+    valid = validated.status();
+    if (valid.ok()) after = *std::move(validated);
+  }
+  // Also with a refusal: a missing unit can be its cause.
+  const std::vector<std::string> doubts = DoubtsOfSettings(change_.set, after.settings);
+  for (const std::string& doubt : doubts) console_->Warn(doubt);
+  CATAMARAN_RETURN_IF_ERROR(valid);
+  if (!doubts.empty() && change_.set.contains("trash.retention.ms") && console_->can_ask())
+    CATAMARAN_RETURN_IF_ERROR(Confirm("Keep deleted topics only for this long?"));
+  if (!affects_records || !WarnOfDeletions(!doubts.empty()) || !console_->can_ask())
+    return absl::OkStatus();
+  return Confirm("Deleted records can't be brought back. Change the settings?");
 }
 
 absl::StatusOr<ConfigDescription> ConfigCommand::Describe() {
@@ -179,9 +237,9 @@ absl::StatusOr<ConfigDescription> ConfigCommand::Alter() {
 }
 
 Outcome ConfigCommand::Change() {
+  CATAMARAN_RETURN_IF_ERROR(Review());
   CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription config, Alter());
   Show(ConfigSetReport({scope_, change_, dry_run_}, config));
-  for (const std::string& doubt : DoubtsOfSettings(change_.set)) console_->Warn(doubt);
   return ExitCode::kOk;
 }
 

@@ -14,16 +14,24 @@ absl::Status ParseSettings(const std::vector<std::string>& words,
 void WarnOfNotes(const std::vector<client::ConfigValue>& settings, const std::string& owner,
                  Console* console);
 
-// The same for a topic. If the topic or the cluster sets an age, also warns of a leader that
-// deletes nothing by age at present, unless no record reaches that age before the wait ends.
+// If the topic or the cluster sets an age, warns of a leader that deletes nothing by age at
+// present, unless no record reaches that age before the wait ends. Returns whether it has warned.
+bool WarnOfClocks(client::Admin* admin, const client::TopicDescription& topic, Console* console);
+
+// Both, for a topic.
 void WarnOfSettings(client::Admin* admin, const client::TopicDescription& topic, Console* console);
 
-// The base of the `config` commands.
+// The base of the `config` commands, and of `topic alter`.
 class ConfigCommand : public AdminCommand {
  protected:
   void DefineScope(Flags& flags);
-  // --expected-version and --dry-run.
+  // --expected-version, and DefineReview.
   void DefineChange(Flags& flags);
+  // --yes and --dry-run.
+  void DefineReview(Flags& flags);
+  // Comes before change_ is made. Warns of doubtful values and of the records that it deletes, and
+  // then asks a person. A script isn't stopped. Also fails if the cluster would refuse the change.
+  absl::Status Review();
   absl::StatusOr<client::ConfigDescription> Describe();
   // Applies change_, and shows the result.
   Outcome Change();
@@ -32,6 +40,10 @@ class ConfigCommand : public AdminCommand {
   client::ConfigChange change_;
 
  private:
+  // These two are only for a topic or the cluster.
+  absl::StatusOr<client::ConfigDescription> ValidateChange();
+  // Whether records might be deleted. `is_doubtful` is the answer if the broker is too old to say.
+  bool WarnOfDeletions(bool is_doubtful);
   absl::StatusOr<client::ConfigDescription> Alter();
 };
 

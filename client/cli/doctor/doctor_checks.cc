@@ -4,8 +4,10 @@
 #include <iterator>
 #include <map>
 
+#include "client/cli/acl_check.h"
 #include "client/cli/doctor/machine_checks.h"
 #include "client/cli/report/health_report.h"
+#include "client/cli/report/security_report.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -187,6 +189,34 @@ Findings JudgeVersions(const DoctorFacts& facts) {
                   "Finish the upgrade, so that all brokers run the same version.")};
 }
 
+// ---- permissions ----
+
+// The command line refuses such ACLs, but the API and Kafka's clients can store them.
+Findings JudgeAcls(const DoctorFacts& facts) {
+  if (!facts.cluster.has_value() || facts.cluster->acls.empty()) return {};
+  Findings findings;
+  int64_t others = 0;
+  // Denials first, since they look like a protection.
+  for (const client::AclEffect effect : {client::AclEffect::kDeny, client::AclEffect::kAllow}) {
+    for (const client::Acl& acl : facts.cluster->acls) {
+      const std::string why = acl.effect == effect ? WhyAclCantMatch(acl) : "";
+      if (why.empty()) continue;
+      if (findings.size() == kNamesShown) {
+        ++others;
+        continue;
+      }
+      findings.push_back(Warning("", Cat("can't match: ", AclText(acl)),
+                                 Cat(why, " Then remove this ACL with catamaran acl remove.")));
+    }
+  }
+  if (others > 0) {
+    findings.push_back(Warning("", Cat(Plural(others, "more ACL"), " can't match"),
+                               "catamaran acl list marks them."));
+  }
+  if (findings.empty()) return {Ok("", Plural(std::ssize(facts.cluster->acls), "ACL"))};
+  return findings;
+}
+
 // ---- the quorum ----
 
 Findings JudgeLeader(const DoctorFacts& facts) {
@@ -234,6 +264,18 @@ Findings JudgeNodes(const DoctorFacts& facts) {
     std::move(own.begin(), own.end(), std::back_inserter(findings));
   }
   return findings;
+}
+
+// ---- settings ----
+
+Findings JudgeTrash(const DoctorFacts& facts) {
+  if (!facts.cluster.has_value() || !facts.cluster->trash_retention_ms.has_value()) return {};
+  const std::chrono::milliseconds kept(*facts.cluster->trash_retention_ms);
+  if (kept.count() > 0) return {Ok("", Cat("keeps deleted topics for ", FormatDuration(kept)))};
+  return {Warning("", "is off, so the deletion of a topic can't be undone",
+                  "Unless deletions must erase records at once, run catamaran config set cluster "
+                  "trash.retention.ms=1d. After an upgrade, that needs catamaran cluster "
+                  "finalize-upgrade first.")};
 }
 
 // ---- if the brokers make no diagnosis ----
@@ -291,17 +333,29 @@ std::string_view LevelName(Level level) {
 
 const std::vector<Check>& DoctorChecks() {
   static const auto* checks = new std::vector<Check>{
-      {"open-files", JudgeOpenFiles},     {"port", JudgePorts},
-      {"disk-space", JudgeDiskSpace},     {"file-system", JudgeFileSystem},
-      {"disk-sync", JudgeDiskSync},       {"bootstrap", JudgeBootstrap},
-      {"advertised-name", JudgeNames},    {"reachable", JudgeReachable},
-      {"identity", JudgeIdentity},        {"version", JudgeVersions},
-      {"broker-state", nullptr},          {"quorum-leader", JudgeLeader},
-      {"quorum-voters", nullptr},         {"quorum-learner", nullptr},
-      {"quorum-node", JudgeNodes},        {"partitions", JudgeDiagnosis},
-      {"replication", nullptr},           {"kafka-address", JudgeKafkaAddresses},
-      {"certificate", JudgeCertificates}, {"settings", nullptr},
+      {"open-files", JudgeOpenFiles},
+      {"port", JudgePorts},
+      {"disk-space", JudgeDiskSpace},
+      {"file-system", JudgeFileSystem},
+      {"disk-sync", JudgeDiskSync},
+      {"bootstrap", JudgeBootstrap},
+      {"advertised-name", JudgeNames},
+      {"reachable", JudgeReachable},
+      {"identity", JudgeIdentity},
+      {"version", JudgeVersions},
+      {"broker-state", nullptr},
+      {"quorum-leader", JudgeLeader},
+      {"quorum-voters", nullptr},
+      {"quorum-learner", nullptr},
+      {"quorum-node", JudgeNodes},
+      {"partitions", JudgeDiagnosis},
+      {"replication", nullptr},
+      {"kafka-address", JudgeKafkaAddresses},
+      {"certificate", JudgeCertificates},
+      {"settings", nullptr},
+      {"trash", JudgeTrash},
       {"health", JudgeOldBrokers},
+      {"acls", JudgeAcls},
   };
   return *checks;
 }

@@ -63,10 +63,12 @@ struct ClusterFacts {
   std::string cluster_id;               // empty: not known
   std::vector<BrokerFacts> brokers;     // by id; empty: not known
   std::string quorum_trouble;           // why no leader of the quorum answered; empty: one did
+  std::vector<client::Acl> acls;        // empty also if the caller can't list them
   std::vector<client::CheckResult> diagnosis;  // of the brokers
   std::string diagnosis_trouble;               // why there is none
   // Instead of a diagnosis, from brokers that can't make one.
   std::optional<client::HealthReport> health_of_old_brokers;
+  std::optional<int64_t> trash_retention_ms;  // missing: not known, or the brokers have no trash
 };
 
 struct DoctorFacts {

@@ -229,6 +229,7 @@ void LookAtWhole(const GlobalOptions& global, ClusterFacts* facts) {
   // Waits for an election, and needs no broker that serves.
   const absl::Status leader = (*admin)->DescribeQuorum().status();
   if (!leader.ok()) facts->quorum_trouble = TroubleOf(leader);
+  if (leader.ok()) facts->acls = (*admin)->ListAcls().value_or(std::vector<client::Acl>());
   absl::StatusOr<std::vector<client::CheckResult>> diagnosis = (*admin)->DiagnoseCluster();
   absl::Status status = diagnosis.status();
   if (diagnosis.ok()) {
@@ -239,6 +240,11 @@ void LookAtWhole(const GlobalOptions& global, ClusterFacts* facts) {
     if (health.ok()) facts->health_of_old_brokers = *std::move(health);
   }
   if (!status.ok()) facts->diagnosis_trouble = TroubleOf(status);
+  if (!status.ok() || !leader.ok()) return;
+  const auto config = (*admin)->DescribeClusterConfig().value_or(client::ConfigDescription());
+  for (const client::ConfigValue& setting : config.settings) {
+    if (setting.name == "trash.retention.ms") facts->trash_retention_ms = ParseInt64(setting.value);
+  }
 }
 
 bool IsOwnMachine(const std::string& address) {

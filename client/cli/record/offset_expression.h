@@ -26,7 +26,7 @@ enum class TimeRule : uint8_t { kPlausible, kAny };
 
 // "@-1h" is relative to `now`. InvalidArgument: an invalid text (the message has the valid forms),
 // a range that ends before it starts in every log ("5:2", "end:start", "-2:-5"), or a time that
-// `rule` doesn't allow (DoubtOfTime in client/cli/text.h).
+// `rule` doesn't allow (DoubtOfTime in base/offset_point.h).
 absl::StatusOr<OffsetPoint> ParseOffsetPoint(std::string_view text, TimestampMs now,
                                              TimeRule rule = TimeRule::kPlausible);
 absl::StatusOr<OffsetRange> ParseOffsetRange(std::string_view text, TimestampMs now,

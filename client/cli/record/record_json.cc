@@ -56,11 +56,8 @@ bool ReadJsonRecord(std::string_view json, const RecordReaderOptions& options, I
   const absl::Status read = ReadRecordFields(
       json, {.encodes_key = options.encodes_key, .encodes_value = options.encodes_value}, &fields);
   if (!TakeRecordFields(read, fields, record, why)) return false;
-  const bool checks_time = options.time_rule == TimeRule::kPlausible && !fields.was_stored;
-  if (!checks_time || !fields.timestamp_ms.has_value()) return true;
-  const std::string doubt = DoubtOfTime(*fields.timestamp_ms);
-  if (doubt.empty()) return true;
-  *why = Cat("\"timestamp_ms\" isn't a plausible time: ", doubt, " --any-time stores it as it is");
+  if (options.time_rule != TimeRule::kPlausible || fields.time_doubt.empty()) return true;
+  *why = Cat(fields.time_doubt, " --any-time stores it as it is");
   return false;
 }
 

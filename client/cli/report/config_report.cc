@@ -78,6 +78,39 @@ std::string ChangeSentence(const ConfigValue& setting, bool dry_run) {
   return Cat(setting.name, is, value, " (", OriginText(setting.origin), ").\n");
 }
 
+constexpr int64_t kSettingMsPerSecond = 1'000;
+
+std::string DoubtOfSeconds(const std::string& name, int64_t ms) {
+  constexpr int64_t kSecondsPerHour = 3'600;
+  // A multiple of an hour if read as seconds, but not of a second if read as milliseconds.
+  const bool like_seconds = ms > 0 && ms % kSecondsPerHour == 0 && ms % kSettingMsPerSecond != 0;
+  if (!name.ends_with(".ms") || !like_seconds) return "";
+  return Cat(name, "=", ms, " is ", FormatDuration(std::chrono::milliseconds(ms)),
+             ". If you meant ", Plural(ms / kSecondsPerHour, "hour"), ", use ", name, "=",
+             ms * kSettingMsPerSecond, ".");
+}
+
+// `prefix` is "topic." for a default of the cluster. `all` has the other settings, too.
+std::string DoubtOfRetention(const std::string& prefix, const std::string& name, int64_t number,
+                             const std::map<std::string, std::string>& all) {
+  const bool is_age = name == prefix + "retention.ms";
+  const bool is_size = name == prefix + "retention.bytes";
+  if ((is_age || is_size) && number == 0)
+    return Cat(name, "=0 deletes records as soon as possible. For no limit, use ", name, "=-1.");
+  if ((is_age || name == "trash.retention.ms") && number > 0 && number < kSettingMsPerSecond) {
+    return Cat(name, "=", number, " is ", Plural(number, "millisecond"), ". If you meant ",
+               Plural(number, "day"), ", use ", name, "=", number, "d.");
+  }
+  const auto segment = all.find(prefix + "segment.bytes");
+  if (!is_size || number < 0 || segment == all.end() || ParseInt64(segment->second) <= number)
+    return "";
+  return Cat(name, "=", WithUnit(name, Cat(number)), " is below ", segment->first, "=",
+             WithUnit(segment->first, segment->second),
+             ". Only whole segments are deleted, so a partition can grow by a segment beyond its "
+             "limit. Lower ",
+             segment->first, ", too.");
+}
+
 }  // namespace
 
 std::string_view OriginName(client::ConfigOrigin origin) {
@@ -113,18 +146,18 @@ std::string ScopeName(const ConfigScope& scope) {
   return Cat("broker/", scope.broker.value());
 }
 
-std::vector<std::string> DoubtsOfSettings(const std::map<std::string, std::string>& settings) {
-  constexpr int64_t kSecondsPerHour = 3'600;
-  constexpr int64_t kMsPerSecond = 1'000;
+std::vector<std::string> DoubtsOfSettings(const std::map<std::string, std::string>& settings,
+                                          const std::vector<ConfigValue>& effective) {
+  std::map<std::string, std::string> all = settings;
+  for (const ConfigValue& setting : effective) all.emplace(setting.name, setting.value);
   std::vector<std::string> doubts;
   for (const auto& [name, value] : settings) {
-    const int64_t ms = ParseInt64(value).value_or(0);
-    // A multiple of an hour if read as seconds, but not of a second if read as milliseconds.
-    const bool like_seconds = ms > 0 && ms % kSecondsPerHour == 0 && ms % kMsPerSecond != 0;
-    if (!name.ends_with(".ms") || !like_seconds) continue;
-    doubts.push_back(Cat(name, "=", value, " is ", FormatDuration(std::chrono::milliseconds(ms)),
-                         ". If you meant ", Plural(ms / kSecondsPerHour, "hour"), ", use ", name,
-                         "=", ms * kMsPerSecond, "."));
+    const std::optional<int64_t> number = ParseInt64(value);
+    if (!number.has_value()) continue;
+    std::string doubt = DoubtOfSeconds(name, *number);
+    if (doubt.empty())
+      doubt = DoubtOfRetention(name.starts_with("topic.") ? "topic." : "", name, *number, all);
+    if (!doubt.empty()) doubts.push_back(std::move(doubt));
   }
   return doubts;
 }

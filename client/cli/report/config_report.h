@@ -37,9 +37,10 @@ bool HasUnits(const std::vector<client::ConfigValue>& settings);
 // "cluster", "broker/2", "topic/cars": as on the command line.
 std::string ScopeName(const ConfigScope& scope);
 
-// One warning for each suspicious new value: milliseconds that look like seconds, so that records
-// would be deleted a thousand times too early.
-std::vector<std::string> DoubtsOfSettings(const std::map<std::string, std::string>& settings);
+// One warning for each new value that probably doesn't do what was meant, such as milliseconds
+// that look like seconds or days. `effective` has all settings after the change, if they are known.
+std::vector<std::string> DoubtsOfSettings(const std::map<std::string, std::string>& settings,
+                                          const std::vector<client::ConfigValue>& effective = {});
 
 Report ConfigListReport(const ConfigScope& scope, const client::ConfigDescription& config);
 // The settings with these names. For a single one, people get only the value. kInvalidConfig: an

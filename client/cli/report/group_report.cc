@@ -322,10 +322,10 @@ Report MovesReport(const std::vector<PositionMove>& moves) {
     return Row{Column("PARTITION", NameOf(move.partition)),
                Field("topic", move.partition.topic),
                Field("partition", move.partition.partition),
-               Field("offset", move.to),
+               Field("offset", move.removes ? Value() : move.to),
                Column("FROM", "previous_offset", move.from),
-               Column("TO", move.to),
-               Column("LAG", move.log_end - move.to),
+               Column("TO", move.to).As(move.removes ? "none" : TextOf(move.to)),
+               Column("LAG", move.removes ? std::nullopt : std::optional(move.log_end - move.to)),
                Column("", move.status.ok() ? " " : "failed"),
                Field("error", DescribeFailure(move.status).reason).If(!move.status.ok())};
   });

@@ -56,7 +56,8 @@ struct PositionMove {
   std::optional<Offset> from;  // absent: there was no committed offset
   Offset to{0};
   Offset log_end{0};
-  absl::Status status;  // of the commit
+  absl::Status status;   // of the commit
+  bool removes = false;  // the committed offset is deleted, and `to` has no meaning
 };
 // A table, and an array that is the "offsets" of ReadMoves.
 Report MovesReport(const std::vector<PositionMove>& moves);

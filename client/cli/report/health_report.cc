@@ -220,6 +220,8 @@ std::string_view FindingKindText(HealthFindingKind kind) {
       return "mirror_behind";
     case HealthFindingKind::kMirrorDiffers:
       return "mirror_differs";
+    case HealthFindingKind::kSettingsDiffer:
+      return "settings_differ";
   }
   return "unknown";
 }

@@ -1,5 +1,8 @@
 #include "client/cli/report/security_report.h"
 
+#include <algorithm>
+
+#include "client/cli/acl_check.h"
 #include "client/cli/report/setting_units.h"
 #include "client/cli/text.h"
 
@@ -33,16 +36,34 @@ Row UserRow(const client::User& user) {
           Column("MECHANISMS", "mechanisms", user.mechanisms)};
 }
 
-Row AclRow(const client::Acl& acl) {
+Row AclRow(const client::Acl& acl, bool is_wide, bool has_problems) {
   const bool is_prefix = acl.pattern == client::AclPattern::kPrefixed;
+  const std::string pattern = is_prefix ? "prefixed" : "literal";
+  const std::string problem = WhyAclCantMatch(acl);
   return {Column("PRINCIPAL", "principal", acl.principal),
           Column("EFFECT", "effect",
                  std::string(acl.effect == client::AclEffect::kDeny ? "deny" : "allow")),
           Column("OPERATION", "operation", OperationName(acl.operation)),
           Column("RESOURCE", "resource", ResourceName(acl.resource)),
           Column("NAME", "name", acl.name).As(is_prefix ? acl.name + "*" : acl.name),
-          Column("PATTERN", "pattern", std::string(is_prefix ? "prefixed" : "literal")).Wide(),
-          Column("HOST", "host", acl.host)};
+          Column("PATTERN", "pattern", pattern).If(is_wide),
+          Column("HOST", "host", acl.host),
+          Column("PATTERN", pattern).If(!is_wide),
+          Column("PROBLEM", problem.empty() ? "" : "Can't match. " + problem).If(has_problems),
+          Field("problem", problem).If(!problem.empty())};
+}
+
+// Scripts count columns. So the pattern follows the host, except where it has always been shown.
+Report TabulateAcls(const std::vector<client::Acl>& acls) {
+  const bool has_problems = std::any_of(acls.begin(), acls.end(), [](const client::Acl& acl) {
+    return !WhyAclCantMatch(acl).empty();
+  });
+  const auto tabulate = [&](bool is_wide) {
+    return Tabulate(acls, [&](const auto& acl) { return AclRow(acl, is_wide, has_problems); });
+  };
+  Report report = tabulate(/*is_wide=*/true);
+  report.wide = std::exchange(report.table, tabulate(/*is_wide=*/false).table);
+  return report;
 }
 
 // As the flags take it.
@@ -74,7 +95,14 @@ Report UserReport(const client::User& user, std::string_view verb) {
 }
 
 Report AclsReport(const std::vector<client::Acl>& acls) {
-  return Within("acls", Tabulate(acls, AclRow));
+  return Within("acls", TabulateAcls(acls));
+}
+
+std::string AclText(const client::Acl& acl) {
+  return Printable(
+      Cat(acl.effect == client::AclEffect::kDeny ? "deny " : "allow ", acl.principal, " ",
+          OperationName(acl.operation), " on ", ResourceName(acl.resource), " \"", acl.name,
+          acl.pattern == client::AclPattern::kPrefixed ? "\" (prefixed)" : "\" (literal)"));
 }
 
 Report AccessReport(
@@ -83,7 +111,7 @@ Report AccessReport(
   Value::Array documents;
   bool all = true;
   for (const auto& [question, answer] : checks) {
-    const Report acls = Tabulate(answer.acls, AclRow);
+    const Report acls = TabulateAcls(answer.acls);
     const std::string operation = OperationName(question.operation);
     const std::string resource = ResourceName(question.resource);
     const std::string verdict = answer.allowed ? "allowed" : "denied";

@@ -26,7 +26,10 @@ inline constexpr std::pair<const char*, client::AclOperation> kAclOperations[] =
 Report UsersReport(const std::vector<client::User>& users);
 // `verb`: "Created".
 Report UserReport(const client::User& user, std::string_view verb);
+// Marks each ACL that can't match.
 Report AclsReport(const std::vector<client::Acl>& acls);
+// deny User:eve read on topic "payroll." (prefixed)
+std::string AclText(const client::Acl& acl);
 Report AccessReport(
     const std::vector<std::pair<client::AccessQuestion, client::AccessAnswer>>& checks);
 Report QuotasReport(const std::vector<client::Quota>& quotas);

@@ -1,6 +1,8 @@
 // Units for the settings that are times or sizes. Brokers take and return only the numbers. Pure.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -8,8 +10,12 @@
 
 namespace catamaran::cli {
 
-// The number of milliseconds or bytes for "7d" or "1GB". Values of other settings, and those that
-// aren't a number with a unit, stay as they are. kInvalidConfig: the unit doesn't fit the setting.
+// As ParseByteSize, and also as Kubernetes writes a size: "10Gi", "1.5Gi".
+std::optional<int64_t> ParseSizeWithUnit(std::string_view text);
+
+// The number of milliseconds or bytes for "7d", "1h30m" or "1GB". Values of other settings, and
+// those that aren't a number with a unit, stay as they are. kInvalidConfig: the unit doesn't fit
+// the setting.
 absl::StatusOr<std::string> WithoutUnit(std::string_view name, std::string_view value);
 
 // "7d", "1GiB", "no limit", or "~1.00 MiB" if no unit is exact. Empty: the setting has no unit, or

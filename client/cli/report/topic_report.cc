@@ -66,6 +66,48 @@ void AddReaderFields(const TopicReaders& readers, Value* document) {
   document->Add("readers_are_complete", readers.is_complete);
 }
 
+// "7d or 1GiB". Empty: no limit.
+std::string RetentionLimits(const client::TopicRetention& retention, std::string_view size_suffix) {
+  const auto quantity = [](const char* setting, int64_t number, const char* zero) {
+    return number == 0 ? zero : WithUnit(setting, Cat(number));
+  };
+  std::vector<std::string> limits;
+  if (retention.age_ms >= 0 && retention.age_ms < INT64_MAX)
+    limits.push_back(quantity("retention.ms", retention.age_ms, "0ms"));
+  if (retention.partition_bytes >= 0 && retention.partition_bytes < INT64_MAX)
+    limits.push_back(
+        Cat(quantity("retention.bytes", retention.partition_bytes, "0B"), size_suffix));
+  return Join(limits, " or ");
+}
+
+// "7d or 1GiB/partition, compacted, protected".
+std::string RetentionCell(const std::optional<client::TopicRetention>& retention) {
+  if (!retention.has_value()) return "";
+  std::vector<std::string> parts;
+  if (std::string limits = RetentionLimits(*retention, "/partition"); !limits.empty())
+    parts.push_back(std::move(limits));
+  if (retention->is_compacted) parts.emplace_back("compacted");
+  if (parts.empty()) parts.emplace_back("no limit");
+  if (retention->is_protected) parts.emplace_back("protected");
+  return Join(parts, ", ");
+}
+
+Value RetentionDocument(const client::TopicRetention& retention) {
+  return Members({{"age_ms", retention.age_ms},
+                  {"partition_bytes", retention.partition_bytes},
+                  {"is_compacted", retention.is_compacted},
+                  {"is_protected", retention.is_protected}});
+}
+
+Row RetentionItems(const client::TopicRetention& retention) {
+  const std::string limits = RetentionLimits(retention, " in a partition");
+  return {Column("Retention", limits.empty() ? "no limit" : "records are deleted after " + limits),
+          Column("Compacted",
+                 std::string(retention.is_compacted ? "yes, only the last record of each key stays"
+                                                    : "no")),
+          Column("Protected", std::string(retention.is_protected ? "yes" : "no"))};
+}
+
 Row TopicRow(const TopicWithOffsets& described, const TransactionsByProducer& transactions = {}) {
   const TopicDescription& topic = described.topic;
   const std::string id = topic.topic_id.uuid.ToString();
@@ -78,7 +120,9 @@ Row TopicRow(const TopicWithOffsets& described, const TransactionsByProducer& tr
           Column("VERSION", "version", topic.version).Wide(),
           Field("internal", topic.internal),
           Column("INTERNAL", TextOf(topic.internal)).Wide(),
-          Column("ID", id.substr(0, kShortTopicIdCharacters)).AsWide(id)};
+          Column("ID", ShortId(topic.topic_id)).AsWide(id),
+          Field("retention", RetentionDocument(topic.retention.value_or(client::TopicRetention())))
+              .If(topic.retention.has_value())};
 }
 
 // From the replicas on the brokers that have answered. nullopt: none has.
@@ -118,10 +162,13 @@ Cell AtLeast(Cell cell, bool is_exact) {
 Report DescribeTopic(const TopicWithOffsets& described,
                      const TransactionsByProducer& transactions) {
   const TopicDescription& topic = described.topic;
-  Report report =
-      Itemize({Column("Topic", topic.name), Column("Id", topic.topic_id.uuid.ToString()),
+  Row items = {Column("Topic", topic.name), Column("Id", topic.topic_id.uuid.ToString()),
                Column("Version", topic.version), Column("Partitions", std::ssize(topic.partitions)),
-               Column("Replication", ReplicationFactorOf(topic))});
+               Column("Replication", ReplicationFactorOf(topic))};
+  if (topic.retention.has_value()) {
+    for (Cell& item : RetentionItems(*topic.retention)) items.push_back(std::move(item));
+  }
+  Report report = Itemize(items);
   report.document = DocumentOf(TopicRow(described, transactions));
   AddReaderFields(described.readers, &report.document);
   report.Append(PartitionsOf(described, transactions));
@@ -199,6 +246,10 @@ std::string SubjectFor(const TopicDescription& topic, std::string_view side) {
   return subject;
 }
 
+std::string ShortId(const TopicId& id) {
+  return id.uuid.ToString().substr(0, kShortTopicIdCharacters);
+}
+
 int64_t ReplicationFactorOf(const TopicDescription& topic) {
   return topic.partitions.empty() ? 0 : std::ssize(topic.partitions[0].replicas);
 }
@@ -213,6 +264,7 @@ Report ListReport(const std::vector<TopicDescription>& topics,
     row.push_back(
         AtLeast(Bytes("ON-DISK", "size_bytes", size.on_disk), size.has_all_replicas).Wide());
     row.push_back(Field("size_is_complete", size.has_all_replicas));
+    row.push_back(Column("RETENTION", RetentionCell(topic.retention)));
     return row;
   });
   if (topics.empty()) report.next = "catamaran topic create NAME --partitions 3";
@@ -244,6 +296,7 @@ Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::strin
     if (outcome.readers.has_value()) AddReaderFields(*outcome.readers, &document);
     document.Add("outcome", outcome.outcome);
     if (!outcome.tier_folder.empty()) document.Add("tier_folder", outcome.tier_folder);
+    for (const auto& [name, value] : outcome.fields) document.Add(name, value);
     if (!outcome.status.ok()) {
       Failure failure = DescribeFailure(outcome.status);
       document.Add("error", Members({{"code", failure.code},

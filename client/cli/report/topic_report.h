@@ -25,7 +25,7 @@ struct TopicReaders {
   std::vector<std::string> dead_letters_of = {};  // the queues that write theirs to the topic
 };
 // "Queue mails reads orders, and has up to 4,000 records left." for the first 10, and one
-// sentence about dead letters.
+// sentence about dead letters. For brokers of version 0.4.0, which can't preview a deletion.
 std::vector<std::string> ReaderSentences(const std::string& topic, const TopicReaders& readers);
 
 // A topic, and the start and end offsets of its partitions if known. Empty: not requested.
@@ -52,9 +52,12 @@ struct TopicOutcome {
   absl::Status status;
   std::optional<TopicReaders> readers = {};  // before a deletion
   std::string tier_folder = {};              // where its objects stay after a deletion
+  Value::Object fields = {};                 // further ones, for scripts
 };
 Report OutcomeReport(const std::vector<TopicOutcome>& outcomes, const std::string& next);
 
+// The first characters of the id, as tables show it.
+std::string ShortId(const TopicId& id);
 int64_t ReplicationFactorOf(const client::TopicDescription& topic);
 // Whether its cleanup.policy includes `policy`.
 bool HasPolicy(const client::TopicDescription& topic, std::string_view policy);

@@ -77,6 +77,9 @@ class Catamaran(System):
     def start(self) -> None:
         brokers.use(*self.programs)
         self.cluster.start()
+        # A deleted topic must free its disk space. Older builds have no trash, and no flag --purge.
+        if "trash.retention.ms" in self.cluster.run("config", "list", "cluster"):
+            self.cluster.run("config", "set", "cluster", "trash.retention.ms=0")
         self.pids = [broker.process.pid for broker in self.cluster.brokers]
         self.kafka_addresses = ",".join(broker.kafka for broker in self.cluster.brokers)
 

@@ -93,7 +93,7 @@ class Writer:
             self.send(traffic.produce(self.topic, [traffic.batch([self.refused[level]])]), INVALID_RECORD)
         speed = drive(self.broker, "kafka", itertools.repeat(self.request, self.requests), self.records)
         stored = machine.stored_bytes(self.broker.data)
-        self.cluster.run("topic", "delete", self.topic, "--yes")
+        self.cluster.run("topic", "delete", self.topic, "--purge", "--yes")
         written = self.requests * len(self.request)
         brokers.wait_for("the deletion", lambda: machine.stored_bytes(self.broker.data) < stored - written / 2)
         return speed

@@ -235,6 +235,12 @@ TEST_F(ArgumentsTest, UsageErrorsAreTwoAndSayWhatWasMeant) {
            Case{"topic list -c", "Unknown flag -c.\n"},
            Case{"topic delete t --set", "Unknown flag --set.\n"},
            Case{"topic alter t -c retention.ms=1GB", "such as 7d"},
+           Case{"topic purge", "either the names of topics, or --all"},
+           Case{"topic purge t --all", "either the names of topics, or --all"},
+           Case{"topic purge t --id xyz", "isn't a valid topic id"},
+           Case{"topic undelete --all --id ab", "one name with --id"},
+           Case{"topic undelete a b --as c", "one name with --as"},
+           Case{"topic list --deleted --internal", "excludes"},
            Case{"topic delete-records t --before end", "--all-partitions"},
            Case{"topic delete-records t --before end -p 0 --all-partitions", "excludes"},
            Case{"consume t --grep (", "isn't a valid regular expression"},
@@ -479,6 +485,20 @@ TEST_F(ArgumentsTest, TheReferenceHasTheHelpOfEveryCommand) {
     EXPECT_THAT(help, HasSubstr("Examples:\n  ")) << entry.path;
     EXPECT_NE(reference.find(help), reference.npos) << entry.path;
   }
+}
+
+TEST_F(ArgumentsTest, TheRootHelpListsEachCommandOnce) {
+  std::vector<CommandEntry> commands = kCommands;
+  commands.push_back({"unsorted", nullptr, "Has no section"});
+  const std::string help = std::get<EarlyExit>(ParseArguments({"--help"}, kNow, commands)).out;
+  for (const CommandEntry& entry : commands) {
+    if (Split(entry.path, ' ').size() > 1) continue;
+    const std::string line = Cat("\n  ", entry.path, "  ");
+    EXPECT_NE(help.find(line), help.npos) << entry.path;
+    EXPECT_EQ(help.find(line), help.rfind(line)) << entry.path;
+  }
+  EXPECT_THAT(help, HasSubstr("Get started:\n  dev "));
+  EXPECT_LT(help.find("Other commands:\n"), help.find("\n  unsorted "));
 }
 
 TEST_F(ArgumentsTest, CompleteTakesAnyWords) {

@@ -5,7 +5,9 @@ cluster_file_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
 
 import json
+import os
 import pathlib
+import pty
 import subprocess
 import sys
 import unittest
@@ -141,9 +143,9 @@ class OpenClusterTest(Case):
                 ("topics:\n  a:\n    partitions: many", 'Line 3: "many" isn\'t a valid value', 2),
                 ("topics: [a]", 'Line 1: "topics" must have keys', 2),
                 ("topics:\n", 'Line 1: "topics" has no value', 2),
-                ("topics:\n  a: &x {}\n  b: *x", "Line 3: Aliases", 2),
-                ("topics:\n\ta:", "Line 2: This isn't valid YAML", 2),
-                ("topics: {}\n---\nacls: []", "Line 2: A second document", 2),
+                ("topics:\n  a: &x {}\n  b: *y", 'Line 3: No value before this one in its document has the anchor', 2),
+                ("topics:\n\ta:", "Line 2: This isn't valid YAML: the line is indented with a tab", 2),
+                ("topics:\n  a:\n---\ntopics:\n  a:", 'Line 5: Topic "a" is already in line 2', 2),
                 ("acls: " + "[" * 100_000, "Line 1: A file can have 16 levels", 2),
                 ("", "The file is empty", 2),
                 ("format: 2\nnew: 1", "Line 1: This version reads only format 1", 2),
@@ -180,9 +182,171 @@ class OpenClusterTest(Case):
         self.do("topic create cars", "queue create jobs -t cars")
         self.cli("produce", "cars", stdin="a\nb\n")
         self.do("group reset-offsets billing --topic cars --to-offset 1 --yes")
-        shown = self.cli("cluster", "apply", "-", "--delete", "--dry-run", stdin="topics: {}\nqueues: {}")
+        shown = self.cli("cluster", "apply", "-", "--delete", "--dry-run", stdin="topics: {}\nqueues: {}", code=4)
+        self.assertRegex(shown, r"- topic cars \(with 2 records, \d+ B\) DELETES RECORDS")
         self.assertIn("- queue jobs (unfinished records: 2)", shown)
-        self.assertIn("billing reads cars", self.said)
+        self.assertIn("billing reads cars, and hasn't read 1 of", self.said)
+        self.refuses("topics: {}\nqueues: {}", "deletion of topic cars can delete records", "--delete", code=4)
+        self.assertIn("delete topic cars", self.apply("topics: {}\nqueues: {}", "--delete", "--delete-records"))
+        self.assertEqual(self.export()["topics"], {})
+
+    def test_a_shorter_retention_says_what_goes(self) -> None:
+        self.do("topic create cars", "topic create bikes -c retention.ms=1d")
+        self.cli("produce", "cars", "--json", stdin='{"value": "a"}\n' * 3)
+        self.do("group reset-offsets billing --topic cars --to-offset 1 --yes")
+        plan = json.loads(self.cli("cluster", "apply", "-", "--dry-run", "--delete-records", "-o", "json",
+                                   stdin="settings: {topic.retention.ms: 0}"))
+        self.assertEqual([(each["topic"], each["records"], each["readers"]) for each in plan["deletions"]],
+                         [("cars", 3, [{"name": "billing", "is_queue": False, "unread_records": 2}])])
+        self.assertIn("all 3 records of cars", self.said)
+
+    def test_a_protection_ends_only_when_the_file_says_so(self) -> None:
+        def file(**settings: object) -> Any:
+            return {"topics": {"cars": {"settings": {key.replace("_", "."): each for key, each in settings.items()}}}}
+
+        self.do("topic create cars")
+        self.assertEqual(len(self.converges(file(protected=True, retention_ms="2d"), "--delete-records")), 2)
+        self.assertEqual(self.converges(file(retention_ms="3d")), ["change topic cars"])
+        self.assertIn("stay protected", self.said)
+        self.refuses(file(retention_ms="1d"), "Topic cars is protected", "--delete-records", code=4)
+        self.refuses({"settings": {"topic.retention.bytes": 1}}, "Topic cars is protected", "--delete-records", code=4)
+        self.refuses("topics: {}", "is protected", "--delete", "--delete-records", code=4)
+        self.converges(file(retention_ms="3d", retention_bytes=-1) | {"settings": {"topic.retention.bytes": 1}})
+        self.do("config unset cluster topic.retention.bytes")
+        self.refuses(file(protected=False, retention_ms="1d"), "can delete records", code=4)
+        self.assertEqual(len(self.converges(file(protected=False, retention_ms="1d"), "--delete-records")), 2)
+        self.assertEqual(self.apply("topics: {}", "--delete"), ["delete topic cars"])
+        self.assertEqual(self.export()["topics"], {})
+
+    def test_a_team_deletes_only_what_it_owns(self) -> None:
+        def of_team(team: str) -> Any:
+            name = f"{team}.a"
+            return {"topics": {name: {}}, "queues": {name: {"topics": [name]}}, "users": {name: {"groups": ["ops"]}},
+                    "groups": {f"{team}.g": {"settings": {"consumer.session.timeout.ms": 50000}}},
+                    "quotas": [{"user": name, "producer_byte_rate": 1}],
+                    "acls": [{"principal": "User:shop.a", "operation": "read", "resource": "topic", "name": name}]}
+
+        self.apply(of_team("bank"))
+        self.register("bank.a", '"int"')
+        self.do("config set cluster topic.retention.ms=9d", "config set broker/1 log.level=warning",
+                "schema settings --compatibility FULL", "acl allow shop.a --operation read --topic * --topic shop*")
+        before = self.export()
+        self.apply(of_team("shop"))
+        self.register("shop.a", '"int"')
+        empty: Any = {"owns": ["shop.*", "dlq.shop."], "acls": [], "quotas": []}
+        empty |= {section: {} for section in ("settings", "brokers", "topics", "schemas", "queues", "groups", "users")}
+        self.apply(empty, "--fail-on-drift", code=10)
+        self.assertNotIn("bank", self.said)
+        self.assertEqual(len(self.converges(empty, "--delete")), 8)
+        self.apply(empty, "--fail-on-drift")
+        after = self.export()
+        self.assertTrue(after["schemas"]["subjects"].pop("shop.a")["versions"][0]["deleted"])
+        self.assertEqual(after, before)
+        other = {"owns": "shop.", "topics": {"shop.b": {}}, "queues": {"bank.a": {"topics": ["shop.b"]}}}
+        self.converges(other, "--delete")
+        self.assertIn("never remove it: queue bank.a", self.said)
+        self.assertEqual(sorted(self.export()["queues"]["bank.a"]["topics"]), ["bank.a", "shop.b"])
+
+    def test_a_folder_is_checked_and_compared(self) -> None:
+        folder = self.directory / "teams"
+        (folder / "bank").mkdir(parents=True)
+        (folder / "bank" / "again").symlink_to(folder)
+        for name in ("README.md", ".hidden.yaml"):
+            (folder / name).write_text("[")
+        self.cli("cluster", "apply", folder, code=2)
+        self.assertIn("has no file", self.said)
+        (folder / "shop.yaml").write_text("owns: [shop.]\nacls: []\ntopics:\n  a: {partitons: 1}\n")
+        (folder / "bank" / "topics.YML").write_text("owns: [bank.]\ntopics:\n  a:\n")
+        self.cli("cluster", "apply", folder, "--check", code=2)
+        self.assertIn(f'{folder}/shop.yaml, line 4: "partitons"', self.said)
+        self.assertIn(f"is already in {folder}/bank/topics.YML, line 3", self.said)
+        (folder / "shop.yaml").write_text("owns: [shop.]\nacls: []\n")
+        self.assertEqual(brokers.run("", "cluster", "apply", folder, "--check", "--context=none").returncode, 0)
+        self.do("acl allow ada --producer-of bank.a")
+        self.assertIn("Found 1 difference", self.cli("cluster", "apply", folder, "--fail-on-drift", "--yes", code=10))
+        self.cli("cluster", "apply", folder, folder / "shop.yaml", "--delete", "--yes")
+        self.cli("cluster", "apply", folder, "--fail-on-drift")
+        self.assertEqual(len(self.export()["acls"]), 1)
+
+    def test_the_brokers_errors_come_in_one_run(self) -> None:
+        self.do("topic create cars -p 2")
+        self.apply("settings: {log.level: loud}\ntopics:\n  cars: {partitions: 1}\n  a:\n    settings:\n"
+                   "      retention.sm: 1\n      durability: high\n  b: {settings: {segment.ms: 0}}", code=4)
+        lines = [each["error"]["message"].split(":")[0] for each in brokers.json_lines(self.said)]
+        self.assertEqual(sorted(lines), [f"Line {number}" for number in (1, 3, 6, 7, 8)])
+
+    def test_it_warns_as_topic_create_does(self) -> None:
+        settings = {"remote.storage.enable": "true", "max.message.bytes": "10MB", "retention.ms": "86400",
+                    "retention.bytes": "1MB"}
+        self.cli("topic", "create", "one", "--dry-run", *(f"--config={name}={each}" for name, each in settings.items()))
+        warnings = [line.split(": ", 1)[1].removeprefix("one: ") for line in self.said.splitlines()
+                    if line.startswith("warning") and "confirm-clock" not in line]
+        self.assertEqual(len(warnings), 4, self.said)
+        self.apply({"topics": {name: {"settings": settings} for name in "abcde"}}, "--dry-run")
+        for warning in warnings:
+            self.assertEqual(self.said.count(f"topic a, topic b, topic c, 2 more: {warning}"), 1, self.said)
+        self.assertEqual(self.said.count("confirm-clock"), 1, self.said)
+
+    def test_the_defaults_of_brokers_are_noted_and_compared(self) -> None:
+        plain = self.broker
+        self.assertEqual(("broker_defaults" in self.export(), self.said), (False, ""))
+        self.start("--topic.retention.ms=-1")
+        file = self.export()
+        self.assertIn("configuration sets topic.retention.ms=-1", self.said)
+        self.assertEqual((file["settings"], file["broker_defaults"]), ({}, {"topic.retention.ms": -1}))
+        self.apply(file, "--delete", "--fail-on-drift")
+        self.assertEqual(self.said, "")
+        self.broker = plain
+        self.assertEqual(self.apply(file), [])
+        self.assertIn("had topic.retention.ms=-1 from its brokers' configuration, but this cluster has 604800000",
+                      self.said)
+        self.assertEqual(self.apply(file | {"settings": file["broker_defaults"]}), ["change settings"])
+        self.assertEqual(self.said, "")
+        self.assertEqual(self.apply({"broker_defaults": file["broker_defaults"]}, "--delete"), [])
+
+    def test_records_that_arrive_during_the_question_stay(self) -> None:
+        self.do("topic create cars")
+        (self.directory / "none.yaml").write_text("topics: {}")
+        ours, theirs = pty.openpty()
+        self.addCleanup(os.close, ours)
+        with subprocess.Popen([brokers.CATAMARAN, "cluster", "apply", self.directory / "none.yaml", "--delete"],
+                              stdin=theirs, stdout=theirs, stderr=theirs,
+                              env=brokers.environment(self.broker.client)) as process:
+            os.close(theirs)
+            try:
+                seen = b""
+                while b"[y/N]" not in seen:
+                    seen += os.read(ours, 4096)
+                self.cli("produce", "cars", stdin="a")
+                os.write(ours, b"y\n")
+                self.assertEqual(process.wait(brokers.WAIT_SECONDS_MAX), 4)
+            finally:
+                process.kill()
+        self.assertIn(b"it has no records", seen)
+        self.assertEqual(list(self.export()["topics"]), ["cars"])
+
+    def test_a_star_in_an_acl(self) -> None:
+        def acl(name: str, **more: str) -> Any:
+            return {"principal": "User:eve", "operation": "read", "resource": "topic", "name": name} | more
+
+        def stored() -> list[tuple[str, str, bool]]:
+            listed = json.loads(self.cli("acl", "list", "--topic", "payroll.*", "-o", "json"))["acls"]
+            return [(each["name"], each["pattern"], "problem" in each) for each in listed]
+
+        file = {"acls": [acl("*"), acl("payroll.*", effect="deny"), acl("shop.*")]}
+        self.apply(file, "--dry-run")
+        self.assertIn("no user for the denials of: eve.", self.said)
+        self.converges(file)
+        self.assertIn('The name "shop.*" is literal', self.said)
+        self.cli("acl", "check", "eve", "--operation", "read", "--topic", "payroll.salaries", code=10)
+        self.converges({"format": 1, "acls": [acl("payroll.*", effect="deny", pattern="literal")]})
+        self.restores()
+        self.assertEqual(stored(), [("payroll.", "prefixed", False), ("payroll.*", "literal", True)])
+        for row in "prefixed +-", "literal +Can't match":
+            self.assertRegex(self.cli("acl", "list"), rf"payroll\.\* +\* +{row}")
+        self.assertIn('deny User:eve read on topic "payroll.*" (literal)', self.cli("cluster", "doctor", code=10))
+        self.do("acl remove eve --deny --topic payroll.* --literal --yes", "acl remove eve --topic shop.* --yes")
+        self.assertEqual([each["name"] for each in self.export()["acls"]], ["*", "payroll."])
 
     def test_changes_have_units(self) -> None:
         self.do("topic create cars -c retention.ms=1d -c segment.bytes=64MiB")

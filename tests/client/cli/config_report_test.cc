@@ -48,6 +48,26 @@ TEST(ConfigReport, SecondsInPlaceOfMillisecondsAreDoubted) {
               ::testing::IsEmpty());
 }
 
+TEST(ConfigReport, ARetentionThatKeepsNothingIsDoubted) {
+  using ::testing::ElementsAre;
+  EXPECT_THAT(DoubtsOfSettings({{"retention.ms", "30"}}), ElementsAre(HasSubstr("ms=30d")));
+  EXPECT_THAT(DoubtsOfSettings({{"topic.retention.bytes", "0"}, {"topic.retention.ms", "0"}}),
+              ElementsAre(HasSubstr("use topic.retention.bytes=-1"),
+                          HasSubstr("use topic.retention.ms=-1")));
+  EXPECT_THAT(DoubtsOfSettings({{"trash.retention.ms", "0"}, {"local.retention.ms", "1"}}),
+              ::testing::IsEmpty());
+}
+
+TEST(ConfigReport, ASizeBelowOneSegmentIsDoubted) {
+  const std::vector<client::ConfigValue> effective = {{"segment.bytes", "1073741824"}};
+  EXPECT_THAT(DoubtsOfSettings({{"retention.bytes", "1000000"}}, effective),
+              ::testing::ElementsAre(HasSubstr("retention.bytes=1MB is below segment.bytes=1GiB")));
+  for (const char* fine : {"-1", "1073741824"})
+    EXPECT_THAT(DoubtsOfSettings({{"retention.bytes", fine}}, effective), ::testing::IsEmpty());
+  EXPECT_THAT(DoubtsOfSettings({{"retention.bytes", "1000"}, {"segment.bytes", "100"}}, effective),
+              ::testing::IsEmpty());
+}
+
 TEST(ConfigReport, OneValueAloneIsForScripts) {
   EXPECT_EQ(ConfigGetReport({kBroker, {"log.level"}}, Config())->table, "debug\n");
   EXPECT_THAT(ConfigGetReport({kBroker, {"log.level"}}, Config())->wide, HasSubstr("SETTING"));
@@ -93,13 +113,23 @@ TEST(SettingUnits, TimesAndSizesGoBothWays) {
   EXPECT_EQ(WithUnit("limits.calls", "1000"), "");
 }
 
+TEST(SettingUnits, AsPeopleAndKubernetesWriteThem) {
+  for (const char* value : {"1w", "1W", "7D", "168h0m0s", "6d24h", "6.75d6h"})
+    EXPECT_EQ(WithoutUnit("retention.ms", value).value_or("?"), "604800000") << value;
+  for (const char* value : {"1.5Gi", "1536Mi", "1536mi", "1.50GiB"})
+    EXPECT_EQ(WithoutUnit("retention.bytes", value).value_or("?"), "1610612736") << value;
+  EXPECT_EQ(WithoutUnit("share.retry.backoff.ms", "1s, 5s ,200").value_or("?"), "1000,5000,200");
+}
+
 TEST(SettingUnits, NothingIsGuessed) {
   for (const char* value : {"5", "-1", "", "soon"})
     EXPECT_EQ(*WithoutUnit("retention.ms", value), value);
   EXPECT_EQ(*WithoutUnit("flush.messages", "1k"), "1k");
-  for (const char* value : {"1GB", "1.5h", "1us", "1M", "7 d", "99999999999d"})
+  for (const char* value :
+       {"1GB", "1.500h", "1.5ms", "1.5", "1h30", "1us", "1M", "7 d", "6.048e+08", "99999999999d"})
     EXPECT_FALSE(WithoutUnit("retention.ms", value).ok()) << value;
-  for (const char* value : {"7d", "1.5GB", "1Gbit", "99999999999TB"})
+  for (const char* value :
+       {"7d", "1.500GB", "1,5GB", "1.1Ki", "1.Gi", "1i", "1Gi2", "1Gbit", "99999999999TB"})
     EXPECT_FALSE(WithoutUnit("retention.bytes", value).ok()) << value;
 }
 

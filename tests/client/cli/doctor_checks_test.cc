@@ -114,6 +114,35 @@ TEST(DoctorChecksTest, NamesAreDifferentAndWithoutFactsNothingIsFound) {
   EXPECT_THAT(Examine(DoctorFacts()), IsEmpty());
 }
 
+TEST(DoctorChecksTest, ATrashThatIsOffIsSuggested) {
+  DoctorFacts facts = Healthy();
+  facts.cluster->trash_retention_ms = 86'400'000;
+  EXPECT_EQ(Only(facts, "trash").found, "keeps deleted topics for 1 d");
+  facts.cluster->trash_retention_ms = 0;
+  EXPECT_THAT(Troubles(facts), ElementsAre("trash/"));
+  EXPECT_THAT(Only(facts, "trash").advice, HasSubstr("config set cluster trash.retention.ms=1d"));
+}
+
+TEST(DoctorChecksTest, AclsThatCantMatch) {
+  using client::AclEffect, client::AclPattern;
+  DoctorFacts facts = Healthy();
+  client::Acl acl{"User:eve", client::AclOperation::kRead, client::AclResource::kTopic,
+                  "payroll.", AclPattern::kPrefixed,       AclEffect::kAllow,
+                  "*"};
+  facts.cluster->acls = {acl};
+  EXPECT_EQ(Only(facts, "acls").level, Level::kOk);
+  acl.principal = "User:svc-*";
+  facts.cluster->acls.insert(facts.cluster->acls.end(), 6, acl);
+  facts.cluster->acls.push_back({"User:eve", acl.operation, acl.resource, "payroll.*",
+                                 AclPattern::kLiteral, AclEffect::kDeny, "*"});
+  const std::vector<Finding> found = FindingsOf(facts, "acls");
+  ASSERT_EQ(found.size(), 6u);
+  EXPECT_EQ(found[0].level, Level::kWarning);
+  EXPECT_EQ(found[0].found, "can't match: deny User:eve read on topic \"payroll.*\" (literal)");
+  EXPECT_THAT(found[1].advice, HasSubstr("A principal can't be a prefix"));
+  EXPECT_EQ(found[5].found, "2 more ACLs can't match");
+}
+
 TEST(DoctorChecksTest, OpenFiles) {
   DoctorFacts facts = Healthy();
   facts.machine->open_files.hard = kOpenFilesWanted - 1;

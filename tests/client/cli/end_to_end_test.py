@@ -132,7 +132,7 @@ class TopicTest(WithBroker):
             text = b""
             while b"[y/N]" not in text:
                 text += os.read(parent, 1024)
-            self.assertIn(b"Delete permanently: asked (1 partition, 0 records)?", text)
+            self.assertIn(b"Delete, and keep in the trash for 1d: asked (1 partition)?", text)
             os.write(parent, answer)
             self.assertEqual(process.wait(timeout=brokers.WAIT_SECONDS_MAX), code)
             os.close(parent)

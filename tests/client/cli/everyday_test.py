@@ -55,6 +55,31 @@ class Everyday(unittest.TestCase):
         self.assertIn(b"--all-partitions", missed.stderr)
         self.assertEqual(self.out(find + "--key k1 --grep moved --all-partitions"), "moved\n")
 
+    def test_the_replication_factor_is_changed_by_its_number(self):
+        self.run_cli("topic create copied -p 3 -r 1")
+        self.run_cli("produce copied -p 1 --value kept")
+        reassign = "partition reassign copied --wait -r "
+        self.assertIn(b"suffice only for 3", self.run_cli(reassign + "4", code=1).stderr)
+        self.run_cli(reassign + "2 --replicas 1,2", code=2)
+        for count, flags in (3, ""), (2, " --yes"):
+            if flags:
+                self.assertIn(b"fewer replicas", self.run_cli(f"{reassign}{count}", code=2).stderr)
+                self.assertIn(b"only one replica", self.run_cli(f"{reassign}1", code=2).stderr)
+            self.run_cli(f"{reassign}{count}{flags}")
+            replicas = [one["replicas"] for one in self.ask("partition describe copied")["partitions"]]
+            self.assertEqual(sorted(broker for each in replicas for broker in each), sorted([1, 2, 3] * count))
+        self.assertEqual(self.out("consume copied --offset start:end"), "kept\n")
+
+    def test_a_large_record_is_told_the_limit_that_counts(self):
+        for topic, settings, size, advice in (
+                ("usual", "", 2_000_000, b"or raise max.message.bytes"),
+                ("short", "-c max.message.bytes=4MB -c segment.bytes=1MB", 2_000_000, b"segment.bytes, which is"),
+                ("huge", "-c max.message.bytes=10MB", 9_000_000, b"the limit for all topics is 8 MiB")):
+            self.run_cli(f"topic create {topic} {settings}")
+            refusal = self.run_cli(f"produce {topic} --compression none", stdin="x" * size, code=2).stderr
+            self.assertIn(advice, refusal)
+        self.assertNotIn(b"max.message.bytes", refusal)
+
     def test_settings_have_units(self):
         self.run_cli("topic create units -c retention.ms=2d")
         self.run_cli("topic alter units -c retention.bytes=1GB")

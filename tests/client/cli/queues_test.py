@@ -136,8 +136,8 @@ class Queues(unittest.TestCase):
         for said in (self.run_cli("topic", "delete", self.name, "--dry-run").stdout,
                      self.run_cli("topic", "delete", self.name, code=2).stderr,
                      self.run_cli("topic", "delete", self.name, "--yes").stderr):
-            self.assertIn(f"Queue {self.name} reads {self.name}, and has up to 3 records left.", said.decode())
-            self.assertIn(f"Group auditors reads {self.name}, and has up to 2 records left.", said.decode())
+            self.assertIn(f"Queue {self.name} reads {self.name}, and hasn't finished 3 of these", said.decode())
+            self.assertIn(f"Group auditors reads {self.name}, and hasn't read 2 of these records.", said.decode())
 
     def test_the_health_shows_dead_records_and_stays_healthy(self):
         self.create("a", "--attempts", "1")
@@ -235,6 +235,22 @@ class Queues(unittest.TestCase):
         self.assertEqual(self.queue("receive", "-n", "1").stdout, b"exit 65\n")
         self.assertEqual(self.json_of("redrive", "--yes")["records"], 3)
         self.await_counts(waiting=3)
+
+    def test_discard(self):
+        self.create("abcd")
+        self.queue("receive", "-n", "3", "--reject-on", "1", "--exec", "false")
+        self.await_counts(dead=3, waiting=1)
+        self.assertIn(b"queue discard", self.queue("describe").stderr)
+        self.queue("discard", code=2)
+        self.assertEqual(self.json_of("discard", "--dry-run")["records"], 3)
+        self.assertEqual(self.json_of("discard", "-t", self.name, "-p", "0", "--offset", "1", "--yes")["records"], 1)
+        self.assertEqual(self.json_of("redrive", "-t", self.name, "-p", "0", "--offset", "1", "--yes")["records"], 0)
+        self.assertIn(b"Discarded 2 dead records", self.queue("discard", "--yes").stdout)
+        self.broker.kill()
+        self.broker.start()
+        self.await_counts(waiting=1)
+        self.assertEqual(self.queue("receive", "-n", "1").stdout, b"d\n")
+        self.assertEqual(set(self.reasons(3)), set("abc"))
 
     def test_a_command_that_cannot_start_uses_no_attempt(self):
         self.create("ab")

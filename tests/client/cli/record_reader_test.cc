@@ -204,6 +204,24 @@ TEST(JsonReader, ReadsObjects) {
                                {std::nullopt, "", {{"h", "x"}, {"h", "\xff"}}}}));
 }
 
+TEST(JsonReader, ReadsWhatOtherToolsWrite) {
+  EXPECT_EQ(
+      ReadAll(
+          {.mode = Mode::kJson},
+          R"({"topic":"t","partition":1,"offset":7,"tstype":"create","ts":5,"broker":2,)"
+          R"("headers":["h","x","h",null],"key":null,"payload":"kcat"})"
+          R"( {"value":"a","timestamp":1700000000000,"headers":{"n":7,"x_base64":"!","z":null}})"
+          R"( {"value":"b","timestamp":"1970-01-01T01:00:02+01:00","partition":0})",
+          100),
+      (std::vector<Read>{{std::nullopt, "kcat", {{"h", "x"}, {"h", std::nullopt}}, 1, 5},
+                         {std::nullopt,
+                          "a",
+                          {{"n", "7"}, {"x_base64", "!"}, {"z", std::nullopt}},
+                          {},
+                          1'700'000'000'000},
+                         {std::nullopt, "b", {}, 0, 2'000}}));
+}
+
 // Kafka's clients can write such a header, so `consume -o json` prints it.
 TEST(JsonReader, TakesAHeaderWithAnEmptyKey) {
   EXPECT_EQ(ReadAll({.mode = Mode::kJson}, R"({"headers":[{"key":"","value":"v"}]})", 100).size(),
@@ -222,7 +240,17 @@ TEST(JsonReader, TellsWhatIsWrong) {
                           "{\"partition\":4294967296}",
                           "{\"headers\":[1]}",
                           "{\"headers\":[{\"value\":\"x\"}]}",
-                          "{\"headers\":{\"h\":\"x\"}}",
+                          R"({"headers":{"key":"h","value":"x"}})",
+                          R"({"headers":{"h":["x","y"]}})",
+                          R"({"headers":["h"]})",
+                          R"({"headers":["h",7]})",
+                          R"({"headers":[null,"x"]})",
+                          R"({"value":"a","payload":"b"})",
+                          R"({"payload":null,"payload_error":"no schema"})",
+                          R"({"timestamp":1700000000000,"timestamp_ms":1700000000000})",
+                          R"({"timestamp":1700000000})",
+                          R"({"timestamp":"1700000000"})",
+                          R"({"timestamp":"2026-11-21T13:00:00"})",
                           "{\"headers\":\"h=x\"}",
                           "{\"headers\":[{\"key\":\"h\",\"vale\":\"\"}]}",
                           "{\"partition\":\"0\"}",

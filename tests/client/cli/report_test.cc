@@ -44,7 +44,8 @@ TEST(Failure, JsonHasAllItsFields) {
       MakeError(Reason::kUnknownTopic, "There is no topic \"x\".", {{"topic", "x"}});
   EXPECT_EQ(RenderFailure(status, OutputFormat::kJson, true),
             R"({"error":{"code":"NOT_FOUND","reason":"UNKNOWN_TOPIC","message":"There is no topic )"
-            R"(\"x\".","hint":"catamaran topic list shows all topics.","metadata":{)"
+            R"(\"x\".","hint":"catamaran topic list shows all topics, and with --deleted the )"
+            R"(trash.","metadata":{)"
             R"("topic":"x"}}})"
             "\n");
   EXPECT_EQ(RenderFailure(absl::UnavailableError("gone"), OutputFormat::kJson, false),

@@ -116,7 +116,8 @@ class TierTest(unittest.TestCase):
         self.cli("topic create bikes")
         self.assertIn(name, self.cli("topic delete cars", code=2))
         self.assertIn(name, self.cli("topic delete cars --dry-run"))
-        self.assertIn(f"/{folder.name}/", self.cli("cluster apply - --delete --dry-run", '{"topics": {"bikes": {}}}'))
+        file = '{"topics": {"bikes": {}}}'
+        self.assertIn(f"/{folder.name}/", self.cli("cluster apply - --delete --delete-records --dry-run", file))
         deleted = self.document("topic delete bikes cars --yes")["topics"]
         self.assertEqual([topic.get("tier_folder") for topic in deleted], [None, name])
         self.assertTrue(list(folder.glob("0/*")))
@@ -124,7 +125,7 @@ class TierTest(unittest.TestCase):
     def test_a_deleted_topic_comes_back_without_what_is_given_up(self) -> None:
         folder = self.upload(3)
         self.assertIn("with --as", self.cli("tier restore cars", code=4))
-        self.cli("topic delete cars --yes")
+        self.cli("topic delete cars --purge --yes")
         [stored] = self.document("tier list")["topics"]
         self.assertEqual((stored["topic"], stored["deleted"], self.bucket / stored["folder"]), ("cars", True, folder))
         self.assertIn("36 characters", self.cli("tier restore cars --folder production", code=2))

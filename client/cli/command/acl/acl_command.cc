@@ -1,5 +1,7 @@
 #include "client/cli/command/acl/acl_command.h"
 
+#include "client/cli/acl_check.h"
+
 namespace catamaran::cli {
 
 Flag AclCommand::DefineAcls(Flags& flags) {
@@ -41,7 +43,7 @@ std::vector<client::Acl> AclCommand::Acls() const {
   const auto add = [&](AclOperation operation, AclResource resource,
                        const std::vector<std::string>& names) {
     for (std::string name : names) {
-      const bool is_prefix = name.size() > 1 && name.ends_with('*');
+      const bool is_prefix = EndsInStar(name);
       if (is_prefix) name.pop_back();
       const client::AclPattern pattern = name.empty() ? client::AclPattern::kAny
                                          : is_prefix  ? client::AclPattern::kPrefixed
@@ -89,6 +91,19 @@ std::vector<client::Acl> AclCommand::Acls() const {
       add(operation, AclResource::kAny, {""});
   }
   return acls;
+}
+
+std::vector<client::Acl> AclCommand::Filters(bool only_literal) const {
+  std::vector<client::Acl> filters;
+  for (client::Acl acl : Acls()) {
+    const bool is_prefix = acl.pattern == client::AclPattern::kPrefixed;
+    if (!is_prefix || !only_literal) filters.push_back(acl);
+    if (!is_prefix) continue;
+    acl.name.push_back('*');
+    acl.pattern = client::AclPattern::kLiteral;
+    filters.push_back(acl);
+  }
+  return filters;
 }
 
 absl::Status AclCommand::CheckComplete() const {

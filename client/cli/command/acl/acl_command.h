@@ -12,6 +12,9 @@ class AclCommand : public AdminCommand {
   Flag DefineAcls(Flags& flags);
   // One for each operation and resource. What no flag says is left open, as in a filter.
   std::vector<client::Acl> Acls() const;
+  // The same, but 'a*' also finds the literal name a*, which lists show alike. `only_literal`: it
+  // doesn't find the prefix.
+  std::vector<client::Acl> Filters(bool only_literal = false) const;
   // OK if each of Acls() has an operation and a resource.
   absl::Status CheckComplete() const;
   // The stored ACLs that match one of `filters`, each once.

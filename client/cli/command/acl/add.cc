@@ -1,29 +1,13 @@
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
+#include "client/cli/acl_check.h"
 #include "client/cli/command/acl/acl_command.h"
 #include "client/cli/command/user/user_command.h"
 
 namespace catamaran::cli {
 
 class AclAdd : public AclCommand {
-  // A denial that can't match anything would look like a protection.
   absl::Status Validate() override {
     for (const client::Acl& acl : Acls()) {
-      const std::string name = acl.principal.substr(acl.principal.find(':') + 1);
-      if (absl::StartsWithIgnoreCase(name, "user:") || absl::StartsWithIgnoreCase(name, "group:")) {
-        return WrongUsage("Write a principal as NAME, User:NAME or Group:NAME, with the capital.");
-      }
-      if (name.size() > 1 && name.ends_with('*')) {
-        return WrongUsage("A principal can't be a prefix. Use a group of users instead.");
-      }
-      const auto is_of_topic = [](char c) {
-        return absl::ascii_isalnum(c) || c == '.' || c == '_' || c == '-';
-      };
-      if (acl.resource == client::AclResource::kTopic && acl.name != "*" &&
-          !std::all_of(acl.name.begin(), acl.name.end(), is_of_topic)) {
-        return WrongUsage(Cat("No topic can have the name \"", Printable(acl.name),
-                              "\". Repeat the flag for each topic. A * can only be at the end."));
-      }
+      if (const std::string why = WhyAclCantMatch(acl); !why.empty()) return WrongUsage(why);
     }
     return CheckComplete();
   }

@@ -1,3 +1,4 @@
+#include "client/cli/acl_check.h"
 #include "client/cli/command/acl/acl_command.h"
 
 namespace catamaran::cli {
@@ -12,9 +13,9 @@ class AclList : public AclCommand {
   }
 
   Outcome Run() override {
-    std::vector<client::Acl> filters = Acls();
+    std::vector<client::Acl> filters = Filters();
     for (client::Acl& filter : filters) {
-      if (filter.pattern == client::AclPattern::kLiteral)
+      if (filter.pattern == client::AclPattern::kLiteral && !EndsInStar(filter.name))
         filter.pattern = client::AclPattern::kMatch;
     }
     CATAMARAN_ASSIGN_OR_RETURN(const auto acls, Find(filters));

@@ -12,6 +12,9 @@ class AclRemove : public AclCommand {
         "  catamaran acl remove Group:interns --deny --topic salaries");
     DefineAcls(flags);
     flags.Switch("--deny", &deny_, "Remove ACLs that deny, instead of those that allow");
+    flags.Switch("--literal", &only_literal_,
+                 "For a name with a * at the end, keep the prefix. Only remove ACLs whose literal "
+                 "name has that *");
     flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
   }
@@ -23,7 +26,7 @@ class AclRemove : public AclCommand {
 
   Outcome Run() override {
     effect_ = deny_ ? client::AclEffect::kDeny : client::AclEffect::kAllow;
-    CATAMARAN_ASSIGN_OR_RETURN(std::vector<client::Acl> acls, Find(Acls()));
+    CATAMARAN_ASSIGN_OR_RETURN(std::vector<client::Acl> acls, Find(Filters(only_literal_)));
     if (acls.empty()) {
       console_->Warn("No ACL matches, so nothing was removed. catamaran acl list shows all ACLs.");
     } else if (!dry_run_) {
@@ -41,6 +44,7 @@ class AclRemove : public AclCommand {
   }
 
   bool deny_ = false;
+  bool only_literal_ = false;
 };
 
 template std::unique_ptr<Command> New<AclRemove>();

@@ -72,8 +72,19 @@ class ClusterExport : public AdminCommand {
       console_->Warn(Cat("'cluster apply' reads at most ", cluster_file::kFileBytesMax >> 20,
                          " MiB. Export the sections separately, with --only."));
     }
+    if (model.settings) WarnOfBrokerDefaults(model.settings->broker_defaults);
     for (const std::string& why : model.incomplete) console_->Warn(Cat("Incomplete: ", why));
     return model.incomplete.empty() ? ExitCode::kOk : ExitCode::kPartial;
+  }
+
+  void WarnOfBrokerDefaults(const cluster_file::Settings& defaults) {
+    if (defaults.empty()) return;
+    std::vector<std::string> all;
+    for (const auto& [name, value] : defaults) all.push_back(Cat(name, "=", value));
+    console_->Warn(Printable(
+        Cat("The brokers' configuration sets ", Join(all, ", "), ". The file notes that in ",
+            "broker_defaults, which 'cluster apply' only compares. To give it to another cluster, ",
+            "move it to settings.")));
   }
 
   absl::StatusOr<cluster_file::Model> Read() {

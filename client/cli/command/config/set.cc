@@ -6,10 +6,11 @@ class ConfigSet : public ConfigCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Change settings. They take effect immediately and survive restarts. If one value is "
-        "invalid, nothing changes. Times and sizes can have a unit, such as 7d or 1GB",
+        "invalid, nothing changes. Times and sizes can have a unit, such as 7d or 1GB. Says first "
+        "which records the change deletes",
         "  catamaran config set cluster topic.retention.ms=1d limits.partitions=200000\n"
         "  catamaran config set group/billing consumer.session.timeout.ms=20s\n"
-        "  catamaran config set topic/cars retention.bytes=1GB --dry-run");
+        "  catamaran config set topic/cars retention.bytes=10GB --dry-run");
     DefineScope(flags);
     flags.Argument("NAME=VALUE", &words_);
     DefineChange(flags);

@@ -29,9 +29,9 @@ class QueueDescribe : public QueueCommand<> {
                                 TryTransactions(global_, producers));
     const client::QueueSummary& queue = description.queue;
     if (queue.counts.dead > 0 && !queue.dead_letter_topic.empty()) {
-      report.next =
-          Cat("catamaran consume ", queue.dead_letter_topic,
-              " --offset start:end -o wide, or catamaran queue redrive ", ShellWord(queue_));
+      report.next = Cat("catamaran consume ", queue.dead_letter_topic,
+                        " --offset start:end -o wide, or catamaran queue redrive ",
+                        ShellWord(queue_), ", or catamaran queue discard ", ShellWord(queue_));
     }
     return Show(report);
   }

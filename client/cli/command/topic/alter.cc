@@ -5,32 +5,36 @@
 
 namespace catamaran::cli {
 
-class TopicAlter : public AdminCommand {
+class TopicAlter : public ConfigCommand {
   void Define(Flags& flags) override {
-    flags.Help("Change the settings of a topic",
-               "  catamaran topic alter cars --set retention.ms=7d --set retention.bytes=1GB\n"
+    flags.Help("Change the settings of a topic. Says first which records the change deletes",
+               "  catamaran topic alter cars --set retention.ms=7d --set retention.bytes=10GB\n"
+               "  catamaran topic alter cars --set protected=true\n"
                "  catamaran topic alter cars --unset retention.ms --dry-run");
-    flags.Topic(&topic_);
+    flags.Topic(&scope_.topic);
     flags.Plain("-c,--set,--config", "NAME=VALUE", &settings_,
                 "New value of a setting. Times and sizes can have a unit: ms, s, m, h, d; kB to TB "
                 "(powers of 1000), KiB to TiB (powers of 1024)");
     flags.Plain("--unset", "NAME", &change_.remove, "Reset a setting to its default");
     flags.Plain("--expected-version", "N", &change_.expected_version,
                 "Change the topic only if it still has this version (see topic describe -o json)");
-    flags.DryRun(&dry_run_);
+    DefineReview(flags);
   }
 
   absl::Status Validate() override {
     if (settings_.empty() && change_.remove.empty()) {
       return WrongUsage("There is nothing to change. Pass --set or --unset.");
     }
+    if (scope_.topic.empty()) {  // which would stand for the cluster
+      return MakeError(Reason::kInvalidTopicName, "The name of the topic is empty.");
+    }
     return ParseSettings(settings_, &change_.set);
   }
 
   Outcome Run() override {
+    CATAMARAN_RETURN_IF_ERROR(Review());
     CATAMARAN_ASSIGN_OR_RETURN(const auto topic,
-                               admin_->AlterTopicConfig(topic_, change_, dry_run_));
-    for (const std::string& doubt : DoubtsOfSettings(change_.set)) console_->Warn(doubt);
+                               admin_->AlterTopicConfig(scope_.topic, change_, dry_run_));
     WarnOfSettings(admin_.get(), topic, console_);
     AdviseOnValidation(global_, topic, console_);
     std::vector<std::string> changes;
@@ -41,9 +45,7 @@ class TopicAlter : public AdminCommand {
                                         topic.name, ": ", Printable(Join(changes, ", ")), ".")));
   }
 
-  std::string topic_;
   std::vector<std::string> settings_;
-  client::ConfigChange change_;
 };
 
 template std::unique_ptr<Command> New<TopicAlter>();

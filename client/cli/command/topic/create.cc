@@ -21,7 +21,7 @@ class TopicCreate : public AdminCommand {
                  "cluster.default_replication_factor");
     flags.Replicas("--assignment", &topic_.assignments);
     flags.Plain("-c,--config", "NAME=VALUE", &settings_,
-                "A topic setting, such as retention.ms=7d or retention.bytes=1GB");
+                "A topic setting, such as retention.ms=7d or retention.bytes=10GB");
     flags.Switch("--if-not-exists", &if_not_exists_,
                  "Succeed if the topic already exists, and leave it unchanged");
     flags.DryRun(&dry_run_);
@@ -38,9 +38,10 @@ class TopicCreate : public AdminCommand {
         AdviseOnValidation(global_, *topic, console_);
       }
     }
-    for (const std::string& doubt : DoubtsOfSettings(topic_.configs)) console_->Warn(doubt);
     const client::TopicDescription first =
         outcomes[0].topic.value_or(client::TopicDescription{.name = names_[0]});
+    for (const std::string& doubt : DoubtsOfSettings(topic_.configs, first.configs))
+      console_->Warn(doubt);
     const std::string next = dry_run_ ? kRepeatForReal : FirstUseOf(first);
     return ShowSeveral(OutcomeReport(outcomes, next), outcomes.size(), FailuresOf(outcomes));
   }

@@ -1,6 +1,10 @@
 #include "catamaran/v1/tier_service.pb.h"
 #include "client/cli/command/command.h"
+#include "client/cli/command/deletion_preview.h"
 #include "client/cli/command/topic/readers.h"
+#include "client/cli/command/topic/trash.h"
+#include "client/cli/report/deletion_report.h"
+#include "client/cli/report/setting_units.h"
 #include "client/cli/report/topic_report.h"
 
 namespace catamaran::cli {
@@ -8,12 +12,15 @@ namespace catamaran::cli {
 class TopicDelete : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Delete topics and all their records permanently. The objects of a tiered topic stay in "
-        "the bucket",
+        "Delete topics with their records. The trash keeps them for the cluster's "
+        "trash.retention.ms, and topic undelete brings them back. The objects of a tiered topic "
+        "stay in the bucket",
         "  catamaran topic delete cars\n"
-        "  catamaran topic delete cars bikes --if-exists --yes");
+        "  catamaran topic delete cars bikes --if-exists --yes\n"
+        "  catamaran topic delete cars --purge");
     flags.Topic(&topics_);
     flags.Switch("--if-exists", &if_exists_, "Succeed if the topic doesn't exist");
+    flags.Switch("--purge", &purge_, "Erase the topics permanently, without the trash");
     flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
   }
@@ -21,41 +28,23 @@ class TopicDelete : public AdminCommand {
   // The topics are looked up first, so that the question can say what would be lost, and for whom.
   Outcome Run() override {
     std::vector<TopicOutcome> outcomes;
-    std::vector<std::string> losses;
-    for (const std::string& name : topics_) {
-      outcomes.push_back(LookUp(name));
-      const auto& topic = outcomes.back().topic;
-      if (!topic.has_value() || !asks()) continue;
-      losses.push_back(Cat(name, " (", Plural(std::ssize(topic->partitions), "partition"), ", ",
-                           CountRecords(*topic), ")"));
-    }
+    for (const std::string& name : topics_) outcomes.push_back(LookUp(name));
     FindTierFolders(&outcomes);
-    CATAMARAN_ASSIGN_OR_RETURN(ReaderSearch search, ReaderSearch::Open(global_, console_));
-    std::string notes;
+    CATAMARAN_RETURN_IF_ERROR(FindLosses(&outcomes));
+    if (asks()) CATAMARAN_RETURN_IF_ERROR(Ask(&outcomes));
     for (TopicOutcome& outcome : outcomes) {
-      if (!outcome.topic.has_value()) continue;
-      outcome.readers = search.ReadersOf(outcome.name);
-      for (const std::string& sentence : ReaderSentences(outcome.name, *outcome.readers)) {
-        notes += sentence + " ";
-        if (yes_ && !dry_run_) console_->Note(sentence);
-      }
-      if (!outcome.tier_folder.empty()) notes += TierSentence(outcome) + " ";
+      if (IsPending(outcome)) Delete(&outcome);
     }
-    if (!losses.empty()) {
-      CATAMARAN_RETURN_IF_ERROR(
-          Confirm(Cat(notes, "Delete permanently: ", Join(losses, ", "), "?"), "deleted"));
-    }
-    for (TopicOutcome& outcome : outcomes) {
-      if (outcome.topic.has_value()) Delete(&outcome);
-    }
+    if (purge_) WarnOfEarlierDeletions();
     return ShowSeveral(OutcomeReport(outcomes, ""), outcomes.size(), FailuresOf(outcomes));
   }
+
+  static bool IsPending(const TopicOutcome& outcome) { return outcome.outcome.empty(); }
 
   bool IsExcused(const absl::Status& status) const {
     return if_exists_ && ReasonOf(status) == Reason::kUnknownTopic;
   }
 
-  // The outcome is final if it has no topic.
   TopicOutcome LookUp(const std::string& name) {
     const auto topic = admin_->DescribeTopic(name);
     if (topic.ok()) return {.name = name, .topic = *topic};
@@ -95,6 +84,46 @@ class TopicDelete : public AdminCommand {
         " below tier.url. 'catamaran tier restore' brings back the records that were uploaded.");
   }
 
+  static TopicReaders ReadersIn(const v1::TopicDeletionPreview& preview) {
+    TopicReaders readers = {
+        .is_complete = preview.incomplete().empty(),
+        .dead_letters_of = {preview.dead_letters_of().begin(), preview.dead_letters_of().end()}};
+    for (const v1::TopicDeletionPreview::Reader& each : preview.readers()) {
+      readers.all.push_back({each.name(), each.is_queue(), each.member_count()});
+      if (each.has_unread_records()) readers.all.back().unfinished = each.unread_records();
+    }
+    return readers;
+  }
+
+  // Sets losses_, and the readers. Without the broker's preview, it searches and counts itself.
+  absl::Status FindLosses(std::vector<TopicOutcome>* outcomes) {
+    std::set<std::string> names;
+    for (const TopicOutcome& outcome : *outcomes) {
+      if (IsPending(outcome)) names.insert(outcome.name);
+    }
+    const auto previews = PreviewDeletedTopics(global_, names, console_);
+    std::optional<ReaderSearch> search;
+    for (TopicOutcome& outcome : *outcomes) {
+      if (!IsPending(outcome)) continue;
+      if (const auto preview = previews.find(outcome.name); preview != previews.end()) {
+        outcome.readers = ReadersIn(preview->second);
+        losses_[outcome.name] = DescribeDeletion(preview->second, Deleted::kWholeTopic);
+        continue;
+      }
+      if (!search.has_value()) {
+        CATAMARAN_ASSIGN_OR_RETURN(search, ReaderSearch::Open(global_, console_));
+      }
+      outcome.readers = search->ReadersOf(outcome.name);
+      std::vector<std::string>& losses = losses_[outcome.name];
+      losses = ReaderSentences(outcome.name, *outcome.readers);
+      if (!yes_ || dry_run_) {
+        losses.insert(losses.begin(), Cat("This deletes ", CountRecords(*outcome.topic), " of ",
+                                          outcome.name, "."));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   // Only if every partition has a leader: otherwise this would wait for a failed broker.
   std::string CountRecords(const client::TopicDescription& topic) {
     constexpr const char* kUnknown = "an unknown number of records";
@@ -109,24 +138,86 @@ class TopicDelete : public AdminCommand {
     return Cat(records > 0 ? "up to " : "", Plural(records, "record"));  // it counts offsets
   }
 
-  void Delete(TopicOutcome* outcome) {
-    const client::TopicDescription& topic = *outcome->topic;
-    const absl::Status status = admin_->DeleteTopic(topic.name, topic.topic_id, dry_run_).status();
-    if (!status.ok() && !IsExcused(status)) {
-      outcome->outcome = "failed";
-      outcome->status = status;
-      return;
+  // A dry run tells which topics the trash would take. The question leaves out those that fail it.
+  absl::Status Ask(std::vector<TopicOutcome>* outcomes) {
+    std::vector<std::string> lines, trashed, erased;
+    int64_t trash_ms = 0;
+    for (TopicOutcome& outcome : *outcomes) {
+      if (!IsPending(outcome)) continue;
+      const auto response = Call(&outcome, /*validate_only=*/true);
+      if (!response.has_value()) continue;
+      lines.insert(lines.end(), losses_[outcome.name].begin(), losses_[outcome.name].end());
+      if (!outcome.tier_folder.empty()) lines.push_back(TierSentence(outcome));
+      if (!response->warning().empty()) lines.push_back(Printable(response->warning()));
+      trash_ms = std::max(trash_ms, response->trash_retention_ms());
+      (response->trash_retention_ms() > 0 ? trashed : erased)
+          .push_back(Cat(outcome.name, " (",
+                         Plural(std::ssize(outcome.topic->partitions), "partition"), ")"));
     }
+    if (trashed.empty() && erased.empty()) return absl::OkStatus();
+    if (!trashed.empty()) {
+      lines.push_back(Cat("Delete, and keep in the trash for ", KeptFor(trash_ms), ": ",
+                          Join(trashed, ", "), "?"));
+    }
+    if (!erased.empty()) lines.push_back(Cat("Delete permanently: ", Join(erased, ", "), "?"));
+    return Confirm(Join(lines, "\n"), "deleted");
+  }
+
+  static std::string KeptFor(int64_t ms) { return WithUnit("trash.retention.ms", Cat(ms)); }
+
+  // nullopt: `outcome` is now final.
+  std::optional<v1::DeleteTopicResponse> Call(TopicOutcome* outcome, bool validate_only) {
+    v1::DeleteTopicRequest request;
+    request.set_name(outcome->name);
+    request.set_topic_id(outcome->topic->topic_id.uuid.ToBytes());
+    request.set_purge(purge_);
+    request.set_validate_only(validate_only);
+    const auto response = admin_->Call<v1::DeleteTopicResponse>(request);
+    if (response.ok()) return *response;
+    if (IsExcused(response.status())) return v1::DeleteTopicResponse();
+    outcome->outcome = "failed";
+    outcome->status = response.status();
+    return std::nullopt;
+  }
+
+  void Delete(TopicOutcome* outcome) {
+    const auto response = Call(outcome, dry_run_);
+    if (!response.has_value()) return;
+    const std::string& name = outcome->name;
     outcome->outcome = dry_run_ ? "would_be_deleted" : "deleted";
-    outcome->sentence = Cat(dry_run_ ? "Would delete topic " : "Deleted topic ", topic.name, ".");
-    if (!outcome->tier_folder.empty()) outcome->sentence += "\n  " + TierSentence(*outcome);
-    if (!dry_run_) return;
-    for (const std::string& sentence : ReaderSentences(topic.name, *outcome->readers))
-      outcome->sentence += "\n  " + sentence;
+    outcome->fields.emplace_back("trash_retention_ms", response->trash_retention_ms());
+    std::vector<std::string> lines = {
+        Cat(dry_run_ ? "Would delete topic " : "Deleted topic ", name, ".")};
+    for (const std::string& sentence : losses_[name]) {
+      if (dry_run_) lines.push_back(sentence);
+      if (yes_ && !dry_run_) console_->Note(sentence);
+    }
+    if (response->trash_retention_ms() > 0) {
+      // Without the id, the purge would also erase earlier topics of this name.
+      lines.push_back(Cat("The trash keeps it for ", KeptFor(response->trash_retention_ms()),
+                          ": 'catamaran topic undelete ", name,
+                          "' brings it back, and 'catamaran topic purge ", name, " --id ",
+                          ShortId(outcome->topic->topic_id), "' frees its space."));
+    }
+    if (!outcome->tier_folder.empty()) lines.push_back(TierSentence(*outcome));
+    outcome->sentence = Join(lines, "\n  ");
+    if (!response->warning().empty()) console_->Warn(Printable(response->warning()));
+  }
+
+  // A user who passes --purge counts on the records being gone.
+  void WarnOfEarlierDeletions() {
+    const Trash trash = ListTrash(admin_.get()).value_or(Trash());
+    for (const std::string& name : topics_) {
+      if (!FindInTrash(trash, name, "").ok()) continue;
+      console_->Warn(Cat("The trash still has an earlier topic ", name, ". 'catamaran topic purge ",
+                         name, "' erases it."));
+    }
   }
 
   std::vector<std::string> topics_;
   bool if_exists_ = false;
+  bool purge_ = false;
+  std::map<std::string, std::vector<std::string>> losses_;  // sentences, by topic
 };
 
 template std::unique_ptr<Command> New<TopicDelete>();

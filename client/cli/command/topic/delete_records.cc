@@ -1,11 +1,13 @@
 #include "client/cli/command/command.h"
+#include "client/cli/command/deletion_preview.h"
+#include "client/cli/report/deletion_report.h"
 #include "client/cli/report/topic_report.h"
 
 namespace catamaran::cli {
 
 class TopicDeleteRecords : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("Delete the oldest records of partitions permanently",
+    flags.Help("Delete the oldest records of partitions permanently. The trash doesn't keep them",
                "  catamaran topic delete-records cars -p 0 --before 1500\n"
                "  catamaran topic delete-records cars -p 0 -p 1 --before @-7d --yes\n"
                "  catamaran topic delete-records cars --all-partitions --before end   # empties "
@@ -35,19 +37,10 @@ class TopicDeleteRecords : public AdminCommand {
     CATAMARAN_ASSIGN_OR_RETURN(const client::TopicDescription topic, admin_->DescribeTopic(topic_));
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Located> trims,
                                Locate(admin_.get(), topic, partitions_, before_));
-    int64_t records = 0;
-    for (const Located& trim : trims) {
-      records += std::max<int64_t>(0, std::min(trim.offset, trim.bounds.end) - trim.bounds.start);
-    }
+    const bool deletes = std::any_of(trims.begin(), trims.end(), HasRecords);
     // Such a topic promises to keep the last value of each key.
-    const bool loses_values =
-        records > 0 && HasPolicy(topic, "compact") && !HasPolicy(topic, "delete");
-    if (records > 0) {
-      CATAMARAN_RETURN_IF_ERROR(
-          Confirm(Cat("Delete permanently: up to ", Plural(records, "record"), " of ", topic_,
-                      loses_values ? ", including the last values of their keys?" : "?"),
-                  "deleted"));
-    }
+    const bool loses_values = deletes && HasPolicy(topic, "compact") && !HasPolicy(topic, "delete");
+    if (deletes) CATAMARAN_RETURN_IF_ERROR(Review(topic, trims, loses_values));
     Report report;
     Value::Array documents;
     std::vector<absl::Status> failures;
@@ -76,6 +69,41 @@ class TopicDeleteRecords : public AdminCommand {
           dry_run_ ? "would lose" : "have lost", " that value, and new consumers don't see them."));
     }
     return ShowSeveral(report, trims.size(), failures, Decides::kLast);
+  }
+
+  static bool HasRecords(const Located& trim) {
+    return std::min(trim.offset, trim.bounds.end) > trim.bounds.start;
+  }
+
+  // Says what is deleted, and asks.
+  absl::Status Review(const client::TopicDescription& topic, const std::vector<Located>& trims,
+                      bool loses_values) {
+    // DeleteRecords has no dry run that would say so.
+    if (topic.retention.has_value() && topic.retention->is_protected) {
+      return WithHint(
+          MakeError(Reason::kTopicInUse,
+                    Cat("Topic '", topic_, "' is protected. Nothing was deleted."),
+                    {{"topic", topic_}, {"config", "protected"}}),
+          Cat("catamaran topic alter ", topic_, " --set protected=false ends the protection."));
+    }
+    v1::PreviewDeletionRequest request;
+    v1::PreviewDeletionRequest::TopicChange* const change = request.add_topics();
+    change->set_topic(topic_);
+    int64_t records = 0;
+    for (const Located& trim : trims) {
+      if (!HasRecords(trim)) continue;
+      records += std::min(trim.offset, trim.bounds.end) - trim.bounds.start;
+      if (trim.offset <= trim.bounds.end)  // a later offset is refused
+        (*change->mutable_before_offsets())[trim.partition.value()] = trim.offset.value();
+    }
+    std::vector<std::string> sentences = DescribeDeletions(
+        TryPreview(global_, request, console_).value_or(v1::PreviewDeletionResponse()));
+    for (const std::string& sentence : sentences) {
+      if (!asks()) console_->Note(sentence);
+    }
+    sentences.push_back(Cat("Delete permanently: up to ", Plural(records, "record"), " of ", topic_,
+                            loses_values ? ", including the last values of their keys?" : "?"));
+    return Confirm(Join(sentences, "\n"), "deleted");
   }
 
   // Returns the log start offset afterwards.

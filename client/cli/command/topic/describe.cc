@@ -1,6 +1,7 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/settings.h"
 #include "client/cli/command/topic/readers.h"
+#include "client/cli/command/topic/trash.h"
 #include "client/cli/command/transaction/lookup.h"
 #include "client/cli/command/validation_advice.h"
 #include "client/cli/report/topic_report.h"
@@ -9,9 +10,11 @@ namespace catamaran::cli {
 
 class TopicDescribe : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("Show the partitions, offsets, readers, open transactions and settings of topics",
-               "  catamaran topic describe cars\n"
-               "  catamaran topic describe cars -o wide");
+    flags.Help(
+        "Show the retention, partitions, offsets, readers, open transactions and settings of "
+        "topics",
+        "  catamaran topic describe cars\n"
+        "  catamaran topic describe cars -o wide");
     flags.Topic(&topics_);
   }
 
@@ -21,7 +24,7 @@ class TopicDescribe : public AdminCommand {
     for (const std::string& name : topics_) {
       const auto topic = admin_->DescribeTopic(name);
       if (topic.ok()) found.push_back({*topic, TryBounds(admin_.get(), *topic, console_)});
-      if (!topic.ok()) failures.push_back(topic.status());
+      if (!topic.ok()) failures.push_back(WithHintAtTrash(name, topic.status()));
     }
     CATAMARAN_ASSIGN_OR_RETURN(ReaderSearch search, ReaderSearch::Open(global_, console_));
     std::set<ProducerId> producers;
@@ -39,6 +42,15 @@ class TopicDescribe : public AdminCommand {
                        failures);
   }
 
+  absl::Status WithHintAtTrash(const std::string& name, const absl::Status& failure) {
+    if (ReasonOf(failure) != Reason::kUnknownTopic) return failure;
+    if (!trash_.has_value()) trash_ = ListTrash(admin_.get()).value_or(Trash());
+    if (!FindInTrash(*trash_, name, "").ok()) return failure;
+    return WithHint(failure,
+                    Cat("It's in the trash. catamaran topic undelete ", name, " brings it back."));
+  }
+
+  std::optional<Trash> trash_;
   std::vector<std::string> topics_;
 };
 

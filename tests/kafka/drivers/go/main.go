@@ -79,6 +79,10 @@ func main() {
 		newDriver, member = kafkaGoDriver, kafkaGoMember
 	case "franz-go-sr":
 		newDriver = franzRegistryDriver
+	case "produce":
+		member = unconfiguredProducer
+	case "consume":
+		member = unconfiguredConsumer
 	}
 	brokers := strings.Split(os.Args[2], ",")
 	if len(os.Args) > 3 {

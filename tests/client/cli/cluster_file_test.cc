@@ -1,0 +1,204 @@
+// Reading cluster files, and the plan's parts that need no broker. cluster_file_test.py has the
+// rest.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "client/cli/cluster_file/losses.h"
+#include "client/cli/cluster_file/ownership.h"
+#include "client/cli/cluster_file/parse.h"
+#include "client/cli/cluster_file/write.h"
+#include "client/cli/text.h"
+
+namespace catamaran::cli::cluster_file {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::SizeIs;
+using ::testing::StartsWith;
+
+std::vector<std::string> ErrorsIn(const std::string& text) {
+  std::vector<std::string> messages;
+  for (const absl::Status& each : ParseFiles({{"", text}}).errors) {
+    messages.emplace_back(each.message());
+  }
+  return messages;
+}
+
+// As an export would write it, or its first error.
+std::string Rewritten(const std::string& text) {
+  const absl::StatusOr<Model> model = ParseFile(text);
+  return model.ok() ? ReadableYaml(FileDocument(*model)) : model.status().ToString();
+}
+
+TEST(ClusterFile, IsReadAsPeopleWriteIt) {
+  const std::string plain = Rewritten(R"(
+topics:
+  A: {partitions: 3, replication_factor: 2, settings: {retention.ms: 604800000, preallocate: false}}
+  b:
+    partitions: 6
+    replication_factor: 2
+    settings: {retention.ms: 604800000, retention.bytes: 10737418240,
+               cleanup.policy: "compact,delete"}
+queues:
+  q:
+    topics: [A]
+    settings: {share.retry.backoff.ms: "1000,5000", errors.deadletterqueue.topic.name: "Off"}
+acls:
+  - {principal: "User:Ada", operation: read, resource: transactional-id, name: T, effect: deny}
+  - {principal: "User:Ada", operation: alter-configs, resource: transactional-id, name: T,
+     effect: deny}
+quotas: [{client_id: c, producer_byte_rate: 1048576}]
+)");
+  EXPECT_THAT(plain, HasSubstr("Off"));
+  EXPECT_THAT(plain, HasSubstr("User:Ada"));
+  EXPECT_EQ(Rewritten(R"(---
+x-week: &week {Retention.MS: 1w}
+base: &base {Partitions: 3, replicationFactor: 2}
+Topics:
+  A: {<<: *base, settings: {<<: *week, preallocate: False}}
+  b:
+    Partitions: 6
+    <<: [*base, {replicationFactor: 9}]
+    settings: {<<: *week, retention.bytes: 10Gi, cleanup.policy: [Compact, DELETE]}
+---
+---
+queues:
+  q:
+    topics: A
+    settings:
+      share.retry.backoff.ms: 1s, 5s
+      errors.deadletterqueue.topic.name: Off
+ACLs:
+  - {principal: user:Ada, operations: [READ, AlterConfigs], resource: TransactionalId, name: T,
+     effect: Deny}
+quotas: [{clientId: c, producer_byte_rate: 1Mi}]
+---
+)"),
+            plain);
+}
+
+TEST(ClusterFile, AllErrorsComeInOneRunAndEachOnce) {
+  EXPECT_THAT(
+      ErrorsIn(R"(topics:
+  a: &a {partitions: many}
+  b: *a
+  c: *none
+  "d e": {settings: {retention.ms: 1y}}
+  a:
+  f: {partitions: 1, Partitions: 2}
+acls:
+  - {principal: "User:ada", resource: topic, name: a}
+  - text
+quotas: !mine []
+)"),
+      ElementsAre(StartsWith("Line 2: \"many\""), StartsWith("Line 4: No value before"),
+                  StartsWith("Line 5: \"1y\""), StartsWith("Line 5: \"d e\""),
+                  StartsWith("Line 6: The key \"a\""), StartsWith("Line 7: The key part"),
+                  "Line 9: This entry needs the key operation.",
+                  StartsWith("Line 10: This entry must have keys"), StartsWith("Line 11: Tags")));
+  std::string many = "topics:\n";
+  for (int i = 0; i < 2'000; ++i) many += Cat("  t", i, ": []\n");
+  EXPECT_THAT(ErrorsIn(many), SizeIs(1'001));
+  EXPECT_THAT(ErrorsIn("topcis: &t {}"), ElementsAre(HasSubstr("Did you mean topics?")));
+  EXPECT_THAT(ErrorsIn("owns: ['*']"), ElementsAre(HasSubstr("isn't a valid value for owns")));
+  EXPECT_THAT(ErrorsIn("# nothing\n---\n"), ElementsAre("The file is empty."));
+}
+
+TEST(ClusterFile, AliasesAreBounded) {
+  const auto laughs = [](std::string first, int levels, int width) {
+    std::string text = Cat("x-0: &a0 ", first, "\n");
+    for (int i = 1; i <= levels; ++i) {
+      const std::vector<std::string> aliases(static_cast<size_t>(width), Cat("*a", i - 1));
+      text += Cat("x-", i, ": &a", i, " [", Join(aliases, ", "), "]\n");
+    }
+    return ErrorsIn(text);
+  };
+  EXPECT_THAT(laughs("x", 4, 10), IsEmpty());
+  EXPECT_THAT(laughs("x", 9, 10), ElementsAre(HasSubstr("aliases can stand for")));
+  EXPECT_THAT(laughs(std::string(1 << 20, 'x'), 2, 10), ElementsAre(HasSubstr("64 MiB")));
+  EXPECT_THAT(laughs("x", 20, 1), ElementsAre(HasSubstr("16 levels")));
+  EXPECT_THAT(ErrorsIn("x-a: &a [*a]"), ElementsAre(HasSubstr("No value before")));
+}
+
+TEST(ClusterFile, AnAclThatCantMatchIsRefusedUnlessItWasExported) {
+  for (const char* acl :
+       {R"(principal: "User:svc-*", resource: topic, name: a)",
+        R"(principal: "User:User:ada", resource: topic, name: a)",
+        R"(principal: "User: ada", resource: topic, name: a)",
+        R"(principal: "User:ada", resource: topic, name: "a, b")",
+        R"(principal: "User:ada", resource: topic, name: "a*", pattern: literal)",
+        R"(principal: "User:ada", resource: group, name: "a*", pattern: prefixed)",
+        R"(principal: "User:ada", resource: group, name: "*", pattern: prefixed)"}) {
+    const std::string text = Cat("acls: [{operation: read, effect: deny, ", acl, "}]");
+    EXPECT_THAT(ErrorsIn(text), ElementsAre(HasSubstr("can't match"))) << acl;
+    EXPECT_THAT(ErrorsIn("format: 1\nowns: a\n" + text), SizeIs(1)) << acl;
+    const Parsed exported = ParseFiles({{"", "format: 1\n" + text}});
+    EXPECT_THAT(exported.errors, IsEmpty()) << acl;
+    EXPECT_THAT(exported.warnings, ElementsAre(HasSubstr("can't match"))) << acl;
+  }
+}
+
+TEST(ClusterFile, ATeamDoesNotOwnASectionBecauseAnotherHasIt) {
+  const std::vector<Source> layouts[] = {
+      {{"", "owns: a.\nacls: []\n---\nowns: b.\ntopics: {}"}},
+      {{"a", "owns: a.\nacls: []"}, {"b", "owns: b.\ntopics: {}"}, {"old", "topics: {}"}},
+      {{"t/owns", "owns: b."},
+       {"t/a/owns", "format: 1\nowns: a."},
+       {"t/a/more/acls", "acls: []"},
+       {"t/ab/topics", "topics: {}"}}};
+  for (const std::vector<Source>& sources : layouts) {
+    const std::map<std::string, Prefixes> expected = {{"acls", {"a."}}, {"topics", {"b."}}};
+    EXPECT_EQ(ParseFiles(sources).model.owns, expected) << sources[0].text;
+  }
+  EXPECT_FALSE(
+      Owns(ParseFiles({{"/a/x", "owns: a."}, {"/b", "topics: {}"}}).model, "topics", "a."));
+}
+
+TEST(ClusterFile, ADocumentWithOnlyPrefixesLendsThem) {
+  const Model model =
+      ParseFiles({{"a", "owns: a.\n---\nacls: []"}, {"b", "owns: b."}, {"c", "topics: {}"}}).model;
+  EXPECT_TRUE(Owns(model, "acls", "a.x"));
+  EXPECT_FALSE(Owns(model, "acls", "b.x"));
+  EXPECT_TRUE(Owns(model, "topics", "b."));
+  EXPECT_FALSE(Owns(model, "topics", "b"));
+  EXPECT_FALSE(Owns(*ParseFile("owns: []\ntopics: {}"), "topics", "a"));
+  const client::Acl of_cluster{.resource = client::AclResource::kCluster, .name = kClusterName};
+  EXPECT_FALSE(Owns(*ParseFile("owns: kafka-\nacls: []"), of_cluster));
+}
+
+TEST(ClusterFile, WarnsOfWhatAnotherTeamsFileOwns) {
+  const Parsed parsed = ParseFiles({{"shop", "owns: shop.\ntopics: {shop.a: , bank.a: , free: }"},
+                                    {"bank", "owns: bank.\ntopics: {bank.b: }"}});
+  ASSERT_EQ(parsed.warnings.size(), 1u);
+  EXPECT_TRUE(parsed.warnings[0].starts_with("shop has what another file owns"));
+  EXPECT_TRUE(parsed.warnings[0].ends_with(": topic bank.a.")) << parsed.warnings[0];
+}
+
+TEST(ClusterFile, APlanErrsOnTheSafeSideUntilABrokerHasAnswered) {
+  Snapshot now{.model = *ParseFile("settings: {}\ntopics: {a: , b: , c: , d: , e: , f: }")};
+  for (const auto& [name, topic] : *now.model.topics) now.topics[name] = {};
+  Plan plan = MakePlan(*ParseFile(R"(
+settings: {topic.retention.ms: -1}
+topics: {a: {settings: {retention.ms: -1}}, b: {settings: {segment.ms: 1}}}
+)"),
+                       now, /*deletes=*/true);
+  const auto deleting = [&plan] {
+    std::vector<std::string> names;
+    for (const Step& step : plan.steps) {
+      if (step.changes[0].deletes_records) names.push_back(step.changes[0].What());
+    }
+    return Join(names, ", ");
+  };
+  EXPECT_EQ(deleting(), "topic a, settings, topic c, topic d, topic e, topic f");
+  Losses losses;
+  for (const char* name : {"b", "c", "d", "e"}) losses.add_topics()->set_topic(name);
+  losses.mutable_topics(2)->set_records(1);
+  losses.mutable_topics(3)->set_incomplete("e-0 has no leader");
+  NoteLosses(losses, &plan);
+  EXPECT_EQ(deleting(), "topic b, topic d, topic e, topic f");
+}
+
+}  // namespace
+}  // namespace catamaran::cli::cluster_file
