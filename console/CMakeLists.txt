@@ -9,7 +9,7 @@ add_custom_command(
   OUTPUT ${source}
   COMMAND ${PYTHON3} -B ${CMAKE_CURRENT_SOURCE_DIR}/scripts/generate.py assets ${source} --version ${PROJECT_VERSION}
           --esbuild ${ESBUILD} --protoc $<TARGET_FILE:protobuf::protoc>
-  DEPENDS ${inputs} index.html icon.svg tsconfig.json vendor/SHA256SUMS
+  DEPENDS ${inputs} index.html icon.svg tsconfig.json vendor/SHA256SUMS ${PROJECT_SOURCE_DIR}/docs/configuration.md
   COMMENT "Bundling the console" VERBATIM)
 
 # The source is only data, so it needs neither optimization nor a precompiled header.

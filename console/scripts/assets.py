@@ -2,7 +2,9 @@
 
 import gzip
 import hashlib
+import json
 import pathlib
+import re
 import subprocess
 import tempfile
 
@@ -39,12 +41,23 @@ def license_notice() -> str:
     return "/*!\n" + "\n".join(texts) + "*/"
 
 
+def topic_setting_meanings() -> dict[str, str]:
+    """From the manual's table, which is generated from the broker's own."""
+    page = (CONSOLE.parent / "docs/configuration.md").read_text(encoding="utf-8")
+    section = page.partition("\n## Topic settings\n")[2].partition("\n## ")[0]
+    meanings = dict(re.findall(r"^\| `([^`]+)` \| (.+?) \| ", section, re.MULTILINE))
+    if not meanings:
+        raise ValueError("docs/configuration.md has no table under 'Topic settings'")
+    return meanings
+
+
 def bundle(esbuild: str) -> dict[str, bytes]:
     """The page and its files by their paths. All but the page have the hash of their content in the name."""
     with tempfile.TemporaryDirectory() as folder:
         subprocess.run([
             esbuild, "console=src/main.tsx", "console=styles/main.css", "--bundle", "--minify", "--format=esm",
             "--target=es2022", "--log-level=warning", f"--outdir={folder}", f"--footer:js={license_notice()}",
+            f"--define:TOPIC_SETTING_MEANINGS={json.dumps(topic_setting_meanings())}",
         ], cwd=CONSOLE, check=True)
         files = {file: file.read_bytes() for file in [*sorted(pathlib.Path(folder).iterdir()), CONSOLE / "icon.svg"]}
     page = (CONSOLE / "index.html").read_text(encoding="utf-8")

@@ -57,7 +57,7 @@ def measure_search(cluster: brokers.Cluster, api: Api, size: int, rounds: int) -
     times = [(seconds_of(consume), seconds_of(search)) for _ in range(rounds)]
     read, scanned = (records / statistics.median(column) for column in zip(*times, strict=True))
     print(f"records of {size} bytes per second: consume {read:,.0f}, search {scanned:,.0f}: {scanned / read:.2f}")
-    cluster.run("topic", "delete", topic, "--yes")
+    cluster.run("topic", "delete", topic, "--purge", "--yes")
 
 
 class RecordingTab(Tab):

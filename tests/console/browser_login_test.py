@@ -126,7 +126,7 @@ class Logins(unittest.TestCase):
         admin.fill("Principal", "ada")
         admin.fill("Name", "car*")
         admin.click("Add")
-        admin.see_column("ACLs", 3, ["Topic car*"])
+        admin.see_column("ACLs", 3, ["Topic car* prefix"])
         admin.open("security/check-access?user=ada&name=salaries")
         admin.see("Denied", "No ACL allows User:ada")
 
@@ -139,7 +139,7 @@ class Logins(unittest.TestCase):
                          ["Overview", "Topics", "Schemas", "Groups", "Queues", "Transactions", "Client setup"])
         tab.click("cars")
         tab.see("one of the cars")
-        for hidden in ("Produce", "Delete", "Add partitions", "Settings"):
+        for hidden in ("Produce", "Delete", "Empty", "Add partitions", "Settings"):
             self.assertNotIn(hidden, tab.text())
         for place, text in [("topics/cars/partitions", "cars-0"), ("topics/salaries", "or you can't see it"),
                             ("groups", "No consumer groups"), ("groups/salaries-readers", "describe on this group"),
@@ -169,6 +169,45 @@ class Logins(unittest.TestCase):
         tab.click("Create topic")
         tab.fill("Name", "mine")
         tab.see("No ACL allows you to create")
+
+    def test_the_trash_offers_only_what_is_allowed(self):
+        tab, api = self.tab, self.api
+        api.call("SecurityService/UpdateUser", name="tom", password=PASSWORD)
+        api.call("SecurityService/CreateAcls", acls=[
+            {"principal": "User:tom", "resource": "ACL_RESOURCE_TOPIC", "name": name, "pattern": "ACL_PATTERN_PREFIXED",
+             "operation": f"ACL_OPERATION_{operation}"}
+            for name, operation in [("tom-", "ALL"), ("shown", "DESCRIBE")]])
+        for name in ("hidden", "shown", "tom-taken", "tom-own"):
+            api.create_topic(name)
+            if name != "tom-own":
+                api.call("TopicService/DeleteTopic", name=name)
+        tab.open("topics/tom-own/settings")
+        self.log_in(tab, "tom")
+        tab.see("A segment is deleted when its newest record is older")
+        tab.click("Delete")
+        tab.fill("Type tom-own to confirm", "tom-own")
+        tab.click("Delete topic")
+        tab.click("Trash")
+        tab.see_column("Deleted topics", 2, ["User:tom", "User:admin", "User:admin"])
+        offered = "user.visible('td button').map((button) => button.ariaLabel)"
+        tab.wait_for("the actions", lambda: tab.evaluate(offered) == [
+            "Undelete tom-own", "Purge tom-own", "Purge tom-taken"])
+        tab.click("Undelete tom-own")
+        tab.see("The topic comes back")
+        self.assertIsNone(tab.evaluate("user.control('Name')"), "another name needs alter on the cluster")
+        tab.click("Undelete topic")
+        tab.see("Undeleted topic tom-own.")
+
+        api.call("SecurityService/CreateAcls", acls=[
+            {"principal": "User:tom", "resource": "ACL_RESOURCE_CLUSTER", "operation": "ACL_OPERATION_ALTER"}])
+        tab.open("topics?trash=1")
+        tab.see("tom-taken")
+        tab.call("Page.reload")  # asks for the rights again
+        tab.wait_for("no action without the right to delete", lambda: tab.evaluate(offered) == [
+            "Undelete tom-taken", "Purge tom-taken"])
+        api.call("TopicService/DeleteTopic", name="tom-own", purge=True)
+        api.call("SecurityService/DeleteAcls", filters=[{"principal": "User:tom"}])
+        tab.expect_errors(r"/api/.* 40[34] ")  # the page still shows the topic
 
     def test_a_login_that_ends_returns_to_the_same_place(self):
         tab, place = self.tab, "topics/cars/records?from=start"

@@ -44,7 +44,7 @@ window.user = {
 
   rows(label) {
     const table = this.visible("[aria-label]").find((element) => element.ariaLabel === label);
-    const rows = table?.querySelectorAll("tbody tr") ?? [];
+    const rows = table?.querySelectorAll("tbody > tr") ?? [];
     return [...rows].map((row) => [...row.cells].map((cell) => cell.innerText.trim()));
   },
 

@@ -301,6 +301,9 @@ class Administration(ConsoleTest):
         tab.fill("Value", "36h")
         self.run_shown_command("--dry-run")
         tab.click("Save")
+        tab.see("This deletes no records now", "retention.ms falls")
+        tab.fill("Type cars to confirm", "cars")
+        tab.click("Save anyway")
         tab.see("129600000", "1 d 12 h")
         tab.click("Add partitions")
         tab.fill("New number of partitions", "3")
@@ -398,7 +401,8 @@ class Administration(ConsoleTest):
         tab.click("Start the moves")
         tab.open("topics/lopsided/partitions")
         tab.see("Broker 2", "Broker 3")
-        self.cluster.run("topic", "delete", "lopsided", "--yes")
+        tab.expect_errors(r"/GetTopic.* 404 ")  # the page still shows the topic
+        self.cluster.run("topic", "delete", "lopsided", "--yes", "--purge")
 
         tab.open("brokers/2")
         tab.click("Drain")
@@ -408,6 +412,24 @@ class Administration(ConsoleTest):
         tab.click("Stop draining")
         tab.click("Stop draining")
         tab.see("Broker 2 is no longer draining.")
+
+    def test_moves_one_partition(self):
+        tab = self.tab
+        self.api.create_topic("nomad", [{"partition": 1, "value": 1}], partitions=2,
+                              assignments=[{"replicas": [1, 2]}] * 2)
+        tab.open("topics/nomad/partitions")
+        tab.click("Move nomad-1")
+        tab.click("Broker 1")
+        tab.see("1 replica instead of 2")
+        self.assertFalse(tab.evaluate("user.click('Start the move')"))
+        tab.click("Broker 3")
+        tab.choose("Preferred leader", "Broker 3")
+        tab.see("is copied to broker 3. It is deleted from broker 1")
+        self.run_shown_command("--dry-run")
+        tab.click("Start the move")
+        tab.wait_for("the move", lambda: [row[2].split() for row in tab.rows("Partitions")] == [["1", "2"], ["3", "2"]])
+        tab.expect_errors(r"/GetTopic.* 404 ")  # the page still shows the topic
+        self.cluster.run("topic", "delete", "nomad", "--yes", "--purge")
 
     def test_works_by_keyboard(self):
         tab = self.tab
@@ -506,7 +528,7 @@ class Appearance(ConsoleTest):
 
         for place, text, *dialogs in [
             ("overview", "billing"), ("topics", "Partitions", "Create topic"), ("topics/cars", "00 ff", "Produce"),
-            ("topics/cars?record=0-0", "Leader epoch"), ("topics/cars/partitions", "cars-0"),
+            ("topics/cars?record=0-0", "Leader epoch"), ("topics/cars/partitions", "cars-0", "Move cars-0"),
             ("topics/cars/readers", "wash"), ("queues/wash/workers", "no workers"),
             ("topics/cars/settings?q=retention", "retention.ms"), ("groups", "Lag time"),
             ("groups/billing", "Committed", "Reset offsets"), ("groups/billing/members", "Last heartbeat"),

@@ -47,8 +47,8 @@ class Tier(ConsoleTest):
         tab.see_column("Partitions", 7, [f"{kib:.0f} KiB"])
         tab.open("topics")
         tab.see("plain", "In bucket")
-        tab.see_column("Topics", 3, ["0", str(RECORDS)])
-        tab.see_column("Topics", 5, ["\N{EN DASH}", f"{kib:.0f} KiB"])
+        tab.see_column("Topics", 4, ["0", str(RECORDS)])
+        tab.see_column("Topics", 6, ["\N{EN DASH}", f"{kib:.0f} KiB"])
 
         tab.open("topics/trips?from=2&q=trip3")
         tab.see_column("Records", KEY, ["trip3"])
@@ -68,6 +68,7 @@ class Tier(ConsoleTest):
         self.assertEqual(tab.accessibility_problems(), [])
         tab.click("Delete")
         tab.see("objects stay in the bucket", api.call("TierService/DescribeTier")["topics"][0]["folder"])
+        tab.see(f"This deletes {RECORDS + 1} of {RECORDS + 1} records", "In the bucket: ")
 
 
 if __name__ == "__main__":

@@ -68,6 +68,43 @@ class Work(ConsoleTest):
         tab.click("Redrive")
         tab.see("was redriven already")
 
+    def test_discards_dead_records(self):
+        tab, api = self.tab, self.api
+        api.create_topic("spam", ({"key": f"job{n}"} for n in range(3)))
+        api.call("QueueService/CreateQueue", queue="filter", topics=["spam"])
+        api.reject("filter", 3)
+        tab.open("topics/dlq.filter")
+        tab.click("0 / 1")
+        tab.click("Discard")
+        self.run_shown_command("--dry-run")
+        tab.click("Discard record")
+        tab.see("Discarded 1 record.")
+        tab.open("queues/filter")
+        self.see_figures({"Waiting": "0", "Dead": "2"})
+        tab.click("Discard")
+        tab.see("2 records will no longer count as dead")
+        self.run_shown_command("--dry-run")
+        self.assertFalse(tab.evaluate("user.click('Discard records')"))
+        tab.fill("Type filter to confirm", "filter")
+        tab.click("Discard records")
+        self.see_figures({"Waiting": "0", "Dead": "0"})
+
+    def test_marks_a_literal_name_that_looks_like_a_prefix(self):
+        tab = self.tab
+        self.api.call("SecurityService/CreateAcls", acls=[
+            {"principal": "User:eve", "resource": "ACL_RESOURCE_TOPIC", "operation": "ACL_OPERATION_READ",
+             "effect": "ACL_EFFECT_DENY", "name": name, "pattern": f"ACL_PATTERN_{pattern}"}
+            for name, pattern in [("*", "LITERAL"), ("pay", "LITERAL"), ("pay.", "PREFIXED"), ("pay.*", "LITERAL")]])
+        tab.open("security/acls")
+        tab.see("1 ACL with a literal name that ends in *")
+        self.assertCountEqual([row[3] for row in tab.rows("ACLs")], [
+            "Topic * all", "Topic pay literal", "Topic pay.* prefix", "Topic pay.* literal, not a prefix"])
+        tab.evaluate("user.visible('tr').find((tr) => tr.innerText.includes('not a')).querySelector('button').click()")
+        tab.see("Remove an ACL")
+        self.run_shown_command("--yes")
+        self.assertCountEqual([acl["name"] for acl in self.api.call("SecurityService/ListAcls")["acls"]],
+                              ["*", "pay", "pay."])
+
     def test_names_the_transaction_that_holds_back_records(self):
         tab, api = self.tab, self.api
         api.create_topic("held", [{"key": "before"}])
@@ -156,11 +193,13 @@ class Work(ConsoleTest):
         self.api.create_topic("tuned", configs={"flush.ms": "500"})
         tab.open("topics/tuned/settings")
         tab.see("Set here", "Retention", "Durability")
-        self.assertLess(len(tab.rows("Settings")), 32)
+        self.assertLess(len(tab.rows("Settings")), 33)
+        tab.see("A segment is deleted when its newest record is older")
         tab.click("Change flush.ms")
         tab.fill("Value", "no limit")
         tab.click("Save")
-        tab.wait_for("the change", lambda: ["flush.ms", "no limit"] in [row[:2] for row in tab.rows("Settings")])
+        tab.wait_for("the change", lambda: any(row[0].startswith("flush.ms\n") and row[1] == "no limit"
+                                               for row in tab.rows("Settings")))
         tab.click("All settings")
         tab.see("remote.storage.enable")
         self.assertNotIn(str(2**63 - 1), tab.text())

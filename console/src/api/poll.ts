@@ -14,8 +14,10 @@ export interface Polled<T> {
 /** Pauses between two requests, in milliseconds. */
 export const OFTEN = 2000;
 export const SELDOM = 15_000;
+export const RARELY = 60_000;
 export const ONCE = Number.POSITIVE_INFINITY;
-const TIMEOUT_MS = 20_000;
+/** Of a request that changes nothing. */
+export const TIMEOUT_MS = 20_000;
 
 const changes = new Store(0);
 

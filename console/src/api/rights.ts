@@ -40,8 +40,12 @@ export const NO_RIGHTS = new Rights([], true);
 export const ClusterRights = createContext(NO_RIGHTS);
 export const useClusterRights = () => useContext(ClusterRights);
 
-async function allowedOperations(resource: Resource, name: string, signal: AbortSignal) {
-  const operations: readonly Operation[] = OPERATIONS[resource];
+async function allowedOperations(
+  resource: Resource,
+  name: string,
+  operations: readonly Operation[],
+  signal: AbortSignal,
+) {
   const answers = await Promise.all(
     operations.map((operation) =>
       call(
@@ -54,11 +58,16 @@ async function allowedOperations(resource: Resource, name: string, signal: Abort
   return answers[0]?.enforced ? operations.filter((_, index) => answers[index]?.allowed) : undefined;
 }
 
-/** The rights for one resource. A resource other than the cluster needs a name. */
-export function useRights(resource: Resource, name = ""): Polled<Rights> {
+/** The rights for one resource. A resource other than the cluster needs a name. Each operation takes a call. */
+export function useRights(
+  resource: Resource,
+  name = "",
+  operations: readonly Operation[] = OPERATIONS[resource],
+): Polled<Rights> {
   const { read_only } = useSession();
   const cluster = useClusterRights();
-  const load = async (signal: AbortSignal) => new Rights(await allowedOperations(resource, name, signal), read_only);
+  const load = async (signal: AbortSignal) =>
+    new Rights(await allowedOperations(resource, name, operations, signal), read_only);
   const needsAnswer = cluster.isEnforced && (resource === "CLUSTER" || name !== "");
   const asked = usePoll(needsAnswer && load, [resource, name], SELDOM);
   return cluster.isEnforced ? asked : { data: cluster, isCurrent: true };

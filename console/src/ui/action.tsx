@@ -1,5 +1,5 @@
 import type { ComponentChildren } from "preact";
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import { ApiError, type Post, send } from "../api/client";
 import { refreshAll } from "../api/poll";
 import { navigate } from "../lib/route";
@@ -28,7 +28,10 @@ interface ActionProps<T> {
   title: string;
   /** The text of the button that sends the request. */
   verb: string;
-  request: Post<T>;
+  /** A function is for a change that takes several calls. Its signal says that the dialog was closed. */
+  request: Post<T> | ((signal: AbortSignal) => Promise<T>);
+  /** Runs before the request. If it returns false, nothing is sent, and the dialog stays open. */
+  check?: (signal: AbortSignal) => Promise<boolean>;
   /** The same action on the command line. */
   words: Words;
   input?: string;
@@ -38,6 +41,8 @@ interface ActionProps<T> {
   next?: string;
   /** For what can't be undone: a name that the user must type first. */
   confirm?: string;
+  /** What the typed name agrees to. If that changes, the user must type it again. */
+  confirmed?: string | number;
   isDangerous?: boolean;
   isBlocked?: boolean;
   isWide?: boolean;
@@ -57,19 +62,30 @@ export function Action<T>(props: ActionProps<T>) {
   const { isRunning, error, attempt } = useAttempt();
   const isReady = !isRunning && !props.isBlocked && (confirm === undefined || typed === confirm);
 
+  const [closing] = useState(() => new AbortController());
+  useLayoutEffect(() => () => closing.abort(), []);
+  // What was typed for one question doesn't answer the next one.
+  useLayoutEffect(() => setTyped(""), [confirm, props.confirmed]);
+
   const submit = async () => {
-    announce(props.done(await send(request)));
+    const { signal } = closing;
+    if (props.check && (!(await props.check(signal)) || signal.aborted)) return;
+    announce(props.done(await (typeof request === "function" ? request(signal) : send(request))));
     close();
     if (props.next) navigate(props.next);
     refreshAll();
   };
   return (
     <Dialog title={props.title} style={props.isWide ? "wide" : undefined}>
-      <form onSubmit={submitting(() => attempt(submit))}>
+      <form onSubmit={submitting(() => isReady && attempt(submit))}>
         <div class="stack">
           {props.children}
           {confirm !== undefined && <Input label={`Type ${confirm} to confirm`} value={typed} onChange={setTyped} />}
-          <Command words={props.words} input={props.input} request={withoutPassword(request)} />
+          <Command
+            words={props.words}
+            input={props.input}
+            request={typeof request === "function" ? undefined : withoutPassword(request)}
+          />
         </div>
         <footer>
           {error && <Failure error={error} />}

@@ -28,6 +28,7 @@ const SEVERITIES: Record<HealthSeverity, [Tone, string]> = {
 };
 
 const NEEDS_ATTENTION: [Tone, string] = ["warning", "The brokers are healthy, but work needs attention"];
+const SETTINGS_DIFFER: [Tone, string] = ["warning", "The cluster is healthy, but its brokers' settings differ"];
 
 /** The section that shows more about a finding. */
 const SECTIONS: Partial<Record<HealthFindingKind, string>> = {
@@ -39,6 +40,7 @@ const SECTIONS: Partial<Record<HealthFindingKind, string>> = {
   HEALTH_FINDING_KIND_MIRROR_STOPPED: "mirrors",
   HEALTH_FINDING_KIND_MIRROR_BEHIND: "mirrors",
   HEALTH_FINDING_KIND_MIRROR_DIFFERS: "mirrors",
+  HEALTH_FINDING_KIND_SETTINGS_DIFFER: "settings",
 };
 
 /** The broker's texts have commands in backticks. */
@@ -90,9 +92,11 @@ export const Health = ({
 }) => (
   <Loaded from={from}>
     {({ status, findings, counts, controller_id }) => {
-      const hasWarning = hasTroubledQueue || findings.some(({ severity }) => severity !== "HEALTH_SEVERITY_INFO");
-      const [tone, title] =
-        hasWarning && status === "CLUSTER_HEALTH_STATUS_HEALTHY" ? NEEDS_ATTENTION : STATUSES[status];
+      const warnings = findings.filter(({ severity }) => severity !== "HEALTH_SEVERITY_INFO");
+      const isAboutWork =
+        hasTroubledQueue || warnings.some(({ kind }) => kind !== "HEALTH_FINDING_KIND_SETTINGS_DIFFER");
+      const caveat = isAboutWork ? NEEDS_ATTENTION : warnings.length > 0 && SETTINGS_DIFFER;
+      const [tone, title] = (status === "CLUSTER_HEALTH_STATUS_HEALTHY" && caveat) || STATUSES[status];
       const running = sum([counts?.brokers_running, counts?.brokers_draining]);
       return (
         <section class="card health">

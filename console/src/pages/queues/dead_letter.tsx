@@ -9,7 +9,7 @@ import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Loaded, Notice } from "../../ui/states";
 import { QueueLink } from "../links";
-import { redriven } from "./queue_actions";
+import { DISCARD, outcome, REDRIVE, type Remedy } from "./dead_records";
 
 /** Undefined for another record. */
 export function letterIn({ headers }: StoredRecord) {
@@ -23,26 +23,30 @@ export function letterIn({ headers }: StoredRecord) {
 
 type Letter = NonNullable<ReturnType<typeof letterIn>>;
 
-function RedriveRecord({ queue, topic, partition, offset }: Letter) {
+function DeadRecord({ letter: { queue, topic, partition, offset }, remedy }: { letter: Letter; remedy: Remedy }) {
   const fields = { queue, topic, partition, offset };
-  const preview = useCall("QueueService/RedriveQueue", { ...fields, validate_only: true }, ONCE);
-  const canRedrive = Number(preview.data?.records) > 0;
+  const preview = useCall(remedy.method, { ...fields, validate_only: true }, ONCE);
+  const isDead = Number(preview.data?.records) > 0;
   return (
     <Action
-      title={`Redrive ${topic}-${partition}, offset ${offset}`}
-      verb="Redrive record"
-      request={rpc("QueueService/RedriveQueue", fields)}
-      words={["queue", "redrive", queue, "--topic", topic, "--partition", partition, "--offset", offset]}
-      isBlocked={!canRedrive}
-      done={redriven}
+      title={`${remedy.verb} ${topic}-${partition}, offset ${offset}`}
+      verb={`${remedy.verb} record`}
+      request={rpc(remedy.method, fields)}
+      words={["queue", remedy.command, queue, "--topic", topic, "--partition", partition, "--offset", offset]}
+      isDangerous={remedy === DISCARD}
+      isBlocked={!isDead}
+      done={(answer) => outcome(remedy, answer)}
     >
       <Loaded from={preview}>
         {({ failed: [failed] }) =>
-          canRedrive ? (
-            <p>The record will wait again in the queue {queue}, with all attempts. Its dead letter stays.</p>
+          isDead ? (
+            <p>
+              In the queue {queue}, the record {remedy.effect}. Its dead letter stays.
+            </p>
           ) : (
             <Notice tone="warning">
-              {failed?.error?.message ?? "The record was redriven already, or the queue can't redrive it any more."}
+              {failed?.error?.message ??
+                "The record was redriven already, or discarded, or the queue no longer has it."}
             </Notice>
           )
         }
@@ -63,9 +67,13 @@ export function DeadLetter(letter: Letter) {
         died in the queue <QueueLink name={queue} /> after {plural(attempts, "attempt")}.
       </p>
       {rights?.canChange("READ") && (
-        <DialogButton text="Redrive">
-          <RedriveRecord {...letter} />
-        </DialogButton>
+        <div class="row">
+          {[REDRIVE, DISCARD].map((remedy) => (
+            <DialogButton key={remedy.verb} text={remedy.verb}>
+              <DeadRecord letter={letter} remedy={remedy} />
+            </DialogButton>
+          ))}
+        </div>
       )}
     </Notice>
   );

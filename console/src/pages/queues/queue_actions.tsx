@@ -1,17 +1,15 @@
-import type { DescribeQueueResponse, RedriveQueueResponse } from "catamaran/v1";
-import { ApiError, rpc } from "../../api/client";
-import { ONCE, useCall } from "../../api/poll";
+import type { DescribeQueueResponse } from "catamaran/v1";
+import { rpc } from "../../api/client";
 import type { Rights } from "../../api/rights";
 import { count, plural, sum } from "../../lib/format";
 import { link } from "../../lib/route";
-import { flag } from "../../lib/shell";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
-import { Input, Select, useForm } from "../../ui/form";
 import { Loaded, Notice } from "../../ui/states";
 import { Table } from "../../ui/table";
 import { PREVIEW_ROWS_MAX, useResetForm } from "../groups/reset_form";
 import type { Move } from "../groups/reset_plan";
+import { DeadRecords, DISCARD, REDRIVE } from "./dead_records";
 
 type Queue = DescribeQueueResponse & { name: string };
 
@@ -82,55 +80,6 @@ function ResetQueue(queue: Queue) {
   );
 }
 
-export function redriven({ records, failed }: RedriveQueueResponse): string {
-  const text = `Redrove ${plural(records, "record")}`;
-  const error = failed[0]?.error;
-  if (!error) return `${text}.`;
-  throw new ApiError(error.reason, `${text}, and ${plural(failed.length, "partition")} failed: ${error.message}`);
-}
-
-function Redrive({ name, queue }: Queue) {
-  const [form, bind] = useForm({ topic: "", partition: "", offset: "" });
-  const { topic } = form;
-  const partition = topic && form.partition;
-  const offset = partition && form.offset;
-  const fields = { queue: name, topic, partition: partition ? +partition : undefined, offset: offset || undefined };
-  const preview = useCall("QueueService/RedriveQueue", { ...fields, validate_only: true }, ONCE);
-  const topics = { "": "All topics", ...Object.fromEntries(queue?.topics.map((each) => [each, each]) ?? []) };
-  return (
-    <Action
-      title={`Redrive the dead records of ${name}`}
-      verb="Redrive records"
-      request={rpc("QueueService/RedriveQueue", fields)}
-      words={[
-        "queue",
-        "redrive",
-        name,
-        flag("--topic", topic),
-        flag("--partition", partition),
-        flag("--offset", offset),
-      ]}
-      confirm={name}
-      isBlocked={!preview.isCurrent || preview.error !== undefined}
-      done={redriven}
-    >
-      <div class="fields">
-        <Select<string> label="Topic" options={topics} {...bind("topic")} />
-        {topic && <Input label="Partition" type="number" min={0} placeholder="All" {...bind("partition")} />}
-        {partition && <Input label="Offset" type="number" min={0} placeholder="All" {...bind("offset")} />}
-      </div>
-      <Loaded from={preview}>
-        {({ records }) => (
-          <p>
-            <strong>{plural(records, "record")}</strong> will wait again, with all attempts. The dead letters stay in
-            their topic.
-          </p>
-        )}
-      </Loaded>
-    </Action>
-  );
-}
-
 export const QueueActions = ({ rights, ...queue }: Queue & { rights: Rights }) => (
   <>
     {rights.canChange("DELETE") && (
@@ -143,8 +92,11 @@ export const QueueActions = ({ rights, ...queue }: Queue & { rights: Rights }) =
         <DialogButton text="Reset">
           <ResetQueue {...queue} />
         </DialogButton>
+        <DialogButton text="Discard">
+          <DeadRecords name={queue.name} topics={queue.queue?.topics} remedy={DISCARD} />
+        </DialogButton>
         <DialogButton kind="primary" text="Redrive">
-          <Redrive {...queue} />
+          <DeadRecords name={queue.name} topics={queue.queue?.topics} remedy={REDRIVE} />
         </DialogButton>
       </>
     )}

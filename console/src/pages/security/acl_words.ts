@@ -25,6 +25,10 @@ export const principalOf = (text: string) => (/^(User|Group):/.test(text) ? text
 /** A prefix ends with "*". */
 export const nameOf = ({ name, pattern }: Partial<Acl>) => (pattern === "ACL_PATTERN_PREFIXED" ? `${name}*` : name);
 
+/** Such a name looks like a prefix and isn't one. Kafka's clients and the API can store it. */
+export const looksLikePrefix = ({ name, pattern }: Acl) =>
+  pattern !== "ACL_PATTERN_PREFIXED" && name.length > 1 && name.endsWith("*");
+
 export function aclFlags(acl: Pick<Acl, "operation" | "resource"> & Partial<Acl>): Words {
   const resource = `--${enumWords(acl.resource, "ACL_RESOURCE_").replace(" ", "-")}`;
   return [

@@ -1,13 +1,14 @@
 import type { Acl, AclOperation, AclResource } from "catamaran/v1";
 import { rpc } from "../../api/client";
 import { SELDOM, useCall } from "../../api/poll";
+import { plural } from "../../lib/format";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
 import { Filter, Input, Select, useFilter, useForm } from "../../ui/form";
 import { Badge, Card } from "../../ui/layout";
-import { Empty, Loaded } from "../../ui/states";
+import { Empty, Loaded, Notice } from "../../ui/states";
 import { type Column, PagedTable } from "../../ui/table";
-import { aclFlags, nameOf, OPERATIONS, operationWord, principalOf, RESOURCES } from "./acl_words";
+import { aclFlags, looksLikePrefix, nameOf, OPERATIONS, operationWord, principalOf, RESOURCES } from "./acl_words";
 
 const denies = (acl: Acl) => acl.effect === "ACL_EFFECT_DENY";
 
@@ -57,7 +58,14 @@ const RemoveAcl = ({ acl }: { acl: Acl }) => (
     title="Remove an ACL"
     verb="Remove"
     request={rpc("SecurityService/DeleteAcls", { filters: [acl] })}
-    words={["acl", "remove", acl.principal, aclFlags(acl), denies(acl) && "--deny"]}
+    words={[
+      "acl",
+      "remove",
+      acl.principal,
+      aclFlags(acl),
+      denies(acl) && "--deny",
+      looksLikePrefix(acl) && "--literal",
+    ]}
     done={() => "Removed the ACL."}
     isDangerous
   >
@@ -66,18 +74,35 @@ const RemoveAcl = ({ acl }: { acl: Acl }) => (
   </Action>
 );
 
+function Pattern(acl: Acl) {
+  if (looksLikePrefix(acl)) return <Badge tone="warning">literal, not a prefix</Badge>;
+  return <Badge>{acl.pattern === "ACL_PATTERN_PREFIXED" ? "prefix" : acl.name === "*" ? "all" : "literal"}</Badge>;
+}
+
+function Resource(acl: Acl) {
+  if (acl.resource === "ACL_RESOURCE_CLUSTER") return RESOURCES[acl.resource];
+  return (
+    <>
+      {RESOURCES[acl.resource]} <code>{nameOf(acl)}</code> <Pattern {...acl} />
+    </>
+  );
+}
+
+const FalsePrefixes = ({ acls }: { acls: Acl[] }) =>
+  acls.length > 0 && (
+    <Notice tone="warning" title={`${plural(acls.length, "ACL")} with a literal name that ends in *`}>
+      <p>
+        In a literal name, the * is a plain character. Such an ACL doesn't allow or deny anything for other names that
+        start the same way. If you meant a prefix, add the ACL again on this page, and remove the literal one.
+      </p>
+    </Notice>
+  );
+
 const COLUMNS: Column<Acl>[] = [
   { title: "Principal", cell: (acl) => acl.principal },
   { title: "Effect", cell: (acl) => (denies(acl) ? <Badge tone="bad">deny</Badge> : <Badge tone="good">allow</Badge>) },
   { title: "Operation", cell: (acl) => operationWord(acl.operation) },
-  {
-    title: "Resource",
-    cell: (acl) => (
-      <>
-        {RESOURCES[acl.resource]} {acl.resource !== "ACL_RESOURCE_CLUSTER" && <code>{nameOf(acl)}</code>}
-      </>
-    ),
-  },
+  { title: "Resource", cell: Resource },
   { title: "Host", style: "minor", cell: ({ host }) => (host === "*" ? <span class="muted">any</span> : host) },
 ];
 
@@ -111,7 +136,10 @@ export function Acls({ canChange }: { canChange: boolean }) {
         {({ acls }) => {
           const shown = acls.filter(({ principal, name }) => matches(principal, name));
           return shown.length > 0 ? (
-            <AclTable acls={shown} canChange={canChange} />
+            <>
+              <FalsePrefixes acls={shown.filter(looksLikePrefix)} />
+              <AclTable acls={shown} canChange={canChange} />
+            </>
           ) : (
             <Empty icon="security" title="No ACLs to show">
               <p>What no ACL allows is denied, except to administrators.</p>

@@ -4,8 +4,12 @@ import { useClusterRights } from "../../api/rights";
 import { Page } from "../../ui/layout";
 import { Settings } from "./settings";
 
+/** By name. The API has none for a topic, so the build takes them from the manual (scripts/assets.py). */
+declare const TOPIC_SETTING_MEANINGS: Record<string, string>;
+const MEANINGS = TOPIC_SETTING_MEANINGS;
+
 const TOPIC_PARTS = {
-  Retention: /^(cleanup\.policy|retention\.|segment\.(bytes|ms))/,
+  Retention: /^(protected$|cleanup\.policy|retention\.|segment\.(bytes|ms))/,
   Durability: /^(durability|min\.insync\.|unclean\.|flush\.)/,
   Records: /^(max\.message\.bytes|compression\.type|message\.timestamp\.(type|after|before))/,
   Schemas: /^schema\./,
@@ -18,8 +22,9 @@ export const TopicSettings = ({ name, canChange }: { name: string; canChange: bo
     origin="CONFIG_ORIGIN_TOPIC"
     parts={TOPIC_PARTS}
     from={useCall("TopicService/GetTopic", { name }, SELDOM)}
-    settings={({ topic }) => topic?.configs}
+    settings={({ topic }) => topic?.configs.map((each) => ({ ...each, description: MEANINGS[each.name] }))}
     update={(changes) => rpc("TopicService/UpdateTopicConfig", { name, ...changes })}
+    question={(changes) => ({ topics: [{ topic: name, ...changes }] })}
     canChange={canChange}
   />
 );
@@ -65,6 +70,10 @@ export const ClusterSettingsPage = () => (
       from={useCall("ConfigService/GetClusterConfig", {}, SELDOM)}
       settings={({ config }) => config?.settings}
       update={(changes) => rpc("ConfigService/UpdateClusterConfig", changes)}
+      question={(changes) => ({
+        set_cluster_configs: changes.set_configs,
+        remove_cluster_configs: changes.remove_configs,
+      })}
       canChange={useClusterRights().canChange("ALTER_CONFIGS")}
     />
   </Page>

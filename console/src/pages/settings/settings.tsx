@@ -9,15 +9,23 @@ import { Checkbox, Filter, Input, Select, useFilter, useForm } from "../../ui/fo
 import { Badge, Card } from "../../ui/layout";
 import { Loaded } from "../../ui/states";
 import { Table } from "../../ui/table";
+import { type Question, useDeletionGuard } from "./deletion_guard";
 
 type Setting = ConfigEntry & { description?: string };
+
+interface Changes {
+  set_configs?: Record<string, string>;
+  remove_configs?: string[];
+}
 
 interface Scope {
   /** As `catamaran config` names it, such as "topic/orders". */
   name: string;
   /** The origin of the values that are set in this scope. */
   origin: ConfigOrigin;
-  update: (changes: { set_configs?: Record<string, string>; remove_configs?: string[] }) => Post<unknown>;
+  update: (changes: Changes) => Post<unknown>;
+  /** For a scope whose settings can delete records: how to ask the broker about that. */
+  question?: (changes: Changes) => Question;
 }
 
 const ORIGINS: Record<ConfigOrigin, string> = {
@@ -32,12 +40,14 @@ const ORIGINS: Record<ConfigOrigin, string> = {
 
 /** For settings that take one of a few words. */
 const CHOICES: [RegExp, Record<string, string>][] = [
+  [/^protected$/, { true: "true: refuse what deletes the topic or its records", false: "false: no protection" }],
   [
     /^schema\.validation\.(key|value)$/,
     {
       off: "off: no check",
       id: "id: the schema must be in the subject",
       full: "full: the content must also fit the schema",
+      strict: "strict: JSON must also be valid for its JSON Schema",
     },
   ],
   [
@@ -58,11 +68,14 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
   const value = withoutUnit(name, text);
   const hint = [unitOf(name)?.hint, noLimitOf(name) && `You can write "${NO_LIMIT}".`].join(" ").trim();
   const choices = CHOICES.find(([pattern]) => pattern.test(name))?.[1];
+  const changes = isReset ? { remove_configs: [name] } : { set_configs: { [name]: value } };
+  const { warning, ...guard } = useDeletionGuard(scope.question?.(changes));
   return (
     <Action
       title={`Change ${name}`}
-      verb="Save"
-      request={scope.update(isReset ? { remove_configs: [name] } : { set_configs: { [name]: value } })}
+      verb={guard.confirm ? "Save anyway" : "Save"}
+      request={scope.update(changes)}
+      {...guard}
       words={["config", isReset ? ["unset", scope.name, name] : ["set", scope.name, `${name}=${value}`]]}
       done={() => (isReset ? `Reset ${name}.` : `Changed ${name}.`)}
     >
@@ -70,13 +83,14 @@ function ChangeSetting({ scope, setting }: { scope: Scope; setting: Setting }) {
       {!isReset && choices && <Select<string> label="Value" options={choices} {...bind("text")} />}
       {!isReset && !choices && <Input label="Value" hint={hint || undefined} {...bind("text")} />}
       {setting.origin === scope.origin && <Checkbox label="Reset to the default" {...bind("isReset")} />}
+      {warning}
     </Action>
   );
 }
 
 const Name = ({ name, description, note }: Setting) => (
   <>
-    <code>{name}</code>
+    <code class="setting-name">{name}</code>
     {description && <small class="minor">{description}</small>}
     {note && <small>{note}</small>}
   </>
@@ -89,7 +103,8 @@ function Value(setting: Setting) {
   const readable = withUnit(name, value);
   return (
     <>
-      <code>{value}</code> {readable && <span class="muted">({readable})</span>}
+      <code class={/^-?\d+$/.test(value) ? "setting-number" : undefined}>{value}</code>{" "}
+      {readable && <span class="muted setting-number">({readable})</span>}
     </>
   );
 }

@@ -1,9 +1,11 @@
 import type { Partition, TieredTopic, Topic } from "catamaran/v1";
 import { useCall } from "../../api/poll";
+import { useClusterRights } from "../../api/rights";
 import { bytes, count } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Badge, Card } from "../../ui/layout";
 import { PagedTable } from "../../ui/table";
+import { MoveButton } from "./move_partition";
 import { TierBadge, tierColumns } from "./tier";
 
 function Replicas({ partition: { leader, replicas, in_sync_replicas, target_replicas } }: { partition: Partition }) {
@@ -27,6 +29,7 @@ function Replicas({ partition: { leader, replicas, in_sync_replicas, target_repl
 
 export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }) {
   const { data } = useCall("ActivityService/GetActivity", { replicas_of: [topic.name], include_internal: true });
+  const canMove = useClusterRights().canChange("ALTER");
   const replicas = new Map(data?.replicas.map((replica) => [`${replica.partition}@${replica.broker_id}`, replica]));
   /** As the leader reports it. A replica that never had a record isn't in the answer. */
   const reported = ({ partition, leader }: Partition, name: "log_start_offset" | "high_watermark" | "size_bytes") => {
@@ -66,6 +69,11 @@ export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }
           { title: "High watermark", style: "number minor", cell: (each) => count(reported(each, "high_watermark")) },
           { title: tier ? "Local size" : "Size", style: "number", cell: (each) => bytes(reported(each, "size_bytes")) },
           ...(tier ? tierColumns(({ partition }: Partition) => tier.partitions[partition]?.usage) : []),
+          canMove && {
+            title: "Actions",
+            style: "actions",
+            cell: (each) => <MoveButton topic={topic} partition={each} size={reported(each, "size_bytes")} />,
+          },
         ]}
       />
     </Card>

@@ -72,9 +72,9 @@ async function findReaders(topic: string, signal: AbortSignal): Promise<Found> {
   };
 }
 
-export const useReaders = (topic: string) => usePoll((signal) => findReaders(topic, signal), topic, SELDOM);
+const useReaders = (topic: string) => usePoll((signal) => findReaders(topic, signal), topic, SELDOM);
 
-export const ReaderTable = ({ from }: { from: Polled<Found> }) => (
+const ReaderTable = ({ from }: { from: Polled<Found> }) => (
   <Loaded from={from}>
     {({ readers, writers, isComplete }) => (
       <>

@@ -13,10 +13,13 @@ import { type TopicSubjects, useTopicSubjects } from "../schemas/topic_subjects"
 import { FORMATS } from "../schemas/words";
 import { TopicSettings } from "../settings/scopes";
 import { HeldRecords } from "../transactions/open_transactions";
+import { DeleteTopic } from "./delete_topic";
+import { EmptyTopic } from "./empty_topic";
 import { Partitions } from "./partitions";
 import { Readers } from "./readers";
+import { ProtectedBadge, Retention, useRetention } from "./retention";
 import { TierProblems, useTier } from "./tier";
-import { AddPartitions, DeleteTopic } from "./topic_actions";
+import { AddPartitions } from "./topic_actions";
 import { TopicBadges } from "./topics";
 
 interface ActionsProps {
@@ -31,6 +34,11 @@ const Actions = ({ topic, rights, subjects, isMirrored }: ActionsProps) => (
     {rights.canChange("DELETE") && (
       <DialogButton text="Delete">
         <DeleteTopic topic={topic} />
+      </DialogButton>
+    )}
+    {!isMirrored && rights.canChange("DELETE") && (
+      <DialogButton text="Empty">
+        <EmptyTopic topic={topic} />
       </DialogButton>
     )}
     {!isMirrored && rights.canChange("ALTER") && (
@@ -62,6 +70,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
     include_internal: true,
   });
   const topic = metadata.data?.topics[0];
+  const retention = useRetention(topic);
   const subjects = useTopicSubjects(name);
   const tier = useTier(name);
   const source = useMirrorSource(name);
@@ -76,6 +85,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
           [tier ? "Local size" : "Size"]: bytes(load?.size_bytes),
           "In bucket": tier && bytes(tier.usage?.bucket_bytes),
           "Upload lag": tier && duration(tier.usage?.lag_ms),
+          Retention: retention && <Retention of={retention} />,
           Partitions: count(topic.partitions.length),
           Replicas: count(topic.partitions[0]?.replicas.length),
           "Key schema": schemaLink(subjects.key),
@@ -100,7 +110,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
           Partitions: <Partitions topic={topic} tier={tier} />,
           Readers: <Readers topic={name} />,
           Settings: allowed.canSee("DESCRIBE_CONFIGS") && (
-            <TopicSettings name={name} canChange={allowed.canChange("ALTER_CONFIGS")} />
+            <TopicSettings key={topic.topic_id} name={name} canChange={allowed.canChange("ALTER_CONFIGS")} />
           ),
         }}
       />
@@ -109,17 +119,26 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
   const missing = (
     <Empty icon="topics" title="This topic doesn't exist, or you can't see it">
       <a href={link(["topics"])}>Show all topics</a>
+      <a href={link(["topics"], { trash: 1, q: name })}>Look in the trash</a>
     </Empty>
   );
   return (
     <Page
       title={name}
       parent="Topics"
-      badges={load && <TopicBadges topic={load} />}
+      badges={
+        <>
+          <ProtectedBadge of={retention} />
+          {load && <TopicBadges topic={load} />}
+        </>
+      }
       actions={
         topic &&
         !topic.internal &&
-        rights.data && <Actions topic={topic} rights={rights.data} subjects={subjects} isMirrored={!!source} />
+        rights.data && (
+          // This key and that of the settings close a dialog if another topic gets this name.
+          <Actions key={topic.topic_id} topic={topic} rights={rights.data} subjects={subjects} isMirrored={!!source} />
+        )
       }
     >
       <Loaded from={metadata}>

@@ -1,17 +1,17 @@
 import type { Topic } from "catamaran/v1";
 import { rpc } from "../../api/client";
 import { useClusterRights, useRights } from "../../api/rights";
-import { plural } from "../../lib/format";
+import { duration, plural } from "../../lib/format";
 import { link } from "../../lib/route";
 import { flag } from "../../lib/shell";
 import { withoutUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
-import { ReaderTable, useReaders } from "./readers";
-import { useTier } from "./tier";
 
 const PARTITIONS_MAX = 10_000;
+/** A shorter retention without a unit was probably meant in another one. */
+const PLAIN_RETENTION_MS_MIN = 3_600_000;
 const CLEANUP_POLICIES = {
   "": "The cluster's default",
   delete: "Delete old records",
@@ -35,6 +35,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
     "retention.ms": withoutUnit("retention.ms", form.retention),
     "cleanup.policy": form.cleanup,
   }).filter(([, value]) => value);
+  const lacksUnit = /^\s*\d+\s*$/.test(form.retention) && Number(form.retention) < PLAIN_RETENTION_MS_MIN;
 
   return (
     <Action
@@ -52,7 +53,7 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
         flag("--replication-factor", replicas),
         settings.map((setting) => ["--config", setting.join("=")]),
       ]}
-      isBlocked={!isAllowed}
+      isBlocked={!isAllowed || lacksUnit}
       done={() => `Created topic ${name}.`}
       next={link(["topics", name])}
     >
@@ -80,6 +81,12 @@ export function CreateTopic({ suggestion = "" }: { suggestion?: string }) {
         />
         <Select label="Cleanup" options={CLEANUP_POLICIES} {...bind("cleanup")} />
       </div>
+      {lacksUnit && (
+        <Notice tone="warning">
+          Add a unit to the retention: ms, s, m, h or d. Without one, records would be deleted after{" "}
+          {duration(Number(form.retention))}.
+        </Notice>
+      )}
     </Action>
   );
 }
@@ -106,31 +113,6 @@ export function AddPartitions({ topic: { name, partitions } }: { topic: Topic })
       <Notice tone="warning">
         New records with an existing key might go to a different partition. Partitions can't be removed.
       </Notice>
-    </Action>
-  );
-}
-
-export function DeleteTopic({ topic: { name, topic_id } }: { topic: Topic }) {
-  const readers = useReaders(name);
-  const tier = useTier(name);
-  return (
-    <Action
-      title={`Delete ${name}`}
-      verb="Delete topic"
-      request={rpc("TopicService/DeleteTopic", { name, topic_id })}
-      words={["topic", "delete", name]}
-      confirm={name}
-      isBlocked={!readers.isCurrent}
-      done={() => `Deleted topic ${name}.`}
-      next={link(["topics"])}
-    >
-      <p>This deletes the topic and all its records permanently, also those that its readers haven't finished.</p>
-      {tier && (
-        <Notice tone="warning">
-          Its objects stay in the bucket until you delete the folder <code>{tier.folder}</code>.
-        </Notice>
-      )}
-      <ReaderTable from={readers} />
     </Action>
   );
 }

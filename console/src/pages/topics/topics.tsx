@@ -3,7 +3,7 @@ import { useCall } from "../../api/poll";
 import { useClusterRights, useRights } from "../../api/rights";
 import { useSession } from "../../api/session";
 import { bytes, compact, count } from "../../lib/format";
-import { setParams, useParam } from "../../lib/route";
+import { link, setParams, useParam } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Checkbox, Filter } from "../../ui/form";
 import { Badge, Card, Page } from "../../ui/layout";
@@ -11,8 +11,10 @@ import { Empty, Loaded } from "../../ui/states";
 import { type Column, Pager, Table } from "../../ui/table";
 import { useActivityPage } from "../activity_page";
 import { MissingBrokers, TopicLink } from "../links";
+import { RetentionCell } from "./retention";
 import { TierBadge, tierColumns, useTierUsages } from "./tier";
 import { CreateTopic } from "./topic_actions";
+import { TrashPage } from "./trash";
 
 export const TopicBadges = ({ topic }: { topic: TopicActivity }) => (
   <>
@@ -39,6 +41,7 @@ const columns = (tiers: Map<string, TierUsage | undefined>): Column<TopicActivit
   },
   { title: "Partitions", style: "number minor", cell: (topic) => count(topic.partition_count) },
   { title: "Replicas", style: "number minor", cell: (topic) => topic.replication_factor },
+  { title: "Retention", cell: ({ topic }) => <RetentionCell name={topic} /> },
   { title: "Offsets", style: "number minor", cell: (topic) => count(topic.record_count) },
   {
     title: tiers.size > 0 ? "Local size" : "Size",
@@ -47,7 +50,7 @@ const columns = (tiers: Map<string, TierUsage | undefined>): Column<TopicActivit
     cell: (topic) => bytes(topic.size_bytes),
   },
   ...(tiers.size > 0 ? tierColumns(({ topic }: TopicActivity) => tiers.get(topic)) : []),
-  { title: "Offsets/s", style: "number", order: "load", cell: (topic) => compact(topic.records_per_second) },
+  { title: "Offsets/s", style: "number minor", order: "load", cell: (topic) => compact(topic.records_per_second) },
 ];
 
 /** An ACL can allow only some names. The name in the filter, or else the first one in the list, stands for them. */
@@ -58,7 +61,7 @@ function useCanCreate(typed: string, listed?: TopicActivity[]): boolean {
   return !useSession().read_only && (canCreateAny || hasNoSample || !!sample?.canChange("CREATE"));
 }
 
-export function TopicsPage() {
+function TopicList() {
   const page = useActivityPage();
   const include_internal = useParam("internal") === "1";
   const activity = useCall("ActivityService/GetActivity", { topics: page, include_internal });
@@ -74,7 +77,17 @@ export function TopicsPage() {
     </Empty>
   );
   return (
-    <Page title="Topics" actions={create}>
+    <Page
+      title="Topics"
+      actions={
+        <>
+          <a class="button" href={link(["topics"], { trash: 1 })}>
+            Trash
+          </a>
+          {create}
+        </>
+      }
+    >
       <Card>
         <div class="toolbar">
           <Filter label="Filter topics" />
@@ -97,3 +110,6 @@ export function TopicsPage() {
     </Page>
   );
 }
+
+/** The trash is a parameter, since any segment of the path could be a topic's name. */
+export const TopicsPage = () => (useParam("trash") === "1" ? <TrashPage /> : <TopicList />);
