@@ -63,6 +63,7 @@ nav:
       - Console: docs/console.md
       - Restart, upgrade and scale: docs/operations/brokers.md
       - The cluster as a file: docs/operations/cluster-file.md
+      - Undo a mistake: docs/operations/undo.md
       - Backup and restore: docs/operations/backup.md
       - Tiered storage: docs/tiering.md
       - Migrate from Kafka: docs/move-from-kafka.md
