@@ -241,8 +241,11 @@ std::string ReplicaChecker::Damaged(const Brokers& brokers) {
           rest.remove_prefix(header->size_bytes());
           continue;
         }
-        damaged = absl::StrCat(path, " of ", broker.host(), " at byte ",
-                               bytes->size() - rest.size(), ", offset ", next.value());
+        damaged =
+            absl::StrCat(path, " of ", broker.host(), " at byte ", bytes->size() - rest.size(),
+                         ", offset ", next.value(), " (", rest.size(),
+                         " bytes before its end; the log ends at ", core.log()->end().value(),
+                         ", and is committed to ", core.view().high_watermark.value(), ")");
         return;
       }
     }

@@ -486,6 +486,8 @@ void ReplicaShard::Stop(absl::AnyInvocable<void(bool clean)> done) {
     self->stopping_ = true;
     self->stopped_ = std::move(done);
     self->ready_ = nullptr;
+    // The pool can be gone when it fires. MaybeFinishStopping() saves the last marks.
+    self->executor_->Cancel(std::exchange(self->marks_timer_, kNoTimer));
     std::vector<ReplicaRef> all;
     for (const auto& [id, replica] : self->replicas_) all.push_back(replica);
     for (const ReplicaRef& replica : all) {
@@ -498,7 +500,7 @@ void ReplicaShard::Stop(absl::AnyInvocable<void(bool clean)> done) {
 
 void ReplicaShard::MaybeFinishStopping() {
   if (!stopping_ || !closing_.empty() || stopped_ == nullptr) return;
-  if (!saves_marks_ && (marks_failed_ || !marking_.empty())) SaveMarks();
+  if (!saves_marks_ && (marks_failed_ || has_unsynced_marks_ || !marking_.empty())) SaveMarks();
   if (!saves_marks_) std::exchange(stopped_, nullptr)(!closed_uncleanly_);
 }
 

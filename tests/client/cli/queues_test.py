@@ -168,6 +168,8 @@ class Queues(unittest.TestCase):
     def test_a_queue_without_its_topic_says_so(self):
         self.create("a")
         self.run_cli("topic", "delete", self.name, "--yes")
+        self.assertRegex(self.queue("describe").stdout.decode(), f"Incomplete: .*'{self.name}' is in the trash")
+        self.run_cli("topic", "purge", self.name, "--yes")
         self.assertRegex(self.queue("describe").stdout.decode(), f"Incomplete: .*'{self.name}' doesn't exist")
 
     def test_other_dead_letters(self):

@@ -109,7 +109,7 @@ TEST_F(TrashTest, APurgeIsOnlyForTheDeletionThatItNames) {
   ASSERT_EQ(Run(UndeleteTopicCommand{"a"}), "OK");
   EXPECT_EQ(Run(purge), "UNKNOWN_TOPIC");
   ASSERT_EQ(Run(DeleteTopicCommand{"a"}), "OK");
-  EXPECT_EQ(Run(purge), "VERSION_MISMATCH");
+  ASSERT_EQ(Run(purge), "VERSION_MISMATCH");
   EXPECT_EQ(Run(PurgeTopicCommand{"b", id}), "UNKNOWN_TOPIC") << "rights go by the name";
   ASSERT_EQ(Run(PurgeTopicCommand{"a", id, Find(id)->deletion->revision}), "OK");
   EXPECT_TRUE(machine_.image()->WasRemoved(id));
