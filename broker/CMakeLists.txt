@@ -86,7 +86,7 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_tier
   SOURCES tier/format.cc
-  COLD tier/bucket.cc tier/catalog.cc tier/cursor.cc tier/lead/audit.cc tier/lead/committer.cc tier/lead/led_tier.cc
+  COLD tier/bucket.cc tier/catalog.cc tier/cursor.cc tier/lead/audit.cc tier/lead/committer.cc tier/lead/tier_leader.cc
        tier/lead/rebuild.cc tier/lead/rules.cc tier/lead/upload.cc tier/read/cold_reader.cc tier/read/lookups.cc
        tier/read/piece_cache.cc tier/stored/extent.cc tier/stored/inventory.cc tier/stored/reader.cc tier/tier.cc
   DEPS catamaran_broker_base catamaran_object_store catamaran_replica
@@ -94,7 +94,7 @@ catamaran_library(
 catamaran_library(
   NAME catamaran_mirror
   COLD mirror/check.cc mirror/rights.cc mirror/selection.cc mirror/source/allowed_hosts.cc mirror/source/link.cc
-       mirror/source/sasl_client.cc mirror/sources.cc mirror/visits.cc mirror/source/bounds.cc mirror/source/client.cc
+       mirror/source/sasl_client.cc mirror/sources.cc mirror/broker_fan_out.cc mirror/source/bounds.cc mirror/source/client.cc
        mirror/source/survey.cc mirror/rules/copy.cc mirror/rules/settings.cc mirror/rules/acls.cc
        mirror/rules/log_comparison.cc mirror/source/listing.cc mirror/return/answers.cc mirror/rules/adoption.cc
   DEPS catamaran_kafka_wire catamaran_security)
@@ -168,13 +168,13 @@ catamaran_part(
 catamaran_part(
   catamaran_broker_node mirrors COLD
   mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/restore/batches.cc mirror/restore/opening.cc
-  mirror/restore/plan.cc mirror/restore/refill.cc mirror/restore/restores.cc mirror/restore/subjects.cc
+  mirror/restore/plan.cc mirror/restore/partition_restore.cc mirror/restore/restores.cc mirror/restore/subjects.cc
   mirror/restore/from_backup.cc
   mirror/return/partitions.cc mirror/return/requests.cc mirror/return/return.cc mirror/return/review.cc
   mirror/return/scan.cc mirror/schemas/check.cc mirror/schemas/copier.cc mirror/schemas/pass.cc mirror/schemas/plan.cc
   mirror/schemas/reader.cc mirror/service/calls.cc mirror/service/changes.cc mirror/service/mirrors.cc
-  mirror/service/returns.cc mirror/service/standing.cc mirror/steward/comparison.cc mirror/steward/obstacles.cc
-  mirror/steward/office.cc mirror/steward/promotion.cc mirror/steward/round.cc mirror/steward/steward.cc
+  mirror/service/returns.cc mirror/service/mirror_health.cc mirror/controller/comparison.cc mirror/controller/obstacles.cc
+  mirror/controller/controller_context.cc mirror/controller/promotion.cc mirror/controller/round.cc mirror/controller/mirror_controller.cc
   mirror/verify/records.cc mirror/verify/state.cc mirror/verify/verifications.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
@@ -192,6 +192,7 @@ catamaran_library(
        config/config_toml.cc config/listener_keys.cc config/live_settings.cc config/security_config.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_object_store
   GRPC)
+add_subdirectory(kafka_wire)
 add_subdirectory(front/kafka)
 # Boost has an Asio of its own.
 catamaran_alone(front/http/http_parser.cc)

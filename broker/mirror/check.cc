@@ -26,20 +26,20 @@ std::string Short(std::string_view text) { return Shown(text.substr(0, kSelected
 
 }  // namespace
 
-Check::Check(Site site, Selection selection, std::string own_cluster, Task done)
-    : site_(std::move(site)),
+Check::Check(SourceContext source_context, Selection selection, std::string own_cluster, Task done)
+    : source_context_(std::move(source_context)),
       selection_(std::move(selection)),
       own_cluster_(std::move(own_cluster)),
       done_(std::move(done)),
-      visits_(&site_, [this](const std::string& address, const absl::Status& why) {
+      fan_out_(&source_context_, [this](const std::string& address, const absl::Status& why) {
         verdict_.Fail(std::string(why.message()), address);
       }) {
-  for (const HostPort& address : site_.source.brokers) {
-    visits_.Add(address, [this, address](Visit& visit) {
+  for (const HostPort& address : source_context_.source.brokers) {
+    fan_out_.Add(address, [this, address](Visit& visit) {
       Greet(visit, [this, address] { entrance_ = entrance_.value_or(address); });
     });
   }
-  visits_.Run([this] { entrance_.has_value() ? List() : Finish(); });
+  fan_out_.Run([this] { entrance_.has_value() ? List() : Finish(); });
 }
 
 Verdict Check::TakeVerdict() {
@@ -47,7 +47,7 @@ Verdict Check::TakeVerdict() {
     constexpr char kLate[] =
         "The check didn't end in time, so there might be more problems. Repeat it, or select less.";
     verdict_.Fail(kLate);
-    for (const std::string& address : visits_.Unfinished()) verdict_.Fail(kLate, address);
+    for (const std::string& address : fan_out_.Unfinished()) verdict_.Fail(kLate, address);
   }
   verdict_.brokers = static_cast<int32_t>(brokers_.size());
   verdict_.topics = static_cast<int32_t>(topics_.names.size());
@@ -90,8 +90,8 @@ void Check::List() {
                 std::bind_front(&Check::OnAcls, this));
     });
   };
-  visits_.Add(*entrance_, list, kListingBytesMax);
-  visits_.Run([this] { brokers_.empty() ? Finish() : VisitBrokers(); });
+  fan_out_.Add(*entrance_, list, kListingBytesMax);
+  fan_out_.Run([this] { brokers_.empty() ? Finish() : VisitBrokers(); });
 }
 
 void Check::OnListed(const kafka::MetadataResponse& listing) {
@@ -174,7 +174,7 @@ void Check::AddGuarded(const kafka::DescribeAclsResponse::Resource& acls, const 
 
 void Check::VisitBrokers() {
   for (const auto& [id, broker] : brokers_) {
-    visits_.Add(broker.address, [this, topics = std::span(broker.topics)](Visit& visit) {
+    fan_out_.Add(broker.address, [this, topics = std::span(broker.topics)](Visit& visit) {
       Greet(visit, [this, topics, &visit] {
         TryTopics(visit, topics, &verdict_);
         if (selection_.groups.empty()) return;
@@ -183,7 +183,7 @@ void Check::VisitBrokers() {
       });
     });
   }
-  visits_.Run([this] { TryUnlisted(); });
+  fan_out_.Run([this] { TryUnlisted(); });
 }
 
 void Check::OnGroups(Visit& visit, const kafka::ListGroupsResponse& listing) {
@@ -252,7 +252,7 @@ std::vector<Subject> Check::Unlisted(const NameChoice& choice, const Found& foun
 }
 
 void Check::TryUnlisted() {
-  visits_.Add(*entrance_, [this](Visit& visit) {
+  fan_out_.Add(*entrance_, [this](Visit& visit) {
     Greet(visit, [this, &visit] {
       TryTopics(visit, Unlisted(selection_.topics, topics_), &verdict_);
       for (const Subject& group : Unlisted(selection_.groups, groups_))
@@ -264,7 +264,7 @@ void Check::TryUnlisted() {
       });
     });
   });
-  visits_.Run([this] { Finish(); });
+  fan_out_.Run([this] { Finish(); });
 }
 
 void Check::ReportAbsent(SourceResource resource, const NameChoice& choice, const Found& found) {

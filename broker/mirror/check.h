@@ -5,8 +5,8 @@
 #include <map>
 #include <optional>
 
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/groups.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/groups.h"
 #include "broker/mirror/rights.h"
 
 namespace catamaran::broker::mirror {
@@ -15,17 +15,17 @@ inline constexpr size_t kListingBytesMax = 64 << 20;
 // Of topics, and of groups.
 inline constexpr size_t kSelectedMax = 100'000;
 
-// On the site's executor. The destructor ends it, but don't call that within `done`.
+// On the source's executor. The destructor ends it, but don't call that within `done`.
 class Check {
  public:
   // `own_cluster`: as Kafka's protocol spells it.
-  Check(Site site, Selection selection, std::string own_cluster, Task done);
+  Check(SourceContext source_context, Selection selection, std::string own_cluster, Task done);
 
   // Before `done`, it says that the time is over.
   Verdict TakeVerdict();
 
  private:
-  using Visit = Visits::Visit;
+  using Visit = BrokerFanOut::Visit;
   struct Advertised {
     HostPort address;
     std::vector<Subject> topics;  // of which it leads a partition
@@ -53,7 +53,7 @@ class Check {
   static std::vector<Subject> Unlisted(const NameChoice& choice, const Found& found);
   void ReportAbsent(SourceResource resource, const NameChoice& choice, const Found& found);
 
-  const Site site_;
+  const SourceContext source_context_;
   const Selection selection_;
   const std::string own_cluster_;
   Task done_;  // null: finished
@@ -63,7 +63,7 @@ class Check {
   Found topics_;
   Found groups_;
   size_t group_listings_ = 0;
-  Visits visits_;
+  BrokerFanOut fan_out_;
 };
 
 }  // namespace catamaran::broker::mirror

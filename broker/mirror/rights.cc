@@ -1,9 +1,9 @@
 #include "broker/mirror/rights.h"
 
 #include "base/text.h"
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/records.h"
 #include "broker/mirror/rules/settings.h"
 
 namespace catamaran::broker::mirror {
@@ -77,8 +77,8 @@ CodesByTopic CodesOf(const kafka::DescribeConfigsResponse& response) {
 }
 
 template <class Request>
-void Try(Visits::Visit& visit, Request request, const Subjects& topics, std::string_view operation,
-         Verdict* verdict) {
+void Try(BrokerFanOut::Visit& visit, Request request, const Subjects& topics,
+         std::string_view operation, Verdict* verdict) {
   visit.Ask(std::move(request), [=, &visit](const typename Request::Response& response) {
     const CodesByTopic codes = CodesOf(response);
     // Redpanda denies OffsetForLeaderEpoch without the topic's name.
@@ -97,7 +97,7 @@ void Try(Visits::Visit& visit, Request request, const Subjects& topics, std::str
   });
 }
 
-void TryFewTopics(Visits::Visit& visit, const Subjects& topics, Verdict* verdict) {
+void TryFewTopics(BrokerFanOut::Visit& visit, const Subjects& topics, Verdict* verdict) {
   kafka::FetchRequest fetch;
   kafka::ListOffsetsRequest offsets{.replica_id = kConsumerId};
   kafka::OffsetForLeaderEpochRequest epochs{.replica_id = kConsumerId};
@@ -121,7 +121,7 @@ void TryFewTopics(Visits::Visit& visit, const Subjects& topics, Verdict* verdict
 
 }  // namespace
 
-void TryTopics(Visits::Visit& visit, std::span<const Subject> topics, Verdict* verdict) {
+void TryTopics(BrokerFanOut::Visit& visit, std::span<const Subject> topics, Verdict* verdict) {
   while (!topics.empty()) {
     const std::span<const Subject> few = topics.first(std::min(topics.size(), kTopicsPerRequest));
     TryFewTopics(visit, {few.begin(), few.end()}, verdict);
@@ -130,7 +130,7 @@ void TryTopics(Visits::Visit& visit, std::span<const Subject> topics, Verdict* v
 }
 
 // FindCoordinator would create the source's __consumer_offsets.
-void TryGroup(Visits::Visit& visit, const Subject& group, Verdict* verdict) {
+void TryGroup(BrokerFanOut::Visit& visit, const Subject& group, Verdict* verdict) {
   kafka::OffsetFetchRequest request{.group_id = group.name};
   request.topics.emplace();
   visit.Ask(std::move(request), [=](const kafka::OffsetFetchResponse& response) {

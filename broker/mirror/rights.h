@@ -5,8 +5,8 @@
 #include <span>
 #include <string>
 
+#include "broker/mirror/broker_fan_out.h"
 #include "broker/mirror/verdict.h"
-#include "broker/mirror/visits.h"
 
 namespace catamaran::broker::mirror {
 
@@ -20,8 +20,8 @@ struct Subject {
 };
 
 // `verdict` must outlive the visit.
-void TryTopics(Visits::Visit& visit, std::span<const Subject> topics, Verdict* verdict);
-void TryGroup(Visits::Visit& visit, const Subject& group, Verdict* verdict);
+void TryTopics(BrokerFanOut::Visit& visit, std::span<const Subject> topics, Verdict* verdict);
+void TryGroup(BrokerFanOut::Visit& visit, const Subject& group, Verdict* verdict);
 
 // For an error that is no denial.
 std::string UnexpectedError(const kafka::Api& api, kafka::ErrorCode code);

@@ -65,7 +65,7 @@ bool Sources::Admit(std::weak_ptr<Task> stop) {
 }
 
 void Sources::Open(const std::string& name,
-                   std::function<void(absl::StatusOr<mirror::Site>)> done) {
+                   std::function<void(absl::StatusOr<mirror::SourceContext>)> done) {
   if (is_stopped_) return done(absl::UnavailableError("The broker is stopping."));
   if (overdue_opens_ > 0) return done(absl::UnavailableError(kFolderHangs));
   const auto is_overdue = std::make_shared<bool>();
@@ -81,7 +81,7 @@ void Sources::Open(const std::string& name,
       seams_.executor->Cancel(limit);
       if (!source.ok())
         return done(absl::UnavailableError(Shown(FromAbsl(source.status().message()))));
-      done(mirror::Site{*source, seams_.clock, seams_.executor});
+      done(mirror::SourceContext{*source, seams_.clock, seams_.executor});
     });
   });
 }
@@ -114,7 +114,7 @@ void Sources::OpenNext() {
 void Sources::OnOpened(uint64_t id, absl::StatusOr<mirror::Source> source) {
   if (!source.ok()) return End(id, Shown(FromAbsl(source.status().message())));
   Run& run = *runs_.at(id);
-  run.check.emplace(mirror::Site{*std::move(source), seams_.clock, seams_.executor},
+  run.check.emplace(mirror::SourceContext{*std::move(source), seams_.clock, seams_.executor},
                     std::move(run.selection),
                     absl::WebSafeBase64Escape(ToAbsl(run.own.uuid.ToBytes())),
                     [this, id] { seams_.executor->Post([this, id] { End(id); }); });

@@ -42,7 +42,8 @@ class Sources {
   Executor* executor() const { return seams_.executor; }
   // These three are for the executor. `done` runs there, too.
   bool is_stopped() const { return is_stopped_; }
-  void Open(const std::string& name, std::function<void(absl::StatusOr<mirror::Site>)> done);
+  void Open(const std::string& name,
+            std::function<void(absl::StatusOr<mirror::SourceContext>)> done);
   // For the check of a registry. Stop() runs `stop` if it still exists. False: the sources have
   // stopped, or kSourceChecksMax exist.
   bool Admit(std::weak_ptr<Task> stop);

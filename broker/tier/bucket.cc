@@ -58,44 +58,48 @@ const StoredObject* FindObject(const StoredObjects& objects, const ObjectName& n
 }
 
 std::string Bucket::WholeKey(const std::string& key) const {
-  const Uuid cluster = cluster_.is_nil() ? home_->metadata->image()->cluster_id().uuid : cluster_;
+  const Uuid cluster =
+      cluster_.is_nil() ? context_->metadata->image()->cluster_id().uuid : cluster_;
   return Cat(cluster.ToString(), "/", key);
 }
 
 template <class Answer, class Send>
 void Bucket::Request(const std::string& key, size_t bytes, Send send,
                      absl::AnyInvocable<void(Answer)> done) const {
-  home_->counters->Add(Counter::kTierRequests);
+  context_->counters->Add(Counter::kTierRequests);
   ObjectStore::Done<Answer> answered =
-      home_->Then([home = home_, done = std::move(done)](Answer answer) mutable {
-        if (!StatusOf(answer).ok()) home->counters->Add(Counter::kTierErrors);
+      context_->life.Once([context = context_, done = std::move(done)](Answer answer) mutable {
+        if (!StatusOf(answer).ok()) context->counters->Add(Counter::kTierErrors);
         done(std::move(answer));
       });
-  if (home_->store == nullptr) {
-    return answered(StoreError({.problem = Cat("Broker ", home_->self.value(), " has no bucket."),
-                                .advice = "Set 'tier.url' in its configuration, and restart it."}));
+  if (context_->store == nullptr) {
+    return answered(
+        StoreError({.problem = Cat("Broker ", context_->self.value(), " has no bucket."),
+                    .advice = "Set 'tier.url' in its configuration, and restart it."}));
   }
   const Duration time =
-      home_->options.request_timeout + std::chrono::seconds(bytes / kBytesPerSecondMin);
-  send(WholeKey(key), home_->Now() + time, std::move(answered));
+      context_->options.request_timeout + std::chrono::seconds(bytes / kBytesPerSecondMin);
+  send(WholeKey(key), context_->Now() + time, std::move(answered));
 }
 
 void Bucket::Get(const std::string& key, std::optional<ObjectRange> range,
                  Result<Buffer> done) const {
   Request<absl::StatusOr<Buffer>>(
       key, range ? range->length : 0,
-      [&](std::string whole, auto... rest) { home_->store->Get(whole, range, std::move(rest)...); },
-      [home = home_, done = std::move(done)](absl::StatusOr<Buffer> bytes) mutable {
-        if (bytes.ok()) home->counters->Add(Counter::kTierDownloadedBytes, std::ssize(*bytes));
+      [&](std::string whole, auto... rest) {
+        context_->store->Get(whole, range, std::move(rest)...);
+      },
+      [context = context_, done = std::move(done)](absl::StatusOr<Buffer> bytes) mutable {
+        if (bytes.ok()) context->counters->Add(Counter::kTierDownloadedBytes, std::ssize(*bytes));
         done(std::move(bytes));
       });
 }
 
 void Bucket::Delete(const std::string& key, Done done) const {
   Request<absl::Status>(
-      key, 0, [this](auto... all) { home_->store->Delete(std::move(all)...); },
-      [home = home_, done = std::move(done)](const absl::Status& status) mutable {
-        if (status.ok()) home->counters->Add(Counter::kTierDeletions);
+      key, 0, [this](auto... all) { context_->store->Delete(std::move(all)...); },
+      [context = context_, done = std::move(done)](const absl::Status& status) mutable {
+        if (status.ok()) context->counters->Add(Counter::kTierDeletions);
         done(status);
       });
 }
@@ -104,7 +108,9 @@ void Bucket::List(const std::string& folder, std::function<void(const ListedObje
                   Done done, std::string page) const {
   Request<absl::StatusOr<ObjectPage>>(
       folder, 0,
-      [&](std::string whole, auto... rest) { home_->store->List(whole, page, std::move(rest)...); },
+      [&](std::string whole, auto... rest) {
+        context_->store->List(whole, page, std::move(rest)...);
+      },
       [*this, folder, visit,
        done = std::move(done)](const absl::StatusOr<ObjectPage>& listed) mutable {
         if (!listed.ok()) return done(listed.status());
@@ -148,10 +154,12 @@ void Bucket::LoadTrailer(const TopicPartitionId& partition, const StoredObject& 
 void Bucket::Put(const std::string& key, Buffer bytes, Done done) const {
   Request<absl::Status>(
       key, bytes.size(),
-      [&](std::string whole, auto... rest) { home_->store->Put(whole, bytes, std::move(rest)...); },
-      [home = home_, size = std::ssize(bytes),
+      [&](std::string whole, auto... rest) {
+        context_->store->Put(whole, bytes, std::move(rest)...);
+      },
+      [context = context_, size = std::ssize(bytes),
        done = std::move(done)](const absl::Status& status) mutable {
-        if (status.ok()) home->counters->Add(Counter::kTierUploadedBytes, size);
+        if (status.ok()) context->counters->Add(Counter::kTierUploadedBytes, size);
         done(status);
       });
 }
@@ -161,11 +169,12 @@ void Bucket::Compare(const std::string& key, Buffer bytes, Done done) const {
       {.problem = Cat("The bucket took the object ", key, ", but doesn't return the same bytes."),
        .advice = "Check the store, and any proxy before it."});
   Get(key, ObjectRange{0, bytes.size()},
-      [home = home_, bytes, differs,
+      [context = context_, bytes, differs,
        done = std::move(done)](const absl::StatusOr<Buffer>& stored) mutable {
         if (!stored.ok()) return done(IsGone(stored.status()) ? differs : stored.status());
-        home->Compute([=] { return stored->view() == bytes.view() ? absl::OkStatus() : differs; },
-                      std::move(done));
+        context->Compute(
+            [=] { return stored->view() == bytes.view() ? absl::OkStatus() : differs; },
+            std::move(done));
       });
 }
 
@@ -186,17 +195,19 @@ void Bucket::StoreMarker(uint64_t marker, Done done) const {
 }
 
 void Bucket::CheckMarker(Done done) const {
-  if (!cluster_.is_nil()) return Bucket(home_).CheckMarker(std::move(done));
-  const std::string key = MarkerKey(home_->metadata->image()->bucket()->marker);
-  Get(key, std::nullopt, [home = home_, key, done = std::move(done)](const auto& marker) mutable {
-    if (!absl::IsNotFound(marker.status())) return done(marker.status());
-    done(StoreError(
-        {.problem = Cat("The bucket of broker ", home->self.value(),
-                        " lacks this cluster's object ", key, "."),
-         .advice =
-             "Check its 'tier.url', and that a folder is mounted. If the bucket is the right one, "
-             "find out what deletes its objects, and run 'catamaran tier enable' again."}));
-  });
+  if (!cluster_.is_nil()) return Bucket(context_).CheckMarker(std::move(done));
+  const std::string key = MarkerKey(context_->metadata->image()->bucket()->marker);
+  Get(key, std::nullopt,
+      [context = context_, key, done = std::move(done)](const auto& marker) mutable {
+        if (!absl::IsNotFound(marker.status())) return done(marker.status());
+        done(StoreError(
+            {.problem = Cat("The bucket of broker ", context->self.value(),
+                            " lacks this cluster's object ", key, "."),
+             .advice =
+                 "Check its 'tier.url', and that a folder is mounted. If the bucket is the right "
+                 "one, "
+                 "find out what deletes its objects, and run 'catamaran tier enable' again."}));
+      });
 }
 
 absl::Status Bucket::LossError(const TopicPartitionId& partition, const Row& row,
@@ -224,9 +235,10 @@ void Bucket::Load(const TopicPartitionId& partition, const Row& row, Result<Piec
         });
   };
   Get(FolderOf(partition) + row.object.ToString(), ObjectRange{row.position, row.length},
-      [home = home_, row, judge = std::move(judge)](const absl::StatusOr<Buffer>& bytes) mutable {
+      [context = context_, row,
+       judge = std::move(judge)](const absl::StatusOr<Buffer>& bytes) mutable {
         if (!bytes.ok()) return judge(bytes.status());
-        home->Compute([row, bytes] { return DecodePiece(row, *bytes); }, std::move(judge));
+        context->Compute([row, bytes] { return DecodePiece(row, *bytes); }, std::move(judge));
       });
 }
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "broker/tier/context.h"
 #include "broker/tier/format.h"
-#include "broker/tier/home.h"
 #include "broker/tier/store/backend.h"
 
 namespace catamaran::broker::tier {
@@ -32,7 +32,7 @@ const StoredObject* FindObject(const StoredObjects& objects, const ObjectName& n
 class Bucket {
  public:
   // `cluster` names another cluster's folder, which is only read.
-  explicit Bucket(Home* home, Uuid cluster = {}) : home_(home), cluster_(cluster) {}
+  explicit Bucket(TierContext* context, Uuid cluster = {}) : context_(context), cluster_(cluster) {}
 
   // Succeeds only if the right bucket returns the same bytes (B3).
   void Store(const std::string& key, Buffer bytes, Done done) const;
@@ -63,7 +63,7 @@ class Bucket {
   void Compare(const std::string& key, Buffer bytes, Done done) const;
   absl::Status LossError(const TopicPartitionId& partition, const Row& row, bool is_missing) const;
 
-  Home* home_;
+  TierContext* context_;
   Uuid cluster_;
 };
 

@@ -20,42 +20,45 @@ std::string CatalogKey(uint64_t name) {
   return Cat(kCatalogFolder, absl::Hex(name, absl::kZeroPad16));
 }
 
-void CommitBucket(Home* home, metadata::BucketState state, Done done) {
-  home->metadata->Submit(
+void CommitBucket(TierContext* context, metadata::BucketState state, Done done) {
+  context->metadata->Submit(
       metadata::UpdateBucketCommand{std::move(state)}, {},
-      home->Then([done = std::move(done)](const absl::StatusOr<metadata::Answer>& answer) mutable {
-        done(answer.status());
-      }));
+      context->life.Once(
+          [done = std::move(done)](const absl::StatusOr<metadata::Answer>& answer) mutable {
+            done(answer.status());
+          }));
 }
 
 // A name can be added or forgotten during the listing, so the states before and after it count.
 class CatalogLister : public Steps<CatalogLister> {
  public:
-  CatalogLister(Home* home, Result<Catalogs> done) : home_(home), done_(std::move(done)) {}
+  CatalogLister(TierContext* context, Result<Catalogs> done)
+      : context_(context), done_(std::move(done)) {}
 
   void Start() { Refresh(Step(&CatalogLister::CheckMarker)); }
   void Fail(const absl::Status& error) { done_(error); }
 
  private:
   void Refresh(Done done) {
-    home_->metadata->Refresh(home_->Then([this, done = std::move(done)](bool is_current) mutable {
-      if (!is_current)
-        return done(
-            MakeError(Reason::kLeaderUnknown,
-                      "This broker can't reach the controller. Retry after a short pause."));
-      catalogs_.state = *home_->metadata->image()->bucket();
-      known_.insert(catalogs_.state.catalogs.begin(), catalogs_.state.catalogs.end());
-      done(absl::OkStatus());
-    }));
+    context_->metadata->Refresh(
+        context_->life.Once([this, done = std::move(done)](bool is_current) mutable {
+          if (!is_current)
+            return done(
+                MakeError(Reason::kLeaderUnknown,
+                          "This broker can't reach the controller. Retry after a short pause."));
+          catalogs_.state = *context_->metadata->image()->bucket();
+          known_.insert(catalogs_.state.catalogs.begin(), catalogs_.state.catalogs.end());
+          done(absl::OkStatus());
+        }));
   }
-  void CheckMarker() { Bucket(home_).CheckMarker(Step(&CatalogLister::List)); }
+  void CheckMarker() { Bucket(context_).CheckMarker(Step(&CatalogLister::List)); }
   void List() {
     const auto add = [this](const ListedObject& object) {
       uint64_t name = 0;
       if (absl::SimpleHexAtoi(object.key, &name) && CatalogKey(name) == kCatalogFolder + object.key)
         catalogs_.listed.insert(name);
     };
-    Bucket(home_).List(kCatalogFolder, add, Step(&CatalogLister::OnListed));
+    Bucket(context_).List(kCatalogFolder, add, Step(&CatalogLister::OnListed));
   }
   void OnListed() { Refresh(Step(&CatalogLister::Compare)); }
   void Compare() {
@@ -63,35 +66,35 @@ class CatalogLister : public Steps<CatalogLister> {
     done_(catalogs_);
   }
 
-  Home* const home_;
+  TierContext* const context_;
   Result<Catalogs> done_;
   Catalogs catalogs_;
   std::set<uint64_t> known_;
 };
 
-void ReplaceMarker(Home* home, Done done) {
-  const uint64_t marker = home->NewName();
-  Bucket(home).StoreMarker(
-      marker, [home, marker, done = std::move(done)](const absl::Status& status) mutable {
+void ReplaceMarker(TierContext* context, Done done) {
+  const uint64_t marker = context->NewName();
+  Bucket(context).StoreMarker(
+      marker, [context, marker, done = std::move(done)](const absl::Status& status) mutable {
         if (!status.ok()) return done(status);
-        const metadata::BucketRef before = home->metadata->image()->bucket();
+        const metadata::BucketRef before = context->metadata->image()->bucket();
         metadata::BucketState state = before ? *before : metadata::BucketState();
         state.marker = marker;
-        CommitBucket(home, state, std::move(done));
+        CommitBucket(context, state, std::move(done));
       });
 }
 
 }  // namespace
 
-void ListCatalogs(Home* home, Result<Catalogs> done) {
-  std::make_shared<CatalogLister>(home, std::move(done))->Start();
+void ListCatalogs(TierContext* context, Result<Catalogs> done) {
+  std::make_shared<CatalogLister>(context, std::move(done))->Start();
 }
 
 // In another bucket, a new marker would make all objects count as lost.
-void MarkBucket(Home* home, Done done) {
+void MarkBucket(TierContext* context, Done done) {
   std::string newest;
   int64_t revision = 0;
-  const metadata::ImageRef image = home->metadata->image();
+  const metadata::ImageRef image = context->metadata->image();
   for (const metadata::TopicRef& topic : image->stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       const metadata::TierRef& tier = topic->partitions[i].tier;
@@ -101,11 +104,11 @@ void MarkBucket(Home* home, Done done) {
                DecodeRow(tier->manifest).value().object.ToString();
     }
   }
-  if (newest.empty()) return ReplaceMarker(home, std::move(done));
-  Bucket(home).Get(
+  if (newest.empty()) return ReplaceMarker(context, std::move(done));
+  Bucket(context).Get(
       newest, ObjectRange{0, 1},
-      [home, newest, done = std::move(done)](const absl::StatusOr<Buffer>& found) mutable {
-        if (found.ok()) return ReplaceMarker(home, std::move(done));
+      [context, newest, done = std::move(done)](const absl::StatusOr<Buffer>& found) mutable {
+        if (found.ok()) return ReplaceMarker(context, std::move(done));
         if (!absl::IsNotFound(found.status())) return done(found.status());
         done(MakeError(Reason::kInvalidConfig,
                        Cat("The bucket lacks this cluster's object ", newest,
@@ -114,9 +117,9 @@ void MarkBucket(Home* home, Done done) {
       });
 }
 
-void ConfirmCatalogs(Home* home, Result<bool> done) {
-  if (!home->metadata->image()->bucket()) return done(false);
-  ListCatalogs(home, [home, done = std::move(done)](absl::StatusOr<Catalogs> found) mutable {
+void ConfirmCatalogs(TierContext* context, Result<bool> done) {
+  if (!context->metadata->image()->bucket()) return done(false);
+  ListCatalogs(context, [context, done = std::move(done)](absl::StatusOr<Catalogs> found) mutable {
     if (!found.ok()) return done(found.status());
     metadata::BucketState& state = found->state;
     if (!std::exchange(state.is_contested, false) && found->foreign.empty()) return done(false);
@@ -124,32 +127,33 @@ void ConfirmCatalogs(Home* home, Result<bool> done) {
     if (state.catalogs.size() > metadata::kCatalogsMax) {
       std::erase_if(state.catalogs, [&](uint64_t name) { return !found->listed.contains(name); });
     }
-    CommitBucket(home, state, [then = std::move(done)](const absl::Status& status) mutable {
+    CommitBucket(context, state, [then = std::move(done)](const absl::Status& status) mutable {
       status.ok() ? then(true) : then(status);
     });
   });
 }
 
 void CatalogKeeper::OnTick() {
-  const metadata::ImageRef image = home_->metadata->image();
-  if (!image->bucket() || image->controller() != home_->self) {
+  const metadata::ImageRef image = context_->metadata->image();
+  if (!image->bucket() || image->controller() != context_->self) {
     error_ = absl::OkStatus();
-  } else if (home_->Now() >= again_) {
+  } else if (context_->Now() >= again_) {
     again_ = kNever;
-    ListCatalogs(home_, Step(&CatalogKeeper::OnListed));
+    ListCatalogs(context_, Step(&CatalogKeeper::OnListed));
   }
 }
 
 void CatalogKeeper::Fail(const absl::Status& error) {
   const bool is_of_bucket = ReasonOf(error) == Reason::kStorageFailed;
   if (is_of_bucket) error_ = error;
-  again_ = home_->Now() + home_->options.pause_max / (is_of_bucket ? 3 : 30);
+  again_ = context_->Now() + context_->options.pause_max / (is_of_bucket ? 3 : 30);
 }
 
 void CatalogKeeper::OnListed(Catalogs catalogs) {
   catalogs_ = std::move(catalogs);
-  home_->Compute([image = home_->metadata->image()] { return metadata::EncodeCatalog(*image); },
-                 Step(&CatalogKeeper::OnEncoded));
+  context_->Compute(
+      [image = context_->metadata->image()] { return metadata::EncodeCatalog(*image); },
+      Step(&CatalogKeeper::OnEncoded));
 }
 
 void CatalogKeeper::OnEncoded(std::string content) {
@@ -160,7 +164,7 @@ void CatalogKeeper::OnEncoded(std::string content) {
   size_t newer = 0;
   for (size_t i = state.is_contested ? 0 : names.size(); i-- > 0;) {
     const bool is_listed = catalogs_.listed.contains(names[i]);
-    if (newer < home_->options.catalogs_kept) {
+    if (newer < context_->options.catalogs_kept) {
       newer += is_listed;
     } else if (is_listed) {
       oldest_.push_back(names[i]);
@@ -172,25 +176,26 @@ void CatalogKeeper::OnEncoded(std::string content) {
   const bool is_ours = !names.empty() && names.back() == name_;
   const bool is_early =
       catalogs_.state.is_contested &&
-      home_->Now() < made_at_ + kContestedRounds * home_->options.catalog_interval;
+      context_->Now() < made_at_ + kContestedRounds * context_->options.catalog_interval;
   const bool has_changed = Crc32c(content) != content_crc_ || !catalogs_.listed.contains(name_);
   if (!is_ours) unstored_ = Buffer();
   if (names.size() < metadata::kCatalogsMax &&
       (!is_ours || (unstored_.empty() && has_changed && !is_early))) {
-    names.push_back(name_ = home_->NewName());
+    names.push_back(name_ = context_->NewName());
     content_crc_ = Crc32c(content);
-    made_at_ = home_->Now();
+    made_at_ = context_->Now();
     std::string time;
-    AppendBigEndian(&time, home_->clock->WallNow().value());
+    AppendBigEndian(&time, context_->clock->WallNow().value());
     unstored_ =
         Buffer::FromString(storage::EncodeFrame(storage::FileKind::kTierCatalog, time + content));
   }
-  state == catalogs_.state ? OnNamed() : CommitBucket(home_, state, Step(&CatalogKeeper::OnNamed));
+  state == catalogs_.state ? OnNamed()
+                           : CommitBucket(context_, state, Step(&CatalogKeeper::OnNamed));
 }
 
 void CatalogKeeper::OnNamed() {
   if (unstored_.empty()) return DeleteOldest();
-  Bucket(home_).Store(CatalogKey(name_), unstored_, Step(&CatalogKeeper::OnStored));
+  Bucket(context_).Store(CatalogKey(name_), unstored_, Step(&CatalogKeeper::OnStored));
 }
 
 void CatalogKeeper::OnStored() {
@@ -201,10 +206,10 @@ void CatalogKeeper::OnStored() {
 void CatalogKeeper::DeleteOldest() {
   if (oldest_.empty()) {
     error_ = absl::OkStatus();
-    again_ = home_->Now() + home_->options.catalog_interval;
+    again_ = context_->Now() + context_->options.catalog_interval;
     return;
   }
-  Bucket(home_).Delete(CatalogKey(oldest_.back()), Step(&CatalogKeeper::DeleteOldest));
+  Bucket(context_).Delete(CatalogKey(oldest_.back()), Step(&CatalogKeeper::DeleteOldest));
   oldest_.pop_back();
 }
 

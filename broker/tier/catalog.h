@@ -14,18 +14,18 @@ struct Catalogs {
   std::vector<uint64_t> foreign;
 };
 // Also checks the marker.
-void ListCatalogs(Home* home, Result<Catalogs> done);
+void ListCatalogs(TierContext* context, Result<Catalogs> done);
 
 // Stores a new marker, which enables tiering.
-void MarkBucket(Home* home, Done done);
+void MarkBucket(TierContext* context, Done done);
 // Takes the foreign catalogs as this cluster's. False: there was nothing to confirm.
-void ConfirmCatalogs(Home* home, Result<bool> done);
+void ConfirmCatalogs(TierContext* context, Result<bool> done);
 
 // While this broker is the controller: looks for foreign catalogs, stores one after each change,
 // and deletes the oldest.
 class CatalogKeeper : public Steps<CatalogKeeper> {
  public:
-  explicit CatalogKeeper(Home* home) : home_(home) {}
+  explicit CatalogKeeper(TierContext* context) : context_(context) {}
 
   void OnTick();
   void Fail(const absl::Status& error);
@@ -38,7 +38,7 @@ class CatalogKeeper : public Steps<CatalogKeeper> {
   void OnStored();
   void DeleteOldest();
 
-  Home* const home_;
+  TierContext* const context_;
   MonotonicTime again_;  // kNever during a round
   absl::Status error_;
   Catalogs catalogs_;

@@ -4,9 +4,9 @@
 
 namespace catamaran::broker::tier {
 
-Cursor::Cursor(Home* home, PieceCache* cache, TopicPartitionId partition,
+Cursor::Cursor(TierContext* context, PieceCache* cache, TopicPartitionId partition,
                const metadata::TierState& state)
-    : bucket_(home), cache_(cache), partition_(partition), start_(state.start) {
+    : bucket_(context), cache_(cache), partition_(partition), start_(state.start) {
   if (state.is_empty()) return;
   const std::optional<Row> head = DecodeRow(state.manifest);
   CATAMARAN_CHECK(head.has_value() && head->end == state.end(), "a leader commits its head's row");

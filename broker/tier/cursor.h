@@ -18,7 +18,7 @@ class Cursor : public std::enable_shared_from_this<Cursor> {
   using Visitor = std::function<Visit(const Row&)>;
 
   // Without a cache, each page proves that the bucket still has it.
-  Cursor(Home* home, PieceCache* cache, TopicPartitionId partition,
+  Cursor(TierContext* context, PieceCache* cache, TopicPartitionId partition,
          const metadata::TierState& state);
   Cursor(Bucket bucket, TopicPartitionId partition, const Row& head, Offset start);
 

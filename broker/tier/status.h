@@ -10,7 +10,7 @@
 
 namespace catamaran::broker {
 
-struct LedTierStatus {
+struct TierLeaderStatus {
   TopicPartitionId partition;
   metadata::TierRef state;  // not null
   int64_t local_bytes = 0;
@@ -20,7 +20,7 @@ struct LedTierStatus {
 };
 
 struct TierStatus {
-  std::vector<LedTierStatus> led;
+  std::vector<TierLeaderStatus> led;
   std::string catalog_stall;
 };
 

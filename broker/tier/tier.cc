@@ -6,7 +6,7 @@
 #include "base/mutex.h"
 #include "base/periodic.h"
 #include "broker/tier/catalog.h"
-#include "broker/tier/lead/led_tier.h"
+#include "broker/tier/lead/tier_leader.h"
 #include "broker/tier/read/cold_reader.h"
 
 namespace catamaran::broker {
@@ -20,18 +20,18 @@ constexpr Duration kFirstCommitWait = std::chrono::seconds(10);
 class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl> {
  public:
   TierImpl(TierSeams seams, TierOptions options, Random random)
-      : home_{std::move(seams), options, random} {}
+      : context_{std::move(seams), options, random} {}
 
-  Home* ShareHome(Task on_stop) override {
+  TierContext* ShareContext(Task on_stop) override {
     on_stop_ = std::move(on_stop);
-    return &home_;
+    return &context_;
   }
   void Start() override {
-    if (home_.store != nullptr) Post([this] { KeepTicking(); });
+    if (context_.store != nullptr) Post([this] { KeepTicking(); });
   }
   void Stop() override {
     Post([this] {
-      *home_.running = false;
+      context_.Stop();
       reader_.Stop();
       on_stop_();
       for (auto& [id, end] : std::exchange(served_, {})) {
@@ -43,11 +43,11 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
   }
 
   void Complete(TierConfig* config) const override {
-    config->object_bytes = home_.options.object_bytes;
-    config->upload_after = home_.options.upload_after;
+    config->object_bytes = context_.options.object_bytes;
+    config->upload_after = context_.options.upload_after;
   }
   void Report(LedLog log) override {
-    if (!log.state && !home_.metadata->image()->bucket()) return;
+    if (!log.state && !context_.metadata->image()->bucket()) return;
     Post([this, log = std::move(log)]() mutable { OnReport(std::move(log)); });
   }
   void Read(TopicPartitionId partition, ColdRead read, ReadDone done) override {
@@ -64,9 +64,11 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
     });
   }
 
-  void Enable(Done done) override { Serve(std::move(done), std::bind_front(MarkBucket, &home_)); }
+  void Enable(Done done) override {
+    Serve(std::move(done), std::bind_front(MarkBucket, &context_));
+  }
   void Confirm(Result<bool> done) override {
-    Serve(std::move(done), std::bind_front(ConfirmCatalogs, &home_));
+    Serve(std::move(done), std::bind_front(ConfirmCatalogs, &context_));
   }
   void Repair(TopicPartitionId partition, bool accepts_loss, Result<TierRepair> done) override {
     Serve(std::move(done), [this, partition, accepts_loss](Result<TierRepair> then) {
@@ -86,12 +88,13 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
 
  private:
   void Post(Task task) {
-    home_.executor->Post([self = shared_from_this(), task = std::move(task)]() mutable { task(); });
+    context_.executor->Post(
+        [self = shared_from_this(), task = std::move(task)]() mutable { task(); });
   }
   template <class Reply, class Begin>
   void Serve(Reply done, Begin begin) {
     Post([this, begin, done = std::move(done)]() mutable {
-      if (!*home_.running)
+      if (!context_.is_running)
         return done(MakeError(Reason::kShuttingDown,
                               "This broker is shutting down. Retry at another one."));
       const auto reply = std::make_shared<Reply>(std::move(done));
@@ -103,12 +106,12 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
   }
 
   void OnReport(LedLog log) {
-    if (!*home_.running) return;
+    if (!context_.is_running) return;
     KeepTicking();
-    std::shared_ptr<LedTier>& led = led_[log.partition];
+    std::shared_ptr<TierLeader>& led = led_[log.partition];
     if (led != nullptr && (led->log().epoch != log.epoch || (led->log().state && !log.state)))
       std::exchange(led, nullptr)->Close();
-    if (led == nullptr) led = std::make_shared<LedTier>(&home_, &gates_, log);
+    if (led == nullptr) led = std::make_shared<TierLeader>(&context_, &limits_, log);
     led->OnReport(std::move(log));
   }
 
@@ -118,7 +121,8 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
 
   void KeepTicking() {
     if (std::exchange(is_ticking_, true)) return;
-    home_.executor->PostAt(NextPeriod(home_.Now(), kTick), home_.Then([this] { OnTick(); }));
+    context_.executor->PostAt(NextPeriod(context_.Now(), kTick),
+                              context_.life.Once([this] { OnTick(); }));
   }
 
   void OnTick() {
@@ -126,14 +130,14 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
     KeepTicking();
     cache_.OnTick();
     catalogs_->OnTick();
-    const metadata::ImageRef image = home_.metadata->image();
+    const metadata::ImageRef image = context_.metadata->image();
     auto status = std::make_shared<TierStatus>();
     std::erase_if(led_, [&](const auto& entry) {
-      LedTier& led = *entry.second;
+      TierLeader& led = *entry.second;
       const metadata::PartitionState* now = image->FindPartition(entry.first);
-      const bool is_over =
-          now == nullptr || now->leader_epoch != led.log().epoch ||
-          (!now->tier && (led.log().state || home_.Now() > led.log().now.mono + kFirstCommitWait));
+      const bool is_over = now == nullptr || now->leader_epoch != led.log().epoch ||
+                           (!now->tier && (led.log().state ||
+                                           context_.Now() > led.log().now.mono + kFirstCommitWait));
       is_over ? led.Close() : led.Advance();
       if (!is_over && led.log().state) status->led.push_back(led.status());
       return is_over;
@@ -151,7 +155,7 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
       return levels[static_cast<size_t>(gauge)];
     };
     of(kTierContested) = is_contested;
-    for (const LedTierStatus& led : status.led) {
+    for (const TierLeaderStatus& led : status.led) {
       of(kTierBytes) += led.state->bytes;
       of(kTierPendingBytes) += led.pending_bytes;
       of(kTierLag) = std::max(of(kTierLag), led.lag / std::chrono::seconds(1));
@@ -162,18 +166,18 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
       of(kTierStalled) = std::ssize(status.led);
     for (Gauge gauge :
          {kTierContested, kTierBytes, kTierPendingBytes, kTierLag, kTierStalled, kTierDamaged}) {
-      home_.counters->Change(gauge, of(gauge) - home_.counters->Get(gauge));
+      context_.counters->Change(gauge, of(gauge) - context_.counters->Get(gauge));
     }
   }
 
   // Owned by the executor.
-  Home home_;
+  TierContext context_;
   Task on_stop_ = [] {};
-  PieceCache cache_{&home_};
-  ColdReader reader_{&home_, &cache_, std::bind_front(&TierImpl::OnReadFailed, this)};
-  Gates gates_{&home_};
-  const std::shared_ptr<CatalogKeeper> catalogs_ = std::make_shared<CatalogKeeper>(&home_);
-  std::map<TopicPartitionId, std::shared_ptr<LedTier>> led_;
+  PieceCache cache_{&context_};
+  ColdReader reader_{&context_, &cache_, std::bind_front(&TierImpl::OnReadFailed, this)};
+  JobLimits limits_{&context_.life};
+  const std::shared_ptr<CatalogKeeper> catalogs_ = std::make_shared<CatalogKeeper>(&context_);
+  std::map<TopicPartitionId, std::shared_ptr<TierLeader>> led_;
   std::map<uint64_t, Done> served_;  // requests that a stop must answer
   uint64_t last_served_ = 0;
   bool is_ticking_ = false;

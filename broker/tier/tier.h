@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "broker/replica/core/tier_messages.h"
-#include "broker/tier/home.h"
+#include "broker/tier/context.h"
 #include "broker/tier/status.h"
 
 namespace catamaran::broker {
@@ -14,8 +14,8 @@ class Tier : public TierSink {
  public:
   static std::shared_ptr<Tier> Create(TierSeams seams, TierOptions options, Random random);
 
-  // For the restores, before Start(). `on_stop` runs on the executor when the home's tasks end.
-  virtual tier::Home* ShareHome(Task on_stop) = 0;
+  // For the restores, before Start(). `on_stop` runs on the executor when the context's tasks end.
+  virtual tier::TierContext* ShareContext(Task on_stop) = 0;
   virtual void Start() = 0;
   // Answers the waiting reads, and begins nothing more.
   virtual void Stop() = 0;

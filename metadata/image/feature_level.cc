@@ -2,6 +2,6 @@
 
 namespace catamaran::metadata {
 
-constinit const int32_t kFeatureLevelMax = 19;
+constinit const int32_t kFeatureLevelMax = 20;
 
 }  // namespace catamaran::metadata

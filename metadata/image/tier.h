@@ -13,6 +13,20 @@
 
 namespace catamaran::metadata {
 
+// From this level on, the metadata knows which history a partition's objects belong to.
+inline constexpr int32_t kFeatureLevelOfHistories = 20;
+
+// The offsets that one leader has uploaded and committed. Its objects' names have `history` and
+// `epoch` (broker/tier/format.h), and no other leader's do, also not in a copy of the cluster.
+struct TierRun {
+  uint32_t history = 0;
+  LeaderEpoch epoch{0};
+  Offset from{0};
+  Offset to{0};
+  bool operator==(const TierRun&) const = default;
+};
+inline constexpr size_t kTierRunsMax = 16;
+
 // A partition's records in the bucket. While it exists, only its changes delete records.
 // Invariant: start <= released <= end(). `start` and `released` never fall.
 struct TierState {
@@ -38,12 +52,15 @@ struct TierState {
   // Offsets that the bucket has lost. There can be more of them.
   Offset damaged_from{0};
   Offset damaged_to{0};
+  // The latest ones, in the order of their offsets. Invariant: none ends after end().
+  std::vector<TierRun> runs;
   bool operator==(const TierState&) const = default;
 };
 using TierRef = SharedValue<TierState>;
 
 inline constexpr size_t kTierManifestBytesMax = 256;
 inline constexpr size_t kCatalogsMax = 4'096;
+inline constexpr size_t kAbandonedCatalogsMax = 1'024;
 
 // The cluster's use of its bucket.
 struct BucketState {
@@ -51,6 +68,8 @@ struct BucketState {
   uint64_t marker = 0;             // names an object that only the right bucket has
   std::vector<uint64_t> catalogs;  // that this cluster might have stored, the oldest first
   bool is_contested = false;       // the bucket had another catalog, and nobody has confirmed since
+  // Catalogs of another history, against which a person has confirmed this one. The oldest first.
+  std::vector<uint64_t> abandoned;
   bool operator==(const BucketState&) const = default;
 };
 using BucketRef = SharedValue<BucketState>;

@@ -26,7 +26,7 @@ GROUPS = [
 ]
 SERVICES = ["broker/methods", "broker/routing", "broker/service", "broker/queue/service"]
 MIRRORS = [f"broker/mirror{part}"
-           for part in ("", "/feed", "/restore", "/return", "/schemas", "/service", "/steward", "/verify")]
+           for part in ("", "/feed", "/restore", "/return", "/schemas", "/service", "/controller", "/verify")]
 BELOW_SERVICES = [
     "broker/runtime", "broker/security", *REPLICA, *GROUPS, *METADATA, "schema", "storage", "proto", *BASE
 ]
@@ -53,10 +53,10 @@ ARROWS = {
     "broker/tier/store": ["broker/runtime", *BASE],
     "broker/tier": ["broker/tier/store", "broker/metrics", "broker/replica/core", *METADATA, "storage", *BASE],
     "broker/mirror": [
-        "broker/config", "broker/front/kafka/wire", "broker/peer", "broker/runtime", "broker/security",
+        "broker/config", "broker/kafka_wire", "broker/peer", "broker/runtime", "broker/security",
         "metadata/image", *BASE
     ],
-    **{part: [*MIRRORS, "broker/front/kafka/wire", *SERVICES, *BELOW_SERVICES] for part in MIRRORS[1:]},
+    **{part: [*MIRRORS, "broker/kafka_wire", *SERVICES, *BELOW_SERVICES] for part in MIRRORS[1:]},
     "broker/mirror/restore": [*MIRRORS, "broker/tier", *SERVICES, *BELOW_SERVICES],
     "broker/config": [
         "broker/runtime", "broker/security", "broker/tier/store", *METADATA, "storage", "raft/store", "raft/driver",
@@ -91,9 +91,9 @@ ARROWS = {
         "broker/metrics", *SERVICES, "broker/front", "broker/front/api", "broker/runtime",
         "broker/security", "proto", *BASE
     ],
-    "broker/front/kafka/wire": ["base"],
+    "broker/kafka_wire": ["base"],
     "broker/front/kafka": [
-        "broker/front/kafka/wire", "broker/config", "broker/runtime", *SERVICES,
+        "broker/kafka_wire", "broker/config", "broker/runtime", *SERVICES,
         "broker/front", "broker/security", *REPLICA, *GROUPS, *METADATA, *BASE
     ],
     "broker/front/http": ["broker/methods", "broker/metrics", "broker/runtime", "broker/security", *BASE],

@@ -52,7 +52,7 @@ VIOLATIONS = [
     ("no-throw", "storage/a.cc", "void F() { throw 1; }\n"),
     ("topic-access", "broker/front/api/a.cc", 'auto topic = catalog->FindByName("t");\n'),
     ("plain-values", "broker/service/admin/a.cc", '#include "catamaran/v1/common.pb.h"\n'),
-    ("include-arrow", "broker/service/admin/a.cc", '#include "broker/front/kafka/wire/wire.h"\n'),
+    ("include-arrow", "broker/service/admin/a.cc", '#include "broker/kafka_wire/wire.h"\n'),
     ("plain-values", "broker/service/a.h", '#pragma once\n#include "catamaran/v1/common.pb.h"\n'),
     ("one-router", "broker/front/api/a.cc", "RemoteCalls* calls;\n"),
     ("include-arrow", "broker/front/kafka/admin/a.cc", '#include "broker/front/api/handlers.h"\n'),
@@ -103,7 +103,7 @@ CLEAN = [
 NEIGHBOURS = [
     "base/ids.h", "base/batch/batch.h", "storage/log.h", "metadata/image/image.h", "broker/process/process.h",
     "broker/replica/driver/topic_catalog.h", "broker/service/node.h", "client/admin.h", "client/driver/admin_impl.h",
-    "client/producer.h", "elsewhere/a.h", "broker/front/kafka/wire/wire.h", "broker/front/api/handlers.h",
+    "client/producer.h", "elsewhere/a.h", "broker/kafka_wire/wire.h", "broker/front/api/handlers.h",
     "raft/driver/raft_node.h"
 ]
 

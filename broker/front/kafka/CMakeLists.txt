@@ -1,4 +1,3 @@
-add_subdirectory(wire)
 catamaran_library(
   NAME catamaran_kafka
   SOURCES apis.cc groups/commits.cc login.cc metadata.cc records/fetch.cc records/fetch_session.cc records/offsets.cc

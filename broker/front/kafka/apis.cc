@@ -11,7 +11,7 @@
 #include "broker/front/kafka/queue/shares.h"
 #include "broker/front/kafka/records/records.h"
 #include "broker/front/kafka/transactions/transactions.h"
-#include "broker/front/kafka/wire/codec.h"
+#include "broker/kafka_wire/codec.h"
 #include "broker/security/quotas.h"
 #include "broker/service/rights.h"
 

@@ -12,7 +12,7 @@
 #include "absl/functional/any_invocable.h"
 #include "base/executor.h"
 #include "base/random.h"
-#include "broker/front/kafka/wire/wire.h"
+#include "broker/kafka_wire/wire.h"
 #include "broker/methods/call.h"
 #include "broker/methods/methods.h"
 #include "metadata/image/security.h"

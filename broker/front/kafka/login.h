@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "broker/front/kafka/handler.h"
-#include "broker/front/kafka/wire/discovery.h"
+#include "broker/kafka_wire/discovery.h"
 #include "broker/security/authenticator.h"
 #include "broker/security/connection_limiter.h"
 

@@ -4,7 +4,7 @@
 #include <chrono>
 
 #include "broker/front/kafka/handler.h"
-#include "broker/front/kafka/wire/discovery.h"
+#include "broker/kafka_wire/discovery.h"
 
 namespace catamaran::broker::kafka {
 

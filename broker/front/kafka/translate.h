@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "broker/front/kafka/wire/error_code.h"
+#include "broker/kafka_wire/error_code.h"
 #include "broker/runtime/host_port.h"
 #include "broker/service/authorizer.h"
 #include "metadata/image/image.h"

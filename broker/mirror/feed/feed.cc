@@ -1,5 +1,6 @@
 #include "broker/mirror/feed/feed.h"
 
+#include "base/backoff.h"
 #include "base/batch/marker.h"
 #include "base/text.h"
 #include "broker/mirror/feed/feeds.h"
@@ -80,7 +81,7 @@ void Feed::Tick() {
 
 void Feed::Retry(const absl::Status& why) {
   report_.trouble = Shown(FromAbsl(why.message()));
-  Restart(50ms * (1 << failures_));
+  Restart(DoublingPause(50ms, failures_));
   failures_ = std::min(failures_ + 1, kDoublingsMax);
 }
 

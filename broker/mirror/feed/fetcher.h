@@ -2,7 +2,7 @@
 // session, a request and its answer name only the partitions that have changed (KIP-227).
 #pragma once
 
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/records.h"
 #include "broker/mirror/feed/feed.h"
 
 namespace catamaran::broker::mirror {

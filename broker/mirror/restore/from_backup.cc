@@ -63,7 +63,7 @@ metadata::MirrorTopicCommand CreationOf(const BackupOrder& order) {
   return command;
 }
 
-// With the last of them, the controller promotes the topic, and its refills seal it.
+// With the last of them, the controller promotes the topic, and its restores seal it.
 Commands CompletionOf(const metadata::TopicState& topic, TimestampMs now) {
   Commands commands;
   size_t count = 0;

@@ -1,5 +1,6 @@
-// The restore of a topic from a backup: the caller brings the batches that a refill would download.
-// These functions keep no state, check the caller's rights, and reply once, on any thread.
+// The restore of a topic from a backup: the caller brings the batches that a restore would
+// download. These functions keep no state, check the caller's rights, and reply once, on any
+// thread.
 #pragma once
 
 #include "broker/service/service_context.h"

@@ -9,17 +9,19 @@ constexpr size_t kExtentsAtATime = 8;
 
 class Opening : public tier::Steps<Opening> {
  public:
-  Opening(tier::Home* home, RestoreOrder order, metadata::ConfigValues defaults,
+  Opening(tier::TierContext* context, RestoreOrder order, metadata::ConfigValues defaults,
           tier::Result<Opened> done)
-      : home_(home),
+      : context_(context),
         order_(std::move(order)),
         defaults_(std::move(defaults)),
         done_(std::move(done)) {}
 
-  void Start() { TakeInventory(home_, order_.folder, order_.topic, Step(&Opening::OnInventory)); }
+  void Start() {
+    TakeInventory(context_, order_.folder, order_.topic, Step(&Opening::OnInventory));
+  }
   // Another broker can have served the same order.
   void Fail(const absl::Status& error) {
-    const metadata::TopicRef topic = home_->metadata->image()->FindTopic(order_.new_name);
+    const metadata::TopicRef topic = context_->metadata->image()->FindTopic(order_.new_name);
     topic != nullptr ? done_(Opened{.is_finished = true}) : done_(error);
   }
 
@@ -43,7 +45,7 @@ class Opening : public tier::Steps<Opening> {
       std::optional<metadata::TierState> known;
       if (topic.catalog_at != kNoTimestamp)
         known = topic.tiers.contains(index) ? topic.tiers.at(index) : metadata::TierState();
-      FindExtent(tier::Bucket(home_, topic.folder.cluster),
+      FindExtent(tier::Bucket(context_, topic.folder.cluster),
                  {topic.folder.topic, PartitionIndex(index)}, known, order_.from,
                  [join, extent = &extents_[asked_]](const absl::StatusOr<tier::Extent>& found) {
                    if (found.ok()) *extent = *found;
@@ -57,8 +59,8 @@ class Opening : public tier::Steps<Opening> {
     for (const tier::Extent& extent : extents_) {
       if (extent.head) newest = std::max(newest, extent.head->max_timestamp);
     }
-    home_->Compute(
-        [this, self = shared_from_this(), image = home_->metadata->image()] {
+    context_->Compute(
+        [this, self = shared_from_this(), image = context_->metadata->image()] {
           return PlanRestore(order_, inventory_, extents_, *image, defaults_);
         },
         Step(&Opening::OnPlanned));
@@ -68,17 +70,18 @@ class Opening : public tier::Steps<Opening> {
   void OnPlanned(RestorePlan plan) {
     plan_ = std::move(plan);
     const metadata::MirrorTopicCommand& topic = plan_.creation;
-    home_->metadata->Submit(
+    context_->metadata->Submit(
         metadata::CreateTopicCommand{topic.name, topic.partition_count, 0, topic.set},
-        {.validate_only = true}, home_->Then(Step(&Opening::SubmitNext)));
+        {.validate_only = true}, context_->life.Once(Step(&Opening::SubmitNext)));
   }
 
   void SubmitNext(metadata::Answer) {
     if (order_.only_describes) return Finish();
     if (plan_.schemas.empty())
-      return home_->metadata->Submit(plan_.creation, {}, home_->Then(Step(&Opening::OnCreated)));
-    home_->metadata->Submit(std::move(plan_.schemas.front()), {},
-                            home_->Then(Step(&Opening::SubmitNext)));
+      return context_->metadata->Submit(plan_.creation, {},
+                                        context_->life.Once(Step(&Opening::OnCreated)));
+    context_->metadata->Submit(std::move(plan_.schemas.front()), {},
+                               context_->life.Once(Step(&Opening::SubmitNext)));
     plan_.schemas.pop_front();
   }
 
@@ -88,7 +91,7 @@ class Opening : public tier::Steps<Opening> {
     done_(Opened{true, std::move(inventory_.topics), std::move(plan_.creation.feeds), plan_.notes});
   }
 
-  tier::Home* const home_;
+  tier::TierContext* const context_;
   const RestoreOrder order_;
   const metadata::ConfigValues defaults_;
   tier::Result<Opened> done_;
@@ -100,9 +103,10 @@ class Opening : public tier::Steps<Opening> {
 
 }  // namespace
 
-void OpenRestore(tier::Home* home, RestoreOrder order, metadata::ConfigValues defaults,
+void OpenRestore(tier::TierContext* context, RestoreOrder order, metadata::ConfigValues defaults,
                  tier::Result<Opened> done) {
-  std::make_shared<Opening>(home, std::move(order), std::move(defaults), std::move(done))->Start();
+  std::make_shared<Opening>(context, std::move(order), std::move(defaults), std::move(done))
+      ->Start();
 }
 
 }  // namespace catamaran::broker::mirror

@@ -13,7 +13,7 @@ struct Opened {
 };
 
 // It stores no state of its own, so it can be repeated after any failure.
-void OpenRestore(tier::Home* home, RestoreOrder order, metadata::ConfigValues defaults,
+void OpenRestore(tier::TierContext* context, RestoreOrder order, metadata::ConfigValues defaults,
                  tier::Result<Opened> done);
 
 }  // namespace catamaran::broker::mirror

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "broker/mirror/restore/opening.h"
-#include "broker/mirror/restore/refill.h"
+#include "broker/mirror/restore/partition_restore.h"
 
 namespace catamaran::broker::mirror {
 
@@ -12,7 +12,7 @@ namespace catamaran::broker::mirror {
 class Restores {
  public:
   // It gets all partitions twice a second, and an empty list after the last.
-  using Publish = std::function<void(std::vector<RefillStatus>)>;
+  using Publish = std::function<void(std::vector<RestoreStatus>)>;
 
   Restores(const ServiceContext* context, Publish publish);
 
@@ -35,12 +35,12 @@ class Restores {
 
   const ServiceContext& context_;
   const Publish publish_;
-  tier::Home* const home_;
+  tier::TierContext* const tier_;
   // On the executor.
-  tier::Gate gate_;
+  Semaphore turns_;
   std::map<RestoreOrder, Asked> asked_;
   std::set<TopicId> topics_;  // that aren't sealed
-  std::map<std::pair<TopicPartitionId, LeaderEpoch>, std::shared_ptr<Refill>> refills_;
+  std::map<std::pair<TopicPartitionId, LeaderEpoch>, std::shared_ptr<PartitionRestore>> partitions_;
   MonotonicTime hurries_until_ = {};  // it ticks more often
   bool is_ticking_ = false;
   bool is_submitting_ = false;

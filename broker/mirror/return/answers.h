@@ -3,9 +3,9 @@
 // Unavailable: a retry can help. OutOfRange: a smaller batch can. Other errors need a person.
 #pragma once
 
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/records.h"
-#include "broker/front/kafka/wire/shares.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/shares.h"
 #include "broker/mirror/source/client.h"
 
 namespace catamaran::broker::mirror {

@@ -4,7 +4,7 @@
 #include <functional>
 #include <optional>
 
-#include "broker/mirror/lifeline.h"
+#include "base/semaphore.h"
 
 namespace catamaran::broker::mirror {
 
@@ -31,28 +31,5 @@ class Retries {
   MonotonicTime last_ = kNever;  // failure
   MonotonicTime since_;
 };
-
-using TurnEnd = std::function<void()>;
-
-// Calls `begin(item, end)` for kReturnedAtOnce items at a time, and `done` when all have ended.
-template <class Item, class Begin>
-void InTurns(const Lifeline& life, std::vector<Item> items, Begin begin, TurnEnd done) {
-  struct Turns {
-    static void Next(const std::shared_ptr<Turns>& all) {
-      if (all->begun < all->items.size())
-        return all->begin(all->items[all->begun++], all->life.Bind([all] { Next(all); }));
-      if (++all->idle == kReturnedAtOnce) all->done();
-    }
-    const Lifeline& life;
-    std::vector<Item> items;
-    Begin begin;
-    TurnEnd done;
-    size_t begun = 0;
-    size_t idle = 0;
-  };
-  const auto all =
-      std::make_shared<Turns>(Turns{life, std::move(items), std::move(begin), std::move(done)});
-  for (size_t i = 0; i < kReturnedAtOnce; ++i) Turns::Next(all);
-}
 
 }  // namespace catamaran::broker::mirror

@@ -1,9 +1,9 @@
 // Returns the records of partitions that this broker leads.
 #pragma once
 
+#include "base/polled.h"
 #include "broker/mirror/feed/feeds.h"
 #include "broker/mirror/return/pace.h"
-#include "broker/mirror/service/polled.h"
 #include "broker/mirror/service/returns.h"
 
 namespace catamaran::broker::mirror {
@@ -25,7 +25,8 @@ class PartitionReturns {
   // Of that attempt. One listing serves all partitions of a topic.
   std::optional<SourceClient> client_;
   std::map<TopicPartitionId, std::pair<int32_t, LeaderEpoch>> source_leaders_;
-  Polled<PartitionOrder, PartitionOutcome> runs_{feeds_.life, {"returns", kReturnedAtOnce}};
+  Polled<PartitionOrder, PartitionOutcome> runs_{feeds_.life,
+                                                 {"returns of a mirror", kReturnedAtOnce}};
 };
 
 }  // namespace catamaran::broker::mirror

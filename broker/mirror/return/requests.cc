@@ -45,7 +45,7 @@ void ReturnRequests::TryRights(const LocalGroups& groups, TurnEnd done) const {
       end();
     }));
   };
-  InTurns(life, WithOffsets(groups), try_one, [=, this] {
+  InTurns(life, kReturnedAtOnce, WithOffsets(groups), try_one, [=, this] {
     if (!denied->empty())
       obstacles.Add(
           Cat("The mirror's user can't commit offsets at the source. Run there:", AllowCommand(),
@@ -78,8 +78,8 @@ void ReturnRequests::TryWrites(TurnEnd done) const {
 }
 
 void ReturnRequests::Commit(const LocalGroups& groups, TurnEnd done) const {
-  InTurns(life, WithOffsets(groups), std::bind_front(&ReturnRequests::CommitGroup, this, Retries()),
-          std::move(done));
+  InTurns(life, kReturnedAtOnce, WithOffsets(groups),
+          std::bind_front(&ReturnRequests::CommitGroup, this, Retries()), std::move(done));
 }
 
 void ReturnRequests::CommitGroup(Retries retries, Group group, TurnEnd done) const {

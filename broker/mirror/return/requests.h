@@ -16,7 +16,7 @@ struct ReturnRequests {
   SourceClient& client;
   const Lifeline& life;
   const Clock& clock;
-  const Picture& source;
+  const SourceSnapshot& source;
   Remarks& obstacles;
 
  private:

@@ -11,9 +11,9 @@ namespace {
 
 class Return : public PolledWork {
  public:
-  Return(Office* office, const Lifeline& life, ReturnRequest request, ReadLocalGroups read,
-         ReturnResult* result, Done done)
-      : office_(*office),
+  Return(ControllerContext* controller, const Lifeline& life, ReturnRequest request,
+         ReadLocalGroups read, ReturnResult* result, Done done)
+      : controller_(*controller),
         life_(life.Branch()),
         request_(std::move(request)),
         read_groups_(std::move(read)),
@@ -54,7 +54,7 @@ class Return : public PolledWork {
 
   void Select() {
     std::vector<std::string> returned;
-    for (const metadata::TopicRef& topic : TopicsOf(office_.mirror, *image())) {
+    for (const metadata::TopicRef& topic : TopicsOf(controller_.mirror, *image())) {
       if (request_.topics.empty() ? topic->mirror->follows()
                                   : !request_.topics.contains(topic->name))
         continue;
@@ -102,11 +102,11 @@ class Return : public PolledWork {
     for (const auto& [name, group] : *groups_) scope.selection.groups.names.insert(name);
     scope.selection.topics.names = scope.promoting;
     // The source closes connections that are idle while the records are written.
-    requests_.emplace(
-        ReturnRequests{client_.emplace(context_.sources, office_.mirror, life_, SourceUse::kWrites),
-                       life_, *context_.clock, source_, obstacles_});
-    survey_.emplace(&*client_, life_, scope, life_.Bind([this](Picture picture) {
-      source_ = std::move(picture);
+    requests_.emplace(ReturnRequests{
+        client_.emplace(context_.sources, controller_.mirror, life_, SourceUse::kWrites), life_,
+        *context_.clock, source_, obstacles_});
+    survey_.emplace(&*client_, life_, scope, life_.Bind([this](SourceSnapshot snapshot) {
+      source_ = std::move(snapshot);
       FindReturnObstacles(topics_, *groups_, source_, context_.clock->WallNow(), &obstacles_);
       Next();
     }));
@@ -139,7 +139,7 @@ class Return : public PolledWork {
   // A later controller might have finished the return, and the groups might run at the source.
   void ConfirmOffice() {
     context_.metadata->Refresh(life_.Bind([this](bool is_current) {
-      if (!is_current || !office_.Leads())
+      if (!is_current || !controller_.Leads())
         obstacles_.Add("The controller of this cluster changes. Wait until it has one.");
       Next();
     }));
@@ -185,7 +185,7 @@ class Return : public PolledWork {
   void Fence() {
     std::vector<metadata::TopicRef> all;
     for (const auto& [name, topic] : topics_) all.push_back(topic);
-    InTurns(life_, all, std::bind_front(&Return::FenceTopic, this), next_);
+    InTurns(life_, kReturnedAtOnce, all, std::bind_front(&Return::FenceTopic, this), next_);
   }
 
   void FenceTopic(const metadata::TopicRef& topic, const TurnEnd& end) {
@@ -226,15 +226,16 @@ class Return : public PolledWork {
   }
 
   void AskLeaders(bool only_checks) {
-    const int64_t attempt = office_.NextStamp();
+    const int64_t attempt = controller_.NextStamp();
     std::vector<PartitionOrder> orders;
     for (const auto& [id, partition] : partitions_) {
       if (!only_checks && !topics_.contains(partition.name)) continue;
-      orders.push_back({office_.mirror.name, id, only_checks, {}, attempt});
+      orders.push_back({controller_.mirror.name, id, only_checks, {}, attempt});
       if (only_checks) continue;
       for (const auto& [ours, theirs] : partition.offsets) orders.back().offsets.push_back(ours);
     }
-    InTurns(life_, std::move(orders), std::bind_front(&Return::AskLeader, this), next_);
+    InTurns(life_, kReturnedAtOnce, std::move(orders), std::bind_front(&Return::AskLeader, this),
+            next_);
   }
 
   void AskLeader(const PartitionOrder& order, const TurnEnd& end) {
@@ -308,8 +309,8 @@ class Return : public PolledWork {
     }
   }
 
-  Office& office_;
-  const ServiceContext& context_ = office_.context;
+  ControllerContext& controller_;
+  const ServiceContext& context_ = controller_.context;
   Lifeline life_;
   const ReturnRequest request_;
   const ReadLocalGroups read_groups_;
@@ -322,7 +323,7 @@ class Return : public PolledWork {
   ReturnedTopics topics_;  // as at the beginning, without those that were returned then
   std::map<TopicPartitionId, Partition> partitions_;  // also of those
   std::optional<LocalGroups> groups_;
-  Picture source_;
+  SourceSnapshot source_;
   std::optional<SourceClient> client_;
   std::optional<Survey> survey_;
   std::optional<ReturnRequests> requests_;
@@ -330,10 +331,11 @@ class Return : public PolledWork {
 
 }  // namespace
 
-std::unique_ptr<PolledWork> BeginReturn(Office* office, const Lifeline& life,
+std::unique_ptr<PolledWork> BeginReturn(ControllerContext* controller, const Lifeline& life,
                                         const ReturnRequest& request, ReadLocalGroups read,
                                         ReturnResult* result, PolledWork::Done done) {
-  return std::make_unique<Return>(office, life, request, std::move(read), result, std::move(done));
+  return std::make_unique<Return>(controller, life, request, std::move(read), result,
+                                  std::move(done));
 }
 
 }  // namespace catamaran::broker::mirror

@@ -2,12 +2,12 @@
 // ends it.
 #pragma once
 
-#include "broker/mirror/service/polled.h"
-#include "broker/mirror/steward/office.h"
+#include "base/polled.h"
+#include "broker/mirror/controller/controller_context.h"
 
 namespace catamaran::broker::mirror {
 
-std::unique_ptr<PolledWork> BeginReturn(Office* office, const Lifeline& life,
+std::unique_ptr<PolledWork> BeginReturn(ControllerContext* controller, const Lifeline& life,
                                         const ReturnRequest& request, ReadLocalGroups read,
                                         ReturnResult* result, PolledWork::Done done);
 

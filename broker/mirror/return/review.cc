@@ -54,7 +54,7 @@ TopicFence::TopicFence(const metadata::TopicState& topic)
 }
 
 void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups,
-                         const Picture& source, TimestampMs now, Remarks* obstacles) {
+                         const SourceSnapshot& source, TimestampMs now, Remarks* obstacles) {
   obstacles->AddAll(source.gaps);
   if (!source.has_all_topics) return;
   for (const auto& [name, ours] : topics) {
@@ -86,8 +86,9 @@ void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups
   }
 }
 
-void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups, const Picture& source,
-                   const metadata::MetadataImage& image, Remarks* notes) {
+void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups,
+                   const SourceSnapshot& source, const metadata::MetadataImage& image,
+                   Remarks* notes) {
   notes->Add(
       "Records since the promotion can have other offsets at the source. Delete the local state of "
       "Kafka Streams. Offsets that applications store themselves, as Flink does, are wrong there.");

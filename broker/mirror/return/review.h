@@ -17,9 +17,10 @@ struct TopicFence {
 };
 
 void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups,
-                         const Picture& source, TimestampMs now, Remarks* obstacles);
-void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups, const Picture& source,
-                   const metadata::MetadataImage& image, Remarks* notes);
+                         const SourceSnapshot& source, TimestampMs now, Remarks* obstacles);
+void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups,
+                   const SourceSnapshot& source, const metadata::MetadataImage& image,
+                   Remarks* notes);
 // Names the first 50.
 std::string SomeOf(const std::vector<std::string>& names, const char* separator = ", ");
 

@@ -1,7 +1,7 @@
 // Copies the selected subjects of a source's schema registry, with their ids and versions.
 #pragma once
 
-#include "broker/mirror/lifeline.h"
+#include "base/lifeline.h"
 #include "broker/mirror/selection.h"
 #include "broker/service/service_context.h"
 

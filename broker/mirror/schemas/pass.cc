@@ -73,12 +73,12 @@ SchemaPass::SchemaPass(const ServiceContext* context, Purpose purpose, metadata:
 void SchemaPass::Read() {
   if (context_.sources == nullptr) return Abandon(kHasNoSources);
   if (!memory_.source.has_value()) {
-    return context_.sources->Open(mirror_.name,
-                                  life_.Bind([this](const absl::StatusOr<Site>& site) {
-                                    if (!site.ok()) return Abandon(site.status().message());
-                                    memory_.source = site->source;
-                                    Read();
-                                  }));
+    return context_.sources->Open(
+        mirror_.name, life_.Bind([this](const absl::StatusOr<SourceContext>& source_context) {
+          if (!source_context.ok()) return Abandon(source_context.status().message());
+          memory_.source = source_context->source;
+          Read();
+        }));
   }
   if (memory_.source->http == nullptr)
     return Abandon(Cat(mirror_.name, ".toml: To copy subjects, it needs registry = \"URL\"."));

@@ -3,7 +3,7 @@
 
 #include <deque>
 
-#include "broker/mirror/lifeline.h"
+#include "base/lifeline.h"
 #include "broker/mirror/selection.h"
 #include "broker/mirror/source/source.h"
 #include "metadata/image/schemas.h"

@@ -28,7 +28,7 @@ struct MirrorReport {
   const FeedReport& Of(const metadata::TopicState& topic, size_t partition) const;
 
   std::vector<FeedReport> feeds;  // sorted by partition and leader epoch
-  // From the steward.
+  // From the controller.
   std::vector<std::string> problems;
   TimestampMs offsets_at = kNoTimestamp;
   int32_t groups = 0;

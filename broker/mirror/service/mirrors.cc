@@ -1,10 +1,10 @@
 #include "broker/mirror/service/mirrors.h"
 
 #include "broker/coordinator/group_coordinators.h"
+#include "broker/mirror/controller/mirror_controller.h"
 #include "broker/mirror/feed/feeds.h"
 #include "broker/mirror/restore/restores.h"
 #include "broker/mirror/return/partitions.h"
-#include "broker/mirror/steward/steward.h"
 #include "broker/mirror/verify/records.h"
 
 namespace catamaran::broker {
@@ -33,14 +33,14 @@ void MergeReport(const MirrorReport& one, MirrorReport* all) {
 
 struct Mirrors::Running {
   mirror::Feeds feeds;
-  mirror::Steward steward;
+  mirror::MirrorController controller;
   mirror::SourceClient verifier{feeds.context.sources, feeds.mirror, feeds.life};
   mirror::Verifications verifications{feeds.life};
   mirror::PartitionReturns returns{&feeds};
   Duration troubled_for{0};  // its rounds
 
   void AnswerCallers() {
-    steward.Resign();
+    controller.Resign();
     verifications.EndAll();
     returns.EndAll();
   }
@@ -69,7 +69,7 @@ Mirrors::Mirrors(const ServiceContext* context, GroupCoordinators* groups, Execu
       warn_(std::move(warn)),
       life_(executor_, context->clock),
       restores_(std::make_unique<mirror::Restores>(
-          context, life_.Bind(std::bind_front(&Mirrors::OnRefills, this)))) {}
+          context, life_.Bind(std::bind_front(&Mirrors::OnRestores, this)))) {}
 
 Mirrors::~Mirrors() = default;
 
@@ -107,7 +107,7 @@ void Mirrors::OnImage(const metadata::MetadataImage& image, const metadata::Meta
     if (one == nullptr)
       one.reset(new Running{{&context_, life_, state, warn_}, {&context_, groups_, life_, state}});
     one->feeds.SetMirror(state);
-    one->steward.SetMirror(state);
+    one->controller.SetMirror(state);
     for (const auto* topics : {&delta.topics_removed, &delta.topics_updated}) {
       for (const metadata::TopicRef& topic : *topics) {
         if (topic->mirror && topic->mirror->IsOf(state)) one->feeds.Refresh(topic->id);
@@ -117,31 +117,31 @@ void Mirrors::OnImage(const metadata::MetadataImage& image, const metadata::Meta
   if (!is_watching_ && !running_.empty()) Watch();
 }
 
-void Mirrors::OnRefills(std::vector<mirror::RefillStatus> refills) {
-  refills_ = std::move(refills);
+void Mirrors::OnRestores(std::vector<mirror::RestoreStatus> restores) {
+  restored_ = std::move(restores);
   if (!is_watching_) Watch();
 }
 
 void Mirrors::Watch() {
-  mirror::Standing standing;
+  mirror::MirrorHealth health;
   for (const auto& [name, one] : running_) {
     for (const auto& [id, feed] : one->feeds.all())
-      standing.AddFeed(feed, one->feeds.mirror.is_paused);
-    const std::vector<std::string> problems = one->steward.report().problems;
+      health.AddFeed(feed, one->feeds.mirror.is_paused);
+    const std::vector<std::string> problems = one->controller.report().problems;
     one->troubled_for = problems.empty() ? Duration(0) : one->troubled_for + kMirrorWatchInterval;
-    if (one->troubled_for > mirror::kMirrorPatience) standing.AddProblem(name, problems.front());
+    if (one->troubled_for > mirror::kMirrorPatience) health.AddProblem(name, problems.front());
   }
-  for (const mirror::RefillStatus& refill : refills_) standing.AddRefill(refill);
-  standing.Publish(context_.counters);
+  for (const mirror::RestoreStatus& restore : restored_) health.AddRestore(restore);
+  health.Publish(context_.counters);
   is_watching_ = !running_.empty();
   if (is_watching_) life_.After(kMirrorWatchInterval, [this] { Watch(); });
   MutexLock lock(&mu_);
-  standing_ = std::move(standing);
+  health_ = std::move(health);
 }
 
 void Mirrors::AddFindings(StorageTrouble* trouble) const {
   MutexLock lock(&mu_);
-  standing_.AddFindings(context_.self, trouble);
+  health_.AddFindings(context_.self, trouble);
 }
 
 void Mirrors::Gather(const std::string& name, absl::AnyInvocable<void(MirrorReport)> done) {
@@ -170,10 +170,10 @@ void Mirrors::Report(std::string name, Reply<MirrorReport> reply) {
         const auto one = self->running_.find(name);
         MirrorReport report;
         if (name.empty()) {
-          for (const auto& refill : self->refills_) report.feeds.push_back(refill.report);
+          for (const auto& restore : self->restored_) report.feeds.push_back(restore.report);
         }
         if (one == self->running_.end()) return reply(std::move(report));
-        report = one->second->steward.report();
+        report = one->second->controller.report();
         for (const auto& [id, feed] : one->second->feeds.all())
           report.feeds.push_back(feed.report());
         self->AddOffsets(std::move(report), std::move(reply));
@@ -220,16 +220,16 @@ void Mirrors::Promote(std::string name, mirror::PromotionRequest request,
   executor_->Post([self = shared_from_this(), name = std::move(name), request = std::move(request),
                    reply = std::move(reply)]() mutable {
     const auto one = self->running_.find(name);
-    if (one == self->running_.end()) return reply(mirror::StewardChanges());
-    one->second->steward.Promote(std::move(request), std::move(reply));
+    if (one == self->running_.end()) return reply(mirror::ControllerChanges());
+    one->second->controller.Promote(std::move(request), std::move(reply));
   });
 }
 
 void Mirrors::Return(std::string name, mirror::ReturnRequest request, mirror::ReadLocalGroups read,
                      Reply<mirror::ReturnResult> reply) {
   executor_->Post([=, self = shared_from_this(), reply = std::move(reply)]() mutable {
-    if (!self->running_.contains(name)) return reply(mirror::StewardChanges());
-    self->running_.at(name)->steward.Return(request, read, std::move(reply));
+    if (!self->running_.contains(name)) return reply(mirror::ControllerChanges());
+    self->running_.at(name)->controller.Return(request, read, std::move(reply));
   });
 }
 
@@ -241,7 +241,7 @@ void Mirrors::ReturnRecords(BrokerId leader, mirror::PartitionOrder order,
     return;
   }
   executor_->Post([self = shared_from_this(), order, reply = std::move(reply)]() mutable {
-    if (!self->running_.contains(order.mirror)) return reply(mirror::StewardChanges());
+    if (!self->running_.contains(order.mirror)) return reply(mirror::ControllerChanges());
     self->running_.at(order.mirror)->returns.Ask(order, std::move(reply));
   });
 }
@@ -250,9 +250,9 @@ void Mirrors::Verify(std::string name, mirror::VerifyRequest request,
                      Reply<mirror::VerifyResult> reply) {
   executor_->Post([self = shared_from_this(), name = std::move(name), request,
                    reply = std::move(reply)]() mutable {
-    if (!self->running_.contains(name)) return reply(mirror::StewardChanges());
+    if (!self->running_.contains(name)) return reply(mirror::ControllerChanges());
     Running& one = *self->running_.at(name);
-    if (!request.partition.has_value()) return one.steward.Verify(request, std::move(reply));
+    if (!request.partition.has_value()) return one.controller.Verify(request, std::move(reply));
     one.verifications.Ask(
         request, std::bind_front(mirror::VerifyRecords, &one.feeds, &one.verifier, request),
         std::move(reply));
@@ -267,9 +267,9 @@ void Mirrors::PreviewAcls(metadata::Mirror planned, Reply<mirror::AclPlan> reply
         previews_.emplace_back(new Preview{{context_.sources, planned, life_}, std::move(reply)})
             .get();
     const metadata::ImageRef image = context_.metadata->image();
-    const auto seen = [this, one, planned, image](const mirror::Picture& picture) {
-      mirror::AclPlan plan = mirror::Comparison{picture, planned, image}.Acls(/*foresees=*/true);
-      plan.problems.AddAll(picture.gaps);
+    const auto seen = [this, one, planned, image](const mirror::SourceSnapshot& snapshot) {
+      mirror::AclPlan plan = mirror::Comparison{snapshot, planned, image}.Acls(/*foresees=*/true);
+      plan.problems.AddAll(snapshot.gaps);
       one->reply(std::move(plan));
       std::erase_if(previews_, [one](const auto& each) { return each.get() == one; });
     };

@@ -1,11 +1,11 @@
 // The mirrors on one broker: the feeds of the partitions that it leads, and on the controller their
-// stewards. The caller checks rights.
+// controllers. The caller checks rights.
 #pragma once
 
-#include "broker/mirror/lifeline.h"
+#include "base/lifeline.h"
 #include "broker/mirror/rules/acls.h"
 #include "broker/mirror/service/calls.h"
-#include "broker/mirror/service/standing.h"
+#include "broker/mirror/service/mirror_health.h"
 #include "broker/service/service_context.h"
 
 namespace catamaran::broker {
@@ -79,7 +79,7 @@ class Mirrors : public std::enable_shared_from_this<Mirrors> {
 
   void OnImage(const metadata::MetadataImage& image, const metadata::MetadataDelta& delta);
   void Watch();
-  void OnRefills(std::vector<mirror::RefillStatus> refills);
+  void OnRestores(std::vector<mirror::RestoreStatus> restores);
   void AddOffsets(mirror::MirrorReport report, Reply<mirror::MirrorReport> reply);
 
   const ServiceContext& context_;
@@ -87,11 +87,11 @@ class Mirrors : public std::enable_shared_from_this<Mirrors> {
   Executor* const executor_;
   const std::function<void(const std::string&)> warn_;
   mutable Mutex mu_;
-  mirror::Standing standing_ ABSL_GUARDED_BY(mu_);
+  mirror::MirrorHealth health_ ABSL_GUARDED_BY(mu_);
   // On the executor.
-  mirror::Lifeline life_;
+  Lifeline life_;
   const std::unique_ptr<mirror::Restores> restores_;  // thread-safe
-  std::vector<mirror::RefillStatus> refills_;
+  std::vector<mirror::RestoreStatus> restored_;
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::vector<std::shared_ptr<Pending>> reports_;
   std::vector<std::unique_ptr<Preview>> previews_;

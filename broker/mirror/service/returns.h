@@ -2,7 +2,7 @@
 // about one.
 #pragma once
 
-#include "broker/mirror/lifeline.h"
+#include "base/lifeline.h"
 #include "broker/mirror/rules/remarks.h"
 #include "broker/mirror/selection.h"
 #include "metadata/image/image.h"

@@ -1,6 +1,6 @@
 #include "broker/mirror/source/bounds.h"
 
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/records.h"
 
 namespace catamaran::broker::mirror {
 namespace {

@@ -37,13 +37,13 @@ void SourceClient::List(const std::optional<std::set<std::string>>& topics, List
 // of those.
 void SourceClient::ListAnew(const kafka::MetadataRequest& request, Listed done, size_t attempts) {
   if (sources_ == nullptr) return done(absl::UnavailableError(kHasNoSources));
-  sources_->Open(name_, life_.Bind([=, this](absl::StatusOr<Site> site) {
-    if (!site.ok()) return done(site.status());
-    site_ = std::make_shared<const Site>(*std::move(site));
+  sources_->Open(name_, life_.Bind([=, this](absl::StatusOr<SourceContext> source_context) {
+    if (!source_context.ok()) return done(source_context.status());
+    source_context_ = std::make_shared<const SourceContext>(*std::move(source_context));
     has_failed_ = false;
     std::vector<HostPort> all;
     for (const auto& [id, address] : addresses_) all.push_back(address);
-    if (attempts > 1 || all.empty()) all = site_->source.brokers;
+    if (attempts > 1 || all.empty()) all = source_context_->source.brokers;
     ListAt(all[++turn_ % all.size()], request, done, attempts);
   }));
 }
@@ -79,7 +79,8 @@ void SourceClient::Learn(const kafka::MetadataResponse& listing) {
 SourceClient::Line* SourceClient::LineTo(const HostPort& address, bool fetches) {
   std::unique_ptr<Line>& known = lines_[{JoinHostPort(address), fetches}];
   if (known != nullptr && (known->failure.ok() || known->awaited > 0)) return known.get();
-  known.reset(new Line{site_, Link(site_.get(), address, kLineAnswerBytesMax, use_),
+  known.reset(new Line{source_context_,
+                       Link(source_context_.get(), address, kLineAnswerBytesMax, use_),
                        JoinHostPort(address)});
   kafka::MetadataRequest greeting{.allow_auto_topic_creation = false};
   greeting.topics.emplace();

@@ -2,7 +2,7 @@
 // a check of the cluster id.
 #pragma once
 
-#include "broker/mirror/lifeline.h"
+#include "base/lifeline.h"
 #include "broker/mirror/source/link.h"
 #include "broker/mirror/sources.h"
 #include "metadata/image/mirror.h"
@@ -27,7 +27,9 @@ class SourceClient {
         life_(life.Branch()) {}
 
   // For advice. Empty: it isn't known.
-  std::string user() const { return site_ != nullptr ? site_->source.login.user : ""; }
+  std::string user() const {
+    return source_context_ != nullptr ? source_context_->source.login.user : "";
+  }
 
   // Asks the brokers in turn, and learns their addresses. After any failure, it reads the source's
   // files again, and asks at one of their addresses. nullopt: all topics.
@@ -44,7 +46,7 @@ class SourceClient {
 
  private:
   struct Line {
-    std::shared_ptr<const Site> site;
+    std::shared_ptr<const SourceContext> source_context;
     Link link;
     std::string address;
     absl::Status failure;
@@ -76,7 +78,7 @@ class SourceClient {
   const std::string name_;
   const std::optional<std::string> cluster_id_;  // nullopt: the mirror is only planned
   Lifeline life_;
-  std::shared_ptr<const Site> site_;
+  std::shared_ptr<const SourceContext> source_context_;
   std::map<int32_t, HostPort> addresses_;
   std::map<std::pair<std::string, bool>, std::unique_ptr<Line>> lines_;
   bool has_failed_ = false;  // since the files were read

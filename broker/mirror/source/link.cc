@@ -53,19 +53,20 @@ void Link::SendFirst(Request request, void (Link::*next)(const typename Request:
   }));
 }
 
-Link::Link(const Site* site, const HostPort& address, size_t answer_bytes_max, SourceUse use)
-    : site_(*site),
+Link::Link(const SourceContext* source_context, const HostPort& address, size_t answer_bytes_max,
+           SourceUse use)
+    : source_context_(*source_context),
       answer_bytes_max_(answer_bytes_max),
       use_(use),
       sasl_(&login_, absl::BytesToHexString(SecureRandomBytes(kNonceBytes))) {
-  if (!site_.source.hosts.Allows(address.host)) {
+  if (!source_context_.source.hosts.Allows(address.host)) {
     Fail(MakeError(Reason::kPermissionDenied,
                    "The source advertises a host that isn't allowed. If it's the source's, add it "
                    "to allowed_hosts."));
     return;
   }
-  connection_ = site_.source.connect(
-      address, answer_bytes_max_, site_.executor,
+  connection_ = source_context_.source.connect(
+      address, answer_bytes_max_, source_context_.executor,
       {.on_message = [this](const Buffer& frame) { OnFrame(frame); },
        .on_closed = [this](const absl::Status& why) { OnBroken(FromAbsl(why.message())); },
        .on_progress =
@@ -76,7 +77,7 @@ Link::Link(const Site* site, const HostPort& address, size_t answer_bytes_max, S
   SendFirst(kafka::ApiVersionsRequest(), &Link::OnVersions);
 }
 
-Link::~Link() { site_.executor->Cancel(timer_); }
+Link::~Link() { source_context_.executor->Cancel(timer_); }
 
 // ---- opening ----
 
@@ -176,7 +177,7 @@ void Link::OnBroken(std::string_view why) {
   } else if (why.ends_with("refused")) {
     advice = " Check that a broker runs at this address.";
   } else if (state_ == State::kGreeting) {
-    advice = site_.source.has_tls
+    advice = source_context_.source.has_tls
                  ? " Check that it's a port for Kafka's clients, and whether it needs "
                    "tls_certificate or tls = false."
                  : " Check that it's a port for Kafka's clients, and whether it needs tls = true.";
@@ -193,8 +194,9 @@ void Link::Fail(const absl::Status& why) {
 }
 
 void Link::WakeAfter(Duration time) {
-  site_.executor->Cancel(timer_);
-  timer_ = site_.executor->PostAt(site_.clock->Now() + time, [this] { OnTimer(); });
+  source_context_.executor->Cancel(timer_);
+  timer_ =
+      source_context_.executor->PostAt(source_context_.clock->Now() + time, [this] { OnTimer(); });
 }
 
 void Link::OnTimer() {

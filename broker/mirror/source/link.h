@@ -9,8 +9,8 @@
 #include <map>
 #include <memory>
 
-#include "broker/front/kafka/wire/client_frames.h"
-#include "broker/front/kafka/wire/discovery.h"
+#include "broker/kafka_wire/client_frames.h"
+#include "broker/kafka_wire/discovery.h"
 #include "broker/mirror/source/source.h"
 
 namespace catamaran::broker::mirror {
@@ -23,13 +23,13 @@ inline constexpr int16_t kLastFetchByName = 12;
 // Only a return writes (N6 in docs/invariants.md).
 enum class SourceUse : uint8_t { kReads, kWrites };
 
-// Use it on the site's executor, and don't destroy it within an answer. No answer comes within
+// Use it on the source's executor, and don't destroy it within an answer. No answer comes within
 // Call(), or after the destructor.
 class Link {
  public:
-  // `site` must outlive it. One that writes sends its first call alone, so that the caller can
-  // Fail() it at the wrong cluster.
-  Link(const Site* site, const HostPort& address, size_t answer_bytes_max,
+  // `source_context` must outlive it. One that writes sends its first call alone, so that the
+  // caller can Fail() it at the wrong cluster.
+  Link(const SourceContext* source_context, const HostPort& address, size_t answer_bytes_max,
        SourceUse use = SourceUse::kReads);
   ~Link();
   Link(const Link&) = delete;
@@ -82,8 +82,8 @@ class Link {
   void WakeAfter(Duration time);
   void OnTimer();
 
-  const Site& site_;
-  const SourceLogin& login_ = site_.source.login;
+  const SourceContext& source_context_;
+  const SourceLogin& login_ = source_context_.source.login;
   const size_t answer_bytes_max_;
   const SourceUse use_;
   SaslClient sasl_;

@@ -29,7 +29,7 @@ struct Source {
 };
 
 // A source, and the executor on which all connections to it and their answers are handled.
-struct Site {
+struct SourceContext {
   Source source;
   Clock* clock = nullptr;
   Executor* executor = nullptr;

@@ -40,7 +40,7 @@ bool DeniesAllWrites(bool copies_acls, const kafka::DescribeAclsResponse::Acl& a
 }  // namespace
 
 Survey::Survey(SourceClient* client, const Lifeline& life, SurveyScope scope,
-               std::function<void(Picture)> done)
+               std::function<void(SourceSnapshot)> done)
     : client_(*client), life_(life.Branch()), scope_(std::move(scope)), done_(std::move(done)) {
   std::set<std::string> names = scope_.selection.topics.names;
   if (scope_.is_thorough && !scope_.selection.groups.empty()) names.insert(kSourceOffsetsTopic);
@@ -67,8 +67,8 @@ void Survey::OnAnswered() {
 }
 
 bool Survey::Passes(const absl::Status& status, std::string_view subject) {
-  if (!status.ok() && picture_.gaps.size() < kProblemsMax)
-    picture_.gaps.insert(Cat(subject, status.message()));
+  if (!status.ok() && snapshot_.gaps.size() < kProblemsMax)
+    snapshot_.gaps.insert(Cat(subject, status.message()));
   return status.ok();
 }
 
@@ -76,12 +76,12 @@ bool Survey::Passes(const absl::Status& status, std::string_view subject) {
 
 // Only a listing by name tells a hidden topic from a deleted one.
 void Survey::OnBrokers(const absl::StatusOr<kafka::MetadataResponse>& listing) {
-  picture_.has_all_topics = Passes(listing.status());
+  snapshot_.has_all_topics = Passes(listing.status());
   if (!listing.ok()) return Finish();
   for (const auto& topic : listing->topics) {
     if (topic.name == kSourceOffsetsTopic) {
       if (absl::c_any_of(topic.partitions, [](const auto& each) { return each.leader_id < 0; }))
-        picture_.gaps.insert("Some groups have no coordinator at the source.");
+        snapshot_.gaps.insert("Some groups have no coordinator at the source.");
     } else if (topic.error_code == kafka::ErrorCode::kTopicAuthorizationFailed) {
       AddTopic(topic);
     }
@@ -100,13 +100,13 @@ void Survey::OnGroups(int32_t broker, const kafka::ListGroupsResponse& listing) 
   Passes(SourceError(kafka::ListGroupsRequest::kApi, listing.error_code));
   for (const auto& group : listing.groups) {
     if (!scope_.selection.groups.Matches(group.group_id)) continue;
-    if (picture_.groups.size() >= kMirroredGroupsMax) {
+    if (snapshot_.groups.size() >= kMirroredGroupsMax) {
       Passes(TooMany(kMirroredGroupsMax, "groups"));
-    } else if (picture_.groups.contains(group.group_id)) {
+    } else if (snapshot_.groups.contains(group.group_id)) {
       Passes(absl::UnavailableError("Its coordinator moves."), Named("Group", group.group_id));
     } else {
       const std::string& state = group.group_state;  // empty before Kafka 2.6
-      SourceGroup& added = picture_.groups[group.group_id];
+      SourceGroup& added = snapshot_.groups[group.group_id];
       added.is_queue = group.protocol_type == "share";
       has_queues_ |= added.is_queue;
       const bool consumes =
@@ -123,10 +123,10 @@ void Survey::OnGroups(int32_t broker, const kafka::ListGroupsResponse& listing) 
 void Survey::FindUnlisted() {
   std::set<std::string> names = scope_.known_groups;
   const std::set<std::string>& named = scope_.selection.groups.names;
-  if (scope_.is_thorough && !(names.empty() && picture_.groups.empty()))
+  if (scope_.is_thorough && !(names.empty() && snapshot_.groups.empty()))
     names.insert(named.begin(), named.end());
   for (const std::string& name : names) {
-    if (picture_.groups.contains(name)) continue;
+    if (snapshot_.groups.contains(name)) continue;
     Ask(any_broker_, kafka::FindCoordinatorRequest{name},
         [this, name](const kafka::FindCoordinatorResponse& found) {
           if (Passes(SourceError(kafka::FindCoordinatorRequest::kApi, found.error_code),
@@ -138,7 +138,7 @@ void Survey::FindUnlisted() {
 }
 
 void Survey::ReadGroup(int32_t broker, const std::string& name, bool needs_members) {
-  if (picture_.groups.contains(name) && picture_.groups[name].is_queue)
+  if (snapshot_.groups.contains(name) && snapshot_.groups[name].is_queue)
     return ReadQueue(broker, name);
   Ask(broker, kafka::OffsetFetchRequest{.group_id = name, .require_stable = scope_.is_thorough},
       std::bind_front(&Survey::OnOffsets, this, name));
@@ -148,9 +148,9 @@ void Survey::ReadGroup(int32_t broker, const std::string& name, bool needs_membe
         for (const auto& group : response.groups) {
           Passes(SourceError(kafka::DescribeGroupsRequest::kApi, group.error_code),
                  Named("Group", name));
-          picture_.groups[name].has_consumers |= !group.members.empty();
+          snapshot_.groups[name].has_consumers |= !group.members.empty();
           for (const auto& member : group.members)
-            picture_.groups[name].subscriptions.push_back(member.member_metadata.value);
+            snapshot_.groups[name].subscriptions.push_back(member.member_metadata.value);
         }
       });
 }
@@ -168,7 +168,7 @@ void Survey::OnOffsets(const std::string& name, const kafka::OffsetFetchResponse
   };
   if (response.error_code == kafka::ErrorCode::kGroupIdNotFound || !passes(response.error_code))
     return;
-  SourceGroup& group = picture_.groups[name];
+  SourceGroup& group = snapshot_.groups[name];
   for (const auto& topic : response.topics) {
     group.has_offsets = true;
     if (scope_.is_thorough ? !scope_.promoting.contains(topic.name)
@@ -191,7 +191,7 @@ void Survey::ReadQueue(int32_t broker, const std::string& name) {
         for (const auto& result : response.results) {
           for (const auto& one : result.configs) {
             if (one.value && HasRoom(one.name.size() + one.value->size()))
-              picture_.groups[name].settings[one.name] = *one.value;
+              snapshot_.groups[name].settings[one.name] = *one.value;
           }
         }
       });
@@ -219,14 +219,14 @@ void Survey::ReadAcls() {
   Ask(any_broker_, AclsOf(metadata::AclResource::kAny, metadata::AclEffect::kAny),
       [this](const kafka::DescribeAclsResponse& response) {
         if (!Passes(SourceError(kafka::DescribeAclsRequest::kApi, response.error_code))) return;
-        picture_.acls.emplace();
+        snapshot_.acls.emplace();
         for (const auto& resource : response.resources) {
           for (const auto& acl : resource.acls)
-            picture_.acls->insert({metadata::AclResource(resource.resource_type),
-                                   metadata::AclPattern(resource.pattern_type),
-                                   resource.resource_name.substr(0, 2 * kSelectedNameBytesMax),
-                                   acl.principal, acl.host, metadata::AclOperation(acl.operation),
-                                   metadata::AclEffect(acl.permission_type)});
+            snapshot_.acls->insert({metadata::AclResource(resource.resource_type),
+                                    metadata::AclPattern(resource.pattern_type),
+                                    resource.resource_name.substr(0, 2 * kSelectedNameBytesMax),
+                                    acl.principal, acl.host, metadata::AclOperation(acl.operation),
+                                    metadata::AclEffect(acl.permission_type)});
         }
       });
 }
@@ -237,7 +237,7 @@ void Survey::ListTopics() {
   const NameChoice& choice = scope_.selection.topics;
   client_.List(choice.patterns.empty() ? std::optional(choice.names) : std::nullopt,
                life_.Bind([this](const absl::StatusOr<kafka::MetadataResponse>& listing) {
-                 picture_.has_all_topics &= Passes(listing.status());
+                 snapshot_.has_all_topics &= Passes(listing.status());
                  if (!listing.ok()) return Finish();
                  for (const auto& topic : listing->topics) AddTopic(topic);
                  ReadSettings();
@@ -254,9 +254,9 @@ void Survey::AddTopic(const kafka::MetadataResponse::Topic& topic) {
   partitions_ += topic.partitions.size();
   if (partitions_ > kMirroredPartitionsMax) status = TooMany(kMirroredPartitionsMax, "partitions");
   if (!status.ok() && scope_.promoted.contains(name)) return;
-  picture_.has_all_topics &= Passes(status, Named("Topic", name));
+  snapshot_.has_all_topics &= Passes(status, Named("Topic", name));
   if (!status.ok()) return;
-  SourceTopic& added = picture_.topics[name] = {TopicId{topic.topic_id}};
+  SourceTopic& added = snapshot_.topics[name] = {TopicId{topic.topic_id}};
   for (int32_t index = 0; index < std::ssize(topic.partitions); ++index)
     added.partitions.push_back({name, index});
   for (const auto& partition : topic.partitions) {
@@ -276,7 +276,7 @@ void Survey::ReadSettings() {
   std::vector<std::string> keys(std::begin(kCopiedSettings), std::end(kCopiedSettings));
   keys.insert(keys.end(), {kOldTimestampLimit, metadata::kWritesName});
   std::map<int32_t, std::vector<kafka::DescribeConfigsRequest>> requests;
-  for (auto& [name, topic] : picture_.topics) {
+  for (auto& [name, topic] : snapshot_.topics) {
     if (scope_.promoted.contains(name)) continue;
     topic.has_descent = scope_.adoptable.contains(name);
     for (const int32_t leader :
@@ -300,8 +300,8 @@ void Survey::ReadSettings() {
 
 void Survey::OnSettings(int32_t broker, const kafka::DescribeConfigsResponse& response) {
   for (const auto& result : response.results) {
-    const auto topic = picture_.topics.find(result.resource_name);
-    if (topic == picture_.topics.end()) continue;
+    const auto topic = snapshot_.topics.find(result.resource_name);
+    if (topic == snapshot_.topics.end()) continue;
     if (!Passes(SourceError(kafka::DescribeConfigsRequest::kApi, result.error_code),
                 Named("Topic", topic->first)))
       continue;
@@ -322,7 +322,7 @@ void Survey::OnFences(int32_t broker, const kafka::DescribeAclsResponse& respons
         static_cast<metadata::AclPattern>(resource.pattern_type) == metadata::AclPattern::kPrefixed;
     const std::string start =
         !is_prefix && resource.resource_name == "*" ? "" : resource.resource_name;
-    for (auto it = picture_.topics.lower_bound(start); it != picture_.topics.end(); ++it) {
+    for (auto it = snapshot_.topics.lower_bound(start); it != snapshot_.topics.end(); ++it) {
       if (is_prefix || start.empty() ? !it->first.starts_with(start) : it->first != start) break;
       if (!it->second.settings.contains(metadata::kWritesName)) it->second.unfenced.erase(broker);
     }
@@ -331,11 +331,11 @@ void Survey::OnFences(int32_t broker, const kafka::DescribeAclsResponse& respons
 
 void Survey::ReadEnds() {
   std::vector<Bounds> all;
-  for (const auto& [name, topic] : picture_.topics)
+  for (const auto& [name, topic] : snapshot_.topics)
     all.insert(all.end(), topic.partitions.begin(), topic.partitions.end());
   awaited_ += ReadBounds(client_, life_, all, [this](const std::vector<Bounds>& some) {
     for (const Bounds& one : some)
-      picture_.topics.at(one.topic).partitions[static_cast<size_t>(one.partition)] = one;
+      snapshot_.topics.at(one.topic).partitions[static_cast<size_t>(one.partition)] = one;
     OnAnswered();
   });
   Await(&Survey::CompleteQueues);
@@ -343,10 +343,10 @@ void Survey::ReadEnds() {
 
 // A partition without a start would begin at the end here, past its jobs.
 void Survey::CompleteQueues() {
-  for (auto& [group_name, group] : picture_.groups) {
+  for (auto& [group_name, group] : snapshot_.groups) {
     for (auto& [name, starts] : group.offsets) {
-      if (!group.is_queue || !picture_.topics.contains(name)) continue;
-      for (const Bounds& bounds : picture_.topics.at(name).partitions) {
+      if (!group.is_queue || !snapshot_.topics.contains(name)) continue;
+      for (const Bounds& bounds : snapshot_.topics.at(name).partitions) {
         if (!starts.contains(bounds.partition) && !HasRoom(group_name.size())) break;
         Offset& start = starts.try_emplace(bounds.partition, Offset(0), "").first->second.first;
         start = std::max(start, bounds.start);

@@ -2,9 +2,9 @@
 // topics, then their ends. So the ends cover all that was written before those offsets (N4).
 #pragma once
 
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/shares.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/shares.h"
 #include "broker/mirror/source/bounds.h"
 #include "metadata/image/security.h"
 
@@ -34,7 +34,7 @@ struct SourceGroup {
   std::vector<std::string> subscriptions;  // of its members, if a thorough survey can get them
 };
 
-struct Picture {
+struct SourceSnapshot {
   std::map<std::string, SourceTopic> topics;
   std::map<std::string, SourceGroup> groups;
   std::optional<metadata::SecurityState::Acls> acls;  // all, also those that aren't valid here
@@ -57,7 +57,7 @@ struct SurveyScope {
 class Survey {
  public:
   Survey(SourceClient* client, const Lifeline& life, SurveyScope scope,
-         std::function<void(Picture)> done);
+         std::function<void(SourceSnapshot)> done);
 
  private:
   using Step = void (Survey::*)();
@@ -78,7 +78,7 @@ class Survey {
   void OnFences(int32_t broker, const kafka::DescribeAclsResponse& response);
   void ReadEnds();
   void CompleteQueues();
-  void Finish() { done_(std::move(picture_)); }
+  void Finish() { done_(std::move(snapshot_)); }
 
   template <class Request, class Then>
   void Ask(int32_t broker, Request request, Then then);
@@ -90,8 +90,8 @@ class Survey {
   SourceClient& client_;
   Lifeline life_;
   const SurveyScope scope_;
-  const std::function<void(Picture)> done_;
-  Picture picture_;
+  const std::function<void(SourceSnapshot)> done_;
+  SourceSnapshot snapshot_;
   int32_t any_broker_ = -1;
   bool has_queues_ = false;
   size_t partitions_ = 0;

@@ -1,8 +1,8 @@
 #include "broker/mirror/verify/state.h"
 
 #include "base/text.h"
-#include "broker/mirror/steward/obstacles.h"
-#include "broker/mirror/steward/round.h"
+#include "broker/mirror/controller/obstacles.h"
+#include "broker/mirror/controller/round.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -10,23 +10,24 @@ namespace {
 // If something differs, it looks once more after the rounds have had time to follow.
 class StateVerification : public Verification {
  public:
-  StateVerification(Office* office, const Lifeline& life, VerifyResult* result, Done done)
-      : office_(*office), life_(life.Branch()), result_(*result), done_(std::move(done)) {
+  StateVerification(ControllerContext* controller, const Lifeline& life, VerifyResult* result,
+                    Done done)
+      : controller_(*controller), life_(life.Branch()), result_(*result), done_(std::move(done)) {
     Look();
   }
 
  private:
   void Look() {
     result_ = {};
-    const SurveyScope scope = office_.Scope();
+    const SurveyScope scope = controller_.Scope();
     if (!scope.promoted.empty())
       result_.notes.Add("Of promoted topics, only the records before the promotion are compared.");
-    survey_.emplace(&office_.client, life_, scope,
-                    life_.Bind(std::bind_front(&StateVerification::OnPicture, this)));
+    survey_.emplace(&controller_.client, life_, scope,
+                    life_.Bind(std::bind_front(&StateVerification::OnSnapshot, this)));
   }
 
-  void OnPicture(Picture picture) {
-    const Comparison now = office_.Compare(pictures_.emplace_back(std::move(picture)));
+  void OnSnapshot(SourceSnapshot snapshot) {
+    const Comparison now = controller_.Compare(pictures_.emplace_back(std::move(snapshot)));
     result_.differences.AddAll(now.source.gaps);
     for (const auto& [name, theirs] : now.source.topics) CompareTopic(now, name);
     now.FindStrays(&result_.differences);
@@ -34,8 +35,8 @@ class StateVerification : public Verification {
     OffsetSet set;
     if (!now.source.groups.empty()) set = now.Offsets(&result_.differences).value_or(set);
     result_.groups = set.groups;
-    office_.CopyOffsets({.offsets = std::move(set.offsets), .only_compares = true}, life_,
-                        std::bind_front(&StateVerification::OnOffsets, this));
+    controller_.CopyOffsets({.offsets = std::move(set.offsets), .only_compares = true}, life_,
+                            std::bind_front(&StateVerification::OnOffsets, this));
   }
 
   void CompareTopic(const Comparison& now, const std::string& name) {
@@ -52,8 +53,8 @@ class StateVerification : public Verification {
   }
 
   void OnOffsets(const CopiedGroups& compared) {
-    office_.context.mirrors->Gather(
-        office_.mirror.name,
+    controller_.context.mirrors->Gather(
+        controller_.mirror.name,
         life_.Bind(std::bind_front(&StateVerification::OnReport, this, compared)));
   }
 
@@ -62,7 +63,7 @@ class StateVerification : public Verification {
     const bool do_offsets_follow =
         report.problems.empty() &&
         report.offsets_at >= begun_at_ - kRoundInterval / std::chrono::milliseconds(1) &&
-        !office_.mirror.is_paused;
+        !controller_.mirror.is_paused;
     result_.differences.AddAll(compared.problems);
     for (const std::string& name : std::set(compared.kept.begin(), compared.kept.end())) {
       --result_.groups;
@@ -72,8 +73,8 @@ class StateVerification : public Verification {
           : result_.notes.Add(Cat(
                 "Group '", name, "' is committing at the source, so its offsets aren't compared."));
     }
-    if (office_.mirror.is_promoted) return done_(absl::OkStatus());
-    office_.schemas.Compare(life_.Bind([this](const SchemaOutcome& outcome) {
+    if (controller_.mirror.is_promoted) return done_(absl::OkStatus());
+    controller_.schemas.Compare(life_.Bind([this](const SchemaOutcome& outcome) {
       result_.differences.AddAll(outcome.problems);
       result_.notes.AddAll(outcome.notes);
       if (result_.differences.empty() || pictures_.size() > 1) return done_(absl::OkStatus());
@@ -81,20 +82,20 @@ class StateVerification : public Verification {
     }));
   }
 
-  Office& office_;
+  ControllerContext& controller_;
   Lifeline life_;
   VerifyResult& result_;
   const Done done_;
-  const TimestampMs begun_at_ = office_.context.clock->WallNow();
+  const TimestampMs begun_at_ = controller_.context.clock->WallNow();
   std::optional<Survey> survey_;
-  std::vector<Picture> pictures_;
+  std::vector<SourceSnapshot> pictures_;
 };
 
 }  // namespace
 
-std::unique_ptr<Verification> VerifyState(Office* office, const Lifeline& life,
+std::unique_ptr<Verification> VerifyState(ControllerContext* controller, const Lifeline& life,
                                           VerifyResult* result, Verification::Done done) {
-  return std::make_unique<StateVerification>(office, life, result, std::move(done));
+  return std::make_unique<StateVerification>(controller, life, result, std::move(done));
 }
 
 }  // namespace catamaran::broker::mirror

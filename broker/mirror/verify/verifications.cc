@@ -3,6 +3,6 @@
 namespace catamaran::broker::mirror {
 
 Verifications::Verifications(const Lifeline& life)
-    : Polled(life, {.name = "comparisons", .runs_max = 4}) {}
+    : Polled(life, {.name = "comparisons of a mirror", .runs_max = 4}) {}
 
 }  // namespace catamaran::broker::mirror

@@ -2,8 +2,8 @@
 // nobody asks, and begins again on another broker after an election.
 #pragma once
 
+#include "base/polled.h"
 #include "broker/mirror/service/mirrors.h"
-#include "broker/mirror/service/polled.h"
 
 namespace catamaran::broker::mirror {
 

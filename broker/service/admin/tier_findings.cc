@@ -8,7 +8,7 @@
 namespace catamaran::broker {
 namespace {
 
-std::string TierDamageText(const LedTierStatus& led, std::string_view topic) {
+std::string TierDamageText(const TierLeaderStatus& led, std::string_view topic) {
   const metadata::TierState& state = *led.state;
   return Cat("The bucket can't serve the offsets ",
              std::max(state.damaged_from, state.start).value(), " to ",
@@ -17,7 +17,7 @@ std::string TierDamageText(const LedTierStatus& led, std::string_view topic) {
                                                : ": an object is missing or damaged.");
 }
 
-std::string TierRepairAdvice(const LedTierStatus& led, std::string_view topic) {
+std::string TierRepairAdvice(const TierLeaderStatus& led, std::string_view topic) {
   return Cat(
       "Check that no lifecycle rule deletes objects, and put back any that you can. Then run "
       "'catamaran tier repair ",
@@ -33,7 +33,7 @@ bool WantsTier(const ServiceContext& context, const metadata::TopicState& topic)
   return known.ok() && (*known)->config.wants_tier() && !topic.internal;
 }
 
-std::string TierProblemOf(const LedTierStatus& led, std::string_view topic) {
+std::string TierProblemOf(const TierLeaderStatus& led, std::string_view topic) {
   if (!led.state->is_damaged()) return led.stall;
   return Cat(TierDamageText(led, topic), " ", TierRepairAdvice(led, topic));
 }
@@ -46,7 +46,7 @@ void AddTierFindings(const TierStatus& status, const metadata::MetadataImage& im
       .action =
           "Records stay on the disks meanwhile, so these can fill up. 'catamaran tier check' tries "
           "the bucket from each broker, and 'catamaran tier describe' shows the upload lag."};
-  for (const LedTierStatus& led : status.led) {
+  for (const TierLeaderStatus& led : status.led) {
     const metadata::TopicRef topic = image.FindTopic(led.partition.topic);
     if (topic == nullptr) continue;
     if (led.state->is_damaged() && ++damaged.count == 1) {

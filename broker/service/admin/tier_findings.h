@@ -15,7 +15,7 @@ struct ServiceContext;
 bool WantsTier(const ServiceContext& context, const metadata::TopicState& topic);
 
 // What is wrong with a partition, and what to do. Empty: nothing.
-std::string TierProblemOf(const LedTierStatus& led, std::string_view topic);
+std::string TierProblemOf(const TierLeaderStatus& led, std::string_view topic);
 
 void AddTierFindings(const TierStatus& status, const metadata::MetadataImage& image, BrokerId self,
                      StorageTrouble* trouble);

@@ -10,8 +10,8 @@ constexpr size_t kDeletedAtATime = 16;
 
 class Auditor : public Steps<Auditor> {
  public:
-  Auditor(Home* home, const LedLog& log, const Sweep& sweep, Result<bool> done)
-      : home_(home), log_(log), sweep_(sweep), done_(std::move(done)) {}
+  Auditor(TierContext* context, const LedLog& log, const Sweep& sweep, Result<bool> done)
+      : context_(context), log_(log), sweep_(sweep), done_(std::move(done)) {}
 
   void Start() { bucket_.ListObjects(log_.partition, Step(&Auditor::OnListed)); }
   void Fail(const absl::Status& error) { done_(error); }
@@ -30,7 +30,7 @@ class Auditor : public Steps<Auditor> {
     if (!row.is_leaf()) return Visit::kEnter;
     if (object == nullptr || object->size < uint64_t{row.position} + row.length)
       return Visit::kTake;
-    if (home_->random.OneIn(++leaves_)) sample_ = row;
+    if (context_->random.OneIn(++leaves_)) sample_ = row;
     return Visit::kSkip;
   }
 
@@ -46,7 +46,8 @@ class Auditor : public Steps<Auditor> {
 
   void OnSample(PieceRef piece) {
     if (piece->rows.empty()) return OnScrubbed();
-    cursor_->Load(piece->rows[home_->random.Below(piece->rows.size())], Step(&Auditor::OnSample));
+    cursor_->Load(piece->rows[context_->random.Below(piece->rows.size())],
+                  Step(&Auditor::OnSample));
   }
 
   void OnScrubbed() {
@@ -56,13 +57,13 @@ class Auditor : public Steps<Auditor> {
     }
     objects_ = {};
     if (doomed_.empty() && !sweep_.takes_all) return done_(true);
-    ListCatalogs(home_, Step(&Auditor::OnCatalogs));
+    ListCatalogs(context_, Step(&Auditor::OnCatalogs));
   }
 
   void OnCatalogs(Catalogs catalogs) { catalogs.foreign.empty() ? DeleteMore() : done_(false); }
 
   void DeleteMore() {
-    if (home_->metadata->image()->bucket()->is_contested) return done_(false);
+    if (context_->metadata->image()->bucket()->is_contested) return done_(false);
     if (doomed_.empty()) return done_(true);
     const size_t count = std::min(doomed_.size(), kDeletedAtATime);
     const auto join = Join<absl::Status>::Of(count, {}, Step(&Auditor::DeleteMore));
@@ -74,12 +75,12 @@ class Auditor : public Steps<Auditor> {
     }
   }
 
-  Home* const home_;
+  TierContext* const context_;
   const LedLog log_;
   const Sweep sweep_;
-  const Bucket bucket_{home_};
+  const Bucket bucket_{context_};
   const std::shared_ptr<Cursor> cursor_ =
-      std::make_shared<Cursor>(home_, nullptr, log_.partition, *log_.state);
+      std::make_shared<Cursor>(context_, nullptr, log_.partition, *log_.state);
   Result<bool> done_;
   StoredObjects objects_;
   std::vector<bool> is_named_;  // by their index
@@ -90,8 +91,8 @@ class Auditor : public Steps<Auditor> {
 
 }  // namespace
 
-void Audit(Home* home, const LedLog& log, const Sweep& sweep, Result<bool> done) {
-  std::make_shared<Auditor>(home, log, sweep, std::move(done))->Start();
+void Audit(TierContext* context, const LedLog& log, const Sweep& sweep, Result<bool> done) {
+  std::make_shared<Auditor>(context, log, sweep, std::move(done))->Start();
 }
 
 }  // namespace catamaran::broker::tier

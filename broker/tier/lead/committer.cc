@@ -18,18 +18,18 @@ void Committer::Advance(const LedLog& log) {
       End(fits);
     } else {
       attempt_ = std::make_shared<Attempt>(
-          Attempt{{log.partition, log.epoch, revision, next}, home_->Now()});
+          Attempt{{log.partition, log.epoch, revision, next}, context_->Now()});
     }
   }
-  if (attempt_ == nullptr || home_->Now() < attempt_->again) return;
+  if (attempt_ == nullptr || context_->Now() < attempt_->again) return;
   attempt_->again = kNever;
-  home_->metadata->Submit(attempt_->command, {},
-                          home_->Then([home = home_, attempt = attempt_](
-                                          const absl::StatusOr<metadata::Answer>& answer) {
-                            attempt->error = answer.status();
-                            if (!answer.ok())
-                              attempt->again = home->Now() + home->options.pause_max / 30;
-                          }));
+  context_->metadata->Submit(
+      attempt_->command, {},
+      context_->life.Once(
+          [context = context_, attempt = attempt_](const absl::StatusOr<metadata::Answer>& answer) {
+            attempt->error = answer.status();
+            if (!answer.ok()) attempt->again = context->Now() + context->options.pause_max / 30;
+          }));
 }
 
 void Committer::End(bool is_committed) {
@@ -40,7 +40,7 @@ void Committer::End(bool is_committed) {
 
 absl::Status Committer::error() const {
   const bool has_lasted =
-      attempt_ != nullptr && home_->Now() > attempt_->since + home_->options.pause_max;
+      attempt_ != nullptr && context_->Now() > attempt_->since + context_->options.pause_max;
   return has_lasted ? attempt_->error : absl::OkStatus();
 }
 

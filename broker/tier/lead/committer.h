@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "broker/replica/core/tier_messages.h"
-#include "broker/tier/home.h"
+#include "broker/tier/context.h"
 
 namespace catamaran::broker::tier {
 
@@ -17,7 +17,7 @@ class Committer {
   using Change = std::function<bool(std::optional<metadata::TierState>&)>;
   using Ended = absl::AnyInvocable<void(bool is_committed)>;
 
-  explicit Committer(Home* home) : home_(home) {}
+  explicit Committer(TierContext* context) : context_(context) {}
 
   void Add(Change change, Ended ended) { queue_.push_back({std::move(change), std::move(ended)}); }
   void Advance(const LedLog& log);
@@ -35,7 +35,7 @@ class Committer {
   };
   void End(bool is_committed);
 
-  Home* const home_;
+  TierContext* const context_;
   std::deque<std::pair<Change, Ended>> queue_;
   std::shared_ptr<Attempt> attempt_;  // for the first; null: it isn't sent yet
 };

@@ -10,15 +10,15 @@
 namespace catamaran::broker::tier {
 
 // Stores the next object, of about `bytes_max` at most. It has a gap in the place of `given_up`.
-void UploadObject(Home* home, const LedLog& log, int64_t bytes_max,
+void UploadObject(TierContext* context, const LedLog& log, int64_t bytes_max,
                   std::optional<storage::DamagedRange> given_up, Result<Upload> done);
 // Completes and stores an object whose manifest has `rows`. Returns the head's row.
-void StoreObject(Home* home, const LedLog& log, ObjectWriter writer, std::vector<Row> rows,
-                 std::optional<Row> leaf, Result<Row> done);
+void StoreObject(TierContext* context, const LedLog& log, ObjectWriter writer,
+                 std::vector<Row> rows, std::optional<Row> leaf, Result<Row> done);
 
 // Checks that the bucket still has the records from the released offset on, and the pages that lead
 // to them. Returns how far, up to `wanted`.
-void VerifyObjects(Home* home, const LedLog& log, Offset wanted, Result<Offset> done);
+void VerifyObjects(TierContext* context, const LedLog& log, Offset wanted, Result<Offset> done);
 
 // What retention leaves.
 struct Kept {
@@ -26,11 +26,11 @@ struct Kept {
   int64_t bytes = 0;
   std::optional<Row> first;  // leaf
 };
-void FindKept(Home* home, const LedLog& log, Result<Kept> done);
+void FindKept(TierContext* context, const LedLog& log, Result<Kept> done);
 
 // The scrub compares a listing with the manifest, and reads one chunk. If it finds nothing wrong,
 // the sweep follows (B7). False: there was no sweep, since the bucket is contested.
-void Audit(Home* home, const LedLog& log, const Sweep& sweep, Result<bool> done);
+void Audit(TierContext* context, const LedLog& log, const Sweep& sweep, Result<bool> done);
 
 struct RepairTerms {
   bool adopts = false;  // objects whose commits the metadata has lost
@@ -39,6 +39,6 @@ struct RepairTerms {
 
   bool Accepts(const std::vector<storage::DamagedRange>& lost) const;  // both are sorted
 };
-void Rebuild(Home* home, const LedLog& log, RepairTerms terms, Result<Rebuilt> done);
+void Rebuild(TierContext* context, const LedLog& log, RepairTerms terms, Result<Rebuilt> done);
 
 }  // namespace catamaran::broker::tier

@@ -11,8 +11,8 @@ namespace {
 
 class Rebuilder : public Steps<Rebuilder> {
  public:
-  Rebuilder(Home* home, const LedLog& log, RepairTerms terms, Result<Rebuilt> done)
-      : home_(home), log_(log), terms_(terms), done_(std::move(done)) {}
+  Rebuilder(TierContext* context, const LedLog& log, RepairTerms terms, Result<Rebuilt> done)
+      : context_(context), log_(log), terms_(terms), done_(std::move(done)) {}
 
   void Start() { bucket_.CheckMarker(Step(&Rebuilder::List)); }
   void Fail(const absl::Status& error) { done_(error); }
@@ -171,7 +171,7 @@ class Rebuilder : public Steps<Rebuilder> {
     later.start = next_;
     later.uploaded.end = trailer->head.end;
     later.manifest = EncodeRow(trailer->head);
-    std::make_shared<Cursor>(home_, nullptr, log_.partition, later)
+    std::make_shared<Cursor>(context_, nullptr, log_.partition, later)
         ->Next([](const Row& row) { return row.is_leaf() ? Visit::kTake : Visit::kEnter; },
                [this, self = shared_from_this()](const absl::StatusOr<std::optional<Row>>& named) {
                  if (!named.ok() && !LossOf(named.status()).has_value())
@@ -228,8 +228,8 @@ class Rebuilder : public Steps<Rebuilder> {
     }
     rebuilt_.is_new &= terms_.Accepts(rebuilt_.lost);
     if (!rebuilt_.is_new || rows_.empty()) return done_(rebuilt_);
-    writer_.SetName({rebuilt_.start, next_, log_.epoch, home_->NewName()});
-    StoreObject(home_, log_, std::move(writer_), std::move(rows_), std::nullopt,
+    writer_.SetName({rebuilt_.start, next_, log_.epoch, context_->NewName()});
+    StoreObject(context_, log_, std::move(writer_), std::move(rows_), std::nullopt,
                 Step(&Rebuilder::OnStored));
   }
 
@@ -238,13 +238,13 @@ class Rebuilder : public Steps<Rebuilder> {
     done_(rebuilt_);
   }
 
-  Home* const home_;
+  TierContext* const context_;
   const LedLog log_;
   const TierState& state_ = *log_.state;
   const RepairTerms terms_;
-  const Bucket bucket_{home_};
+  const Bucket bucket_{context_};
   const std::shared_ptr<Cursor> cursor_ =
-      std::make_shared<Cursor>(home_, nullptr, log_.partition, state_);
+      std::make_shared<Cursor>(context_, nullptr, log_.partition, state_);
   Result<Rebuilt> done_;
   StoredObjects objects_;
   size_t listed_ = 0;         // so many of them have been candidates
@@ -267,8 +267,8 @@ bool RepairTerms::Accepts(const std::vector<storage::DamagedRange>& lost) const 
   });
 }
 
-void Rebuild(Home* home, const LedLog& log, RepairTerms terms, Result<Rebuilt> done) {
-  std::make_shared<Rebuilder>(home, log, terms, std::move(done))->Start();
+void Rebuild(TierContext* context, const LedLog& log, RepairTerms terms, Result<Rebuilt> done) {
+  std::make_shared<Rebuilder>(context, log, terms, std::move(done))->Start();
 }
 
 }  // namespace catamaran::broker::tier

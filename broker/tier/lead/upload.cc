@@ -15,9 +15,9 @@ constexpr size_t kChunksAtATime = 8;
 
 class Uploader : public Steps<Uploader> {
  public:
-  Uploader(Home* home, const LedLog& log, size_t bytes_max,
+  Uploader(TierContext* context, const LedLog& log, size_t bytes_max,
            std::optional<storage::DamagedRange> given_up, Result<Upload> done)
-      : home_(home),
+      : context_(context),
         log_(log),
         bytes_max_(bytes_max),
         given_up_(given_up),
@@ -26,8 +26,8 @@ class Uploader : public Steps<Uploader> {
   void Start() {
     if (!dates_.is_dated(log_.now.wall)) dates_.appended = storage::kUndated;
     if (log_.state->is_empty()) return ReadNext();
-    Bucket(home_).Load(log_.partition, DecodeRow(log_.state->manifest).value(),
-                       Step(&Uploader::OnHead));
+    Bucket(context_).Load(log_.partition, DecodeRow(log_.state->manifest).value(),
+                          Step(&Uploader::OnHead));
   }
   void Fail(const absl::Status& error) { done_(error); }
 
@@ -41,16 +41,17 @@ class Uploader : public Steps<Uploader> {
   void ReadNext() {
     if (next_ >= limit_ || writer_.size() >= bytes_max_ || chunks_.size() == kChunksPerObjectMax)
       return Finish();
-    home_->read_log(log_.partition,
-                    {.offset = next_,
-                     .bytes_max = std::min(home_->options.chunk_bytes, bytes_max_),
-                     .expected_epoch = log_.epoch,
-                     .reply = home_->Then(std::bind_front(&Uploader::OnRead, shared_from_this()))});
+    context_->read_log(
+        log_.partition,
+        {.offset = next_,
+         .bytes_max = std::min(context_->options.chunk_bytes, bytes_max_),
+         .expected_epoch = log_.epoch,
+         .reply = context_->life.Once(std::bind_front(&Uploader::OnRead, shared_from_this()))});
   }
 
   void OnRead(const absl::Status& status, ReadOutcome outcome) {
     if (status.ok()) {
-      return home_->Compute(
+      return context_->Compute(
           [this, self = shared_from_this(), read = std::move(outcome.data)] {
             return writer_.AddChunk(next_, read, limit_, dates_);
           },
@@ -73,16 +74,16 @@ class Uploader : public Steps<Uploader> {
   void Finish() {
     if (chunks_.empty())
       return Fail(MakeError(Reason::kOverloaded, "The log returned no records to upload."));
-    writer_.SetName({chunks_.front().base, next_, log_.epoch, home_->NewName()});
+    writer_.SetName({chunks_.front().base, next_, log_.epoch, context_->NewName()});
     rows_.push_back(writer_.AddLeaf(chunks_));
-    StoreObject(home_, log_, std::move(writer_), rows_, rows_.back(), Step(&Uploader::OnStored));
+    StoreObject(context_, log_, std::move(writer_), rows_, rows_.back(), Step(&Uploader::OnStored));
   }
 
   void OnStored(Row head) {
     done_(Upload{log_.state->manifest, rows_.back(), head, dates_.appended != storage::kUndated});
   }
 
-  Home* const home_;
+  TierContext* const context_;
   const LedLog log_;
   const size_t bytes_max_;
   const std::optional<storage::DamagedRange> given_up_;
@@ -91,20 +92,20 @@ class Uploader : public Steps<Uploader> {
   storage::RecordDates dates_ = log_.pending.dates;
   Offset next_ = log_.state->end();
   ObjectWriter writer_{std::min(bytes_max_, static_cast<size_t>(log_.pending.bytes)) +
-                       2 * home_->options.chunk_bytes};
+                       2 * context_->options.chunk_bytes};
   std::vector<Row> rows_;  // of the new head
   std::vector<Row> chunks_;
 };
 
 class Verifier : public Steps<Verifier> {
  public:
-  Verifier(Home* home, const LedLog& log, Offset wanted, Result<Offset> done)
-      : cursor_(std::make_shared<Cursor>(home, nullptr, log.partition, *log.state)),
+  Verifier(TierContext* context, const LedLog& log, Offset wanted, Result<Offset> done)
+      : cursor_(std::make_shared<Cursor>(context, nullptr, log.partition, *log.state)),
         wanted_(wanted),
         verified_(log.state->released),
         done_(std::move(done)) {}
 
-  void Start(Home* home) { Bucket(home).CheckMarker(Step(&Verifier::Next)); }
+  void Start(TierContext* context) { Bucket(context).CheckMarker(Step(&Verifier::Next)); }
   void Next() {
     if (verified_ >= wanted_ || left_-- == 0) return done_(std::min(verified_, wanted_));
     const auto visit = [this](const Row& row) {
@@ -147,38 +148,40 @@ class Verifier : public Steps<Verifier> {
 
 }  // namespace
 
-void UploadObject(Home* home, const LedLog& log, int64_t bytes_max,
+void UploadObject(TierContext* context, const LedLog& log, int64_t bytes_max,
                   std::optional<storage::DamagedRange> given_up, Result<Upload> done) {
-  std::make_shared<Uploader>(home, log, static_cast<size_t>(bytes_max), given_up, std::move(done))
+  std::make_shared<Uploader>(context, log, static_cast<size_t>(bytes_max), given_up,
+                             std::move(done))
       ->Start();
 }
 
-void StoreObject(Home* home, const LedLog& log, ObjectWriter writer, std::vector<Row> rows,
-                 std::optional<Row> leaf, Result<Row> done) {
-  const metadata::TopicRef topic = home->metadata->image()->FindTopic(log.partition.topic);
+void StoreObject(TierContext* context, const LedLog& log, ObjectWriter writer,
+                 std::vector<Row> rows, std::optional<Row> leaf, Result<Row> done) {
+  const metadata::TopicRef topic = context->metadata->image()->FindTopic(log.partition.topic);
   if (topic == nullptr) return done(MakeError(Reason::kUnknownTopic, "The topic was deleted."));
   auto finish = [trailer = Trailer{log.partition, topic->name, {}, leaf},
                  writer = std::move(writer), rows = std::move(rows),
-                 page_rows = home->options.page_rows]() mutable {
+                 page_rows = context->options.page_rows]() mutable {
     trailer.head = writer.AddHead(rows, page_rows);
     return std::pair(trailer.head, writer.Finish(trailer));
   };
-  home->Compute(std::move(finish), [home, folder = FolderOf(log.partition), done = std::move(done)](
-                                       const std::pair<Row, Buffer>& object) mutable {
-    Bucket(home).Store(
-        folder + object.first.object.ToString(), object.second,
-        [head = object.first, then = std::move(done)](const absl::Status& status) mutable {
-          status.ok() ? then(head) : then(status);
-        });
-  });
+  context->Compute(
+      std::move(finish), [context, folder = FolderOf(log.partition),
+                          done = std::move(done)](const std::pair<Row, Buffer>& object) mutable {
+        Bucket(context).Store(
+            folder + object.first.object.ToString(), object.second,
+            [head = object.first, then = std::move(done)](const absl::Status& status) mutable {
+              status.ok() ? then(head) : then(status);
+            });
+      });
 }
 
-void VerifyObjects(Home* home, const LedLog& log, Offset wanted, Result<Offset> done) {
-  std::make_shared<Verifier>(home, log, wanted, std::move(done))->Start(home);
+void VerifyObjects(TierContext* context, const LedLog& log, Offset wanted, Result<Offset> done) {
+  std::make_shared<Verifier>(context, log, wanted, std::move(done))->Start(context);
 }
 
-void FindKept(Home* home, const LedLog& log, Result<Kept> done) {
-  const auto cursor = std::make_shared<Cursor>(home, nullptr, log.partition, *log.state);
+void FindKept(TierContext* context, const LedLog& log, Result<Kept> done) {
+  const auto cursor = std::make_shared<Cursor>(context, nullptr, log.partition, *log.state);
   const auto kept = std::make_shared<Kept>(Kept{log.state->start});
   const auto visit = [log, kept, at = cursor.get()](const Row& row) {
     if (!row.is_leaf()) return Visit::kEnter;

@@ -62,7 +62,7 @@ class ColdReader::Search : public Steps<Search> {
 
  private:
   std::shared_ptr<Cursor> NewCursor() const {
-    return std::make_shared<Cursor>(reader_.home_, reader_.cache_, wish_.partition, *state_);
+    return std::make_shared<Cursor>(reader_.context_, reader_.cache_, wish_.partition, *state_);
   }
 
   void OnRow(std::optional<Row> row) {
@@ -120,7 +120,7 @@ class ColdReader::Search : public Steps<Search> {
 };
 
 absl::Status ColdReader::Admit() const {
-  if (!*home_->running)
+  if (!context_->is_running)
     return MakeError(Reason::kShuttingDown,
                      "This broker is shutting down. Retry after a short pause.");
   if (std::max({reads_.size(), searches_.size(), running_lookups_}) < kColdRequestsMax)
@@ -145,15 +145,15 @@ void ColdReader::Read(TopicPartitionId partition, ColdRead read, TierSink::ReadD
   const bool can_wait = command.deadline != MonotonicTime();
   const MonotonicTime until =
       std::min(can_wait ? command.deadline : kNever,
-               home_->Now() + (wish.wants_only_time ? kTimeWaitMax : kColdWaitMax));
+               context_->Now() + (wish.wants_only_time ? kTimeWaitMax : kColdWaitMax));
   const metadata::TierRef state = read.state;
   reads_.emplace(id, WaitingRead{wish, std::move(read), std::move(done), can_wait});
   const auto [search, is_new] = searches_.try_emplace(wish);
   search->second.insert(id);
   if (is_new) std::make_shared<Search>(this, wish, state)->Start();
   if (const auto it = reads_.find(id); it != reads_.end()) {
-    it->second.timer =
-        home_->executor->PostAt(until, home_->Then([this, id] { GiveUp(id, /*is_late=*/true); }));
+    it->second.timer = context_->executor->PostAt(
+        until, context_->life.Once([this, id] { GiveUp(id, /*is_late=*/true); }));
   }
 }
 
@@ -206,7 +206,7 @@ void ColdReader::ReadAhead(const TopicPartitionId& partition, const metadata::Ti
     --left;
     return cache_->LoadAhead(partition, row) ? Visit::kSkip : Visit::kEnd;
   };
-  std::make_shared<Cursor>(home_, cache_, partition, state)->Next(visit, [](const auto&) {});
+  std::make_shared<Cursor>(context_, cache_, partition, state)->Next(visit, [](const auto&) {});
 }
 
 void ColdReader::GiveUp(ReadId id, bool is_late) {
@@ -227,7 +227,7 @@ void ColdReader::Cancel(uint64_t token) {
 
 void ColdReader::Finish(ReadId id, absl::StatusOr<storage::ReadResult> result) {
   WaitingRead waiting = std::move(reads_.extract(id).mapped());
-  if (waiting.timer != kNoTimer) home_->executor->Cancel(waiting.timer);
+  if (waiting.timer != kNoTimer) context_->executor->Cancel(waiting.timer);
   if (const auto search = searches_.find(waiting.wish); search != searches_.end())
     search->second.erase(id);
   waiting.done(std::move(waiting.read), std::move(result));
@@ -238,19 +238,20 @@ void ColdReader::Finish(ReadId id, absl::StatusOr<storage::ReadResult> result) {
 void ColdReader::Lookup(TopicPartitionId partition, ColdLookup lookup, TierSink::LookupDone done) {
   if (absl::Status refusal = Admit(); !refusal.ok()) return done(std::move(lookup), refusal);
   const uint64_t id = ++last_id_;
-  const TimerId timer = home_->executor->PostAt(
-      home_->Now() + kColdWaitMax, home_->Then([this, id] { FinishLookup(id, LateError()); }));
+  const TimerId timer = context_->executor->PostAt(
+      context_->Now() + kColdWaitMax,
+      context_->life.Once([this, id] { FinishLookup(id, LateError()); }));
   const ColdLookup& asked =
       lookups_.emplace(id, WaitingLookup{std::move(lookup), std::move(done), timer})
           .first->second.lookup;
-  const auto cursor = std::make_shared<Cursor>(home_, cache_, partition, *asked.state);
+  const auto cursor = std::make_shared<Cursor>(context_, cache_, partition, *asked.state);
   ++running_lookups_;
   const auto found = [this, id, partition](const LookupResult& result) {
     --running_lookups_;
     FinishLookup(id, result.ok() ? result : ForClient(partition, Offset(0), result.status()));
   };
   if (const std::optional<TimestampMs> time = asked.command.at_or_after) {
-    FindTime(home_, cursor, *time, asked.state->start, asked.limit, found);
+    FindTime(context_, cursor, *time, asked.state->start, asked.limit, found);
   } else {
     FindEpochEnd(cursor, asked.command.end_of, asked.state->start, asked.limit, found);
   }
@@ -259,7 +260,7 @@ void ColdReader::Lookup(TopicPartitionId partition, ColdLookup lookup, TierSink:
 void ColdReader::FinishLookup(uint64_t id, LookupResult result) {
   auto waiting = lookups_.extract(id);
   if (waiting.empty()) return;
-  home_->executor->Cancel(waiting.mapped().timer);
+  context_->executor->Cancel(waiting.mapped().timer);
   waiting.mapped().done(std::move(waiting.mapped().lookup), std::move(result));
 }
 

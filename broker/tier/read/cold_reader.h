@@ -18,14 +18,14 @@ inline constexpr size_t kColdRequestsMax = 20'000;
 class ColdReader {
  public:
   using OnError = std::function<void(const TopicPartitionId&, const absl::Status&)>;
-  ColdReader(Home* home, PieceCache* cache, OnError on_error)
-      : home_(home), cache_(cache), on_error_(std::move(on_error)) {}
+  ColdReader(TierContext* context, PieceCache* cache, OnError on_error)
+      : context_(context), cache_(cache), on_error_(std::move(on_error)) {}
 
   // What is in memory is answered at once, so that no cancel can overtake it.
   void Read(TopicPartitionId partition, ColdRead read, TierSink::ReadDone done);
   void Cancel(uint64_t token);
   void Lookup(TopicPartitionId partition, ColdLookup lookup, TierSink::LookupDone done);
-  void Stop();  // after Home::running is false
+  void Stop();  // after TierContext::Stop()
 
  private:
   // Reads that ask the same share a search, which a consumer's next fetch finds under way.
@@ -68,7 +68,7 @@ class ColdReader {
   void Finish(ReadId id, absl::StatusOr<storage::ReadResult> result);
   void FinishLookup(uint64_t id, LookupResult result);
 
-  Home* const home_;
+  TierContext* const context_;
   PieceCache* const cache_;
   const OnError on_error_;
   uint64_t last_id_ = 0;

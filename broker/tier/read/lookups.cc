@@ -37,18 +37,18 @@ absl::StatusOr<Found> SearchChunk(const Piece& chunk, TimestampMs time, Offset s
 
 }  // namespace
 
-void FindTime(Home* home, std::shared_ptr<Cursor> cursor, TimestampMs time, Offset start,
+void FindTime(TierContext* context, std::shared_ptr<Cursor> cursor, TimestampMs time, Offset start,
               Offset limit, Result<Found> done) {
   const auto visit = [time, limit](const Row& row) {
     if (row.base >= limit) return Visit::kEnd;
     return row.max_timestamp < time ? Visit::kSkip : Visit::kEnter;
   };
   WithNextChunk(cursor, visit, std::move(done), [=](PieceRef chunk, Result<Found> then) {
-    home->Compute([=] { return SearchChunk(*chunk, time, start, limit); },
-                  [=, last = std::move(then)](absl::StatusOr<Found> found) mutable {
-                    if (!found.ok() || found->has_value()) return last(std::move(found));
-                    FindTime(home, cursor, time, start, limit, std::move(last));
-                  });
+    context->Compute([=] { return SearchChunk(*chunk, time, start, limit); },
+                     [=, last = std::move(then)](absl::StatusOr<Found> found) mutable {
+                       if (!found.ok() || found->has_value()) return last(std::move(found));
+                       FindTime(context, cursor, time, start, limit, std::move(last));
+                     });
   });
 }
 

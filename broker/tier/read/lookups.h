@@ -8,7 +8,7 @@ namespace catamaran::broker::tier {
 using Found = std::optional<storage::OffsetAndTimestamp>;
 
 // The first record with at least this timestamp.
-void FindTime(Home* home, std::shared_ptr<Cursor> cursor, TimestampMs time, Offset start,
+void FindTime(TierContext* context, std::shared_ptr<Cursor> cursor, TimestampMs time, Offset start,
               Offset limit, Result<Found> done);
 // Where the first epoch after `epoch` begins, and the epoch before that.
 void FindEpochEnd(std::shared_ptr<Cursor> cursor, LeaderEpoch epoch, Offset start, Offset limit,

@@ -34,14 +34,14 @@ void PieceCache::Load(const TopicPartitionId& partition, const Row& row, Result<
 
 bool PieceCache::LoadAhead(const TopicPartitionId& partition, const Row& row) {
   if (entries_.contains(KeyOf(row))) return true;
-  if (downloads_ >= kDownloadsMax / 2 || fresh_bytes_ >= home_->options.cache_bytes / 2)
+  if (downloads_ >= kDownloadsMax / 2 || fresh_bytes_ >= context_->options.cache_bytes / 2)
     return false;
   Load(partition, row, [](const auto&) {});
   return true;
 }
 
 void PieceCache::StartDownloads() {
-  const int64_t capacity = home_->options.cache_bytes;
+  const int64_t capacity = context_->options.cache_bytes;
   while (downloads_ < kDownloadsMax) {
     const bool takes_chunk = !waiting_chunks_.empty() && fresh_bytes_ < capacity / 4 * 3;
     std::deque<Key>& queue = takes_chunk ? waiting_chunks_ : waiting_pages_;
@@ -64,7 +64,8 @@ void PieceCache::Download(Key key) {
   const Entry& entry = entries_.at(key);
   ++downloads_;
   fresh_bytes_ += entry.cost;
-  Bucket(home_).Load(entry.partition, entry.row, std::bind_front(&PieceCache::OnLoaded, this, key));
+  Bucket(context_).Load(entry.partition, entry.row,
+                        std::bind_front(&PieceCache::OnLoaded, this, key));
 }
 
 void PieceCache::OnLoaded(Key key, absl::StatusOr<PieceRef> piece) {
@@ -76,7 +77,7 @@ void PieceCache::OnLoaded(Key key, absl::StatusOr<PieceRef> piece) {
                  : -entry.cost;
   entry.cost += more;
   fresh_bytes_ += more;
-  expiring_[key] = home_->Now() + (piece.ok() ? kFreshFor : kErrorKeptFor);
+  expiring_[key] = context_->Now() + (piece.ok() ? kFreshFor : kErrorKeptFor);
   if (piece.ok() && !entry.row.is_chunk()) Release(key);
   for (Result<PieceRef>& done : std::exchange(entry.waiting, {})) done(piece);
   StartDownloads();
@@ -110,7 +111,7 @@ void PieceCache::ForgetErrors() {
 void PieceCache::OnTick() {
   for (auto it = expiring_.begin(); it != expiring_.end();) {
     const auto [key, until] = *it++;
-    if (until <= home_->Now()) Release(key);
+    if (until <= context_->Now()) Release(key);
   }
   StartDownloads();
 }

@@ -16,7 +16,7 @@ namespace catamaran::broker::tier {
 
 class PieceCache {
  public:
-  explicit PieceCache(Home* home) : home_(home) {}
+  explicit PieceCache(TierContext* context) : context_(context) {}
 
   PieceRef Find(const Row& row);  // null: it isn't in memory
   // `done` can run at once. An error of Bucket::Load is repeated for a second.
@@ -50,7 +50,7 @@ class PieceCache {
   void OnLoaded(Key key, absl::StatusOr<PieceRef> piece);
   void Release(Key key);
 
-  Home* const home_;
+  TierContext* const context_;
   std::map<Key, Entry> entries_;
   std::deque<Key> waiting_pages_;
   std::deque<Key> waiting_chunks_;

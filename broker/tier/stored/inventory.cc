@@ -64,12 +64,12 @@ ParsedCatalog OpenCatalog(const Buffer& bytes) {
   return in.ok() ? ParseCatalog(time, std::string(in.ReadBytes(in.remaining()))) : ParsedCatalog();
 }
 
-class Stocktaker : public Steps<Stocktaker> {
+class BucketLister : public Steps<BucketLister> {
  public:
-  Stocktaker(Home* home, const Folder& folder, std::string name, Result<Inventory> done)
-      : home_(home), folder_(folder), name_(std::move(name)), done_(std::move(done)) {}
+  BucketLister(TierContext* context, const Folder& folder, std::string name, Result<Inventory> done)
+      : context_(context), folder_(folder), name_(std::move(name)), done_(std::move(done)) {}
 
-  void Start() { bucket_.CheckMarker(Step(&Stocktaker::ListTopics)); }
+  void Start() { bucket_.CheckMarker(Step(&BucketLister::ListTopics)); }
   void Fail(const absl::Status& error) { done_(error); }
 
  private:
@@ -88,7 +88,7 @@ class Stocktaker : public Steps<Stocktaker> {
     bucket_.List(
         prefix,
         [this, prefix](const ListedObject& each) { AddObject(prefix + each.key, each.size); },
-        Step(&Stocktaker::FindCatalogs));
+        Step(&BucketLister::FindCatalogs));
   }
 
   void AddObject(const std::string& key, uint64_t size) {
@@ -113,7 +113,7 @@ class Stocktaker : public Steps<Stocktaker> {
         catalogs_.push_back(
             {"catalog/" + each.key, std::clamp<uint64_t>(each.size, 1, kObjectBytesMax)});
     };
-    bucket_.List("catalog/", add, Step(&Stocktaker::ReadCatalog));
+    bucket_.List("catalog/", add, Step(&BucketLister::ReadCatalog));
   }
 
   void ReadCatalog() {
@@ -121,11 +121,11 @@ class Stocktaker : public Steps<Stocktaker> {
     bucket_.Get(catalogs_.back().key, ObjectRange{0, catalogs_.back().size},
                 [this, self = shared_from_this()](const absl::StatusOr<Buffer>& bytes) {
                   if (bytes.ok() || ReasonOf(bytes.status()) == Reason::kCorruptLog)
-                    return home_->Compute(std::bind_front(OpenCatalog, bytes.value_or(Buffer())),
-                                          Step(&Stocktaker::OnCatalog));
+                    return context_->Compute(std::bind_front(OpenCatalog, bytes.value_or(Buffer())),
+                                             Step(&BucketLister::OnCatalog));
                   if (!absl::IsNotFound(bytes.status())) return Fail(bytes.status());
                   catalogs_.pop_back();  // a running cluster deletes its oldest
-                  bucket_.CheckMarker(Step(&Stocktaker::ReadCatalog));
+                  bucket_.CheckMarker(Step(&BucketLister::ReadCatalog));
                 });
   }
 
@@ -140,11 +140,11 @@ class Stocktaker : public Steps<Stocktaker> {
 
   // This cluster's metadata counts as its last catalog.
   void ReadImage() {
-    const metadata::ImageRef image = home_->metadata->image();
+    const metadata::ImageRef image = context_->metadata->image();
     if (image->cluster_id().uuid != folder_.cluster) return NameTopics();
-    const TimestampMs now = std::max(home_->clock->WallNow(), latest_ + 1);
-    home_->Compute([=] { return ParseCatalog(now, EncodeCatalog(*image)); },
-                   Step(&Stocktaker::OnImage));
+    const TimestampMs now = std::max(context_->clock->WallNow(), latest_ + 1);
+    context_->Compute([=] { return ParseCatalog(now, EncodeCatalog(*image)); },
+                      Step(&BucketLister::OnImage));
   }
   void OnImage(ParsedCatalog catalog) {
     Merge(std::move(catalog));
@@ -173,13 +173,13 @@ class Stocktaker : public Steps<Stocktaker> {
       auto& [id, found] = *found_.begin();
       if (found.topic.name.empty() && !found.samples.empty()) {
         const auto& [index, object] = found.samples.back();
-        return bucket_.LoadTrailer({id, index}, object, Step(&Stocktaker::OnTrailer));
+        return bucket_.LoadTrailer({id, index}, object, Step(&BucketLister::OnTrailer));
       }
       while (!found.newest.empty()) {  // it can be younger than the catalogs
         const auto last = found.newest.extract(found.newest.begin());
         if (last.mapped().name.end > found.topic.tiers[last.key()].end())
           return bucket_.LoadTrailer({id, PartitionIndex(last.key())}, last.mapped(),
-                                     Step(&Stocktaker::OnNewest));
+                                     Step(&BucketLister::OnNewest));
       }
       AddTopic(id, std::move(found));
     }
@@ -208,7 +208,7 @@ class Stocktaker : public Steps<Stocktaker> {
     topic.folder = {folder_.cluster, id};
     topic.partition_count = std::max(topic.partition_count, found.partition_count);
     topic.bytes = found.bytes;
-    const metadata::ImageRef image = home_->metadata->image();
+    const metadata::ImageRef image = context_->metadata->image();
     // Another cluster's topic can also be younger than all catalogs.
     topic.is_deleted = image->cluster_id().uuid == folder_.cluster
                            ? image->FindNamedTopic(id) == nullptr
@@ -221,10 +221,10 @@ class Stocktaker : public Steps<Stocktaker> {
     if (name_.empty() || topic.name == name_) result_.topics.push_back(std::move(topic));
   }
 
-  Home* const home_;
+  TierContext* const context_;
   const Folder folder_;
   const std::string name_;
-  const Bucket bucket_{home_, folder_.cluster};
+  const Bucket bucket_{context_, folder_.cluster};
   Result<Inventory> done_;
   std::map<TopicId, Found> found_;
   std::vector<ListedObject> catalogs_;  // unread
@@ -253,9 +253,9 @@ std::string Folder::ToString() const {
   return Cat(cluster.ToString(), "/", topic.uuid.is_nil() ? "" : topic.uuid.ToString() + "/");
 }
 
-void TakeInventory(Home* home, const Folder& folder, const std::string& name,
+void TakeInventory(TierContext* context, const Folder& folder, const std::string& name,
                    Result<Inventory> done) {
-  std::make_shared<Stocktaker>(home, folder, name, std::move(done))->Start();
+  std::make_shared<BucketLister>(context, folder, name, std::move(done))->Start();
 }
 
 std::shared_ptr<const metadata::SchemaState> SchemasOf(const std::string& catalog) {

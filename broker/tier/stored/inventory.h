@@ -40,7 +40,7 @@ struct Inventory {
 
 // Only topics with this name, unless it's empty. It has one catalog at a time in memory, besides
 // the result.
-void TakeInventory(Home* home, const Folder& folder, const std::string& name,
+void TakeInventory(TierContext* context, const Folder& folder, const std::string& name,
                    Result<Inventory> done);
 
 // Null: they are malformed.

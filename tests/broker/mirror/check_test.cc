@@ -194,7 +194,7 @@ TEST(SourceSim, ALargeSourceOnAnotherContinentIsCheckedInTime) {
             std::tuple(5'000, 50'000, 5'001));
   EXPECT_TRUE(verdict.problems.empty() && verdict.is_truncated);
   EXPECT_EQ(verdict.missing.size(), kMissingRightsMax);
-  EXPECT_EQ(source.connections_max, kVisitsMax);
+  EXPECT_EQ(source.connections_max, kFanOutConnectionsMax);
 }
 
 void AddFaults(SimSource& source) {

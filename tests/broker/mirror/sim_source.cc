@@ -5,10 +5,10 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/codec.h"
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/codec.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/records.h"
 #include "broker/security/sasl_messages.h"
 
 namespace catamaran::broker::mirror {

@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/discovery.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/discovery.h"
 #include "broker/mirror/sources.h"
 #include "tests/sim/sim_network.h"
 

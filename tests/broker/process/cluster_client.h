@@ -10,10 +10,10 @@
 #include <span>
 
 #include "base/batch/batch.h"
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/discovery.h"
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/discovery.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/records.h"
 #include "tests/broker/process/threaded_broker.h"
 
 namespace catamaran::broker::kafka {

@@ -6,12 +6,12 @@
 #include <set>
 
 #include "base/batch/batch.h"
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/discovery.h"
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/records.h"
-#include "broker/front/kafka/wire/shares.h"
-#include "broker/front/kafka/wire/transactions.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/discovery.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/shares.h"
+#include "broker/kafka_wire/transactions.h"
 #include "tests/broker/process/threaded_broker.h"
 
 namespace catamaran::broker::kafka {

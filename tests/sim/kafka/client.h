@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "broker/front/kafka/wire/discovery.h"
+#include "broker/kafka_wire/discovery.h"
 #include "tests/broker/front/kafka/requests.h"
 #include "tests/sim/sim_clients.h"
 

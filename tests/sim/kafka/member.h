@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "broker/front/kafka/wire/groups.h"
+#include "broker/kafka_wire/groups.h"
 #include "tests/sim/kafka/commit_history.h"
 #include "tests/sim/kafka/reader.h"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/records.h"
 #include "tests/sim/kafka/client.h"
 
 namespace catamaran::sim {

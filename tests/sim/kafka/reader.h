@@ -3,7 +3,7 @@
 
 #include <map>
 
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/records.h"
 #include "tests/sim/kafka/client.h"
 
 namespace catamaran::sim {

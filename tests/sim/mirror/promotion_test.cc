@@ -1,5 +1,5 @@
+#include "broker/mirror/controller/comparison.h"
 #include "broker/mirror/service/mirrors.h"
-#include "broker/mirror/steward/comparison.h"
 #include "tests/sim/mirror/fixture.h"
 
 namespace catamaran::sim {

@@ -205,7 +205,7 @@ TEST_F(MirroredSchemas, ANewControllerContinuesAndThenAsksLittle) {
 TEST_F(MirroredSchemas, AComparisonChangesNothing) {
   const metadata::Mirror paused{.name = kMirrorName, .is_paused = true, .subjects = {"part"}};
   const broker::ServiceContext& context = target.Any()->context();
-  const broker::mirror::Lifeline life(context.sources->executor(), context.clock);
+  const Lifeline life(context.sources->executor(), context.clock);
   std::optional<broker::mirror::SchemaCopier> copier;
   broker::mirror::SchemaOutcome outcome;
   context.sources->executor()->Post([&] {

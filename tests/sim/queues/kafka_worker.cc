@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/shares.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/shares.h"
 #include "tests/sim/kafka/client.h"
 #include "tests/sim/queues/worker.h"
 

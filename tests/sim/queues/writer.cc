@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/records.h"
-#include "broker/front/kafka/wire/transactions.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/transactions.h"
 
 namespace catamaran::sim::queues {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "broker/front/kafka/wire/groups.h"
+#include "broker/kafka_wire/groups.h"
 
 namespace catamaran::sim {
 namespace {

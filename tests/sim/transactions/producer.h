@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-#include "broker/front/kafka/wire/records.h"
-#include "broker/front/kafka/wire/transactions.h"
+#include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/transactions.h"
 #include "tests/sim/kafka/client.h"
 #include "tests/sim/transactions/stage.h"
 

@@ -31,7 +31,7 @@ TierReport ReportOfLeader(const ServiceContext& context, const std::string& aske
   TierReport report;
   v1::TieredTopic* out = nullptr;
   int problems = 0;
-  for (const LedTierStatus& led : status->led) {
+  for (const TierLeaderStatus& led : status->led) {
     const metadata::TopicRef topic =
         FindTopic(context, *image, BrokerItself(), Operation::kDescribe, led.partition.topic)
             .value_or(nullptr);

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "broker/front/kafka/handler.h"
-#include "broker/front/kafka/wire/admin.h"
+#include "broker/kafka_wire/admin.h"
 
 namespace catamaran::broker::kafka {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/front/kafka/handler.h"
-#include "broker/front/kafka/wire/admin.h"
+#include "broker/kafka_wire/admin.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::broker::kafka {

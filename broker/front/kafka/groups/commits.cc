@@ -8,7 +8,7 @@
 #include "broker/front/kafka/named_partition.h"
 #include "broker/front/kafka/transactions/late_requests.h"
 #include "broker/front/kafka/transactions/transactions.h"
-#include "broker/front/kafka/wire/transactions.h"
+#include "broker/kafka_wire/transactions.h"
 #include "broker/service/rights.h"
 #include "broker/service/transactions/transactions.h"
 

@@ -7,7 +7,7 @@
 
 #include "broker/front/kafka/handler.h"
 #include "broker/front/kafka/translate.h"
-#include "broker/front/kafka/wire/groups.h"
+#include "broker/kafka_wire/groups.h"
 #include "broker/queue/keeper/commands.h"
 #include "broker/service/access.h"
 #include "broker/service/groups.h"

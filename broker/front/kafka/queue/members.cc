@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "broker/front/kafka/groups/parts.h"
 #include "broker/front/kafka/queue/shares.h"
-#include "broker/front/kafka/wire/shares.h"
+#include "broker/kafka_wire/shares.h"
 #include "broker/queue/service/admin.h"
 
 namespace catamaran::broker::kafka {

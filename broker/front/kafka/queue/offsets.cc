@@ -8,7 +8,7 @@
 #include "broker/front/kafka/groups/parts.h"
 #include "broker/front/kafka/named_partition.h"
 #include "broker/front/kafka/queue/shares.h"
-#include "broker/front/kafka/wire/shares.h"
+#include "broker/kafka_wire/shares.h"
 #include "broker/queue/service/admin.h"
 #include "broker/queue/service/queues.h"
 

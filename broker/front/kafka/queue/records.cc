@@ -11,8 +11,8 @@
 #include "broker/front/kafka/groups/parts.h"
 #include "broker/front/kafka/queue/exchange.h"
 #include "broker/front/kafka/queue/shares.h"
-#include "broker/front/kafka/wire/codec.h"
-#include "broker/front/kafka/wire/shares.h"
+#include "broker/kafka_wire/codec.h"
+#include "broker/kafka_wire/shares.h"
 #include "broker/queue/service/queues.h"
 #include "metadata/image/group_config.h"
 

@@ -10,7 +10,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "broker/front/kafka/records/fetch_bell.h"
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/records.h"
 #include "broker/service/read.h"
 
 namespace catamaran::broker::kafka {

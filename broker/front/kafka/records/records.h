@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "broker/front/kafka/handler.h"
-#include "broker/front/kafka/wire/records.h"
+#include "broker/kafka_wire/records.h"
 #include "broker/service/access.h"
 
 namespace catamaran::broker::kafka {

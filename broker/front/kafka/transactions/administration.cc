@@ -10,7 +10,7 @@
 #include "broker/front/kafka/records/records.h"
 #include "broker/front/kafka/transactions/transactions.h"
 #include "broker/front/kafka/translate.h"
-#include "broker/front/kafka/wire/transactions.h"
+#include "broker/kafka_wire/transactions.h"
 #include "broker/service/groups.h"
 #include "broker/service/transactions/transactions.h"
 

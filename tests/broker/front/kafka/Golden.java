@@ -1,6 +1,6 @@
 // Writes golden.txt: each message of the schemas in each version, as Kafka's own client encodes it.
 //
-//   java -cp 'KAFKA_LIBS/*' tests/broker/front/kafka/Golden.java broker/front/kafka/wire/schemas/* >tests/broker/front/kafka/golden.txt
+//   java -cp 'KAFKA_LIBS/*' tests/broker/front/kafka/Golden.java broker/kafka_wire/schemas/* >tests/broker/front/kafka/golden.txt
 //
 // It takes only keys and versions from the schemas. A field's value follows from Kafka's name for it, by the same rule as
 // in codec_test.cc. A line has the message with all fields, then with nulls where they are allowed and without tags.

@@ -1,5 +1,5 @@
 // Every message in every version against the bytes of Kafka's own client (Golden.java).
-#include "broker/front/kafka/wire/codec.h"
+#include "broker/kafka_wire/codec.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,12 +11,12 @@
 #include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "base/transport.h"
-#include "broker/front/kafka/wire/admin.h"
-#include "broker/front/kafka/wire/discovery.h"
-#include "broker/front/kafka/wire/groups.h"
-#include "broker/front/kafka/wire/records.h"
-#include "broker/front/kafka/wire/shares.h"
-#include "broker/front/kafka/wire/transactions.h"
+#include "broker/kafka_wire/admin.h"
+#include "broker/kafka_wire/discovery.h"
+#include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/shares.h"
+#include "broker/kafka_wire/transactions.h"
 
 namespace catamaran::broker::kafka {
 namespace {

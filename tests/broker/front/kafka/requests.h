@@ -6,8 +6,8 @@
 #include <string>
 
 #include "base/transport.h"
-#include "broker/front/kafka/wire/client_frames.h"
-#include "broker/front/kafka/wire/codec.h"
+#include "broker/kafka_wire/client_frames.h"
+#include "broker/kafka_wire/codec.h"
 
 namespace catamaran::broker::kafka {
 

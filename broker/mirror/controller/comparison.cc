@@ -1,0 +1,290 @@
+#include "broker/mirror/controller/comparison.h"
+
+#include "absl/algorithm/container.h"
+#include "base/text.h"
+#include "broker/mirror/rules/adoption.h"
+#include "broker/mirror/rules/settings.h"
+#include "metadata/image/dynamic_config.h"
+#include "metadata/image/group_config.h"
+#include "metadata/image/mirror_records.h"
+
+namespace catamaran::broker::mirror {
+namespace {
+
+bool IsFrom(const metadata::TopicState& ours, const metadata::Mirror& mirror,
+            const SourceTopic& theirs) {
+  return ours.mirror && ours.mirror->IsOf(mirror) &&
+         (ours.mirror->source_id.uuid.is_nil() || ours.mirror->source_id == theirs.id);
+}
+
+// Of topics that were deleted here. The next one with such a name would inherit them.
+std::vector<metadata::Acl> OrphanedAcls(const metadata::Mirror& mirror,
+                                        const metadata::MetadataImage& image) {
+  std::vector<metadata::Acl> orphans;
+  for (const metadata::Acl& acl : *image.security()->acls) {
+    if (acl.mirror != mirror.name || acl.resource != metadata::AclResource::kTopic) continue;
+    if (orphans.size() >= kAclChangesAtOnce && orphans.back().name != acl.name) break;
+    const metadata::TopicRef topic = image.FindTopic(acl.name);
+    if (topic == nullptr || !topic->mirror || topic->mirror->mirror != mirror.name)
+      orphans.push_back(acl);
+  }
+  return orphans;
+}
+
+// Its settings follow in the next round.
+absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> AsAdoption(
+    metadata::MirrorTopicCommand command, const SourceTopic& theirs,
+    const metadata::MetadataImage& image) {
+  const metadata::TopicRef ours = image.FindTopic(command.name);
+  CATAMARAN_ASSIGN_OR_RETURN(command.feeds, ReadDescent(*ours, theirs.settings));
+  if (metadata::EffectiveTopicConfig(ours->configs, ClusterTopicDefaults(image.configs()))
+          .takes_writes)
+    return absl::FailedPreconditionError(
+        Cat("To adopt it, stop its clients here, and run 'catamaran topic alter ", ours->name,
+            " --set writes=off'."));
+  command.version = ours->version;
+  for (size_t i = 0; i < std::min(command.feeds.size(), theirs.partitions.size()); ++i) {
+    CATAMARAN_RETURN_IF_ERROR(theirs.partitions[i].status);
+    command.feeds[i].source_end = theirs.partitions[i].end;  // a forced gap begins there
+  }
+  for (const char* name : kCopiedSettings) {
+    if (ours->configs.contains(name)) command.state.copied[name] = ours->configs.at(name);
+  }
+  return command;
+}
+
+}  // namespace
+
+std::string OffsetSet::Awaits(const MirrorReport& report,
+                              const metadata::MetadataImage& image) const {
+  for (const FeedReport& feed : report.feeds) {
+    if (feed.source_epoch.has_value() && unlisted.contains(feed.partition))
+      return "the source hasn't listed all partitions.";
+  }
+  for (const auto& [id, end] : ends) {
+    const metadata::TopicRef topic = image.FindTopic(id.topic);
+    if (topic == nullptr || !topic->mirror->follows())
+      return "a topic was just deleted or promoted here.";
+    const FeedReport& feed = report.Of(*topic, static_cast<size_t>(id.partition.value()));
+    // Before that comparison, the same offsets can be other records.
+    if (feed.source_epoch >= end.epoch && feed.stable >= end.start) continue;
+    const std::string name = PartitionName(topic->name, id.partition);
+    if (feed.source_epoch < end.epoch || feed.end < Offset(0))
+      return Cat(name, " isn't following.");
+    if (feed.end < end.start)
+      return Cat(name, " is at offset ", feed.end.value(), " of ", end.start.value(), ".");
+    return Cat(name, " has an open transaction from offset ", feed.stable.value(), ".");
+  }
+  return "";
+}
+
+bool OffsetSet::IsUndoneBy(const OffsetSet& later) const {
+  if (!absl::c_includes(later.unlisted, unlisted)) return true;
+  return absl::c_any_of(ends, [&](const auto& entry) {
+    const auto now = later.ends.find(entry.first);
+    return now == later.ends.end() || now->second.start < entry.second.start ||
+           now->second.epoch < entry.second.epoch;
+  });
+}
+
+SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImage& image) {
+  SurveyScope scope;
+  Selection& selection = scope.selection;
+  if (!mirror.is_promoted) {
+    selection.acls = mirror.copies_acls;
+    selection.topics = NameChoice::Of(SourceResource::kTopic, mirror.topics).value_or(NameChoice());
+    selection.groups = NameChoice::Of(SourceResource::kGroup, mirror.groups).value_or(NameChoice());
+  }
+  for (const auto& [name, topic] : image.topics()) {
+    if (Adopts(mirror, *topic) && selection.topics.Matches(name)) scope.adoptable.insert(name);
+  }
+  for (const metadata::TopicRef& topic : TopicsOf(mirror, image)) {
+    if (scope.adoptable.contains(topic->name)) continue;
+    selection.topics.names.insert(topic->name);
+    if (!topic->mirror->follows()) scope.promoted.insert(topic->name);
+  }
+  return scope;
+}
+
+metadata::TopicRef Comparison::CopyOf(const std::string& name) const {
+  const metadata::TopicRef ours = image->FindTopic(name);
+  const auto theirs = source.topics.find(name);
+  const bool is_copy =
+      ours != nullptr && theirs != source.topics.end() && IsFrom(*ours, mirror, theirs->second);
+  return is_copy && ours->mirror->follows() ? ours : nullptr;
+}
+
+bool Comparison::AwaitsAdoption(const std::string& name) const {
+  const metadata::TopicRef ours = image->FindTopic(name);
+  return ours != nullptr && source.topics.at(name).has_descent && Adopts(mirror, *ours);
+}
+
+absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopic(
+    const std::string& name) const {
+  const SourceTopic& theirs = source.topics.at(name);
+  const metadata::TopicRef ours = image->FindTopic(name);
+  metadata::MirrorTopicCommand command{
+      .name = name,
+      .partition_count = static_cast<int32_t>(theirs.partitions.size()),
+      .state = {mirror.name, mirror.cluster_id, theirs.id}};
+  if (AwaitsAdoption(name)) return AsAdoption(command, theirs, *image);
+  if (ours != nullptr && !(ours->mirror && ours->mirror->IsOf(mirror)))
+    return absl::AlreadyExistsError(
+        "This cluster has its own topic with that name. If the source has promoted a copy of it, "
+        "use 'catamaran mirror alter --adopt'. Otherwise leave it out with '!NAME' in --topics, or "
+        "delete it.");
+  if (ours != nullptr ? CopyOf(name) == nullptr : mirror.is_promoted) return std::nullopt;
+  if (ours != nullptr) {
+    command.version = ours->version;
+    command.state = *ours->mirror;
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(
+      command.set,
+      FollowSettings(theirs.settings, ours != nullptr ? ours->configs : metadata::ConfigValues(),
+                     &command.state));
+  const bool is_current = ours != nullptr && command.set.empty() &&
+                          command.state == *ours->mirror &&
+                          ours->partitions.size() >= theirs.partitions.size();
+  return is_current ? std::nullopt : std::optional(command);
+}
+
+absl::StatusOr<metadata::ConfigValues> Comparison::PlanQueue(const std::string& name) const {
+  const SourceGroup& theirs = source.groups.at(name);
+  const auto follows = [this](const auto& topic) { return CopyOf(topic.first) != nullptr; };
+  if (!theirs.is_queue || !IsPrintableName(name) || absl::c_none_of(theirs.offsets, follows))
+    return metadata::ConfigValues();
+  const auto is_local = [this](const std::string& topic) {
+    const metadata::TopicRef found = image->FindTopic(topic);
+    return found != nullptr && !(found->mirror && found->mirror->IsOf(mirror));
+  };
+  const metadata::ConfigValues ours = image->configs().OfGroup(name).values;
+  if (absl::c_any_of(metadata::EffectiveQueueConfig(ours).topics, is_local))
+    return absl::AlreadyExistsError(
+        "A queue with that name reads this cluster's own topics. Delete it, or leave it out with "
+        "'!NAME' in --groups.");
+  CATAMARAN_ASSIGN_OR_RETURN(const auto set, FollowQueueSettings(theirs.settings, ours));
+  if (absl::c_any_of(metadata::EffectiveQueueConfig(set).topics, is_local))
+    return absl::PermissionDeniedError(
+        "Its share.topics would name a topic that isn't this mirror's. Leave the queue out of "
+        "--groups, and set it up here.");
+  const auto dead = set.find(metadata::kDeadLetterTopicName);
+  if (dead == set.end() || !is_local(dead->second)) return set;
+  return absl::PermissionDeniedError(
+      Cat("Its dead letters would go to this cluster's own topic '", dead->second,
+          "'. To allow that, set it with 'catamaran queue alter --dead-letters'."));
+}
+
+std::optional<OffsetSet> Comparison::Offsets(Remarks* remarks) const {
+  if (!source.has_all_topics) return std::nullopt;
+  OffsetSet set;
+  for (const auto& [name, theirs] : source.topics) {
+    const metadata::TopicRef ours = CopyOf(name);
+    const metadata::TopicRef any = image->FindTopic(name);
+    if (any != nullptr && any->mirror && any->mirror->IsOf(mirror) && !any->mirror->follows() &&
+        !AwaitsAdoption(name))
+      continue;
+    for (const Bounds& bounds : theirs.partitions) {
+      if (ours == nullptr || ours->partitions.size() < theirs.partitions.size() ||
+          !bounds.status.ok()) {
+        remarks->Add(Cat("Group offsets wait for topic '", name, "'. ",
+                         bounds.status.ok() ? "It isn't mirrored with all its partitions."
+                                            : bounds.status.message()));
+        return std::nullopt;
+      }
+      set.ends[{ours->id, PartitionIndex(bounds.partition)}] = {bounds.epoch, bounds.end};
+    }
+  }
+  for (const metadata::TopicRef& ours : TopicsOf(mirror, *image)) {
+    for (int32_t index = 0; ours->mirror->follows() && index < std::ssize(ours->partitions);
+         ++index) {
+      const TopicPartitionId id{ours->id, PartitionIndex(index)};
+      if (!set.ends.contains(id)) set.unlisted.insert(id);
+    }
+  }
+  for (const auto& [group, theirs] : source.groups) {
+    if (const auto lacking = PlanQueue(group); !lacking.ok() || !lacking->empty()) {
+      const bool is_local = absl::IsAlreadyExists(lacking.status());
+      remarks->Add(Cat(
+          "Queue '", group,
+          is_local ? "' isn't copied. " : "' lacks its settings, so it might drop jobs that fail. ",
+          lacking.ok() ? "They aren't stored yet." : lacking.status().message()));
+      if (is_local) continue;
+    }
+    const size_t before = set.offsets.size();
+    for (const auto& [name, offsets] : theirs.offsets) {
+      const metadata::TopicRef ours = CopyOf(name);
+      for (const auto& [partition, offset] : offsets) {
+        const auto end =
+            set.ends.find({ours != nullptr ? ours->id : TopicId(), PartitionIndex(partition)});
+        if (end == set.ends.end()) continue;
+        if (IsPrintableName(group) && offset.second.size() <= kOffsetMetadataBytesMax) {
+          set.offsets.push_back({group, end->first, std::min(offset.first, end->second.start),
+                                 offset.second, theirs.is_queue});
+        } else {
+          remarks->Add(Cat("Group '", Shown(group.substr(0, kGroupNameBytesMax)),
+                           "' has a name or metadata that isn't valid here. Delete it, or select "
+                           "other groups."));
+        }
+      }
+    }
+    set.groups += set.offsets.size() > before;
+  }
+  return set;
+}
+
+AclPlan Comparison::Acls(bool foresees) const {
+  using enum metadata::AclResource;
+  if (!mirror.copies_acls || mirror.is_promoted) return {};
+  if (const std::vector<metadata::Acl> orphans = OrphanedAcls(mirror, *image);
+      !orphans.empty() && !foresees)
+    return {.commands = {{.remove_acls = orphans}}};
+  if (!source.acls.has_value()) return {};
+  AclNames names;
+  for (const auto& [name, theirs] : source.topics) {
+    if (CopyOf(name) != nullptr || (foresees && image->FindTopic(name) == nullptr))
+      names.insert({kTopic, name});
+  }
+  for (const auto& [name, group] : source.groups) {
+    const auto is_mirrored = [&](const auto& topic) {
+      return names.contains({kTopic, topic.first});
+    };
+    if (IsPrintableName(name) && absl::c_any_of(group.offsets, is_mirrored))
+      names.insert({kGroup, name});
+  }
+  if (foresees) return PlanAcls(*source.acls, names, {}, mirror.name);
+  // A right is also withdrawn from what the source has deleted, but not from a group that has
+  // moved.
+  const AclSet& here = *image->security()->acls;
+  const SurveyScope scope = ScopeOf(mirror, *image);
+  for (const metadata::Acl& acl : here) {
+    if (acl.mirror != mirror.name) continue;
+    const metadata::TopicRef topic = image->FindTopic(acl.name);
+    const bool follows = acl.resource == kTopic
+                             ? topic != nullptr && topic->mirror && topic->mirror->IsOf(mirror) &&
+                                   topic->mirror->follows()
+                             : scope.promoted.empty() && scope.selection.groups.Matches(acl.name);
+    if (follows) names.insert({acl.resource, acl.name});
+  }
+  return PlanAcls(*source.acls, names, here, mirror.name);
+}
+
+void Comparison::FindStrays(Remarks* remarks) const {
+  for (const auto& [name, theirs] : source.topics) {
+    const metadata::TopicRef ours = image->FindTopic(name);
+    if (ours == nullptr || !IsFrom(*ours, mirror, theirs) || ours->mirror->follows()) continue;
+    if (AwaitsAdoption(name)) continue;
+    if (IsReturned(*ours)) continue;
+    for (const Bounds& bounds : theirs.partitions) {
+      const metadata::PartitionState* here =
+          image->FindPartition({ours->id, PartitionIndex(bounds.partition)});
+      const Offset end =
+          here != nullptr && here->feed ? ExpectedSourceEnd(*ours, *here->feed) : Offset(0);
+      if (!bounds.status.ok() || end < Offset(0) || bounds.end <= end) continue;
+      remarks->Add(Cat("The source has the offsets ", end.value(), " to ", bounds.end.value() - 1,
+                       " of ", name, "-", bounds.partition,
+                       ", which weren't copied before the promotion."));
+    }
+  }
+}
+
+}  // namespace catamaran::broker::mirror

@@ -1,0 +1,79 @@
+// What all parts of broker/tier share. They run on one executor, and none blocks it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "base/lifeline.h"
+#include "base/random.h"
+#include "broker/metrics/metrics.h"
+#include "broker/replica/core/commands.h"
+#include "broker/tier/options.h"
+#include "metadata/service/metadata_service.h"
+
+namespace catamaran::broker {
+
+class ObjectStore;
+
+// What they point to must outlive the tier and its tasks.
+struct TierSeams {
+  BrokerId self = kNoBroker;
+  Clock* clock = nullptr;
+  Executor* executor = nullptr;
+  IoPool* pool = nullptr;
+  ObjectStore* store = nullptr;  // null: this broker has none
+  metadata::MetadataService* metadata = nullptr;
+  Counters* counters = nullptr;
+  std::function<void(TopicPartitionId, ReadCommand)> read_log;
+  std::function<void(const std::string&)> warn;  // can be empty
+};
+
+namespace tier {
+
+// Runs once on the executor, unless the tier stops first.
+template <class Value>
+using Result = absl::AnyInvocable<void(absl::StatusOr<Value>)>;
+using Done = absl::AnyInvocable<void(absl::Status)>;
+
+// The seams, the options and the lifetime that the tier of one broker shares with its parts, and
+// with the restores. The Tier owns it. After Stop(), nothing that was bound to `life` runs.
+struct TierContext : TierSeams {
+  MonotonicTime Now() const { return clock->Now(); }
+  uint64_t NewName() { return 1 + random.Below(UINT64_MAX); }
+  void Stop() {
+    is_running = false;
+    life.End();
+  }
+
+  // Runs `work` on the pool, and continues with its result.
+  template <class Work, class Next>
+  void Compute(Work work, Next next) const {
+    life.Compute(*pool, std::move(work), std::move(next));
+  }
+
+  const TierOptions options;
+  Random random;
+  Lifeline life{executor, clock};
+  bool is_running = true;
+};
+
+// The base of an operation in several steps, which ends at its first error. `Self` has Fail().
+template <class Self>
+class Steps : public std::enable_shared_from_this<Self> {
+ protected:
+  template <class Value>
+  Result<Value> Step(void (Self::*next)(Value)) {
+    return [self = this->shared_from_this(), next](absl::StatusOr<Value> result) {
+      result.ok() ? (*self.*next)(*std::move(result)) : self->Fail(result.status());
+    };
+  }
+  Done Step(void (Self::*next)()) {
+    return [self = this->shared_from_this(), next](const absl::Status& status) {
+      status.ok() ? (*self.*next)() : self->Fail(status);
+    };
+  }
+};
+
+}  // namespace tier
+}  // namespace catamaran::broker
