@@ -175,6 +175,7 @@ catamaran_part(
   mirror/schemas/reader.cc mirror/service/calls.cc mirror/service/changes.cc mirror/service/mirrors.cc
   mirror/service/returns.cc mirror/service/mirror_health.cc mirror/controller/comparison.cc mirror/controller/obstacles.cc
   mirror/controller/controller_context.cc mirror/controller/promotion.cc mirror/controller/round.cc mirror/controller/mirror_controller.cc
+  mirror/service/admin.cc mirror/service/local_groups.cc
   mirror/verify/records.cc mirror/verify/state.cc mirror/verify/verifications.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)

@@ -102,6 +102,11 @@ class Router {
   // one, or the leader if the call can be forwarded. Errors: as TopicCatalog::CheckLeader.
   absl::StatusOr<BrokerId> FindLeader(const CallContext& call, const CatalogTopic& topic,
                                       PartitionIndex partition) const;
+  // The broker that serves a call for the controller: `controller` if the call can be forwarded to
+  // it, or else this one, which then rejects the call unless it's the controller.
+  BrokerId FindController(const CallContext& call, BrokerId controller) const {
+    return Forwards(call) && IsRemote(controller) ? controller : options_.self;
+  }
   // Of a forwarded call that can wait for `wait`.
   MonotonicTime DeadlineOf(const CallContext& call, Duration wait) const {
     return std::min(call.deadline, Now() + wait + kForwardTime);
@@ -135,6 +140,15 @@ class Router {
                 Reply<Response> reply) const {
     TryLeader(std::make_shared<Attempts<Request, Response>>(
         Attempts<Request, Response>{call, std::move(parts), std::move(reply)}));
+  }
+
+  // Serves the call with here(request, reply), or forwards it to `controller`. It isn't retried.
+  template <class Request, class Response, class Here>
+  void AtController(const CallContext& call, BrokerId controller, Method method,
+                    const Request& request, const Here& here, Reply<Response> reply) const {
+    if (FindController(call, controller) == options_.self) return here(request, std::move(reply));
+    Call<Response>(controller, method, call.caller, request, DeadlineOf(call, Duration(0)),
+                   std::move(reply));
   }
 
   // Returns the reply for a service's Locate, which authorizes and finds the coordinator. The call

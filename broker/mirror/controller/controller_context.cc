@@ -1,5 +1,6 @@
 #include "broker/mirror/controller/controller_context.h"
 
+#include "base/backoff.h"
 #include "base/text.h"
 #include "broker/coordinator/group_coordinators.h"
 
@@ -7,6 +8,9 @@ namespace catamaran::broker::mirror {
 namespace {
 
 constexpr size_t kCopyCallBytes = 512 << 10;
+// A broker becomes a coordinator a moment after the metadata has made it the leader, and then loads
+// its groups. The pauses between these retries double, and add up to 3.15 s.
+constexpr int kCopyRetriesMax = 6;
 
 // The calls for each coordinator.
 std::vector<std::deque<OffsetCopies>> SplitCopies(const OffsetCopies& all, int32_t coordinators) {
@@ -37,20 +41,28 @@ std::vector<std::deque<OffsetCopies>> SplitCopies(const OffsetCopies& all, int32
   return calls;
 }
 
-// Each coordinator gets one call at a time.
+// Each coordinator gets one call at a time. A call that was rejected because the coordinator is
+// changing is sent again, to the leader in the current metadata.
 struct CopyDelivery : std::enable_shared_from_this<CopyDelivery> {
-  void SendNext(size_t coordinator) {
+  void SendNext(size_t coordinator, int retries = 0) {
     if (calls[coordinator].empty()) {
       if (++finished == calls.size()) done(std::move(all));
       return;
     }
-    mirrors->CopyOffsets(
-        topic->partitions[coordinator].leader, std::move(calls[coordinator].front()),
-        life->Bind(std::bind_front(&CopyDelivery::OnAnswer, shared_from_this(), coordinator)));
-    calls[coordinator].pop_front();
+    const metadata::TopicRef topic = context->metadata->image()->FindTopic(kOffsetsTopic);
+    context->mirrors->CopyOffsets(
+        topic->partitions[coordinator].leader, calls[coordinator].front(),
+        life->Bind(
+            std::bind_front(&CopyDelivery::OnAnswer, shared_from_this(), coordinator, retries)));
   }
 
-  void OnAnswer(size_t coordinator, const absl::StatusOr<CopiedGroups>& answer) {
+  void OnAnswer(size_t coordinator, int retries, const absl::StatusOr<CopiedGroups>& answer) {
+    if (!answer.ok() && IsMisrouted(answer.status()) && retries < kCopyRetriesMax) {
+      return life->After(
+          DoublingPause(kRouteAgainAfter, retries),
+          std::bind_front(&CopyDelivery::SendNext, shared_from_this(), coordinator, retries + 1));
+    }
+    calls[coordinator].pop_front();
     if (!answer.ok()) calls[coordinator].clear();
     const CopiedGroups one = answer.value_or(Failed(answer.status()));
     for (const auto list : {&CopiedGroups::listed, &CopiedGroups::kept, &CopiedGroups::problems})
@@ -63,9 +75,8 @@ struct CopyDelivery : std::enable_shared_from_this<CopyDelivery> {
         .problems = {Cat("A group coordinator here doesn't take the offsets. ", why.message())}};
   }
 
-  Mirrors* mirrors = nullptr;
+  const ServiceContext* context = nullptr;
   const Lifeline* life = nullptr;
-  metadata::TopicRef topic;
   std::vector<std::deque<OffsetCopies>> calls;
   std::function<void(CopiedGroups)> done;
   CopiedGroups all;
@@ -86,9 +97,8 @@ void ControllerContext::CopyOffsets(OffsetCopies all, const Lifeline& life,
                          }));
   }
   const auto delivery = std::make_shared<CopyDelivery>();
-  delivery->mirrors = context.mirrors;
+  delivery->context = &context;
   delivery->life = &life;
-  delivery->topic = topic;
   delivery->calls = SplitCopies(all, static_cast<int32_t>(topic->partitions.size()));
   delivery->done = std::move(done);
   for (size_t each = 0; each < topic->partitions.size(); ++each) delivery->SendNext(each);

@@ -67,14 +67,12 @@ void MirrorController::Verify(const VerifyRequest& request, Reply<VerifyResult> 
                      std::move(reply));
 }
 
-void MirrorController::Return(const ReturnRequest& request, ReadLocalGroups read,
-                              Reply<ReturnResult> reply) {
+void MirrorController::Return(const ReturnRequest& request, Reply<ReturnResult> reply) {
   if (controller_ == nullptr) return reply(ControllerChanges());
   if (!returns_.Has(request))
     returns_.EndAll(
         MakeError(Reason::kCancelled, "Another return of this mirror has replaced this one."));
-  returns_.Ask(request,
-               std::bind_front(BeginReturn, controller_.get(), std::cref(life_), request, read),
+  returns_.Ask(request, std::bind_front(BeginReturn, controller_.get(), std::cref(life_), request),
                std::move(reply));
 }
 

@@ -20,7 +20,7 @@ class MirrorController {
   MirrorReport report() const { return rounds_.has_value() ? rounds_->report() : MirrorReport(); }
   void Promote(PromotionRequest request, Reply<PromotionResult> reply);
   void Verify(const VerifyRequest& request, Reply<VerifyResult> reply);
-  void Return(const ReturnRequest& request, ReadLocalGroups read, Reply<ReturnResult> reply);
+  void Return(const ReturnRequest& request, Reply<ReturnResult> reply);
   // Answers the callers. The destructor doesn't.
   void Resign();
 

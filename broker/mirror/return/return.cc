@@ -3,6 +3,7 @@
 #include "broker/mirror/return/requests.h"
 #include "broker/mirror/return/review.h"
 #include "broker/mirror/service/changes.h"
+#include "broker/mirror/service/local_groups.h"
 #include "broker/service/admin/audited.h"
 #include "metadata/image/mirror_records.h"
 
@@ -12,11 +13,10 @@ namespace {
 class Return : public PolledWork {
  public:
   Return(ControllerContext* controller, const Lifeline& life, ReturnRequest request,
-         ReadLocalGroups read, ReturnResult* result, Done done)
+         ReturnResult* result, Done done)
       : controller_(*controller),
         life_(life.Branch()),
         request_(std::move(request)),
-        read_groups_(std::move(read)),
         result_(*result),
         done_(std::move(done)) {
     Select();
@@ -93,7 +93,7 @@ class Return : public PolledWork {
       }
       Next();
     };
-    read_groups_(std::move(question));
+    ReadLocalGroups(&context_, std::move(question));
   }
 
   void Look() {
@@ -128,7 +128,7 @@ class Return : public PolledWork {
       const int32_t index = id.partition.value();
       const Bounds& theirs =
           source_.topics.at(partition.name).partitions[static_cast<size_t>(index)];
-      if (theirs.end < FeedOf(*topics_.at(partition.name), index).promoted_end + partition.records)
+      if (theirs.end < FeedOf(*topics_.at(partition.name), index).seal.end + partition.records)
         obstacles_.Add(Cat("The source doesn't show all returned records of ",
                            PartitionName(partition.name, id.partition), ". ",
                            theirs.status.message()));
@@ -168,7 +168,7 @@ class Return : public PolledWork {
       const metadata::TopicRef topic = now->FindTopic(id.topic);
       if (topic == nullptr || !topics_.contains(partition.name)) continue;
       metadata::FeedState feed = FeedOf(*topic, id.partition.value());
-      if (!feed.is_sealed || std::exchange(feed.returned.is_done, is_done) == is_done) continue;
+      if (!feed.seal.is_done || std::exchange(feed.returned.is_done, is_done) == is_done) continue;
       if (count++ % metadata::kFeedChangesMax == 0)
         commands.push_back(metadata::UpdateFeedsCommand());
       std::get<metadata::UpdateFeedsCommand>(commands.back())
@@ -302,7 +302,7 @@ class Return : public PolledWork {
       if (!theirs.contains(index)) continue;
       const Offset there = theirs.at(index).first;
       const metadata::FeedState before = FeedOf(topic, index);  // this attempt
-      const int64_t read = there - before.promoted_end;
+      const int64_t read = there - before.seal.end;
       if (there <= offset.first || read <= 0 || read > before.returned.records) continue;
       offset = theirs.at(index);
       result_.notes.Add(Cat("Group '", group, "' keeps its later offsets at the source."));
@@ -313,7 +313,6 @@ class Return : public PolledWork {
   const ServiceContext& context_ = controller_.context;
   Lifeline life_;
   const ReturnRequest request_;
-  const ReadLocalGroups read_groups_;
   ReturnResult& result_;
   Remarks& obstacles_ = result_.obstacles;
   const Done done_;
@@ -332,10 +331,9 @@ class Return : public PolledWork {
 }  // namespace
 
 std::unique_ptr<PolledWork> BeginReturn(ControllerContext* controller, const Lifeline& life,
-                                        const ReturnRequest& request, ReadLocalGroups read,
-                                        ReturnResult* result, PolledWork::Done done) {
-  return std::make_unique<Return>(controller, life, request, std::move(read), result,
-                                  std::move(done));
+                                        const ReturnRequest& request, ReturnResult* result,
+                                        PolledWork::Done done) {
+  return std::make_unique<Return>(controller, life, request, result, std::move(done));
 }
 
 }  // namespace catamaran::broker::mirror

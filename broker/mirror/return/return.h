@@ -8,7 +8,7 @@
 namespace catamaran::broker::mirror {
 
 std::unique_ptr<PolledWork> BeginReturn(ControllerContext* controller, const Lifeline& life,
-                                        const ReturnRequest& request, ReadLocalGroups read,
-                                        ReturnResult* result, PolledWork::Done done);
+                                        const ReturnRequest& request, ReturnResult* result,
+                                        PolledWork::Done done);
 
 }  // namespace catamaran::broker::mirror

@@ -225,11 +225,11 @@ void Mirrors::Promote(std::string name, mirror::PromotionRequest request,
   });
 }
 
-void Mirrors::Return(std::string name, mirror::ReturnRequest request, mirror::ReadLocalGroups read,
+void Mirrors::Return(std::string name, mirror::ReturnRequest request,
                      Reply<mirror::ReturnResult> reply) {
   executor_->Post([=, self = shared_from_this(), reply = std::move(reply)]() mutable {
     if (!self->running_.contains(name)) return reply(mirror::ControllerChanges());
-    self->running_.at(name)->controller.Return(request, read, std::move(reply));
+    self->running_.at(name)->controller.Return(request, std::move(reply));
   });
 }
 

@@ -1,5 +1,5 @@
 // The mirrors on one broker: the feeds of the partitions that it leads, and on the controller their
-// controllers. The caller checks rights.
+// controllers. Fronts use admin.h, which checks rights.
 #pragma once
 
 #include "base/lifeline.h"
@@ -14,6 +14,8 @@ class GroupCoordinators;
 
 namespace mirror {
 
+class MirrorChange;
+class MirrorInspection;
 class Restores;
 
 // As in mirror_service.proto.
@@ -43,7 +45,16 @@ struct VerifyResult {
 
 }  // namespace mirror
 
-// Thread-safe. Replies come on any thread. All must outlive it, until Stop() has ended.
+// Runs this broker's share of all mirrors. It follows the metadata, and keeps for each mirror the
+// feeds of the partitions that this broker leads, and a MirrorController. It passes calls to them,
+// gathers their reports, and updates the gauges and the findings of health each second.
+//
+// The node owns it by a shared_ptr, which posted tasks hold, too. Its methods are thread-safe: they
+// post to one executor, where all its parts run. Replies come on any thread. The constructor's
+// arguments must outlive it until Stop() has ended, which answers all waiting callers.
+//
+// Invariant: `running_` has the mirrors of the last image, and nothing after Stop(). A mirror that
+// was created again for another cluster gets new parts.
 class Mirrors : public std::enable_shared_from_this<Mirrors> {
  public:
   // It runs on the executor of the context's sources, or without any on `executor`.
@@ -60,22 +71,24 @@ class Mirrors : public std::enable_shared_from_this<Mirrors> {
   void ReturnRecords(BrokerId leader, mirror::PartitionOrder order,
                      Reply<mirror::PartitionOutcome> reply);
   void CopyOffsets(BrokerId coordinator, OffsetCopies copies, Reply<CopiedGroups> reply);
-  // On the controller.
-  void Promote(std::string name, mirror::PromotionRequest request,
-               Reply<mirror::PromotionResult> reply);
-  void Return(std::string name, mirror::ReturnRequest request, mirror::ReadLocalGroups read,
-              Reply<mirror::ReturnResult> reply);
-  // On the partition's leader, or else on the controller.
-  void Verify(std::string name, mirror::VerifyRequest request, Reply<mirror::VerifyResult> reply);
-  // Its commands add all ACLs that `planned` would have. What can't be read is a problem.
-  void PreviewAcls(metadata::Mirror planned, Reply<mirror::AclPlan> reply);
   void AddFindings(StorageTrouble* trouble) const;
   mirror::Restores& restores() { return *restores_; }
 
  private:
+  friend mirror::MirrorChange;
+  friend mirror::MirrorInspection;
   struct Running;
   struct Pending;
   struct Preview;
+
+  // On the controller.
+  void Promote(std::string name, mirror::PromotionRequest request,
+               Reply<mirror::PromotionResult> reply);
+  void Return(std::string name, mirror::ReturnRequest request, Reply<mirror::ReturnResult> reply);
+  // On the partition's leader, or else on the controller.
+  void Verify(std::string name, mirror::VerifyRequest request, Reply<mirror::VerifyResult> reply);
+  // Its commands add all ACLs that `planned` would have. What can't be read is a problem.
+  void PreviewAcls(metadata::Mirror planned, Reply<mirror::AclPlan> reply);
 
   void OnImage(const metadata::MetadataImage& image, const metadata::MetadataDelta& delta);
   void Watch();

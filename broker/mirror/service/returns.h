@@ -52,14 +52,13 @@ struct LocalGroup {
 };
 using LocalGroups = std::map<std::string, LocalGroup>;
 
+// For ReadLocalGroups (local_groups.h).
 struct GroupQuestion {
   std::set<std::string> topics;
   NameChoice groups;
   const Lifeline* life = nullptr;
   std::function<void(absl::StatusOr<LocalGroups>)> done;
 };
-// Finds those that read the topics. The API provides it, since only that reaches all coordinators.
-using ReadLocalGroups = std::function<void(GroupQuestion)>;
 
 inline bool HasBegun(const metadata::ReturnState& state) { return state.end >= Offset(0); }
 // A partition that was added after the promotion counts as promoted at offset 0.

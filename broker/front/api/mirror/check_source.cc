@@ -2,9 +2,7 @@
 #include "base/join.h"
 #include "base/text.h"
 #include "broker/front/api/mirror/mirror_api.h"
-#include "broker/mirror/schemas/check.h"
 #include "broker/mirror/sources.h"
-#include "broker/service/access.h"
 
 namespace catamaran::broker {
 namespace {
@@ -122,17 +120,14 @@ SourceAnswer OfOtherBroker(absl::StatusOr<SourceAnswer> answer) {
 
 void MirrorApi::CheckSource(const CallContext& call, v1::CheckSourceRequest request,
                             Reply<v1::CheckSourceResponse> reply) {
-  const auto image = ImageFor(*context_, call.caller, Operation::kAlter);
-  if (!image.ok()) return reply(image.status());
+  const auto inspection = mirror::MirrorInspection::Begin(context_, call);
+  if (!inspection.ok()) return reply(inspection.status());
   if (const absl::Status named = CheckSourceName(request.source()); !named.ok())
     return reply(named);
-  absl::StatusOr<mirror::Selection> selection = SelectionOf(request.selection());
+  const auto selection = mirror::SelectionOf(SelectedNamesOf(request.selection()));
   if (!selection.ok()) return reply(selection.status());
   const Router& router = context_->router;
-  std::vector<BrokerId> others;
-  for (const auto& [broker, info] : (*image)->brokers()) {
-    if (!call.forwarded && router.IsRemote(broker)) others.push_back(broker);
-  }
+  const std::vector<BrokerId> others = inspection->OtherCheckers();
   const auto join = Join<SourceAnswers>::Of(
       others.size() + 1, {}, [reply = std::move(reply)](SourceAnswers answers) mutable {
         reply(Merge(std::move(answers)));
@@ -148,10 +143,9 @@ void MirrorApi::CheckSource(const CallContext& call, v1::CheckSourceRequest requ
                               });
   }
   const BrokerId self = context_->self;
-  if (context_->sources == nullptr) return add(self, NotChecked(kHasNoSources));
-  mirror::CheckWithRegistry(
-      context_, request.source(), *selection,
-      [add, self](const mirror::Verdict& verdict) { add(self, SourceAnswerOf(verdict)); });
+  inspection->CheckHere(request.source(), *selection, [add, self](const mirror::Verdict& verdict) {
+    add(self, SourceAnswerOf(verdict));
+  });
 }
 
 }  // namespace catamaran::broker

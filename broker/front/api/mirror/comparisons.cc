@@ -1,9 +1,5 @@
 // MirrorApi: the calls that compare this cluster with a source.
 #include "broker/front/api/mirror/mirror_api.h"
-#include "broker/mirror/service/mirrors.h"
-#include "broker/mirror/sources.h"
-#include "broker/service/access.h"
-#include "metadata/image/mirror_records.h"
 #include "metadata/image/security_rules.h"
 
 namespace catamaran::broker {
@@ -36,63 +32,38 @@ v1::VerifyMirrorResponse VerifiedOf(const mirror::VerifyResult& result) {
   return response;
 }
 
-absl::StatusOr<BrokerId> FindVerifier(const ServiceContext& context, const CallContext& call,
-                                      const v1::VerifyMirrorRequest& request,
-                                      mirror::VerifyRequest* found) {
-  CATAMARAN_ASSIGN_OR_RETURN(const metadata::ImageRef image,
-                             ImageFor(context, call.caller, Operation::kAlter));
-  CATAMARAN_ASSIGN_OR_RETURN(const metadata::Mirror mirror, FindMirror(*image, request.source()));
-  if (request.topic().empty())
-    return context.router.Forwards(call) && context.router.IsRemote(image->controller())
-               ? image->controller()
-               : context.self;
-  CATAMARAN_ASSIGN_OR_RETURN(const metadata::TopicRef topic,
-                             FindMirrored(*image, mirror, request.topic()));
-  CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef known,
-                             FindTopic(context, BrokerItself(), Operation::kDescribe, topic->id));
-  found->partition = {topic->id, PartitionIndex(request.partition())};
-  return context.router.FindLeader(call, *known, found->partition->partition);
-}
-
 }  // namespace
 
 void MirrorApi::PreviewMirrorAcls(const CallContext& call, v1::PreviewMirrorAclsRequest request,
                                   Reply<v1::PreviewMirrorAclsResponse> reply) {
-  const auto image = ImageFor(*context_, call.caller, Operation::kAlter);
-  if (!image.ok()) return reply(image.status());
-  metadata::Mirror planned =
-      FindMirror(**image, request.source()).value_or(metadata::Mirror{request.source()});
-  request.mutable_selection()->set_acls(true);
-  absl::Status valid = CheckSourceName(request.source());
-  valid.Update(SetSelection(request.selection(), &planned));
-  if (!valid.ok()) return reply(valid);
-  context_->mirrors->PreviewAcls(
-      planned, [reply = std::move(reply)](absl::StatusOr<mirror::AclPlan> plan) mutable {
-        plan.ok() ? reply(PreviewOf(*std::move(plan))) : reply(plan.status());
-      });
+  const auto inspection = mirror::MirrorInspection::Begin(context_, call);
+  if (!inspection.ok()) return reply(inspection.status());
+  inspection->PreviewAcls(request.source(), SelectedNamesOf(request.selection()),
+                          MirrorReply<mirror::AclPlan>(std::move(reply), PreviewOf));
 }
 
 void MirrorApi::VerifyMirror(const CallContext& call, v1::VerifyMirrorRequest request,
                              Reply<v1::VerifyMirrorResponse> reply) {
-  const ServiceContext& context = *context_;
+  const auto inspection = mirror::MirrorInspection::Begin(context_, call);
+  if (!inspection.ok()) return reply(inspection.status());
   const auto found =
       std::make_shared<mirror::VerifyRequest>(mirror::VerifyRequest{.attempt = request.attempt()});
-  const auto here = [&context, found](const v1::VerifyMirrorRequest& asked,
-                                      Reply<v1::VerifyMirrorResponse> done) {
-    context.mirrors->Verify(
-        asked.source(), *found,
-        [then = std::move(done)](const absl::StatusOr<mirror::VerifyResult>& result) mutable {
-          result.ok() ? then(VerifiedOf(*result)) : then(result.status());
-        });
+  const auto find = [inspection, request, found] {
+    return inspection->FindVerifier(request.source(), request.topic(),
+                                    PartitionIndex(request.partition()), found.get());
   };
-  context.router.AtLeader<v1::VerifyMirrorRequest, v1::VerifyMirrorResponse>(
+  const auto here = [inspection, found](const v1::VerifyMirrorRequest& asked,
+                                        Reply<v1::VerifyMirrorResponse> done) {
+    inspection->Verify(asked.source(), *found,
+                       MirrorReply<mirror::VerifyResult>(std::move(done), VerifiedOf));
+  };
+  context_->router.AtLeader<v1::VerifyMirrorRequest, v1::VerifyMirrorResponse>(
       call,
       {.method = Method::kVerifyMirror,
-       .find = [&context, call, request,
-                found] { return FindVerifier(context, call, request, found.get()); },
+       .find = find,
        .request = [request] { return request; },
        .here = here,
-       .deadline = context.router.DeadlineOf(call, Duration(0)),
+       .deadline = context_->router.DeadlineOf(call, Duration(0)),
        .repeatable = true},
       std::move(reply));
 }

@@ -2,8 +2,6 @@
 #include "base/text.h"
 #include "broker/front/api/mirror/mirror_api.h"
 #include "broker/mirror/rules/copy.h"
-#include "broker/mirror/service/mirrors.h"
-#include "broker/service/access.h"
 #include "metadata/image/mirror_records.h"
 
 namespace catamaran::broker {
@@ -11,11 +9,11 @@ namespace {
 
 v1::MirrorState StateOfFeed(const metadata::Mirror& mirror, const metadata::TopicMirror& topic,
                             const metadata::FeedState& state, bool has_trouble) {
-  if (state.is_sealed)
+  if (state.seal.is_done)
     return topic.phase == metadata::MirrorPhase::kForced ? v1::MIRROR_STATE_FORCED
                                                          : v1::MIRROR_STATE_PROMOTED;
   if (!topic.follows()) return v1::MIRROR_STATE_PROMOTING;
-  if (state.stop != metadata::FeedStop::kNone) return v1::MIRROR_STATE_STOPPED;
+  if (state.stop.reason != metadata::FeedStop::kNone) return v1::MIRROR_STATE_STOPPED;
   if (mirror.is_paused) return v1::MIRROR_STATE_PAUSED;
   return has_trouble ? v1::MIRROR_STATE_RETRYING : v1::MIRROR_STATE_FOLLOWING;
 }
@@ -24,9 +22,9 @@ v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
                                    const metadata::TopicState& topic, size_t index,
                                    mirror::FeedReport feed) {
   const metadata::FeedState& state = *topic.partitions[index].feed;
-  if (state.is_sealed)
+  if (state.seal.is_done)
     feed = {
-        .start = state.promoted_start, .stable = state.promoted_stable, .end = state.promoted_end};
+        .start = state.seal.start, .stable = state.seal.stable, .end = state.seal.end};
   if (feed.leader_epoch == kNoLeaderEpoch) {
     feed.source_end = state.source_end;
     feed.complete_at = state.complete_at;
@@ -41,25 +39,25 @@ v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
   v1::MirrorProgress& progress = *out.mutable_progress();
   progress.set_state(StateOfFeed(mirror, *topic.mirror, state, !feed.trouble.empty()));
   if (std::min(feed.end, feed.source_end) >= Offset(0))
-    progress.set_lag(std::max<int64_t>(0, feed.source_end - std::max(feed.end, state.origin)));
+    progress.set_lag(std::max<int64_t>(0, feed.source_end - std::max(feed.end, state.copied.origin)));
   if (feed.complete_at != kNoTimestamp) progress.set_complete_as_of_ms(feed.complete_at.value());
-  progress.set_aborted_count(state.aborted);
+  progress.set_aborted_count(state.seal.aborted);
   const bool has_stopped = progress.state() == v1::MIRROR_STATE_STOPPED;
   progress.set_problem(has_stopped ? mirror::ExplainStop(state, mirror.name, topic.name)
                                    : feed.trouble);
   out.set_can_skip(has_stopped && state.can_skip());
   if (has_stopped && state.can_rewind()) {
     std::string& problem = *progress.mutable_problem();
-    if (feed.start > state.stop_from)
+    if (feed.start > state.stop.from)
       problem += Cat(" The offsets below ", feed.start.value(), " are deleted here already.");
-    if (const auto& tier = topic.partitions[index].tier; tier && tier->end() > state.cut_to)
+    if (const auto& tier = topic.partitions[index].tier; tier && tier->end() > state.stop.cut_to)
       problem +=
           " A rewind is refused, since some are tiered. Save them, and delete the topic here to "
           "copy it again.";
     v1::MirrorRewind& rewind = *out.mutable_rewind();
-    rewind.set_first_offset(std::max(state.cut_to, feed.start).value());
-    rewind.set_last_offset(std::max(state.stop_to, feed.end).value() - 1);
-    rewind.set_differing_offset(state.stop_from.value());
+    rewind.set_first_offset(std::max(state.stop.cut_to, feed.start).value());
+    rewind.set_last_offset(std::max(state.stop.to, feed.end).value() - 1);
+    rewind.set_differing_offset(state.stop.from.value());
   }
   return out;
 }
@@ -124,48 +122,21 @@ v1::Mirror DescribeMirror(const metadata::Mirror& mirror, const metadata::Metada
   return out;
 }
 
-absl::StatusOr<std::vector<metadata::Mirror>> MirrorsAskedFor(
-    const v1::DescribeMirrorsRequest& request, const metadata::MetadataImage& image) {
-  std::vector<metadata::Mirror> all;
-  if (request.source().empty()) {
-    for (const auto& [name, each] : image.mirrors()) all.push_back(each);
-    return all;
-  }
-  CATAMARAN_ASSIGN_OR_RETURN(all.emplace_back(), FindMirror(image, request.source()));
-  if (!request.topic().empty())
-    CATAMARAN_RETURN_IF_ERROR(FindMirrored(image, all[0], request.topic()).status());
-  return all;
-}
-
-void DescribeKnown(const ServiceContext& context, const v1::DescribeMirrorsRequest& request,
-                   Reply<v1::DescribeMirrorsResponse> reply) {
-  const metadata::ImageRef image = context.metadata->image();
-  const auto all = MirrorsAskedFor(request, *image);
-  if (!all.ok()) return reply(all.status());
-  v1::DescribeMirrorsResponse response;
-  response.set_revision(image->revision().value());
-  for (size_t i = 0; i < all->size(); ++i) response.add_mirrors();
-  const auto join = Join<v1::DescribeMirrorsResponse>::Of(all->size(), response, std::move(reply));
-  int index = 0;
-  for (const metadata::Mirror& each : *all) {
-    context.mirrors->Gather(each.name, [=, at = index++](const mirror::MirrorReport& report) {
-      join->Add([&](v1::DescribeMirrorsResponse& whole) {
-        *whole.mutable_mirrors(at) = DescribeMirror(each, *image, report, request.topic());
-      });
-    });
-  }
-}
-
 }  // namespace
 
 void MirrorApi::DescribeMirrors(const CallContext& call, v1::DescribeMirrorsRequest request,
                                 Reply<v1::DescribeMirrorsResponse> reply) {
-  const auto image = ImageFor(*context_, call.caller, Operation::kAlter);
-  if (!image.ok()) return reply(image.status());
-  context_->RunOnPoolWhenCurrent(
-      [context = context_, request, reply = std::move(reply)](bool) mutable {
-        DescribeKnown(*context, request, std::move(reply));
-      });
+  const auto inspection = mirror::MirrorInspection::Begin(context_, call);
+  if (!inspection.ok()) return reply(inspection.status());
+  const auto convert = [only = request.topic()](const mirror::DescribedMirrors& all) {
+    v1::DescribeMirrorsResponse response;
+    response.set_revision(all.image->revision().value());
+    for (const auto& [state, report] : all.mirrors)
+      *response.add_mirrors() = DescribeMirror(state, *all.image, report, only);
+    return response;
+  };
+  inspection->Describe(request.source(), request.topic(),
+                       MirrorReply<mirror::DescribedMirrors>(std::move(reply), convert));
 }
 
 }  // namespace catamaran::broker
