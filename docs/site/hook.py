@@ -1,5 +1,7 @@
 """Makes MkDocs build a site of pages that are written for GitHub, and that link to any file of the repository."""
 
+import html
+import itertools
 import json
 import logging
 import pathlib
@@ -18,9 +20,13 @@ LINK = re.compile(r"(?<=\]\()(?!\w+:)[^)#\s]+(?=[)#])")
 FENCE = re.compile(r" *(`{3,})(\w*)")
 ITEM = re.compile(r"(-|\d+\.) +")
 STRAY_SPACE = re.compile(r" (?=[.,:;)]+( |$))|(?<=\() ")  # The search plugin puts one around each link and code.
+TABLE = re.compile(r"<table>.*?</table>", re.DOTALL)
+PLAIN_BLOCK = re.compile(r"<pre>(?=<span></span><code>([^<]*)</code>)")  # without a language to highlight
 PICTURES = (".png", ".svg")
+SHORT_CELL_CHARACTERS = 50
+DIAGRAM_COLUMNS_MAX = 84  # A wider one would be too small to read on a phone, so it scrolls.
 # The search shows their pages after the others.
-MINOR_PAGES = ("CHANGELOG.md",)
+MINOR_PAGES = ("CHANGELOG.md", "docs/reference/commands.md")
 MINOR_SECTION = "Internals"
 
 log = logging.getLogger("mkdocs.hooks.catamaran")
@@ -122,10 +128,35 @@ def on_page_markdown(markdown: str, page: Page, **_: object) -> str:
     return "\n".join(for_python_markdown(linked))
 
 
-def on_page_content(html: str, **_: object) -> str:
-    """Lets wide tables and code scroll by themselves, also by the keyboard."""
-    html = html.replace("<table>", '<div class="table" tabindex="0"><table>').replace("</table>", "</table></div>")
-    return html.replace("<pre>", '<pre tabindex="0">')
+def text_of(markup: str) -> str:
+    return html.unescape(re.sub(r"<[^>]*>", "", markup))
+
+
+def table_for_phones(table: re.Match[str]) -> str:
+    """A table with sentences gets its headings into each cell, so that a phone can show each row as a card.
+
+    A table with figures stays a grid, since it's read by comparing its rows.
+    """
+    headings = [text_of(heading) for heading in re.findall(r"<th\b[^>]*>(.*?)</th>", table[0])]
+    cells = [text_of(cell) for cell in re.findall(r"<td\b[^>]*>(.*?)</td>", table[0])]
+    if "text-align: right" in table[0] or all(len(cell) <= SHORT_CELL_CHARACTERS for cell in cells):
+        return f'<div class="table" tabindex="0">{table[0]}</div>'
+    labels = itertools.cycle(headings)
+    labeled = re.sub(r"<td\b", lambda _: f'<td data-label="{html.escape(next(labels))}"', table[0])
+    return f'<div class="table cards" tabindex="0">{labeled}</div>'
+
+
+def diagram_for_phones(block: re.Match[str]) -> str:
+    """Tells the style how wide a diagram is, so that it can shrink to fit."""
+    columns = max(map(len, html.unescape(block[1]).splitlines()), default=0)
+    is_diagram = 0 < columns <= DIAGRAM_COLUMNS_MAX
+    return f'<pre class="diagram" style="--columns: {columns}" tabindex="0">' if is_diagram else block[0]
+
+
+def on_page_content(markup: str, **_: object) -> str:
+    """Fits tables and diagrams to a phone. What is still too wide scrolls by itself, also by the keyboard."""
+    markup = PLAIN_BLOCK.sub(diagram_for_phones, TABLE.sub(table_for_phones, markup))
+    return markup.replace("<pre>", '<pre tabindex="0">')
 
 
 def on_post_build(config: MkDocsConfig) -> None:

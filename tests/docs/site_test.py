@@ -78,6 +78,15 @@ class SiteTest(unittest.TestCase):
                 tab.resize(360, 740)
                 self.assertEqual(tab.evaluate("document.documentElement.scrollWidth"), 360)
 
+    def test_a_phone_shows_the_diagrams_and_the_advice_without_scrolling_sideways(self) -> None:
+        for page, parts in (("docs/concepts/how-it-works.html", "pre"), ("docs/troubleshoot/index.html", ".table")):
+            with self.subTest(page):
+                tab = self.open(page)
+                tab.resize(360, 740)
+                hidden = tab.evaluate(f"[...document.querySelectorAll('{parts}')]"
+                                      ".map((part) => part.scrollWidth - part.clientWidth)")
+                self.assertEqual(set(hidden), {0})
+
     def test_both_themes_are_accessible(self) -> None:
         tab = self.open("index.html")
         for theme in ("light", "dark"):
