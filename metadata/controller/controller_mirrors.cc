@@ -31,11 +31,12 @@ void AddMirrorRecord(UpdateMirrorCommand change, const MetadataImage& image,
 absl::Status CheckRemovable(const Mirror& mirror, const MetadataImage& image) {
   for (const TopicRef& topic : image.stored_topics()) {
     if (!topic->mirror || !topic->mirror->IsOf(mirror) || IsSealed(*topic)) continue;
-    return MakeError(Reason::kTopicInUse,
-                     Cat("Topic '", topic->name,
-                         "' isn't promoted. Promote the mirror. To give up "
-                         "its topics instead, run 'catamaran mirror pause ",
-                         mirror.name, "' and delete them.", AdviceIfInTrash(*topic)));
+    return MakeError(
+        Reason::kTopicInUse,
+        Cat("Topic '", topic->name,
+            "' isn't promoted. Promote the mirror. To give up "
+            "its topics instead, run 'catamaran mirror pause ",
+            mirror.name, "' and delete them, which erases them at once.", AdviceIfInTrash(*topic)));
   }
   return absl::OkStatus();
 }
@@ -84,7 +85,7 @@ void Adopt(const TopicState& topic, const MetadataImage& image, const Controller
   }
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     const LeaderEpoch next(topic.partitions[i].leader_epoch.value() + 1);
-    command->feeds[i].parted.epoch = next;
+    command->feeds[i].join.parted.epoch = next;
     const auto renew = [next](const TopicState&, int32_t, PartitionState& state) {
       if (state.leader != kNoBroker) state.leader_epoch = next;
       return Election::kUnchanged;
@@ -105,19 +106,20 @@ absl::Status BeginCut(const TopicPartitionId& id, const MetadataImage& image,
   if (partition.leader == kNoBroker)
     return MakeError(Reason::kLeaderUnknown,
                      Cat(name, " has no leader. Rewind it when it has one."));
-  if (partition.tier && partition.tier->end() > feed->parted.end)
-    return MakeError(Reason::kInvalidArgument,
-                     Cat(name, " can't be rewound, since it's tiered up to offset ",
-                         partition.tier->end().value() - 1,
-                         ". Save the records that the source lacks, and delete the topic here to "
-                         "copy it again. Its objects stay in the bucket."));
-  feed->parted.epoch = LeaderEpoch(partition.leader_epoch.value() + 1);
+  if (partition.tier && partition.tier->end() > feed->join.parted.end)
+    return MakeError(
+        Reason::kInvalidArgument,
+        Cat(name, " can't be rewound, since it's tiered up to offset ",
+            partition.tier->end().value() - 1,
+            ". Save the records that the source lacks, also older ones that it has deleted. Then "
+            "delete the topic here to copy it again. Its objects stay in the bucket."));
+  feed->join.parted.epoch = LeaderEpoch(partition.leader_epoch.value() + 1);
   const auto forget = [feed](const TopicState&, int32_t, PartitionState& state) {
     // The leader of that very epoch would give up holes without waiting for other replicas.
-    state.unclean_epoch = feed->parted.epoch;
+    state.unclean_epoch = feed->join.parted.epoch;
     state.leader_epoch = LeaderEpoch(state.unclean_epoch.value() + 1);
     state.committed = {};
-    state.log_start = std::min(state.log_start, feed->parted.end);
+    state.log_start = std::min(state.log_start, feed->join.parted.end);
     return Election::kUnchanged;
   };
   ChangePartition(*topic, static_cast<size_t>(id.partition.value()), image, limits, forget,
@@ -144,15 +146,13 @@ std::optional<FeedState> FeedAfter(const UpdateFeedsCommand::Change& change,
                                    const MetadataImage& image) {
   const PartitionState* partition = image.FindPartition(change.partition);
   if (partition == nullptr || !image.FindTopic(change.partition.topic)->mirror) return std::nullopt;
-  FeedState state{.promoted_start = Offset(0),
-                  .promoted_stable = Offset(0),
-                  .promoted_end = Offset(0),
-                  .is_sealed = true};
+  FeedState state{
+      .seal = {.start = Offset(0), .stable = Offset(0), .end = Offset(0), .is_done = true}};
   if (partition->feed) state = *partition->feed;  // or it was added after the promotion
   if (change.leader_epoch.value_or(partition->leader_epoch) != partition->leader_epoch ||
       change.state.revision != state.revision)
     return std::nullopt;
-  if (state.is_sealed) {
+  if (state.seal.is_done) {
     if (change.is_note) return std::nullopt;
     state.returned = change.state.returned;
   } else if (change.is_note) {
@@ -229,7 +229,8 @@ absl::StatusOr<Decision> Decide(const MirrorTopicCommand& asked, const MetadataI
     feed.revision = image.revision().value() + 1;
     WriteFeed({id, PartitionIndex(index++)}, feed, &records.emplace_back());
   }
-  const FeedState first{.origin = Offset(present > 0 ? 0 : -1)};  // all of an added one is wanted
+  // All of a partition that is added later is wanted.
+  const FeedState first{.copied = {.origin = Offset(present > 0 ? 0 : -1)}};
   for (; index < command.partition_count; ++index)
     WriteFeed({id, PartitionIndex(index)}, first, &records.emplace_back());
   return MirrorDecision(std::move(records));
@@ -243,20 +244,20 @@ absl::StatusOr<Decision> Decide(const UpdateFeedsCommand& command, const Metadat
     std::optional<FeedState> state = FeedAfter(change, image);
     if (!state.has_value()) continue;
     const SharedValue<FeedState>& before = image.FindPartition(change.partition)->feed;
-    if (state->joining == Joining::kCutting && before->joining != Joining::kCutting)
+    if (state->join.step == Joining::kCutting && before->join.step != Joining::kCutting)
       CATAMARAN_RETURN_IF_ERROR(BeginCut(change.partition, image, limits, &*state, &records));
-    if (before && before->joining == Joining::kCutting && state->joining == Joining::kDone)
+    if (before && before->join.step == Joining::kCutting && state->join.step == Joining::kDone)
       EndCut(change.partition, image, limits, &records);
-    if (before && state->is_restored != before->is_restored) {
+    if (before && state->restore.is_done != before->restore.is_done) {
       auto& [count, time] = restored[change.partition.topic];
-      count += state->is_restored ? 1 : -1;
+      count += state->restore.is_done ? 1 : -1;
       time = state->complete_at;
     }
     WriteFeed(change.partition, *state, &records.emplace_back());
   }
   for (const auto& [id, more] : restored) {
     const TopicRef topic = image.FindTopic(id);
-    const auto is_left = [](const PartitionState& each) { return !each.feed->is_restored; };
+    const auto is_left = [](const PartitionState& each) { return !each.feed->restore.is_done; };
     if (topic->mirror->follows() && absl::c_count_if(topic->partitions, is_left) == more.first)
       AddPromotion(*topic, MirrorPhase::kForced, more.second, &records);
   }

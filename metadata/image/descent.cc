@@ -10,10 +10,10 @@ std::string DescentId(TopicId id) { return absl::BytesToHexString(id.uuid.ToByte
 
 // The transactions that the promotion has aborted can have committed at the source.
 Offset CopiedEnd(const FeedState& state) {
-  Offset end = state.promoted_stable;
-  if (state.cut_to >= Offset(0)) return std::min(end, state.cut_to);
-  if (state.joining == Joining::kCutting) end = std::min(end, state.parted.end);
-  return state.joining == Joining::kComparing ? Offset(0) : end;
+  Offset end = state.seal.stable;
+  if (state.stop.cut_to >= Offset(0)) return std::min(end, state.stop.cut_to);
+  if (state.join.step == Joining::kCutting) end = std::min(end, state.join.parted.end);
+  return state.join.step == Joining::kComparing ? Offset(0) : end;
 }
 
 // "TIME END EPOCH START EPOCH START ..."
@@ -30,11 +30,11 @@ std::optional<FeedState> ParseDescent(std::string_view text) {
       numbers.size() > 2 + 2 * kSourceEpochsKept)
     return std::nullopt;
   FeedState state{.complete_at = TimestampMs(numbers[0]),
-                  .origin = Offset(0),
-                  .joining = Joining::kComparing,
-                  .parted = {.end = Offset(numbers[1])}};
+                  .copied = {.origin = Offset(0)},
+                  .join = {Joining::kComparing, {.end = Offset(numbers[1])}}};
   for (size_t i = 2; i < numbers.size(); i += 2)
-    state.epochs.push_back({LeaderEpoch(static_cast<int32_t>(numbers[i])), Offset(numbers[i + 1])});
+    state.copied.epochs.push_back(
+        {LeaderEpoch(static_cast<int32_t>(numbers[i])), Offset(numbers[i + 1])});
   return state;
 }
 
@@ -48,8 +48,8 @@ ConfigValues DescribeDescent(const TopicState& topic) {
     if (topic.partitions[i].is_fed()) return {};
     std::string& text = all[Cat(kDescentName, ".", i)];
     text = Cat(topic.mirror->promoted_at.value(), " ", feed ? CopiedEnd(*feed).value() : 0);
-    if (!feed || feed->joining == Joining::kComparing) continue;
-    for (const auto& [epoch, start] : feed->epochs)
+    if (!feed || feed->join.step == Joining::kComparing) continue;
+    for (const auto& [epoch, start] : feed->copied.epochs)
       text += Cat(" ", epoch.value(), " ", start.value());
   }
   return all;
@@ -61,8 +61,8 @@ absl::StatusOr<std::vector<FeedState>> ReadDescent(const TopicState& ours,
   if (!theirs.contains(kDescentName) || theirs.at(kDescentName) != DescentId(ours.id))
     return absl::AlreadyExistsError(
         "It can't be adopted, since the source's topic isn't a promoted copy of this one. Promote "
-        "it "
-        "there, delete it here, or leave it out with '!NAME' in --topics.");
+        "it there, or leave it out with '!NAME' in --topics. Or delete it here, if 'catamaran "
+        "topic delete TOPIC --dry-run' shows no records that you need.");
   std::vector<FeedState> feeds;
   for (size_t i = 0; i < ours.partitions.size(); ++i) {
     const auto text = theirs.find(Cat(kDescentName, ".", i));

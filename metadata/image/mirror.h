@@ -22,13 +22,15 @@ struct Mirror {
   std::vector<std::string> topics;  // names and patterns
   std::vector<std::string> groups;
   int64_t bytes_per_second = 0;     // of each broker; 0: no limit
-  TimestampMs from = kNoTimestamp;  // a partition's copy begins there
+  TimestampMs from = kNoTimestamp;  // the copies of its first topics begin there
   bool is_paused = false;
   bool is_promoted = false;  // as a whole, so it adds no topics
   bool copies_acls = false;
   std::vector<std::string> subjects;  // names and patterns, in the source's schema registry
   // It adopts topics, but none that was promoted here after this revision. 0: it adopts none.
   int64_t adopts_since = 0;
+  // With `from`: it has added the topics of its first look at the source. From feature level 20 on.
+  bool has_first_topics = false;
   bool operator==(const Mirror&) const = default;
 };
 
@@ -46,7 +48,8 @@ struct TopicMirror {
   ConfigValues copied;     // as the mirror has last set them here
   ConfigValues differing;  // the source's values that it hasn't set
   TimestampMs adopted_at = kNoTimestamp;
-  std::string stored_name;  // of a restore: the name that the topic had
+  std::string stored_name;    // of a restore: the name that the topic had
+  bool ignores_from = false;  // it came after the mirror's first topics. From feature level 20 on
 
   bool is_restore() const { return mirror.empty(); }
   bool follows() const { return phase == MirrorPhase::kFollowing; }
@@ -54,13 +57,14 @@ struct TopicMirror {
   bool operator==(const TopicMirror&) const = default;
 };
 
-// Persisted, never renumber.
+// Why a partition waits for a person. Persisted, never renumber.
 enum class FeedStop : uint8_t {
   kNone,
   kDiverged,    // the source lacks records that it had
-  kOvertaken,   // it has deleted records before they were copied
-  kUnreadable,  // a batch is damaged, too large or too old
-  kInDoubt,     // a tombstone or a marker might be gone
+  kOvertaken,   // the source has deleted records before they were copied
+  kUnreadable,  // a batch is damaged or too large
+  kInDoubt,     // a tombstone or a marker might be gone, and the feed can't find out
+  kKeysDiffer,  // a comparison has shown that one is gone. From feature level 20 on
 };
 
 struct SourceEpoch {
@@ -88,42 +92,104 @@ struct ReturnState {
   bool operator==(const ReturnState&) const = default;
 };
 
-// One partition of a mirrored topic. An offset of -1 isn't known yet.
-struct FeedState {
-  int64_t revision = 0;                    // of its last change, but for the next two fields
-  TimestampMs complete_at = kNoTimestamp;  // the log has all that the source had then
-  Offset source_end{-1};
-
-  Offset origin{-1};  // where the copy has begun
-  TimestampMs begun_at = kNoTimestamp;
-  int32_t begun_leader = -1;        // the source's broker
-  Offset skip_to{0};                // the origin, or the end of the last accepted loss
-  std::vector<SourceEpoch> epochs;  // the latest. Each is stored before its batches
-  FeedStop stop = FeedStop::kNone;
-  Offset stop_from{-1};
-  Offset stop_to{-1};
+// Which of the source's offsets the copy takes, and from which of its histories.
+struct CopyState {
+  Offset origin{-1};                    // the first offset of the copy. -1: it hasn't begun
+  TimestampMs begun_at = kNoTimestamp;  // when a feed first reached the source
+  int32_t begun_leader = -1;            // the source's broker that led then
+  // The offsets below it aren't fetched: the origin, or the end of the last accepted loss.
+  Offset skip_to{0};
+  // The source's latest leader epochs. Each is stored before its batches. Invariant: at most
+  // kSourceEpochsKept, and their starts rise.
+  std::vector<SourceEpoch> epochs;
   bool keeps_open = false;   // the latest loss has no marker, so it aborts no transaction
-  Offset trusted_before{0};  // a person has accepted the holes below it
+  Offset trusted_before{0};  // a person has accepted the source's holes below it
+  bool operator==(const CopyState&) const = default;
+};
 
-  // The log, when the promotion ended the copy.
-  Offset promoted_start{-1};
-  Offset promoted_stable{-1};
-  Offset promoted_end{-1};
-  int32_t aborted = 0;     // its open transactions
-  bool is_sealed = false;  // from then on, clients write
+// Whether the copy might have missed a tombstone or a marker, because the source's compaction
+// removed it first. A comparison of the keys settles that. Stored from feature level 20 on.
+struct DoubtState {
+  Offset before{0};  // the holes below it are in doubt. Stored before their batches. 0: none is
+  // False: the copy began below that level, so it can have doubtful holes that nobody has noted.
+  bool is_tracked = false;
+  bool is_open() const { return before > Offset(0); }
+  bool operator==(const DoubtState&) const = default;
+};
 
-  Joining joining = Joining::kDone;
+// The latest stop. Its offsets stay after a person has ended it, as the bounds of that consent.
+struct StopState {
+  FeedStop reason = FeedStop::kNone;
+  Offset from{-1};    // the first offset that the stop is about
+  Offset to{-1};      // one past the last. -1: not known
+  Offset cut_to{-1};  // a rewind would keep the offsets below it. -1: no rewind is offered
+  bool operator==(const StopState&) const = default;
+};
+
+// The log at the moment when a promotion ended the copy. The offsets are -1 until then.
+struct SealState {
+  Offset start{-1};
+  Offset stable{-1};
+  Offset end{-1};
+  int32_t aborted = 0;   // the transactions that were open
+  bool is_done = false;  // from then on, clients write. Invariant: only with an `end`
+  bool operator==(const SealState&) const = default;
+};
+
+// Of an adoption or a rewind.
+struct JoinState {
+  Joining step = Joining::kDone;
   // Past this offset, no batch from before this epoch of ours is the source's.
   LogMark parted;
-  Offset cut_to{-1};  // what a rewind keeps of a log that has diverged
+  bool operator==(const JoinState&) const = default;
+};
 
-  std::string manifest;      // of a restore, as in TierState. It ends at `source_end`
-  bool is_restored = false;  // the log has all of it
+// Of a topic that is restored from the bucket or a backup. Its records end at `source_end`.
+struct RestoreState {
+  std::string manifest;  // a RestoreSource (broker/tier/stored/reader.h)
+  bool is_done = false;  // the log has all of them
+  bool operator==(const RestoreState&) const = default;
+};
 
+// One partition of a mirrored or restored topic, with one member for each job. The partition's
+// leader and a person's commands replace it as a whole, if they name its current revision.
+//
+// clang-format off
+//   state      | shown by                | next      | by
+//   -----------+-------------------------+-----------+--------------------------------------------
+//   new        | copied.origin is -1     | following | the first look at the source
+//   comparing  | join.step is kComparing | following | the adopted log has only what the source has
+//              |                         | stopped   | it has more
+//   following  | none of the others      | doubtful  | a hole that can hide a tombstone or marker
+//              |                         | stopped   | see FeedStop
+//   doubtful   | doubt.is_open()         | following | the keys are equal. It copies meanwhile
+//              |                         | stopped   | they differ, or as while following
+//   stopped    | has_stopped()           | as before | `mirror resume`
+//              |                         | cutting   | `mirror rewind`, if can_rewind()
+//   cutting    | join.step is kCutting   | following | the log is cut; new, if nothing is left
+//   any above  |                         | sealing   | a promotion. Of a clean one: only following
+//   sealing    | seal.end isn't -1       | sealed    | no transaction is open, and any gap is added
+//   sealed     | seal.is_done            | comparing | an adoption. Else only `returned` changes
+// clang-format on
+struct FeedState {
+  int64_t revision = 0;  // of its last change. The next two fields can change without a new one
+  TimestampMs complete_at = kNoTimestamp;  // the log has all that the source had then
+  Offset source_end{-1};                   // when it was last seen. -1: never
+
+  CopyState copied;
+  DoubtState doubt;
+  StopState stop;
+  SealState seal;
+  JoinState join;
+  RestoreState restore;
   ReturnState returned;
 
-  bool can_rewind() const { return stop == FeedStop::kDiverged && cut_to >= Offset(0); }
-  bool can_skip() const { return stop >= FeedStop::kOvertaken && stop_to > stop_from; }
+  bool has_stopped() const { return stop.reason != FeedStop::kNone; }
+  bool can_rewind() const {
+    return (stop.reason == FeedStop::kDiverged || stop.reason == FeedStop::kKeysDiffer) &&
+           stop.cut_to >= Offset(0);
+  }
+  bool can_skip() const { return stop.reason >= FeedStop::kOvertaken && stop.to > stop.from; }
   bool operator==(const FeedState&) const = default;
 };
 

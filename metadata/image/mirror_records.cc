@@ -34,6 +34,7 @@ void MapMirror(FieldMap<internal::v1::MirrorRecord> map, UpdateMirrorCommand& ch
   map(state.copies_acls, CATAMARAN_FIELD(copies_acls));
   map(state.subjects, CATAMARAN_FIELD(subjects));
   map(state.adopts_since, CATAMARAN_FIELD(adopts_since));
+  map(state.has_first_topics, CATAMARAN_FIELD(has_first_topics));
 }
 
 void MapTopicMirror(FieldMap<internal::v1::TopicMirrorRecord> map, TopicMirror& state) {
@@ -47,6 +48,7 @@ void MapTopicMirror(FieldMap<internal::v1::TopicMirrorRecord> map, TopicMirror& 
   MapSourceSettings(map, state.differing, CATAMARAN_FIELD(differing));
   map(state.adopted_at, CATAMARAN_FIELD(adopted_at_ms));
   map(state.stored_name, CATAMARAN_FIELD(stored_name));
+  map(state.ignores_from, CATAMARAN_FIELD(ignores_from));
   map.Require(state.phase <= MirrorPhase::kForced);
 }
 
@@ -54,38 +56,41 @@ void MapFeed(FieldMap<internal::v1::FeedRecord> map, FeedState& state) {
   map(state.revision, CATAMARAN_FIELD(revision));
   map(state.complete_at, CATAMARAN_FIELD(complete_at_ms));
   map(state.source_end, CATAMARAN_FIELD(source_end_offset));
-  map(state.origin, CATAMARAN_FIELD(origin_offset));
-  map(state.begun_at, CATAMARAN_FIELD(begun_at_ms));
-  map(state.skip_to, CATAMARAN_FIELD(skip_to_offset));
-  map(state.epochs, CATAMARAN_FIELD(epochs), [](auto inner, SourceEpoch& one) {
+  map(state.copied.origin, CATAMARAN_FIELD(origin_offset));
+  map(state.copied.begun_at, CATAMARAN_FIELD(begun_at_ms));
+  map(state.copied.skip_to, CATAMARAN_FIELD(skip_to_offset));
+  map(state.copied.epochs, CATAMARAN_FIELD(epochs), [](auto inner, SourceEpoch& one) {
     inner(one.epoch, CATAMARAN_FIELD(epoch));
     inner(one.start, CATAMARAN_FIELD(start_offset));
   });
-  map(state.stop, CATAMARAN_FIELD(stop));
-  map(state.stop_from, CATAMARAN_FIELD(stop_from_offset));
-  map(state.stop_to, CATAMARAN_FIELD(stop_to_offset));
-  map(state.promoted_start, CATAMARAN_FIELD(promoted_start_offset));
-  map(state.promoted_stable, CATAMARAN_FIELD(promoted_stable_offset));
-  map(state.promoted_end, CATAMARAN_FIELD(promoted_end_offset));
-  map(state.aborted, CATAMARAN_FIELD(aborted_count));
-  map(state.is_sealed, CATAMARAN_FIELD(is_sealed));
-  map(state.begun_leader, CATAMARAN_FIELD(begun_leader));
-  map(state.trusted_before, CATAMARAN_FIELD(trusted_offset));
-  map(state.keeps_open, CATAMARAN_FIELD(keeps_open));
-  map(state.joining, CATAMARAN_FIELD(joining));
-  map(state.parted.epoch, CATAMARAN_FIELD(parted_epoch));
-  map(state.parted.end, CATAMARAN_FIELD(parted_offset));
-  map(state.cut_to, CATAMARAN_FIELD(cut_to_offset));
-  map(state.manifest, CATAMARAN_FIELD(manifest));
-  map(state.is_restored, CATAMARAN_FIELD(is_restored));
+  map(state.stop.reason, CATAMARAN_FIELD(stop));
+  map(state.stop.from, CATAMARAN_FIELD(stop_from_offset));
+  map(state.stop.to, CATAMARAN_FIELD(stop_to_offset));
+  map(state.seal.start, CATAMARAN_FIELD(promoted_start_offset));
+  map(state.seal.stable, CATAMARAN_FIELD(promoted_stable_offset));
+  map(state.seal.end, CATAMARAN_FIELD(promoted_end_offset));
+  map(state.seal.aborted, CATAMARAN_FIELD(aborted_count));
+  map(state.seal.is_done, CATAMARAN_FIELD(is_sealed));
+  map(state.copied.begun_leader, CATAMARAN_FIELD(begun_leader));
+  map(state.copied.trusted_before, CATAMARAN_FIELD(trusted_offset));
+  map(state.copied.keeps_open, CATAMARAN_FIELD(keeps_open));
+  map(state.join.step, CATAMARAN_FIELD(joining));
+  map(state.join.parted.epoch, CATAMARAN_FIELD(parted_epoch));
+  map(state.join.parted.end, CATAMARAN_FIELD(parted_offset));
+  map(state.stop.cut_to, CATAMARAN_FIELD(cut_to_offset));
+  map(state.restore.manifest, CATAMARAN_FIELD(manifest));
+  map(state.restore.is_done, CATAMARAN_FIELD(is_restored));
   map(state.returned.producer, CATAMARAN_FIELD(return_producer_id));
   map(state.returned.end, CATAMARAN_FIELD(return_end_offset));
   map(state.returned.records, CATAMARAN_FIELD(return_count));
   map(state.returned.digest, CATAMARAN_FIELD(return_digest));
   map(state.returned.reader, CATAMARAN_FIELD(return_reader));
   map(state.returned.is_done, CATAMARAN_FIELD(is_returned));
-  map.Require(state.joining <= Joining::kCutting);
-  map.Require(state.stop <= FeedStop::kInDoubt && state.epochs.size() <= kSourceEpochsKept);
+  map(state.doubt.before, CATAMARAN_FIELD(doubted_offset));
+  map(state.doubt.is_tracked, CATAMARAN_FIELD(tracks_doubts));
+  map.Require(state.join.step <= Joining::kCutting);
+  map.Require(state.stop.reason <= FeedStop::kKeysDiffer &&
+              state.copied.epochs.size() <= kSourceEpochsKept);
 }
 
 void WriteTopicMirror(TopicId topic, const TopicMirror& state, Record* out) {

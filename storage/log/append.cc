@@ -203,6 +203,16 @@ void PartitionLog::Impl::MakeRoomForProducer(const BatchHeader& header,
   if (forgotten < count - kKept) producers_searched = job.now;
 }
 
+// None of them can repeat a batch here, so their age doesn't matter. Half of the limit stays free
+// for the clients that come after a promotion.
+void PartitionLog::Impl::ForgetCopiedProducers() {
+  constexpr size_t kCopiedMax = kProducersPerPartitionMax / 2;
+  constexpr size_t kCopiedKept = kCopiedMax - kCopiedMax / 10;
+  const size_t count = state.producers.size();
+  if (config.is_read_only_copy && count > kCopiedMax)
+    ForgetIdleProducers(TimestampMs(INT64_MAX), count - kCopiedKept, &state.producers);
+}
+
 void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan) {
   WriteJob::State& job = *plan->job;
   const bool full = plan->bytes + bytes.size() > static_cast<uint64_t>(config.segment_bytes) ||
@@ -323,6 +333,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   }
   state.epochs.TrimFront(state.log_start);  // the log can begin within its first batch
   done.producers.MergeInto(&state.producers);
+  impl.ForgetCopiedProducers();
   impl.expects_readers = expects_readers;
   if (expects_readers) impl.AddToTail(done.batches);
   return absl::OkStatus();

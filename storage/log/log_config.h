@@ -27,6 +27,11 @@ struct LogConfig {
   int64_t index_interval_bytes = 16 << 10;    // index.interval.bytes: one index entry per this much
   int64_t producer_expiry_ms = 86'400'000;    // the state of idle producers expires after this
   TimestampType timestamp_type = TimestampType::kCreateTime;
+  // No client writes, so the log needs only the producers with an open transaction.
+  bool is_read_only_copy = false;
+  // Records that are older than retention_ms when they arrive still stay for that long. False is
+  // for rules whose deletions lose nothing.
+  bool spares_old_arrivals = true;
   bool uses_journal = false;    // keeps small appends for SyncTarget::entries
   bool widens_journal = false;  // its files can grow with the number of logs
   // A damaged log opens with what it has, and remembers that its end was cut.

@@ -133,6 +133,7 @@ struct PartitionLog::Impl {
   WritePlan BeginWrite(TimestampMs now);
   // Forgets the producers that were idle longest, if the one of this batch has no place.
   void MakeRoomForProducer(const BatchHeader& header, const WriteJob::State& job);
+  void ForgetCopiedProducers();
   // As ProducerOverlay::Check(), for any batch.
   absl::StatusOr<std::optional<Appended>> CheckProducer(const BatchHeader& header,
                                                         const StageRequest& request,

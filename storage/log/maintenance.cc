@@ -186,6 +186,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
     return job;
   }
   impl.DateStamps(now);
+  impl.ForgetCopiedProducers();  // a recovery can have found more than a write leaves
   if (impl.may_age && now - impl.producers_checked >= kProducerExpiryCheckMs) {
     impl.producers_checked = now;
     ExpireProducers(now, impl.config.producer_expiry_ms, &state.producers);

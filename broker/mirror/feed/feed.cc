@@ -2,6 +2,8 @@
 
 #include "base/backoff.h"
 #include "base/batch/marker.h"
+#include "base/batch/old_formats.h"
+#include "base/check.h"
 #include "base/text.h"
 #include "broker/mirror/feed/feeds.h"
 #include "broker/mirror/rules/adoption.h"
@@ -46,13 +48,14 @@ const FeedState& Feed::stored() const {
 
 int64_t Feed::LagOffsets() const {
   const bool is_loaded =
-      step_ != Step::kLoading || committed_ > Offset(0) || state_.stop != FeedStop::kNone;
-  return is_loaded ? std::max<int64_t>(0, report_.source_end - std::max(committed_, state_.origin))
-                   : 0;
+      step_ != Step::kLoading || committed_ > Offset(0) || state_.stop.reason != FeedStop::kNone;
+  return is_loaded
+             ? std::max<int64_t>(0, report_.source_end - std::max(committed_, state_.copied.origin))
+             : 0;
 }
 
 int64_t Feed::LagMs() const {
-  const TimestampMs since = std::max(report_.complete_at, stored().begun_at);
+  const TimestampMs since = std::max(report_.complete_at, stored().copied.begun_at);
   return WallNow() - (since == kNoTimestamp ? led_since_ : since);
 }
 
@@ -77,6 +80,18 @@ void Feed::Tick() {
               [] {});
 }
 
+void Feed::CheckInvariants() const {
+  CheckFeedState(stored());
+  CheckFeedState(state_);
+  const std::string& name = topic().name;
+  const bool copies = topic().mirror->follows() && !state_.has_stopped();
+  CATAMARAN_CHECK(copies || step_ == Step::kLoading || step_ == Step::kCommitting, name);
+  CATAMARAN_CHECK(step_ != Step::kFetching || state_.copied.origin >= Offset(0), name);
+  CATAMARAN_CHECK(committed_ <= tail_.end, name);
+  CATAMARAN_CHECK(!key_check_.has_value() || (copies && state_.doubt.is_open()), name);
+  if (key_check_.has_value()) key_check_->CheckInvariants();
+}
+
 // ---- the beginning of an attempt ----
 
 void Feed::Retry(const absl::Status& why) {
@@ -89,6 +104,8 @@ void Feed::Restart(Duration pause) {
   attempt_.Cut();
   step_ = Step::kLoading;
   state_ = stored();
+  if (!state_.doubt.is_open() || state_.has_stopped() || !topic().mirror->follows())
+    key_check_.reset();
   report_.source_epoch.reset();
   goal_.reset();
   bad_answers_ = 0;
@@ -120,19 +137,19 @@ void Feed::OnLoaded(const absl::StatusOr<OffsetAnswer>& answer) {
   const bool can_have_lost = here.unclean_epoch > LeaderEpoch(0) || here.replicas.size() == 1;
   if (is_first && can_have_lost && tail_.end < stored().source_end)
     report_.complete_at = kNoTimestamp;  // it might be that of a longer log
-  if (!topic().mirror->follows()) return Seal(view.last_stable, state_.promoted_end);
-  if (state_.stop != FeedStop::kNone) return;
+  if (!topic().mirror->follows()) return Seal(view.last_stable, state_.seal.end);
+  if (state_.stop.reason != FeedStop::kNone) return;
   if (!HasJoined(*answer)) return;
   if (const FeedState next = WithinConsent(state_, tail_.end); next != state_)
     return Commit(next, [this] { Restart(); });
   if (std::ssize(here.in_sync_replicas) < ToReplicaConfig(*topic_, here).min_insync_replicas)
     return Retry(absl::UnavailableError("It has too few in-sync replicas here."));
-  tail_.end > std::max(answer->local_start, state_.skip_to) ? LoadLast() : Seek();
+  tail_.end > std::max(answer->local_start, state_.copied.skip_to) ? LoadLast() : Seek();
 }
 
 // False: the attempt has ended.
 bool Feed::HasJoined(const OffsetAnswer& log) {
-  if (state_.joining == metadata::Joining::kCutting && tail_.end > state_.parted.end) {
+  if (state_.join.step == metadata::Joining::kCutting && tail_.end > state_.join.parted.end) {
     Retry(absl::UnavailableError(
         "The rewind can't set the records aside, or remove them. The leader's disk needs room for "
         "a copy of them. See 'catamaran cluster health'."));
@@ -148,16 +165,19 @@ bool Feed::HasJoined(const OffsetAnswer& log) {
 }
 
 void Feed::LoadLast() {
-  ReadAt(tail_.end - 1, [this](const BatchHeader& header, std::string_view) {
+  ReadAt(tail_.end - 1, [this](const BatchHeader& header, std::string_view batch) {
     // A marker of our own, in the place of lost records, is below that.
-    if (header.base_offset >= state_.skip_to) tail_.last = header;
+    if (header.base_offset >= state_.copied.skip_to) tail_.last = header;
+    if (!header.has_producer() && header.codec() != Codec::kNone)
+      tail_.last_plain_crc = PlainChecksum(batch);
     Seek();
   });
 }
 
 // Markers after the stored end are those of a seal that was torn, or late copies.
 void Feed::Seal(Offset stable, Offset unread) {
-  if (unread >= start_ && unread < tail_.end && tail_.end - state_.promoted_end <= state_.aborted) {
+  if (unread >= start_ && unread < tail_.end &&
+      tail_.end - state_.seal.end <= state_.seal.aborted) {
     return ReadAt(unread, [=, this](const BatchHeader& header, std::string_view batch) {
       tail_.has_late_commit |= ParseMarker(batch).value_or(Marker()).commits;
       Seal(stable, header.next_offset());
@@ -215,12 +235,15 @@ bool Feed::OnLeader(const absl::StatusOr<kafka::MetadataResponse::Partition>& fo
     return false;
   }
   step_ = Step::kAgreeing;
+  // The old records of a compacted topic are its current values.
+  const bool begins_by_time =
+      state_.copied.origin < Offset(0) && !topic().mirror->ignores_from && !Compacts();
   source_ = {topic().name,
              index_.value(),
              found->leader_id,
              epoch,
              last,
-             state_.origin < Offset(0) ? all_.mirror.from : kNoTimestamp,
+             begins_by_time ? all_.mirror.from : kNoTimestamp,
              /*wants_start=*/true};
   return true;
 }
@@ -234,25 +257,31 @@ bool Feed::OnBounds(const Bounds& bounds) {
   report_.source_end = bounds.end;
   if (bounds.start >= tail_.end) tail_.last.reset();
   const FeedState next =
-      Agree(state_, tail_.end, bounds, topic().mirror->follows_deletions, WallNow());
+      Agree(Tracked(), tail_.end, bounds, topic().mirror->follows_deletions, WallNow());
   step_ = Step::kFetching;
   if (next != state_) Commit(next, [this] { step_ = Step::kFetching; });
-  return next.stop == FeedStop::kNone;
+  return next.stop.reason == FeedStop::kNone;
 }
 
 // ---- fetching ----
 
 std::optional<Offset> Feed::position() const {
   if (step_ != Step::kFetching || pending_bytes_ >= kFeedPendingBytesMax) return std::nullopt;
-  return tail_.last.has_value() ? tail_.end - 1 : std::max(tail_.end, state_.skip_to);
+  return tail_.last.has_value() ? tail_.end - 1 : std::max(tail_.end, state_.copied.skip_to);
 }
 
-// A tombstone or marker stays for delete.retention.ms after it was written, and after its replica
-// has removed what it ends. The second says nothing about other replicas.
+// A tombstone or marker stays for delete.retention.ms after it was written. So the holes are
+// harmless if the copy was complete within that time.
+//
+// A first copy has less to go by. Since Kafka 3.1, that time begins when the replica removes what
+// the tombstone or marker ends (KIP-534). Earlier versions go by the age of a file, and no source
+// says which rule it has. So the second one is only relied on where no keys can be compared, or
+// where nothing compacts now.
 bool Feed::TrustsHoles() const {
   const bool was_complete = report_.complete_at != kNoTimestamp;
-  const TimestampMs since = was_complete ? report_.complete_at : state_.begun_at;
-  return (was_complete || source_.leader == state_.begun_leader) &&
+  if (!was_complete && Compacts() && state_.doubt.is_tracked) return false;
+  const TimestampMs since = was_complete ? report_.complete_at : state_.copied.begun_at;
+  return (was_complete || source_.leader == state_.copied.begun_leader) &&
          std::abs(WallNow() - since) < TombstoneLifeMs(*topic().mirror);
 }
 
@@ -260,24 +289,60 @@ bool Feed::Compacts() const {
   return topic_->config.compact || topic().mirror->differing.contains("cleanup.policy");
 }
 
+FeedState Feed::Tracked() const {
+  const bool begins = !state_.doubt.is_tracked &&
+                      context_.metadata->image()->feature_level() >= kFeatureLevelOfDoubts;
+  return begins ? WithDoubtsTracked(state_, tail_.end, Compacts()) : state_;
+}
+
+// Begins the key check when the copy has passed the doubtful holes, and returns the state with its
+// verdict. A source that has lost its last records ends before them.
+FeedState Feed::ReviewDoubt() {
+  FeedState next = Tracked();
+  if (!state_.doubt.is_open()) return next;
+  if (!key_check_.has_value() && committed_ >= std::min(state_.doubt.before, report_.source_end))
+    key_check_.emplace(&all_, report_.partition, report_.leader_epoch, state_.doubt.before);
+  if (!key_check_.has_value() || !key_check_->result().has_value()) return next;
+  const KeyCheck::Result result = *key_check_->result();
+  if (result.verdict == KeyCheck::Verdict::kEqual) {
+    // A doubt that has grown meanwhile needs another check.
+    const Offset doubted = std::min(state_.doubt.before, tail_.end);
+    if (doubted <= result.end) next.doubt.before = Offset(0);
+  } else {
+    all_.Warn(Cat("The mirror has compared ", PartitionName(topic().name, index_),
+                  " with its source. ", result.text));
+    // No consent could end an open transaction.
+    const bool can_accept = result.verdict == KeyCheck::Verdict::kKeysDiffer;
+    next =
+        Stopped(next, FeedStop::kKeysDiffer, result.end - 1, can_accept ? result.end : Offset(-1));
+    next.stop.cut_to = Offset(0);
+  }
+  key_check_.reset();
+  return next;
+}
+
 void Feed::OnFetched(std::string_view batches, Offset start, Offset end, TimestampMs asked_at,
                      bool is_crowded) {
   report_.source_start = start;
   report_.source_end = end;
-  if (!batches.empty() || tail_.end < state_.skip_to) {
+  if (state_.doubt.is_open() || !state_.doubt.is_tracked) {
+    if (const FeedState next = ReviewDoubt(); next != state_)
+      return Commit(next, [this] { step_ = Step::kFetching; });
+  }
+  if (!batches.empty() || tail_.end < state_.copied.skip_to) {
     Copy copy = PlanCopy(state_, tail_,
                          {batches, end, source_.epoch, TrustsHoles(), WallNow(), Compacts()});
-    if (copy.is_refused || copy.state.stop != FeedStop::kNone) {
+    if (copy.is_refused || copy.state.stop.reason != FeedStop::kNone) {
       if (++bad_answers_ < kBadAnswersMax) return;
-      if (copy.state.stop == FeedStop::kDiverged)
-        copy.state.cut_to = std::max(start, Offset(0));  // any batch can differ
+      if (copy.state.stop.reason == FeedStop::kDiverged)
+        copy.state.stop.cut_to = std::max(start, Offset(0));  // any batch can differ
       if (!copy.is_refused) return Commit(copy.state, [] {});
       return Retry(absl::UnavailableError("The source sends batches that it hasn't committed."));
     }
     bad_answers_ = 0;
     if (copy.has_compared) {
       tail_.last.reset();
-      copy.state.cut_to = Offset(-1);
+      copy.state.stop.cut_to = Offset(-1);
     }
     if (copy.state != state_) {
       return Commit(copy.state, [this] { step_ = Step::kFetching; });
@@ -310,7 +375,7 @@ void Feed::Append(Copy copy) {
     if (!outcome.ok() && (seals || !attempt.expired())) return Retry(outcome.status());
     if (attempt.expired()) return;
     const Offset before = std::exchange(committed_, outcome->appended.last_offset + 1);
-    if (before < state_.origin) MoveStart();
+    if (before < state_.copied.origin) MoveStart();
     NoteProgress();
   };
   context_.replicas->Produce(*topic_, index_,
@@ -326,6 +391,9 @@ void Feed::Append(Copy copy) {
 void Feed::NoteProgress() {
   failures_ = 0;
   report_.trouble.clear();
+  if (key_check_.has_value() && !key_check_->trouble().empty())
+    report_.trouble =
+        "The mirror can't compare the keys with the source's. " + key_check_->trouble();
   if (goal_.has_value() && committed_ >= goal_->first)
     report_.complete_at = std::exchange(goal_, std::nullopt)->second;
 }
@@ -333,8 +401,8 @@ void Feed::NoteProgress() {
 void Feed::MoveStart() {
   const bool follows = topic().mirror->follows_deletions && report_.source_epoch.has_value() &&
                        !metadata::IsProtected(topic().configs);
-  const Offset start =
-      std::min(committed_, std::max(state_.origin, follows ? report_.source_start : Offset(0)));
+  const Offset start = std::min(
+      committed_, std::max(state_.copied.origin, follows ? report_.source_start : Offset(0)));
   if (start <= start_ || std::exchange(is_deleting_, true)) return;
   context_.replicas->DeleteRecords(*topic_, index_,
                                    {start, context_.clock->Now() + kAppendTime,
@@ -351,18 +419,22 @@ void Feed::Commit(FeedState next, std::function<void()> then) {
   step_ = Step::kCommitting;
   next.complete_at = report_.complete_at;
   next.source_end = report_.source_end;
-  if (next.stop != FeedStop::kNone) report_.source_epoch.reset();
-  const bool diverges = next.stop == FeedStop::kDiverged && state_.stop == FeedStop::kNone;
+  if (next.has_stopped()) {
+    report_.source_epoch.reset();
+    key_check_.reset();
+  }
+  const bool diverges =
+      next.stop.reason == FeedStop::kDiverged && state_.stop.reason == FeedStop::kNone;
   diverges ? StoreWithCut(next) : Store(next, std::move(then));
 }
 
 // A rewind removes whole batches, and compaction might have removed older records for those.
 void Feed::StoreWithCut(FeedState next) {
   const Offset at =
-      next.cut_to < Offset(0) ? next.stop_from : std::min(next.cut_to, next.stop_from);
+      next.stop.cut_to < Offset(0) ? next.stop.from : std::min(next.stop.cut_to, next.stop.from);
   const auto store = [this, next](Offset cut) {
     FeedState stopped = next;
-    stopped.cut_to = Compacts() || was_compacted_ || cut <= start_ ? Offset(0) : cut;
+    stopped.stop.cut_to = Compacts() || was_compacted_ || cut <= start_ ? Offset(0) : cut;
     Store(stopped, [] {});
   };
   if (at <= start_ || at >= tail_.end) return store(at);
@@ -375,7 +447,7 @@ void Feed::Store(const FeedState& next, std::function<void()> then) {
     state_.revision = stored().revision;
     if (state_ != stored())
       return Retry(absl::UnavailableError("The controller here hasn't stored the copy's state."));
-    if (state_.stop == FeedStop::kNone || !topic().mirror->follows()) return then();
+    if (state_.stop.reason == FeedStop::kNone || !topic().mirror->follows()) return then();
     all_.Warn(Cat("The mirror of ", PartitionName(topic().name, index_), " has stopped. ",
                   ExplainStop(state_, all_.mirror.name, topic().name)));
     Restart();

@@ -1,11 +1,7 @@
-// The copy of one partition, during one leader epoch of this broker. An attempt has these steps:
-//
-//   loading our end --> finding the source's leader --> agreeing with it --> fetching
-//          `--> resting after a stop, or sealing after a promotion
-//
-// Any failure ends the attempt, and the next one begins at the log again.
+// The copy of one partition, on its leader.
 #pragma once
 
+#include "broker/mirror/feed/key_check.h"
 #include "broker/mirror/rules/copy.h"
 #include "broker/mirror/service/calls.h"
 #include "broker/service/service_context.h"
@@ -14,6 +10,26 @@ namespace catamaran::broker::mirror {
 
 class Feeds;
 
+// Copies one partition from the source, and seals it after a promotion. rules/copy.h decides what
+// to append and what to store; this class asks, waits and repeats. Feeds owns it during one leader
+// epoch of this broker, and uses it only on the mirror's executor. What must outlast it is in the
+// metadata: FeedState has the table of those states.
+//
+// It works in *attempts*. Any failure, a promotion, and a person's change of the stored state end
+// the attempt, in any step. The next one begins with kLoading.
+//
+// clang-format off
+//   step        | event                                          | next
+//   ------------+------------------------------------------------+--------------------------------
+//   kLoading    | our log's end and last batch are known         | kFinding
+//               | the partition has stopped                      | it rests until a person acts
+//               | the topic is promoted, adopted or rewound      | kCommitting, or an append
+//   kFinding    | the source's listing names a leader            | kAgreeing
+//   kAgreeing   | that leader's bounds and epochs are known      | kFetching, or kCommitting
+//   kFetching   | an answer has batches that continue our log    | kFetching, with an append
+//               | a new epoch, a doubt, its verdict, or a stop   | kCommitting
+//   kCommitting | the metadata has the new state                 | kFetching, or a new attempt
+// clang-format on
 class Feed {
  public:
   Feed(Feeds* all, CatalogTopicRef topic, PartitionIndex index);
@@ -24,6 +40,7 @@ class Feed {
   std::weak_ptr<char> attempt() const { return attempt_.token(); }
   const Bounds& source() const { return source_; }
   const metadata::FeedState& stored() const;
+  size_t pending_bytes() const { return pending_bytes_; }
   int64_t LagOffsets() const;
   int64_t LagMs() const;  // since it was complete, or else since it began
   // The time that an earlier leader has stored can be minutes old.
@@ -32,6 +49,7 @@ class Feed {
   void SetTopic(CatalogTopicRef topic);
   void Tick();
   void Retry(const absl::Status& why);
+  void CheckInvariants() const;
 
   bool seeks_leader() const { return step_ == Step::kFinding; }
   // True: read the bounds of source(), for OnBounds.
@@ -59,6 +77,8 @@ class Feed {
   void Seek();
   bool TrustsHoles() const;
   bool Compacts() const;
+  metadata::FeedState Tracked() const;
+  metadata::FeedState ReviewDoubt();
   void Commit(metadata::FeedState next, std::function<void()> then);
   void StoreWithCut(metadata::FeedState next);
   void Store(const metadata::FeedState& next, std::function<void()> then);
@@ -76,18 +96,21 @@ class Feed {
   int failures_ = 0;          // in a row
   size_t pending_bytes_ = 0;  // of appends without an answer
   bool is_deleting_ = false;
+  // Invariant: only while a following partition has an open doubt. It outlasts attempts.
+  std::optional<KeyCheck> key_check_;
 
   // Of the attempt.
   Lifeline attempt_;
   Step step_ = Step::kLoading;
-  metadata::FeedState state_;
-  Tail tail_;  // with the pending appends
-  Offset start_{0};
-  Offset committed_{0};
-  bool was_compacted_ = false;
+  metadata::FeedState state_;   // as it's stored, but for later notes
+  Tail tail_;                   // with the pending appends
+  Offset start_{0};             // of our log
+  Offset committed_{0};         // our high watermark. Invariant: at most tail_.end
+  bool was_compacted_ = false;  // our log
   Bounds source_;
-  std::optional<std::pair<Offset, TimestampMs>> goal_;  // the source's end at that time
-  int bad_answers_ = 0;                                 // in a row
+  // The source's end at that time. When `committed_` reaches it, the copy was complete then.
+  std::optional<std::pair<Offset, TimestampMs>> goal_;
+  int bad_answers_ = 0;  // in a row
 };
 
 }  // namespace catamaran::broker::mirror

@@ -1,5 +1,6 @@
 #include "broker/mirror/feed/feeds.h"
 
+#include "base/check.h"
 #include "broker/mirror/source/listing.h"
 
 namespace catamaran::broker::mirror {
@@ -16,6 +17,7 @@ Feeds::Feeds(const ServiceContext* the_context, const Lifeline& owner,
     : context(*the_context),
       life(owner.Branch()),
       client(context.sources, the_mirror, life),
+      key_client(context.sources, the_mirror, life),
       warn_(std::move(warn)) {
   SetMirror(the_mirror);
   Tick();
@@ -48,8 +50,18 @@ void Feeds::Refresh(TopicId id) {
   }
 }
 
+void Feeds::CheckInvariants() const {
+  size_t sum = 0;
+  for (const auto& [partition, feed] : feeds_) {
+    feed.CheckInvariants();
+    sum += feed.pending_bytes();
+  }
+  CATAMARAN_CHECK(sum == pending_bytes, mirror.name);
+  CATAMARAN_CHECK(is_submitting_ || changes_.empty(), mirror.name);
+}
+
 int32_t Feeds::BytesPerFetch() const {
-  auto bytes = static_cast<int64_t>(kPendingBytesMax / fetchers_.size());
+  auto bytes = static_cast<int64_t>(kPendingBytesMax / std::max<size_t>(1, fetchers_.size()));
   if (mirror.bytes_per_second > 0) bytes = std::min(bytes, mirror.bytes_per_second / 4);
   return static_cast<int32_t>(std::min<int64_t>(bytes, 8 << 20));
 }

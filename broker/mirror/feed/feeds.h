@@ -9,6 +9,13 @@ namespace catamaran::broker::mirror {
 // Of appends without an answer. The fetches in flight can ask for as much again.
 inline constexpr size_t kPendingBytesMax = 64 << 20;
 
+// Keeps a Feed for each partition of the mirror that this broker leads, and a Fetcher for each
+// broker of the source that leads one of them. It lists the source's leaders for them every 5 s,
+// and sends their changes to the controller together. Mirrors owns it for as long as the mirror
+// exists, and uses it only on its executor.
+//
+// Invariants: one listing and one command are in flight at most. `pending_bytes` is the sum of the
+// feeds'.
 class Feeds {
  public:
   Feeds(const ServiceContext* the_context, const Lifeline& owner,
@@ -18,6 +25,7 @@ class Feeds {
   // Begins, updates and ends the topic's feeds, by the latest metadata.
   void Refresh(TopicId id);
   const std::map<TopicPartitionId, Feed>& all() const { return feeds_; }
+  void CheckInvariants() const;
 
   // ---- for the feeds and fetchers ----
   void ListSoon();
@@ -32,6 +40,8 @@ class Feeds {
   Lifeline life;
   metadata::Mirror mirror;
   SourceClient client;
+  SourceClient key_client;  // of the key checks, whose fetches must not wait behind the feeds'
+  Semaphore key_checks{&life, kKeyChecksAtOnce};
   CopyThrottle throttle;
   size_t pending_bytes = 0;
 

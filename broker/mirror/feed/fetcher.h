@@ -7,6 +7,9 @@
 
 namespace catamaran::broker::mirror {
 
+// Feeds owns it, on the mirror's executor, from the first feed that it gets until it's idle. A feed
+// has a seat only during one attempt. Invariant: unless it's idle, exactly one request or one pause
+// is pending.
 class Fetcher {
  public:
   Fetcher(Feeds* all, int32_t broker);

@@ -32,33 +32,34 @@ bool Adopts(const metadata::Mirror& mirror, const metadata::TopicState& topic) {
 
 FeedState FindParting(FeedState state, Offset start, Offset stable, Offset end,
                       const std::vector<metadata::SourceEpoch>& epochs) {
-  Offset common = std::min(state.parted.end, end);
-  if (state.joining == Joining::kComparing) {
+  Offset common = std::min(state.join.parted.end, end);
+  if (state.join.step == Joining::kComparing) {
     common = std::min(common, stable);  // the source might never end that transaction
-    if (common > start) common = EndOfCommonEpochs(common, state.epochs, epochs);
+    if (common > start) common = EndOfCommonEpochs(common, state.copied.epochs, epochs);
     if (common < end) return Stopped(state, metadata::FeedStop::kDiverged, common, end);
-    state.epochs.clear();
-    state.parted.end = common;
+    state.copied.epochs.clear();
+    state.join.parted.end = common;
   }
-  state.joining = Joining::kDone;
+  state.join.step = Joining::kDone;
   // A late write, or the log of another leader.
-  const bool has_own = start < end && !epochs.empty() && epochs.back().epoch < state.parted.epoch;
+  const bool has_own =
+      start < end && !epochs.empty() && epochs.back().epoch < state.join.parted.epoch;
   return has_own && common < end ? Stopped(state, metadata::FeedStop::kDiverged, common, end)
                                  : state;
 }
 
 FeedState Rewound(const FeedState& state) {
-  const Offset end = state.cut_to;
+  const Offset end = state.stop.cut_to;
   FeedState next{.revision = state.revision,
-                 .source_end = std::max(state.source_end, state.stop_to),  // for a forced gap
-                 .joining = Joining::kCutting,
-                 .parted = {.end = end}};
+                 .source_end = std::max(state.source_end, state.stop.to),  // for a forced gap
+                 .join = {Joining::kCutting, {.end = end}}};
   if (end == Offset(0)) return next;  // as a new copy
-  next.origin = next.skip_to = std::min(state.origin, end);
-  if (state.skip_to <= end) next.skip_to = state.skip_to;
-  next.stop_from = end;  // see WithinConsent()
-  for (const metadata::SourceEpoch& each : state.epochs) {
-    if (each.start < end && state.joining == Joining::kDone) next.epochs.push_back(each);
+  next.copied.origin = next.copied.skip_to = std::min(state.copied.origin, end);
+  if (state.copied.skip_to <= end) next.copied.skip_to = state.copied.skip_to;
+  next.doubt = state.doubt;
+  next.stop.from = end;  // see WithinConsent()
+  for (const metadata::SourceEpoch& each : state.copied.epochs) {
+    if (each.start < end && state.join.step == Joining::kDone) next.copied.epochs.push_back(each);
   }
   return next;
 }

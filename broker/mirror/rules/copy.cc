@@ -2,6 +2,8 @@
 
 #include "base/batch/filter.h"
 #include "base/batch/marker.h"
+#include "base/batch/old_formats.h"
+#include "base/check.h"
 #include "base/text.h"
 #include "metadata/image/topic_config.h"
 
@@ -16,7 +18,7 @@ constexpr int64_t kHoleOffsetsMax = int64_t{1} << 47;  // 4 MB of gap batches
 
 LeaderEpoch EpochBefore(const FeedState& state, Offset end) {
   LeaderEpoch last = kNoLeaderEpoch;
-  for (const auto& [epoch, start] : state.epochs) {
+  for (const auto& [epoch, start] : state.copied.epochs) {
     if (start < end) last = epoch;
   }
   return last;
@@ -32,19 +34,23 @@ bool Contradicts(const BatchHeader& ours, const BatchHeader& theirs) {
          !theirs.has_delete_horizon() && ours.crc != theirs.crc;
 }
 
+// Plans what one answer of the source, or one step of a seal, adds to our log. It lives for one
+// call. Invariant: `copy_.batches` has no hole from `tail_.end` to `copy_.end`, and it's empty if
+// `copy_.state` has changed.
 class CopyBuilder {
  public:
   CopyBuilder(const FeedState& state, const Tail& tail, const Fetched& fetched)
       : tail_(tail), fetched_(fetched), copy_{.state = state, .end = tail.end} {}
 
   Copy Follow() && {
-    std::string_view rest = fetched_.batches;
+    const std::optional<std::string> converted = ConvertOldFormats(fetched_.batches);
+    std::string_view rest = converted.has_value() ? *converted : fetched_.batches;
     copy_.batches.reserve(rest.size());
     while (copy_.batches.size() < kCopyBytesMax && TakeNext(&rest)) {
     }
     // An empty answer proves no hole, but these offsets aren't wanted.
-    if (fetched_.batches.empty() && fetched_.high_watermark == copy_.state.skip_to)
-      Bridge(copy_.state.skip_to);
+    if (fetched_.batches.empty() && fetched_.high_watermark == copy_.state.copied.skip_to)
+      Bridge(copy_.state.copied.skip_to);
     return std::move(copy_);
   }
 
@@ -55,7 +61,7 @@ class CopyBuilder {
   }
 
  private:
-  Offset wanted() const { return std::max(copy_.end, copy_.state.skip_to); }
+  Offset wanted() const { return std::max(copy_.end, copy_.state.copied.skip_to); }
 
   // Of a promotion or restore at the source, whose answers leave empty batches out. Its abort
   // markers have taken some of the offsets.
@@ -63,7 +69,7 @@ class CopyBuilder {
 
   // The batches before a stop are stored first, and the next fetch meets it again.
   bool Stop(FeedStop why, Offset from, Offset to = Offset(-1)) {
-    from = std::min(from, std::max(copy_.end, copy_.state.origin));
+    from = std::min(from, std::max(copy_.end, copy_.state.copied.origin));
     if (copy_.batches.empty()) copy_.state = Stopped(copy_.state, why, from, to);
     return false;
   }
@@ -73,6 +79,11 @@ class CopyBuilder {
     if (rest->size() <= kMagicAt ||
         (rest->size() < kBatchHeaderBytes && (*rest)[kMagicAt] == kBatchMagic))
       return false;
+    if (const std::optional<OldEntry> old = PeekOldEntry(*rest)) {  // it wasn't converted
+      if (old->size_bytes > rest->size()) return false;
+      const bool has_end = old->last_offset < fetched_.high_watermark;
+      return Stop(FeedStop::kUnreadable, wanted(), has_end ? old->last_offset + 1 : Offset(-1));
+    }
     const absl::StatusOr<BatchHeader> header = ParseBatchHeader(*rest);
     if (!header.ok() || header->last_offset_delta < 0 || header->base_offset < Offset(0) ||
         header->base_offset > kSourceOffsetMax)
@@ -81,9 +92,9 @@ class CopyBuilder {
     const std::string_view batch = rest->substr(0, header->size_bytes());
     if (batch.size() < header->size_bytes()) return false;
     if (const bool is_intact = BatchCrcMatches(batch); !is_intact || batch.size() > kCopyBytesMax) {
-      const bool is_only_loss = copy_.end == wanted() || copy_.state.keeps_open;
+      const bool is_only_loss = copy_.end == wanted() || copy_.state.copied.keeps_open;
       Stop(FeedStop::kUnreadable, wanted(), next <= fetched_.high_watermark ? next : Offset(-1));
-      if (copy_.batches.empty()) copy_.state.keeps_open = is_intact && is_only_loss;
+      if (copy_.batches.empty()) copy_.state.copied.keeps_open = is_intact && is_only_loss;
       return false;
     }
     rest->remove_prefix(batch.size());
@@ -108,26 +119,49 @@ class CopyBuilder {
     return neighbor.ok() || next == fetched_.high_watermark || copy_.batches.empty();
   }
 
+  bool ContradictsLast(const BatchHeader& header, std::string_view batch) const {
+    if (!tail_.last.has_value() || !Contradicts(*tail_.last, header)) return false;
+    if (!MightBeConverted(header)) return true;
+    if (fetched_.compacts && header.base_offset >= tail_.last->base_offset) return false;
+    return header.base_offset != tail_.last->base_offset || !tail_.last_plain_crc.has_value() ||
+           tail_.last_plain_crc != PlainChecksum(batch);
+  }
+
+  // Whether the offsets that the source lacks before the batch's end can have had the tombstone of
+  // a key, or the marker of a transaction, that an earlier answer has brought.
+  bool HasDoubtfulHole(const BatchHeader& header) const {
+    const metadata::FeedState& state = copy_.state;
+    const Offset hole_end = IsThinned(header) ? header.next_offset() : header.base_offset;
+    return !fetched_.trusts_holes && tail_.end > state.copied.origin &&
+           hole_end > std::max({wanted(), state.copied.trusted_before, state.doubt.before}) &&
+           (IsThinned(header) || !IsForcedGap(hole_end));
+  }
+
+  // One change of the metadata covers all holes that the source has now.
+  bool Doubt() {
+    if (!copy_.state.doubt.is_tracked)
+      return Stop(FeedStop::kInDoubt, wanted(), fetched_.high_watermark);
+    if (copy_.batches.empty()) copy_.state.doubt.before = fetched_.high_watermark;
+    return false;
+  }
+
   bool Take(const BatchHeader& header, std::string_view batch) {
-    if (tail_.last && Contradicts(*tail_.last, header))
+    if (ContradictsLast(header, batch))
       return Stop(FeedStop::kDiverged, header.base_offset, copy_.end);
-    if (tail_.last && header.next_offset() == tail_.end && copy_.state.epochs.empty()) {
-      copy_.state.epochs = {{header.leader_epoch, header.base_offset}};  // of an adopted log
+    if (tail_.last && header.next_offset() == tail_.end && copy_.state.copied.epochs.empty()) {
+      copy_.state.copied.epochs = {{header.leader_epoch, header.base_offset}};  // of an adopted log
       return false;
     }
     if (header.next_offset() <= wanted()) return true;
     if (header.base_offset < copy_.end && !IsGap(header))
       return Stop(FeedStop::kDiverged, header.base_offset, copy_.end);
-    const Offset hole_end = IsThinned(header) ? header.next_offset() : header.base_offset;
-    if (hole_end > std::max(wanted(), copy_.state.trusted_before) && !fetched_.trusts_holes &&
-        tail_.end > copy_.state.origin && (IsThinned(header) || !IsForcedGap(hole_end)))
-      return Stop(FeedStop::kInDoubt, wanted(), fetched_.high_watermark);
+    if (HasDoubtfulHole(header)) return Doubt();
     // A hole counts for the epoch after it, which can begin there.
     const metadata::SourceEpoch epoch{header.leader_epoch, copy_.end};
     const bool is_new = EpochBefore(copy_.state, epoch.start + 1) != epoch.epoch ||
                         EpochBefore(copy_.state, header.next_offset()) != epoch.epoch;
     if (is_new && copy_.batches.empty()) {
-      std::vector<metadata::SourceEpoch>& epochs = copy_.state.epochs;
+      std::vector<metadata::SourceEpoch>& epochs = copy_.state.copied.epochs;
       std::erase_if(epochs,
                     [&](const metadata::SourceEpoch& each) { return each.start >= epoch.start; });
       epochs.push_back(epoch);
@@ -142,11 +176,11 @@ class CopyBuilder {
   // A loss can include markers. Without them, a later commit would pass for these transactions'.
   bool Bridge(Offset to) {
     if (to - copy_.end > kHoleOffsetsMax) return Stop(FeedStop::kUnreadable, wanted());
-    if (copy_.end < std::min(to, copy_.state.skip_to) && !copy_.state.keeps_open) {
+    if (copy_.end < std::min(to, copy_.state.copied.skip_to) && !copy_.state.copied.keeps_open) {
       if (std::ssize(tail_.open) > to - copy_.end) return Stop(FeedStop::kInDoubt, copy_.end);
       AbortOpen();
     }
-    AddGap(std::min(to, copy_.state.skip_to), MakeSkipBatch);
+    AddGap(std::min(to, copy_.state.copied.skip_to), MakeSkipBatch);
     AddGap(to, IsForcedGap(to) ? MakeSkipBatch : MakeGapBatch);
     return true;
   }
@@ -179,48 +213,67 @@ class CopyBuilder {
 }  // namespace
 
 FeedState Stopped(FeedState state, FeedStop why, Offset from, Offset to) {
-  state.stop = why;
-  state.stop_from = from;
-  state.stop_to = to;
-  state.keeps_open = false;
+  state.stop.reason = why;
+  state.stop.from = from;
+  state.stop.to = to;
+  state.copied.keeps_open = false;
+  return state;
+}
+
+FeedState WithLossAccepted(FeedState state) {
+  if (state.stop.reason == FeedStop::kKeysDiffer) {
+    state.doubt.before = Offset(0);
+  } else if (state.stop.reason == FeedStop::kInDoubt) {
+    state.copied.trusted_before = state.stop.to;
+  } else {
+    state.copied.skip_to = state.stop.to;
+  }
   return state;
 }
 
 FeedState WithinConsent(FeedState state, Offset end) {
-  if (std::max(end, state.origin) >= state.stop_from) return state;
-  if (end < state.skip_to) state.skip_to = state.origin;
-  if (end < state.trusted_before) state.trusted_before = Offset(0);
+  if (std::max(end, state.copied.origin) >= state.stop.from) return state;
+  if (end < state.copied.skip_to) state.copied.skip_to = state.copied.origin;
+  if (end < state.copied.trusted_before) state.copied.trusted_before = Offset(0);
+  return state;
+}
+
+FeedState WithDoubtsTracked(FeedState state, Offset end, bool compacts) {
+  if (std::exchange(state.doubt.is_tracked, true)) return state;
+  const bool has_copied = state.copied.begun_at != kNoTimestamp && end > state.copied.origin;
+  if (compacts && has_copied && state.copied.trusted_before == Offset(0)) state.doubt.before = end;
   return state;
 }
 
 LeaderEpoch LastSourceEpoch(const FeedState& state, Offset end) {
-  return end > state.skip_to ? EpochBefore(state, end) : kNoLeaderEpoch;
+  return end > state.copied.skip_to ? EpochBefore(state, end) : kNoLeaderEpoch;
 }
 
 FeedState Agree(FeedState state, Offset end, const Bounds& source, bool follows_deletions,
                 TimestampMs now) {
-  if (state.begun_at == kNoTimestamp) {
-    state.begun_at = now;
-    state.begun_leader = source.leader;
+  if (state.copied.begun_at == kNoTimestamp) {
+    state.copied.begun_at = now;
+    state.copied.begun_leader = source.leader;
   }
-  if (state.origin < Offset(0)) {
+  if (state.copied.origin < Offset(0)) {
     const Offset by_time = source.at_time >= Offset(0) ? source.at_time : source.end;
-    state.origin = state.skip_to = source.time == kNoTimestamp ? source.start : by_time;
+    state.copied.origin = state.copied.skip_to =
+        source.time == kNoTimestamp ? source.start : by_time;
     return state;
   }
   if (source.end_of.value() >= 0 &&
       (source.epoch_end < end || source.ended_epoch != source.end_of)) {
     Offset from = std::min(source.epoch_end, end);
-    for (const auto& [epoch, start] : state.epochs) {
+    for (const auto& [epoch, start] : state.copied.epochs) {
       if (epoch > source.ended_epoch) from = std::min(from, start);
     }
     return Stopped(state, FeedStop::kDiverged, from, end);
   }
-  if (source.start <= std::max(end, state.skip_to)) return state;
+  if (source.start <= std::max(end, state.copied.skip_to)) return state;
   if (!follows_deletions)
-    return Stopped(state, FeedStop::kOvertaken, std::max(end, state.origin), source.start);
-  state.keeps_open = false;
-  state.skip_to = source.start;
+    return Stopped(state, FeedStop::kOvertaken, std::max(end, state.copied.origin), source.start);
+  state.copied.keeps_open = false;
+  state.copied.skip_to = source.start;
   return state;
 }
 
@@ -233,39 +286,54 @@ Copy PlanCopy(const FeedState& state, const Tail& tail, const Fetched& fetched) 
 Copy PlanSeal(const FeedState& state, const Tail& tail, Offset start, Offset stable, bool is_forced,
               TimestampMs now) {
   FeedState next = state;
-  const int64_t growth = tail.end - state.promoted_end;
-  const bool is_seal =
-      tail.end - std::max(state.promoted_end, state.skip_to) >= kForcedGap ||
-      (growth >= 0 && growth == state.aborted - std::ssize(tail.open) && !tail.has_late_commit);
-  if (state.promoted_end < Offset(0) || !is_seal) {
-    next.promoted_start = start;
-    next.promoted_stable = stable;
-    next.promoted_end = tail.end;
-    next.aborted = static_cast<int32_t>(tail.open.size());
+  const int64_t growth = tail.end - state.seal.end;
+  const bool is_seal = tail.end - std::max(state.seal.end, state.copied.skip_to) >= kForcedGap ||
+                       (growth >= 0 && growth == state.seal.aborted - std::ssize(tail.open) &&
+                        !tail.has_late_commit);
+  if (state.seal.end < Offset(0) || !is_seal) {
+    next.seal.start = start;
+    next.seal.stable = stable;
+    next.seal.end = tail.end;
+    next.seal.aborted = static_cast<int32_t>(tail.open.size());
   }
-  const Offset end = is_forced
-                         ? std::max({next.promoted_end, next.source_end, next.skip_to}) + kForcedGap
-                         : tail.end;
-  next.is_sealed = tail.open.empty() && tail.end >= end;
+  const Offset end =
+      is_forced ? std::max({next.seal.end, next.source_end, next.copied.skip_to}) + kForcedGap
+                : tail.end;
+  next.seal.is_done = tail.open.empty() && tail.end >= end;
   if (next != state) return {.state = next, .end = tail.end};
   return CopyBuilder(state, tail, {.now = now}).Seal(end);
 }
 
+void CheckFeedState(const FeedState& state) {
+  const std::vector<metadata::SourceEpoch>& epochs = state.copied.epochs;
+  const auto falls = [](const auto& one, const auto& next) { return next.start <= one.start; };
+  CATAMARAN_CHECK(epochs.size() <= metadata::kSourceEpochsKept, "too many epochs of the source");
+  CATAMARAN_CHECK(state.join.step == metadata::Joining::kComparing ||
+                      std::adjacent_find(epochs.begin(), epochs.end(), falls) == epochs.end(),
+                  "the source's epochs are in order");
+  CATAMARAN_CHECK(state.copied.skip_to >= state.copied.origin,
+                  "nothing is fetched before the origin");
+  CATAMARAN_CHECK(state.doubt.is_tracked || !state.doubt.is_open(),
+                  "a doubt needs its feature level");
+  CATAMARAN_CHECK(state.stop.reason != FeedStop::kKeysDiffer || state.doubt.is_open(),
+                  "only a verdict or a person ends a doubt");
+  CATAMARAN_CHECK(!state.seal.is_done || state.seal.end >= Offset(0), "a seal has stored its end");
+}
+
 std::string ExplainStop(const FeedState& state, std::string_view mirror, std::string_view topic) {
   const std::string offsets =
-      state.stop_to > state.stop_from
-          ? Cat("offsets ", state.stop_from.value(), " to ", state.stop_to.value() - 1)
-          : Cat("offset ", state.stop_from.value());
+      state.stop.to > state.stop.from
+          ? Cat("offsets ", state.stop.from.value(), " to ", state.stop.to.value() - 1)
+          : Cat("offset ", state.stop.from.value());
   const std::string resume = Cat("'catamaran mirror resume ", mirror, " ", topic);
   const std::string skip =
       Cat(" To continue without them, run ", resume, " --accept-loss'.",
-          state.keeps_open ? "" : " That aborts the transactions that are open there.");
-  constexpr char kAgain[] = " Promote the topic by force, or delete it here to copy it again.";
-  switch (state.stop) {
+          state.copied.keeps_open ? "" : " That aborts the transactions that are open there.");
+  switch (state.stop.reason) {
     case FeedStop::kNone:
       break;
     case FeedStop::kDiverged:
-      return Cat(state.joining == metadata::Joining::kComparing
+      return Cat(state.join.step == metadata::Joining::kComparing
                      ? "The source was promoted without the "
                      : "The source has lost or replaced the ",
                  offsets,
@@ -276,16 +344,34 @@ std::string ExplainStop(const FeedState& state, std::string_view mirror, std::st
       return Cat("The source has deleted the ", offsets, " before they were copied.", skip);
     case FeedStop::kUnreadable:
       return Cat("The source's batch at the ", offsets,
-                 " is damaged, has over 8 MiB, or is in a format before Kafka 0.11. ", resume,
-                 "' tries again.",
-                 state.can_skip() ? skip : " A new mirror can begin later, with --from.");
+                 " is damaged or has over 8 MiB. If it's damaged, let another replica lead the "
+                 "partition at the source, and run ",
+                 resume, "' to try again.",
+                 state.can_skip() ? skip
+                                  : " It can't be skipped, since its end isn't known. A promotion "
+                                    "by force would give up all records from there on.");
     case FeedStop::kInDoubt:
       return Cat(
           "The source has removed records among the ", offsets,
           " while the copy was behind, so deleted keys might stay here, and aborted records might "
           "count as committed.",
-          kAgain,
-          state.can_skip() ? Cat(" To take the risk, run ", resume, " --accept-loss'.") : "");
+          state.can_skip()
+              ? Cat(" To let the mirror compare the keys, run 'catamaran cluster finalize-upgrade' "
+                    "and then ",
+                    resume, "'. To take the risk instead, add --accept-loss.")
+              : " To copy the topic again, delete it here. That loses the records that the source "
+                "has deleted. To keep them, promote the topic by force.");
+    case FeedStop::kKeysDiffer:
+      return Cat(
+          state.can_skip()
+              ? "The keys differ from the source's, so readers can get deleted keys or "
+                "aborted records here."
+              : "A transaction stays open here, and the source has ended it.",
+          " The source has compacted a tombstone or a marker before it was copied. To set "
+          "the partition aside and copy it again, run 'catamaran mirror rewind ",
+          mirror, " ", topic,
+          "'. If that repeats, raise delete.retention.ms at the source, or the mirror's --rate.",
+          state.can_skip() ? Cat(" To keep the difference, run ", resume, " --accept-loss'.") : "");
   }
   return "";
 }

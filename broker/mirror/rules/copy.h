@@ -9,6 +9,11 @@ namespace catamaran::broker::mirror {
 // After a forced promotion, no offset that the source has used names another record here.
 inline constexpr int64_t kForcedGap = 1'000'000'000;
 
+// From this level on, a copy continues past a doubtful hole, and settles it by comparing keys.
+inline constexpr int32_t kFeatureLevelOfDoubts = 20;
+// From this level on, a mirror remembers which topics it has added after its first ones.
+inline constexpr int32_t kFeatureLevelOfFirstTopics = 20;
+
 // The end of our log.
 struct Tail {
   LeaderEpoch own_epoch{0};
@@ -16,10 +21,14 @@ struct Tail {
   std::optional<BatchHeader> last;  // until it's compared with the source's
   std::vector<ProducerPair> open;   // the transactions without a marker, until the next batch
   bool has_late_commit = false;     // after the end that a promotion has stored
+  std::optional<uint32_t> last_plain_crc;  // PlainChecksum() of `last`, if that might be converted
 };
 
 metadata::FeedState Stopped(metadata::FeedState state, metadata::FeedStop why, Offset from,
                             Offset to);
+
+// What a person's consent to a stop with can_skip() changes, besides ending the stop.
+metadata::FeedState WithLossAccepted(metadata::FeedState state);
 
 // A person's consent counts from the stop on. It's void if our log has lost records before that.
 metadata::FeedState WithinConsent(metadata::FeedState state, Offset end);
@@ -27,12 +36,16 @@ metadata::FeedState WithinConsent(metadata::FeedState state, Offset end);
 // The source's epoch of the last copied batch. kNoLeaderEpoch: there is nothing to compare.
 LeaderEpoch LastSourceEpoch(const metadata::FeedState& state, Offset end);
 
+// The state that notes its doubts from now on. All that was copied of a compacted topic before is
+// in doubt, unless a person has taken that risk already.
+metadata::FeedState WithDoubtsTracked(metadata::FeedState state, Offset end, bool compacts);
+
 // The state after a look at the source's leader.
 metadata::FeedState Agree(metadata::FeedState state, Offset end, const Bounds& source,
                           bool follows_deletions, TimestampMs now);
 
 struct Fetched {
-  std::string_view batches;  // the last one can be cut
+  std::string_view batches;  // in any of Kafka's formats. The last one can be cut
   Offset high_watermark{0};
   LeaderEpoch source_epoch{0};  // that the fetch has named
   bool trusts_holes = true;     // no tombstone or marker after our end can be gone yet
@@ -40,7 +53,8 @@ struct Fetched {
   bool compacts = true;  // either side
 };
 
-// Either a new state or batches. So an epoch is stored before its batches, which are fetched again.
+// Either a new state or batches. So an epoch or a doubt is stored before its batches, which are
+// fetched again.
 struct Copy {
   metadata::FeedState state;
   std::string batches;  // with our epoch, and without holes
@@ -53,6 +67,15 @@ Copy PlanCopy(const metadata::FeedState& state, const Tail& tail, const Fetched&
 // The next step of a promotion.
 Copy PlanSeal(const metadata::FeedState& state, const Tail& tail, Offset start, Offset stable,
               bool is_forced, TimestampMs now);
+
+// Aborts unless the state keeps the invariants of its fields.
+void CheckFeedState(const metadata::FeedState& state);
+
+// What an open doubt means for readers, and how it ends.
+inline constexpr char kDoubtExplanation[] =
+    "The source has compacted records before they were copied, so the mirror compares the keys of "
+    "both sides once it has caught up. Until then, readers might get deleted keys or aborted "
+    "records here, and a clean promotion waits.";
 
 // What has happened, and what a person can do.
 std::string ExplainStop(const metadata::FeedState& state, std::string_view mirror,

@@ -1,6 +1,7 @@
 #include "broker/mirror/service/changes.h"
 
 #include "broker/mirror/rules/adoption.h"
+#include "broker/mirror/rules/copy.h"
 #include "broker/mirror/schemas/copier.h"
 #include "broker/service/access.h"
 
@@ -41,16 +42,15 @@ Resumption PlanResumption(const metadata::TopicState& topic, Consent consent,
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     if (!topic.partitions[i].is_fed()) continue;
     metadata::FeedState state = *topic.partitions[i].feed;
-    if (state.stop == metadata::FeedStop::kNone) continue;
-    if (state.can_skip() && state.revision <= consent.to_losses)
-      (state.stop == metadata::FeedStop::kInDoubt ? state.trusted_before : state.skip_to) =
-          state.stop_to;
+    if (state.stop.reason == metadata::FeedStop::kNone) continue;
+    if (state.can_skip() && state.revision <= consent.to_losses) state = WithLossAccepted(state);
     if (state.can_rewind() && state.revision <= consent.to_rewinds) {
       state = Rewound(state);
     } else if (consent.to_rewinds > 0 && consent.to_losses == 0) {
       continue;
     }
-    state.stop = metadata::FeedStop::kNone;
+    if (state.stop.reason == metadata::FeedStop::kKeysDiffer) state.stop.cut_to = Offset(-1);
+    state.stop.reason = metadata::FeedStop::kNone;
     if (plan.partitions++ % metadata::kFeedChangesMax == 0)
       plan.commands.push_back(metadata::UpdateFeedsCommand());
     std::get<metadata::UpdateFeedsCommand>(plan.commands.back())

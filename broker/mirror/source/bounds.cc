@@ -7,7 +7,12 @@ namespace {
 
 constexpr size_t kBoundsPerRequest = 1'000;
 
-// Partitions of one leader, which answers its requests in their order.
+// Kafka's answer to a search by time in a topic whose format has no timestamps.
+constexpr auto kUnsupportedForMessageFormat = static_cast<kafka::ErrorCode>(43);
+
+// Asks for the bounds of partitions with one leader, which answers the requests in their order. Its
+// pending answers own it, so it ends with the last one or with the lifeline. It runs on the
+// client's executor, and calls `done` at most once.
 class Portion : public std::enable_shared_from_this<Portion> {
  public:
   Portion(SourceClient& client, const Lifeline& life, std::vector<Bounds> all,
@@ -46,6 +51,11 @@ class Portion : public std::enable_shared_from_this<Portion> {
       for (const auto& answer : topic.partitions) {
         const auto one = left.find({topic.name, answer.partition_index});
         if (one == left.end()) continue;
+        if (!time.has_value() && answer.error_code == kUnsupportedForMessageFormat) {
+          one->second->time = kNoTimestamp;
+          left.erase(one);
+          continue;
+        }
         one->second->status.Update(SourceError(kafka::ListOffsetsRequest::kApi, answer.error_code));
         one->second->*field = Offset(answer.offset);
         if (answer.offset >= (time ? 0 : -1) && Offset(answer.offset) <= kSourceOffsetMax)
@@ -71,7 +81,10 @@ class Portion : public std::enable_shared_from_this<Portion> {
             SourceError(kafka::OffsetForLeaderEpochRequest::kApi, answer.error_code));
         one->second->ended_epoch = LeaderEpoch(answer.leader_epoch);
         one->second->epoch_end = Offset(answer.end_offset);
-        if (answer.end_offset >= 0) left.erase(one);
+        // Kafka keeps no epochs for a topic whose message.format.version is below 0.11.
+        const bool has_no_epochs = answer.leader_epoch == -1 && answer.end_offset == -1;
+        if (has_no_epochs) one->second->end_of = kNoLeaderEpoch;
+        if (answer.end_offset >= 0 || has_no_epochs) left.erase(one);
       }
     });
   }

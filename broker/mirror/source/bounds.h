@@ -9,7 +9,7 @@ namespace catamaran::broker::mirror {
 inline constexpr Offset kSourceOffsetMax{int64_t{1} << 53};
 
 struct Bounds {
-  // The question.
+  // The question. The answer clears `end_of` or `time` if the topic's format has no such thing.
   std::string topic;
   int32_t partition = 0;
   int32_t leader = -1;

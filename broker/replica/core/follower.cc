@@ -142,7 +142,8 @@ bool Follower::MustKeepAside() const {
   const bool is_behind = session_.agreement.next >= log_.log_start() || replica_.config.log.compact;
   if ((session_.agreement.reset && is_behind) || from >= replica_.high_watermark) return false;
   const auto& feed = replica_.partition.feed;  // a rewind gives up nothing below its cut
-  if (feed && feed->parted.epoch == replica_.partition.unclean_epoch && from < feed->parted.end)
+  if (feed && feed->join.parted.epoch == replica_.partition.unclean_epoch &&
+      from < feed->join.parted.end)
     return true;
   const LeaderEpoch before(replica_.partition.unclean_epoch.value() - 1);
   return log_.EndOfEpoch(before).start_offset < replica_.high_watermark;

@@ -17,8 +17,9 @@ absl::Status Produces::CheckWriter(const ProduceCommand& command) const {
     return absl::OkStatus();
   // An adopted log that waits for a rewind still ends its own transactions.
   const auto& feed = replica_.partition.feed;
-  if (is_fed && replica_.config.follows_mirror && feed->joining == metadata::Joining::kComparing &&
-      feed->can_rewind() && ParseMarker(command.batch))
+  if (is_fed && replica_.config.follows_mirror &&
+      feed->join.step == metadata::Joining::kComparing && feed->can_rewind() &&
+      ParseMarker(command.batch))
     return absl::OkStatus();
   // Any other marker comes just after a promotion or an adoption.
   if (is_fed && (!replica_.config.follows_mirror || ParseMarker(command.batch)))
@@ -28,9 +29,10 @@ absl::Status Produces::CheckWriter(const ProduceCommand& command) const {
 
 // The mirror's commands that continue the log share one write.
 void Produces::StageMirrored() {
+  // The log forgets all other producers before it has so many.
   absl::Status refusal;
   if (replica_.config.follows_mirror && log_.stats().producers > storage::kProducersWithMarkersMax)
-    refusal = replica_.Overloaded("producers", storage::kProducersWithMarkersMax);
+    refusal = replica_.Overloaded("open transactions", storage::kProducersWithMarkersMax);
   std::vector<Buffer> runs;
   Offset end = log_.end();
   queue_.bytes = 0;

@@ -82,7 +82,7 @@ bool ReplicaParts::RewindLog() {
   EndRoleForRepair();
   if (replica.writing() || replica.maintaining()) return true;
   if (replica.reads_in_flight > 0 || replica.syncs_in_flight > 0) return true;
-  const Offset end = replica.partition.feed->parted.end;
+  const Offset end = replica.partition.feed->join.parted.end;
   if (log.log_start() < log.end() && replica.kept_aside_from != end) {
     replica.KeepAside(end);
     return true;

@@ -70,8 +70,8 @@ bool Reporter::MustStepDown() const {
   if (replica_.must_be_compared) return true;
   // A rewind has voided the marks, but all below its cut was committed.
   const auto& feed = replica_.partition.feed;
-  if (replica_.config.follows_mirror && feed && feed->joining == metadata::Joining::kCutting &&
-      replica_.log->end() < feed->parted.end && replica_.partition.in_sync_replicas.size() > 1)
+  if (replica_.config.follows_mirror && feed && feed->join.step == metadata::Joining::kCutting &&
+      replica_.log->end() < feed->join.parted.end && replica_.partition.in_sync_replicas.size() > 1)
     return true;
   metadata::PartitionState state = replica_.partition;
   metadata::ReportBounds(CommittedWithTier(replica_), Offset(0), state);

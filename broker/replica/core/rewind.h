@@ -10,20 +10,21 @@ namespace catamaran::broker {
 inline bool MightBeRewound(const ReplicaState& replica) {
   const auto& feed = replica.partition.feed;
   return replica.config.follows_mirror && feed &&
-         (feed->joining != metadata::Joining::kDone || feed->cut_to >= Offset(0));
+         (feed->join.step != metadata::Joining::kDone || feed->stop.cut_to >= Offset(0));
 }
 
 // Whether the log still has records that a rewind has given up.
 inline bool PrecedesRewind(const ReplicaState& replica) {
   const auto& feed = replica.partition.feed;
-  return feed && replica.partition.unclean_epoch >= feed->parted.epoch &&
-         replica.log->last_epoch() < feed->parted.epoch && replica.log->end() > feed->parted.end;
+  return feed && replica.partition.unclean_epoch >= feed->join.parted.epoch &&
+         replica.log->last_epoch() < feed->join.parted.epoch &&
+         replica.log->end() > feed->join.parted.end;
 }
 
 // A promotion cancels it.
 inline bool HasToCut(const ReplicaState& replica) {
   return replica.config.follows_mirror && replica.leading() && PrecedesRewind(replica) &&
-         replica.partition.feed->joining == metadata::Joining::kCutting;
+         replica.partition.feed->join.step == metadata::Joining::kCutting;
 }
 
 }  // namespace catamaran::broker

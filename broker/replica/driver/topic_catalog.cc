@@ -77,6 +77,7 @@ ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
   replica.sync = config.durability_sync;
   replica.takes_writes = config.takes_writes || topic.topic->internal;
   replica.follows_mirror = topic.topic->mirror && topic.topic->mirror->follows();
+  replica.log.is_read_only_copy = replica.follows_mirror;
   replica.is_deleted = static_cast<bool>(topic.topic->deletion);
   replica.flush_records = config.flush_ms == 0 ? 1 : config.flush_messages;
   constexpr int64_t kYearMs = int64_t{365} * 86'400'000;  // more would overflow the clock

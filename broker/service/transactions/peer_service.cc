@@ -27,7 +27,8 @@ absl::Status ProducerIdWasUsed() {
 bool CopiesMarkers(const ServiceContext& context, const TopicPartitionId& id) {
   const metadata::ImageRef image = context.metadata->image();
   const metadata::PartitionState* state = image->FindPartition(id);
-  return state != nullptr && state->is_fed() && state->feed->joining == metadata::Joining::kDone &&
+  return state != nullptr && state->is_fed() &&
+         state->feed->join.step == metadata::Joining::kDone &&
          image->FindTopic(id.topic)->mirror->follows();
 }
 

@@ -3,8 +3,11 @@
 #include "base/batch/filter.h"
 #include "base/text.h"
 #include "broker/mirror/rules/copy.h"
+#include "broker/mirror/rules/log_comparison.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/topic_config.h"
 #include "storage/log/partition_log.h"
+#include "tests/base/batch/old_entries.h"
 #include "tests/sim/sim_file_system.h"
 
 namespace catamaran::broker::mirror {
@@ -43,7 +46,8 @@ class CopyTest : public testing::Test {
     return text;
   }
 
-  metadata::FeedState state_{.origin = Offset(0), .epochs = {{LeaderEpoch(3), Offset(0)}}};
+  metadata::FeedState state_{
+      .copied = {.origin = Offset(0), .epochs = {{LeaderEpoch(3), Offset(0)}}}};
   Tail tail_{LeaderEpoch(1), Offset(10)};
   bool trusts_holes_ = true;
 };
@@ -64,8 +68,8 @@ TEST_F(CopyTest, ASealStoresItsEndAgainAfterALateCopyButNotAfterItsOwnBatches) {
     tail_.open.resize(open);
     state_ =
         PlanSeal(state_, tail_, Offset(0), Offset(5), /*is_forced=*/true, TimestampMs(1)).state;
-    return Cat(state_.promoted_end.value(), " with ", state_.aborted,
-               state_.is_sealed ? ", sealed" : "");
+    return Cat(state_.seal.end.value(), " with ", state_.seal.aborted,
+               state_.seal.is_done ? ", sealed" : "");
   };
   EXPECT_EQ(seal_at(10, 1), "10 with 1");
   EXPECT_EQ(seal_at(13, 2), "13 with 2");
@@ -120,14 +124,14 @@ TEST_F(CopyTest, StopsWhereTheHistoriesDiffer) {
   tail_.last = ParseBatchHeader(Batch(8, 2)).value();
   EXPECT_EQ(Kinds(Plan(Batch(8, 2) + Batch(10))), "10r");
   for (const std::string& theirs : {Batch(8, 2, 3, "other"), Batch(9), Batch(9, 2)})
-    EXPECT_EQ(Plan(theirs + Batch(11)).state.stop, FeedStop::kDiverged);
+    EXPECT_EQ(Plan(theirs + Batch(11)).state.stop.reason, FeedStop::kDiverged);
   const auto stop = [this](int32_t epoch, int64_t end) {
     return Agree(state_, tail_.end,
                  {.end_of = LeaderEpoch(3),
                   .ended_epoch = LeaderEpoch(epoch),
                   .epoch_end = Offset(end)},
                  true, {})
-        .stop;
+        .stop.reason;
   };
   EXPECT_EQ(stop(3, 10), FeedStop::kNone);
   EXPECT_EQ(stop(3, 9), FeedStop::kDiverged);
@@ -142,8 +146,8 @@ TEST_F(CopyTest, ALossAbortsTransactionsOnlyIfItCanHaveTheirMarkers) {
   for (const std::string& bad : {damaged, Batch(10, 2, 3, std::string(5 << 20, 'v'))}) {
     state_ = before;
     state_ = Plan(bad).state;
-    ASSERT_TRUE(state_.stop == FeedStop::kUnreadable && state_.can_skip());
-    state_.skip_to = state_.stop_to;
+    ASSERT_TRUE(state_.stop.reason == FeedStop::kUnreadable && state_.can_skip());
+    state_.copied.skip_to = state_.stop.to;
     EXPECT_EQ(Kinds(Plan(Batch(12))), bad == damaged ? "10marker 11skip 12r" : "10skip 12r");
   }
 }
@@ -151,17 +155,72 @@ TEST_F(CopyTest, ALossAbortsTransactionsOnlyIfItCanHaveTheirMarkers) {
 TEST_F(CopyTest, AnAcceptedLossDoesNotGrowIfOurLogShrinks) {
   for (const Offset start : {Offset(12), Offset(15)}) {
     state_ = Agree(state_, tail_.end, {.start = start}, false, {});
-    state_.skip_to = state_.stop_to;
-    EXPECT_EQ(WithinConsent(state_, tail_.end).skip_to, start);
-    EXPECT_EQ(WithinConsent(state_, tail_.end - 1).skip_to, Offset(0));
+    state_.copied.skip_to = state_.stop.to;
+    EXPECT_EQ(WithinConsent(state_, tail_.end).copied.skip_to, start);
+    EXPECT_EQ(WithinConsent(state_, tail_.end - 1).copied.skip_to, Offset(0));
   }
 }
 
-TEST_F(CopyTest, StopsAtAnOldFormatAndAtADoubtfulHole) {
-  EXPECT_EQ(Plan(std::string(30, '\1')).state.stop, FeedStop::kUnreadable);
+TEST_F(CopyTest, ConvertsOldFormatsAndCanSkipADamagedEntry) {
+  state_.copied.epochs.clear();
+  const std::string wrapper =
+      OldRecord{.offset = 13}.Around(OldRecord().Encode() + OldRecord{1, 1}.Encode());
+  EXPECT_EQ(Kinds(Plan(OldRecord{0, 10}.Encode() + wrapper + Batch(14))), "10r 11gap 12r");
+  EXPECT_EQ(Plan(wrapper.substr(0, 40)).state, state_);
+  std::string damaged = wrapper;
+  damaged.back() ^= 1;
+  EXPECT_EQ(Plan(damaged).state.stop,
+            (metadata::StopState{FeedStop::kUnreadable, Offset(10), Offset(14)}));
+  const metadata::FeedState endless = Plan(std::string(70, '\7')).state;
+  EXPECT_TRUE(endless.has_stopped() && !endless.can_skip());
+  EXPECT_EQ(ExplainStop(endless, "old", "t").find("--from"), std::string::npos);
+}
+
+TEST_F(CopyTest, AConvertedBatchIsComparedByItsRecords) {
+  const auto wrapper = [](const std::string& value) {
+    const std::string inner = OldRecord{.value = std::string(500, 'x')}.Encode() +
+                              OldRecord{.offset = 1, .value = value}.Encode();
+    return OldRecord{.offset = 9}.Around(inner, Codec::kGzip);
+  };
+  // As another version of the codec might have written it.
+  const std::string ours =
+      Recompress(*ConvertOldFormats(wrapper("v")), Codec::kGzip, 1, 1 << 20).value();
+  ASSERT_NE(ours, ConvertOldFormats(wrapper("v")));
+  tail_.last = ParseBatchHeader(ours).value();
+  tail_.last_plain_crc = PlainChecksum(ours);
+  const auto differs = [&](const std::string& theirs, bool compacts) {
+    LogComparison logs({Offset(8), Offset(10)}, compacts);
+    EXPECT_TRUE(logs.OnRead(logs.kReadOurs, ours).ok() &&
+                logs.OnRead(logs.kReadTheirs, theirs).ok());
+    const bool stops =
+        PlanCopy(state_, tail_,
+                 {.batches = theirs, .high_watermark = Offset(10), .compacts = compacts})
+            .state.has_stopped();
+    EXPECT_EQ(logs.Differences().empty(), !stops);
+    return stops;
+  };
+  EXPECT_FALSE(differs(wrapper("v"), false));
+  EXPECT_TRUE(differs(wrapper("other"), false));
+  const std::string compacted = OldRecord{.offset = 9}.Around(OldRecord{.offset = 1}.Encode());
+  EXPECT_FALSE(differs(compacted, true));
+  EXPECT_TRUE(differs(compacted, false));
+}
+
+TEST_F(CopyTest, ADoubtIsStoredBeforeItsHole) {
+  trusts_holes_ = false;
+  state_.doubt.is_tracked = true;
+  const Copy before = Plan(Batch(10) + Batch(12));
+  EXPECT_TRUE(Kinds(before) == "10r" && before.state == state_);
+  const Copy first = Plan(Batch(12), 50);
+  EXPECT_TRUE(first.batches.empty() && first.state.doubt.before == Offset(50));
+  state_ = first.state;
+  EXPECT_EQ(Kinds(Plan(Batch(12) + Batch(49) + Batch(51))), "10gap 12r 13gap 49r");
+}
+
+TEST_F(CopyTest, StopsAtADoubtfulHoleBelowTheFeatureLevelOfDoubts) {
   trusts_holes_ = false;
   EXPECT_EQ(Kinds(Plan(Batch(10) + Batch(12))), "10r");
-  EXPECT_EQ(Plan(Batch(12)).state.stop, FeedStop::kInDoubt);
+  EXPECT_EQ(Plan(Batch(12)).state.stop.reason, FeedStop::kInDoubt);
   EXPECT_EQ(Kinds(Plan(MakeSkipBatch(Offset(10), Offset(12), LeaderEpoch(3)))), "10skip");
 }
 
@@ -176,11 +235,30 @@ TEST_F(CopyTest, NoDamageOfAnAnswerGetsIntoTheLog) {
   }
 }
 
+TEST(FollowSettings, TranslatesValuesThatArentValidHere) {
+  const metadata::ConfigValues theirs = {{"cleanup.policy", "none"},
+                                         {"retention.ms", "-2"},
+                                         {"retention.bytes", "-1"},
+                                         {"delete.retention.ms", "-1"},
+                                         {"segment.bytes", "10000"}};
+  metadata::TopicMirror state;
+  const metadata::ConfigValues ours = FollowSettings(theirs, {}, &state).value();
+  EXPECT_EQ(ours, (metadata::ConfigValues{{"cleanup.policy", ""},
+                                          {"retention.ms", "-1"},
+                                          {"retention.bytes", "-1"},
+                                          {"delete.retention.ms", "9223372036854775807"},
+                                          {"segment.bytes", "65536"}}));
+  EXPECT_TRUE(metadata::ValidateTopicConfigs(ours).ok());
+  EXPECT_TRUE(FollowSettings(theirs, ours, &state).value().empty());
+  EXPECT_TRUE(state.differing.empty());
+  EXPECT_EQ(TombstoneLifeMs(state), INT64_MAX);
+}
+
 TEST(FollowSettings, NeverDeletesWhatOneSideKeeps) {
   metadata::ConfigValues theirs = {{"cleanup.policy", "delete"},
                                    {"retention.ms", "50"},
                                    {"retention.bytes", "-1"},
-                                   {"segment.bytes", "14"},
+                                   {"compression.type", "brotli"},
                                    {kOldTimestampLimit, "9"}};
   metadata::TopicMirror state;
   metadata::ConfigValues ours;
@@ -193,7 +271,7 @@ TEST(FollowSettings, NeverDeletesWhatOneSideKeeps) {
   };
   EXPECT_EQ(follow("retention.ms", "50"), "50");
   EXPECT_TRUE(ours["message.timestamp.after.max.ms"] == "9" &&
-              state.differing.contains("segment.bytes"));
+              state.differing.contains("compression.type"));
   EXPECT_EQ(follow("retention.ms", "1"), "50");
   EXPECT_EQ(follow("retention.ms", "70"), "70");
   EXPECT_EQ(follow("retention.bytes", "1000"), "-1");

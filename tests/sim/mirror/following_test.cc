@@ -16,6 +16,46 @@ class FollowingTest : public MirroringFixture {
   void WriteSlowly(std::string_view keys) {
     for (size_t i = 0; i < keys.size(); Run(5s)) Write(keys.substr(i++, 1));
   }
+  void FollowSlowly() {
+    v1::CreateMirrorRequest request;
+    request.set_bytes_per_second(1'024);
+    Follow(request);
+  }
+  bool IsInDoubt() {
+    const metadata::ImageRef image = target.image();
+    const metadata::TopicRef topic = image != nullptr ? image->FindTopic("t") : nullptr;
+    return topic != nullptr && topic->partitions[0].feed->doubt.is_open();
+  }
+  // The source keeps a marker for a day. After a stop of less than a day, it deletes by age again
+  // in 10 minutes (C1 in broker/clocks/README.md).
+  void LoseAbortMarkerAtSource(int64_t producer) {
+    End(producer, /*commits=*/false);
+    WriteSlowly("bb");
+    for (int stop = 0; stop < 2; ++stop) {
+      source.KillAll();
+      source.At(1).node().clock().JumpWall(13h);
+      source.StartAll();
+      Run(11min);
+    }
+    WriteSlowly("bbz");
+  }
+  // The mirror copies the key "a", and never sees a short delete.retention.ms.
+  void LoseTombstoneDuringFirstCopy() {
+    Compact("86400000");
+    ASSERT_TRUE(Append(source, Batch("a", -1, 8'000)).ok());
+    Write("b");
+    FollowSlowly();
+    for (int i = 0; i < 20 && Copied().empty(); ++i) Run(1s);
+    ASSERT_EQ(Copied(), "0a");
+    WhilePaused([&] {
+      Compact("1000");
+      BatchBuilder tombstone({});
+      tombstone.Add(Now(), "a", std::nullopt);
+      EXPECT_TRUE(Append(source, tombstone.Build().value()).ok());
+      WriteSlowly("bbbbz");
+      Compact("86400000");
+    });
+  }
 };
 
 TEST_F(FollowingTest, BatchesKeepTheirBytesAndOutcomes) {
@@ -64,7 +104,7 @@ TEST_F(FollowingTest, AddsTopicsAndPartitionsButTouchesNoOwnOnes) {
   EXPECT_EQ(Copied(2), "0z");
   EXPECT_TRUE(target.image()->FindTopic("new") && *target.image()->FindTopic("own") == *own);
   EXPECT_THAT(Problems(), HasSubstr("its own topic with that name"));
-  EXPECT_EQ(Offsets(), "") << "that topic might have the group's output";
+  EXPECT_THAT(Problems(), HasSubstr("can't catch up: 'own'")) << "it might have the group's output";
   v1::UpdateMirrorRequest request;
   for (const char* pattern : {"*", "!o*"}) request.mutable_selection()->add_topics(pattern);
   request.mutable_selection()->add_groups("g");
@@ -106,6 +146,23 @@ TEST_F(FollowingTest, AnAddedPartitionIsCopiedWhole) {
     EXPECT_TRUE(Append(source, old, 2).ok());
   });
   EXPECT_EQ(Copied(2), "0a");
+}
+
+TEST_F(FollowingTest, ATimeSparesCompactedAndLaterTopics) {
+  Compact("86400000");
+  const std::string old = Batch("a");
+  Write("b");
+  v1::CreateMirrorRequest request;
+  request.set_from_ms(Now().value() + 1);
+  Follow(request);
+  EXPECT_EQ(Copied(), "0b");
+  WhilePaused([&] {
+    for (SimCluster* side : {&source, &target}) Change(*side, metadata::DeleteTopicCommand{"t"});
+    Change(source, metadata::CreateTopicCommand{.name = "t"});
+    EXPECT_TRUE(Append(source, old).ok());
+  });
+  EXPECT_EQ(Copied(), "0a");
+  EXPECT_EQ(Create(request), absl::OkStatus()) << "it's still the same mirror";
 }
 
 TEST_F(FollowingTest, KeepsToItsRate) {
@@ -211,18 +268,82 @@ TEST_F(FollowingTest, CopiesTheHolesOfACompactedTopic) {
 }
 
 // Redpanda's 16295.
-TEST_F(FollowingTest, StopsAtAHoleThatCanHideAnAbortMarker) {
+TEST_F(FollowingTest, StopsAtAHoleThatHidesAnAbortMarker) {
+  Compact("1000");
+  Write("a", 7);
+  Follow();
+  WhilePaused([&] { LoseAbortMarkerAtSource(7); });
+  AcceptLoss();
+  EXPECT_THAT(Progress().problem(), HasSubstr("A transaction stays open here"));
+  EXPECT_EQ(Copied(), "");
+  EXPECT_EQ(Rewind("t", Describe()->revision()), absl::OkStatus());
+  Run(20s);
+  EXPECT_EQ(Copied() + Progress().problem(), "5b 6z");
+}
+
+TEST_F(FollowingTest, NoticesAnAbortedRecordThatALaterMarkerCommits) {
   Compact("1000");
   Write("a", 7);
   Follow();
   WhilePaused([&] {
-    End(7, false);
+    LoseAbortMarkerAtSource(7);
+    Write("c", 7);
+    End(7, /*commits=*/true);
+  });
+  EXPECT_THAT(Progress().problem(), HasSubstr("The keys differ"));
+  EXPECT_EQ(Copied(), "0a 5b 6z 7c");
+  EXPECT_EQ(Rewind("t", Describe()->revision()), absl::OkStatus());
+  Run(20s);
+  EXPECT_EQ(Copied() + Progress().problem(), "5b 6z 7c");
+}
+
+TEST_F(FollowingTest, AnAbortMarkerBesideAHoleSettlesTheDoubt) {
+  Compact("1000");
+  Write("a", 7);
+  Follow();
+  WhilePaused([&] {
+    End(7, /*commits=*/false);
     WriteSlowly("bbbbz");
   });
-  EXPECT_THAT(Progress().problem(), HasSubstr("aborted records might count as committed"));
-  EXPECT_EQ(Copied(), "");
+  EXPECT_EQ(Copied() + Progress().problem(), "5b 6z");
+}
+
+// As Kafka 3.0 and older does, whatever its delete.retention.ms.
+TEST_F(FollowingTest, AFirstCopyNoticesATombstoneThatWentEarly) {
+  LoseTombstoneDuringFirstCopy();
+  EXPECT_THAT(Progress().problem(), HasSubstr("The keys differ"));
+  Fence();
+  Resume(0);
+  EXPECT_THAT(TryPromotion(), HasSubstr("The keys differ"));
+  EXPECT_EQ(Rewind("t", Describe()->revision()), absl::OkStatus());
+  Run(20s);
+  EXPECT_EQ(TryPromotion(), "");
+  EXPECT_EQ(Copied(), "6b 7z");
+  EXPECT_TRUE(target.ReadAside("t").contains(0));
+}
+
+TEST_F(FollowingTest, APersonCanKeepKeysThatDiffer) {
+  LoseTombstoneDuringFirstCopy();
   AcceptLoss();
-  EXPECT_EQ(target.Read("t")->view.high_watermark, Offset(7));
+  Write("y");
+  Fence();
+  EXPECT_EQ(Progress().problem() + TryPromotion(), "");
+  EXPECT_EQ(Copied(), "0a 6b 7z 8y");
+}
+
+TEST_F(FollowingTest, AHarmlessDoubtEndsByItselfAndAPromotionWaitsForThat) {
+  Compact("100");
+  for (const char* key : {"a", "b", "c"}) ASSERT_TRUE(Append(source, Batch(key, -1, 8'000)).ok());
+  WriteSlowly("xxxz");
+  Fence();
+  FollowSlowly();
+  for (int i = 0; i < 60 && Progress().lag() > 0; ++i) Run(1s);
+  EXPECT_EQ(Copied(), "0a 1b 2c 5x 6z");
+  EXPECT_THAT(Progress().problem(), HasSubstr("compares the keys"));
+  EXPECT_THAT(TryPromotion(), HasSubstr("The keys of t-0 aren't compared yet"));
+  Restart(target);
+  Run(60s);
+  EXPECT_EQ(Progress().problem() + TryPromotion(), "");
 }
 
 TEST_F(FollowingTest, ALogThatHasLostRecordsIsNoLongerKnownToBeComplete) {
@@ -236,8 +357,33 @@ TEST_F(FollowingTest, ALogThatHasLostRecordsIsNoLongerKnownToBeComplete) {
   target.KillAll();
   target.At(1).PutBack(old);
   target.StartAll();
+  EXPECT_TRUE(world.RunUntil([this] { return IsInDoubt(); }, 12s));
   Run();
-  EXPECT_THAT(Progress().problem(), HasSubstr("deleted keys might stay"));
+  EXPECT_EQ(Copied() + Progress().problem(), "0a 5b 6z");
+}
+
+class FollowingBeforeDoubtsTest : public FollowingTest {
+ protected:
+  FollowingBeforeDoubtsTest() : FollowingTest(1, 1, metadata::kFeatureLevelOfMirrors) {}
+};
+
+TEST_F(FollowingBeforeDoubtsTest, AnUpgradeChecksWhatWasCopiedBefore) {
+  LoseTombstoneDuringFirstCopy();
+  EXPECT_EQ(Copied() + Progress().problem(), "0a 6b 7z");
+  Change(target, metadata::RaiseFeatureLevelCommand());
+  Run();
+  EXPECT_THAT(Progress().problem(), HasSubstr("The keys differ"));
+}
+
+TEST_F(FollowingBeforeDoubtsTest, AStopAdvisesTheUpgradeWhichEndsIt) {
+  Compact("1000");
+  Write("a");
+  Follow();
+  WhilePaused([&] { WriteSlowly("bbbz"); });
+  EXPECT_THAT(Progress().problem(), HasSubstr("finalize-upgrade"));
+  Change(target, metadata::RaiseFeatureLevelCommand());
+  Resume(0);
+  EXPECT_EQ(Copied() + Progress().problem(), "0a 3b 4z");
 }
 
 // ---- the connection ----

@@ -298,6 +298,26 @@ TEST_F(DeletionReport, SizeAndRequestsAreTold) {
   EXPECT_GE(deleted[0].actual, 100);
 }
 
+TEST_F(RetentionTest, AReadOnlyCopyForgetsProducersWhateverTheClockButNoOpenTransaction) {
+  LogHarness h(disk_, {.is_read_only_copy = true}, "many-3");
+  ASSERT_TRUE(h.Open().ok());
+  h.log().SetAging(false);
+  std::string run;
+  for (int64_t id = 0; id < 200'000; ++id) {
+    BatchBuilder builder({.transactional = id == 0, .base_offset = Offset(id)});
+    builder.SetProducer(ProducerId(id), ProducerEpoch(0), Sequence(0));
+    builder.Add(h.now, "k", "v");
+    std::string batch = builder.Build().value();
+    PatchLeaderEpoch(batch.data(), LeaderEpoch(0));
+    run += batch;
+  }
+  WriteJob job = h.log().StageCopies({Buffer::Copy(run)}, LeaderEpoch(0), h.now).value();
+  job.Run();
+  ASSERT_EQ(h.log().FinishWrite(std::move(job)), absl::OkStatus());
+  EXPECT_LE(h.log().stats().producers, kProducersPerPartitionMax / 2);
+  EXPECT_TRUE(h.log().KnowsProducer(ProducerId(0)) && h.log().has_open_transactions());
+}
+
 TEST_F(RetentionTest, AtTheLimitOfProducersTheIdlestMakesRoom) {
   LogConfig large;
   LogHarness h(disk_, large, "many-3");

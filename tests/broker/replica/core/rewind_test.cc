@@ -13,8 +13,8 @@ class ShortLogRewindTest : public IntactCopyTest {
   }
   // As the controller begins it. The first leads, and the second is in sync if `both` are.
   void RewindTo(Offset cut, bool both) {
-    pair_.feed = metadata::FeedState{.joining = metadata::Joining::kCutting,
-                                     .parted = {pair_.PassUncleanEpoch(), cut}};
+    pair_.feed =
+        metadata::FeedState{.join = {metadata::Joining::kCutting, {pair_.PassUncleanEpoch(), cut}}};
     pair_.Lead(kFirst, both);
   }
 };
