@@ -2,23 +2,27 @@
 
   catch-up    copies three full partitions, and so does MirrorMaker 2 with three tasks and Kafka's own JVM flags.
               The first third warms up, and doesn't count
-  lag         from the source's acknowledgment to a consumer here, at 2,000 records per second
+  lag         from the source's acknowledgment to a consumer here, at 2,000 records per second. The copiers take
+              turns, for --rounds runs each. Kafka syncs every 250 records, since it shares the disk with the target
+  verify      `mirror verify` beside catching up, also through a proxy that adds a round trip of 80 ms
   promotion   from `mirror promote` of 1,000 partitions and a group, until each partition has taken a record
 """
 
 import argparse
 import contextlib
+import gc
 import os
 import statistics
 import time
 import types
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import confluent_kafka as client
 
 import arguments
 import brokers
+import far_source
 import harness
 import machine
 import programs
@@ -29,7 +33,12 @@ import witness
 
 PARTITIONS = 3
 STEADY_RATE = 2000
+FLUSHED_RECORDS = 250
 MANY_PARTITIONS = 1000
+VERIFIED_RECORDS = 600_000
+FAR_ROUND_TRIP_SECONDS = 0.08
+
+Copier = Callable[[str], contextlib.AbstractContextManager[tuple[str, list[int]]]]
 
 
 class Rig(brokers.Workspace):
@@ -75,11 +84,12 @@ class Rig(brokers.Workspace):
         self.target.delete_topic(f"{topic}-at.{topic}")
 
 
-def time_copy(rig: Rig, records: int, topic: str, processes: list[int]) -> tuple[float, float]:
+def time_copy(rig: Rig, records: int, topic: str, processes: list[int],
+              partitions: int = PARTITIONS) -> tuple[float, float]:
     """Records per second, and microseconds of processor time for each."""
     def copied() -> int:
         with contextlib.suppress(client.KafkaException):
-            return sum(consumer.get_watermark_offsets(client.TopicPartition(topic, n))[1] for n in range(PARTITIONS))
+            return sum(consumer.get_watermark_offsets(client.TopicPartition(topic, n))[1] for n in range(partitions))
         return 0
 
     marks = []
@@ -111,6 +121,39 @@ def catch_up(rig: Rig) -> None:
         rig.source.delete_topic(topic)
 
 
+def time_verify(rig: Rig, source: str, topic: str, partitions: int) -> tuple[float, float]:
+    """Records per second of catching up, and of the whole command `mirror verify`."""
+    rig.run("mirror", "create", source, "--topics", topic)
+    copied = time_copy(rig, VERIFIED_RECORDS, topic, rig.target.pids, partitions)[0]
+    began = time.monotonic()
+    verdict = machine.run(rig.target.command("mirror", "verify", source), systems.BENCH_SECONDS_MAX)
+    seconds = time.monotonic() - began
+    assert verdict.startswith("Equal:"), verdict
+    rig.run("mirror", "promote", source, "--force", "--yes")
+    rig.run("mirror", "delete", source)
+    rig.target.delete_topic(topic)
+    return copied, VERIFIED_RECORDS / seconds
+
+
+def verify(rig: Rig) -> None:
+    report.table(["partitions", "round trip, ms", "catching up, records/s", "verify, records/s", "ratio"])
+    with far_source.FarSource(rig.source.kafka_addresses, FAR_ROUND_TRIP_SECONDS) as far:
+        (rig.directory / "far.toml").write_text(f"brokers = '{far.addresses}'\ntls = false\n")
+        for partitions in (1, PARTITIONS, 48):
+            topic = f"verified{partitions}"
+            rig.there.create(topic, partitions)
+            machine.run([systems.KAFKA, "run", "org.apache.kafka.tools.ProducerPerformance", f"--topic={topic}",
+                         f"--num-records={VERIFIED_RECORDS}", f"--record-size={systems.RECORD_BYTES}",
+                         "--throughput=-1", f"--bootstrap-server={rig.source.kafka_addresses}"],
+                        systems.BENCH_SECONDS_MAX)
+            for source, seconds in (("old", 0.0), ("far", FAR_ROUND_TRIP_SECONDS)):
+                os.sync()
+                copied, verified = time_verify(rig, source, topic, partitions)
+                report.row(str(partitions), f"{1000 * seconds:.0f}", report.shown(copied), report.shown(verified),
+                           f"{verified / copied:.2f}")
+            rig.source.delete_topic(topic)
+
+
 def write_steadily(rig: Rig, topic: str, records: int) -> dict[bytes, float]:
     """When each key was acknowledged."""
     times: dict[bytes, float] = {}
@@ -125,17 +168,35 @@ def write_steadily(rig: Rig, topic: str, records: int) -> dict[bytes, float]:
     return times
 
 
-def lag(rig: Rig) -> None:
-    report.table(["copier", "median lag, ms", "99th percentile, ms"])
+def time_lag(rig: Rig, topic: str, copier: Copier) -> tuple[float, float]:
+    """The median and the 99th percentile, in ms."""
     records = 2 * STEADY_RATE * rig.options.seconds  # the first half warms up
-    for topic, name, copier in (("a", "MirrorMaker 2", rig.mirror_maker), ("b", "mirror", rig.mirror)):
-        rig.there.create(topic, PARTITIONS)
-        with copier(topic) as (copy, _), rig.consumer(copy) as consumer, ThreadPoolExecutor() as pool:
-            consumer.assign([client.TopicPartition(copy, n, 0) for n in range(PARTITIONS)])
+    # Otherwise the kernel writes 30 s of Kafka's records at once, and the target's syncs on that disk wait for it.
+    rig.there.create(topic, PARTITIONS, {"flush.messages": str(FLUSHED_RECORDS)})
+    with copier(topic) as (copy, _), rig.consumer(copy) as consumer, ThreadPoolExecutor() as pool:
+        consumer.assign([client.TopicPartition(copy, n, 0) for n in range(PARTITIONS)])
+        os.sync()  # an earlier run has deleted its topics
+        gc.disable()  # a collection would stop the consumer, and count as lag
+        try:
             written = pool.submit(write_steadily, rig, topic, records)
             read = [(consumer.poll(brokers.WAIT_SECONDS_MAX).key(), time.monotonic()) for _ in range(records)]
-        cuts = statistics.quantiles((1000 * (at - written.result()[key]) for key, at in read[records // 2:]), n=100)
-        report.row(name, report.shown(cuts[49]), report.shown(cuts[98]))
+        finally:
+            gc.enable()
+    rig.source.delete_topic(topic)
+    cuts = statistics.quantiles((1000 * (at - written.result()[key]) for key, at in read[records // 2:]), n=100)
+    return cuts[49], cuts[98]
+
+
+def lag(rig: Rig) -> None:
+    copiers: dict[str, Copier] = {"MirrorMaker 2": rig.mirror_maker, "mirror": rig.mirror}
+    runs: dict[str, list[tuple[float, float]]] = {name: [] for name in copiers}
+    for turn in range(rig.options.rounds):
+        for n, name in enumerate(sorted(copiers, reverse=turn % 2 == 1)):
+            runs[name].append(time_lag(rig, f"steady{turn}{n}", copiers[name]))
+            report.say(f"{name}: {' and '.join(map(report.shown, runs[name][-1]))} ms")
+    report.table(["copier", "median lag, ms", "99th percentile, ms"],
+                 [[name, *(report.with_spread(list(each)) for each in zip(*figures, strict=True))]
+                  for name, figures in runs.items()])
 
 
 def promotion(rig: Rig) -> None:
@@ -156,12 +217,13 @@ def promotion(rig: Rig) -> None:
         assert rig.here.committed("readers", "many") == [2] * MANY_PARTITIONS
 
 
-ROWS = {"catch-up": catch_up, "lag": lag, "promotion": promotion}
+ROWS = {"catch-up": catch_up, "lag": lag, "verify": verify, "promotion": promotion}
 
 
 def add_options(parser: arguments.Parser) -> None:
     parser.data("/var/tmp")
     parser.seconds(15)
+    parser.rounds(5)
     parser.some("rows", ROWS, "what to measure")
     parser.port(19_892)
     parser.flag()
