@@ -13,6 +13,10 @@ constexpr size_t kListAttempts = 3;
 absl::Status SourceError(const kafka::Api& api, kafka::ErrorCode code) {
   using enum kafka::ErrorCode;
   if (code == kNone) return absl::OkStatus();
+  if (code == kSecurityDisabled)
+    return absl::FailedPreconditionError(
+        "The source has no authorizer, so it has no ACLs to copy. Run 'catamaran mirror alter "
+        "SOURCE --no-acls'.");
   if (code >= kTopicAuthorizationFailed && code <= kClusterAuthorizationFailed) {
     return absl::PermissionDeniedError(Cat("The source denies ", api.name,
                                            ". 'catamaran mirror check' names the missing rights."));

@@ -12,6 +12,11 @@ namespace catamaran::broker::mirror {
 // What an error in an answer means for a mirror. OK for none.
 absl::Status SourceError(const kafka::Api& api, kafka::ErrorCode code);
 
+// Sends requests to a source's brokers by their ids. It keeps a Link to each broker that it has
+// used, and replaces a failed one at the next call. No answer of another cluster than the mirror's
+// reaches a caller. The task that talks to the source owns it, such as the controller's rounds or a
+// return, and its destructor closes the connections.
+//
 // On the executor of `sources`. Each `done` must be from Lifeline::Bind.
 class SourceClient {
  public:

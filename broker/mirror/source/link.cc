@@ -28,6 +28,7 @@ constexpr UsedApi kUsedApis[] = {
     {"DescribeAcls", 1, 3},
     {"DescribeConfigs", 1, 4},
     {"DescribeGroups", 0, 5},
+    {"DescribeLogDirs", 1, 4},            // only if it's offered
     {"DescribeShareGroupOffsets", 0, 1},  // only if it lists a share group; since Kafka 4.1
     {"Fetch", 10, 13},
     {"FindCoordinator", 1, 3},  // only if it has groups, or it could create their topic
@@ -43,6 +44,12 @@ constexpr UsedApi kUsedApis[] = {
     {"OffsetCommit", 2, 8, SourceUse::kWrites},
     {"Produce", 3, 9, SourceUse::kWrites},
 };
+
+const UsedApi* FindUsed(const kafka::Api& api) {
+  const UsedApi* used =
+      absl::c_find_if(kUsedApis, [&](const UsedApi& one) { return one.name == api.name; });
+  return used != std::end(kUsedApis) ? used : nullptr;
+}
 
 }  // namespace
 
@@ -79,6 +86,27 @@ Link::Link(const SourceContext* source_context, const HostPort& address, size_t 
 
 Link::~Link() { source_context_.executor->Cancel(timer_); }
 
+bool Link::Offers(const kafka::Api& api) const {
+  const UsedApi* used = FindUsed(api);
+  const auto offer = offered_.find(api.key);
+  return used != nullptr && offer != offered_.end() &&
+         std::max(used->version_min, offer->second.min_version) <=
+             std::min(used->version_max, offer->second.max_version);
+}
+
+void Link::Become(State next) {
+  CATAMARAN_CHECK(next > state_, "a link never returns to an earlier state");
+  state_ = next;
+  CheckInvariants();
+}
+
+void Link::CheckInvariants() const {
+  CATAMARAN_CHECK(failure_.ok() == (connection_ != nullptr), "a failure ends the connection");
+  CATAMARAN_CHECK(sent_.size() <= (state_ == State::kOpen ? kSentMax : 1),
+                  "no call is sent before the login has ended, and few at a time after it");
+  CATAMARAN_CHECK(state_ == State::kOpen || !has_served_, "only an open link answers calls");
+}
+
 // ---- opening ----
 
 void Link::OnVersions(const kafka::ApiVersionsResponse& response) {
@@ -88,7 +116,7 @@ void Link::OnVersions(const kafka::ApiVersionsResponse& response) {
                               static_cast<int>(response.error_code), ".")));
   }
   for (const auto& api : response.api_keys) offered_[api.api_key] = api;
-  state_ = login_.mechanism.empty() ? State::kOpen : State::kLoggingIn;
+  Become(login_.mechanism.empty() ? State::kOpen : State::kLoggingIn);
   if (state_ == State::kLoggingIn)
     SendFirst(kafka::SaslHandshakeRequest{login_.mechanism}, &Link::OnHandshake);
 }
@@ -111,14 +139,14 @@ void Link::OnChallenge(const kafka::SaslAuthenticateResponse& response) {
         MakeError(Reason::kUnauthenticated,
                   Cat("The source refuses the login with ", login_.mechanism, ": ",
                       login_.Quote(response.error_message.value_or("")), ". Check ",
-                      login_.mechanism == kOAuthBearer ? "token_file."
+                      login_.mechanism == kOAuthBearer ? "token_file and token_extensions."
                                                        : "user, password_file and mechanism.")));
   }
   const auto next = sasl_.Next(response.auth_bytes.value);
   if (!next.ok()) return Fail(next.status());
   if (next->has_value())
     return SendFirst(kafka::SaslAuthenticateRequest{{**next}}, &Link::OnChallenge);
-  state_ = State::kOpen;
+  Become(State::kOpen);
 }
 
 // ---- requests ----
@@ -134,9 +162,8 @@ void Link::SendWaiting() {
 void Link::Send(Exchange exchange) {
   if (sent_.empty()) WakeAfter(state_ == State::kGreeting ? kGreetingTimeMax : kAnswerTimeMax);
   kafka::SentRequest& header = sent_.emplace_back(std::move(exchange)).header;
-  const UsedApi* used =
-      absl::c_find_if(kUsedApis, [&](const UsedApi& api) { return api.name == header.api.name; });
-  CATAMARAN_CHECK(used != std::end(kUsedApis) && used->needs <= use_, "a source is only read");
+  const UsedApi* used = FindUsed(header.api);
+  CATAMARAN_CHECK(used != nullptr && used->needs <= use_, "a source is only read");
   const auto offer = offered_.find(header.api.key);
   if (offer != offered_.end())
     header.version =
@@ -165,6 +192,7 @@ void Link::OnFrame(const Buffer& frame) {
   WakeAfter(kAnswerTimeMax);
   answered.done(read);
   SendWaiting();
+  CheckInvariants();
 }
 
 // ---- failures ----

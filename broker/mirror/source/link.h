@@ -1,8 +1,14 @@
 // One connection to one broker of a source.
 //
-//   greeting --ApiVersions--> logging in --SASL, if the source has a login--> open
+// clang-format off
+//   state       event                                   next state
+//   greeting    the answer to ApiVersions, with a login  logging in
+//   greeting    the same, without a login                open
+//   logging in  the last answer of SASL                  open
+//   any         a failure, or an answer that is late     the same, but failed
+// clang-format on
 //
-// The first failure in any state ends it. All calls, also later ones, get that error.
+// A failed link has no connection. All calls, also later ones, get its first error.
 #pragma once
 
 #include <deque>
@@ -23,6 +29,9 @@ inline constexpr int16_t kLastFetchByName = 12;
 // Only a return writes (N6 in docs/invariants.md).
 enum class SourceUse : uint8_t { kReads, kWrites };
 
+// Greets a broker, logs in, and then sends calls in the newest version that both sides know. It
+// never reconnects: its owner, a SourceClient or a BrokerFanOut, replaces a failed one.
+//
 // Use it on the source's executor, and don't destroy it within an answer. No answer comes within
 // Call(), or after the destructor.
 class Link {
@@ -35,7 +44,8 @@ class Link {
   Link(const Link&) = delete;
   Link& operator=(const Link&) = delete;
 
-  bool Offers(const kafka::Api& api) const { return offered_.contains(api.key); }  // once it's open
+  // Whether the source has a version of it that a mirror can use. Known once the link is open.
+  bool Offers(const kafka::Api& api) const;
 
   // `done` gets an absl::StatusOr of the response. Answers keep the order of the calls, whose
   // number the caller bounds.
@@ -75,6 +85,9 @@ class Link {
   void OnHandshake(const kafka::SaslHandshakeResponse& response);
   void OnChallenge(const kafka::SaslAuthenticateResponse& response);
 
+  void Become(State next);
+  void CheckInvariants() const;
+
   void SendWaiting();
   void Send(Exchange exchange);
   void OnFrame(const Buffer& frame);
@@ -94,7 +107,7 @@ class Link {
   std::deque<Exchange> waiting_;
   std::deque<Exchange> sent_;
   int32_t last_id_ = 0;
-  bool has_served_ = false;  // it has answered a call
+  bool has_served_ = false;  // it has answered a call of its owner
   TimerId timer_ = kNoTimer;
 };
 

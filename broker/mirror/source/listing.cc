@@ -21,11 +21,15 @@ absl::StatusOr<Listing::Partition> Listing::Find(const std::string& name, TopicI
     CATAMARAN_RETURN_IF_ERROR(SourceError(kafka::MetadataRequest::kApi, topic->error_code));
   if (!partitions.contains(index.value()))
     return absl::NotFoundError(
-        "The source no longer has it. Promote the topic by force, or delete it here, too.");
+        "The source no longer has it, so this can be the last copy. To keep it, promote the topic "
+        "by force. Deleting it here erases it at once: 'catamaran topic delete TOPIC --dry-run' "
+        "says how many records it has.");
   if (!id.uuid.is_nil() && topic->topic_id != id.uuid) {
     return absl::NotFoundError(
-        "The source has deleted the topic, and created another with its name. Promote this one "
-        "by force, or delete it here to copy the new one.");
+        "The source has deleted the topic, and created another with its name. This can be the last "
+        "copy of the old one. To keep it, promote it by force. Deleting it here erases it at once, "
+        "and the mirror then copies the new one: 'catamaran topic delete TOPIC --dry-run' says how "
+        "many records it has.");
   }
   return *partitions.at(index.value());
 }

@@ -28,8 +28,10 @@ std::string SourceLogin::Quote(std::string_view text) const {
 
 std::string SaslClient::First() const {
   if (login_.mechanism == kPlain) return '\0' + login_.user + '\0' + login_.secret;
-  if (login_.mechanism == kOAuthBearer) return Cat("n,,\1auth=Bearer ", login_.secret, "\1\1");
-  return "n,," + ScramFirst();
+  if (login_.mechanism != kOAuthBearer) return "n,," + ScramFirst();
+  std::string message = Cat("n,,\1auth=Bearer ", login_.secret, "\1");
+  for (const auto& [name, value] : login_.extensions) message += Cat(name, "=", value, "\1");
+  return message + "\1";
 }
 
 absl::StatusOr<std::optional<std::string>> SaslClient::Next(std::string_view answer) {

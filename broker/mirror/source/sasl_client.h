@@ -1,6 +1,7 @@
 // The client's side of one login with PLAIN, SCRAM or OAUTHBEARER. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,8 +22,12 @@ struct SourceLogin {
   std::string mechanism;  // empty: no SASL
   std::string user;
   std::string secret;  // the password or token
+  // Sent with a token (RFC 7628, section 3.1). Names have only letters, and values are printable.
+  std::map<std::string, std::string> extensions;
 };
 
+// Makes the messages of one login, and checks the server's answers. A Link owns it for the life of
+// its connection, and uses it on that thread. No message is made after an answer that was wrong.
 class SaslClient {
  public:
   // `login` must outlive it. `nonce` must be unpredictable, printable and without a comma.

@@ -23,6 +23,7 @@ constexpr absl::string_view kSourceKeys[] = {"brokers",
                                              "user",
                                              "password_file",
                                              "token_file",
+                                             "token_extensions",
                                              "mechanism",
                                              "registry",
                                              "registry_ca",
@@ -30,6 +31,8 @@ constexpr absl::string_view kSourceKeys[] = {"brokers",
                                              "registry_password_file",
                                              "registry_token_file"};
 
+// Reads one source's file and the files that it names, within one call of ReadSourceFile. No error
+// quotes a value, since a misplaced one can be a password.
 class SourceReader {
  public:
   SourceReader(std::string name, const ReadInFolder& read) : name_(std::move(name)), read_(read) {}
@@ -39,6 +42,7 @@ class SourceReader {
     CATAMARAN_RETURN_IF_ERROR(ReadHosts());
     CATAMARAN_RETURN_IF_ERROR(ReadTls());
     CATAMARAN_RETURN_IF_ERROR(ReadLogin());
+    CATAMARAN_RETURN_IF_ERROR(ReadExtensions());
     CATAMARAN_RETURN_IF_ERROR(ReadRegistry());
     CATAMARAN_RETURN_IF_ERROR(ReadRegistryLogin());
     return std::move(file_);
@@ -117,6 +121,23 @@ class SourceReader {
           "mechanism must be SCRAM-SHA-512, SCRAM-SHA-256 or PLAIN with user, or OAUTHBEARER with "
           "token_file.");
     return ReadNamed(Has("user") ? "password_file" : "token_file", &login.secret);
+  }
+
+  absl::Status ReadExtensions() {
+    if (Has("token_extensions") && !Has("token_file"))
+      return Refuse("token_extensions needs token_file.");
+    for (const std::string& pair : ListOf("token_extensions")) {
+      const std::string name = pair.substr(0, pair.find('='));
+      const std::string value = pair.substr(std::min(pair.size(), name.size() + 1));
+      const bool is_valid = !name.empty() && name != "auth" && !value.empty() &&
+                            absl::c_all_of(name, absl::ascii_isalpha) &&
+                            absl::c_all_of(value, absl::ascii_isgraph);
+      if (!is_valid || !source_.login.extensions.emplace(name, value).second)
+        return Refuse(
+            "token_extensions must be \"NAME=VALUE,...\". Use each name once, with only letters, "
+            "and not 'auth'. A value has printable ASCII without commas and spaces.");
+    }
+    return absl::OkStatus();
   }
 
   absl::Status ReadRegistry() {

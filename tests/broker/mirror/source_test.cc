@@ -31,6 +31,18 @@ TEST(SourceFiles, TheDefaultsAreTlsScramAndTheOwnHosts) {
   EXPECT_EQ(FileWith("token_file = 'p'").value().source.login.mechanism, kOAuthBearer);
 }
 
+TEST(SourceFiles, ATokenCanHaveExtensions) {
+  const SourceLogin login =
+      FileWith("token_file = 'p'\ntoken_extensions = 'logicalCluster=lkc-1, pool=a=b'")
+          .value()
+          .source.login;
+  EXPECT_EQ(SaslClient(&login, "").First(),
+            "n,,\1auth=Bearer " + login.secret + "\1logicalCluster=lkc-1\1pool=a=b\1\1");
+  for (const std::string wrong : {"auth=x", "a", "a=", "=x", "a1=x", "a=x,a=y", "a=\\u0001"})
+    EXPECT_FALSE(FileWith("token_file = 'p'\ntoken_extensions = \"" + wrong + "\"").ok()) << wrong;
+  EXPECT_FALSE(FileWith("token_extensions = 'a=x'").ok());
+}
+
 TEST(SourceFiles, AMistakeIsNamedWithoutItsValue) {
   for (const auto& [keys, error] : std::map<std::string, std::string>{
            {"password = 's3cret'", "Line 2 has an unknown key"},
