@@ -13,6 +13,9 @@ namespace catamaran::broker::mirror {
 inline constexpr size_t kFanOutConnectionsMax = 16;
 inline constexpr size_t kAnswerBytesMax = 8 << 20;
 
+// Runs a check's visits to a source's brokers, at most kFanOutConnectionsMax at a time. A visit is
+// one connection, which closes when no answer is awaited. The check owns it.
+//
 // On the source's executor. Don't destroy it within one of its callbacks. None runs afterwards.
 class BrokerFanOut {
  public:

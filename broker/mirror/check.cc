@@ -1,13 +1,17 @@
 #include "broker/mirror/check.h"
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "base/check.h"
 #include "base/text.h"
+#include "base/utf8.h"
+#include "broker/mirror/source/hidden_names.h"
 #include "metadata/image/commands.h"
 
 namespace catamaran::broker::mirror {
 namespace {
 
-// Numbers of Kafka's protocol.
-constexpr int8_t kAnyInFilter = 1;
+// A number of Kafka's protocol.
 constexpr int8_t kPrefixedAcl = 4;
 
 kafka::MetadataRequest MetadataOf(const NameChoice& topics) {
@@ -20,6 +24,11 @@ kafka::MetadataRequest MetadataOf(const NameChoice& topics) {
 
 std::string TooManyNames() {
   return Cat("The patterns match more than ", kSelectedMax, " names. Select less.");
+}
+
+// Kafka takes any name for a group, and this cluster's coordinators don't.
+bool IsValidGroupName(const std::string& name) {
+  return !name.empty() && IsUtf8(name) && absl::c_none_of(name, absl::ascii_iscntrl);
 }
 
 std::string Short(std::string_view text) { return Shown(text.substr(0, kSelectedNameBytesMax)); }
@@ -43,7 +52,9 @@ Check::Check(SourceContext source_context, Selection selection, std::string own_
 }
 
 Verdict Check::TakeVerdict() {
-  if (done_ != nullptr) {
+  if (outlook_.has_value()) {
+    outlook_->Conclude();
+  } else if (step_ != Step::kDone) {
     constexpr char kLate[] =
         "The check didn't end in time, so there might be more problems. Repeat it, or select less.";
     verdict_.Fail(kLate);
@@ -75,6 +86,7 @@ void Check::Greet(Visit& visit, std::function<void()> then) {
 // ---- topics and ACLs ----
 
 void Check::List() {
+  Enter(Step::kListing);
   const auto list = [this](Visit& visit) {
     Greet(visit, [this, &visit] {
       visit.Ask(MetadataOf(selection_.topics), std::bind_front(&Check::OnListed, this));
@@ -83,11 +95,7 @@ void Check::List() {
       if (!selection_.acls && !has_patterns) return;
       if (!visit.Offers(kafka::DescribeAclsRequest::kApi))
         return OnAcls({.error_code = kafka::ErrorCode::kUnsupportedVersion});
-      visit.Ask(kafka::DescribeAclsRequest{.resource_type_filter = kAnyInFilter,
-                                           .pattern_type_filter = kAnyInFilter,
-                                           .operation = kAnyInFilter,
-                                           .permission_type = kAnyInFilter},
-                std::bind_front(&Check::OnAcls, this));
+      visit.Ask(AllAcls(), std::bind_front(&Check::OnAcls, this));
     });
   };
   fan_out_.Add(*entrance_, list, kListingBytesMax);
@@ -102,7 +110,7 @@ void Check::OnListed(const kafka::MetadataResponse& listing) {
   for (const auto& broker : listing.brokers) {
     const std::string text = JoinHostPort({broker.host, broker.port});
     if (const auto address = ParseHostPort(text); address.ok()) {
-      brokers_[broker.node_id].address = *address;
+      brokers_[broker.node_id].share.address = *address;
     } else {
       verdict_.Fail("The source advertises an address that isn't valid.", Short(text));
     }
@@ -123,9 +131,13 @@ void Check::AddTopic(const kafka::MetadataResponse::Topic& topic) {
   size_t led = 0;
   for (const auto& partition : topic.partitions) {
     const auto leader = brokers_.find(partition.leader_id);
-    if (leader != brokers_.end() && ++led == 1)
-      leader->second.topics.push_back(
-          {.name = name, .is_here = true, .partition = partition.partition_index});
+    if (leader == brokers_.end()) continue;
+    Advertised& broker = leader->second;
+    broker.share.led[name].push_back(partition.partition_index);
+    if (++led > 1) continue;
+    broker.share.topics.push_back(name);
+    broker.topics.push_back(
+        {.name = name, .is_here = true, .partition = partition.partition_index});
   }
   if (led == 0 || led < topic.partitions.size())
     verdict_.Fail("A partition has no leader at the source, or none with this listener.", name);
@@ -134,7 +146,11 @@ void Check::AddTopic(const kafka::MetadataResponse::Topic& topic) {
 void Check::OnAcls(const kafka::DescribeAclsResponse& listing) {
   using enum kafka::ErrorCode;
   if (listing.error_code == kSecurityDisabled) {
-    if (selection_.acls) verdict_.Warn("The source checks no rights, so it has no ACLs.");
+    if (selection_.acls)
+      verdict_.Fail(
+          "The source has no authorizer, so it has no ACLs to copy, and a promotion would fail. "
+          "Leave --acls out. For an existing mirror, run 'catamaran mirror alter SOURCE "
+          "--no-acls'.");
   } else if (listing.error_code != kNone && !selection_.acls) {
     verdict_.Warn(
         "An ACL at the source might hide topics or groups from a pattern. The check can't read the "
@@ -143,6 +159,8 @@ void Check::OnAcls(const kafka::DescribeAclsResponse& listing) {
     verdict_.Miss({.operation = "Describe"});
   } else if (listing.error_code != kNone) {
     verdict_.Fail(UnexpectedError(kafka::DescribeAclsRequest::kApi, listing.error_code));
+  } else if (selection_.acls) {
+    grants_.emplace(listing, source_context_.source.login.user);
   }
   for (const auto& acls : listing.resources) {
     const auto resource = static_cast<SourceResource>(acls.resource_type);
@@ -159,45 +177,67 @@ void Check::OnAcls(const kafka::DescribeAclsResponse& listing) {
 // user.
 void Check::AddGuarded(const kafka::DescribeAclsResponse::Resource& acls, const NameChoice& choice,
                        Found* found) {
-  Subject subject{acls.resource_name};
-  if (subject.name == "*" || subject.name.size() > kSelectedNameBytesMax) return;
-  if (acls.pattern_type == kPrefixedAcl) subject.pattern = subject.name + "*";
-  for (const NamePattern& pattern : choice.patterns) {
-    if (!subject.pattern.empty()) subject.name = pattern.Example(acls.resource_name);
-    if (subject.name.size() <= kSelectedNameBytesMax && pattern.Matches(subject.name) &&
-        !choice.Excludes(subject.name))
-      return found->guarded.push_back(subject);
-  }
+  const bool is_prefix = acls.pattern_type == kPrefixedAcl;
+  if (const auto name = SelectedNameUnder(acls.resource_name, is_prefix, choice))
+    found->guarded.push_back({*name, is_prefix ? acls.resource_name + "*" : ""});
 }
 
 // ---- each broker ----
 
 void Check::VisitBrokers() {
-  for (const auto& [id, broker] : brokers_) {
-    fan_out_.Add(broker.address, [this, topics = std::span(broker.topics)](Visit& visit) {
-      Greet(visit, [this, topics, &visit] {
-        TryTopics(visit, topics, &verdict_);
+  Enter(Step::kVisiting);
+  for (auto& entry : brokers_) {
+    Advertised* const broker = &entry.second;
+    fan_out_.Add(broker->share.address, [this, broker](Visit& visit) {
+      Greet(visit, [this, broker, &visit] {
+        TryTopics(visit, broker->topics, &verdict_);
         if (selection_.groups.empty()) return;
         visit.Ask(kafka::ListGroupsRequest(),
-                  std::bind_front(&Check::OnGroups, this, std::ref(visit)));
+                  std::bind_front(&Check::OnGroups, this, std::ref(visit), &broker->share));
       });
     });
   }
   fan_out_.Run([this] { TryUnlisted(); });
 }
 
-void Check::OnGroups(Visit& visit, const kafka::ListGroupsResponse& listing) {
+void Check::OnGroups(Visit& visit, BrokerShare* share, const kafka::ListGroupsResponse& listing) {
   if (listing.error_code != kafka::ErrorCode::kNone)
     return verdict_.Fail(UnexpectedError(kafka::ListGroupsRequest::kApi, listing.error_code),
                          visit.address());
   ++group_listings_;
   for (const auto& group : listing.groups) {
-    if (Take(group.group_id, selection_.groups, &groups_))
-      TryGroup(
-          visit,
-          {.name = group.group_id, .is_here = true, .is_queue = group.protocol_type == "share"},
-          &verdict_);
+    const std::string& name = group.group_id;
+    if (!Take(name, selection_.groups, &groups_)) continue;
+    if (!IsValidGroupName(name)) {
+      RefuseIfItHasOffsets(visit, name);
+      continue;
+    }
+    const bool is_queue = group.protocol_type == "share";
+    TryGroup(visit, {.name = name, .is_here = true, .is_queue = is_queue}, &verdict_);
+    share->groups.push_back(name);
+    if (is_queue) share->queues.push_back(name);
   }
+}
+
+void Check::RefuseIfItHasOffsets(Visit& visit, const std::string& group) {
+  const auto is_selected = [this](const kafka::OffsetFetchResponse::Topic& topic) {
+    return topics_.names.contains(topic.name);
+  };
+  visit.Ask(
+      kafka::OffsetFetchRequest{.group_id = group},
+      [=, this](const kafka::OffsetFetchResponse& response) {
+        if (response.error_code == kafka::ErrorCode::kNone &&
+            absl::c_none_of(response.topics, is_selected))
+          return;
+        verdict_.Fail(
+            group.empty()
+                ? "A group with an empty name can't be copied, and would block the promotion. "
+                  "Leave it out with a lone '!', as in --groups '*,!'."
+                : "A group's name has control characters or isn't UTF-8, so it can't be "
+                  "copied, and would block the promotion. Leave it out with a pattern, as in "
+                  "--groups '*,!PREFIX*'.",
+            Short(group));
+      });
 }
 
 bool Check::Take(const std::string& name, const NameChoice& choice, Found* found) {
@@ -252,6 +292,7 @@ std::vector<Subject> Check::Unlisted(const NameChoice& choice, const Found& foun
 }
 
 void Check::TryUnlisted() {
+  Enter(Step::kUnlisted);
   fan_out_.Add(*entrance_, [this](Visit& visit) {
     Greet(visit, [this, &visit] {
       TryTopics(visit, Unlisted(selection_.topics, topics_), &verdict_);
@@ -264,7 +305,7 @@ void Check::TryUnlisted() {
       });
     });
   });
-  fan_out_.Run([this] { Finish(); });
+  fan_out_.Run([this] { verdict_.passes() ? LookAhead() : Finish(); });
 }
 
 void Check::ReportAbsent(SourceResource resource, const NameChoice& choice, const Found& found) {
@@ -283,6 +324,48 @@ void Check::ReportAbsent(SourceResource resource, const NameChoice& choice, cons
   }
 }
 
-void Check::Finish() { std::exchange(done_, nullptr)(); }
+// ---- what comes after the copy ----
+
+void Check::WarnOfNamesWithoutRights() {
+  for (const SourceResource resource : {SourceResource::kTopic, SourceResource::kGroup}) {
+    const std::string warning =
+        Cat("--acls gives applications no right on these ", NameOf(resource),
+            "s, since no ACL at the source allows them anything there. If they rely on "
+            "allow.everyone.if.no.acl.found, follow the recipe in the manual's 'Move from Kafka', "
+            "or give them rights here with 'catamaran acl allow'.");
+    for (const std::string& name : (resource == SourceResource::kTopic ? topics_ : groups_).names) {
+      if (!grants_->ToApplications(resource, name)) verdict_.Warn(warning, Short(name));
+    }
+  }
+}
+
+void Check::LookAhead() {
+  Enter(Step::kOutlook);
+  if (grants_.has_value()) WarnOfNamesWithoutRights();
+  std::vector<BrokerShare> shares;
+  for (auto& [id, broker] : brokers_) shares.push_back(std::move(broker.share));
+  outlook_.emplace(&source_context_, std::move(shares), &verdict_, [this] { Finish(); });
+}
+
+void Check::Finish() {
+  Enter(Step::kDone);
+  std::exchange(done_, nullptr)();
+}
+
+void Check::Enter(Step next) {
+  CATAMARAN_CHECK(static_cast<int>(next) == static_cast<int>(step_) + 1 ||
+                      (next == Step::kDone && step_ != Step::kDone && !verdict_.passes()),
+                  "F4: only a check that has failed leaves out a step");
+  step_ = next;
+  CheckInvariants();
+}
+
+void Check::CheckInvariants() const {
+  CATAMARAN_CHECK(done_ != nullptr, "F5: a check ends once");
+  if (step_ == Step::kDone) return;
+  CATAMARAN_CHECK(step_ < Step::kListing || entrance_.has_value(), "an address has answered");
+  CATAMARAN_CHECK(step_ < Step::kVisiting || !brokers_.empty(), "the source has brokers");
+  CATAMARAN_CHECK(step_ < Step::kOutlook || verdict_.passes(), "the outlook needs all rights");
+}
 
 }  // namespace catamaran::broker::mirror

@@ -1,5 +1,14 @@
-// Finds out whether this broker can read a selection of a source. It greets the addresses of the
-// file, lists topics and ACLs at one of them, and then tries the rights at each advertised broker.
+// Finds out whether this broker can read a selection of a source, and what will stand against the
+// move later.
+//
+// clang-format off
+//   step      what it does                                         next step
+//   greeting  asks each address of the file for its cluster id     listing; done if none answers
+//   listing   lists brokers, topics and ACLs at one address        visiting; done without brokers
+//   visiting  tries the rights on topics and groups per broker     unlisted
+//   unlisted  tries the names that the source might hide           outlook; done after a failure
+//   outlook   reads settings, sizes and more rights (outlook.h)    done
+// clang-format on
 #pragma once
 
 #include <map>
@@ -7,6 +16,8 @@
 
 #include "broker/kafka_wire/admin.h"
 #include "broker/kafka_wire/groups.h"
+#include "broker/mirror/grants.h"
+#include "broker/mirror/outlook.h"
 #include "broker/mirror/rights.h"
 
 namespace catamaran::broker::mirror {
@@ -15,20 +26,24 @@ inline constexpr size_t kListingBytesMax = 64 << 20;
 // Of topics, and of groups.
 inline constexpr size_t kSelectedMax = 100'000;
 
+// One check of a source by this broker. Sources owns it until `done` or the deadline, and then
+// takes its verdict. It retries nothing, and its verdict passes only if every right was tried.
+//
 // On the source's executor. The destructor ends it, but don't call that within `done`.
 class Check {
  public:
   // `own_cluster`: as Kafka's protocol spells it.
   Check(SourceContext source_context, Selection selection, std::string own_cluster, Task done);
 
-  // Before `done`, it says that the time is over.
+  // Call it once. Before `done`, the verdict says that the time is over.
   Verdict TakeVerdict();
 
  private:
   using Visit = BrokerFanOut::Visit;
+  enum class Step : uint8_t { kGreeting, kListing, kVisiting, kUnlisted, kOutlook, kDone };
   struct Advertised {
-    HostPort address;
-    std::vector<Subject> topics;  // of which it leads a partition
+    BrokerShare share;
+    std::vector<Subject> topics;  // with a partition that it leads
   };
   struct Found {
     std::set<std::string> names;
@@ -44,9 +59,14 @@ class Check {
   static void AddGuarded(const kafka::DescribeAclsResponse::Resource& acls,
                          const NameChoice& choice, Found* found);
   void VisitBrokers();
-  void OnGroups(Visit& visit, const kafka::ListGroupsResponse& listing);
+  void OnGroups(Visit& visit, BrokerShare* share, const kafka::ListGroupsResponse& listing);
+  void RefuseIfItHasOffsets(Visit& visit, const std::string& group);
   void TryUnlisted();
+  void WarnOfNamesWithoutRights();
+  void LookAhead();
   void Finish();
+  void Enter(Step next);
+  void CheckInvariants() const;
 
   // True if the name is selected, and wasn't found before.
   bool Take(const std::string& name, const NameChoice& choice, Found* found);
@@ -57,13 +77,16 @@ class Check {
   const Selection selection_;
   const std::string own_cluster_;
   Task done_;  // null: finished
+  Step step_ = Step::kGreeting;
   Verdict verdict_;
   std::optional<HostPort> entrance_;       // the address of the file that answered first
   std::map<int32_t, Advertised> brokers_;  // by id
   Found topics_;
   Found groups_;
   size_t group_listings_ = 0;
+  std::optional<Grants> grants_;  // only if the ACLs are selected
   BrokerFanOut fan_out_;
+  std::optional<OutlookCheck> outlook_;
 };
 
 }  // namespace catamaran::broker::mirror

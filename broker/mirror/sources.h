@@ -19,6 +19,10 @@ inline constexpr char kHasNoSources[] =
 // kInvalidArgument unless it can only name a file in the folder itself.
 absl::Status CheckSourceName(std::string_view name);
 
+// Reads the files of sources for mirrors, and runs the checks of sources, at most kSourceChecksMax
+// at a time. Each check ends once, within kSourceCheckTime, even if the folder hangs. The broker
+// owns it for its whole life.
+//
 // Thread-safe. Stop it, and end both executors, before the destructor.
 class Sources {
  public:

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -24,6 +25,17 @@ struct Problem {
   bool is_warning = false;
   std::string message;
   auto operator<=>(const Problem&) const = default;
+};
+
+// As WayBackState in mirror_service.proto. A later one is worse.
+enum class WayBack : uint8_t { kWorks = 1, kNeedsRights, kNotChecked, kBlocked };
+
+// What a move from the source will need: disks here, and a way back.
+struct Outlook {
+  std::optional<int64_t> source_bytes;  // of one replica of each selected partition
+  WayBack way_back = WayBack::kNotChecked;
+  std::map<std::string, std::set<std::string>> way_back_notes;  // with their topics or groups
+  std::optional<int64_t> window_ms;  // after a promotion, in which a return is possible
 };
 
 struct Verdict {
@@ -50,6 +62,7 @@ struct Verdict {
   std::set<MissingRight> missing;
   std::map<Problem, std::set<std::string>> problems;  // with their addresses, topics or groups
   bool is_truncated = false;
+  std::optional<Outlook> outlook;  // only if the source has granted all rights for a copy
 
  private:
   void Note(Problem problem, std::string subject) {

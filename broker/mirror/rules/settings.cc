@@ -1,5 +1,7 @@
 #include "broker/mirror/rules/settings.h"
 
+#include <algorithm>
+
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/group_config.h"
@@ -43,6 +45,40 @@ std::optional<std::string> SourceValue(const metadata::ConfigValues& theirs,
 
 }  // namespace
 
+std::optional<std::string> ValueHere(const std::string& name, const std::string& theirs) {
+  if (metadata::ValidateTopicConfig(name, theirs).ok()) return theirs;
+  // Redpanda says "none" for an empty list, and turns a limit off with -1.
+  if (name == "cleanup.policy" && theirs == "none") return "";
+  const std::optional<int64_t> number = ParseNumber<int64_t>(theirs);
+  if (!number.has_value()) return std::nullopt;
+  if (*number == -1 && (name == "delete.retention.ms" || name == "segment.ms"))
+    return Cat(INT64_MAX);
+  // Old versions of Kafka take any negative number for "no limit".
+  if (*number < 0 && name == "retention.ms") return "-1";
+  if (*number > 0 && name == "segment.bytes")
+    return Cat(std::clamp<int64_t>(*number, metadata::kSegmentBytesMin, INT32_MAX));
+  return std::nullopt;
+}
+
+std::vector<std::string> OtherEffects(const metadata::ConfigValues& theirs) {
+  const auto number = [&](const char* name) {
+    return ParseNumber<int64_t>(SourceValue(theirs, name).value_or(""));
+  };
+  std::vector<std::string> effects;
+  if (number("max.message.bytes").value_or(0) > metadata::kMaxMessageBytesLimit)
+    effects.push_back(
+        Cat("The source's max.message.bytes is above this cluster's limit of ",
+            metadata::kMaxMessageBytesLimit >> 20,
+            " MiB. A larger batch stops the copy, and can't be written here after the "
+            "promotion."));
+  if (const int64_t bytes = number("segment.bytes").value_or(0);
+      bytes > 0 && bytes < metadata::kSegmentBytesMin)
+    effects.push_back(Cat("The source's segment.bytes is below this cluster's minimum of ",
+                          metadata::kSegmentBytesMin,
+                          ", which the copy gets instead. So it can keep old records longer."));
+  return effects;
+}
+
 absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValues& theirs,
                                                       const metadata::ConfigValues& ours,
                                                       metadata::TopicMirror* state) {
@@ -51,9 +87,10 @@ absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValu
   const bool may_delete = state->follows_deletions && !metadata::IsProtected(ours);
   for (const char* each : kCopiedSettings) {
     const std::string name = each;
-    const std::optional<std::string> wanted = SourceValue(theirs, name);
-    const bool is_valid = wanted.has_value() && metadata::ValidateTopicConfig(name, *wanted).ok();
-    if (!is_valid && (name == "cleanup.policy" || name.starts_with("retention.")))
+    const std::optional<std::string> given = SourceValue(theirs, name);
+    const std::optional<std::string> wanted = given ? ValueHere(name, *given) : std::nullopt;
+    const bool is_valid = wanted.has_value();
+    if (!is_valid && IsEssentialSetting(name))
       return absl::UnavailableError(Cat("The source gives no valid ", name, "."));
     std::optional<std::string> value =
         ours.contains(name) ? std::optional(ours.at(name)) : std::nullopt;
@@ -64,7 +101,7 @@ absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValu
       if (next != value) set[name] = next;
       value = state->copied[name] = next;
     }
-    if (wanted.has_value() && wanted != value) state->differing[name] = *wanted;
+    if (given.has_value() && (!is_valid || wanted != value)) state->differing[name] = *given;
   }
   return set;
 }

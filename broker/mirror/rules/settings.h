@@ -32,6 +32,19 @@ inline constexpr int8_t kGroupSettings = 32;  // a resource type of DescribeConf
 // Before Kafka 3.6, it stands for both limits.
 inline constexpr char kOldTimestampLimit[] = "message.timestamp.difference.max.ms";
 
+// Without a valid value for it, a topic isn't copied, since this cluster's default could delete
+// records that the source keeps.
+inline bool IsEssentialSetting(std::string_view name) {
+  return name == "cleanup.policy" || name.starts_with("retention.");
+}
+
+// The value that a copy gets for the source's. That is the same one, unless it isn't valid here and
+// another value keeps at least the same records. nullopt: there is no such value.
+std::optional<std::string> ValueHere(const std::string& name, const std::string& theirs);
+
+// Sentences about the settings that count as copied, but have another effect here.
+std::vector<std::string> OtherEffects(const metadata::ConfigValues& theirs);
+
 // Updates `state`, and returns the settings to change. It leaves one that a person has set here,
 // and one whose new value would delete more (N5). Fails if it can't tell what the source retains.
 absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValues& theirs,

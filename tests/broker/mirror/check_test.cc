@@ -14,9 +14,10 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 const std::map<std::string_view, int16_t> kKafka21 = {
-    {"DescribeAcls", 1}, {"DescribeConfigs", 2},      {"Fetch", 10},
-    {"ListGroups", 2},   {"ListOffsets", 4},          {"Metadata", 7},
-    {"OffsetFetch", 5},  {"OffsetForLeaderEpoch", 2}, {"SaslAuthenticate", 0}};
+    {"DescribeGroups", 2},       {"DescribeLogDirs", 1}, {"DescribeAcls", 1},
+    {"DescribeConfigs", 2},      {"Fetch", 10},          {"ListGroups", 2},
+    {"ListOffsets", 4},          {"Metadata", 7},        {"OffsetFetch", 5},
+    {"OffsetForLeaderEpoch", 2}, {"SaslAuthenticate", 0}};
 
 class SourceCheck : public testing::Test, protected SimSource {
  protected:
@@ -85,6 +86,111 @@ TEST_F(SourceCheck, NeedsTheProtocolOfKafka21) {
   EXPECT_EQ(Failure(), "ClusterAction cluster \n");
   versions_max["Fetch"] = 8;
   EXPECT_THAT(Failure(), HasSubstr("no version from 10 to 13 of Fetch"));
+}
+
+TEST_F(SourceCheck, SaysHowLargeTheSelectionIs) {
+  EXPECT_EQ(Check().outlook.value().source_bytes, 300);
+  EXPECT_EQ(Check({"b"}).outlook.value().source_bytes, 100);
+  wants_acls = false;
+  denies = [](const std::string& right) { return right == "Describe cluster "; };
+  const Verdict verdict = Check({"a"}, {});
+  EXPECT_EQ(TextOf(verdict), "");
+  EXPECT_EQ(verdict.outlook.value().source_bytes, std::nullopt);
+}
+
+TEST_F(SourceCheck, SaysWhetherTheWayBackWorks) {
+  const auto expect = [this](WayBack state, const std::string& notes) {
+    const Verdict verdict = Check();
+    EXPECT_TRUE(verdict.passes());
+    EXPECT_EQ(verdict.problems.empty(), state != WayBack::kBlocked) << TextOf(verdict);
+    EXPECT_EQ(verdict.outlook.value().way_back, state) << notes;
+    EXPECT_THAT(testing::PrintToString(verdict.outlook->way_back_notes), HasSubstr(notes));
+  };
+  expect(WayBack::kWorks, "{}");
+  denies = [](const std::string& right) { return right == "Write topic b"; };
+  expect(WayBack::kNeedsRights, R"(lacks Write on these topics.", { "b" })");
+  denies = [](const std::string& right) { return right == "Read group g"; };
+  expect(WayBack::kNeedsRights, R"(lacks Read on these groups.", { "g" })");
+  denies = [](const std::string& right) { return right.starts_with("IdempotentWrite"); };
+  expect(WayBack::kWorks, "{}");
+  versions_max["Metadata"] = 9;  // Kafka 2.7
+  expect(WayBack::kNeedsRights, "lacks IdempotentWrite");
+  versions_max = kKafka21;
+  expect(WayBack::kNotChecked, "doesn't show the user's rights");
+  settings["message.format.version"] = "0.10.2-IV0";
+  expect(WayBack::kBlocked, "message.format.version");
+  settings["message.format.version"] = "0.11.0-IV2";
+  versions_max = {{"AlterShareGroupOffsets", -1}};
+  expect(WayBack::kWorks, "{}");
+  groups["queue"] = 1;
+  expect(WayBack::kBlocked, "needs Kafka 4.1");
+  versions_max = {{"Produce", 2}};
+  expect(WayBack::kBlocked, "no version of Produce");
+  versions_max = {};
+  Change("DescribeGroups", [](std::string& frame) { frame.clear(); });
+  expect(WayBack::kNotChecked, "didn't answer all questions");
+}
+
+TEST_F(SourceCheck, SaysForHowLongTheWayBackIsOpen) {
+  const auto window = [this] { return Check().outlook.value().window_ms; };
+  settings["delete.retention.ms"] = "50";
+  EXPECT_EQ(window(), std::nullopt);
+  settings["retention.ms"] = "70";
+  EXPECT_EQ(window(), 70);
+  settings["cleanup.policy"] = "compact,delete";
+  EXPECT_EQ(window(), 50);
+  settings["message.timestamp.difference.max.ms"] = "30";
+  EXPECT_EQ(window(), 30);
+}
+
+TEST_F(SourceCheck, NamesTheSettingsThatWouldSurpriseLater) {
+  const auto with = [this](const std::string& name, const std::string& value) {
+    const auto usual = settings;
+    settings[name] = value;
+    const Verdict verdict = Check();
+    settings = usual;
+    return Cat(verdict.passes() ? "passes " : "fails ", TextOf(verdict));
+  };
+  EXPECT_EQ(with("delete.retention.ms", "-1"), "passes ");
+  EXPECT_EQ(with("max.message.bytes", "8388608"), "passes ");
+  EXPECT_THAT(with("max.message.bytes", "20000000"), StartsWith("passes a,b: The source's max.m"));
+  EXPECT_THAT(with("segment.bytes", "10000"), StartsWith("passes a,b: The source's segment.b"));
+  EXPECT_THAT(with("compression.type", "brotli"), StartsWith("passes a,b: The source's compr"));
+  EXPECT_THAT(with("remote.storage.enable", "true"),
+              StartsWith("passes a,b: These topics are tie"));
+  EXPECT_THAT(with("retention.ms", "long"), StartsWith("fails a,b: The source gives no retention"));
+}
+
+TEST_F(SourceCheck, RefusesAGroupThatWouldBlockThePromotion) {
+  groups[""] = 1;
+  EXPECT_THAT(Failure(), HasSubstr("--groups '*,!'"));
+  EXPECT_EQ(Failure({"*"}, {"*", "!"}), "none");
+  EXPECT_EQ(Failure({"b"}), "none") << "it has no offsets there";
+  groups["new\nline"] = 2;
+  EXPECT_THAT(Failure({"*"}, {"*", "!"}), StartsWith("new?line: A group's name has control"));
+}
+
+TEST_F(SourceCheck, RefusesToCopyAclsWithoutAnAuthorizer) {
+  // The error code follows the correlation id, the header's tags and the throttle time.
+  Change("DescribeAcls", [](std::string& frame) { frame.at(10) = 54; });
+  EXPECT_THAT(Failure(), HasSubstr("Leave --acls out"));
+  wants_acls = false;
+  EXPECT_EQ(TextOf(Check()), "");
+}
+
+TEST_F(SourceCheck, WarnsIfTheAclsGiveApplicationsNoRight) {
+  topics["ac"] = topics["bc"] = {1};
+  acls = {{2, "*", 3, {{"User:ada", "*", 3, 3}, {"User:app", "*", 8, 3}}},  // its own, and Describe
+          {2, "a", 4, {{"User:app", "*", 4, 3}}},
+          {2, "ab", 4, {{"User:app", "*", 4, 3}}},
+          {2, "b", 3, {{"User:*", "*", 2, 3}}},
+          {2, "bc", 3, {{"User:app", "*", 3, 2}}},  // a denial
+          {3, "b", 4, {{"User:app", "*", 3, 3}}}};
+  EXPECT_THAT(TextOf(Check()),
+              testing::MatchesRegex("g: --acls gives applications no right on these groups[^\n]*\n"
+                                    "bc: --acls gives applications no right on these top[^\n]*\n"));
+  wants_acls = false;
+  EXPECT_EQ(TextOf(Check()), "");
 }
 
 TEST_F(SourceCheck, LogsInWithEachMechanism) {

@@ -9,6 +9,7 @@
 #include "broker/kafka_wire/codec.h"
 #include "broker/kafka_wire/groups.h"
 #include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/shares.h"
 #include "broker/security/sasl_messages.h"
 
 namespace catamaran::broker::mirror {
@@ -40,11 +41,12 @@ class SimSource::Session {
 
  private:
   static void ForEachApi(const auto& visit) {
-    std::apply([&](auto... requests) { (visit(requests), ...); },
-               std::tuple<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest,
-                          MetadataRequest, FetchRequest, ListOffsetsRequest,
-                          OffsetForLeaderEpochRequest, DescribeConfigsRequest, DescribeAclsRequest,
-                          ListGroupsRequest, OffsetFetchRequest>());
+    std::apply(
+        [&](auto... requests) { (visit(requests), ...); },
+        std::tuple<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest,
+                   MetadataRequest, FetchRequest, ListOffsetsRequest, OffsetForLeaderEpochRequest,
+                   DescribeConfigsRequest, DescribeAclsRequest, ListGroupsRequest,
+                   OffsetFetchRequest, DescribeGroupsRequest, DescribeLogDirsRequest>());
   }
 
   template <class Request>
@@ -70,10 +72,13 @@ class SimSource::Session {
   }
   ApiVersionsResponse Answer(const ApiVersionsRequest&) {
     ApiVersionsResponse response;
-    ForEachApi([&](auto request) {
-      if (VersionOf(request.kApi) >= 0)
-        response.api_keys.push_back({request.kApi.key, 0, VersionOf(request.kApi)});
-    });
+    const auto offer = [&](const Api& api) {
+      if (VersionOf(api) >= 0) response.api_keys.push_back({api.key, 0, VersionOf(api)});
+    };
+    ForEachApi([&](auto request) { offer(request.kApi); });
+    for (const Api& writes : {ProduceRequest::kApi, InitProducerIdRequest::kApi,
+                              OffsetCommitRequest::kApi, AlterShareGroupOffsetsRequest::kApi})
+      offer(writes);
     return response;
   }
 
@@ -115,13 +120,22 @@ class SimSource::Session {
                : kNotLeaderOrFollower;
   }
 
+  // With the bit of one operation, or none.
+  int32_t OperationsOf(const std::string& right, int bit) const {
+    return source_.denies(right) ? 0 : 1 << bit;
+  }
+
   MetadataResponse Answer(const MetadataRequest& request) const {
     CATAMARAN_CHECK(!request.allow_auto_topic_creation, "F1: no topic is created");
     MetadataResponse response{.brokers = source_.advertised,
                               .cluster_id = source_.cluster_ids[self_]};
+    if (request.include_cluster_authorized_operations)
+      response.cluster_authorized_operations = OperationsOf("IdempotentWrite cluster ", 12);
     const auto add = [&](const std::string& name) {
       response.topics.push_back({CodeOf("Describe", name), name});
       if (response.topics.back().error_code != kNone) return;
+      if (request.include_topic_authorized_operations)
+        response.topics.back().topic_authorized_operations = OperationsOf("Write topic " + name, 4);
       int index = 0;
       for (const int leader : source_.topics[name])
         response.topics.back().partitions.push_back(
@@ -175,6 +189,10 @@ class SimSource::Session {
       const ErrorCode code =
           type == 2 ? CodeOf("DescribeConfigs", topic) : CodeOfGroup(topic, "DescribeConfigs");
       response.results.push_back({code, "", type, topic});
+      for (const std::string& key : keys.value_or(Names())) {
+        if (source_.settings.contains(key))
+          response.results.back().configs.push_back({key, source_.settings[key]});
+      }
     }
     return response;
   }
@@ -199,7 +217,32 @@ class SimSource::Session {
     return response;
   }
   OffsetFetchResponse Answer(const OffsetFetchRequest& request) const {
-    return {.error_code = CodeOfGroup(request.group_id)};
+    OffsetFetchResponse response{.error_code = CodeOfGroup(request.group_id)};
+    if (!request.topics.has_value()) response.topics.push_back({source_.read_topic, {{0, 1}}});
+    return response;
+  }
+  DescribeGroupsResponse Answer(const DescribeGroupsRequest& request) const {
+    DescribeGroupsResponse response;
+    for (const std::string& group : request.groups)
+      response.groups.push_back({.error_code = CodeOfGroup(group),
+                                 .group_id = group,
+                                 .authorized_operations = OperationsOf("Read group " + group, 3)});
+    return response;
+  }
+
+  // Each replica has 100 bytes, and is being moved to another directory.
+  DescribeLogDirsResponse Answer(const DescribeLogDirsRequest& request) const {
+    if (source_.denies("Describe cluster ")) return {};
+    DescribeLogDirsResponse response{.results = {{}}};
+    for (const auto& [topic, partitions] : request.topics.value()) {
+      response.results[0].topics.push_back({topic});
+      for (const int32_t index : partitions) {
+        for (const bool is_future : {true, false})
+          response.results[0].topics.back().partitions.push_back(
+              {index, is_future ? 7 : 100, 0, is_future});
+      }
+    }
+    return response;
   }
 
   SimSource& source_;

@@ -38,7 +38,14 @@ class SimSource {
   std::map<std::string, int> groups = {{"g", 2}};  // coordinators
   SourceLogin login = {"PLAIN", "ada", "s3cret"};
   std::map<std::string_view, int16_t> versions_max;  // by API, if below the codec's. -1: none
-  std::vector<kafka::DescribeAclsResponse::Resource> acls;  // they decide nothing
+  // They decide nothing.
+  std::vector<kafka::DescribeAclsResponse::Resource> acls = {
+      {2, "*", 3, {{"User:app", "*", 2, 3}}}, {3, "*", 3, {{"User:app", "*", 3, 3}}}};
+  std::map<std::string, std::string> settings = {  // of each topic
+      {"cleanup.policy", "delete"},
+      {"retention.ms", "-1"},
+      {"retention.bytes", "-1"}};
+  std::string read_topic = "a";  // in which each group has an offset
   // Gets a right such as "Read topic a".
   std::function<bool(const std::string&)> denies = [](const std::string&) { return false; };
   // Can change each answer. An empty one isn't sent.

@@ -12,6 +12,27 @@ using SourceAnswers = std::map<BrokerId, SourceAnswer>;  // each of one broker
 
 constexpr int kShownSubjectsMax = 10;
 
+void SetSubjects(const std::set<std::string>& subjects, v1::SourceProblem* out) {
+  out->set_subject_count(static_cast<int32_t>(subjects.size()));
+  for (auto it = subjects.begin(); it != subjects.end() && out->subjects_size() < kShownSubjectsMax;
+       ++it)
+    out->add_subjects(*it);
+}
+
+void SetOutlook(const mirror::Outlook& outlook, SourceAnswer* answer) {
+  static_assert(static_cast<int>(mirror::WayBack::kBlocked) == v1::WAY_BACK_STATE_BLOCKED);
+  if (outlook.source_bytes) answer->mutable_size()->set_source_bytes(*outlook.source_bytes);
+  v1::WayBackCheck* way_back = answer->mutable_way_back();
+  way_back->set_state(static_cast<v1::WayBackState>(outlook.way_back));
+  if (outlook.window_ms) way_back->set_window_ms(*outlook.window_ms);
+  for (const auto& [note, subjects] : outlook.way_back_notes) {
+    v1::SourceProblem* out = way_back->add_notes();
+    out->set_message(note);
+    out->set_is_warning(true);
+    SetSubjects(subjects, out);
+  }
+}
+
 SourceAnswer SourceAnswerOf(const mirror::Verdict& verdict) {
   SourceAnswer answer;
   answer.set_truncated(verdict.is_truncated);
@@ -33,11 +54,9 @@ SourceAnswer SourceAnswerOf(const mirror::Verdict& verdict) {
     v1::SourceProblem* out = answer.add_problems();
     out->set_message(problem.message);
     out->set_is_warning(problem.is_warning);
-    out->set_subject_count(static_cast<int32_t>(subjects.size()));
-    for (auto it = subjects.begin();
-         it != subjects.end() && out->subjects_size() < kShownSubjectsMax; ++it)
-      out->add_subjects(*it);
+    SetSubjects(subjects, out);
   }
+  if (verdict.outlook.has_value()) SetOutlook(*verdict.outlook, &answer);
   return answer;
 }
 
@@ -84,9 +103,48 @@ void CompareClusters(SourceAnswers* answers) {
   }
 }
 
-SourceAnswer Merge(SourceAnswers answers) {
+// The largest size and the worst way back that a broker has found. One that has checked the way
+// back counts more than one that couldn't.
+void MergeOutlooks(const SourceAnswers& answers, const mirror::RoomForCopy& room,
+                   SourceAnswer* all) {
+  const auto rank = [](v1::WayBackState state) {
+    return state == v1::WAY_BACK_STATE_NOT_CHECKED ? 0 : static_cast<int>(state);
+  };
+  int64_t free_bytes = 0;
+  bool knows_free_bytes = true;
+  for (const auto& [broker, answer] : answers) {
+    if (answer.has_size() && answer.size().source_bytes() >= all->size().source_bytes())
+      *all->mutable_size() = answer.size();
+    if (answer.has_way_back() &&
+        (!all->has_way_back() || rank(answer.way_back().state()) > rank(all->way_back().state())))
+      *all->mutable_way_back() = answer.way_back();
+    knows_free_bytes &= answer.brokers(0).has_free_bytes();
+    free_bytes += answer.brokers(0).free_bytes();
+  }
+  if (!all->has_size()) return;
+  v1::CopySize& size = *all->mutable_size();
+  size.set_replication_factor(room.replication_factor);
+  size.set_needed_bytes(size.source_bytes() * room.replication_factor);
+  if (knows_free_bytes) size.set_free_bytes(free_bytes);
+}
+
+// Only the broker that the client has called knows the free space of all.
+void WarnOfDisks(const v1::CopySize& size, SourceAnswers* answers) {
+  if (!size.has_free_bytes() || size.needed_bytes() <= size.free_bytes()) return;
+  for (auto& [broker, answer] : *answers) {
+    v1::SourceProblem* warning = answer.add_problems();
+    warning->set_is_warning(true);
+    warning->set_message(
+        "The copy needs more disk space than the brokers have free. Add disks or brokers, or "
+        "select fewer topics.");
+  }
+}
+
+SourceAnswer Merge(SourceAnswers answers, const mirror::RoomForCopy& room, bool is_whole_cluster) {
   CompareClusters(&answers);
   SourceAnswer all;
+  MergeOutlooks(answers, room, &all);
+  if (is_whole_cluster && !room.has_mirror) WarnOfDisks(all.size(), &answers);
   MergedFindings rights(all.mutable_missing_rights(), mirror::kMissingRightsMax);
   MergedFindings problems(all.mutable_problems(), mirror::kProblemsMax);
   bool is_whole = true;
@@ -128,10 +186,14 @@ void MirrorApi::CheckSource(const CallContext& call, v1::CheckSourceRequest requ
   if (!selection.ok()) return reply(selection.status());
   const Router& router = context_->router;
   const std::vector<BrokerId> others = inspection->OtherCheckers();
-  const auto join = Join<SourceAnswers>::Of(
-      others.size() + 1, {}, [reply = std::move(reply)](SourceAnswers answers) mutable {
-        reply(Merge(std::move(answers)));
-      });
+  const auto room =
+      std::make_shared<const mirror::RoomForCopy>(inspection->RoomFor(request.source()));
+  const auto join =
+      Join<SourceAnswers>::Of(others.size() + 1, {},
+                              [room, is_whole_cluster = !call.forwarded,
+                               reply = std::move(reply)](SourceAnswers answers) mutable {
+                                reply(Merge(std::move(answers), *room, is_whole_cluster));
+                              });
   const auto add = [join](BrokerId broker, SourceAnswer answer) {
     join->Add([&](SourceAnswers& answers) { answers[broker] = std::move(answer); });
   };
@@ -143,9 +205,13 @@ void MirrorApi::CheckSource(const CallContext& call, v1::CheckSourceRequest requ
                               });
   }
   const BrokerId self = context_->self;
-  inspection->CheckHere(request.source(), *selection, [add, self](const mirror::Verdict& verdict) {
-    add(self, SourceAnswerOf(verdict));
-  });
+  inspection->CheckHere(request.source(), *selection,
+                        [add, self, room](const mirror::Verdict& verdict) {
+                          SourceAnswer answer = SourceAnswerOf(verdict);
+                          if (room->free_bytes)
+                            answer.mutable_brokers(0)->set_free_bytes(*room->free_bytes);
+                          add(self, std::move(answer));
+                        });
 }
 
 }  // namespace catamaran::broker

@@ -6,9 +6,9 @@ class MirrorCheck : public MirrorCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Have each broker log in at the cluster that SOURCE.toml in its folder mirror.sources "
-        "describes, and name "
-        "each right that is missing there. It reads no record. The exit code is 10 if the check "
-        "fails",
+        "describes, and name each right that is missing there. Also show how much disk the copy "
+        "needs, whether the way back works, and the settings that would block the move. It reads "
+        "and writes no record. The exit code is 10 if the check fails",
         "  catamaran mirror check old\n"
         "  catamaran mirror check old --topics 'orders-*,payments' --groups '*' --acls");
     flags.Argument("SOURCE", &source_);

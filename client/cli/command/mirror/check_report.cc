@@ -53,6 +53,15 @@ void AddMissingRights(const std::vector<v1::MissingRight>& rights, Report* repor
   report->Append({.table = advice});
 }
 
+std::string SubjectLines(const v1::SourceProblem& problem, std::string_view indent) {
+  std::string text;
+  for (const std::string& subject : problem.subjects())
+    text += Cat(indent, Printable(subject), "\n");
+  if (const int more = problem.subject_count() - problem.subjects_size(); more > 0)
+    text += Cat(indent, "and ", FormatCount(more), " more\n");
+  return text;
+}
+
 void AddSourceProblems(const std::vector<v1::SourceProblem>& problems, Report* report) {
   Value::Array documents;
   for (const v1::SourceProblem& problem : problems) {
@@ -62,16 +71,70 @@ void AddSourceProblems(const std::vector<v1::SourceProblem>& problems, Report* r
                                  {"subjects", VectorOf(problem.subjects())},
                                  {"subject_count", problem.subject_count()},
                                  {"broker_ids", brokers}}));
-    std::string text = Cat(problem.is_warning() ? "Warning" : "Problem", " of broker",
-                           problem.broker_ids_size() == 1 ? " " : "s ", TextOf(brokers), ": ",
-                           Printable(problem.message()), "\n");
-    for (const std::string& subject : problem.subjects())
-      text += Cat("  ", Printable(subject), "\n");
-    if (const int more = problem.subject_count() - problem.subjects_size(); more > 0)
-      text += Cat("  and ", FormatCount(more), " more\n");
-    report->Append({.table = text});
+    report->Append({.table = Cat(problem.is_warning() ? "Warning" : "Problem", " of broker",
+                                 problem.broker_ids_size() == 1 ? " " : "s ", TextOf(brokers), ": ",
+                                 Printable(problem.message()), "\n", SubjectLines(problem, "  "))});
   }
   report->document.Add("problems", documents);
+}
+
+std::string CopySizeText(const v1::CheckSourceResponse& response) {
+  if (!response.has_size())
+    return "not known. The source shows its sizes only to a user with Describe on that cluster.";
+  const v1::CopySize& size = response.size();
+  const auto bytes = [](int64_t count) { return FormatBytes(static_cast<double>(count)); };
+  return Cat(
+      "the copy needs ", bytes(size.needed_bytes()), " (",
+      Plural(size.replication_factor(), "replica"), " of ", bytes(size.source_bytes()), ").",
+      size.has_free_bytes() ? Cat(" The brokers have ", bytes(size.free_bytes()), " free.") : "");
+}
+
+// The name for programs, and the words for people.
+std::pair<const char*, const char*> WayBackWords(v1::WayBackState state) {
+  if (state == v1::WAY_BACK_STATE_WORKS) return {"works", "works"};
+  if (state == v1::WAY_BACK_STATE_BLOCKED) return {"blocked", "blocked"};
+  if (state == v1::WAY_BACK_STATE_NEEDS_RIGHTS)
+    return {"needs_rights", "works with more rights, which you can grant right before the return"};
+  return {"not_checked", "not fully checked"};
+}
+
+std::string WayBackText(const v1::WayBackCheck& way_back) {
+  std::string text = Cat(WayBackWords(way_back.state()).second, ".\n");
+  if (way_back.has_window_ms() && way_back.state() != v1::WAY_BACK_STATE_BLOCKED)
+    text += Cat("  The topics' retention and timestamp limits allow a return for ",
+                FormatDuration(std::chrono::milliseconds(way_back.window_ms())),
+                " after the promotion.\n");
+  for (const v1::SourceProblem& note : way_back.notes())
+    text += Cat("  ", Printable(note.message()), "\n", SubjectLines(note, "    "));
+  return text;
+}
+
+void AddOutlook(const v1::CheckSourceResponse& response, Report* report) {
+  const v1::CopySize& size = response.size();
+  const v1::WayBackCheck& way_back = response.way_back();
+  Value::Array notes;
+  for (const v1::SourceProblem& note : way_back.notes())
+    notes.push_back(Members({{"message", note.message()},
+                             {"subjects", VectorOf(note.subjects())},
+                             {"subject_count", note.subject_count()}}));
+  const Value size_document =
+      Members({{"source_bytes", size.source_bytes()},
+               {"replication_factor", size.replication_factor()},
+               {"needed_bytes", size.needed_bytes()},
+               {"free_bytes", size.has_free_bytes() ? Value(size.free_bytes()) : Value()}});
+  const Value way_back_document =
+      Members({{"state", WayBackWords(way_back.state()).first},
+               {"window_ms", way_back.has_window_ms() ? Value(way_back.window_ms()) : Value()},
+               {"notes", notes}});
+  report->document.Add("size", response.has_size() ? size_document : Value());
+  report->document.Add("way_back", response.has_way_back() ? way_back_document : Value());
+  if (response.has_way_back()) {
+    report->Append(
+        {.table = Cat("Disk: ", CopySizeText(response), "\nWay back: ", WayBackText(way_back))});
+  } else if (HasPassed(response)) {
+    report->Append(
+        {.table = "The brokers' version doesn't check the disk space and the way back.\n"});
+  }
 }
 
 }  // namespace
@@ -84,6 +147,7 @@ bool HasPassed(const v1::CheckSourceResponse& response) {
 Report CheckReport(const v1::CheckSourceResponse& response) {
   const bool passed = HasPassed(response);
   Report report = Within("brokers", Tabulate(VectorOf(response.brokers()), SourceCheckRow));
+  AddOutlook(response, &report);
   AddMissingRights(VectorOf(response.missing_rights()), &report);
   AddSourceProblems(VectorOf(response.problems()), &report);
   report.document.Add("truncated", response.truncated());
