@@ -69,6 +69,17 @@ absl::Status ForeignRecords(Offset from) {
           "another tool, and name only the other topics."));
 }
 
+absl::StatusOr<SourceLimits> LimitsIn(const kafka::DescribeConfigsResponse& response) {
+  if (response.results.size() != 1) return PartialAnswer();
+  CATAMARAN_RETURN_IF_ERROR(
+      SourceError(kafka::DescribeConfigsRequest::kApi, response.results[0].error_code));
+  metadata::ConfigValues settings;
+  for (const auto& setting : response.results[0].configs) {
+    if (setting.value.has_value()) settings[setting.name] = *setting.value;
+  }
+  return SourceLimits::Of(settings);
+}
+
 absl::Status CheckProduced(const kafka::ProduceResponse& response, Offset expected) {
   if (response.responses.size() != 1 || response.responses[0].partition_responses.size() != 1)
     return PartialAnswer();

@@ -3,9 +3,11 @@
 // Unavailable: a retry can help. OutOfRange: a smaller batch can. Other errors need a person.
 #pragma once
 
+#include "broker/kafka_wire/admin.h"
 #include "broker/kafka_wire/groups.h"
 #include "broker/kafka_wire/records.h"
 #include "broker/kafka_wire/shares.h"
+#include "broker/mirror/rules/source_limits.h"
 #include "broker/mirror/source/client.h"
 
 namespace catamaran::broker::mirror {
@@ -17,6 +19,8 @@ inline Sequence SequenceAfter(int64_t records) {
 
 absl::Status ForeignRecords(Offset from);
 
+// Of the one topic that was asked for.
+absl::StatusOr<SourceLimits> LimitsIn(const kafka::DescribeConfigsResponse& response);
 // That the one batch was stored at `expected`.
 absl::Status CheckProduced(const kafka::ProduceResponse& response, Offset expected);
 // That all from `first` to `end` is the producer's, by the batch before `end`. Any other record

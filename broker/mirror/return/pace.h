@@ -10,6 +10,8 @@ namespace catamaran::broker::mirror {
 
 inline constexpr size_t kReturnedAtOnce = 16;  // partitions, groups or commands
 
+// The patience of one request, as a value that its sender keeps. Each pause is as long as the
+// failures have lasted, up to 1 s. Failures that are over 20 s apart belong to different spells.
 class Retries {
  public:
   // The pause before the next try. nullopt: the failures have lasted for 30 s, or keep coming back.

@@ -1,6 +1,7 @@
 #include "broker/mirror/return/partitions.h"
 
 #include "base/batch/marker.h"
+#include "base/check.h"
 #include "broker/mirror/return/answers.h"
 #include "broker/mirror/return/scan.h"
 #include "broker/mirror/rules/copy.h"
@@ -8,8 +9,11 @@
 
 namespace catamaran::broker::mirror {
 
-// A failure here ends it, and the controller asks again. After one at the source, it looks where
-// the source ends, and continues there.
+// Carries out one order for one partition, in the phases that partitions.h lists. `runs_` owns it
+// until its outcome is delivered or nobody asks, and it runs on the executor of the feeds.
+//
+// It keeps no progress that matters: the source's end and the stored plan say where to continue.
+// So a new leader, or a new attempt, can take over at any time (N10 in docs/invariants.md).
 class PartitionReturns::One : public PolledWork {
  public:
   One(PartitionReturns* all, PartitionOrder order, PartitionOutcome* outcome, Done done)
@@ -18,6 +22,17 @@ class PartitionReturns::One : public PolledWork {
   }
 
  private:
+  enum class Phase : uint8_t {
+    kStarting,
+    kDraining,
+    kLookingHere,
+    kLookingThere,
+    kVetting,
+    kCounting,
+    kStoring,
+    kWriting,
+  };
+
   static constexpr size_t kReadBytes = 1 << 20;
   static constexpr int32_t kWriteTimeMs = 8'000;
   static_assert(std::chrono::milliseconds(kWriteTimeMs) < kAnswerTimeMax);
@@ -34,13 +49,54 @@ class PartitionReturns::One : public PolledWork {
   MonotonicTime Deadline() const { return Now() + kAnswerTimeMax; }
   RecordTally Planned() const { return {plan_.end, plan_.records, plan_.digest}; }
 
+  bool CanEnter(Phase next) const {
+    using enum Phase;
+    switch (next) {
+      case kStarting:
+        return false;
+      case kDraining:
+        return phase_ == kStarting;
+      case kLookingHere:
+        return phase_ == kLookingHere || phase_ == (order_.only_checks ? kStarting : kDraining);
+      case kLookingThere:
+        return phase_ >= kLookingHere && phase_ != kVetting;
+      case kVetting:
+      case kCounting:
+      case kWriting:
+        return phase_ == kLookingThere;
+      case kStoring:
+        return phase_ == kCounting;
+    }
+    return false;
+  }
+
+  void Enter(Phase next) {
+    CATAMARAN_CHECK(CanEnter(next), "a partition's return keeps the order of its phases");
+    phase_ = next;
+    CheckInvariants();
+  }
+
+  void CheckInvariants() const {
+    using enum Phase;
+    const bool changes = phase_ == kDraining || phase_ >= kCounting;
+    CATAMARAN_CHECK(order_.only_checks ? !changes : phase_ != kVetting,
+                    "N6: a check changes nothing");
+    CATAMARAN_CHECK(start_.next <= at_.next && outcome_.records >= 0,
+                    "N10: nothing from before the promotion is returned");
+    CATAMARAN_CHECK(phase_ != kWriting || (is_counted_ && plan_.producer >= 0 &&
+                                           plan_.end == end_ && outcome_.records < plan_.records),
+                    "N10: each write is part of a stored plan");
+    CATAMARAN_CHECK(!is_counted_ || outcome_.offsets.size() == order_.offsets.size(),
+                    "N11: the count translates all offsets");
+  }
+
   // ---- our log ----
 
   absl::Status Load() {
     CATAMARAN_ASSIGN_OR_RETURN(topic_, context_.catalog->FindById(order_.partition.topic));
     CATAMARAN_RETURN_IF_ERROR(context_.catalog->CheckLeader(*topic_, index_));
     feed_ = FeedOf(topic(), index_.value());
-    if (!topic().mirror || !topic().mirror->IsOf(all_.feeds_.mirror) || !feed_.is_sealed)
+    if (!topic().mirror || !topic().mirror->IsOf(all_.feeds_.mirror) || !feed_.seal.is_done)
       return MakeError(Reason::kInvalidArgument, "It isn't a promoted partition of this mirror.");
     if (!order_.only_checks && !HasWritesOff(topic()))
       return MakeError(Reason::kInvalidArgument, "Its writes were turned on again.");
@@ -57,6 +113,7 @@ class PartitionReturns::One : public PolledWork {
 
   // A marker that ends nothing isn't written, but waits behind the writes from before the fence.
   void Drain() {
+    Enter(Phase::kDraining);
     const auto drained = [this](const absl::StatusOr<ProduceOutcome>& outcome) {
       outcome.ok() ? LookHere() : done_(outcome.status());
     };
@@ -69,6 +126,7 @@ class PartitionReturns::One : public PolledWork {
   }
 
   void LookHere() {
+    Enter(Phase::kLookingHere);
     context_.replicas->ListOffset(*topic_, index_,
                                   {.wants_end = true,
                                    .wants_producers = true,
@@ -80,6 +138,7 @@ class PartitionReturns::One : public PolledWork {
     if (!answer.ok()) return done_(answer.status());
     const PartitionView& view = answer->view;
     end_ = view.log_end;
+    stable_ = view.last_stable;
     if (order_.only_checks && IsReturned(topic())) {
       outcome_.records = plan_.records;
       if (end_ == plan_.end) return done_(absl::OkStatus());
@@ -92,13 +151,13 @@ class PartitionReturns::One : public PolledWork {
           &One::LookHere);
     // A partition without an origin can be younger than the promotion.
     const Offset first =
-        feed_.promoted_end + (IsForced() && feed_.origin >= Offset(0) ? kForcedGap : 0);
+        feed_.seal.end + (IsForced() && feed_.copied.origin >= Offset(0) ? kForcedGap : 0);
     const bool lacks_some = view.log_start > first && !topic().mirror->follows_deletions;
     if (view.tombstones_from > first)
       return Stop(
           "Its leader might no longer have all tombstones since the promotion. Try a replica that "
           "has been in sync since then as the leader, or copy the topic with another tool.");
-    if (lacks_some || end_ < feed_.promoted_end)
+    if (lacks_some || end_ < feed_.seal.end)
       return Stop(
           "It no longer has all records since the promotion. Copy "
           "the topic with another tool, and name only the other topics.");
@@ -106,7 +165,7 @@ class PartitionReturns::One : public PolledWork {
       outcome_.notes.push_back(
           Cat("Topic '", topic().name,
               "' follows deletions, so the records that were deleted here aren't returned."));
-    at_ = start_ = {std::max(feed_.promoted_end, view.log_start)};
+    at_ = start_ = {std::max(feed_.seal.end, view.log_start)};
     retries_ = {};
     LookThere();
   }
@@ -137,14 +196,17 @@ class PartitionReturns::One : public PolledWork {
   // ---- where the source ends ----
 
   void LookThere() {
+    Enter(Phase::kLookingThere);
     const auto known = all_.source_leaders_.find(order_.partition);
     if (known == all_.source_leaders_.end())
       return client_.List(std::set{topic().name}, Then(&One::OnListed));
     const auto [leader, epoch] = known->second;
+    if (!limits_.has_value()) return ReadLimits(leader);
     // The current epoch ends where the log does. The last copied one shows a divergence.
-    const bool can_differ = order_.only_checks && IsForced() && feed_.promoted_end > feed_.skip_to;
+    const bool can_differ =
+        order_.only_checks && IsForced() && feed_.seal.end > feed_.copied.skip_to;
     source_ = {topic().name, index_.value(), leader, epoch,
-               can_differ ? LastSourceEpoch(feed_, feed_.promoted_end) : epoch};
+               can_differ ? LastSourceEpoch(feed_, feed_.seal.end) : epoch};
     source_.wants_start = source_.wants_stable = true;
     ReadBounds(client_, life_, {source_}, std::bind_front(&One::OnBounds, this));
   }
@@ -164,23 +226,40 @@ class PartitionReturns::One : public PolledWork {
     LookThere();
   }
 
+  void ReadLimits(int32_t broker) {
+    kafka::DescribeConfigsRequest request;
+    request.resources.push_back(
+        {static_cast<int8_t>(SourceResource::kTopic), topic().name, SourceLimits::Settings()});
+    client_.Call(broker, std::move(request), Then(&One::OnLimits));
+  }
+
+  void OnLimits(const absl::StatusOr<kafka::DescribeConfigsResponse>& response) {
+    const auto limits = response.ok() ? LimitsIn(*response) : response.status();
+    if (!limits.ok()) return Retry(limits.status());
+    limits_ = *limits;
+    // Room for a codec that makes the records larger.
+    batch_bytes_ = std::clamp<size_t>(limits_->batch_bytes / 4 * 3, 1, batch_bytes_);
+    LookThere();
+  }
+
   void OnBounds(const std::vector<Bounds>& answers) {
     source_ = answers.front();
     if (!source_.status.ok()) return Retry(source_.status);
-    const int64_t count = source_.end - feed_.promoted_end;
-    if (count > plan_.records) return Retry(ForeignRecords(feed_.promoted_end));
+    const int64_t count = source_.end - feed_.seal.end;
+    if (count > plan_.records) return Retry(ForeignRecords(feed_.seal.end));
     if (source_.stable < source_.end || source_.epoch_end > source_.end)
       return Retry(
           absl::UnavailableError("The source has an open transaction or unfinished writes."));
-    if (count < 0 || feed_.cut_to >= Offset(0) || feed_.joining != metadata::Joining::kDone ||
-        (source_.end_of != kNoLeaderEpoch && source_.epoch_end < feed_.promoted_end))
+    if (count < 0 || feed_.stop.cut_to >= Offset(0) ||
+        feed_.join.step != metadata::Joining::kDone ||
+        (source_.end_of != kNoLeaderEpoch && source_.epoch_end < feed_.seal.end))
       return Stop(
           "The source has lost records from before the promotion. Copy the topic with another "
           "tool, and name only the other topics.");
     if (count == 0) return Continue();
     if (source_.start < source_.end) return FetchLast();
     // Its retention can delete old records at once.
-    count == outcome_.records ? Continue() : Retry(ForeignRecords(feed_.promoted_end));
+    count == outcome_.records ? Continue() : Retry(ForeignRecords(feed_.seal.end));
   }
 
   void FetchLast() {
@@ -199,17 +278,58 @@ class PartitionReturns::One : public PolledWork {
   void OnLast(const absl::StatusOr<kafka::FetchResponse>& response) {
     if (!response.ok()) return Retry(response.status());
     const absl::Status own =
-        CheckOwnEnd(*response, ProducerId(plan_.producer), feed_.promoted_end, source_.end);
+        CheckOwnEnd(*response, ProducerId(plan_.producer), feed_.seal.end, source_.end);
     own.ok() ? Continue() : Retry(own);
   }
 
   void Continue() {
-    outcome_.records = source_.end - feed_.promoted_end;
-    if (order_.only_checks) return done_(absl::OkStatus());
-    if (!is_counted_) return Count();
+    outcome_.records = source_.end - feed_.seal.end;
+    if (order_.only_checks) return BeginVetting();
+    if (!is_counted_) {
+      Enter(Phase::kCounting);
+      return Count();
+    }
     if (outcome_.records == plan_.records) return done_(absl::OkStatus());
     if (outcome_.records < at_.records) at_ = start_;
+    Enter(Phase::kWriting);
     Pack();
+  }
+
+  // ---- vetting ----
+
+  // Records that the source has already needn't pass its limits again. Leaving them out takes a
+  // count from the start, so what earlier checks have read only helps before the first write.
+  void BeginVetting() {
+    Enter(Phase::kVetting);
+    const auto earlier = all_.vetted_.find(order_.partition);
+    if (earlier != all_.vetted_.end() && outcome_.records == 0 && earlier->second.epoch == epoch_ &&
+        earlier->second.limits == *limits_) {
+      at_.next = std::max(at_.next, earlier->second.next);
+      scanned_.demands = earlier->second.demands;
+    }
+    Vet();
+  }
+
+  void Vet() {
+    if (at_.next < stable_)
+      return Scan({.from = at_,
+                   .end = stable_,
+                   .unpacked = outcome_.records,
+                   .limits = *limits_,
+                   .demands = scanned_.demands},
+                  &One::OnVetted);
+    for (const std::string& why : limits_->Refusals(scanned_.demands, context_.clock->WallNow())) {
+      outcome_.obstacles.push_back(Cat(PartitionName(topic().name, index_), ": ", why));
+      all_.vetted_.erase(order_.partition);  // compaction might remove the record
+    }
+    done_(absl::OkStatus());
+  }
+
+  void OnVetted() {
+    at_ = scanned_.to;
+    if (outcome_.records == 0)
+      all_.vetted_[order_.partition] = {epoch_, *limits_, at_.next, scanned_.demands};
+    Vet();
   }
 
   // ---- counting ----
@@ -239,7 +359,7 @@ class PartitionReturns::One : public PolledWork {
       const Offset ours = order_.offsets[outcome_.offsets.size()];
       if (ours > up_to) return;
       const int64_t before = absl::c_lower_bound(scanned_.offsets, ours) - scanned_.offsets.begin();
-      outcome_.offsets.push_back(std::min(ours, feed_.promoted_end + at_.records + before));
+      outcome_.offsets.push_back(std::min(ours, feed_.seal.end + at_.records + before));
     }
   }
 
@@ -263,6 +383,7 @@ class PartitionReturns::One : public PolledWork {
   }
 
   void StorePlan() {
+    Enter(Phase::kStoring);
     plan_ = {plan_.producer, end_, at_.records, at_.digest, context_.self};
     all_.feeds_.Commit({order_.partition, epoch_, feed_}, life_.Bind([this, wanted = plan_] {
       if (const absl::Status loaded = Load(); !loaded.ok()) return done_(loaded);
@@ -276,7 +397,8 @@ class PartitionReturns::One : public PolledWork {
   // ---- writing ----
 
   void Pack() {
-    Scan({at_, end_, outcome_.records, ProducerId(plan_.producer), batch_bytes_}, &One::Send);
+    Scan({at_, end_, outcome_.records, ProducerId(plan_.producer), batch_bytes_, *limits_},
+         &One::Send);
   }
 
   void Send() {
@@ -301,7 +423,7 @@ class PartitionReturns::One : public PolledWork {
   void OnSent(const absl::StatusOr<kafka::ProduceResponse>& response) {
     if (!response.ok()) return Retry(response.status());
     const int32_t count = ParseBatchHeader(scanned_.batches.front().view())->record_count;
-    const absl::Status status = CheckProduced(*response, feed_.promoted_end + outcome_.records);
+    const absl::Status status = CheckProduced(*response, feed_.seal.end + outcome_.records);
     if (absl::IsOutOfRange(status) && count > 1) {
       batch_bytes_ = std::min(batch_bytes_, scanned_.batches.front().view().size()) / 2;
       return Pack();
@@ -344,19 +466,22 @@ class PartitionReturns::One : public PolledWork {
   PartitionOutcome& outcome_;
   const Done done_;
 
+  Phase phase_ = Phase::kStarting;
   CatalogTopicRef topic_;
   LeaderEpoch epoch_{0};
   metadata::FeedState feed_;
   metadata::ReturnState& plan_ = feed_.returned;
   Bounds source_;
+  std::optional<SourceLimits> limits_;
   Retries retries_;
 
-  RecordTally start_;
-  RecordTally at_;   // while it writes, the source has all before it
-  Scanned scanned_;  // from there on
-  Offset end_{0};
-  bool has_compared_ = false;
-  bool is_counted_ = false;
+  RecordTally start_;  // our first record since the promotion
+  RecordTally at_;     // how far it has read. While it writes, the source has all records before it
+  Scanned scanned_;    // the records from `at_` on
+  Offset end_{0};      // of our log
+  Offset stable_{0};   // where our first open transaction begins, or `end_`
+  bool has_compared_ = false;     // its count with the plan of an earlier attempt
+  bool is_counted_ = false;       // and the metadata has that count as the plan
   size_t batch_bytes_ = 900'000;  // below Kafka's default limit
 };
 

@@ -7,10 +7,13 @@
 
 namespace catamaran::broker::mirror {
 
-// The arguments must outlive each call. `source` has at least one topic.
+// The requests of one attempt, which owns this struct and all that it refers to. It runs on that
+// attempt's executor, and a cut of `life` ends its calls. The arguments must outlive each call.
+// `source` has at least one topic.
 struct ReturnRequests {
-  // Changes nothing.
+  // These two change nothing.
   void TryRights(const LocalGroups& groups, TurnEnd done) const;
+  void NoteLockouts(const LocalGroups& groups, Remarks* notes, TurnEnd done) const;
   void Commit(const LocalGroups& groups, TurnEnd done) const;
 
   SourceClient& client;

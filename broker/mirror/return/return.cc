@@ -1,5 +1,6 @@
 #include "broker/mirror/return/return.h"
 
+#include "base/check.h"
 #include "broker/mirror/return/requests.h"
 #include "broker/mirror/return/review.h"
 #include "broker/mirror/service/changes.h"
@@ -10,6 +11,12 @@
 namespace catamaran::broker::mirror {
 namespace {
 
+// Runs the stages that return.h lists. The mirror's controller owns it until its result is
+// delivered, nobody asks, another return begins, or this broker is no longer the controller. It
+// runs on that controller's executor.
+//
+// It can end between any two steps. The next attempt begins with the checks again, and continues by
+// the plans in the metadata and the source's ends.
 class Return : public PolledWork {
  public:
   Return(ControllerContext* controller, const Lifeline& life, ReturnRequest request,
@@ -20,21 +27,32 @@ class Return : public PolledWork {
         result_(*result),
         done_(std::move(done)) {
     Select();
-    if (topics_.empty()) {
-      steps_ = {&Return::CheckPartitions};
-    } else {
-      steps_ = {&Return::ReadGroups, &Return::Look, &Return::CheckPartitions, &Return::TryRights,
-                &Return::Note};
-      if (!request_.only_checks)
-        steps_.insert(steps_.end(), {&Return::Reopen, &Return::Fence, &Return::WriteRecords,
-                                     &Return::ReadGroups, &Return::Look, &Return::CheckEnds,
-                                     &Return::ConfirmOffice, &Return::WriteOffsets, &Return::Close,
-                                     &Return::CheckPartitions, &Return::CheckClosed});
+    Plan(Stage::kChecking, topics_.empty()
+                               ? Steps{&Return::CheckPartitions}
+                               : Steps{&Return::ReadGroups, &Return::Look, &Return::CheckPartitions,
+                                       &Return::TryRights, &Return::NoteLockouts, &Return::Note});
+    if (!topics_.empty() && !request_.only_checks) {
+      Plan(Stage::kFencing, {&Return::Reopen, &Return::Fence});
+      Plan(Stage::kWritingRecords, {&Return::WriteRecords});
+      Plan(Stage::kConfirming,
+           {&Return::ReadGroups, &Return::Look, &Return::CheckEnds, &Return::ConfirmOffice});
+      Plan(Stage::kWritingOffsets, {&Return::WriteOffsets});
+      Plan(Stage::kClosing, {&Return::Close, &Return::CheckPartitions, &Return::CheckClosed});
     }
     Next();
   }
 
  private:
+  enum class Stage : uint8_t {
+    kChecking,
+    kFencing,
+    kWritingRecords,
+    kConfirming,
+    kWritingOffsets,
+    kClosing,
+  };
+  using Step = void (Return::*)();
+  using Steps = std::vector<Step>;
   struct Partition {
     std::string name;
     std::map<Offset, Offset> offsets;  // the groups', and what they are at the source
@@ -43,11 +61,35 @@ class Return : public PolledWork {
 
   metadata::ImageRef image() const { return context_.metadata->image(); }
 
+  void Plan(Stage stage, const Steps& steps) {
+    for (const Step step : steps) steps_.emplace_back(stage, step);
+  }
+
   void Next() {
     if (steps_.empty() || !obstacles_.empty()) return done_(absl::OkStatus());
-    const auto step = steps_.front();
+    const auto [stage, step] = steps_.front();
     steps_.pop_front();
+    CATAMARAN_CHECK(stage == stage_ || static_cast<int>(stage) == static_cast<int>(stage_) + 1,
+                    "a return leaves out no stage");
+    stage_ = stage;
+    CheckInvariants();
     (this->*step)();
+  }
+
+  void CheckInvariants() const {
+    if (stage_ > Stage::kChecking) {
+      CATAMARAN_CHECK(!request_.only_checks, "N6: a dry run changes nothing");
+      const auto is_there = [this](const auto& ours) {
+        return source_.topics.contains(ours.first);
+      };
+      CATAMARAN_CHECK(groups_.has_value() && absl::c_all_of(topics_, is_there),
+                      "N6: the checks have seen the groups, and each topic at the source");
+    }
+    CATAMARAN_CHECK(stage_ >= Stage::kClosing || result_.groups == 0,
+                    "N11: no group counts as returned before its records");
+    int64_t records = 0;
+    for (const auto& [id, partition] : partitions_) records += partition.records;
+    CATAMARAN_CHECK(records == result_.records, "the result counts each record once");
   }
 
   // ---- checks ----
@@ -106,14 +148,22 @@ class Return : public PolledWork {
         client_.emplace(context_.sources, controller_.mirror, life_, SourceUse::kWrites), life_,
         *context_.clock, source_, obstacles_});
     survey_.emplace(&*client_, life_, scope, life_.Bind([this](SourceSnapshot snapshot) {
-      source_ = std::move(snapshot);
+      source_before_ = std::exchange(source_, std::move(snapshot));
       FindReturnObstacles(topics_, *groups_, source_, context_.clock->WallNow(), &obstacles_);
       Next();
     }));
   }
 
   void CheckPartitions() { AskLeaders(/*only_checks=*/true); }
-  void TryRights() { requests_->TryRights(*groups_, next_); }
+  // Only for the groups that will be written. The translation can only lower an offset, so a group
+  // that is ahead at the source now is ahead after it, too.
+  void TryRights() {
+    written_ = *groups_;
+    KeepSourceOffsets(source_, source_, &written_, &result_.notes);
+    requests_->TryRights(written_, next_);
+  }
+
+  void NoteLockouts() { requests_->NoteLockouts(*groups_, &result_.notes, next_); }
 
   void Note() {
     const Remarks lesser = std::exchange(result_.notes, {});
@@ -282,31 +332,20 @@ class Return : public PolledWork {
   // ---- offsets ----
 
   void WriteOffsets() {
-    for (auto& [name, group] : *groups_) {
-      for (auto& [topic, offsets] : group.offsets) Translate(name, *topics_.at(topic), &offsets);
+    written_ = *groups_;
+    for (auto& [name, group] : written_) {
+      for (auto& [topic, offsets] : group.offsets) {
+        const TopicId id = topics_.at(topic)->id;
+        for (auto& [index, offset] : offsets)
+          offset.first = partitions_.at({id, PartitionIndex(index)}).offsets.at(offset.first);
+      }
     }
-    requests_->Commit(*groups_, [this] {
+    KeepSourceOffsets(source_before_, source_, &written_, &result_.notes);
+    requests_->Commit(written_, [this] {
       for (const auto& [name, group] : *groups_)
         result_.groups += obstacles_.empty() && !group.offsets.empty();
       Next();
     });
-  }
-
-  // A group that has read returned records at the source doesn't get them again.
-  void Translate(const std::string& group, const metadata::TopicState& topic,
-                 LocalGroup::Offsets* offsets) {
-    const SourceGroup::Offsets& theirs = source_.groups[group].offsets[topic.name];
-    for (auto& [index, offset] : *offsets) {
-      const Partition& partition = partitions_.at({topic.id, PartitionIndex(index)});
-      offset.first = partition.offsets.at(offset.first);
-      if (!theirs.contains(index)) continue;
-      const Offset there = theirs.at(index).first;
-      const metadata::FeedState before = FeedOf(topic, index);  // this attempt
-      const int64_t read = there - before.seal.end;
-      if (there <= offset.first || read <= 0 || read > before.returned.records) continue;
-      offset = theirs.at(index);
-      result_.notes.Add(Cat("Group '", group, "' keeps its later offsets at the source."));
-    }
   }
 
   ControllerContext& controller_;
@@ -317,12 +356,15 @@ class Return : public PolledWork {
   Remarks& obstacles_ = result_.obstacles;
   const Done done_;
   const TurnEnd next_ = [this] { Next(); };
-  std::deque<void (Return::*)()> steps_;
+  std::deque<std::pair<Stage, Step>> steps_;  // that are left
+  Stage stage_ = Stage::kChecking;
 
-  ReturnedTopics topics_;  // as at the beginning, without those that were returned then
-  std::map<TopicPartitionId, Partition> partitions_;  // also of those
-  std::optional<LocalGroups> groups_;
-  SourceSnapshot source_;
+  ReturnedTopics topics_;  // as at the beginning, without those that were returned before
+  std::map<TopicPartitionId, Partition> partitions_;  // of all selected topics
+  std::optional<LocalGroups> groups_;                 // as they are here
+  LocalGroups written_;                               // the offsets that the source is to get
+  SourceSnapshot source_;                             // at the last look
+  SourceSnapshot source_before_;                      // at the look before it
   std::optional<SourceClient> client_;
   std::optional<Survey> survey_;
   std::optional<ReturnRequests> requests_;

@@ -34,6 +34,26 @@ void NoteNewSchemas(const ReturnedTopics& topics, const metadata::MetadataImage&
             SomeOf(added), "."));
 }
 
+using CommittedOffset = SourceGroup::Offsets::mapped_type;
+
+const CommittedOffset* OffsetAt(const SourceSnapshot& source, const std::string& group,
+                                const std::string& topic, int32_t partition) {
+  const auto found = source.groups.find(group);
+  if (found == source.groups.end() || !found->second.offsets.contains(topic)) return nullptr;
+  const SourceGroup::Offsets& offsets = found->second.offsets.at(topic);
+  return offsets.contains(partition) ? &offsets.at(partition) : nullptr;
+}
+
+// No record was read up to such an offset. Keeping it would skip the returned ones.
+bool IsPastTheEnd(const SourceSnapshot& source, const std::string& topic, int32_t partition,
+                  Offset offset) {
+  const auto found = source.topics.find(topic);
+  if (found == source.topics.end() || partition >= std::ssize(found->second.partitions))
+    return false;
+  const Bounds& bounds = found->second.partitions[static_cast<size_t>(partition)];
+  return bounds.status.ok() && offset > bounds.end;
+}
+
 }  // namespace
 
 std::string SomeOf(const std::vector<std::string>& names, const char* separator) {
@@ -84,6 +104,50 @@ void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups
                          group.has_members ? "here" : "at the source",
                          ". Stop them, and wait until their sessions have ended."));
   }
+}
+
+void KeepSourceOffsets(const SourceSnapshot& before, const SourceSnapshot& now, LocalGroups* groups,
+                       Remarks* notes) {
+  std::map<std::string, std::set<std::string>> named;  // by the note
+  const auto keeps_theirs = [&](const std::string& name, const LocalGroup& group,
+                                const std::string& topic, int32_t partition, Offset ours) {
+    const CommittedOffset* const theirs = OffsetAt(now, name, topic, partition);
+    if (theirs == nullptr) return false;
+    const CommittedOffset* const earlier = OffsetAt(before, name, topic, partition);
+    const bool is_copied = group.copied.contains({topic, partition});
+    if (theirs->first == ours) return is_copied;
+    if (earlier != nullptr && *earlier == *theirs &&
+        IsPastTheEnd(before, topic, partition, theirs->first)) {
+      named["These groups have offsets past the source's end, which the return replaces"].insert(
+          name);
+      return false;
+    }
+    if (theirs->first > ours) {
+      named["These groups have read further at the source, and keep their offsets there"].insert(
+          name);
+    } else if (is_copied) {
+      named["These groups were reset at the source, and keep their offsets there"].insert(name);
+    }
+    return theirs->first > ours || is_copied;
+  };
+  for (auto& [name, group] : *groups) {
+    for (auto& [topic, offsets] : group.offsets) {
+      for (auto it = offsets.begin(); it != offsets.end();) {
+        if (!keeps_theirs(name, group, topic, it->first, it->second.first)) {
+          ++it;
+        } else if (group.is_queue) {
+          // The source might not have stored this start, and the queue would begin at the end.
+          it->second = *OffsetAt(now, name, topic, it->first);
+          ++it;
+        } else {
+          it = offsets.erase(it);
+        }
+      }
+    }
+    std::erase_if(group.offsets, [](const auto& topic) { return topic.second.empty(); });
+  }
+  for (const auto& [note, names] : named)
+    notes->Add(Cat(note, ": ", SomeOf({names.begin(), names.end()}), "."));
 }
 
 void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups,

@@ -21,6 +21,11 @@ void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups
 void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups,
                    const SourceSnapshot& source, const metadata::MetadataImage& image,
                    Remarks* notes);
+// Removes each offset of `groups` that must not replace the source's, and notes why (N11). Their
+// offsets must count as the source's do. `before` is the source before the records were written,
+// and `now` its latest state.
+void KeepSourceOffsets(const SourceSnapshot& before, const SourceSnapshot& now, LocalGroups* groups,
+                       Remarks* notes);
 // Names the first 50.
 std::string SomeOf(const std::vector<std::string>& names, const char* separator = ", ");
 

@@ -3,6 +3,7 @@
 
 #include <deque>
 
+#include "broker/mirror/rules/source_limits.h"
 #include "storage/log/log_values.h"
 
 namespace catamaran::broker::mirror {
@@ -20,13 +21,16 @@ struct ScanOrder {
   Offset end{0};
   int64_t unpacked = INT64_MAX;  // so many records since the promotion are only counted
   ProducerId producer = kNoProducerId;
-  size_t batch_bytes = 0;  // before compression. A single record can exceed it
+  size_t batch_bytes = 0;  // before compression. A single record can exceed it. 0: no batches
+  SourceLimits limits;
+  RecordDemands demands;  // of the records before `from`
 };
 
 struct Scanned {
   RecordTally to;
   std::vector<Offset> offsets;  // of its records
   std::deque<Buffer> batches;
+  RecordDemands demands;  // of the order, and of the records that weren't only counted
 };
 
 // It leaves the rest of `read` once it has unpacked 4 MiB.

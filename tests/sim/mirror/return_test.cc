@@ -55,14 +55,28 @@ class ReturnTest : public MirroringFixture {
     slow.set_bytes_per_second(2'048);
     Update(slow);
   }
-  // The source gets "c", but not "d" and "e".
+  // The source gets "c", but not "d" and "e". It lowers its limit after the checks, while an open
+  // transaction holds the return up.
   void ReturnHalf() {
     Move();
+    for (const std::string& batch : {Batch("c"), Noise("d", 5'000), Batch("e"), Batch("x", 7)})
+      Put(batch);
+    BeginReturn();
+    Run(1s);
     Set(source, {{"max.message.bytes", "2000"}});
-    for (const std::string& batch : {Batch("c"), Noise("d", 5'000), Batch("e")}) Put(batch);
+    EndHere(7, false);
     ASSERT_THAT(TryReturn(), HasSubstr("Raise the topic's max.message.bytes"));
     ASSERT_EQ(There(), "abc");
     Set(source, {{"max.message.bytes", "100000"}});
+  }
+  // The dry run and the return name the obstacle, and change nothing.
+  void ExpectRefusal(const std::string& obstacle) {
+    for (const bool is_dry : {true, false}) {
+      request_.set_validate_only(is_dry);
+      EXPECT_THAT(TryReturn(), HasSubstr(obstacle));
+    }
+    EXPECT_EQ(There(), "ab") << "N6";
+    EXPECT_FALSE(IsFenced());
   }
   void PurgeHere(int64_t before) {
     const auto start = target.Await<Offset>([&](auto&, auto done) {
@@ -102,6 +116,127 @@ TEST_F(ReturnTest, WritesTheCommittedRecordsAndTranslatesOffsets) {
   EXPECT_FALSE(Append(target, Batch("z")).ok());
   EXPECT_THAT(notes_, HasSubstr("retention.ms=-1 (before: 604800000)"));
   EXPECT_THAT(TryPromotion(), HasSubstr("was returned to the source"));
+}
+
+TEST_F(ReturnTest, MovesNoGroupBackwardsAndUndoesNoReset) {
+  for (const char* group : {"nightly", "reset", "both", "moved", "wrong"}) Commit(source, group, 0);
+  Commit(source, "idle", 0, 1);
+  ASSERT_TRUE(Append(source, Batch("p"), 1).ok());
+  Commit(source, "reset", 1, 1);
+  Move();
+  Put(Batch("c"));
+  Commit(source, "nightly", 2);
+  Commit(source, "reset", 0, 1);
+  Commit(source, "both", 2);
+  Commit(target, "both", 1);
+  Commit(target, "moved", 1);
+  Commit(source, "wrong", 3);
+  Commit(target, "wrong", 2);
+  for (const bool is_dry : {true, false}) {
+    request_.set_validate_only(is_dry);
+    ASSERT_EQ(TryReturn(), "");
+    EXPECT_THAT(notes_, HasSubstr("read further at the source, and keep their offsets there: both, "
+                                  "nightly."));
+    EXPECT_THAT(notes_, HasSubstr("reset at the source, and keep their offsets there: reset."));
+    EXPECT_THAT(notes_, HasSubstr("which the return replaces: wrong."));
+  }
+  // Only the source's own commits have a leader epoch.
+  EXPECT_EQ(OffsetsThere("nightly"), "t-0:2@50") << "N11";
+  EXPECT_EQ(OffsetsThere("both"), "t-0:2@50") << "N11";
+  EXPECT_EQ(OffsetsThere("reset"), "t-0:0@50 t-1:0@50") << "N11";
+  EXPECT_EQ(OffsetsThere("idle"), "t-1:0@50");
+  EXPECT_EQ(OffsetsThere("moved"), "t-0:1");
+  EXPECT_EQ(OffsetsThere("wrong"), "t-0:2");
+}
+
+TEST_F(ReturnTest, TheCheckSaysWhetherTheCopyFitsAndTheWayBackWorks) {
+  const int64_t bytes = std::ssize(Batch("a", -1, 500'000));
+  ASSERT_TRUE(Append(source, Batch("a", -1, 500'000)).ok());
+  const auto check = [this] {
+    Run(2s);
+    v1::CheckSourceRequest request;
+    request.set_source(kMirrorName);
+    request.mutable_selection()->add_topics("t");
+    return target.Call(&broker::MirrorApi::CheckSource, request).value();
+  };
+  const v1::CheckSourceResponse roomy = check();
+  EXPECT_EQ(roomy.problems_size(), 0) << roomy.ShortDebugString();
+  EXPECT_EQ(roomy.way_back().state(), v1::WAY_BACK_STATE_WORKS) << roomy.ShortDebugString();
+  EXPECT_NEAR(roomy.size().needed_bytes(), bytes, 100);
+  const FreeSpace space = target.At(1).disk().GetFreeSpace().value();
+  target.At(1).disk().SetCapacity(space.total_bytes - space.free_bytes + 400'000);
+  const v1::CheckSourceResponse tight = check();
+  EXPECT_TRUE(tight.brokers(0).passed());
+  EXPECT_THAT(tight.ShortDebugString(), HasSubstr("needs more disk space than the brokers have"));
+  EXPECT_EQ(There(), "a") << "N6";
+}
+
+TEST_F(ReturnTest, ALimitAboveOursIsNamedButBlocksNothing) {
+  Set(source, {{"max.message.bytes", "20000000"}});
+  Move();
+  EXPECT_THAT(notes_, HasSubstr("max.message.bytes is above this cluster's limit of 8 MiB"));
+}
+
+TEST_F(ReturnTest, DescribeNamesAGroupThatStillReadsAtTheSource) {
+  Move();
+  Run(40s);
+  EXPECT_EQ(Problems(), "");
+  Commit(source, "g", 2);
+  Run(40s);
+  EXPECT_THAT(Problems(), HasSubstr("further at the source than here: g."));
+  EXPECT_EQ(Offsets(), "t-0:1") << "N2";
+  Commit(target, "g", 2);
+  Run(40s);
+  EXPECT_EQ(Problems(), "");
+}
+
+TEST_F(ReturnTest, PacksALargeRecordSoThatItFitsAsItDidHere) {
+  Move();
+  std::string digits;
+  while (digits.size() < 20'000) digits += static_cast<char>('0' + chance_.Below(4));
+  BatchBuilder builder({.codec = Codec::kZstd, .compression_level = 19});
+  builder.Add(Now(), "c", digits);
+  const std::string packed = builder.Build().value();
+  Put(packed);
+  Put(Noise("d", packed.size() - 75));  // which lz4 would make too large
+  Set(source, {{"max.message.bytes", Cat(packed.size())}, {"compression.type", "lz4"}});
+  ExpectRefusal("A record is too large");
+  Set(source, {{"compression.type", "producer"}});
+  ASSERT_EQ(TryReturn(), "");
+  EXPECT_EQ(There(), "abcd");
+}
+
+TEST_F(ReturnTest, FindsWhatTheSourceWouldRefuseBeforeItWrites) {
+  Move();
+  Put(Batch("c"));
+  request_.set_validate_only(true);
+  ASSERT_EQ(TryReturn(), "");
+  BatchBuilder builder({});
+  builder.Add(Now() - 500'000, "d", "");
+  builder.Add(Now() + 500'000, std::nullopt, "");
+  Put(builder.Build().value());
+  Put(Noise("e", 5'000));
+  for (const auto& [name, strict, lenient, obstacle] : std::vector<std::array<std::string, 4>>{
+           {"max.message.bytes", "2000", "9000", "Raise the topic's max.message.bytes there to 50"},
+           {"message.timestamp.before.max.ms", "400000", "900000", "timestamp is too old"},
+           {"message.timestamp.after.max.ms", "100000", "900000", "timestamp is too far ahead"},
+           {"cleanup.policy", "compact", "delete", "A record has no key"}}) {
+    Set(source, {{name, strict}});
+    ExpectRefusal(obstacle);
+    Set(source, {{name, lenient}});
+  }
+  ASSERT_EQ(TryReturn(), "");
+  EXPECT_EQ(There().size(), 6);
+}
+
+TEST_F(ReturnTest, ChecksTheRecordsThatCameAfterADryRun) {
+  Move();
+  Set(source, {{"max.message.bytes", "2000"}});
+  Put(Batch("c"));
+  request_.set_validate_only(true);
+  ASSERT_EQ(TryReturn(), "");
+  Put(Noise("d", 5'000));
+  ExpectRefusal("A record is too large");
 }
 
 TEST_F(ReturnTest, KeepsHeadersNullsAndTimestamps) {
@@ -227,7 +362,7 @@ TEST_F(ReturnTest, ContinuesAfterItWasAbandoned) {
   Commit(source, "g", 3);
   ASSERT_EQ(TryReturn(), "");
   EXPECT_EQ(There(), "abcdef");
-  EXPECT_EQ(OffsetsThere(), "t-0:3");
+  EXPECT_EQ(OffsetsThere(), "t-0:3@50");
 }
 
 TEST_F(ReturnTest, TakesNoForeignRecordForItsOwn) {
