@@ -2,7 +2,7 @@
 # Fetches Kafka's clients and programs into build/kafka, and builds the test programs that use them. Ends quickly if
 # nothing has changed.
 #
-#   tests/kafka/fetch.sh python|java|go|node|oidc ...
+#   tests/kafka/fetch.sh python|java|old_kafkas|go|node|oidc ...
 set -euo pipefail
 cd -P "$(dirname "${BASH_SOURCE[0]}")"
 # shellcheck source=tests/tools/step.sh
@@ -16,6 +16,15 @@ make_jars() {
   for profile in old-client streams connect flink; do
     maven --file java/pom.xml --activate-profiles "$profile" dependency:copy-dependencies \
       -DincludeScope=runtime "-DoutputDirectory=$out/jars/$profile"
+  done
+}
+
+make_old_kafkas() {
+  local release kafka scala zookeeper
+  for release in 2.1.1:2.12:3.5.9 2.8.2:2.13:3.5.9 3.9.1:2.13:3.8.4; do
+    IFS=: read -r kafka scala zookeeper <<<"$release"
+    maven --file java/old_kafka.xml "-Dkafka.version=$kafka" "-Dscala.version=$scala" "-Dzookeeper.version=$zookeeper" \
+      dependency:copy-dependencies -DincludeScope=runtime "-DoutputDirectory=$out/old_kafkas/$kafka"
   done
 }
 
@@ -51,13 +60,14 @@ for language in "${@:-}"; do
     java)
       ../bench/kafka/kafka.sh fetch
       step jars java/pom.xml
-      step classes java/*
+      step classes java/*.java java/pom.xml
       ;;
+    old_kafkas) step old_kafkas java/old_kafka.xml fetch.sh ;;
     go) step go drivers/go/* ;;
     node) step node drivers/node/package*.json ;;
     oidc) step oidc oidc/package*.json ;;
     *)
-      echo "usage: tests/kafka/fetch.sh python|java|go|node|oidc ..." >&2
+      echo "usage: tests/kafka/fetch.sh python|java|old_kafkas|go|node|oidc ..." >&2
       exit 2
       ;;
   esac

@@ -19,25 +19,38 @@ import certificates  # isort: skip
 import run_blocks  # isort: skip
 
 PAGE = "docs/move-from-kafka.md"
+RECIPE = "## If Kafka allows everyone"
 
 
-class MoveFromKafka(unittest.TestCase):
+def blocks():
+    """The page's blocks: those of the usual move, and those of the recipe, which versions_test.py runs."""
+    text = (harness.ROOT / PAGE).read_text()
+    start = text.index(RECIPE)
+    first, last = (text.count("\n", 0, at) for at in (start, text.index("\n## ", start)))
+    found = list(run_blocks.blocks_of(PAGE, text))
+    recipe = [block for block in found if first <= block.line <= last]
+    return [block for block in found if block not in recipe], recipe
+
+
+class Reader(unittest.TestCase):
+    """What a reader of the page has."""
+    SETTINGS = ""  # of Kafka
+
     def setUp(self):
         self.folder = self.enterContext(brokers.Workspace()).directory
         authority = certificates.Authority(self.enterContext(brokers.Workspace()).directory)
-        self.source = self.enterContext(harness.ClosedKafka(authority, KAFKA_HEAP="512m"))
+        self.source = self.enterContext(harness.ClosedKafka(authority, KAFKA_HEAP="512m", KAFKA_SETTINGS=self.SETTINGS))
         self.target = self.enterContext(harness.Cluster(1, {"mirror.sources": self.folder}))
         shutil.copy(authority.certificate, self.folder / "ca.pem")
         (self.folder / "password").write_text(self.source.PASSWORD)
 
-    def fill_source(self):
+    def fill_source(self, *more_users):
         settings = {"bootstrap.servers": self.source.bootstrap, "log_level": 0, **self.source.login()}
         administrator = admin.AdminClient(settings)
-        only(administrator.alter_user_scram_credentials([admin.UserScramCredentialUpsertion(
-            "mirror", admin.ScramCredentialInfo(admin.ScramMechanism.SCRAM_SHA_256, 4096),
-            self.source.PASSWORD.encode())]))
-        only(administrator.create_acls([
-            admin.AclBinding("TOPIC", "ord", "PREFIXED", "User:shop", "*", "WRITE", "ALLOW")]))
+        for user in ("mirror", *more_users):
+            only(administrator.alter_user_scram_credentials([admin.UserScramCredentialUpsertion(
+                user, admin.ScramCredentialInfo(admin.ScramMechanism.SCRAM_SHA_256, 4096),
+                self.source.PASSWORD.encode())]))
         witness = Witness(self.source, self.source.login())
         witness.create("orders")
         witness.write("orders", [{"value": f"order-{number}"} for number in (1, 2, 3)])
@@ -46,6 +59,7 @@ class MoveFromKafka(unittest.TestCase):
         self.assertEqual(len(consumer.consume(2, harness.WAIT_SECONDS_MAX)), 2)
         consumer.commit(asynchronous=False)
         consumer.close()
+        return administrator
 
     def open_shell(self):
         """With the tools, files and variables that the page expects of its reader."""
@@ -60,10 +74,15 @@ class MoveFromKafka(unittest.TestCase):
                                  CATAMARAN_BROKERS=self.target.addresses)
         return shell
 
+
+class MoveFromKafka(Reader):
     def test_the_page(self):
-        self.fill_source()
+        administrator = self.fill_source()
+        for right in (("TOPIC", "ord", "PREFIXED", "User:shop", "*", "WRITE"),
+                      ("GROUP", "billing", "LITERAL", "User:shop", "*", "READ")):
+            only(administrator.create_acls([admin.AclBinding(*right, "ALLOW")]))
         shell = self.open_shell()
-        for block in run_blocks.blocks_of(PAGE, (harness.ROOT / PAGE).read_text()):
+        for block in blocks()[0]:
             run_blocks.run_block(shell, block)
         acls = self.target.run("acl", "list")
         self.assertRegex(acls, "shop.*orders|orders.*shop")
