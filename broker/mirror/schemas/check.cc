@@ -6,7 +6,9 @@
 namespace catamaran::broker::mirror {
 namespace {
 
-// The timer of its deadline owns it.
+// Checks the registry after the rest of a source's check, and adds what it finds to that verdict.
+// It runs on the executor of the sources. The timer of its deadline owns it, so it outlives its
+// answer.
 struct RegistryCheck {
   void Begin(const ServiceContext* context, const std::string& name, const NameChoice& subjects) {
     stop = std::make_shared<Task>([this] { Refuse(); });

@@ -2,6 +2,7 @@
 
 #include <list>
 
+#include "base/check.h"
 #include "broker/mirror/schemas/pass.h"
 
 namespace catamaran::broker::mirror {
@@ -61,7 +62,14 @@ class SchemaCopier::Impl {
  private:
   MonotonicTime Now() const { return context_->clock->Now(); }
 
+  void CheckInvariants() const {
+    CATAMARAN_CHECK(callers_.empty() || writer_.has_value(), "a caller waits for no pass");
+    CATAMARAN_CHECK(!writer_.has_value() || !subjects_.empty(), "a pass has no subjects");
+    CATAMARAN_CHECK(comparisons_.size() <= kSchemaComparisonsMax, "too many comparisons");
+  }
+
   void Tick() {
+    CheckInvariants();
     life_.After(std::chrono::milliseconds(500), [this] { Tick(); });
     NoticeChange();
     const bool has_work = mirror_.is_promoted ? !is_released_ : !mirror_.is_paused;
@@ -86,15 +94,15 @@ class SchemaCopier::Impl {
   const ServiceContext* const context_;
   const metadata::Mirror& mirror_;
   Lifeline life_;
-  Lifeline writing_;
-  std::vector<std::string> subjects_;  // of `writer_` and `memory_`
-  std::optional<SchemaPass> writer_;
-  std::vector<Done> callers_;
+  Lifeline writing_;                   // cut when `writer_` is replaced
+  std::vector<std::string> subjects_;  // the selection that `writer_` and `memory_` belong to
+  std::optional<SchemaPass> writer_;   // Invariant: absent without subjects
+  std::vector<Done> callers_;          // Invariant: empty without `writer_`
   std::list<std::optional<SchemaPass>> comparisons_;
   PassMemory memory_;
   SchemaOutcome last_;
-  MonotonicTime next_at_ = Now();
-  MonotonicTime settled_until_ = Now();
+  MonotonicTime next_at_ = Now();        // when the next pass begins by itself
+  MonotonicTime settled_until_ = Now();  // from then on, a pass reads all subjects again
   bool is_released_ = false;
 };
 

@@ -1,5 +1,6 @@
 #include "broker/mirror/schemas/pass.h"
 
+#include "base/check.h"
 #include "base/text.h"
 #include "broker/mirror/sources.h"
 #include "broker/service/schemas/drafts.h"
@@ -11,7 +12,7 @@ namespace {
 
 constexpr size_t kSchemaStepsMax = 32;
 
-// Empty: it's deleted or promoted.
+// The mirror as it is now. It has no name and no subjects if it's deleted or promoted.
 metadata::Mirror FollowingMirror(const ServiceContext& context, const std::string& name) {
   const metadata::ImageRef image = context.metadata->image();
   const auto now = image->mirrors().find(name);
@@ -19,7 +20,9 @@ metadata::Mirror FollowingMirror(const ServiceContext& context, const std::strin
                                                                   : now->second;
 }
 
-// The mode of `subject` can have been stored after a change of the mirror has planned its release.
+// A change of the mirror releases the subjects that have the mode IMPORT at that moment. If this
+// pass has stored that mode for `subject` just afterwards, the pass must release the subject
+// itself.
 void ReleaseIfLate(const ServiceContext& context, const metadata::Mirror& before,
                    const std::string& subject) {
   const metadata::Mirror now = FollowingMirror(context, before.name);
@@ -68,6 +71,12 @@ SchemaPass::SchemaPass(const ServiceContext* context, Purpose purpose, metadata:
   } else {
     Read();
   }
+}
+
+void SchemaPass::CheckInvariants() const {
+  CATAMARAN_CHECK(awaited_ <= kSchemaStepsMax, "too many steps at once");
+  CATAMARAN_CHECK(awaited_ == 0 || (purpose_ != Purpose::kCheck && purpose_ != Purpose::kCompare),
+                  "a pass that only reads has submitted a change");
 }
 
 void SchemaPass::Read() {
@@ -140,7 +149,9 @@ void SchemaPass::SubmitSteps(std::vector<SchemaStep> steps) {
   const metadata::Mirror now = FollowingMirror(context_, mirror_.name);
   if (purpose_ != Purpose::kRelease && (now.subjects != mirror_.subjects || now.is_paused))
     return Abandon("The mirror has changed while its schemas were copied.");
+  CATAMARAN_CHECK(awaited_ == 0, "earlier steps are still unanswered");
   awaited_ = steps.size();
+  CheckInvariants();
   const auto before = std::make_shared<const metadata::Mirror>(mirror_);
   for (SchemaStep& step : steps) {
     const auto done = life_.Bind(std::bind_front(&SchemaPass::OnStep, this, step));

@@ -15,6 +15,7 @@ struct SchemaStep {
   absl::Status status = {};
 };
 
+// The steps in their order, and what can't be copied. A subject gets at most one problem.
 struct SchemaPlan {
   void Fail(const std::string& subject, std::string_view why);
   void Note(const std::string& subject, std::string_view what);
@@ -28,6 +29,7 @@ NameChoice SubjectsOf(const metadata::Mirror& mirror);
 metadata::Command ReleaseOf(const std::string& subject);
 // It can parse, so call it on the pool.
 SchemaPlan PlanCopy(const SourceRegistry& source, const metadata::MetadataImage& image);
+// Releases the subjects of a promoted mirror that no other mirror copies.
 SchemaPlan PlanPromoted(const metadata::Mirror& mirror, const metadata::MetadataImage& image);
 
 }  // namespace catamaran::broker::mirror

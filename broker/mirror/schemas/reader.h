@@ -11,23 +11,27 @@
 namespace catamaran::broker::mirror {
 
 using RegistryItems = std::set<std::string>;
-// Subjects with the versions that need no second look.
+// Subjects that are copied, with their versions. A reader skips one that still lists just those.
 using SettledSubjects = std::map<std::string, RegistryItems>;
 
 struct SourceSubject {
-  RegistryItems listed;  // versions
-  RegistryItems live;
+  RegistryItems listed;  // the numbers of all its versions
+  RegistryItems live;    // those that aren't deleted
   std::map<int32_t, metadata::StoredSchema> versions;
   metadata::SchemaSettings settings;  // in effect
-  std::string problem;                // it's incomplete
+  std::string problem;                // not empty: why it couldn't be read completely
 };
 
 struct SourceRegistry {
   std::map<std::string, SourceSubject> subjects;  // without the settled ones
-  int32_t id_max = 0;                             // of those
-  int32_t last_id = 0;                            // of all, if the registry tells it
+  int32_t id_max = 0;                             // the highest id in `subjects`
+  int32_t last_id = 0;                            // the registry's highest id; 0: it doesn't say
 };
 
+// One reading of a registry, by Confluent's REST API. It keeps a queue of requests, sends a few at
+// a time, and each answer can add more. A subject that can't be read gets a problem, and the others
+// continue. A failure of the registry itself ends the reading. A SchemaPass owns it, and it runs on
+// that executor. It calls `done` once, unless it's destroyed first.
 class RegistryReader {
  public:
   using Done = std::function<void(absl::StatusOr<std::shared_ptr<const SourceRegistry>>)>;
@@ -39,7 +43,7 @@ class RegistryReader {
  private:
   using Listed = std::function<void(RegistryItems)>;
   struct Request {
-    std::string subject;  // empty: its failure ends all
+    std::string subject;  // empty: its failure ends the reading
     std::string path;
     char bracket;                                // with which the answer must begin
     std::function<void(std::string_view)> take;  // empty text: not found
@@ -65,10 +69,10 @@ class RegistryReader {
   Lifeline life_;
   const Done done_;
   std::deque<Request> waiting_;
-  size_t running_ = 0;
+  size_t running_ = 0;  // requests that are sent, or in the pause after their answer
   size_t sent_ = 0;
   size_t bytes_ = 0;
-  std::set<std::string> begun_;
+  std::set<std::string> begun_;  // subjects
   metadata::SchemaSettings defaults_;
   SourceRegistry content_;
   absl::Status failure_;

@@ -1,4 +1,4 @@
-// What a person changes about mirrors.
+// The commands for an operator's changes of mirrors, and their submission.
 #pragma once
 
 #include <deque>
@@ -21,7 +21,8 @@ struct Resumption {
   Commands commands;
   size_t partitions = 0;
 };
-// It covers only the stops that were known at these revisions (N5).
+// What a person has accepted: the losses and the rewinds that the metadata had at these revisions.
+// A later stop isn't covered (N5 in docs/invariants.md). 0: none.
 struct Consent {
   int64_t to_losses = 0;
   int64_t to_rewinds = 0;

@@ -9,7 +9,7 @@ namespace catamaran::broker::mirror {
 
 class Feed;
 
-// Shorter troubles are no findings.
+// Health reports a lag or a problem only after it has lasted this long.
 inline constexpr Duration kMirrorPatience = std::chrono::seconds(60);
 
 // A partition that is restored from the bucket.
@@ -20,6 +20,9 @@ struct RestoreStatus {
   Duration stalled_for{0};
 };
 
+// A summary of one broker's feeds, restores and rounds at one moment. Mirrors builds a new one each
+// second on its executor, and keeps the last one under its lock, where health reads it. It's a
+// plain value, with one finding for each kind of trouble.
 class MirrorHealth {
  public:
   void AddFeed(const Feed& feed, bool is_paused);
@@ -30,7 +33,7 @@ class MirrorHealth {
   void AddFindings(BrokerId self, StorageTrouble* trouble) const;
 
  private:
-  // The finding, if it has no example yet.
+  // Counts one more case. Returns the finding if the caller must still describe a case, or null.
   HealthFinding* Count(HealthKind kind, const std::string& mirror);
 
   std::map<HealthKind, HealthFinding> findings_;
