@@ -8,26 +8,27 @@ catamaran_library(
           record/record_reader.cc record/record_template.cc report/json_reader.cc standard_output.cc text.cc
           time_text.cc
   COLD acl_check.cc bundle/archive.cc bundle/metrics.cc console.cc contexts.cc dev/dev_cluster.cc dev/dev_directory.cc
-       dev/dev_secrets.cc dev/port_claims.cc dev/process.cc doctor/doctor_checks.cc doctor/handshake.cc
-       doctor/local_ports.cc doctor/machine.cc doctor/machine_checks.cc doctor/prober.cc failure.cc interrupts.cc
-       record/record_program.cc registry/import_plan.cc registry/schema_text.cc registry/source_connection.cc
-       registry/source_reader.cc report/broker_report.cc report/config_report.cc report/doctor_report.cc
-       report/document.cc report/group_report.cc report/health_report.cc report/partition_report.cc
-       report/queue_report.cc report/quorum_report.cc report/report.cc report/restart_report.cc report/schema_report.cc
+       dev/dev_secrets.cc dev/port_claims.cc dev/process.cc doctor/handshake.cc doctor/local_ports.cc doctor/machine.cc
+       doctor/prober.cc failure.cc interrupts.cc record/record_program.cc registry/import_plan.cc
+       registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc report/broker_report.cc
+       report/config_report.cc report/document.cc report/group_report.cc report/partition_report.cc
+       report/queue_report.cc report/quorum_report.cc report/report.cc report/schema_report.cc
        report/security_report.cc report/setting_units.cc report/table.cc report/topic_report.cc
        report/transaction_report.cc report/trash_report.cc
   DEPS catamaran_http catamaran_schema re2 OpenSSL::SSL)
-# Reports that read the API's messages.
+# Reports that read the API's messages or the names of its values, and their users.
 catamaran_library(
   NAME catamaran_cli_api_text
-  COLD report/deletion_report.cc
+  COLD doctor/doctor_checks.cc doctor/machine_checks.cc report/deletion_report.cc report/doctor_report.cc
+       report/health_report.cc report/restart_report.cc
   DEPS catamaran_cli_text catamaran_proto
   GRPC)
 catamaran_library(
   NAME catamaran_cli_cluster_file
   COLD cluster_file/advice.cc cluster_file/calls.cc cluster_file/execute.cc cluster_file/losses.cc
        cluster_file/ownership.cc cluster_file/parse.cc cluster_file/parse_acl.cc cluster_file/plan.cc
-       cluster_file/plan_readers.cc cluster_file/plan_schemas.cc cluster_file/plan_security.cc
+       cluster_file/plan_mirrors.cc cluster_file/plan_readers.cc cluster_file/plan_schemas.cc
+       cluster_file/plan_security.cc
        cluster_file/plan_topics.cc cluster_file/snapshot.cc cluster_file/sources.cc cluster_file/value_reader.cc
        cluster_file/write.cc cluster_file/yaml_tree.cc
   DEPS catamaran_cli_api_text catamaran_client yaml
@@ -71,7 +72,7 @@ catamaran_library(
        command/schema/import.cc command/schema/list.cc command/schema/register.cc command/schema/schema_command.cc
        command/schema/settings.cc command/session.cc command/settings.cc command/tier/bucket_report.cc
        command/tier/check.cc command/tier/confirm.cc command/tier/describe.cc command/tier/enable.cc
-       command/tier/list.cc command/tier/repair.cc command/tier/restore.cc command/token.cc
+       command/tier/list.cc command/tier/repair.cc command/tier/restore.cc command/tier/verify.cc command/token.cc
        command/topic/add_partitions.cc command/topic/alter.cc command/topic/create.cc command/topic/delete.cc
        command/topic/delete_records.cc command/topic/describe.cc command/topic/list.cc command/topic/purge.cc
        command/topic/readers.cc command/topic/trash.cc command/topic/undelete.cc command/transaction/abort.cc

@@ -99,6 +99,8 @@ class Saver {
     std::set<std::string> sections(std::begin(cluster_file::kSections),
                                    std::end(cluster_file::kSections));
     sections.insert("offsets");
+    // A restored topic is the cluster's own, so no mirror could continue it.
+    sections.erase("mirrors");
     absl::StatusOr<cluster_file::Model> model = ReadPatiently(sections);
     sees_all_ = model.ok() && model->incomplete.empty();
     if (model.ok()) return model;

@@ -5,12 +5,62 @@
 #include "base/mutex.h"
 #include "base/thread_executor.h"
 #include "catamaran/v1/config_service.pb.h"
+#include "catamaran/v1/mirror_service.pb.h"
 #include "catamaran/v1/queue_service.pb.h"
 #include "catamaran/v1/schema_service.pb.h"
 #include "catamaran/v1/security_service.pb.h"
+#include "client/cli/failure.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli::cluster_file {
+namespace {
+
+void SetMirrorSelection(const MirrorSelection& selection, v1::SourceSelection* out) {
+  out->mutable_topics()->Assign(selection.topics.begin(), selection.topics.end());
+  out->mutable_groups()->Assign(selection.groups.begin(), selection.groups.end());
+  out->mutable_subjects()->Assign(selection.subjects.begin(), selection.subjects.end());
+  out->set_acls(selection.acls);
+}
+
+Mirror MirrorOf(const v1::Mirror& described) {
+  const v1::SourceSelection& selected = described.selection();
+  Mirror mirror{.selection = {{selected.topics().begin(), selected.topics().end()},
+                              {selected.groups().begin(), selected.groups().end()},
+                              {selected.subjects().begin(), selected.subjects().end()},
+                              selected.acls()},
+                .bytes_per_second = described.bytes_per_second(),
+                .adopts = described.adopt(),
+                .is_paused = described.paused(),
+                .is_promoted = described.promoted()};
+  if (described.has_from_ms()) mirror.from_ms = described.from_ms();
+  for (const v1::MirroredTopic& topic : described.topics()) {
+    const v1::MirrorState state = topic.progress().state();
+    const bool is_promoted = state == v1::MIRROR_STATE_PROMOTED || state == v1::MIRROR_STATE_FORCED;
+    (is_promoted ? mirror.promoted_topics : mirror.copies).insert(topic.topic());
+  }
+  return mirror;
+}
+
+// With the first reason, if the check hasn't passed.
+absl::Status StatusOfSourceCheck(const std::string& source, const v1::CheckSourceResponse& check) {
+  const auto& brokers = check.brokers();
+  if (std::all_of(brokers.begin(), brokers.end(), std::mem_fn(&v1::SourceCheck::passed)))
+    return absl::OkStatus();
+  std::string why;
+  if (!check.missing_rights().empty()) {
+    const v1::MissingRight& right = check.missing_rights(0);
+    why = Cat("The source denies ", right.operation(), " on ", right.resource(),
+              right.name().empty() ? "" : " ", right.name(), ".");
+  } else if (!check.problems().empty()) {
+    why = check.problems(0).message();
+  }
+  return MakeFailure(absl::StatusCode::kFailedPrecondition, "IMPOSSIBLE_CHANGE",
+                     Cat("The check of its source has failed. ", Printable(why)),
+                     Cat("'catamaran mirror check ", source,
+                         "' shows all problems, if you give it the same selection."));
+}
+
+}  // namespace
 
 absl::StatusOr<Clients> Clients::Open(const client::ClientOptions& options, client::Admin* admin,
                                       Console* console) {
@@ -106,6 +156,52 @@ absl::StatusOr<std::vector<std::string>> ImportHashes(client::Admin* admin,
   CATAMARAN_ASSIGN_OR_RETURN(const auto response,
                              admin->Call<v1::ImportPasswordHashesResponse>(request));
   return std::vector<std::string>(response.changed().begin(), response.changed().end());
+}
+
+absl::StatusOr<std::map<std::string, Mirror>> ListMirrors(client::Admin* admin) {
+  std::map<std::string, Mirror> mirrors;
+  const auto described = admin->Call<v1::DescribeMirrorsResponse>(v1::DescribeMirrorsRequest());
+  if (ReasonOf(described.status()) == Reason::kNotSupported) return mirrors;
+  CATAMARAN_RETURN_IF_ERROR(described.status());
+  for (const v1::Mirror& each : described->mirrors()) mirrors[each.source()] = MirrorOf(each);
+  return mirrors;
+}
+
+absl::Status CheckMirrorSource(client::Admin* admin, const std::string& source,
+                               const MirrorSelection& selection, bool must_pass) {
+  v1::CheckSourceRequest request;
+  request.set_source(source);
+  SetMirrorSelection(selection, request.mutable_selection());
+  CATAMARAN_ASSIGN_OR_RETURN(const auto check, admin->Call<v1::CheckSourceResponse>(request));
+  return must_pass ? StatusOfSourceCheck(source, check) : absl::OkStatus();
+}
+
+absl::Status CreateMirror(client::Admin* admin, const std::string& source, const Mirror& mirror) {
+  v1::CreateMirrorRequest request;
+  request.set_source(source);
+  SetMirrorSelection(mirror.selection, request.mutable_selection());
+  request.set_bytes_per_second(mirror.bytes_per_second);
+  if (mirror.from_ms.has_value()) request.set_from_ms(*mirror.from_ms);
+  request.set_adopt(mirror.adopts);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto response, admin->Call<v1::CreateMirrorResponse>(request));
+  if (!response.created()) return StatusOfSourceCheck(source, response.check());
+  return mirror.is_paused == true ? UpdateMirror(admin, source, mirror) : absl::OkStatus();
+}
+
+absl::Status UpdateMirror(client::Admin* admin, const std::string& source, const Mirror& mirror) {
+  v1::UpdateMirrorRequest request;
+  request.set_source(source);
+  SetMirrorSelection(mirror.selection, request.mutable_selection());
+  request.set_bytes_per_second(mirror.bytes_per_second);
+  if (mirror.is_paused.has_value()) request.set_paused(*mirror.is_paused);
+  request.set_adopt(mirror.adopts);
+  return admin->Call<v1::UpdateMirrorResponse>(request).status();
+}
+
+absl::Status RemoveMirror(client::Admin* admin, const std::string& source) {
+  v1::DeleteMirrorRequest request;
+  request.set_source(source);
+  return admin->Call<v1::DeleteMirrorResponse>(request).status();
 }
 
 absl::StatusOr<int32_t> LastSchemaId(client::Admin* admin, int32_t id) {

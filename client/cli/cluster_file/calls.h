@@ -43,6 +43,16 @@ absl::StatusOr<std::vector<std::string>> ImportHashes(client::Admin* admin,
                                                       const PasswordHashes& hashes,
                                                       bool validate_only);
 
+// Brokers of version 0.3.0 have none.
+absl::StatusOr<std::map<std::string, Mirror>> ListMirrors(client::Admin* admin);
+// Has all brokers check the source. It always fails for an invalid selection, and with `must_pass`
+// also for what the check finds.
+absl::Status CheckMirrorSource(client::Admin* admin, const std::string& source,
+                               const MirrorSelection& selection, bool must_pass);
+absl::Status CreateMirror(client::Admin* admin, const std::string& source, const Mirror& mirror);
+absl::Status UpdateMirror(client::Admin* admin, const std::string& source, const Mirror& mirror);
+absl::Status RemoveMirror(client::Admin* admin, const std::string& source);
+
 // The highest id that the registry has given out or reserved. `id`: one that the caller can read.
 absl::StatusOr<int32_t> LastSchemaId(client::Admin* admin, int32_t id);
 // kGroupNotEmpty: the queue has workers.

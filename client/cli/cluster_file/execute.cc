@@ -2,6 +2,7 @@
 
 #include <openssl/rand.h>
 
+#include "base/mutex.h"
 #include "catamaran/v1/security_service.pb.h"
 #include "catamaran/v1/topic_service.pb.h"
 #include "client/cli/cluster_file/refusal.h"
@@ -215,6 +216,15 @@ struct Performer {
     return admin.AlterQuota(set.entity, set.set, set.remove).status();
   }
 
+  absl::Status operator()(const SetMirror& set) const {
+    if (!checks) return (set.is_new ? CreateMirror : UpdateMirror)(&admin, set.source, set.mirror);
+    if (!set.selects) return absl::OkStatus();
+    return CheckMirrorSource(&admin, set.source, set.mirror.selection, /*must_pass=*/set.is_new);
+  }
+  absl::Status operator()(const DeleteMirror& deletion) const {
+    return checks ? absl::OkStatus() : RemoveMirror(&admin, deletion.source);
+  }
+
   client::Admin& admin;
   client::SchemaRegistry& registry;
   client::QueueAdmin& queues;
@@ -255,8 +265,12 @@ absl::Status CheckOneStep(const Clients& clients, const Step& step, StepResult* 
 
 std::vector<StepResult> CheckEachStep(const Clients& clients, const std::vector<Step>& steps) {
   std::vector<StepResult> results(steps.size());
-  RunJobs(clients.console, "Checking", steps.size(),
-          [&](size_t i) { return CheckOneStep(clients, steps[i], &results[i]); });
+  Mutex sources;  // a broker checks only a few sources at once
+  RunJobs(clients.console, "Checking", steps.size(), [&](size_t i) {
+    if (steps[i].stage != Stage::kMirrors) return CheckOneStep(clients, steps[i], &results[i]);
+    MutexLock lock(&sources);
+    return CheckOneStep(clients, steps[i], &results[i]);
+  });
   return results;
 }
 

@@ -20,7 +20,7 @@ inline constexpr int64_t kFormat = 1;
 inline constexpr size_t kFileBytesMax = 128 << 20;
 // In the order of the file. Offsets follow.
 inline constexpr const char* kSections[] = {"settings", "brokers", "topics", "schemas", "queues",
-                                            "groups",   "users",   "acls",   "quotas"};
+                                            "groups",   "users",   "acls",   "quotas",  "mirrors"};
 
 using Settings = std::map<std::string, std::string>;
 
@@ -104,6 +104,28 @@ using Acls = std::set<client::Acl, AclOrder>;  // every field is set
 // A user and a client id, as in client::QuotaEntity.
 using QuotaKey = std::pair<std::optional<std::string>, std::optional<std::string>>;
 
+// Names and patterns, as in the flags of `mirror create`.
+struct MirrorSelection {
+  std::vector<std::string> topics;
+  std::vector<std::string> groups;
+  std::vector<std::string> subjects;
+  bool acls = false;
+  bool operator==(const MirrorSelection&) const = default;
+};
+
+struct Mirror {
+  MirrorSelection selection;
+  int64_t bytes_per_second = 0;  // 0: no limit
+  std::optional<int64_t> from_ms;
+  bool adopts = false;
+  std::optional<bool> is_paused;  // absent: as it is
+  // An export notes these two, and no plan changes them.
+  bool is_promoted = false;
+  std::set<std::string> copies;           // the topics that follow it
+  std::set<std::string> promoted_topics;  // its other topics. No file has them
+  Line line = {};
+};
+
 // A consumer group or a queue.
 struct Reader {
   bool is_queue = false;
@@ -132,6 +154,7 @@ struct Model {
   std::optional<std::map<std::string, User>> users;
   std::optional<Acls> acls;
   std::optional<std::map<QuotaKey, client::QuotaLimits>> quotas;
+  std::optional<std::map<std::string, Mirror>> mirrors;
   std::optional<std::map<Reader, Positions>> offsets;
 };
 

@@ -77,6 +77,7 @@ std::vector<std::string> NotOwned(const Model& file) {
   if (file.queues) add("queues", "queue", *file.queues);
   if (file.groups) add("groups", "group", *file.groups);
   if (file.users) add("users", "user", *file.users);
+  if (file.mirrors) add("mirrors", "mirror", *file.mirrors);
   if (file.acls) {
     for (const client::Acl& acl : *file.acls) {
       if (!Owns(file, acl)) others.push_back(Cat("ACL ", YamlLine(AclDocument(acl))));

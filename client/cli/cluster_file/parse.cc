@@ -107,6 +107,8 @@ class Parser : public ValueReader {
       }
     } else if (key == "quotas") {
       ReadQuotas(node, &Opened(model_->quotas));
+    } else if (key == "mirrors") {
+      ReadEach(node, "Mirror", &Parser::ReadMirror, &Opened(model_->mirrors));
     } else if (key == "offsets") {
       ReadOffsets(node, &Opened(model_->offsets));
     }
@@ -332,6 +334,47 @@ class Parser : public ValueReader {
                    Cat("Quota ", key.first.value_or("\n"), "\n", key.second.value_or("\n")));
       quotas->emplace(key, limits);
     }
+  }
+
+  // Only a broker checks the patterns.
+  std::vector<std::string> ReadSelected(const Node& list) {
+    std::vector<std::string> names;
+    for (const Node& each : Texts(list)) names.push_back(Name(each, each.text));
+    return names;
+  }
+
+  Mirror ReadMirror(const Node& node) {
+    const auto fits = [](unsigned char c) {
+      return absl::ascii_isalnum(c) || c == '-' || c == '_';
+    };
+    if (node.key.empty() || !std::all_of(node.key.begin(), node.key.end(), fits)) {
+      Fail(node, Cat(Quoted(node.key),
+                     " isn't a valid name of a mirror: use that of its source's file, without "
+                     ".toml. It has only letters, digits, '-' and '_'."));
+    }
+    Keys(node, {"topics", "groups", "subjects", "acls", "bytes_per_second", "from_ms", "adopt",
+                "paused", "promoted", "copies"});
+    const Node& topics = Required(node, "topics");
+    Mirror mirror{
+        .selection = {ReadSelected(topics), ReadSelected(Optional(node, "groups")),
+                      ReadSelected(Optional(node, "subjects")), Flag(node, "acls").value_or(false)},
+        .adopts = Flag(node, "adopt").value_or(false),
+        .is_paused = Flag(node, "paused"),
+        .is_promoted = Flag(node, "promoted").value_or(false),
+        .line = LineOf(node)};
+    if (mirror.selection.topics.empty() && topics.children.empty()) {
+      Fail(topics, "A mirror needs topics. For all, write [\"*\"].");
+    }
+    if (const Node* rate = Child(node, "bytes_per_second")) {
+      mirror.bytes_per_second = ParseSizeWithUnit(Text(*rate)).value_or(-1);
+      if (mirror.bytes_per_second != 0 && mirror.bytes_per_second < 1'024)
+        FailValue(*rate, "a size of 1KiB or more, or 0 for no limit");
+    }
+    if (const Node* from = Child(node, "from_ms")) mirror.from_ms = Number(*from, 0, INT64_MAX);
+    for (const Node& each : Texts(Optional(node, "copies"))) {
+      mirror.copies.insert(TopicName(each, each.text));
+    }
+    return mirror;
   }
 
   void ReadOffsets(const Node& node, std::map<Reader, Positions>* offsets) {

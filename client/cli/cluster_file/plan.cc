@@ -45,8 +45,11 @@ Edit EditOfCluster(const Model& file, const Snapshot& now, bool deletes) {
   return EditOf(before, wanted);
 }
 
-Plan MakePlan(const Model& file, const Snapshot& now, bool deletes) {
+Plan MakePlan(const Model& whole_file, const Snapshot& now, bool deletes) {
   Plan plan{.deletes = deletes};
+  std::optional<Model> beside_mirrors;
+  if (whole_file.mirrors) beside_mirrors = PlanMirrors(whole_file, now, &plan);
+  const Model& file = beside_mirrors ? *beside_mirrors : whole_file;
   PlanSettingsAndTopics(file, now, &plan);
   if (file.schemas) PlanSchemas(file, *now.model.schemas, &plan);
   PlanQueuesAndGroups(file, now, &plan);

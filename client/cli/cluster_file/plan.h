@@ -26,6 +26,7 @@ enum class Stage : uint8_t {
   kGroups,
   kQueues,
   kOffsets,
+  kMirrors,  // after the topics and schemas that are this cluster's own
   kDeleteQueues,
   kDeleteTopics,
   kDeleteSchemas,
@@ -94,9 +95,19 @@ struct SetQuota {
   client::QuotaLimits set;
   std::vector<std::string> remove;
 };
-using Action = std::variant<SetSettings, client::NewTopic, AddPartitions, DeleteTopic, SetQueue,
-                            DeleteQueue, SetOffsets, ReserveIds, SetSchemaSettings, SetVersions,
-                            PasswordHashes, SetUser, DeleteUser, SetAcls, SetQuota>;
+struct SetMirror {
+  std::string source;
+  Mirror mirror;
+  bool is_new = false;
+  bool selects = false;  // its selection is new
+};
+struct DeleteMirror {
+  std::string source;
+};
+using Action =
+    std::variant<SetSettings, client::NewTopic, AddPartitions, DeleteTopic, SetQueue, DeleteQueue,
+                 SetOffsets, ReserveIds, SetSchemaSettings, SetVersions, PasswordHashes, SetUser,
+                 DeleteUser, SetAcls, SetQuota, SetMirror, DeleteMirror>;
 
 // For people and scripts.
 struct Change {
@@ -126,6 +137,7 @@ struct Plan {
   bool deletes = false;
   std::vector<Step> steps;
   std::vector<Change> kept;
+  std::vector<std::string> waiting;    // left out until a mirror has created topics: "queue mails"
   std::vector<absl::Status> refusals;  // if there is one, no step can run
   std::vector<std::string> warnings;
 };
@@ -145,6 +157,8 @@ Edit EditOfCluster(const Model& file, const Snapshot& now, bool deletes);
 
 bool IsAboutCaller(const client::Acl& acl, const Snapshot& now);
 
+// Returns the file for the other parts, which then leave alone what the mirrors copy.
+Model PlanMirrors(Model file, const Snapshot& now, Plan* plan);
 void PlanSettingsAndTopics(const Model& file, const Snapshot& now, Plan* plan);
 void PlanQueuesAndGroups(const Model& file, const Snapshot& now, Plan* plan);
 void PlanOffsets(const Model& file, const Snapshot& now, Plan* plan);

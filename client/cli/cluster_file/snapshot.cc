@@ -54,6 +54,7 @@ class ClusterReader {
     if (has({"users"})) CATAMARAN_RETURN_IF_ERROR(UnlessDenied("users", ReadUsers()));
     if (has({"acls"})) CATAMARAN_RETURN_IF_ERROR(UnlessDenied("acls", ReadAcls()));
     if (has({"quotas"})) CATAMARAN_RETURN_IF_ERROR(UnlessDenied("quotas", ReadQuotas()));
+    if (has({"mirrors"})) CATAMARAN_RETURN_IF_ERROR(UnlessDenied("mirrors", ReadMirrors()));
     if (has({"offsets"})) CATAMARAN_RETURN_IF_ERROR(UnlessDenied("offsets", ReadOffsets()));
     if (!has({"settings"})) model_.settings.reset();
     if (file_ == nullptr && !has({"queues"})) model_.queues.reset();
@@ -297,6 +298,11 @@ class ClusterReader {
     return absl::OkStatus();
   }
 
+  absl::Status ReadMirrors() {
+    CATAMARAN_ASSIGN_OR_RETURN(model_.mirrors, ListMirrors(admin_));
+    return absl::OkStatus();
+  }
+
   absl::Status ReadPositions(const Reader& reader, Positions* positions) const {
     if (reader.is_queue) {
       CATAMARAN_ASSIGN_OR_RETURN(const auto queue, clients_.queues->DescribeQueue(reader.name));
@@ -408,12 +414,15 @@ absl::StatusOr<Snapshot> ReadForApply(const Clients& clients, const Model& file,
   std::set<std::string> sections;
   if (file.settings) sections.insert("settings");
   if (file.brokers) sections.insert("brokers");
-  if (file.topics || file.settings || file.queues || file.offsets) sections.insert("topics");
+  if (file.topics || file.settings || file.queues || file.mirrors || file.offsets) {
+    sections.insert("topics");
+  }
   if (file.schemas) sections.insert("schemas");
   if (file.queues || file.groups) sections.insert("groups");
   if (file.users) sections.insert("users");
   if (file.acls) sections.insert("acls");
   if (file.quotas) sections.insert("quotas");
+  if (file.mirrors) sections.insert("mirrors");
   if (file.offsets) sections.insert("offsets");
   CATAMARAN_ASSIGN_OR_RETURN(Snapshot now, ClusterReader(clients, &file).Read(sections));
   if (file.offsets) CATAMARAN_RETURN_IF_ERROR(ReadBounds(clients.admin, file, &now));

@@ -211,6 +211,21 @@ Value QuotaDocument(const QuotaKey& key, const client::QuotaLimits& limits) {
   return quota;
 }
 
+Value MirrorDocument(const Mirror& mirror) {
+  const MirrorSelection& selection = mirror.selection;
+  return WithoutEmpty(
+      {{"topics", selection.topics},
+       {"groups", selection.groups},
+       {"subjects", selection.subjects},
+       {"acls", Unless(!selection.acls, true)},
+       {"bytes_per_second", Unless(mirror.bytes_per_second == 0, mirror.bytes_per_second)},
+       {"from_ms", mirror.from_ms},
+       {"adopt", Unless(!mirror.adopts, true)},
+       {"paused", Unless(mirror.is_paused != true, true)},
+       {"promoted", Unless(!mirror.is_promoted, true)},
+       {"copies", Value::Array(mirror.copies.begin(), mirror.copies.end())}});
+}
+
 Value SchemaSettingsDocument(const client::SchemaSettings& settings) {
   return WithoutEmpty({{"compatibility", WordOf(settings.compatibility)},
                        {"mode", WordOf(settings.mode)},
@@ -250,6 +265,7 @@ Value FileDocument(const Model& model) {
     for (const auto& [key, limits] : *model.quotas) quotas.push_back(QuotaDocument(key, limits));
     file.Add("quotas", std::move(quotas));
   }
+  if (model.mirrors) file.Add("mirrors", EachByName(*model.mirrors, MirrorDocument));
   if (model.offsets) file.Add("offsets", OffsetsDocument(*model.offsets));
   return file;
 }

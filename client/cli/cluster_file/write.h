@@ -16,6 +16,7 @@ std::string ReadableYaml(const Value& document);
 // As the file has them.
 Value AclDocument(const client::Acl& acl);
 Value QuotaDocument(const QuotaKey& key, const client::QuotaLimits& limits);
+Value MirrorDocument(const Mirror& mirror);
 Value SchemaSettingsDocument(const client::SchemaSettings& settings);
 std::string YamlLine(const Value& value);
 

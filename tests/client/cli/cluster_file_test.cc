@@ -200,5 +200,75 @@ topics: {a: {settings: {retention.ms: -1}}, b: {settings: {segment.ms: 1}}}
   EXPECT_EQ(deleting(), "topic b, topic d, topic e, topic f");
 }
 
+TEST(ClusterFile, MirrorsAreCheckedWithoutABroker) {
+  EXPECT_THAT(
+      ErrorsIn(R"(mirrors:
+  ../old: {topics: a}
+  none: {groups: a}
+  empty: {topics: []}
+  slow: {topics: a, bytes_per_second: 100}
+)"),
+      ElementsAre(StartsWith("Line 2: \"../old\" isn't a valid name"),
+                  "Line 3: \"none\" needs the key topics.",
+                  StartsWith("Line 4: A mirror needs topics"), StartsWith("Line 5: \"100\"")));
+}
+
+// Its changes, and then what waits and what is refused.
+std::string PlanOfMirrors(const std::string& cluster, const std::string& file, bool deletes) {
+  Snapshot now{.model = ParseFile(cluster).value()};
+  for (const auto& [name, topic] : *now.model.topics) {
+    now.topics[name] = {};
+    now.partitions[name] = 1;
+    now.bounds[{name, PartitionIndex(0)}] = {};
+  }
+  const Plan plan = MakePlan(ParseFile(file).value(), now, deletes);
+  std::vector<std::string> parts;
+  for (const Step& step : plan.steps) {
+    for (const Change& each : step.changes)
+      parts.push_back(Cat(each.verb == Change::Verb::kDelete ? "- " : "", each.What()));
+  }
+  for (const std::string& each : plan.waiting) parts.push_back(Cat("later ", each));
+  for (const absl::Status& each : plan.refusals) parts.emplace_back(each.message());
+  return Join(parts, "\n");
+}
+
+TEST(ClusterFile, WhatAMirrorCopiesWaitsForIt) {
+  const std::string file = R"(
+mirrors: {old: {topics: "*", groups: "*", acls: true, copies: [cars]}}
+topics: {cars: , own: }
+queues: {wash: {topics: cars}}
+acls:
+  - {principal: "User:ada", operation: read, resource: topic, name: cars}
+  - {principal: "User:ada", operation: read, resource: group, name: g}
+  - {principal: "User:eve", operation: read, resource: topic, name: cars, effect: deny}
+offsets: [{group: g, topic: cars, partition: 0, offset: 0}]
+)";
+  const std::string empty =
+      "topics: {}\nmirrors: {}\nqueues: {}\ngroups: {}\nacls: []\noffsets: []";
+  EXPECT_THAT(cli::Split(PlanOfMirrors(empty, file, false), '\n'),
+              ElementsAre(StartsWith("ACL {principal: \"User:eve\""), "topic own", "mirror old",
+                          "later topic cars", StartsWith("later ACL"), StartsWith("later ACL"),
+                          "later queue wash"));
+}
+
+TEST(ClusterFile, NoPlanEndsACopyOrBeginsOneAgain) {
+  const std::string cluster = R"(
+topics: {cars: , own: }
+schemas: {subjects: {cars-value: {settings: {mode: IMPORT}}}}
+mirrors:
+  old: {topics: "*", subjects: "*", paused: true, copies: [cars]}
+  done: {topics: a, promoted: true}
+)";
+  const auto plan = [&cluster](const char* mirrors) {
+    return PlanOfMirrors(cluster, Cat("topics: {}\nschemas: {}\nmirrors: ", mirrors), true);
+  };
+  EXPECT_EQ(plan(R"({old: {topics: "*", subjects: "*"}, former: {topics: b, promoted: true}})"),
+            "- mirror done\n- topic own");
+  EXPECT_EQ(plan(R"({old: {topics: "*", subjects: "*", paused: false}, done: {topics: b}})"),
+            "mirror old\n- topic own");
+  EXPECT_THAT(plan("{}"), HasSubstr("these topics still follow it: cars."));
+  EXPECT_THAT(plan(R"({old: {topics: "*", from_ms: 5}})"), HasSubstr("can't change"));
+}
+
 }  // namespace
 }  // namespace catamaran::cli::cluster_file

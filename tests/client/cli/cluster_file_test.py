@@ -463,6 +463,59 @@ class OpenClusterTest(Case):
         self.assertEqual({section: exported[section] for section in file}, file)
 
 
+class MirrorTest(Case):
+    def setUp(self) -> None:
+        self.directory = self.enterContext(brokers.Workspace()).directory
+        self.flags = []
+        [self.broker] = self.enterContext(brokers.Cluster(1, kafka=True)).brokers
+        self.do("topic create cars -p 2")
+        (self.directory / "old.toml").write_text(f"brokers = '{self.broker.kafka}'\ntls = false\n")
+        self.start(f"--mirror.sources={self.directory}")
+
+    def await_the_copy(self) -> None:
+        brokers.wait_for("the copy", lambda: "cars" in self.export("--only", "topics")["topics"])
+
+    def test_a_mirror_is_exported_and_created_again(self) -> None:
+        self.assertNotIn("mirrors", self.export())
+        self.assertEqual(self.export("--only", "mirrors")["mirrors"], {})
+        self.do("mirror create old --topics c*,!cats --groups * --rate 1MiB --from 1970-01-01T00:00:01Z")
+        self.await_the_copy()
+        self.do("topic alter cars --set segment.jitter.ms=5", "queue create wash -t cars --no-dead-letters")
+        file = self.export()
+        self.assertEqual(file["mirrors"], {"old": {"topics": ["c*", "!cats"], "groups": ["*"], "from_ms": 1000,
+                                                   "bytes_per_second": 1 << 20, "copies": ["cars"]}})
+        self.assertEqual(self.apply(file, "--mirrors", "--delete"), [])
+        self.cli("backup", "create", self.directory / "backup")
+        [saved] = (self.directory / "backup").glob("cluster-*.yaml")
+        self.assertNotIn("mirrors", yaml.safe_load(saved.read_text()))
+
+        self.start(f"--mirror.sources={self.directory}")
+        self.assertEqual(self.apply(file, "--mirrors"), ["create mirror old"])
+        self.assertIn("topic cars; queue wash", self.said)
+        self.await_the_copy()
+        self.assertEqual(self.converges(file, "--mirrors"), ["change topic cars", "create queue wash"])
+        self.assertEqual(self.export(), file)
+
+    def test_only_the_flag_touches_mirrors(self) -> None:
+        file: dict[str, Any] = {"topics": {}, "mirrors": {"old": {"topics": ["*"]}}}
+        self.assertEqual(self.apply(file), [])
+        self.assertIn("aren't applied without --mirrors", self.said)
+        self.refuses({"mirrors": {"new": {"topics": ["*"]}}}, "check of its source has failed", "--mirrors", code=4)
+        self.refuses({"mirrors": {"old": {"topics": ["a b"]}}}, "mirror old", "--mirrors", code=2)
+        self.assertEqual(self.converges(file, "--mirrors"), ["create mirror old"])
+        self.await_the_copy()
+        file["mirrors"]["old"] |= {"paused": True, "bytes_per_second": "2MiB", "groups": ["g"]}
+        self.assertEqual(self.converges(file, "--mirrors", "--delete"), ["change mirror old"])
+        self.assertEqual(self.apply({"mirrors": {}}, "--delete"), [])
+        self.refuses({"mirrors": {}}, "still follow it: cars", "--mirrors", "--delete", code=4)
+
+        self.do("mirror promote old --force --yes")
+        self.assertTrue(self.export()["mirrors"]["old"]["promoted"])
+        self.assertEqual(self.apply(file, "--mirrors", "--delete"), [])
+        self.assertEqual(self.converges({"mirrors": {}}, "--mirrors", "--delete"), ["delete mirror old"])
+        self.assertEqual(list(self.export()["topics"]), ["cars"])
+
+
 class ClosedClusterTest(Case):
     def start(self, *flags: str) -> None:
         self.authority = certificates.Authority(self.enterContext(brokers.Workspace()).directory)
@@ -538,6 +591,14 @@ class ClosedClusterTest(Case):
         self.assertNotIn("users", file)
         self.assertIn("User:ada isn't allowed to read the section users.", file["incomplete"])
         self.assertEqual(self.converges("topics:\n  bikes:\n"), ["create topic bikes"])
+
+    def test_an_export_needs_no_right_to_change_mirrors(self) -> None:
+        self.add_ada(*((operation, resource) for operation in ("describe", "describe-configs")
+                       for resource in ("cluster", "topic", "group")))
+        self.log_in("ada")
+        self.assertNotIn("incomplete", self.export())
+        self.assertIn("mirrors are left out", self.said)
+        self.assertIn("section mirrors", self.export("--only", "mirrors", code=8)["incomplete"][0])
 
     def test_the_caller_isnt_locked_out_midway(self) -> None:
         self.do("topic create old")

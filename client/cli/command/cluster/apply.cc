@@ -35,6 +35,9 @@ class ClusterApply : public Command {
                  "Also apply the offsets. Refused for a group or queue that is in use, and past "
                  "the end of a partition");
     flags.Switch("--password-hashes", &hashes_, "Also give users the passwords of the file");
+    flags.Switch("--mirrors", &mirrors_,
+                 "Also create and change mirrors, and leave to them what they copy. With --delete, "
+                 "delete those that copy nothing. It never promotes a mirror");
     const Flag check = flags.Switch(
         "--check", &only_checks_,
         "Only check the files, without a broker. The names and values of settings need one");
@@ -89,7 +92,8 @@ class ClusterApply : public Command {
 
   // What stays only without --delete might be another team's, unless the file says that it owns it.
   ExitCode ShowDrift(const cluster_file::Model& file) {
-    const int64_t count = Count(/*only_done=*/false) + (file.owns ? std::ssize(plan_.kept) : 0);
+    const int64_t count = Count(/*only_done=*/false) + std::ssize(plan_.waiting) +
+                          (file.owns ? std::ssize(plan_.kept) : 0);
     Report report = MakeReport(count == 0 ? "Nothing to change.\n"
                                           : Cat("Found ", Plural(count, "difference"), ".\n"));
     report.document.Add("drift", count > 0);
@@ -191,6 +195,7 @@ class ClusterApply : public Command {
       }
       file.offsets.reset();
     }
+    ApplyFlagForMirrors(file);
     bool has_hashes = false;
     if (file.users.has_value()) {
       for (auto& [name, user] : *file.users) {
@@ -203,6 +208,18 @@ class ClusterApply : public Command {
                              : "The file's passwords aren't applied without --password-hashes.");
     }
     return absl::OkStatus();
+  }
+
+  void ApplyFlagForMirrors(cluster_file::Model& file) const {
+    if (mirrors_ && !file.mirrors) console_->Warn("The file has no section mirrors.");
+    if (mirrors_ || !file.mirrors) return;
+    const auto copies = [](const auto& each) { return !each.second.is_promoted; };
+    if (std::any_of(file.mirrors->begin(), file.mirrors->end(), copies)) {
+      console_->Warn(
+          "The file's mirrors aren't applied without --mirrors. A topic that this command creates "
+          "is the cluster's own, so no mirror can copy it later.");
+    }
+    file.mirrors.reset();
   }
 
   // As `acl deny` does, since a denial for a misspelled name looks like a protection.
@@ -346,6 +363,7 @@ class ClusterApply : public Command {
         Members({{"dry_run", dry_run_},
                  {"changes", std::move(changes)},
                  {"kept", std::move(kept)},
+                 {"waiting", plan_.waiting},
                  {"deletions", losses_.ok() ? cluster_file::LossesDocument(*losses_) : Value()}});
     if (dry_run_ && !done_.empty()) report.next = kRepeatForReal;
     return report;
@@ -362,6 +380,7 @@ class ClusterApply : public Command {
   bool deletes_records_ = false;
   bool offsets_ = false;
   bool hashes_ = false;
+  bool mirrors_ = false;
   cluster_file::Plan plan_;
   absl::StatusOr<cluster_file::Losses> losses_;
   std::vector<bool> done_;                         // by step

@@ -10,8 +10,8 @@ class ClusterExport : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Write all of the cluster that isn't records as YAML, for 'cluster apply': settings, "
-        "topics, schemas with their ids, queues, users, ACLs and quotas. Exit code 8 if your "
-        "permissions might hide a part. The file then says so",
+        "topics, schemas with their ids, queues, users, ACLs, quotas and mirrors. Exit code 8 if "
+        "your permissions might hide a part. The file then says so",
         "  catamaran cluster export --only topics > topics.yaml\n"
         "  catamaran cluster export --offsets --password-hashes --file cluster.yaml");
     flags
@@ -34,7 +34,8 @@ class ClusterExport : public AdminCommand {
     if (hashes_ && file_.empty()) {
       return WrongUsage("--password-hashes needs --file, which only you can then read.");
     }
-    if (only_.empty()) {
+    names_sections_ = !only_.empty();
+    if (!names_sections_) {
       only_.assign(std::begin(cluster_file::kSections), std::end(cluster_file::kSections));
     }
     if (hashes_ && !IsIn<std::string>(only_, "users")) {
@@ -91,8 +92,11 @@ class ClusterExport : public AdminCommand {
     CATAMARAN_ASSIGN_OR_RETURN(
         const auto clients,
         cluster_file::Clients::Open(MakeClientOptions(global_), admin_.get(), console_));
+    if (!names_sections_) CATAMARAN_RETURN_IF_ERROR(LeaveOutDeniedMirrors());
     CATAMARAN_ASSIGN_OR_RETURN(auto model,
                                cluster_file::ReadForExport(clients, {only_.begin(), only_.end()}));
+    // Version 0.4.0 refuses a file with that section.
+    if (!names_sections_ && model.mirrors && model.mirrors->empty()) model.mirrors.reset();
     if (!hashes_) return model;
     CATAMARAN_ASSIGN_OR_RETURN(auto hashes, cluster_file::ExportHashes(admin_.get()));
     if (!model.users.has_value()) return model;
@@ -100,8 +104,21 @@ class ClusterExport : public AdminCommand {
     return model;
   }
 
+  // Only mirrors need a right beyond reading. An export without them still counts as complete.
+  absl::Status LeaveOutDeniedMirrors() {
+    CATAMARAN_ASSIGN_OR_RETURN(const client::AccessAnswer answer,
+                               admin_->CheckAccess({.operation = client::AclOperation::kAlter,
+                                                    .resource = client::AclResource::kCluster}));
+    if (answer.allowed || !answer.enforced) return absl::OkStatus();
+    std::erase(only_, "mirrors");
+    if (IsForPeople(global_.output))
+      console_->Note("Any mirrors are left out, since reading them needs alter on the cluster.");
+    return absl::OkStatus();
+  }
+
   std::string file_;
   std::vector<std::string> only_;
+  bool names_sections_ = false;  // with --only
   bool offsets_ = false;
   bool hashes_ = false;
 };
