@@ -4,11 +4,13 @@ import { useSession } from "../../api/session";
 import { byteRate, count, plural, timestamp } from "../../lib/format";
 import { link } from "../../lib/route";
 import { Command } from "../../ui/command";
+import { DialogButton } from "../../ui/dialog";
 import { Badge, Card, Facts, Page } from "../../ui/layout";
 import { Empty, Loaded, Notice } from "../../ui/states";
 import { PagedTable } from "../../ui/table";
 import { TopicLink } from "../links";
 import { PROGRESS_COLUMNS } from "./progress";
+import { PromotionCheck } from "./promotion_check";
 
 const offset = (value: string) => count(value === "-1" ? undefined : value);
 
@@ -59,6 +61,14 @@ const MirrorCard = ({ mirror, topic }: { mirror: Mirror; topic?: MirroredTopic }
     <Card
       title={mirror.source}
       note={mirror.promoted ? <Badge>promoted</Badge> : mirror.paused && <Badge tone="warning">paused</Badge>}
+      actions={
+        !mirror.promoted &&
+        !topic && (
+          <DialogButton text="Check promotion" label={`Check promotion of ${mirror.source}`}>
+            <PromotionCheck source={mirror.source} />
+          </DialogButton>
+        )
+      }
     >
       <Facts
         of={{

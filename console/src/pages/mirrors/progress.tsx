@@ -21,6 +21,9 @@ const TONES: Partial<Record<MirrorState, Tone>> = {
 const whileMirrored = (progress?: MirrorProgress) =>
   progress?.state === "MIRROR_STATE_PROMOTED" || progress?.state === "MIRROR_STATE_FORCED" ? undefined : progress;
 
+/** A copy that follows has a problem only while its keys aren't compared yet. Any other problem changes its state. */
+const isDoubtful = ({ state, problem }: MirrorProgress) => state === "MIRROR_STATE_FOLLOWING" && problem !== "";
+
 /** The browser's clock might be behind the broker's. */
 const ageOf = (ms?: string) => ms && Math.max(0, Date.now() - Number(ms));
 
@@ -31,7 +34,8 @@ export const PROGRESS_COLUMNS: Column<{ progress?: MirrorProgress }>[] = [
     cell: ({ progress }) =>
       progress && (
         <>
-          <Badge tone={TONES[progress.state]}>{enumWords(progress.state, "MIRROR_STATE_")}</Badge>
+          <Badge tone={TONES[progress.state]}>{enumWords(progress.state, "MIRROR_STATE_")}</Badge>{" "}
+          {isDoubtful(progress) && <Badge tone="warning">doubtful</Badge>}
           <small>{progress.problem}</small>
         </>
       ),
@@ -44,18 +48,28 @@ export const PROGRESS_COLUMNS: Column<{ progress?: MirrorProgress }>[] = [
   },
 ];
 
-/** Undefined unless the topic is mirrored and the user can describe mirrors. */
-export function useMirrorSource(name: string): string | undefined {
-  const { data } = useCall("MirrorService/DescribeMirrors", useClusterRights().canChange("ALTER") && {}, SELDOM);
-  return data?.mirrors.find(({ topics }) => whileMirrored(topics.find(({ topic }) => topic === name)?.progress))
-    ?.source;
+interface Mirrored {
+  source: string;
+  progress: MirrorProgress;
 }
 
-export const MirroredNotice = ({ source, topic }: { source: string; topic: string }) => (
-  <Notice tone="info">
+/** Undefined unless the topic is mirrored and the user can describe mirrors. */
+export function useMirrored(name: string): Mirrored | undefined {
+  const { data } = useCall("MirrorService/DescribeMirrors", useClusterRights().canChange("ALTER") && {}, SELDOM);
+  for (const { source, topics } of data?.mirrors ?? []) {
+    const progress = whileMirrored(topics.find(({ topic }) => topic === name)?.progress);
+    if (progress) return { source, progress };
+  }
+  return undefined;
+}
+
+/** A problem can mean that the records on the topic's page aren't the source's. */
+export const MirroredNotice = ({ source, progress, topic }: Mirrored & { topic: string }) => (
+  <Notice tone={progress.problem ? "warning" : "info"}>
     <p>
       This topic is mirrored from {source}, and is read-only until it is promoted.{" "}
       <a href={link(["mirrors", source, topic])}>Show mirror</a>
     </p>
+    {progress.problem && <p>{progress.problem}</p>}
   </Notice>
 );

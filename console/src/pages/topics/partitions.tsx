@@ -3,10 +3,12 @@ import { useCall } from "../../api/poll";
 import { useClusterRights } from "../../api/rights";
 import { bytes, count } from "../../lib/format";
 import { link } from "../../lib/route";
+import { DialogButton } from "../../ui/dialog";
 import { Badge, Card } from "../../ui/layout";
 import { PagedTable } from "../../ui/table";
 import { MoveButton } from "./move_partition";
 import { TierBadge, tierColumns } from "./tier";
+import { RepairTier, VerifyTier } from "./tier_jobs";
 
 function Replicas({ partition: { leader, replicas, in_sync_replicas, target_replicas } }: { partition: Partition }) {
   return (
@@ -29,7 +31,7 @@ function Replicas({ partition: { leader, replicas, in_sync_replicas, target_repl
 
 export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }) {
   const { data } = useCall("ActivityService/GetActivity", { replicas_of: [topic.name], include_internal: true });
-  const canMove = useClusterRights().canChange("ALTER");
+  const canAlter = useClusterRights().canChange("ALTER");
   const replicas = new Map(data?.replicas.map((replica) => [`${replica.partition}@${replica.broker_id}`, replica]));
   /** As the leader reports it. A replica that never had a record isn't in the answer. */
   const reported = ({ partition, leader }: Partition, name: "log_start_offset" | "high_watermark" | "size_bytes") => {
@@ -37,7 +39,16 @@ export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }
     return isKnown ? (replicas.get(`${partition}@${leader}`)?.[name] ?? 0) : undefined;
   };
   return (
-    <Card>
+    <Card
+      actions={
+        tier &&
+        canAlter && (
+          <DialogButton text="Verify bucket">
+            <VerifyTier tier={tier} />
+          </DialogButton>
+        )
+      }
+    >
       <PagedTable
         label="Partitions"
         rows={topic.partitions}
@@ -69,10 +80,19 @@ export function Partitions({ topic, tier }: { topic: Topic; tier?: TieredTopic }
           { title: "High watermark", style: "number minor", cell: (each) => count(reported(each, "high_watermark")) },
           { title: tier ? "Local size" : "Size", style: "number", cell: (each) => bytes(reported(each, "size_bytes")) },
           ...(tier ? tierColumns(({ partition }: Partition) => tier.partitions[partition]?.usage) : []),
-          canMove && {
+          canAlter && {
             title: "Actions",
             style: "actions",
-            cell: (each) => <MoveButton topic={topic} partition={each} size={reported(each, "size_bytes")} />,
+            cell: (each) => (
+              <>
+                {tier && (
+                  <DialogButton kind="quiet" text="Repair" label={`Repair ${topic.name}-${each.partition}`}>
+                    <RepairTier topic={topic.name} partition={each.partition} />
+                  </DialogButton>
+                )}
+                <MoveButton topic={topic} partition={each} size={reported(each, "size_bytes")} />
+              </>
+            ),
           },
         ]}
       />

@@ -15,11 +15,15 @@ export function useTierUsages(): Map<string, TierUsage | undefined> {
   return new Map(data?.topics.map(({ topic, usage }) => [topic, usage]));
 }
 
-/** With its partitions. Undefined unless the topic is tiered. */
-export function useTier(name: string): TieredTopic | undefined {
+/** A topic with its partitions, and whether two histories compete for the cluster's bucket. */
+type Tier = TieredTopic & { isContested: boolean };
+
+/** Undefined unless the topic is tiered. */
+export function useTier(name: string): Tier | undefined {
   const isTiered = useTierUsages().has(name);
   const { data } = useCall("TierService/DescribeTier", isTiered && { topic: name });
-  return data?.topics.find(({ topic }) => topic === name);
+  const tier = data?.topics.find(({ topic }) => topic === name);
+  return data && tier && { ...tier, isContested: data.contested };
 }
 
 export const tierColumns = <Row,>(usageOf: (row: Row) => TierUsage | undefined): Column<Row>[] => [
@@ -30,8 +34,13 @@ export const tierColumns = <Row,>(usageOf: (row: Row) => TierUsage | undefined):
 export const TierBadge = ({ usage }: { usage?: TierUsage }) =>
   usage?.problem ? <Badge tone="warning">tiering problem</Badge> : null;
 
-export function TierProblems({ tier }: { tier: TieredTopic }) {
+const CONTESTED =
+  "The bucket has a second history: a copy of this cluster uses it, or this cluster was rolled back. Retention deletes " +
+  "no tiered records, also not from the disks. The overview names the next steps.";
+
+export function TierProblems({ tier }: { tier: Tier }) {
   const problems = [...new Set(tier.partitions.flatMap(({ usage }) => usage?.problem || []))];
+  if (tier.isContested) problems.unshift(CONTESTED);
   if (problems.length === 0) return null;
   return (
     <Notice tone="warning" title="Tiering needs attention">

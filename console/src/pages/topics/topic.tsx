@@ -6,7 +6,7 @@ import { link } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Figures, Page, Views } from "../../ui/layout";
 import { Empty, Loaded } from "../../ui/states";
-import { MirroredNotice, useMirrorSource } from "../mirrors/progress";
+import { MirroredNotice, useMirrored } from "../mirrors/progress";
 import { Produce } from "../records/produce";
 import { Records } from "../records/records";
 import { type TopicSubjects, useTopicSubjects } from "../schemas/topic_subjects";
@@ -73,7 +73,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
   const retention = useRetention(topic);
   const subjects = useTopicSubjects(name);
   const tier = useTier(name);
-  const source = useMirrorSource(name);
+  const mirrored = useMirrored(name);
   const load = activity.data?.topics.find((each) => each.topic === name);
 
   const content = (topic: Topic, allowed: Rights) => (
@@ -92,7 +92,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
           "Value schema": schemaLink(subjects.value),
         }}
       />
-      {source && <MirroredNotice source={source} topic={name} />}
+      {mirrored && <MirroredNotice {...mirrored} topic={name} />}
       {tier && <TierProblems tier={tier} />}
       <HeldRecords topic={topic} canRead={allowed.canSee("READ")} />
       <Views
@@ -103,7 +103,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
             <Records
               topic={topic}
               tier={tier}
-              canProduce={!source && allowed.canChange("WRITE")}
+              canProduce={!mirrored && allowed.canChange("WRITE")}
               hasSchema={!!subjects.value}
             />
           ),
@@ -137,7 +137,13 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
         !topic.internal &&
         rights.data && (
           // This key and that of the settings close a dialog if another topic gets this name.
-          <Actions key={topic.topic_id} topic={topic} rights={rights.data} subjects={subjects} isMirrored={!!source} />
+          <Actions
+            key={topic.topic_id}
+            topic={topic}
+            rights={rights.data}
+            subjects={subjects}
+            isMirrored={!!mirrored}
+          />
         )
       }
     >
