@@ -157,10 +157,8 @@ class Transfer {
       Set(CURLOPT_POSTFIELDS, call_.body.empty() ? "" : call_.body.data());
     }
     if (!call_.login.has_value()) return;
-    const auto& [user, password, s3_region] = *call_.login;
-    Set(CURLOPT_USERNAME, user.c_str());
-    Set(CURLOPT_PASSWORD, password.c_str());
-    if (!s3_region.empty()) Set(CURLOPT_AWS_SIGV4, Cat("aws:amz:", s3_region, ":s3").c_str());
+    Set(CURLOPT_USERNAME, call_.login->user.c_str());
+    Set(CURLOPT_PASSWORD, call_.login->password.c_str());
   }
 
   static size_t OnHeader(char* bytes, size_t, size_t count, void* transfer) {

@@ -35,7 +35,7 @@ absl::Status CheckHttpCall(const HttpCall& call) {
   }
   std::string head = call.url;
   for (const auto& [name, value] : call.headers) head += name + value;
-  if (call.login.has_value()) head += call.login->user + call.login->s3_region;
+  if (call.login.has_value()) head += call.login->user;
   if (absl::c_none_of(head, absl::ascii_iscntrl)) return absl::OkStatus();
   return MakeError(Reason::kInvalidArgument, "the URL or a header has a control character");
 }

@@ -17,23 +17,20 @@ namespace catamaran {
 inline constexpr char kFormContentType[] = "application/x-www-form-urlencoded";
 
 struct HttpCall {
-  struct Login {
+  struct Login {  // for Basic authentication
     std::string user;
     std::string password;
-    // Empty: Basic authentication. Otherwise the password isn't sent, and signs the request for S3
-    // in this region (Signature Version 4). The URL is signed as it's written, so sort its query.
-    std::string s3_region = "";
   };
 
   std::string method = "GET";
   std::string url;          // http or https
-  bool keeps_dots = false;  // ".." in the path is sent as it is. Not with a signature
+  bool keeps_dots = false;  // ".." in the path is sent as it is
   std::map<std::string, std::string> headers;
   Buffer body;  // of a POST or PUT
   std::optional<Login> login;
-  std::string ca_file;                          // empty: the system's authorities
-  Duration timeout = std::chrono::seconds(10);  // of the whole call
-  Duration connect_timeout = std::chrono::seconds(10);
+  std::string ca_file;                                  // empty: the system's authorities
+  Duration timeout = std::chrono::seconds(10);          // of the whole call
+  Duration connect_timeout = std::chrono::seconds(10);  // includes the look-up of the host's name
   Duration silence_max{0};  // it also times out if no byte moves for about this long. 0: no limit
   size_t reply_bytes_max = 1 << 20;
 };

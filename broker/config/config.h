@@ -142,6 +142,11 @@ struct BrokerConfig {
   std::string tier_role;
   std::string tier_token_file;
   std::string tier_sts_url;
+  std::string tier_encryption;
+  std::string tier_kms_key;
+  std::string tier_storage_class;
+  std::string tier_checksum;
+  int64_t tier_connect_timeout_ms = 0;
   int64_t tier_object_bytes = 0;
   int64_t tier_upload_after_ms = 0;
   int64_t tier_cache_bytes = 0;

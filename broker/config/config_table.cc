@@ -359,6 +359,25 @@ constexpr ConfigKey kKeys[] = {
     Text("tier", "sts_url", kString, "", "",
          "Where the token is exchanged for keys. Empty: Amazon's STS in the region, for s3://.",
          &Config::tier_sts_url),
+    Text("tier", "encryption", kEnum, "default", "default|AES256|aws:kms|aws:kms:dsse",
+         "Server-side encryption that each upload asks for. default: none is named, so the "
+         "bucket's own setting applies.",
+         &Config::tier_encryption),
+    Text("tier", "kms_key", kString, "", "",
+         "Id or ARN of the key for aws:kms and aws:kms:dsse. Empty: the store's default key.",
+         &Config::tier_kms_key),
+    Text("tier", "storage_class", kString, "", "",
+         "Storage class of new objects, such as STANDARD_IA. It must serve reads at once. Empty: "
+         "the bucket's default.",
+         &Config::tier_storage_class),
+    Text("tier", "checksum", kEnum, "crc32c", "crc32c|md5|none",
+         "Checksum in the headers of each upload. Use md5 if the store refuses CRC-32C. The broker "
+         "reads each upload back with any of them.",
+         &Config::tier_checksum),
+    Number("tier", "connect_timeout_ms", kMilliseconds, "10s", 100, 25'000,
+           "Time limit for a connection to the store or to STS, including the look-up of its "
+           "name. Raise it if name servers are slow.",
+           &Config::tier_connect_timeout_ms),
     Number("tier", "object_bytes", kBytes, "64MiB", 64 * kKiB, 128 * kMiB,
            "A partition's records are uploaded when they fill an object of this size.",
            &Config::tier_object_bytes),

@@ -1,6 +1,7 @@
 #include "broker/tier/bucket_check.h"
 
-#include "absl/algorithm/container.h"
+#include <map>
+
 #include "base/text.h"
 
 namespace catamaran::broker {
@@ -8,11 +9,23 @@ namespace {
 
 constexpr size_t kProbeBytes = 4096;
 constexpr ObjectRange kProbePart = {1000, 2000};
+// Above 1 MiB, libcurl asks before it sends a body, and nginx by default refuses it.
+constexpr size_t kLargeProbeBytes = (1 << 20) + kProbeBytes;
+// For the first write, beyond the time for its connections.
+constexpr Duration kFirstAnswerTime = std::chrono::seconds(2);
 
 Buffer ProbeContent(uint64_t id) {
   Random random(id);
   std::string content(kProbeBytes, '\0');
   for (char& byte : content) byte = static_cast<char>(random.Next());
+  return Buffer::FromString(std::move(content));
+}
+
+Buffer LargeProbeContent(uint64_t id) {
+  const Buffer part = ProbeContent(id);
+  std::string content;
+  content.reserve(kLargeProbeBytes);
+  while (content.size() < kLargeProbeBytes) content += part.view();
   return Buffer::FromString(std::move(content));
 }
 
@@ -35,7 +48,8 @@ absl::Status CompareProbe(const absl::StatusOr<Buffer>& read, const Buffer& writ
 
 }  // namespace
 
-// The steps after the write, one after the other.
+// The steps after the first write, one after the other. It owns itself until the last one has
+// ended.
 class BucketChecker::Run : public std::enable_shared_from_this<Run> {
  public:
   Run(BucketChecker checker, uint64_t own, uint64_t shared, Done done)
@@ -43,7 +57,8 @@ class BucketChecker::Run : public std::enable_shared_from_this<Run> {
 
   void OnWritten(BucketVerdict verdict) {
     if (verdict.failed != BucketStep::kNone) return done_(std::move(verdict));
-    store_.Get(key_, std::nullopt, deadline_, Then(&Run::OnWhole));
+    deadline_ = checker_.Deadline();
+    store_.Put(large_key_, large_, deadline_, Then(&Run::OnLargeWritten));
   }
 
  private:
@@ -52,22 +67,32 @@ class BucketChecker::Run : public std::enable_shared_from_this<Run> {
     return [self = shared_from_this(), step](Result result) { (*self.*step)(result); };
   }
 
+  void OnLargeWritten(const absl::Status& status) {
+    if (!status.ok()) return End(BucketStep::kWrite, status);
+    store_.Get(large_key_, std::nullopt, deadline_, Then(&Run::OnWhole));
+  }
+
   void OnWhole(const absl::StatusOr<Buffer>& read) {
-    const absl::Status same = CompareProbe(read, ProbeContent(own_));
+    const absl::Status same = CompareProbe(read, large_);
     if (!same.ok()) return End(BucketStep::kRead, same);
     store_.Get(key_, kProbePart, deadline_, Then(&Run::OnPart));
   }
 
+  // A first page of one object can't have both probes, so a second page must follow.
   void OnPart(const absl::StatusOr<Buffer>& read) {
     const absl::Status same =
         CompareProbe(read, ProbeContent(own_).Sub(kProbePart.position, kProbePart.length));
     if (!same.ok()) return End(BucketStep::kRead, same);
-    store_.List(checker_.folder_, "", deadline_, Then(&Run::OnPage));
+    store_.List(checker_.folder_, "", deadline_, Then(&Run::OnPage), /*objects_max=*/1);
   }
 
   void OnPage(const absl::StatusOr<ObjectPage>& page) {
     if (!page.ok()) return End(BucketStep::kList, page.status());
-    if (absl::c_linear_search(page->objects, ListedObject{key_, kProbeBytes})) {
+    for (const ListedObject& object : page->objects) {
+      const auto probe = unlisted_.find(object.key);
+      if (probe != unlisted_.end() && probe->second == object.size) unlisted_.erase(probe);
+    }
+    if (unlisted_.empty()) {
       if (shared_ == 0) return End(BucketStep::kList, absl::OkStatus());
       store_.Get(checker_.KeyOf(shared_), std::nullopt, deadline_, Then(&Run::OnShared));
     } else if (page->next.empty()) {
@@ -87,10 +112,18 @@ class BucketChecker::Run : public std::enable_shared_from_this<Run> {
   }
 
   void End(BucketStep step, const absl::Status& status) {
-    checker_.DeleteProbe(
-        own_, [self = shared_from_this(), first = VerdictOf(step, status)](BucketVerdict deletion) {
-          self->done_(first.failed == BucketStep::kNone ? std::move(deletion) : first);
-        });
+    verdict_ = VerdictOf(step, status);
+    deadline_ = checker_.Deadline();
+    checker_.Delete(large_key_, deadline_, Then(&Run::OnLargeDeleted));
+  }
+
+  void OnLargeDeleted(const BucketVerdict& deletion) {
+    if (verdict_.failed == BucketStep::kNone) verdict_ = deletion;
+    checker_.Delete(key_, deadline_, Then(&Run::OnDeleted));
+  }
+
+  void OnDeleted(const BucketVerdict& deletion) {
+    done_(verdict_.failed == BucketStep::kNone ? deletion : verdict_);
   }
 
   const BucketChecker checker_;
@@ -99,7 +132,11 @@ class BucketChecker::Run : public std::enable_shared_from_this<Run> {
   Done done_;
   ObjectStore& store_ = *checker_.store_;
   const std::string key_ = checker_.KeyOf(own_);
-  const MonotonicTime deadline_ = checker_.Deadline();
+  const std::string large_key_ = key_ + "-large";
+  const Buffer large_ = LargeProbeContent(own_);
+  std::map<std::string, uint64_t> unlisted_ = {{key_, kProbeBytes}, {large_key_, kLargeProbeBytes}};
+  MonotonicTime deadline_;
+  BucketVerdict verdict_;  // of the first step that has failed
 };
 
 BucketChecker::BucketChecker(ObjectStore* store, Clock* clock, ClusterId cluster)
@@ -117,18 +154,27 @@ void BucketChecker::WriteProbe(uint64_t id, Done done) const {
                  {.problem = "The configuration names no bucket.",
                   .advice = "Set tier.url, and restart the broker."}});
   }
-  store_->Put(KeyOf(id), ProbeContent(id), Deadline(),
+  store_->Put(KeyOf(id), ProbeContent(id), clock_->Now() + FirstWriteTime(),
               [done = std::move(done)](absl::Status status) mutable {
                 done(VerdictOf(BucketStep::kWrite, status));
               });
 }
 
+// It might wait for the look-ups of two names, of STS and of the store. Later requests find the
+// keys and the connection ready.
+Duration BucketChecker::FirstWriteTime() const {
+  const Duration connection = store_ == nullptr ? Duration(0) : store_->connect_timeout();
+  return std::max(kBucketCheckTime, connection + kFirstAnswerTime);
+}
+
 void BucketChecker::DeleteProbe(uint64_t id, Done done) const {
-  const MonotonicTime deadline = Deadline();
+  Delete(KeyOf(id), Deadline(), std::move(done));
+}
+
+void BucketChecker::Delete(const std::string& key, MonotonicTime deadline, Done done) const {
   store_->Delete(
-      KeyOf(id), deadline,
-      [store = store_, key = KeyOf(id), deadline,
-       done = std::move(done)](absl::Status status) mutable {
+      key, deadline,
+      [store = store_, key, deadline, done = std::move(done)](absl::Status status) mutable {
         if (!status.ok()) return done(VerdictOf(BucketStep::kDelete, status));
         store->Get(key, std::nullopt, deadline,
                    [then = std::move(done)](absl::StatusOr<Buffer> read) mutable {

@@ -1,4 +1,4 @@
-// Tries all that a broker needs of a bucket, with small objects that it deletes again.
+// Tries all that a broker needs of a bucket, with objects that it deletes again.
 #pragma once
 
 #include <string>
@@ -15,10 +15,11 @@ struct BucketVerdict {
   StoreTrouble trouble;
 };
 
-// For the steps before the deletion together, and again for the deletion.
+// For the steps between the first write and the deletion together, and again for the deletion.
 inline constexpr Duration kBucketCheckTime = std::chrono::seconds(5);
 
-// A thread-safe value. Each `done` runs once, on any thread. A probe is an object whose key and
+// Runs one broker's part of `tier check`. It's a thread-safe value without state, which must not
+// outlive the store. Each `done` runs once, on any thread. A probe is an object whose key and
 // content follow from its id, which is random and not 0.
 class BucketChecker {
  public:
@@ -31,11 +32,15 @@ class BucketChecker {
   void Check(uint64_t own, uint64_t shared, Done done) const;
   void WriteProbe(uint64_t id, Done done) const;
   void DeleteProbe(uint64_t id, Done done) const;
+  // Check() ends within it.
+  Duration time_max() const { return FirstWriteTime() + 2 * kBucketCheckTime; }
 
  private:
   class Run;
 
   std::string KeyOf(uint64_t id) const;
+  Duration FirstWriteTime() const;
+  void Delete(const std::string& key, MonotonicTime deadline, Done done) const;
   MonotonicTime Deadline() const { return clock_->Now() + kBucketCheckTime; }
 
   ObjectStore* store_;

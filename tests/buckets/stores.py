@@ -52,10 +52,10 @@ class Store(brokers.Workspace):
 
 class Minio(Store):
     def __init__(self, scheme: str = "http", region: str = "us-east-1", issuer: str = "", port: int = 9000,
-                 parent: pathlib.Path | None = None) -> None:
+                 parent: pathlib.Path | None = None, kms_key: str = "") -> None:
         self.address = f"127.0.0.1:{port}"
         super().__init__(f"{scheme}://{self.address}", region, parent)
-        self.issuer = issuer
+        self.issuer, self.kms_key = issuer, kms_key
 
     def start(self) -> None:
         certs = self.directory / "certs"
@@ -66,6 +66,8 @@ class Minio(Store):
             shutil.copy(identity.key, certs / "private.key")
         variables = {"MINIO_ROOT_USER": KEY_ID, "MINIO_ROOT_PASSWORD": SECRET, "MINIO_SITE_REGION": self.region,
                      "MINIO_UPDATE": "off", "MINIO_BROWSER": "off"}
+        if self.kms_key:
+            variables["MINIO_KMS_SECRET_KEY"] = f"{self.kms_key}:{base64.b64encode(bytes(32)).decode()}"
         if self.issuer:
             variables |= {"MINIO_IDENTITY_OPENID_CONFIG_URL": self.issuer, "MINIO_IDENTITY_OPENID_CLIENT_ID": "logs"}
         self.launch([PROGRAMS / "minio", "server", f"--address={self.address}", f"--certs-dir={certs}", self.data],

@@ -18,7 +18,7 @@ def settings() -> dict[str, list[str]]:
     for heading, prefix in (("Keys", ""), ("Topic settings", "topic.")):
         section = page.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
         for name, values, default in re.findall(r"^\| `(\S+)` \| .*? \| (.*?) \| (.*?) \|", section, re.MULTILINE):
-            has_choices = re.fullmatch(r"[\w.]+(, [\w.]+)+", values) and prefix + name not in LISTS
+            has_choices = re.fullmatch(r"[\w.:]+(, [\w.:]+)+", values) and prefix + name not in LISTS
             found[prefix + name] = values.split(", ") + [""] * (default == "(empty)") if has_choices else []
     del found["topic.protected"]  # it has no default for all topics
     return found

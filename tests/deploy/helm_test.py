@@ -176,6 +176,11 @@ class HelmTest(unittest.TestCase):
             self.assertEqual(tomllib.loads(toml_of(documents)).get("tier"), values["tier"])
             self.assertEqual(pod_of(documents), pod_of(variant("default")))
 
+    def test_settings_for_uploads_join_those_of_the_bucket(self):
+        uploads = {"encryption": "aws:kms", "kms_key": "alias/logs", "storage_class": "STANDARD_IA", "checksum": "md5"}
+        documents = render_chart({"tier": {**AMAZON, "keysSecret": "keys"}, "config": {"tier": uploads}})
+        self.assertLessEqual({**AMAZON, **uploads}.items(), tomllib.loads(toml_of(documents))["tier"].items())
+
     def test_the_folder_of_sources_is_the_whole_secret(self):
         pod, folder = pod_of(variant("mirror")), tomllib.loads(toml_of(variant("mirror")))["mirror"]["sources"]
         self.assertIn({"name": "mirror-sources", "mountPath": folder, "readOnly": True},
@@ -312,6 +317,7 @@ class HelmTest(unittest.TestCase):
                 ({"tier": {"keysSecret": "a"}}, "need tier.url"),
                 ({"tier": {"url": "s3://logs", "keysSecret": "a"}}, "needs tier.region"),
                 ({"tier": AMAZON}, "The bucket needs keys"),
+                ({"config": {"tier": {"encryption": "kms"}}}, "isn't a valid value of config.tier.encryption"),
                 ({**VARIANTS["mirror"], "config": {"mirror": {"sources": "/mnt"}}}, "Set either mirror"),
                 ({"replicas": 1}, "set both to 1"),
                 ({"tls": {"certManager": True, "secret": "a"}}, "Set either"),

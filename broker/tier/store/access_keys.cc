@@ -11,7 +11,7 @@
 namespace catamaran::broker {
 namespace {
 
-constexpr Duration kStsTimeout = std::chrono::seconds(4);
+constexpr Duration kStsAnswerTime = std::chrono::seconds(4);  // beyond the time for the connection
 // Between requests to STS.
 constexpr Duration kStsPause = std::chrono::seconds(10);
 constexpr Duration kStsPauseWithoutKeys = std::chrono::milliseconds(250);
@@ -37,6 +37,17 @@ class FileKeys final : public KeySource {
   }
 };
 
+// Exchanges the token for temporary keys, and keeps them. The token is the whole proof, so STS
+// takes this request without a signature. The S3 backend owns it, and at most one request is under
+// way.
+//
+// clang-format off
+//   keys                                  Get() answers          and asks STS
+//   valid, in their first half            with them              no
+//   valid, in their second half           with them              every kStsPause
+//   none, expired, or Replace()d          when STS has answered  yes
+//   the same, and STS has just refused    with that refusal      after kStsPauseWithoutKeys
+// clang-format on
 class WebIdentity final : public KeySource {
  public:
   explicit WebIdentity(WebIdentityOptions options) : options_(std::move(options)) {}
@@ -70,7 +81,8 @@ class WebIdentity final : public KeySource {
          .headers = {{"Content-Type", kFormContentType}},
          .body = Buffer::FromString(std::move(form)),
          .ca_file = options_.ca_file,
-         .timeout = kStsTimeout},
+         .timeout = options_.connect_timeout + kStsAnswerTime,
+         .connect_timeout = options_.connect_timeout},
         [this, token](absl::StatusOr<HttpReply> reply) {
           RemoveSecret(*token, &reply);
           options_.executor->Post([this, got = std::move(reply)] { OnKeys(ReadStsReply(got)); });

@@ -33,6 +33,7 @@ struct WebIdentityOptions {
   std::string ca_file;
   std::string role;     // some servers need none
   std::string session;  // names this broker in the provider's logs
+  Duration connect_timeout = kStoreConnectTimeout;
   HttpClient* http = nullptr;
   Clock* clock = nullptr;
   Executor* executor = nullptr;

@@ -14,6 +14,8 @@
 namespace catamaran::broker {
 
 inline constexpr uint64_t kObjectBytesMax = 256 << 20;
+// The default of tier.connect_timeout_ms. A resolver waits 5 s for a dead first name server.
+inline constexpr Duration kStoreConnectTimeout = std::chrono::seconds(10);
 
 struct ObjectRange {
   uint64_t position = 0;
@@ -24,6 +26,8 @@ struct ObjectRange {
 struct ListedObject {
   std::string key;  // another program's object can have any
   uint64_t size = 0;
+  // Its storage class serves no reads. Only a read shows whether a person has restored it.
+  bool is_archived = false;
   bool operator==(const ListedObject&) const = default;
 };
 
@@ -35,10 +39,11 @@ struct ObjectPage {
 struct StoreRequest {
   enum class Verb : uint8_t { kPut, kGet, kList, kDelete };
   Verb verb = Verb::kGet;
-  std::string key;                   // of kList: the folder
-  Buffer bytes;                      // of kPut
-  std::optional<ObjectRange> range;  // of kGet
-  std::string page;                  // of kList
+  std::string key;                     // of kList: the folder
+  Buffer bytes;                        // of kPut
+  std::optional<ObjectRange> range;    // of kGet
+  std::string page;                    // of kList
+  size_t page_objects_max = SIZE_MAX;  // of kList. The store has a limit of its own
 };
 
 struct StoreResult {
@@ -55,6 +60,8 @@ class StoreBackend {
   // `request` is valid, and lives until `done` runs. That is once, on the executor, and can be
   // after `deadline`. Errors: StoreError, MissingObject, ShortObject.
   virtual void Try(const StoreRequest& request, MonotonicTime deadline, Done done) = 0;
+  // How long an attempt can wait for its connection. Thread-safe.
+  virtual Duration connect_timeout() const { return Duration(0); }
 };
 
 struct StoreTrouble {

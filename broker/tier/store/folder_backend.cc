@@ -56,6 +56,7 @@ absl::Status DeleteFile(FileSystem& fs, const std::string& key) {
   return absl::IsNotFound(status) ? absl::OkStatus() : status;
 }
 
+// Runs each attempt as one job of the pool. It has no state, so a folder can come and go.
 class FolderBackend final : public StoreBackend {
  public:
   explicit FolderBackend(FolderOptions options) : options_(std::move(options)) {}
@@ -96,7 +97,8 @@ class FolderBackend final : public StoreBackend {
       case StoreRequest::Verb::kGet:
         return GetFile(fs, request, &result->bytes);
       case StoreRequest::Verb::kList:
-        return ListFiles(fs, request.key, request.page, options_.page_objects, &result->page);
+        return ListFiles(fs, request.key, request.page,
+                         std::min(request.page_objects_max, options_.page_objects), &result->page);
       case StoreRequest::Verb::kDelete:
         break;
     }

@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
+#include "base/backoff.h"
 #include "base/error.h"
 #include "base/text.h"
 
@@ -27,7 +28,7 @@ bool IsValid(const StoreRequest& request) {
   const ObjectRange range = request.range.value_or(ObjectRange{0, 1});
   return key.size() <= kObjectKeyBytesMax && absl::c_all_of(Split(key, '/'), IsKeyName) &&
          request.bytes.size() <= kObjectBytesMax && range.position < range.end() &&
-         range.end() <= kObjectBytesMax;
+         range.end() <= kObjectBytesMax && request.page_objects_max > 0;
 }
 
 absl::Status StoreStops() {
@@ -71,8 +72,11 @@ void ObjectStore::Get(std::string key, std::optional<ObjectRange> range, Monoton
 }
 
 void ObjectStore::List(std::string folder, std::string page, MonotonicTime deadline,
-                       Done<absl::StatusOr<ObjectPage>> done) {
-  Submit({.verb = StoreRequest::Verb::kList, .key = std::move(folder), .page = std::move(page)},
+                       Done<absl::StatusOr<ObjectPage>> done, size_t objects_max) {
+  Submit({.verb = StoreRequest::Verb::kList,
+          .key = std::move(folder),
+          .page = std::move(page),
+          .page_objects_max = objects_max},
          deadline, WithPart(&StoreResult::page, std::move(done)));
 }
 
@@ -137,7 +141,7 @@ void ObjectStore::OnAttempt(uint64_t id, absl::StatusOr<StoreResult> result) {
       StoreTroubleOf(result.status()).is_transient) {
     operation.failure = std::move(result).status();
     // At random, so that the brokers don't return to a busy store all at once.
-    const int64_t longest = kFirstPauseMax.count() << (operation.attempts - 1);
+    const int64_t longest = DoublingPause(kFirstPauseMax, operation.attempts - 1).count();
     const Duration pause(random_.Between(longest / 2, longest));
     executor_->PostAt(clock_->Now() + pause, [this, id] { Attempt(id); });
     return;

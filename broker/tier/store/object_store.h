@@ -1,4 +1,4 @@
-// A bucket of immutable objects. ../README.md has its invariants and failures.
+// A bucket of immutable objects. README.md has its invariants and failures.
 #pragma once
 
 #include <atomic>
@@ -18,6 +18,9 @@ inline constexpr size_t kObjectKeyBytesMax = 512;
 inline constexpr size_t kStoreOperationsMax = 256;
 inline constexpr int kStoreAttemptsMax = 5;
 
+// Gives each operation a deadline and retries, and limits their number. Its backend makes the
+// single attempts, on the store's own executor. The broker's process owns it through a RealStore.
+//
 // Thread-safe. Each `done` runs once, on any thread, perhaps before the method returns, and must be
 // quick. All methods can fail with
 // - kStorageFailed, which StoreTroubleOf explains. A change might still take effect, at any time;
@@ -33,6 +36,7 @@ class ObjectStore {
               Executor* executor, Random random);
 
   const std::string& url() const { return url_; }
+  Duration connect_timeout() const { return backend_->connect_timeout(); }
 
   void Put(std::string key, Buffer bytes, MonotonicTime deadline, Done<absl::Status> done);
   // Without a range: all of it. A range can't be empty. absl::IsNotFound: there is no such object.
@@ -41,7 +45,7 @@ class ObjectStore {
            Done<absl::StatusOr<Buffer>> done);
   // The objects at any depth below `folder`, such as "a/b/". `page` is empty for the first one.
   void List(std::string folder, std::string page, MonotonicTime deadline,
-            Done<absl::StatusOr<ObjectPage>> done);
+            Done<absl::StatusOr<ObjectPage>> done, size_t objects_max = SIZE_MAX);
   // Also succeeds if there is no such object.
   void Delete(std::string key, MonotonicTime deadline, Done<absl::Status> done);
 

@@ -12,19 +12,22 @@ namespace catamaran::broker {
 
 absl::Status CheckStoreSettings(const StoreSettings& settings) {
   const auto refuse = [](std::string_view why) { return MakeError(Reason::kInvalidConfig, why); };
-  const auto& [url, region, ca_file, keys_file, role, token_file, sts_url] = settings;
+  const auto& [url, region, ca_file, keys_file, role, token_file, sts_url, uploads,
+               connect_timeout] = settings;
   const bool has_identity = !(role + token_file + sts_url).empty();
   BucketAddress address;
   if (!url.empty()) {
     CATAMARAN_ASSIGN_OR_RETURN(address, ParseBucketAddress(url, region));
   }
   if (address.url.empty()) {
-    if (!has_identity && (region + ca_file + keys_file).empty()) return absl::OkStatus();
+    if (!has_identity && (region + ca_file + keys_file).empty() && uploads == UploadSettings())
+      return absl::OkStatus();
     return refuse(
         url.empty()
             ? "The keys of 'tier' have no effect without 'tier.url'. Set it, or remove them."
             : "A folder in 'tier.url' needs no other keys of 'tier'. Remove them.");
   }
+  CATAMARAN_RETURN_IF_ERROR(CheckUploadSettings(uploads));
   if (!keys_file.empty()) {
     if (!has_identity) return absl::OkStatus();
     return refuse(
@@ -78,12 +81,15 @@ std::unique_ptr<StoreBackend> RealStore::MakeBackend(const StoreSettings& settin
       .ca_file = settings.ca_file,
       .role = settings.role,
       .session = session,
+      .connect_timeout = settings.connect_timeout,
       .http = http_.get(),
       .clock = &SystemClock(),
       .executor = executor_.get()};
   return MakeS3Backend(
       {.address = address,
        .ca_file = settings.ca_file,
+       .uploads = settings.uploads,
+       .connect_timeout = settings.connect_timeout,
        .keys = settings.keys_file.empty() ? MakeWebIdentity(identity) : MakeFileKeys(),
        .read_secret = [secret] { return ReadSecretFile(secret); },
        .http = http_.get(),

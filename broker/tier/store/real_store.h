@@ -7,6 +7,7 @@
 #include "base/http/http_client.h"
 #include "broker/tier/store/bucket_address.h"
 #include "broker/tier/store/object_store.h"
+#include "broker/tier/store/upload_settings.h"
 
 namespace catamaran::broker {
 
@@ -19,11 +20,16 @@ struct StoreSettings {
   std::string role;
   std::string token_file;
   std::string sts_url;
+  UploadSettings uploads;
+  Duration connect_timeout = kStoreConnectTimeout;
 };
 
 // kInvalidConfig. Reads no file. Settings that are all empty are valid.
 absl::Status CheckStoreSettings(const StoreSettings& settings);
 
+// Owns an ObjectStore with its executor, pool and HTTP client, and ends them in the right order.
+// The broker's process has one for its whole life if tier.url is set, and calls it on its main
+// thread.
 class RealStore {
  public:
   // It neither reads the keys nor asks the store, so a broker starts while its bucket is down.

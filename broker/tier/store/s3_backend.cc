@@ -1,52 +1,34 @@
 #include "broker/tier/store/s3_backend.h"
 
-#include <openssl/sha.h>
-
-#include "absl/strings/escaping.h"
-#include "base/crc32c.h"
 #include "base/http/url.h"
 #include "base/text.h"
-#include "base/varint.h"
 #include "broker/tier/store/s3_replies.h"
+#include "broker/tier/store/signature.h"
 
 namespace catamaran::broker {
 namespace {
 
-constexpr Duration kConnectTimeout = std::chrono::seconds(3);
 constexpr Duration kSilenceMax = std::chrono::seconds(15);
-// A page has up to 1,000 keys of 1,024 bytes, and each byte can need an escape.
+constexpr size_t kPageObjectsMax = 1000;
+// A key has up to 1,024 bytes, and each byte can need an escape.
 constexpr size_t kListingBytesMax = 4 << 20;
 
-std::string Sha256Of(const Buffer& bytes) {
-  std::string hash(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(),
-         reinterpret_cast<unsigned char*>(hash.data()));
-  return absl::BytesToHexString(hash);
-}
-
-std::string ChecksumOf(const Buffer& bytes) {
-  std::string crc;
-  AppendBigEndian(&crc, Crc32c(bytes.view()));
-  return absl::Base64Escape(crc);
-}
-
 // It takes long for a large object. Valid keys and prefixes need no escapes in a path.
-HttpCall CallFor(const BucketAddress& bucket, const StoreRequest& request) {
+HttpCall CallFor(const S3Options& options, const StoreRequest& request) {
+  const BucketAddress& bucket = options.address;
   const std::string key = bucket.prefix + request.key;
   // Where nobody can change a body on its way, its hash would only cost time, on both sides.
   const bool signs_body = request.bytes.empty() || !IsPrivateUrl(bucket.url);
-  const std::string hash = signs_body ? Sha256Of(request.bytes) : "UNSIGNED-PAYLOAD";
+  const std::string hash = signs_body ? Sha256Hex(request.bytes.view()) : "UNSIGNED-PAYLOAD";
   HttpCall call = {.url = Cat(bucket.url, "/", key),
-                   .headers = {{"x-amz-content-sha256", hash}},
-                   .connect_timeout = kConnectTimeout,
+                   .headers = {{kPayloadHeader, hash}},
+                   .ca_file = options.ca_file,
+                   .connect_timeout = options.connect_timeout,
                    .silence_max = kSilenceMax};
   switch (request.verb) {
     case StoreRequest::Verb::kPut:
       call.method = "PUT";
-      call.headers["Content-Type"] = "application/octet-stream";
-      // A bucket with Object Lock requires a checksum.
-      call.headers["x-amz-sdk-checksum-algorithm"] = "CRC32C";
-      call.headers["x-amz-checksum-crc32c"] = ChecksumOf(request.bytes);
+      call.headers.merge(UploadHeaders(options.uploads, request.bytes.view()));
       call.body = request.bytes;
       break;
     case StoreRequest::Verb::kGet:
@@ -58,11 +40,11 @@ HttpCall CallFor(const BucketAddress& bucket, const StoreRequest& request) {
       }
       break;
     case StoreRequest::Verb::kList:
-      // Sorted by name, for the signature.
       call.url =
           Cat(bucket.url, "/?",
               request.page.empty() ? "" : Cat("continuation-token=", UrlEncoded(request.page), "&"),
-              "encoding-type=url&list-type=2&max-keys=1000&prefix=", UrlEncoded(key));
+              "encoding-type=url&list-type=2&max-keys=",
+              std::min(request.page_objects_max, kPageObjectsMax), "&prefix=", UrlEncoded(key));
       call.reply_bytes_max = kListingBytesMax;
       break;
     case StoreRequest::Verb::kDelete:
@@ -72,6 +54,20 @@ HttpCall CallFor(const BucketAddress& bucket, const StoreRequest& request) {
   return call;
 }
 
+// A store that ignores the header would keep the records unencrypted, and no operator would know.
+absl::Status CheckEncryption(const UploadSettings& settings, const HttpReply& reply) {
+  if (settings.encryption.empty() || reply.headers.contains(kEncryptionHeader))
+    return absl::OkStatus();
+  return StoreError(
+      {.problem = Cat("The store took an object, but didn't confirm its encryption with ",
+                      settings.encryption, "."),
+       .advice = "Turn on encryption in the store. If it encrypts all objects without being asked, "
+                 "remove tier.encryption."});
+}
+
+// One attempt is one signed HTTP call. The pool prepares it and reads the file with the secret, the
+// key source turns that into keys, and the executor signs the call and reads its reply. The
+// ObjectStore owns the backend, which has no state besides that of its key source.
 class S3Backend final : public StoreBackend {
  public:
   explicit S3Backend(S3Options options) : options_(std::move(options)) {}
@@ -79,7 +75,7 @@ class S3Backend final : public StoreBackend {
   void Try(const StoreRequest& request, MonotonicTime deadline, Done done) override {
     const auto attempt = std::make_shared<Attempt>(Attempt{request, deadline, std::move(done)});
     const auto prepare = [this, attempt] {
-      attempt->call = CallFor(options_.address, attempt->request);
+      attempt->call = CallFor(options_, attempt->request);
       attempt->secret = options_.read_secret();
     };
     const auto send = [this, attempt] {
@@ -91,6 +87,8 @@ class S3Backend final : public StoreBackend {
     const IoLane lane = request.bytes.empty() ? IoLane::kRead : IoLane::kCompute;
     options_.pool->Submit(lane, prepare, options_.executor, send);
   }
+
+  Duration connect_timeout() const override { return options_.connect_timeout; }
 
  private:
   struct Attempt {
@@ -105,9 +103,7 @@ class S3Backend final : public StoreBackend {
   void Send(const std::shared_ptr<Attempt>& attempt, const AccessKeys& keys) {
     attempt->keys = keys;
     HttpCall& call = attempt->call;
-    call.login = {keys.id, keys.secret, options_.address.region};
-    if (!keys.session_token.empty()) call.headers["x-amz-security-token"] = keys.session_token;
-    call.ca_file = options_.ca_file;
+    SignForS3(keys, options_.address.region, options_.clock->WallNow(), &call);
     call.timeout = attempt->deadline - options_.clock->Now();
     options_.http->Send(std::move(call), [this, attempt](absl::StatusOr<HttpReply> reply) {
       options_.executor->Post(
@@ -117,11 +113,21 @@ class S3Backend final : public StoreBackend {
 
   void OnReply(Attempt& attempt, absl::StatusOr<HttpReply> reply) {
     RemoveSecret(attempt.keys.session_token, &reply);
+    const bool is_upload = attempt.request.verb == StoreRequest::Verb::kPut;
+    const absl::Status encryption =
+        is_upload && reply.ok() ? CheckEncryption(options_.uploads, *reply) : absl::OkStatus();
     absl::StatusOr<StoreResult> result =
         ReadS3Reply(attempt.request, options_.address.prefix, std::move(reply));
+    if (result.ok() && !encryption.ok()) return attempt.done(encryption);
+    if (result.ok()) return attempt.done(std::move(result));
+
+    StoreTrouble trouble = StoreTroubleOf(result.status());
+    const std::string more = is_upload ? UploadAdvice(options_.uploads, trouble.provider_code) : "";
     if (RefusesKeys(result.status())) {
-      StoreTrouble trouble = StoreTroubleOf(result.status());
       trouble.is_transient = options_.keys->Replace(attempt.keys.id);
+      result = StoreError(trouble);
+    } else if (!more.empty()) {
+      trouble.advice += Cat(trouble.advice.empty() ? "" : " ", more);
       result = StoreError(trouble);
     }
     attempt.done(std::move(result));

@@ -9,12 +9,15 @@
 #include "broker/tier/store/access_keys.h"
 #include "broker/tier/store/backend.h"
 #include "broker/tier/store/bucket_address.h"
+#include "broker/tier/store/upload_settings.h"
 
 namespace catamaran::broker {
 
 struct S3Options {
   BucketAddress address;
   std::string ca_file;
+  UploadSettings uploads;
+  Duration connect_timeout = kStoreConnectTimeout;
   std::unique_ptr<KeySource> keys;
   std::function<std::optional<std::string>()> read_secret;  // the file that `keys` takes
   HttpClient* http = nullptr;

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/http/url.h"
 #include "base/text.h"
+#include "broker/tier/store/upload_settings.h"
 
 namespace catamaran::broker {
 namespace {
@@ -43,7 +44,8 @@ constexpr std::pair<const char*, const char*> kAdviceByCodes[] = {
     {"QuotaExceeded XMinioAdminBucketQuotaExceeded XMinioStorageFull",
      "Give the bucket more space, or a higher quota."},
     {"InvalidObjectState",
-     "Restore the object, and remove the lifecycle rule that has archived it."},
+     "Remove the lifecycle rule that has archived the object. Restore the object, and copy it onto "
+     "its own key with a storage class that serves reads at once."},
     {"NoSuchKey", kAddressAdvice},  // for a listing: the server took the bucket's name for a key
 };
 
@@ -76,14 +78,17 @@ std::string HeaderIn(const HttpReply& reply, const std::string& name) {
 // `key` is the setting with the server's URL.
 absl::Status NoReply(std::string_view server, std::string_view key, const absl::Status& error) {
   const Reason reason = ReasonOf(error);
+  std::string advice = Cat("Check that the server runs, and the host and port in ", key,
+                           ". A port with TLS needs https://.");
+  if (reason == Reason::kTlsFailed) {
+    advice = Cat("Set tier.ca to the authority of the server's certificate, or use http:// in ",
+                 key, " if the port has no TLS.");
+  } else if (reason == Reason::kDeadlineExceeded) {
+    advice += " If the name servers are slow, raise tier.connect_timeout_ms.";
+  }
   return StoreError(
       {.problem = Cat("The request to ", server, " failed: ", error.message(), "."),
-       .advice =
-           reason == Reason::kTlsFailed
-               ? Cat("Set tier.ca to the authority of the server's certificate, or use http:// in ",
-                     key, " if the port has no TLS.")
-               : Cat("Check that the server runs, and the host and port in ", key,
-                     ". A port with TLS needs https://."),
+       .advice = advice,
        // A connection that breaks in its handshake is a failure of TLS, too.
        .is_transient = reason != Reason::kInvalidArgument && reason != Reason::kLimitExceeded});
 }
@@ -113,6 +118,12 @@ absl::StatusOr<StoreResult> ReadRefusal(const StoreRequest& request, const HttpR
   if (code.empty() && !trouble.is_transient) trouble.advice = kAddressAdvice;
   for (const auto& [codes, advice] : kAdviceByCodes) {
     if (IsAmong(code, codes)) trouble.advice = advice;
+  }
+  if (code == "AccessDenied" && request.verb == StoreRequest::Verb::kGet)
+    trouble.advice += " Objects with SSE-KMS also need kms:Decrypt for their key.";
+  if (reply.status == 413) {
+    trouble.advice =
+        "Let the store, and any proxy before it, take requests of twice tier.object_bytes.";
   }
   const std::string region = HeaderIn(reply, "x-amz-bucket-region");
   if (reply.status == 301 && !region.empty())
@@ -171,7 +182,9 @@ absl::StatusOr<StoreResult> ReadListing(const StoreRequest& request, std::string
     if (!key.starts_with(folder)) return NotOfS3("the listing is of another folder");
     if (!size.has_value()) return NotOfS3("the listing has an object without a size");
     // Some servers and consoles keep an entry for each folder.
-    if (!key.ends_with('/')) page.objects.push_back({key.substr(prefix.size()), *size});
+    if (key.ends_with('/')) continue;
+    page.objects.push_back(
+        {key.substr(prefix.size()), *size, IsArchiveClass(TextIn(entry, "StorageClass"))});
   }
   return StoreResult{.page = std::move(page)};
 }

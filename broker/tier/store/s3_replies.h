@@ -7,15 +7,9 @@
 
 #include "base/http/http_client.h"
 #include "broker/tier/store/backend.h"
+#include "broker/tier/store/signature.h"
 
 namespace catamaran::broker {
-
-struct AccessKeys {
-  std::string id;
-  std::string secret;
-  std::string session_token;  // can be empty
-  TimestampMs expires{0};     // 0: unknown
-};
 
 // `prefix` is in front of all keys in the bucket, and not in the request or the result.
 absl::StatusOr<StoreResult> ReadS3Reply(const StoreRequest& request, std::string_view prefix,

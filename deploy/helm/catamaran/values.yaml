@@ -67,6 +67,7 @@ security:
   adminSecret: ""
 
 # The bucket for tiered storage (docs/tiering.md). Brokers store records there after `catamaran tier enable`.
+# Encryption, the storage class and the checksum are keys of config.tier, such as config.tier.encryption.
 tier:
   url: ""  # s3://BUCKET/PREFIX for Amazon, or https://HOST:PORT/BUCKET/PREFIX for another server. Empty: none
   region: ""  # s3:// needs it

@@ -109,7 +109,7 @@ TEST_P(HttpClientContract, RefusesOtherSchemesAndLineBreaks) {
   EXPECT_EQ(FailureOf({.url = "file:///dev/null"}), Reason::kInvalidArgument);
   EXPECT_EQ(FailureOf({.url = url_, .headers = {{"Note", "a\r\nOther: b"}}}),
             Reason::kInvalidArgument);
-  EXPECT_EQ(FailureOf({.url = url_, .login = {{"a\nOther: b", "secret", "region"}}}),
+  EXPECT_EQ(FailureOf({.url = url_, .login = {{"a\nOther: b", "secret"}}}),
             Reason::kInvalidArgument);
 }
 

@@ -56,5 +56,22 @@ TEST(BucketSettings, AServerNeedsOneSourceOfKeys) {
   }
 }
 
+TEST(BucketSettings, UploadsAskForNothingThatCanNotBeRead) {
+  const auto check = [](const UploadSettings& uploads, const char* url = "https://a.example/logs") {
+    return CheckStoreSettings(
+        {.url = url, .keys_file = url[0] == 'f' ? "" : "k", .uploads = uploads});
+  };
+  EXPECT_EQ(check({"aws:kms", "arn:aws:kms:eu-west-1:1:key/a", "GLACIER_IR"}), absl::OkStatus());
+  for (const UploadSettings& invalid : std::vector<UploadSettings>{{.kms_key = "a"},
+                                                                   {"AES256", "a"},
+                                                                   {"aws:kms", "a b"},
+                                                                   {.storage_class = "glacier"},
+                                                                   {.storage_class = "GLACIER"},
+                                                                   {"", "", "DEEP_ARCHIVE"}}) {
+    EXPECT_EQ(ReasonOf(check(invalid)), Reason::kInvalidConfig);
+  }
+  EXPECT_FALSE(check({.encryption = "AES256"}, "file:///a").ok()) << "a folder isn't encrypted";
+}
+
 }  // namespace
 }  // namespace catamaran::broker

@@ -1,4 +1,5 @@
-// The invariants of broker/tier/README.md under random faults, and the rows of its failure table.
+// The invariants of broker/tier/store/README.md under random faults, and the rows of its failure
+// table.
 #include "gmock/gmock.h"
 #include "tests/broker/tier/store_rig.h"
 
@@ -204,6 +205,62 @@ TEST(StoreFaults, AnObjectWithoutALengthMightBeCut) {
   EXPECT_FALSE(ReadS3Reply({.key = "a"}, "", reply).ok());
   reply.headers["transfer-encoding"] = "chunked";
   EXPECT_TRUE(ReadS3Reply({.key = "a"}, "", reply).ok());
+}
+
+TEST(StoreFaults, AListingMarksArchivedObjects) {
+  SimStoreRig rig;
+  rig.s3.objects = {{"our/t/a", {}}, {"our/t/b", {}}};
+  rig.s3.archived = {"our/t/b"};
+  std::vector<ListedObject> all;
+  ObjectPage page;
+  do {
+    page = rig.List("t/", page.next).value();
+    all.insert(all.end(), page.objects.begin(), page.objects.end());
+  } while (!page.next.empty());
+  EXPECT_EQ(all, (std::vector<ListedObject>{{"t/a", 0, false}, {"t/b", 0, true}}));
+}
+
+TEST(StoreUploads, OnlyUploadsHaveTheHeadersOfTheSettings) {
+  SimStoreRig rig(SimStoreRig::kKeysFile, 1, sim::kSimBucketUrl,
+                  {"aws:kms", "alias/logs", "STANDARD_IA", UploadChecksum::kMd5});
+  std::string sent;
+  rig.server = [&](const HttpCall& call) {
+    sent.clear();
+    for (const auto& [name, value] : call.headers) sent += Cat(name, ": ", value, "\n");
+    return rig.s3.Serve(call);
+  };
+  EXPECT_EQ(rig.Put("a", "abc"), absl::OkStatus());
+  for (const char* line :
+       {"x-amz-server-side-encryption: aws:kms\n", "kms-key-id: alias/logs\n",
+        "x-amz-storage-class: STANDARD_IA\n", "Content-MD5: kAFQmDzST7DWlj99KOF/cg==\n"}) {
+    EXPECT_THAT(sent, HasSubstr(line));
+  }
+  EXPECT_THAT(sent, Not(HasSubstr("checksum")));
+  EXPECT_EQ(rig.Get("a").value(), "abc");
+  EXPECT_THAT(sent, Not(HasSubstr("encryption")));  // Amazon refuses such a read
+}
+
+TEST(StoreUploads, AStoreThatIgnoresTheEncryptionFails) {
+  SimStoreRig rig(SimStoreRig::kKeysFile, 1, sim::kSimBucketUrl, {.encryption = "AES256"});
+  rig.server = [](const HttpCall&) { return HttpReply{200, {{"etag", "1"}}}; };
+  EXPECT_THAT(StoreTroubleOf(rig.Put("a", "x")).problem, HasSubstr("didn't confirm"));
+  EXPECT_EQ(rig.store_calls, 1);
+}
+
+TEST(StoreUploads, TheAdviceForAStoreWithoutCrc32cWorks) {
+  for (const UploadChecksum checksum :
+       {UploadChecksum::kCrc32c, UploadChecksum::kMd5, UploadChecksum::kNone}) {
+    SimStoreRig rig(SimStoreRig::kKeysFile, 1, sim::kSimBucketUrl, {.checksum = checksum});
+    rig.server = [&rig](const HttpCall& call) {
+      const bool has_crc = call.headers.contains("x-amz-checksum-crc32c") ||
+                           call.headers.contains("x-amz-sdk-checksum-algorithm");
+      return has_crc ? sim::S3Refusal(501, "NotImplemented") : rig.s3.Serve(call);
+    };
+    const absl::Status status = rig.Put("a", "x");
+    EXPECT_EQ(status.ok(), checksum != UploadChecksum::kCrc32c);
+    if (status.ok()) continue;
+    EXPECT_THAT(StoreTroubleOf(status).advice, HasSubstr("set tier.checksum to md5"));
+  }
 }
 
 TEST(StoreSigning, ABodyIsHashedWhereOthersCouldChangeIt) {

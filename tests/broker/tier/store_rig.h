@@ -55,7 +55,7 @@ class StoreRig {
     ObjectPage page;
     do {
       CATAMARAN_ASSIGN_OR_RETURN(page, List(folder, page.next));
-      for (const auto& [key, size] : page.objects) all.push_back(Cat(key, ":", size));
+      for (const ListedObject& each : page.objects) all.push_back(Cat(each.key, ":", each.size));
     } while (!page.next.empty());
     std::sort(all.begin(), all.end());
     return all;
@@ -71,9 +71,9 @@ class SimStoreRig : public StoreRig {
   static constexpr char kPrefix[] = "our/";
 
   explicit SimStoreRig(Kind kind = kKeysFile, uint64_t seed = 1,
-                       const char* url = sim::kSimBucketUrl)
+                       const char* url = sim::kSimBucketUrl, const UploadSettings& uploads = {})
       : world(seed),
-        store_("sim", MakeBackend(kind, url), &node.clock(), executor.get(),
+        store_("sim", MakeBackend(kind, url, uploads), &node.clock(), executor.get(),
                world.random().Fork()) {}
 
   ObjectStore& store() override { return store_; }
@@ -100,7 +100,8 @@ class SimStoreRig : public StoreRig {
   std::optional<std::string> token_file = s3.web_token;
 
  private:
-  std::unique_ptr<StoreBackend> MakeBackend(Kind kind, const char* url) {
+  std::unique_ptr<StoreBackend> MakeBackend(Kind kind, const char* url,
+                                            const UploadSettings& uploads) {
     if (kind == kFolder) {
       return MakeFolderBackend(
           {[this] { return disk; }, pool.get(), executor.get(), /*page_objects=*/37});
@@ -111,6 +112,7 @@ class SimStoreRig : public StoreRig {
                                          .executor = executor.get()};
     return MakeS3Backend(
         {.address = ParseBucketAddress(Cat(url, "/", kPrefix), "").value(),
+         .uploads = uploads,
          .keys = kind == kKeysFile ? MakeFileKeys() : MakeWebIdentity(identity),
          .read_secret = [this, kind] { return kind == kKeysFile ? keys_file : token_file; },
          .http = &http,

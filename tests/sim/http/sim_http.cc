@@ -7,6 +7,11 @@ namespace catamaran::sim {
 
 void SimHttp::Send(HttpCall call, Done done) {
   if (stopped_) return;
+  if (faults.lookup > Duration(0)) {
+    const std::string host(Split(call.url, '/').at(2));
+    if (!known_hosts_.contains(host))
+      return SendAfterLookup(host, std::move(call), std::move(done));
+  }
   const auto end =
       [this, once = std::make_shared<Done>(std::move(done))](absl::StatusOr<HttpReply> reply) {
         if (*once != nullptr && !stopped_) std::exchange(*once, nullptr)(std::move(reply));
@@ -32,6 +37,19 @@ void SimHttp::Send(HttpCall call, Done done) {
     reply->headers["content-length"] = Cat(reply->body.size());
     reply->body.size() > call.reply_bytes_max ? answer(ReplyTooLarge(call)) : answer(*reply);
   });
+}
+
+void SimHttp::SendAfterLookup(std::string host, HttpCall call, Done done) {
+  const Duration wait = std::min({faults.lookup, call.connect_timeout, call.timeout});
+  call.timeout -= wait;
+  world_.Schedule(
+      world_.Now() + wait, "http look-up",
+      [this, host, call, is_found = wait == faults.lookup, done = std::move(done)]() mutable {
+        if (stopped_) return;
+        if (!is_found) return done(MakeError(Reason::kDeadlineExceeded, "timed out"));
+        known_hosts_.insert(host);
+        Send(call, std::move(done));
+      });
 }
 
 void SimHttp::Within(Duration delay_max, Task task) {

@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <set>
 
 #include "base/http/http_client.h"
 #include "tests/sim/sim_executor.h"
@@ -16,6 +17,8 @@ struct SimHttpFaults {
   double lost = 0;     // the server gets it, and the client times out
   double late = 0;     // the connection breaks, and the server gets it up to `late_max` later
   Duration late_max = std::chrono::minutes(1);
+  // Of a host's name, until one has ended within its call's connect_timeout.
+  Duration lookup{0};
 };
 
 // The server and this object must outlive the world's events.
@@ -32,11 +35,13 @@ class SimHttp final : public HttpClient {
   SimHttpFaults faults;
 
  private:
+  void SendAfterLookup(std::string host, HttpCall call, Done done);
   void Within(Duration delay_max, Task task);
 
   World& world_;
   const Server server_;
   bool stopped_ = false;
+  std::set<std::string> known_hosts_;
 };
 
 }  // namespace catamaran::sim

@@ -1,9 +1,10 @@
 #include "tests/sim/http/sim_s3.h"
 
-#include "absl/algorithm/container.h"
 #include "absl/time/time.h"
 #include "base/http/url.h"
 #include "base/text.h"
+#include "broker/tier/store/signature.h"
+#include "broker/tier/store/upload_settings.h"
 
 namespace catamaran::sim {
 namespace {
@@ -27,6 +28,27 @@ std::string Header(const HttpCall& call, const std::string& name) {
   return call.headers.contains(name) ? call.headers.at(name) : "";
 }
 
+// The key's id, the day, the region, and two constants.
+std::vector<std::string> CredentialOf(const HttpCall& call) {
+  const std::string authorization = Header(call, "Authorization");
+  const auto parts = Split(Split(Split(authorization, '=').at(1), ',').at(0), '/');
+  return {parts.begin(), parts.end()};
+}
+
+// Whether the call was signed with this secret, and hasn't changed since. Amazon's examples test
+// the signature itself.
+bool IsSignedWith(const HttpCall& call, const std::string& secret) {
+  absl::Time time;
+  if (!absl::ParseTime("%E4Y%m%dT%H%M%SZ", Header(call, "x-amz-date"), &time, nullptr))
+    return false;
+  HttpCall again = call;
+  again.headers.erase("Authorization");
+  const std::vector<std::string> credential = CredentialOf(call);
+  broker::SignForS3({credential.at(0), secret}, credential.at(2),
+                    TimestampMs(absl::ToUnixMillis(time)), &again);
+  return again.headers == call.headers;
+}
+
 }  // namespace
 
 HttpReply S3Refusal(int status, std::string_view code, std::string_view message) {
@@ -35,6 +57,11 @@ HttpReply S3Refusal(int status, std::string_view code, std::string_view message)
 }
 
 HttpReply SimS3::Serve(const HttpCall& call) {
+  if (call.url != kSimStsUrl) {
+    const auto account = accounts.find(CredentialOf(call).at(0));
+    if (account != accounts.end() && !IsSignedWith(call, account->second.secret))
+      return S3Refusal(403, "SignatureDoesNotMatch");
+  }
   if (!random_.Chance(trouble)) return ServeWell(call);
   const HttpReply refusals[] = {
       S3Refusal(503, "SlowDown"),
@@ -54,9 +81,8 @@ HttpReply SimS3::Serve(const HttpCall& call) {
 
 HttpReply SimS3::ServeWell(const HttpCall& call) {
   if (call.url == kSimStsUrl) return IssueKeys(call.body.view());
-  if (!accounts.contains(call.login.value().user)) return S3Refusal(403, "InvalidAccessKeyId");
-  const Account& account = accounts.at(call.login->user);
-  if (call.login->password != account.secret) return S3Refusal(403, "SignatureDoesNotMatch");
+  if (!accounts.contains(CredentialOf(call).at(0))) return S3Refusal(403, "InvalidAccessKeyId");
+  const Account& account = accounts.at(CredentialOf(call).at(0));
   if (Header(call, "x-amz-security-token") != account.session_token)
     return S3Refusal(400, "InvalidToken");
   if (clock_->Now() >= account.expires) return S3Refusal(400, "ExpiredToken");
@@ -67,12 +93,17 @@ HttpReply SimS3::ServeWell(const HttpCall& call) {
   if (key.starts_with('?')) return List(key.substr(1));
   if (call.method == "PUT") {
     objects[key] = call.body;
-    return {.headers = {{"etag", "1"}}};
+    HttpReply reply = {.headers = {{"etag", "1"}}};
+    if (const std::string kind = Header(call, broker::kEncryptionHeader); !kind.empty())
+      reply.headers[broker::kEncryptionHeader] = kind;
+    return reply;
   }
   if (call.method == "DELETE") {
     objects.erase(key);
     return {.status = 204};
   }
+  if (archived.contains(key) && !restored.contains(key))
+    return S3Refusal(403, "InvalidObjectState");
   return objects.contains(key) ? Get(call, objects.at(key)) : S3Refusal(404, "NoSuchKey");
 }
 
@@ -88,7 +119,7 @@ HttpReply SimS3::Get(const HttpCall& call, const Buffer& object) const {
 }
 
 HttpReply SimS3::List(std::string_view query) {
-  if (!absl::c_is_sorted(Split(query, '&'))) return S3Refusal(403, "SignatureDoesNotMatch");
+  const int64_t asked = ParseNumber<int64_t>(Parameter(query, "max-keys")).value();
   const std::string prefix = Parameter(query, "prefix");
   const std::string token = Parameter(query, "continuation-token");
   if (!token.empty() && !token.starts_with(kPageTokenStart))
@@ -96,10 +127,11 @@ HttpReply SimS3::List(std::string_view query) {
   auto next = objects.lower_bound(token.empty() ? prefix : UrlDecoded(Split(token, ':').at(1)));
   const auto has_more = [&] { return next != objects.end() && next->first.starts_with(prefix); };
   std::string contents;
-  for (int64_t left = random_.Between(0, page_objects_max); left > 0 && has_more();
+  for (int64_t left = random_.Between(0, std::min(asked, page_objects_max)); left > 0 && has_more();
        --left, ++next) {
-    contents += Element("Contents", Element("Key", UrlEncoded(next->first)),
-                        Element("Size", next->second.size()));
+    contents += Element(
+        "Contents", Element("Key", UrlEncoded(next->first)), Element("Size", next->second.size()),
+        Element("StorageClass", archived.contains(next->first) ? "GLACIER" : "STANDARD"));
   }
   if (has_more()) {
     contents += Element("NextContinuationToken", kPageTokenStart, random_.Next(), ":",

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/http/http_client.h"
@@ -27,6 +28,9 @@ class SimS3 {
   HttpReply Serve(const HttpCall& call);
 
   std::map<std::string, Buffer> objects;
+  // Keys of objects that a lifecycle rule has archived, and of those among them that can be read.
+  std::set<std::string> archived;
+  std::set<std::string> restored;
   std::map<std::string, Account> accounts = {{"id", {"hush"}}};
   std::string web_token = "web token";  // STS gives keys for an hour in exchange for it
   int64_t page_objects_max = 1000;      // a page has any number up to this, also none

@@ -74,7 +74,7 @@ class BucketRound : public std::enable_shared_from_this<BucketRound> {
     request.set_probe_id(shared);
     context_.router.Call<v1::CheckBucketResponse>(
         broker, Method::kCheckBucket, caller_, request,
-        context_.router.Now() + 2 * kBucketCheckTime + kRemoteAnswerGrace,
+        context_.router.Now() + checker_.time_max() + kRemoteAnswerGrace,
         [broker, add](absl::StatusOr<v1::CheckBucketResponse> answer) {
           if (answer.ok() && answer->brokers_size() == 1 &&
               answer->brokers(0).broker_id() == broker.value()) {

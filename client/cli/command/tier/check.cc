@@ -6,8 +6,9 @@ namespace catamaran::cli {
 class TierCheck : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Have each broker write, read, list and delete a small object in the bucket of its "
-        "tier.url. The exit code is 10 if one can't, or if they have different buckets",
+        "Have each broker write, read, list and delete two objects in the bucket of its tier.url, "
+        "with its settings for uploads, and with a listing of two pages. The exit code is 10 if "
+        "one can't, or if they have different buckets",
         "  catamaran tier check");
   }
 
