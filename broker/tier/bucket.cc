@@ -10,6 +10,7 @@ namespace catamaran::broker::tier {
 namespace {
 
 constexpr size_t kBytesPerSecondMin = 256 << 10;
+constexpr size_t kArchivedTriesMax = 16;
 
 std::string MarkerKey(uint64_t marker) {
   return Cat("marker/", absl::Hex(marker, absl::kZeroPad16));
@@ -114,8 +115,8 @@ void Bucket::List(const std::string& folder, std::function<void(const ListedObje
       [*this, folder, visit,
        done = std::move(done)](const absl::StatusOr<ObjectPage>& listed) mutable {
         if (!listed.ok()) return done(listed.status());
-        for (const auto& [key, size] : listed->objects) {
-          visit({key.substr(key.find('/') + 1 + folder.size()), size});
+        for (const auto& [key, size, is_archived] : listed->objects) {
+          visit({key.substr(key.find('/') + 1 + folder.size()), size, is_archived});
         }
         if (listed->next.empty()) return done(absl::OkStatus());
         List(folder, visit, std::move(done), listed->next);
@@ -125,7 +126,8 @@ void Bucket::List(const std::string& folder, std::function<void(const ListedObje
 void Bucket::ListObjects(const TopicPartitionId& partition, Result<StoredObjects> done) const {
   const auto objects = std::make_shared<StoredObjects>();
   const auto add = [objects](const ListedObject& object) {
-    if (const auto name = ObjectName::Parse(object.key)) objects->push_back({*name, object.size});
+    if (const auto name = ObjectName::Parse(object.key))
+      objects->push_back({*name, object.size, object.is_archived});
   };
   List(FolderOf(partition), add,
        [objects, done = std::move(done)](const absl::Status& status) mutable {
@@ -134,6 +136,31 @@ void Bucket::ListObjects(const TopicPartitionId& partition, Result<StoredObjects
                    [](const auto& a, const auto& b) { return a.name < b.name; });
          done(std::move(*objects));
        });
+}
+
+void Bucket::CheckArchived(const TopicPartitionId& partition, StoredObjects objects,
+                           Done done) const {
+  std::erase_if(objects, [](const StoredObject& object) { return !object.is_archived; });
+  const size_t count = objects.size();
+  std::vector<std::function<void(Done)>> tries;
+  while (!objects.empty() && tries.size() < kArchivedTriesMax) {
+    std::swap(objects[context_->random.Below(objects.size())], objects.back());
+    const std::string key = FolderOf(partition) + objects.back().name.ToString();
+    objects.pop_back();
+    tries.push_back([*this, key, count](Done next) {
+      Get(key, ObjectRange{0, 1},
+          [count, whole = WholeKey(key),
+           then = std::move(next)](const absl::StatusOr<Buffer>& byte) mutable {
+            if (byte.ok() || IsGone(byte.status())) return then(absl::OkStatus());
+            StoreTrouble trouble = StoreTroubleOf(byte.status());
+            trouble.problem =
+                Cat("The bucket has archived ", count, " of the partition's objects, and ", whole,
+                    " can't be read. ", trouble.problem);
+            then(StoreError(trouble));
+          });
+    });
+  }
+  InTurn(std::move(tries), context_->life.Once(std::move(done)));
 }
 
 void Bucket::LoadTrailer(const TopicPartitionId& partition, const StoredObject& object,
@@ -178,13 +205,45 @@ void Bucket::Compare(const std::string& key, Buffer bytes, Done done) const {
       });
 }
 
+// The probe has a key of its own, so no cache and no earlier probe can answer for it.
+void Bucket::ProbeIfNeeded(Done done) const {
+  if (!context_->failed_uploads.needs_probe()) return done(absl::OkStatus());
+  const std::string key = Cat("check/", absl::Hex(context_->NewName(), absl::kZeroPad16));
+  const Buffer text = Buffer::Copy("Catamaran tries whether it can read what it writes.\n");
+  InTurn({std::bind_front(&Bucket::Put, *this, key, text),
+          std::bind_front(&Bucket::Compare, *this, key, text)},
+         [*this, key, done = std::move(done)](const absl::Status& status) mutable {
+           if (status.ok()) context_->failed_uploads.OnProbeRead();
+           // Not Delete(), which counts objects with records.
+           Request<absl::Status>(
+               key, 0, [this](auto... all) { context_->store->Delete(std::move(all)...); },
+               [](const absl::Status&) {});
+           done(status);
+         });
+}
+
 // A folder can be unmounted and back within an upload. With the marker between them, the write and
 // the read can't both fall into that time.
 void Bucket::Store(const std::string& key, Buffer bytes, Done done) const {
+  const std::string folder = key.substr(0, key.rfind('/') + 1);
+  if (absl::Status paused = context_->failed_uploads.Admit(folder, context_->Now()); !paused.ok())
+    return context_->life.Once(std::move(done))(std::move(paused));
   const auto check = std::bind_front(&Bucket::CheckMarker, *this);
-  InTurn({check, std::bind_front(&Bucket::Put, *this, key, bytes), check,
-          std::bind_front(&Bucket::Compare, *this, key, bytes)},
-         std::move(done));
+  const auto read_back = [*this, folder, key, bytes](Done next) {
+    Compare(
+        key, bytes,
+        [context = context_, folder, then = std::move(next)](const absl::Status& status) mutable {
+          context->failed_uploads.OnReadBack(folder, status, context->Now(),
+                                             context->options.pause_max);
+          then(status);
+        });
+  };
+  InTurn({check, std::bind_front(&Bucket::ProbeIfNeeded, *this),
+          std::bind_front(&Bucket::Put, *this, key, bytes), check, read_back},
+         [context = context_, done = std::move(done)](const absl::Status& status) mutable {
+           if (!status.ok()) context->failed_uploads.OnFailed();
+           done(status);
+         });
 }
 
 void Bucket::StoreMarker(uint64_t marker, Done done) const {
@@ -216,7 +275,9 @@ absl::Status Bucket::LossError(const TopicPartitionId& partition, const Row& row
       Reason::kCorruptLog,
       Cat("The offsets ", row.base.value(), " to ", row.end.value() - 1,
           " can't be read: the object ", WholeKey(FolderOf(partition)), row.object.ToString(),
-          is_missing ? " is missing from the bucket" : " in the bucket is damaged",
+          row.is_hole() ? " was missing or damaged at the last repair"
+          : is_missing  ? " is missing from the bucket"
+                        : " in the bucket is damaged",
           ". 'catamaran cluster health' says what to do."),
       {{"lost_from", Cat(row.base.value())},
        {"lost_to", Cat(row.end.value())},
@@ -225,6 +286,8 @@ absl::Status Bucket::LossError(const TopicPartitionId& partition, const Row& row
 
 void Bucket::Load(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done,
                   bool is_repeated) const {
+  if (row.is_hole())
+    return context_->life.Once(std::move(done))(LossError(partition, row, /*is_missing=*/false));
   Result<PieceRef> judge = [=, *this,
                             done = std::move(done)](absl::StatusOr<PieceRef> piece) mutable {
     if (piece.ok() ? *piece != nullptr : !IsGone(piece.status())) return done(std::move(piece));
