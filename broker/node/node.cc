@@ -53,6 +53,11 @@ void ReadOwnLog(const ServiceContext* context, TopicPartitionId partition, ReadC
   context->replicas->Read(**topic, partition.partition, std::move(command));
 }
 
+WriteLoad WriteLoadOf(const ServiceContext* context, MonotonicTime now) {
+  const OldReadPace& pace = context->replicas->old_reads();
+  return {pace.PercentAt(now), pace.written_bytes()};
+}
+
 // It runs the coordinators and the tier.
 Executor* GroupExecutor(const NodeOptions& options, const std::vector<Executor*>& shards) {
   return options.group_executor != nullptr ? options.group_executor : shards.front();
@@ -74,7 +79,9 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                           .metadata = seams.metadata,
                           .counters = seams.counters,
                           .read_log = std::bind_front(ReadOwnLog, &context_),
-                          .warn = seams.warn},
+                          .warn = seams.warn,
+                          .processors = std::ssize(shards),
+                          .write_load = std::bind_front(WriteLoadOf, &context_)},
                          options.tier, Random(options.seed + 1))),
       replicas_(shards, ForReplicas(seams, clocks_, tier_.get()), catalog_, options.replicas),
       producer_ids_(seams.metadata, options.self, seams.clock),

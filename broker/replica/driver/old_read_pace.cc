@@ -15,6 +15,7 @@ constexpr int64_t kSentBytesPerNanosecond = 2;
 
 void OldReadPace::OnWrite(MonotonicTime now, int64_t bytes) {
   yields_until_.store(now + kOldReadsYieldFor, std::memory_order_relaxed);
+  written_bytes_.fetch_add(bytes, std::memory_order_relaxed);
   if (credit_.load(std::memory_order_relaxed) >= kOldReadCreditMax) return;
   credit_.fetch_add(kOldReadCreditPerByte * bytes, std::memory_order_relaxed);
 }

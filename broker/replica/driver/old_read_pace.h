@@ -41,12 +41,17 @@ class OldReadPace {
   // The next reads pay for it.
   void OnRead(MonotonicTime now, Duration took, int64_t bytes);
 
+  // For downloads from the bucket, which have a pace of their own.
+  int64_t PercentAt(MonotonicTime now) const { return Yields(now) ? percent_.load() : 100; }
+  int64_t written_bytes() const { return written_bytes_.load(std::memory_order_relaxed); }
+
  private:
   bool Yields(MonotonicTime now) const;
 
   const int64_t behind_bytes_;
   std::atomic<int64_t> percent_;
   std::atomic<MonotonicTime> yields_until_{MonotonicTime()};
+  std::atomic<int64_t> written_bytes_{0};
   std::atomic<int64_t> credit_{0};  // in bytes; lowered only under mu_
   mutable Mutex mu_;
   MonotonicTime free_at_ ABSL_GUARDED_BY(mu_);

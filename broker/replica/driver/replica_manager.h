@@ -90,6 +90,7 @@ class ReplicaManager {
   // See ReplicaManagerOptions::free_bytes_min. Takes effect within `free_space_interval`.
   void SetFreeBytesMin(uint64_t bytes) { space_->SetReserve(bytes); }
   void SetOldReadsPercent(int64_t percent) { old_reads_->SetPercent(percent); }
+  const OldReadPace& old_reads() const { return *old_reads_; }
   // Measured within the last `free_space_interval`; zeros before Start().
   FreeSpace free_space() const { return space_->space(); }
   // The time until produce requests will be rejected for that reason, at the current rate. nullopt:

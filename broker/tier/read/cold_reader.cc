@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/tier/read/lookups.h"
@@ -20,6 +21,12 @@ absl::Status RetryError(std::string_view why) {
 
 absl::Status LateError() {
   return RetryError("Their download continues. Retry after a short pause.");
+}
+
+absl::Status SilenceError() {
+  return RetryError(Cat("Nothing has arrived from the bucket for ",
+                        kColdWaitMax / std::chrono::seconds(1),
+                        " s. Check the store, and the network to it."));
 }
 
 // See ReadCommand::wants_only_time.
@@ -148,8 +155,8 @@ void ColdReader::Read(TopicPartitionId partition, ColdRead read, TierSink::ReadD
                context_->Now() + (wish.wants_only_time ? kTimeWaitMax : kColdWaitMax));
   const metadata::TierRef state = read.state;
   reads_.emplace(id, WaitingRead{wish, std::move(read), std::move(done), can_wait});
-  const auto [search, is_new] = searches_.try_emplace(wish);
-  search->second.insert(id);
+  const auto [search, is_new] = searches_.try_emplace(wish, RunningSearch{context_->Now()});
+  search->second.reads.insert(id);
   if (is_new) std::make_shared<Search>(this, wish, state)->Start();
   if (const auto it = reads_.find(id); it != reads_.end()) {
     it->second.timer = context_->executor->PostAt(
@@ -159,11 +166,16 @@ void ColdReader::Read(TopicPartitionId partition, ColdRead read, TierSink::ReadD
 
 void ColdReader::OnSearched(const Wish& wish, const absl::StatusOr<Chunk>& chunk) {
   const auto search = searches_.extract(wish);
-  if (search.mapped().empty() && chunk.ok()) {
+  failures_.erase(wish);
+  if (!chunk.ok() && IsRetriable(ReasonOf(chunk.status()))) {
+    if (failures_.size() >= kColdRequestsMax) failures_.clear();
+    failures_[wish] = {chunk.status(), context_->Now() + context_->options.request_timeout};
+  }
+  if (search.mapped().reads.empty() && chunk.ok()) {
     if (unclaimed_.size() >= kColdRequestsMax) unclaimed_.clear();
     unclaimed_[wish] = {chunk->row, nullptr, chunk->state};
   }
-  for (const ReadId& id : search.mapped()) {
+  for (const ReadId& id : search.mapped().reads) {
     WaitingRead& waiting = reads_.at(id);
     if (wish.wants_only_time && (!chunk.ok() || chunk->piece == nullptr)) {
       Finish(id, StandIn(wish.offset, chunk.ok() ? chunk->row.max_timestamp : kNoTimestamp));
@@ -215,8 +227,20 @@ void ColdReader::GiveUp(ReadId id, bool is_late) {
   const WaitingRead& waiting = it->second;
   if (waiting.wish.wants_only_time) return Finish(id, StandIn(waiting.wish.offset, kNoTimestamp));
   if (!waiting.error.ok()) return Finish(id, waiting.error);
+  if (const auto failure = failures_.find(waiting.wish);
+      failure != failures_.end() && context_->Now() < failure->second.forgotten_at) {
+    return Finish(id, failure->second.error);
+  }
   if (is_late && !waiting.can_wait) return Finish(id, LateError());
+  if (is_late && IsStuck(waiting.wish)) return Finish(id, SilenceError());
   Finish(id, storage::ReadResult());
+}
+
+// A search that only waits for its turn behind other downloads isn't stuck.
+bool ColdReader::IsStuck(const Wish& wish) const {
+  const auto search = searches_.find(wish);
+  return search != searches_.end() &&
+         context_->Now() >= std::max(search->second.began, cache_->last_arrival()) + kColdWaitMax;
 }
 
 void ColdReader::Cancel(uint64_t token) {
@@ -229,7 +253,7 @@ void ColdReader::Finish(ReadId id, absl::StatusOr<storage::ReadResult> result) {
   WaitingRead waiting = std::move(reads_.extract(id).mapped());
   if (waiting.timer != kNoTimer) context_->executor->Cancel(waiting.timer);
   if (const auto search = searches_.find(waiting.wish); search != searches_.end())
-    search->second.erase(id);
+    search->second.reads.erase(id);
   waiting.done(std::move(waiting.read), std::move(result));
 }
 
@@ -262,6 +286,21 @@ void ColdReader::FinishLookup(uint64_t id, LookupResult result) {
   if (waiting.empty()) return;
   context_->executor->Cancel(waiting.mapped().timer);
   waiting.mapped().done(std::move(waiting.mapped().lookup), std::move(result));
+}
+
+void ColdReader::CheckInvariants() const {
+  size_t waiting = 0;  // for a search, and not only for their deadline
+  for (const auto& [wish, search] : searches_) {
+    for (const ReadId& id : search.reads)
+      CATAMARAN_CHECK(reads_.contains(id) && reads_.at(id).wish == wish, "a search has its reads");
+    waiting += search.reads.size();
+  }
+  for (const auto& [id, read] : reads_) {
+    CATAMARAN_CHECK(read.timer != kNoTimer, "each read ends in time");
+    waiting -= read.error.ok();
+  }
+  CATAMARAN_CHECK(waiting == 0, "a read has a search or an error");
+  CATAMARAN_CHECK(running_lookups_ >= lookups_.size(), "a look-up that waits is running");
 }
 
 void ColdReader::Stop() {

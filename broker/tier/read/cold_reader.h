@@ -10,11 +10,28 @@
 
 namespace catamaran::broker::tier {
 
-// Then a read gets no bytes. One without a deadline, and a look-up, get an error that says to
-// retry.
+// No request waits longer for the bucket.
 inline constexpr Duration kColdWaitMax = std::chrono::seconds(4);
 inline constexpr size_t kColdRequestsMax = 20'000;
 
+// Finds the chunk for each read in the partition's manifest, answers from the cache, and reads
+// ahead. The Tier owns it for its whole life, and uses it on its executor. Each request is answered
+// once.
+//
+// clang-format off
+//   a waiting read                                  gets
+//   its search finds the chunk                      the batches
+//   its records are lost, or its log has diverged   that error
+//   its search fails otherwise                      that error: at once if it has no deadline,
+//                                                   otherwise at the deadline or a cancel
+//   its deadline or a cancel comes first            the error of an earlier search for the same, if
+//                                                   none has succeeded since. Otherwise no bytes
+//   it's late without a deadline, or nothing has    an error that says to retry
+//   come from the bucket for kColdWaitMax
+// clang-format on
+//
+// An empty answer tells a client that all is well, and restarts its time limit. So an outage must
+// give none.
 class ColdReader {
  public:
   using OnError = std::function<void(const TopicPartitionId&, const absl::Status&)>;
@@ -26,6 +43,7 @@ class ColdReader {
   void Cancel(uint64_t token);
   void Lookup(TopicPartitionId partition, ColdLookup lookup, TierSink::LookupDone done);
   void Stop();  // after TierContext::Stop()
+  void CheckInvariants() const;
 
  private:
   // Reads that ask the same share a search, which a consumer's next fetch finds under way.
@@ -51,6 +69,14 @@ class ColdReader {
     TimerId timer = kNoTimer;
     absl::Status error = {};  // held back, so that the reader doesn't ask again without a pause
   };
+  struct RunningSearch {
+    MonotonicTime began;
+    std::set<ReadId> reads;
+  };
+  struct Failure {
+    absl::Status error;
+    MonotonicTime forgotten_at;
+  };
   struct WaitingLookup {
     ColdLookup lookup;
     TierSink::LookupDone done;
@@ -65,6 +91,7 @@ class ColdReader {
   void ReadAhead(const TopicPartitionId& partition, const metadata::TierState& state,
                  const Row& read);
   void GiveUp(ReadId id, bool is_late);
+  bool IsStuck(const Wish& wish) const;
   void Finish(ReadId id, absl::StatusOr<storage::ReadResult> result);
   void FinishLookup(uint64_t id, LookupResult result);
 
@@ -73,12 +100,13 @@ class ColdReader {
   const OnError on_error_;
   uint64_t last_id_ = 0;
   std::map<ReadId, WaitingRead> reads_;
-  std::map<Wish, std::set<ReadId>> searches_;
+  std::map<Wish, RunningSearch> searches_;  // Invariant: their reads are in reads_
+  std::map<Wish, Failure> failures_;        // of the last search, if it can be retried
   // What searches found after their reads had ended, without the pieces. With many partitions, the
   // pages that lead there leave the cache before the next fetch comes.
   std::map<Wish, Chunk> unclaimed_;
   std::map<uint64_t, WaitingLookup> lookups_;
-  size_t running_lookups_ = 0;  // also those that were answered without their result
+  size_t running_lookups_ = 0;  // Invariant: >= lookups_.size(), since late ones continue
   // Where readers have finished a chunk, and how many to load ahead when they finish the next.
   std::map<std::pair<TopicPartitionId, Offset>, int> runs_;
 };

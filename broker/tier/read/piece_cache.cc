@@ -1,5 +1,6 @@
 #include "broker/tier/read/piece_cache.h"
 
+#include "base/check.h"
 #include "broker/tier/store/object_store.h"
 
 namespace catamaran::broker::tier {
@@ -7,6 +8,8 @@ namespace {
 
 constexpr size_t kDownloadsMax = 96;
 static_assert(kDownloadsMax < kStoreOperationsMax / 2, "uploads and audits need the others");
+// Chunks that are read ahead must not keep those waiting that a consumer needs now.
+constexpr size_t kWaitingAheadMax = 4;
 constexpr int64_t kEntryBytes = 512;
 constexpr Duration kFreshFor = std::chrono::seconds(5);
 constexpr Duration kErrorKeptFor = std::chrono::seconds(1);
@@ -34,7 +37,8 @@ void PieceCache::Load(const TopicPartitionId& partition, const Row& row, Result<
 
 bool PieceCache::LoadAhead(const TopicPartitionId& partition, const Row& row) {
   if (entries_.contains(KeyOf(row))) return true;
-  if (downloads_ >= kDownloadsMax / 2 || fresh_bytes_ >= context_->options.cache_bytes / 2)
+  if (downloads_ >= kDownloadsMax / 2 || fresh_bytes_ >= context_->options.cache_bytes / 2 ||
+      waiting_chunks_.size() >= kWaitingAheadMax)
     return false;
   Load(partition, row, [](const auto&) {});
   return true;
@@ -43,7 +47,8 @@ bool PieceCache::LoadAhead(const TopicPartitionId& partition, const Row& row) {
 void PieceCache::StartDownloads() {
   const int64_t capacity = context_->options.cache_bytes;
   while (downloads_ < kDownloadsMax) {
-    const bool takes_chunk = !waiting_chunks_.empty() && fresh_bytes_ < capacity / 4 * 3;
+    const bool takes_chunk = !waiting_chunks_.empty() && fresh_bytes_ < capacity / 4 * 3 &&
+                             TakeTurn(entries_.at(waiting_chunks_.front()).row);
     std::deque<Key>& queue = takes_chunk ? waiting_chunks_ : waiting_pages_;
     if (queue.empty()) break;
     Download(queue.front());
@@ -52,6 +57,23 @@ void PieceCache::StartDownloads() {
   // No chunk evicts a page, since a fresh chunk is found only through its pages.
   Evict(pages_, capacity / 4);
   Evict(chunks_, capacity - fresh_bytes_ - pages_.bytes);
+}
+
+bool PieceCache::TakeTurn(const Row& chunk) {
+  const MonotonicTime now = context_->Now();
+  const int64_t percent = context_->write_load(now).old_reads_percent;
+  const MonotonicTime turn = pace_.NextTurn(percent);
+  if (turn <= now) {
+    pace_.OnStarted(now, percent, chunk.length);
+    return true;
+  }
+  if (std::exchange(awaits_turn_, true)) return false;
+  context_->counters->Add(Counter::kFetchDelayed);
+  context_->life.After(turn - now, [this] {
+    awaits_turn_ = false;
+    StartDownloads();
+  });
+  return false;
 }
 
 void PieceCache::Evict(Used& used, int64_t bytes_max) {
@@ -72,6 +94,7 @@ void PieceCache::OnLoaded(Key key, absl::StatusOr<PieceRef> piece) {
   Entry& entry = entries_.at(key);
   --downloads_;
   entry.loaded = piece;
+  if (piece.ok()) last_arrival_ = context_->Now();
   const int64_t more =
       piece.ok() ? static_cast<int64_t>((*piece)->batches.capacity() * sizeof(Piece::Batch))
                  : -entry.cost;
@@ -109,11 +132,31 @@ void PieceCache::ForgetErrors() {
 }
 
 void PieceCache::OnTick() {
+  pace_.MeasureWrites(context_->Now(), context_->write_load(context_->Now()).written_bytes);
   for (auto it = expiring_.begin(); it != expiring_.end();) {
     const auto [key, until] = *it++;
     if (until <= context_->Now()) Release(key);
   }
   StartDownloads();
+}
+
+void PieceCache::CheckInvariants() const {
+  size_t unloaded = 0;
+  int64_t bytes = 0;  // of all but the waiting entries
+  for (const auto& [key, entry] : entries_) {
+    const int places = !entry.loaded.has_value() + expiring_.contains(key) + entry.used.has_value();
+    CATAMARAN_CHECK(places == 1, "an entry has one state");
+    CATAMARAN_CHECK(entry.loaded.has_value() == entry.waiting.empty(),
+                    "readers wait for a download");
+    unloaded += !entry.loaded.has_value();
+    bytes += entry.cost;
+  }
+  for (const std::deque<Key>* queue : {&waiting_pages_, &waiting_chunks_}) {
+    for (const Key& key : *queue) bytes -= entries_.at(key).cost;
+  }
+  CATAMARAN_CHECK(unloaded == downloads_ + waiting_pages_.size() + waiting_chunks_.size(),
+                  "each download is counted");
+  CATAMARAN_CHECK(bytes == fresh_bytes_ + pages_.bytes + chunks_.bytes, "each byte is counted");
 }
 
 }  // namespace catamaran::broker::tier

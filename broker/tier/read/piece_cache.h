@@ -1,8 +1,4 @@
-// Pieces in memory, with one download for all who wait. A download outlives its readers.
-//
-// A chunk is *fresh* from the start of its download until a reader has reached its end. Fresh
-// chunks aren't evicted, and further downloads wait for room. Otherwise the chunks of many
-// partitions would replace each other before their consumer fetches again.
+// Chunks and pages of the bucket in memory, for consumers' reads.
 #pragma once
 
 #include <deque>
@@ -11,21 +7,42 @@
 #include <tuple>
 
 #include "broker/tier/bucket.h"
+#include "broker/tier/read/download_pace.h"
 
 namespace catamaran::broker::tier {
 
+// Downloads each piece once for all readers that wait for it. A download outlives its readers. The
+// Tier owns the cache for its whole life, and uses it on its executor.
+//
+// A chunk is *fresh* from the start of its download until a reader has reached its end. Fresh
+// chunks aren't evicted, and further downloads wait for room. Otherwise the chunks of many
+// partitions would replace each other before their consumer fetches again.
+//
+// clang-format off
+//   an entry is   and becomes   when
+//   absent        waiting       Load() or LoadAhead() asks for it
+//   waiting       downloading   few enough downloads run. A chunk also needs room, and its turn
+//   downloading   fresh         a chunk has arrived
+//   downloading   used          a page has arrived
+//   downloading   failed        the download has failed
+//   fresh         used          MarkRead(), or after 5 s
+//   failed        absent        ForgetErrors(), or after 1 s
+//   used          absent        it's the least recently used one, and room is needed
+// clang-format on
 class PieceCache {
  public:
-  explicit PieceCache(TierContext* context) : context_(context) {}
+  explicit PieceCache(TierContext* context) : context_(context), pace_(context->processors) {}
 
   PieceRef Find(const Row& row);  // null: it isn't in memory
   // `done` can run at once. An error of Bucket::Load is repeated for a second.
   void Load(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done);
-  // False: there is no room to spare.
+  // False: there is no room to spare, or other downloads wait for their turn.
   bool LoadAhead(const TopicPartitionId& partition, const Row& row);
   void MarkRead(const Row& row);
   void OnTick();
   void ForgetErrors();
+  MonotonicTime last_arrival() const { return last_arrival_; }  // of any piece
+  void CheckInvariants() const;
 
  private:
   using Key = std::tuple<uint64_t, uint32_t, uint32_t>;
@@ -45,6 +62,7 @@ class PieceCache {
   static Key KeyOf(const Row& row) { return {row.object.random, row.position, row.crc}; }
 
   void StartDownloads();
+  bool TakeTurn(const Row& chunk);  // False: StartDownloads() runs again at the next turn
   void Evict(Used& used, int64_t bytes_max);
   void Download(Key key);
   void OnLoaded(Key key, absl::StatusOr<PieceRef> piece);
@@ -57,8 +75,11 @@ class PieceCache {
   std::map<Key, MonotonicTime> expiring_;  // errors, and loaded chunks that are fresh
   Used pages_;
   Used chunks_;
-  int64_t fresh_bytes_ = 0;
-  size_t downloads_ = 0;
+  int64_t fresh_bytes_ = 0;  // Invariant: the cost of the downloading and the fresh entries
+  size_t downloads_ = 0;     // Invariant: the number of downloading entries
+  DownloadPace pace_;
+  bool awaits_turn_ = false;  // a timer is set
+  MonotonicTime last_arrival_;
 };
 
 }  // namespace catamaran::broker::tier
