@@ -22,8 +22,9 @@ Dated DateOf(const RecordDates& dates, TimestampMs came_old, int64_t retention_m
 }
 
 Dated DateOf(const Segment& segment, const RetentionRules& rules) {
-  return DateOf({segment.max_timestamp, segment.appended}, segment.came_old,
-                rules.config.retention_ms, rules.now);
+  const RecordDates dates = {segment.max_timestamp, segment.appended};
+  if (!rules.config.spares_old_arrivals) return DateOf(dates, kNoTimestamp, INT64_MAX, rules.now);
+  return DateOf(dates, segment.came_old, rules.config.retention_ms, rules.now);
 }
 
 bool MayAge(const RetentionRules& rules) {

@@ -3,7 +3,7 @@
 // The age counts from a record's timestamp, except where clients have set an unusable one. It
 // counts from the time of arrival if the record was already older than retention.ms when it
 // arrived, such as one of a restored backup, if it has no timestamp, and if its timestamp is in the
-// future.
+// future. The first exception doesn't hold for local retention (LogConfig::spares_old_arrivals).
 #pragma once
 
 #include <cstddef>

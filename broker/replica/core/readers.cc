@@ -42,6 +42,14 @@ absl::Status TierEndsEarly(const std::string& partition, Offset end, Offset loca
                    "tier repair' looks for them in the bucket."));
 }
 
+// Whether a record below the local start might have this time or a later one. Timestamps needn't
+// rise with the offsets, so the disk's own records can't tell.
+bool MightBeOnlyInBucket(const metadata::TierState& tier, Offset local_start, TimestampMs time) {
+  const metadata::TimeBound& known = tier.released_times;
+  return tier.has_begun && tier.start < local_start &&
+         (known.end < local_start || time <= known.latest);
+}
+
 // The disk's error might pass, so a loss in the bucket isn't final.
 ReadReply WithoutLoss(absl::Status of_disk, ReadReply reply) {
   return [of_disk, reply = std::move(reply)](absl::Status status, ReadOutcome outcome) mutable {
@@ -417,7 +425,8 @@ void Readers::ServeOffset(OffsetCommand command) {
       tier->uploaded.epoch != kNoLeaderEpoch && tier->uploaded.epoch <= command.end_of) {
     return ServeLocalOffset(std::move(command), {{tier->uploaded.epoch, tier->end()}});
   }
-  if (is_older || (command.at_or_after && tier && tier->has_begun && tier->start < LocalStart())) {
+  if (is_older || (command.at_or_after && tier &&
+                   MightBeOnlyInBucket(*tier, LocalStart(), *command.at_or_after))) {
     replica_.Out().cold_lookups.push_back({tier, LocalStart(), std::move(command)});
     return;
   }

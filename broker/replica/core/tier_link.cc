@@ -103,6 +103,8 @@ void TierLink::Describe(const Leader& leader, LedLog* report) {
   }
   rules.retention_ms = config.local_retention_ms;
   rules.retention_bytes = config.local_retention_bytes;
+  // Only uploaded records leave the disks, so a copy of a long history needn't fit on them.
+  rules.spares_old_arrivals = false;
   report->expired_locally = first_kept();
 
   report->pending = log.PartFrom(tier.end(), config.object_bytes);
