@@ -1,8 +1,10 @@
 #include "broker/mirror/source/survey.h"
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "base/text.h"
 #include "broker/mirror/rules/settings.h"
+#include "broker/mirror/source/hidden_names.h"
 #include "metadata/image/descent.h"
 #include "metadata/image/topic_config.h"
 
@@ -99,7 +101,11 @@ void Survey::OnBrokers(const absl::StatusOr<kafka::MetadataResponse>& listing) {
 void Survey::OnGroups(int32_t broker, const kafka::ListGroupsResponse& listing) {
   Passes(SourceError(kafka::ListGroupsRequest::kApi, listing.error_code));
   for (const auto& group : listing.groups) {
-    if (!scope_.selection.groups.Matches(group.group_id)) continue;
+    if (!scope_.selection.groups.Matches(group.group_id)) {
+      if (scope_.finds_omissions && snapshot_.unselected_groups.size() < kMirroredGroupsMax)
+        snapshot_.unselected_groups.insert(group.group_id.substr(0, kSelectedNameBytesMax));
+      continue;
+    }
     if (snapshot_.groups.size() >= kMirroredGroupsMax) {
       Passes(TooMany(kMirroredGroupsMax, "groups"));
     } else if (snapshot_.groups.contains(group.group_id)) {
@@ -219,16 +225,20 @@ void Survey::ReadAcls() {
   Ask(any_broker_, AclsOf(metadata::AclResource::kAny, metadata::AclEffect::kAny),
       [this](const kafka::DescribeAclsResponse& response) {
         if (!Passes(SourceError(kafka::DescribeAclsRequest::kApi, response.error_code))) return;
-        snapshot_.acls.emplace();
-        for (const auto& resource : response.resources) {
-          for (const auto& acl : resource.acls)
-            snapshot_.acls->insert({metadata::AclResource(resource.resource_type),
-                                    metadata::AclPattern(resource.pattern_type),
-                                    resource.resource_name.substr(0, 2 * kSelectedNameBytesMax),
-                                    acl.principal, acl.host, metadata::AclOperation(acl.operation),
-                                    metadata::AclEffect(acl.permission_type)});
-        }
+        TakeAcls(response);
       });
+}
+
+void Survey::TakeAcls(const kafka::DescribeAclsResponse& response) {
+  snapshot_.acls.emplace();
+  for (const auto& resource : response.resources) {
+    for (const auto& acl : resource.acls)
+      snapshot_.acls->insert({metadata::AclResource(resource.resource_type),
+                              metadata::AclPattern(resource.pattern_type),
+                              resource.resource_name.substr(0, 2 * kSelectedNameBytesMax),
+                              acl.principal, acl.host, metadata::AclOperation(acl.operation),
+                              metadata::AclEffect(acl.permission_type)});
+  }
 }
 
 // ---- topics ----
@@ -244,9 +254,20 @@ void Survey::ListTopics() {
                }));
 }
 
+// Not every source marks the topics of its coordinators as internal.
+void Survey::NoteOmitted(const kafka::MetadataResponse::Topic& topic) {
+  const std::string name = topic.name.value_or("").substr(0, kSelectedNameBytesMax);
+  if (!scope_.finds_omissions || topic.is_internal || name == kSourceOffsetsTopic ||
+      name == "__transaction_state" || name == "__share_group_state")
+    return;
+  (scope_.selection.topics.Matches(name) ? snapshot_.reserved_topics : snapshot_.unselected_topics)
+      .insert(name);
+}
+
 void Survey::AddTopic(const kafka::MetadataResponse::Topic& topic) {
   const std::string name = topic.name.value_or("");
-  if (topic.is_internal || IsInternalTopic(name) || !scope_.selection.topics.Matches(name)) return;
+  if (topic.is_internal || IsInternalTopic(name) || !scope_.selection.topics.Matches(name))
+    return NoteOmitted(topic);
   if (topic.error_code == kafka::ErrorCode::kUnknownTopicOrPartition) return;
   absl::Status status = SourceError(kafka::MetadataRequest::kApi, topic.error_code);
   status.Update(metadata::ValidateTopicName(name, /*internal=*/false));
@@ -254,6 +275,8 @@ void Survey::AddTopic(const kafka::MetadataResponse::Topic& topic) {
   partitions_ += topic.partitions.size();
   if (partitions_ > kMirroredPartitionsMax) status = TooMany(kMirroredPartitionsMax, "partitions");
   if (!status.ok() && scope_.promoted.contains(name)) return;
+  if (absl::IsPermissionDenied(status) && scope_.lists_denied)
+    return void(snapshot_.denied_topics.insert(name));
   snapshot_.has_all_topics &= Passes(status, Named("Topic", name));
   if (!status.ok()) return;
   SourceTopic& added = snapshot_.topics[name] = {TopicId{topic.topic_id}};
@@ -302,6 +325,10 @@ void Survey::OnSettings(int32_t broker, const kafka::DescribeConfigsResponse& re
   for (const auto& result : response.results) {
     const auto topic = snapshot_.topics.find(result.resource_name);
     if (topic == snapshot_.topics.end()) continue;
+    if (result.error_code == kafka::ErrorCode::kTopicAuthorizationFailed && scope_.lists_denied) {
+      snapshot_.denied_topics.insert(topic->first);
+      continue;
+    }
     if (!Passes(SourceError(kafka::DescribeConfigsRequest::kApi, result.error_code),
                 Named("Topic", topic->first)))
       continue;
@@ -353,7 +380,78 @@ void Survey::CompleteQueues() {
       }
     }
   }
-  Finish();
+  scope_.finds_omissions ? FindHidden() : Finish();
+}
+
+// ---- hidden names ----
+
+// It comes last, since a source that doesn't offer DescribeAcls loses its connection by it.
+void Survey::FindHidden() {
+  const Selection& selection = scope_.selection;
+  if (selection.acls || (selection.topics.patterns.empty() && selection.groups.patterns.empty()))
+    return TryTopicNames();
+  const auto answered = [this](const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
+    if (!response.ok()) {
+      snapshot_.might_hide = absl::StrContains(response.status().message(), "has no version");
+      if (!snapshot_.might_hide) Passes(response.status());
+    } else if (response->error_code == kafka::ErrorCode::kNone ||
+               response->error_code == kafka::ErrorCode::kSecurityDisabled) {
+      TakeAcls(*response);
+    } else {
+      snapshot_.might_hide = true;
+    }
+    TryTopicNames();
+  };
+  client_.Call(any_broker_, AclsOf(metadata::AclResource::kAny, metadata::AclEffect::kAny),
+               life_.Bind(answered));
+}
+
+void Survey::TryTopicNames() {
+  const metadata::SecurityState::Acls none;
+  const auto shown = NamesThatMightBeHidden(SourceResource::kTopic, scope_.selection.topics,
+                                            snapshot_.acls ? *snapshot_.acls : none);
+  kafka::MetadataRequest request{.allow_auto_topic_creation = false};
+  request.topics.emplace();
+  for (const auto& [name, text] : shown) {
+    if (!snapshot_.topics.contains(name) && !scope_.selection.topics.names.contains(name))
+      request.topics->push_back({.name = name});
+  }
+  if (request.topics->size() > kMirroredPartitionsMax) {
+    Passes(TooMany(kMirroredPartitionsMax, "topics with ACLs"));
+  } else if (!request.topics->empty()) {
+    Ask(any_broker_, std::move(request), [this, shown](const kafka::MetadataResponse& response) {
+      for (const auto& topic : response.topics) {
+        const auto asked = shown.find(topic.name.value_or(""));
+        if (asked != shown.end() && topic.error_code == kafka::ErrorCode::kTopicAuthorizationFailed)
+          snapshot_.denied_topics.insert(asked->second);
+      }
+    });
+  }
+  Await(&Survey::TryGroupNames);
+}
+
+// Any broker decides about the right before it looks for the group.
+void Survey::TryGroupNames() {
+  const metadata::SecurityState::Acls none;
+  auto shown = NamesThatMightBeHidden(SourceResource::kGroup, scope_.selection.groups,
+                                      snapshot_.acls ? *snapshot_.acls : none);
+  for (const std::string& name : scope_.selection.groups.names) shown[name] = name;
+  std::erase_if(shown,
+                [this](const auto& entry) { return snapshot_.groups.contains(entry.first); });
+  if (shown.size() > kMirroredGroupsMax) {
+    Passes(TooMany(kMirroredGroupsMax, "groups with ACLs"));
+    shown.clear();
+  }
+  for (const auto& entry : shown) {
+    kafka::OffsetFetchRequest request{.group_id = entry.first};
+    request.topics.emplace();
+    Ask(any_broker_, std::move(request),
+        [this, text = entry.second](const kafka::OffsetFetchResponse& response) {
+          if (response.error_code == kafka::ErrorCode::kGroupAuthorizationFailed)
+            snapshot_.denied_groups.insert(text);
+        });
+  }
+  Await(&Survey::Finish);
 }
 
 }  // namespace catamaran::broker::mirror

@@ -38,22 +38,43 @@ struct SourceSnapshot {
   std::map<std::string, SourceTopic> topics;
   std::map<std::string, SourceGroup> groups;
   std::optional<metadata::SecurityState::Acls> acls;  // all, also those that aren't valid here
-  bool has_all_topics = true;  // but their settings and bounds can be missing
-  std::set<std::string> gaps;  // why something is missing; at most kProblemsMax
+  // Each selected topic is in `topics` or `denied_topics`, unless it's hidden from a pattern.
+  // Settings and bounds can still be missing.
+  bool has_all_topics = true;
+  std::set<std::string> gaps;  // why something else is missing; at most kProblemsMax
+
+  // Selected names and patterns that the source hides from the mirror's user. A topic is also here
+  // if only its settings are hidden.
+  std::set<std::string> denied_topics;
+  // The rest needs SurveyScope::finds_omissions.
+  std::set<std::string> denied_groups;
+  bool might_hide = false;  // its ACLs can't be read, so these two sets can lack names
+  std::set<std::string> reserved_topics;    // a pattern matches them, but they begin with __
+  std::set<std::string> unselected_topics;  // only known if the selection has a pattern
+  std::set<std::string> unselected_groups;  // only known if it has any group
 };
 
 struct SurveyScope {
   Selection selection;
-  std::set<std::string> promoted;  // their errors are no gaps
-  std::set<std::string> adoptable;
+  std::set<std::string> promoted;   // topics whose errors are no gaps
+  std::set<std::string> adoptable;  // topics whose descent is read
+  bool lists_denied = false;        // a denied topic is no gap, so the other topics can be used
+  // Also searches for what the source hides, and notes what the selection leaves out.
+  bool finds_omissions = false;
   // For a promotion: all bounds, and only stable offsets.
   bool is_thorough = false;
-  bool wants_fences = false;
+  bool wants_fences = false;           // asks each leader whether it refuses writes
   std::set<std::string> promoting;     // only their offsets are read
   std::set<std::string> known_groups;  // are read even if no broker lists them
 };
 
-// The destructor ends it. `done` must be from Lifeline::Bind.
+// Takes one snapshot of a source. It asks in these steps, each when the one before is answered:
+//
+//   brokers, groups and ACLs, unlisted groups, topics, settings and fences, ends, hidden names
+//
+// It retries nothing: a failure becomes a gap, and only a failed listing ends it early. Whoever
+// wants the snapshot owns it, and uses it on the source's executor. `client` must outlive it. It
+// calls `done`, which must be from Lifeline::Bind, once, unless it's destroyed before.
 class Survey {
  public:
   Survey(SourceClient* client, const Lifeline& life, SurveyScope scope,
@@ -71,13 +92,18 @@ class Survey {
   void ReadQueue(int32_t broker, const std::string& name);
   void OnStarts(const std::string& name, const kafka::DescribeShareGroupOffsetsResponse& response);
   void ReadAcls();
+  void TakeAcls(const kafka::DescribeAclsResponse& response);
   void ListTopics();
+  void NoteOmitted(const kafka::MetadataResponse::Topic& topic);
   void AddTopic(const kafka::MetadataResponse::Topic& topic);
   void ReadSettings();
   void OnSettings(int32_t broker, const kafka::DescribeConfigsResponse& response);
   void OnFences(int32_t broker, const kafka::DescribeAclsResponse& response);
   void ReadEnds();
   void CompleteQueues();
+  void FindHidden();
+  void TryTopicNames();
+  void TryGroupNames();
   void Finish() { done_(std::move(snapshot_)); }
 
   template <class Request, class Then>
