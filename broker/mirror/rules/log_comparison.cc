@@ -2,6 +2,7 @@
 
 #include "base/batch/filter.h"
 #include "base/batch/marker.h"
+#include "base/batch/old_formats.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/mirror/source/bounds.h"
@@ -26,7 +27,17 @@ uint64_t ContentOf(const Record& record) {
 }
 
 bool IsRewritten(const BatchHeader& header) {
-  return IsThinned(header) || header.has_delete_horizon();
+  return IsThinned(header) || header.has_delete_horizon() || MightBeConverted(header);
+}
+
+// Each is a header with its whole batch.
+bool IsSameBatch(const std::pair<BatchHeader, std::string>& one,
+                 const std::pair<BatchHeader, std::string>& other) {
+  if (one.second.compare(kChecksumAt, std::string::npos, other.second, kChecksumAt) == 0)
+    return true;
+  if (!MightBeConverted(one.first) && !MightBeConverted(other.first)) return false;
+  const std::optional<uint32_t> checksum = PlainChecksum(one.second);
+  return checksum.has_value() && checksum == PlainChecksum(other.second);
 }
 
 }  // namespace
@@ -77,7 +88,10 @@ void LogComparison::OnLook(Span ours, Span theirs) {
 
 absl::Status LogComparison::OnRead(Step read, std::string_view batches) {
   Side& side = sides_[read];
+  const std::optional<std::string> converted = ConvertOldFormats(batches);
+  if (converted.has_value()) batches = *converted;
   while (batches.size() >= kBatchHeaderBytes) {
+    if (const auto old = PeekOldEntry(batches); old && old->size_bytes > batches.size()) break;
     CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(batches));
     if (batches.size() < header.size_bytes()) break;
     const std::string_view batch = batches.substr(0, header.size_bytes());
@@ -93,7 +107,7 @@ absl::Status LogComparison::OnRead(Step read, std::string_view batches) {
     }
     side.next = header.next_offset();
     if (first_key_ == 0 && header.record_count != 0 && header.base_offset < span_.end)
-      side.unmatched.emplace_back(header, batch.substr(kChecksumAt));
+      side.unmatched.emplace_back(header, batch);
     while (MatchNext()) {
     }
   }
@@ -110,9 +124,9 @@ bool LogComparison::MatchNext() {
   Side& one = first_of(ours) <= first_of(theirs) ? ours : theirs;
   Side& other = &one == &ours ? theirs : ours;
   if (std::max(first_of(one), span_.start) >= other.next) return false;
-  const auto& [header, bytes] = one.unmatched.front();
+  const BatchHeader& header = one.unmatched.front().first;
   const bool is_pair = first_of(other) == header.base_offset;
-  if (!is_pair || other.unmatched.front().second != bytes) {
+  if (!is_pair || !IsSameBatch(one.unmatched.front(), other.unmatched.front())) {
     if (compacts_ &&
         (!is_pair || IsRewritten(header) || IsRewritten(other.unmatched.front().first))) {
       has_parted_ = true;

@@ -11,6 +11,19 @@
 
 namespace catamaran::broker::mirror {
 
+// A core without I/O. Its owner asks Next() what to do, and reports the outcome, until kDone:
+//
+// clang-format off
+//   Next()      | when                                                | the owner calls
+//   ------------+-----------------------------------------------------+----------------
+//   kReadTheirs | the source's log is unread, and not ahead of ours   | OnRead
+//   kReadOurs   | our log is unread, and behind the source's          | OnRead
+//   kLook       | keys differ, and later records might explain that   | OnLook
+//   kDone       | both logs are read, once for each share of the keys | Differences
+// clang-format on
+//
+// It keeps the batches of one read that the other side hasn't reached yet, and a hash and an offset
+// for each key. It isn't thread-safe.
 class LogComparison {
  public:
   enum Step : uint8_t { kReadOurs, kReadTheirs, kLook, kDone };
@@ -20,8 +33,10 @@ class LogComparison {
     std::string Text() const;  // "offsets 3 to 7"
   };
 
+  static constexpr size_t kKeysMax = 1'500'000;
+
   // With more keys than `keys_max`, it reads both logs once for each share of them.
-  LogComparison(Span span, bool compacts, size_t keys_max = 1'500'000);
+  LogComparison(Span span, bool compacts, size_t keys_max = kKeysMax);
 
   Step Next();
   Offset position(Step read) const { return sides_[read].next; }

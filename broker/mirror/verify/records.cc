@@ -9,22 +9,43 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr int32_t kVerifiedBytesAtOnce = 1 << 20;
+constexpr size_t kVerificationsMax = 256;
+constexpr int64_t kReadersMax = 16;
+constexpr int64_t kWeightOfAllKeys = 4;
+constexpr int32_t kVerifiedBytesAtOnce = 1 << 20;  // of our log
+constexpr int64_t kVerifiedFetchBytes = 4 << 20;
+static_assert(kReadersMax * kVerifiedFetchBytes >= kPendingBytesMax, "it keeps up with the feeds");
 constexpr int kLooksForEndsMax = 8;  // 2.5 s
 constexpr int kVerifyFailuresMax = 20;
 
+// Compares one partition, and writes to `result` as it goes.
+//
+// clang-format off
+//   step     | does                                   | next
+//   ---------+----------------------------------------+-------------------------------------------
+//   Look     | reads both logs' bounds                | the first time: waiting; Look for 2.5 s
+//            |                                        | while the ends differ. Later: Continue
+//   waiting  | waits for a place among the readers    | Continue
+//   Continue | reads the log that `logs_` asks for    | Continue; Look after a failure, or if
+//            |                                        | `logs_` asks for that; Finish
+//   Finish   | gives up its place, and ends           | also after 20 failures in a row
+// clang-format on
+//
+// RecordsVerifications owns it, and outlives it.
 class RecordsVerification : public Verification {
  public:
-  RecordsVerification(Feeds* feeds, SourceClient* client, const VerifyRequest& request,
-                      VerifyResult* result, Done done)
+  RecordsVerification(Feeds* feeds, SourceClient* client, Semaphore* readers,
+                      const VerifyRequest& request, VerifyResult* result, Done done)
       : feeds_(*feeds),
         client_(*client),
+        readers_(*readers),
         life_(feeds->life.Branch()),
         id_(*request.partition),
         result_(*result),
         done_(std::move(done)) {
     Look();
   }
+  ~RecordsVerification() override { LeaveReaders(); }
 
  private:
   using Span = LogComparison::Span;
@@ -37,7 +58,7 @@ class RecordsVerification : public Verification {
   // Our end is read first, so it's only later than the source's if that has lost records.
   void Look() {
     const absl::StatusOr<CatalogTopicRef> found = context_.catalog->FindById(id_.topic);
-    if (!found.ok()) return done_(found.status());
+    if (!found.ok()) return End(found.status());
     topic_ = *found;
     if (!feed()) return Finish();  // it was added here, after the promotion
     if (topic_->config.compact && HasBegun(feed()->returned)) {
@@ -53,7 +74,7 @@ class RecordsVerification : public Verification {
       return Finish();
     }
     const auto answered = [this](const absl::StatusOr<OffsetAnswer>& answer) {
-      if (!answer.ok()) return done_(answer.status());
+      if (!answer.ok()) return End(answer.status());
       ours_ = {answer->view.log_start, answer->view.high_watermark};
       client_.List(std::set{topic().name},
                    life_.Bind(std::bind_front(&RecordsVerification::OnListed, this)));
@@ -84,8 +105,8 @@ class RecordsVerification : public Verification {
   }
 
   void CompareEnds() {
-    const bool follows = feed()->promoted_end < Offset(0);
-    const Offset end = follows ? ours_.end : feed()->promoted_end;
+    const bool follows = feed()->seal.end < Offset(0);
+    const Offset end = follows ? ours_.end : feed()->seal.end;
     if (!follows && source_.end <= ExpectedSourceEnd(topic(), *feed())) wanted_end_ = end;
     wanted_end_ = std::min(wanted_end_, source_.end);
     if (follows && (end < wanted_end_ || end > source_.end) && looks_ < kLooksForEndsMax)
@@ -95,11 +116,26 @@ class RecordsVerification : public Verification {
     if (end > source_.end)
       result_.differences.Add(Cat("The source lacks ", Span{source_.end, end}.Text(), "."));
     first_ = std::min(ours_.start, source_.start);
-    logs_.emplace(
-        Span{std::max({ours_.start, source_.start, feed()->origin}), std::min(end, source_.end)},
-        topic_->config.compact || topic().mirror->differing.contains("cleanup.policy"));
-    Continue();
+    const Span span{std::max({ours_.start, source_.start, feed()->copied.origin}),
+                    std::min(end, source_.end)};
+    const bool compacts =
+        topic_->config.compact || topic().mirror->differing.contains("cleanup.policy");
+    logs_.emplace(span, compacts);
+    if (span.start >= span.end) return Continue();
+    // A log has at most one key for each offset.
+    constexpr auto kKeysOfOneWeight = int64_t{LogComparison::kKeysMax} / kWeightOfAllKeys;
+    JoinReaders(
+        compacts ? std::min(1 + (span.end - span.start) / kKeysOfOneWeight, kWeightOfAllKeys) : 1);
   }
+
+  void JoinReaders(int64_t weight) {
+    readers_.Enter(weight, [this, weight, alive = life_.token(), readers = &readers_] {
+      if (alive.expired()) return readers->Leave(weight);
+      weight_ = weight;
+      Continue();
+    });
+  }
+  void LeaveReaders() { readers_.Leave(std::exchange(weight_, 0)); }
 
   void Continue() {
     result_.records = logs_->records();
@@ -107,8 +143,7 @@ class RecordsVerification : public Verification {
       case LogComparison::kReadOurs:
         return ReadOurs();
       case LogComparison::kReadTheirs:
-        return life_.After(std::max(Duration(0), feeds_.throttle.FreeAt() - context_.clock->Now()),
-                           [this] { ReadTheirs(); });
+        return ReadTheirs();
       case LogComparison::kLook:
         return Look();
       case LogComparison::kDone:
@@ -128,18 +163,24 @@ class RecordsVerification : public Verification {
                              .reply = life_.Bind(read)});
   }
 
+  // It looks at the throttle again after each wait. Otherwise many readers would never leave it
+  // free for the feeds.
   void ReadTheirs() {
+    if (const Duration wait = feeds_.throttle.FreeAt() - context_.clock->Now(); wait > 0ms)
+      return life_.After(std::min<Duration>(wait, 1s), [this] { ReadTheirs(); });
+    const int64_t rate = feeds_.mirror.bytes_per_second;
+    const auto bytes = static_cast<int32_t>(
+        rate == 0 ? kVerifiedFetchBytes
+                  : std::clamp<int64_t>(rate / kReadersMax, 1, kVerifiedFetchBytes));
     const Uuid& id = topic().mirror->source_id.uuid;
-    kafka::FetchRequest request{.max_wait_ms = 1'000,
-                                .min_bytes = 1,
-                                .max_bytes = kVerifiedBytesAtOnce,
-                                .session_epoch = -1};
+    kafka::FetchRequest request{
+        .max_wait_ms = 1'000, .min_bytes = 1, .max_bytes = bytes, .session_epoch = -1};
     request.topics.push_back({topic().name, id});
     request.topics[0].partitions.push_back(
         {.partition = source_.partition,
          .current_leader_epoch = source_.epoch.value(),
          .fetch_offset = logs_->position(LogComparison::kReadTheirs).value(),
-         .partition_max_bytes = kVerifiedBytesAtOnce});
+         .partition_max_bytes = bytes});
     client_.Call(source_.leader, request,
                  life_.Bind(std::bind_front(&RecordsVerification::OnFetched, this)),
                  id.is_nil() ? kLastFetchByName : INT16_MAX);
@@ -177,6 +218,7 @@ class RecordsVerification : public Verification {
   void Retry(const absl::Status& why) {
     if (++failures_ < kVerifyFailuresMax) return life_.After(50ms * failures_, [this] { Look(); });
     result_.differences.Add(Shown(Cat("It can't be compared to its end. ", why.message())));
+    result_.is_unreadable = true;
     Finish();
   }
 
@@ -189,12 +231,22 @@ class RecordsVerification : public Verification {
             Cat(source_.start < left_out.end ? "The copy doesn't have " : "The source has deleted ",
                 left_out.Text(), ", so the comparison begins later."));
     }
-    done_(absl::OkStatus());
+    result_.is_partial = !result_.notes.empty();
+    End(absl::OkStatus());
+  }
+
+  // The result can wait for its caller for 30 s, and needs no keys or batches meanwhile.
+  void End(const absl::Status& status) {
+    logs_.reset();
+    LeaveReaders();
+    done_(status);
   }
 
   Feeds& feeds_;
   const ServiceContext& context_ = feeds_.context;
   SourceClient& client_;
+  Semaphore& readers_;
+  int64_t weight_ = 0;  // of its place among the readers. 0: it has none
   Lifeline life_;
   const TopicPartitionId id_;
   VerifyResult& result_;
@@ -211,10 +263,19 @@ class RecordsVerification : public Verification {
 
 }  // namespace
 
-std::unique_ptr<Verification> VerifyRecords(Feeds* feeds, SourceClient* client,
-                                            const VerifyRequest& request, VerifyResult* result,
-                                            Verification::Done done) {
-  return std::make_unique<RecordsVerification>(feeds, client, request, result, std::move(done));
+RecordsVerifications::RecordsVerifications(Feeds* feeds)
+    : feeds_(*feeds),
+      life_(feeds->life.Branch()),
+      client_(feeds->context.sources, feeds->mirror, life_),
+      readers_(&life_, kReadersMax),
+      runs_(life_, {.name = "comparisons of partitions", .runs_max = kVerificationsMax}) {}
+
+void RecordsVerifications::Ask(const VerifyRequest& request, Reply<VerifyResult> reply) {
+  const auto begin = [&](VerifyResult* result, Verification::Done done) {
+    return std::make_unique<RecordsVerification>(&feeds_, &client_, &readers_, request, result,
+                                                 std::move(done));
+  };
+  runs_.Ask(request, begin, std::move(reply));
 }
 
 }  // namespace catamaran::broker::mirror

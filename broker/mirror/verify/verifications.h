@@ -9,9 +9,6 @@ namespace catamaran::broker::mirror {
 
 using Verification = PolledWork;
 
-class Verifications : public Polled<VerifyRequest, VerifyResult> {
- public:
-  explicit Verifications(const Lifeline& life);
-};
+using Verifications = Polled<VerifyRequest, VerifyResult>;
 
 }  // namespace catamaran::broker::mirror
