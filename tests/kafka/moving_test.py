@@ -216,6 +216,21 @@ class FromCatamaran(Move):
         self.start_target(1, tls="false")
         self.check_a_loss_and_force()
 
+    def test_a_dry_run_names_the_commit_of_a_test_run(self):
+        self.start_target(1, tls="false")
+        self.there.create("t")
+        self.there.write("t", [{"value": "one"}, {"value": "two"}])
+        self.there.commit("g", "t", [1])
+        self.create()
+        eventually(lambda: len(self.here.read("t")), 2)
+        self.here.commit("g", "t", [2])
+        dry_run = ("promote", "--writers-stopped", "--dry-run")
+        self.assertIn("offset 2 in t-0 here, and the source has 1", self.mirror(*dry_run)["obstacles"][0])
+        eventually(lambda: self.mirror(*dry_run, "--keep-own")["obstacles"], [])
+        self.assertRegex(self.target.run("mirror", *dry_run, "old", "--keep-own"),
+                         r"(?s)^Would promote the topics\..*That stays, because of --keep-own")
+        self.expect_description(r"t +1 +following")
+
     def test_a_queue_keeps_the_jobs_that_fail_after_a_failover(self):
         self.start_target(1, tls="false")
         self.there.create("jobs")
@@ -346,7 +361,7 @@ class FromKafka(streams_test.Posts, Move):
         self.there.write("jobs", [{"value": "open"}])
         self.create()
         self.expect_description("Copied groups: +1")
-        self.assertEqual(self.target.run("mirror", "verify", "old"), "Equal: 1 partition, 2 records, 1 group.\n")
+        self.assertRegex(self.target.run("mirror", "verify", "old"), r"^Equal: 1 partition, 2 records, 1 group\.\n")
         with segment.open("r+b") as file:
             file.write(with_checksum(first.replace(b"pay 100", b"pay 900")))
         self.assertEqual(self.mirror("verify")["differences"], ["jobs-0: The records differ at offset 0."])

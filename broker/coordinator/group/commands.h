@@ -190,6 +190,11 @@ struct CopiedGroups {
   std::vector<std::string> listed;    // with copied offsets in these topics
   std::vector<std::string> kept;      // with other offsets that a client has committed
   std::vector<std::string> problems;  // about offsets that aren't stored
+  // The rest is about the listed topics, and only answers a request that `only_compares`.
+  // The offsets that clients have committed here, and one entry for each queue and topic.
+  std::vector<CopiedOffset> own;
+  std::vector<CopiedOffset> before_adoption;  // the same, but older than the topic's adoption
+  TimestampMs last_copied_at = kNoTimestamp;  // when a mirror last changed an offset
 };
 struct CopyOffsetsCommand {
   OffsetCopies copies;

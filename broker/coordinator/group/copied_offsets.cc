@@ -28,7 +28,8 @@ const StoredOffset* CurrentOffset(const Group* group, const TopicPartitionId& pa
   const metadata::PartitionState* state = image.FindPartition(partition);
   if (stored == nullptr || stored->is_copied() || state == nullptr) return stored;
   const TimestampMs adopted_at = image.FindTopic(partition.topic)->mirror->adopted_at;
-  const bool is_used = MemberCount(*group) > 0 || stored->leader_epoch >= state->feed->parted.epoch;
+  const bool is_used =
+      MemberCount(*group) > 0 || stored->leader_epoch >= state->feed->join.parted.epoch;
   return adopted_at == kNoTimestamp || (is_used && stored->committed_at > adopted_at) ? stored
                                                                                       : nullptr;
 }
@@ -40,6 +41,55 @@ absl::Status CheckKnown(const metadata::MetadataImage& image, const TopicPartiti
 
 void AddOnce(std::string text, std::vector<std::string>* texts) {
   if (texts->empty() || texts->back() != text) texts->push_back(std::move(text));
+}
+
+// Adds to an answer what no mirror has stored, up to a limit. Beyond that, it adds a problem.
+class OwnOffsetList {
+ public:
+  explicit OwnOffsetList(CopiedGroups* answer) : answer_(*answer) {}
+
+  void Add(CopiedOffset offset, bool is_before_adoption) {
+    bytes_ += kBytesOfNumbers + offset.group.size();
+    if (bytes_ > kBytesMax)
+      return AddOnce(
+          "The mirrored topics have too many offsets that clients have committed here to compare "
+          "them. After an adoption, wait until the mirror has copied the source's. Otherwise "
+          "promote with --keep-own.",
+          &answer_.problems);
+    (is_before_adoption ? answer_.before_adoption : answer_.own).push_back(std::move(offset));
+  }
+
+ private:
+  static constexpr size_t kBytesMax = 1 << 20;
+  static constexpr size_t kBytesOfNumbers = 40;
+
+  CopiedGroups& answer_;
+  size_t bytes_ = 0;
+};
+
+// Fills in the fields of `answer` that are only for a comparison. `following` is a part of
+// `listed`.
+void DescribeListed(const auto& groups, const QueueKeeper& queues, const std::set<TopicId>& listed,
+                    const std::set<TopicId>& following, const metadata::MetadataImage& image,
+                    CopiedGroups* answer) {
+  OwnOffsetList own(answer);
+  for (const auto& [name, group] : groups) {
+    for (const auto& [partition, stored] : group.offsets) {
+      if (stored.is_copied() && listed.contains(partition.topic))
+        answer->last_copied_at = std::max(answer->last_copied_at, stored.committed_at);
+      if (!stored.is_copied() && following.contains(partition.topic) && stored.offset >= Offset(0))
+        own.Add({name, partition, stored.offset},
+                CurrentOffset(&group, partition, image) == nullptr);
+    }
+  }
+  const auto all = [](const std::string&) { return true; };
+  for (const QueueOutline& queue : queues.List("", kQueuesPerCoordinatorMax, all)) {
+    for (const TopicId topic : queue.topics) {
+      if (following.contains(topic))
+        own.Add({.group = queue.name, .partition = {topic, PartitionIndex(0)}, .is_queue = true},
+                /*is_before_adoption=*/false);
+    }
+  }
 }
 
 }  // namespace
@@ -59,7 +109,13 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
   };
   std::map<std::string, std::vector<std::pair<TopicPartitionId, Offset>>> queues;
   for (const CopiedOffset& copy : copies.offsets) {
-    if (is_promoted(copy.partition.topic)) continue;
+    if (is_promoted(copy.partition.topic)) {
+      // A comparison names the groups that have read further at the source.
+      const StoredOffset* const here = OffsetIn(Find(copy.group), copy.partition);
+      if (copies.only_compares && here != nullptr && here->offset < copy.offset)
+        AddOnce(copy.group, &answer.kept);
+      continue;
+    }
     const bool is_same = HasCopy(copy);
     const StoredOffset* const stored = CurrentOffset(Find(copy.group), copy.partition, *image_);
     if (copies.only_compares || (stored != nullptr && !stored->is_copied())) {
@@ -90,6 +146,11 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
   if (copies.listed.empty() && copies.starts.empty())
     return Answer<CopiedGroups>(std::move(command.reply), answer);
   const std::set<TopicId> listed(copies.listed.begin(), copies.listed.end());
+  if (copies.only_compares) {
+    std::set<TopicId> following = listed;
+    std::erase_if(following, is_promoted);
+    DescribeListed(groups_, *queues_, listed, following, *image_, &answer);
+  }
   std::map<TopicId, std::vector<CopiedOffset>> starts;
   for (const CopiedOffset& start : copies.starts) starts[start.partition.topic].push_back(start);
   for (auto& [name, group] : groups_) {

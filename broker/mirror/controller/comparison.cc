@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "base/text.h"
+#include "broker/kafka_wire/records.h"
 #include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/settings.h"
 #include "metadata/image/dynamic_config.h"
@@ -53,7 +54,83 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> AsAdoption(
   return command;
 }
 
+bool HasStopped(const metadata::TopicState& topic, PartitionIndex index) {
+  const auto& feed = topic.partitions[static_cast<size_t>(index.value())].feed;
+  return feed && feed->has_stopped();
+}
+
+// A report has only the text of its feed's last error.
+bool IsDenied(const FeedReport& feed) {
+  return feed.trouble ==
+         SourceError(kafka::FetchRequest::kApi, kafka::ErrorCode::kTopicAuthorizationFailed)
+             .message();
+}
+
+// Adds the ends of all partitions that can catch up. False, with a remark: one isn't known.
+bool AddEnds(const Comparison& now, OffsetSet* set, Remarks* remarks) {
+  for (const auto& [name, theirs] : now.source.topics) {
+    const metadata::TopicRef ours = now.CopyOf(name);
+    const metadata::TopicRef any = now.image->FindTopic(name);
+    if (any != nullptr && any->mirror && any->mirror->IsOf(now.mirror) && !any->mirror->follows() &&
+        !now.AwaitsAdoption(name))
+      continue;
+    const size_t present = ours != nullptr ? ours->partitions.size() : 0;
+    if (present < theirs.partitions.size() && !now.NeedsPerson(name)) {
+      remarks->Add(Cat("Group offsets wait for topic '", name,
+                       "'. It isn't mirrored with all its partitions."));
+      return false;
+    }
+    for (const Bounds& bounds : theirs.partitions) {
+      const PartitionIndex index(bounds.partition);
+      if (static_cast<size_t>(bounds.partition) >= present || HasStopped(*ours, index)) {
+        set->stopped.insert(name);
+      } else if (bounds.status.ok()) {
+        set->ends[{ours->id, index}] = {bounds.epoch, bounds.end};
+      } else {
+        remarks->Add(Cat("Group offsets wait for topic '", name, "'. ", bounds.status.message()));
+        return false;
+      }
+    }
+  }
+  for (const std::string& name : now.source.denied_topics) {
+    if (!now.source.topics.contains(name)) set->stopped.insert(name);
+  }
+  for (const metadata::TopicRef& ours : TopicsOf(now.mirror, *now.image)) {
+    for (int32_t index = 0; ours->mirror->follows() && index < std::ssize(ours->partitions);
+         ++index) {
+      const TopicPartitionId id{ours->id, PartitionIndex(index)};
+      if (!set->ends.contains(id) && !HasStopped(*ours, id.partition)) set->unlisted.insert(id);
+    }
+  }
+  return true;
+}
+
 }  // namespace
+
+void OffsetSet::DropStopped(const MirrorReport& report, const metadata::MetadataImage& image) {
+  const size_t dropped = std::erase_if(ends, [&](const auto& entry) {
+    const TopicPartitionId& id = entry.first;
+    const metadata::TopicRef topic = image.FindTopic(id.topic);
+    if (topic == nullptr || !topic->mirror->follows()) return false;
+    if (!HasStopped(*topic, id.partition) &&
+        !IsDenied(report.Of(*topic, static_cast<size_t>(id.partition.value()))))
+      return false;
+    stopped.insert(topic->name);
+    return true;
+  });
+  if (dropped == 0) return;
+  std::erase_if(offsets, [this](const CopiedOffset& one) { return !ends.contains(one.partition); });
+  groups = 0;
+  for (size_t i = 0; i < offsets.size(); ++i)
+    groups += i == 0 || offsets[i].group != offsets[i - 1].group;
+}
+
+std::string ExplainStoppedTopics(const std::set<std::string>& stopped) {
+  return Cat(
+      "Group offsets don't wait for these topics, which can't catch up: ", ListOfNames(stopped),
+      ". The offsets in them are old. A group that writes to one of them can be past records "
+      "whose results this cluster lacks.");
+}
 
 std::string OffsetSet::Awaits(const MirrorReport& report,
                               const metadata::MetadataImage& image) const {
@@ -88,7 +165,7 @@ bool OffsetSet::IsUndoneBy(const OffsetSet& later) const {
 }
 
 SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImage& image) {
-  SurveyScope scope;
+  SurveyScope scope{.lists_denied = true};
   Selection& selection = scope.selection;
   if (!mirror.is_promoted) {
     selection.acls = mirror.copies_acls;
@@ -127,12 +204,13 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopi
       .name = name,
       .partition_count = static_cast<int32_t>(theirs.partitions.size()),
       .state = {mirror.name, mirror.cluster_id, theirs.id}};
+  command.state.ignores_from = mirror.has_first_topics;
   if (AwaitsAdoption(name)) return AsAdoption(command, theirs, *image);
   if (ours != nullptr && !(ours->mirror && ours->mirror->IsOf(mirror)))
     return absl::AlreadyExistsError(
         "This cluster has its own topic with that name. If the source has promoted a copy of it, "
-        "use 'catamaran mirror alter --adopt'. Otherwise leave it out with '!NAME' in --topics, or "
-        "delete it.");
+        "use 'catamaran mirror alter --adopt'. Otherwise leave it out with '!NAME' in --topics. Or "
+        "delete it, if 'catamaran topic delete TOPIC --dry-run' shows no records that you need.");
   if (ours != nullptr ? CopyOf(name) == nullptr : mirror.is_promoted) return std::nullopt;
   if (ours != nullptr) {
     command.version = ours->version;
@@ -174,33 +252,19 @@ absl::StatusOr<metadata::ConfigValues> Comparison::PlanQueue(const std::string& 
           "'. To allow that, set it with 'catamaran queue alter --dead-letters'."));
 }
 
+bool Comparison::NeedsPerson(const std::string& name) const {
+  if (source.denied_topics.contains(name) || (rejected_topics && rejected_topics->contains(name)))
+    return true;
+  const auto command = PlanTopic(name);
+  if (command.ok()) return !command->has_value();  // the source has created the topic again
+  const bool has_invalid_settings =
+      !source.topics.at(name).settings.empty() && !AwaitsAdoption(name);
+  return has_invalid_settings || !absl::IsUnavailable(command.status());
+}
+
 std::optional<OffsetSet> Comparison::Offsets(Remarks* remarks) const {
-  if (!source.has_all_topics) return std::nullopt;
   OffsetSet set;
-  for (const auto& [name, theirs] : source.topics) {
-    const metadata::TopicRef ours = CopyOf(name);
-    const metadata::TopicRef any = image->FindTopic(name);
-    if (any != nullptr && any->mirror && any->mirror->IsOf(mirror) && !any->mirror->follows() &&
-        !AwaitsAdoption(name))
-      continue;
-    for (const Bounds& bounds : theirs.partitions) {
-      if (ours == nullptr || ours->partitions.size() < theirs.partitions.size() ||
-          !bounds.status.ok()) {
-        remarks->Add(Cat("Group offsets wait for topic '", name, "'. ",
-                         bounds.status.ok() ? "It isn't mirrored with all its partitions."
-                                            : bounds.status.message()));
-        return std::nullopt;
-      }
-      set.ends[{ours->id, PartitionIndex(bounds.partition)}] = {bounds.epoch, bounds.end};
-    }
-  }
-  for (const metadata::TopicRef& ours : TopicsOf(mirror, *image)) {
-    for (int32_t index = 0; ours->mirror->follows() && index < std::ssize(ours->partitions);
-         ++index) {
-      const TopicPartitionId id{ours->id, PartitionIndex(index)};
-      if (!set.ends.contains(id)) set.unlisted.insert(id);
-    }
-  }
+  if (!source.has_all_topics || !AddEnds(*this, &set, remarks)) return std::nullopt;
   for (const auto& [group, theirs] : source.groups) {
     if (const auto lacking = PlanQueue(group); !lacking.ok() || !lacking->empty()) {
       const bool is_local = absl::IsAlreadyExists(lacking.status());
@@ -266,6 +330,42 @@ AclPlan Comparison::Acls(bool foresees) const {
     if (follows) names.insert({acl.resource, acl.name});
   }
   return PlanAcls(*source.acls, names, here, mirror.name);
+}
+
+void Comparison::FindDenied(Remarks* remarks, const std::set<std::string>& only) const {
+  std::set<std::string> topics = source.denied_topics;
+  if (!only.empty())
+    std::erase_if(topics, [&](const std::string& name) { return !only.contains(name); });
+  const auto add = [&](std::string_view kind, const std::set<std::string>& names) {
+    if (names.empty()) return;
+    remarks->Add(Cat("The source hides these selected ", kind,
+                     " from the mirror's user, so they can't be copied: ", ListOfNames(names),
+                     ". An ACL can also hide a name that doesn't exist. Grant the rights that "
+                     "'catamaran mirror check' names, or leave them out with '!NAME' in --",
+                     kind, "."));
+  };
+  add("topics", topics);
+  add("groups", source.denied_groups);
+}
+
+void Comparison::FindOffsetsPastEnds(Remarks* remarks) const {
+  for (const auto& [group, theirs] : source.groups) {
+    for (const auto& [name, offsets] : theirs.offsets) {
+      if (theirs.is_queue || CopyOf(name) == nullptr) continue;
+      for (const Bounds& bounds : source.topics.at(name).partitions) {
+        const auto committed = offsets.find(bounds.partition);
+        if (committed == offsets.end() || !bounds.status.ok() ||
+            committed->second.first <= bounds.end)
+          continue;
+        remarks->Add(Cat("Group ", ListOfNames({group}), " has the offset ",
+                         committed->second.first.value(), " in ", name, "-", bounds.partition,
+                         " at the source, past the end ", bounds.end.value(),
+                         ". There, its clients would follow auto.offset.reset. Here, they would "
+                         "begin at the end. Reset that offset at the source."));
+        break;
+      }
+    }
+  }
 }
 
 void Comparison::FindStrays(Remarks* remarks) const {

@@ -7,22 +7,35 @@
 
 namespace catamaran::broker::mirror {
 
-// Group offsets, and what has to be here before they are stored (N4).
+// Group offsets that were read at the source, and the records that must be here before they are
+// stored (N4 in docs/invariants.md). A group's results can be in any topic, so its offsets wait for
+// all partitions, except those that can't catch up without a person.
 struct OffsetSet {
-  // What is missing. Empty: nothing.
+  // Takes out the partitions that have stopped or lost their right by now, with their offsets.
+  void DropStopped(const MirrorReport& report, const metadata::MetadataImage& image);
+  // The end of a sentence that says what is missing. Empty: nothing.
   std::string Awaits(const MirrorReport& report, const metadata::MetadataImage& image) const;
-  // Whether the source might never get to its ends again.
+  // Whether a later look shows that the source has lost or deleted something that this set waits
+  // for. The set would then wait forever.
   bool IsUndoneBy(const OffsetSet& later) const;
 
   std::map<TopicPartitionId, metadata::SourceEpoch> ends;  // each with its leader's epoch
-  std::set<TopicPartitionId> unlisted;  // deleted at the source, or its listing was old
-  std::vector<CopiedOffset> offsets;
+  // Partitions here that the source hasn't listed. The set waits until their feeds have noticed a
+  // deletion, too, since the listing might have been old.
+  std::set<TopicPartitionId> unlisted;
+  std::set<std::string> stopped;      // the topics with a partition for which it doesn't wait
+  std::vector<CopiedOffset> offsets;  // by group. Invariant: their partitions are in `ends`
   int32_t groups = 0;
 };
+
+// What it means for the groups that their offsets haven't waited for these topics.
+std::string ExplainStoppedTopics(const std::set<std::string>& stopped);
 
 // The selection, and the topics that are mirrored already.
 SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImage& image);
 
+// One snapshot of the source beside one image of this cluster. A short-lived view for the rounds,
+// `verify` and promotions: what it refers to must outlive it, and it changes nothing.
 struct Comparison {
   // The topic here that follows this one of the source, or null.
   metadata::TopicRef CopyOf(const std::string& name) const;
@@ -33,17 +46,26 @@ struct Comparison {
       const std::string& name) const;
   // The settings to change of a group that is a queue of a topic that follows.
   absl::StatusOr<metadata::ConfigValues> PlanQueue(const std::string& name) const;
-  // nullopt, with a remark: some end isn't known, or has no partition here.
+  // Whether a topic of the source that lacks partitions here gets them only after a person acts.
+  bool NeedsPerson(const std::string& name) const;
+  // nullopt, with a remark: some end isn't known, or its partition is yet to be created here. An
+  // offset past the end of its partition becomes that end.
   std::optional<OffsetSet> Offsets(Remarks* remarks) const;
   // For the topics that follow, and their groups. `foresees`: also for topics that aren't here yet,
   // and as if there were no ACLs.
   AclPlan Acls(bool foresees = false) const;
   // Records that were written to the source after a promotion, or lost by it.
   void FindStrays(Remarks* remarks) const;
+  // The selected groups that the source hides, and such topics: all, or those among `only`.
+  void FindDenied(Remarks* remarks, const std::set<std::string>& only = {}) const;
+  // Groups with an offset past the end of a partition. Their clients would start over at the
+  // source, but not here.
+  void FindOffsetsPastEnds(Remarks* remarks) const;
 
   const SourceSnapshot& source;
   const metadata::Mirror& mirror;
   const metadata::ImageRef image;
+  const std::set<std::string>* const rejected_topics = nullptr;  // see ControllerContext
 };
 
 }  // namespace catamaran::broker::mirror

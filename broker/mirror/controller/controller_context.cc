@@ -67,6 +67,9 @@ struct CopyDelivery : std::enable_shared_from_this<CopyDelivery> {
     const CopiedGroups one = answer.value_or(Failed(answer.status()));
     for (const auto list : {&CopiedGroups::listed, &CopiedGroups::kept, &CopiedGroups::problems})
       (all.*list).insert((all.*list).end(), (one.*list).begin(), (one.*list).end());
+    for (const auto list : {&CopiedGroups::own, &CopiedGroups::before_adoption})
+      (all.*list).insert((all.*list).end(), (one.*list).begin(), (one.*list).end());
+    all.last_copied_at = std::max(all.last_copied_at, one.last_copied_at);
     SendNext(coordinator);
   }
 

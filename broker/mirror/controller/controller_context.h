@@ -6,12 +6,21 @@
 
 namespace catamaran::broker::mirror {
 
+// What the rounds, promotions, comparisons and returns of one mirror share during one term of this
+// broker as the controller: the connections to the source, the copier of schemas, and what the
+// rounds have found out. The MirrorController owns it, and destroys it after all of those. Use it
+// on the executor of the mirrors.
 struct ControllerContext {
   SurveyScope Scope() const { return ScopeOf(mirror, *context.metadata->image()); }
   Comparison Compare(const SourceSnapshot& snapshot) const {
-    return {snapshot, mirror, context.metadata->image()};
+    return {snapshot, mirror, context.metadata->image(), &rejected_topics};
   }
-  // Rises over all controllers. Take it before the offsets are read.
+  // Whether the coordinators can name the offsets that clients have committed here.
+  bool CanListOwnOffsets() const {
+    return context.metadata->image()->feature_level() >= kFeatureLevelOfMirrorProofs;
+  }
+  // The stamp of the group offsets that are read next. A later one is higher, also on a later
+  // controller, so a coordinator can refuse old offsets that arrive late.
   int64_t NextStamp() { return (term.value() << 32) + ++surveys; }
   bool Leads() const {
     const raft::Leadership now = context.metadata->leadership();
@@ -27,6 +36,10 @@ struct ControllerContext {
   SourceClient client;
   SchemaCopier schemas;
   int64_t surveys = 0;
+  // Written by the rounds.
+  std::set<std::string> rejected_topics;       // the metadata refuses to create or extend them
+  TimestampMs offsets_read_at = kNoTimestamp;  // of the group offsets that were stored last
+  std::set<std::string> stopped_topics;        // for which those offsets haven't waited
 };
 
 }  // namespace catamaran::broker::mirror

@@ -1,5 +1,6 @@
 #include "broker/mirror/controller/mirror_controller.h"
 
+#include "base/check.h"
 #include "broker/mirror/verify/state.h"
 
 namespace catamaran::broker::mirror {
@@ -31,11 +32,24 @@ void MirrorController::SetMirror(const metadata::Mirror& mirror) {
   const bool selects_others = before.topics != mirror.topics || before.groups != mirror.groups ||
                               before.subjects != mirror.subjects ||
                               before.copies_acls != mirror.copies_acls;
-  if (selects_others)
+  if (selects_others) {
     EndPromotion(
         MakeError(Reason::kCancelled, "The mirror's selection has changed. Repeat the promotion."));
+    dry_runs_.EndAll();
+    verifications_.EndAll();
+  }
   if (controller_ != nullptr && (selects_others || before.is_paused != mirror.is_paused))
     rounds_.emplace(controller_.get(), life_);
+}
+
+void MirrorController::CheckInvariants() const {
+  CATAMARAN_CHECK(rounds_.has_value() == (controller_ != nullptr),
+                  "rounds run on the controller, and only there");
+  CATAMARAN_CHECK(!promotion_.has_value() || controller_ != nullptr,
+                  "only the controller promotes");
+  CATAMARAN_CHECK(callers_.empty() || promotion_.has_value(),
+                  "a caller waits only for a promotion that exists");
+  if (rounds_.has_value()) rounds_->CheckInvariants();
 }
 
 void MirrorController::Tick() {
@@ -55,6 +69,7 @@ void MirrorController::Tick() {
 
 void MirrorController::Resign() {
   EndPromotion(ControllerChanges());
+  dry_runs_.EndAll(ControllerChanges());
   verifications_.EndAll();
   returns_.EndAll(ControllerChanges());
   rounds_.reset();
@@ -78,6 +93,17 @@ void MirrorController::Return(const ReturnRequest& request, Reply<ReturnResult> 
 
 void MirrorController::Promote(PromotionRequest request, Reply<PromotionResult> reply) {
   if (controller_ == nullptr) return reply(ControllerChanges());
+  if (request.is_dry_run) {
+    const auto begin = [&](PromotionResult* result, PolledWork::Done done) {
+      return std::make_unique<Promotion>(controller_.get(), life_, request,
+                                         [result, done](PromotionResult found) {
+                                           result->obstacles = std::move(found.obstacles);
+                                           result->notes = std::move(found.notes);
+                                           done(absl::OkStatus());
+                                         });
+    };
+    return dry_runs_.Ask(request, begin, std::move(reply));
+  }
   if (!promotion_.has_value() || promotion_->request() != request) {
     EndPromotion(
         MakeError(Reason::kCancelled, "Another promotion of this mirror has replaced this one."));

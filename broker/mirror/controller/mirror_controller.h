@@ -11,6 +11,13 @@ namespace catamaran::broker::mirror {
 // kLeaderUnknown.
 absl::Status ControllerChanges();
 
+// Every broker has one for each mirror, which Mirrors owns and uses on its executor. Four times a
+// second, it looks whether this broker is the controller. When it becomes that, it starts the
+// rounds. When it no longer is, it ends all work, and tells the callers to ask again. The
+// constructor's pointers must outlive it.
+//
+// Invariant: rounds, a promotion, dry runs, comparisons and a return exist only with `controller_`.
+// At most one promotion runs, and `callers_` wait for that one.
 class MirrorController {
  public:
   MirrorController(const ServiceContext* context, GroupCoordinators* groups, const Lifeline& life,
@@ -23,6 +30,7 @@ class MirrorController {
   void Return(const ReturnRequest& request, Reply<ReturnResult> reply);
   // Answers the callers. The destructor doesn't.
   void Resign();
+  void CheckInvariants() const;
 
  private:
   void Tick();
@@ -38,7 +46,10 @@ class MirrorController {
   std::unique_ptr<ControllerContext> controller_;  // null: another broker is the controller
   std::optional<Rounds> rounds_;
   std::optional<Promotion> promotion_;
-  Verifications verifications_{life_};
+  // They change nothing, so they don't end the promotion.
+  Polled<PromotionRequest, PromotionResult> dry_runs_{
+      life_, {"dry runs of a promotion", 4, std::chrono::seconds(8)}};
+  Verifications verifications_{life_, {.name = "comparisons of a mirror", .runs_max = 4}};
   Polled<ReturnRequest, ReturnResult> returns_{life_,
                                                {"returns of a mirror", 1, std::chrono::seconds(8)}};
   std::vector<Reply<PromotionResult>> callers_;

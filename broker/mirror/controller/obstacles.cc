@@ -38,10 +38,14 @@ bool MightRead(const SourceGroup& group, const std::set<std::string>& topics) {
 
 void Obstacles::OfSource(const PromotionRequest& request) const {
   found->AddAll(now.source.gaps);
+  now.FindDenied(found, request.topics.empty() ? request.topics : topics);
   if (!now.source.has_all_topics) return;
   OfGroups();
+  now.FindOffsetsPastEnds(found);
   if (!request.writers_stopped) OfFences();
-  for (const std::string& name : topics) OfTopic(name);
+  for (const std::string& name : topics) {
+    if (!now.source.denied_topics.contains(name)) OfTopic(name);
+  }
   for (const auto& [name, theirs] : now.source.topics) {
     if (!request.topics.empty() && !topics.contains(name)) continue;
     const auto command = now.PlanTopic(name);
@@ -58,14 +62,18 @@ void Obstacles::OfTopic(const std::string& name) const {
   const metadata::TopicRef ours = now.CopyOf(name);
   if (ours == nullptr || ours->partitions.size() > now.source.topics.at(name).partitions.size())
     return found->Add(Cat("The source no longer has topic '", name,
-                          "'. Promote it by force, or delete it here."));
+                          "', so this can be the last copy. To keep it, promote it by force. "
+                          "Deleting it here erases it at once."));
   for (size_t i = 0; i < ours->partitions.size(); ++i) {
     const Bounds& bounds = now.source.topics.at(name).partitions[i];
     const std::string partition = Cat(name, "-", i);
     const metadata::FeedState& state = *ours->partitions[i].feed;
-    if (state.stop != metadata::FeedStop::kNone)
+    if (state.stop.reason != metadata::FeedStop::kNone)
       return found->Add(
           Cat(partition, " has stopped. ", ExplainStop(state, now.mirror.name, name)));
+    if (state.doubt.is_open())
+      return found->Add(Cat("The keys of ", partition, " aren't compared yet. ", kDoubtExplanation,
+                            " 'catamaran mirror describe' shows when that has ended."));
     if (!bounds.status.ok())
       return found->Add(Cat("The end of ", partition, " isn't known. ", bounds.status.message()));
     if (bounds.stable < bounds.end || bounds.epoch_end > bounds.end) {
@@ -95,8 +103,9 @@ void Obstacles::OfFences() const {
           ? Cat("  catamaran --brokers ... topic alter ", first, " --set writes=off")
           : Cat("  kafka-acls.sh ... --add --deny-principal 'User:*' --operation Write --topic ",
                 first,
-                "\nSuper users can still write. With allow.everyone.if.no.acl.found, allow the "
-                "mirror's user to read first.\n"
+                "\nSuper users can still write. With allow.everyone.if.no.acl.found, a topic's "
+                "first ACL locks everybody out. So if it has none yet, first allow 'User:*' the "
+                "operation All on it.\n"
                 "If the source has no ACLs, or that user can't describe the cluster, add "
                 "--writers-stopped instead.")));
 }

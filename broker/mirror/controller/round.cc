@@ -1,6 +1,9 @@
 #include "broker/mirror/controller/round.h"
 
+#include "base/check.h"
+#include "base/error.h"
 #include "base/text.h"
+#include "broker/mirror/rules/copy.h"
 #include "broker/mirror/service/changes.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
@@ -10,18 +13,46 @@ namespace {
 
 constexpr size_t kTopicCommandsAtOnce = 100;
 constexpr Duration kLookAgainAfter = std::chrono::seconds(1);
+// The search reads all ACLs of the source. Once it has found something, each round repeats it.
+constexpr Duration kSearchInterval = std::chrono::seconds(60);
+
+// Whether the same command would fail again.
+bool IsRejection(const absl::Status& status) {
+  if (status.ok()) return false;
+  const Reason reason = ReasonOf(status);
+  return absl::IsInvalidArgument(status) || reason == Reason::kLimitExceeded ||
+         reason == Reason::kTopicExists || reason == Reason::kUnsupportedVersion;
+}
 
 }  // namespace
+
+void Rounds::CheckInvariants() const {
+  if (!waiting_.has_value()) return;
+  CATAMARAN_CHECK(waiting_->stamp <= begun_.stamp, "the waiting offsets were read by a round");
+  for (const CopiedOffset& offset : waiting_->set.offsets)
+    CATAMARAN_CHECK(waiting_->set.ends.contains(offset.partition),
+                    "a copied offset waits for the records of its partition");
+}
 
 void Rounds::Begin() {
   next_at_ = controller_.context.clock->Now() + kRoundInterval;
   problems_ = {};
   if (controller_.mirror.is_paused) return End();
   begun_ = {{}, controller_.NextStamp(), controller_.context.clock->WallNow()};
-  survey_.emplace(&controller_.client, life_, controller_.Scope(),
-                  life_.Bind([this](SourceSnapshot snapshot) {
+  SurveyScope scope = controller_.Scope();
+  scope.finds_omissions = controller_.context.clock->Now() >= search_at_;
+  survey_.emplace(&controller_.client, life_, scope,
+                  life_.Bind([this, searches = scope.finds_omissions](SourceSnapshot snapshot) {
                     snapshot_ = std::move(snapshot);
+                    if (searches && snapshot_.gaps.empty() && snapshot_.denied_topics.empty() &&
+                        snapshot_.denied_groups.empty())
+                      search_at_ = controller_.context.clock->Now() + kSearchInterval;
+                    std::erase_if(controller_.rejected_topics, [this](const std::string& name) {
+                      return !snapshot_.topics.contains(name);
+                    });
                     problems_.AddAll(snapshot_.gaps);
+                    Compare().FindDenied(&problems_);
+                    Compare().FindOffsetsPastEnds(&problems_);
                     problems_.AddAll(controller_.schemas.last().problems);
                     Compare().FindStrays(&problems_);
                     UpdateTopics("");
@@ -48,7 +79,7 @@ void Rounds::UpdateTopics(const std::string& after) {
     note(it->first, command.status());
     if (command.ok() && command->has_value()) commands.push_back(**command);
   }
-  if (commands.empty()) return UpdateQueues();
+  if (commands.empty()) return EndFirstTopics();
   const auto awaited = std::make_shared<size_t>(commands.size());
   for (metadata::MirrorTopicCommand& command : commands) {
     if (!command.feeds.empty()) command.state.adopted_at = controller_.context.clock->WallNow();
@@ -57,9 +88,24 @@ void Rounds::UpdateTopics(const std::string& after) {
         life_.Bind([this, note, awaited, name = command.name,
                     last = commands.back().name](const absl::StatusOr<metadata::Answer>& answer) {
           note(name, answer.status());
+          controller_.rejected_topics.erase(name);
+          if (IsRejection(answer.status())) controller_.rejected_topics.insert(name);
           if (--*awaited == 0) UpdateTopics(last);
         }));
   }
+}
+
+// A later topic has no history to leave out, but its records can have old timestamps. After a
+// failure, the next round repeats this.
+void Rounds::EndFirstTopics() {
+  metadata::Mirror next = controller_.mirror;
+  if (next.from == kNoTimestamp || std::exchange(next.has_first_topics, true) ||
+      !snapshot_.has_all_topics || controller_.schemas.last().has_conflict ||
+      controller_.context.metadata->image()->feature_level() < kFeatureLevelOfFirstTopics)
+    return UpdateQueues();
+  controller_.context.metadata->Submit(
+      metadata::UpdateMirrorCommand{next}, {},
+      life_.Bind([this](const absl::StatusOr<metadata::Answer>&) { UpdateQueues(); }));
 }
 
 void Rounds::UpdateQueues() {
@@ -113,7 +159,9 @@ void Rounds::TakeOffsets() {
 }
 
 void Rounds::OnReport(const MirrorReport& report) {
-  const std::string missing = waiting_->set.Awaits(report, *controller_.context.metadata->image());
+  const metadata::ImageRef image = controller_.context.metadata->image();
+  waiting_->set.DropStopped(report, *image);
+  const std::string missing = waiting_->set.Awaits(report, *image);
   if (missing.empty()) {
     return controller_.CopyOffsets(
         {.stamp = waiting_->stamp, .offsets = std::move(waiting_->set.offsets)}, life_,
@@ -123,8 +171,13 @@ void Rounds::OnReport(const MirrorReport& report) {
             problems_.Add(Cat("Group '", group,
                               "' has committed here, so it doesn't get the source's offsets. "
                               "Unless it has moved, delete it here."));
-          if (copied.problems.empty())
-            report_ = {.offsets_at = waiting_->read_at, .groups = waiting_->set.groups};
+          const OffsetSet& stored = waiting_->set;
+          if (!stored.stopped.empty()) problems_.Add(ExplainStoppedTopics(stored.stopped));
+          if (copied.problems.empty()) {
+            report_ = {.offsets_at = waiting_->read_at, .groups = stored.groups};
+            controller_.offsets_read_at = std::max(controller_.offsets_read_at, waiting_->read_at);
+            controller_.stopped_topics = stored.stopped;
+          }
           waiting_.reset();
           End();
         });
@@ -136,6 +189,7 @@ void Rounds::OnReport(const MirrorReport& report) {
 }
 
 void Rounds::End() {
+  problems_.AddAll(left_behind_.problems());
   report_.problems = problems_.all();
   snapshot_ = {};
   life_.After(std::max(kLookAgainAfter, next_at_ - controller_.context.clock->Now()),

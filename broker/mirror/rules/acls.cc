@@ -26,11 +26,35 @@ bool IsFence(const Acl& acl) {
          acl.operation == metadata::AclOperation::kWrite && acl.effect == AclEffect::kDeny;
 }
 
+// Finds the ACLs of a set that cover a name: by that name, by *, or by a prefix.
+class CoveringAcls {
+ public:
+  explicit CoveringAcls(const AclSet& all) : all_(all) {
+    for (const Acl& acl : all) {
+      if (acl.pattern == AclPattern::kPrefixed) prefix_sizes_.insert(acl.name.size());
+    }
+  }
+
+  void ForEach(AclResource resource, const std::string& name,
+               absl::FunctionRef<void(const Acl&)> visit) const {
+    ForEachAclOn(all_, resource, AclPattern::kLiteral, name, visit);
+    ForEachAclOn(all_, resource, AclPattern::kLiteral, "*", visit);
+    for (auto size = prefix_sizes_.begin(); size != prefix_sizes_.end() && *size <= name.size();
+         ++size)
+      ForEachAclOn(all_, resource, AclPattern::kPrefixed, name.substr(0, *size), visit);
+  }
+
+ private:
+  const AclSet& all_;
+  std::set<size_t> prefix_sizes_;
+};
+
+// Turns the source's ACLs into literal ones for one name at a time, and tells `plan` what it can't
+// copy.
 class AclNarrower {
  public:
   AclNarrower(const AclSet& source, AclPlan* plan) : source_(source), plan_(*plan) {
     for (const Acl& acl : source) {
-      if (acl.pattern == AclPattern::kPrefixed) prefix_sizes_.insert(acl.name.size());
       if (acl.resource != AclResource::kTopic && acl.resource != AclResource::kGroup)
         plan_.notes.Add("The source's ACLs on the cluster and on transactional ids aren't copied.");
     }
@@ -63,20 +87,15 @@ class AclNarrower {
                                "' is copied, since a denial isn't valid here. ", valid.message()));
       }
     };
-    ForEachAclOn(source_, resource, AclPattern::kLiteral, name, take);
-    ForEachAclOn(source_, resource, AclPattern::kLiteral, "*", take);
-    for (auto size = prefix_sizes_.begin(); size != prefix_sizes_.end() && *size <= name.size();
-         ++size)
-      ForEachAclOn(source_, resource, AclPattern::kPrefixed, name.substr(0, *size), take);
+    source_.ForEach(resource, name, take);
     if (lacks_denial)
       std::erase_if(all, [](const Acl& acl) { return acl.effect == AclEffect::kAllow; });
     return all;
   }
 
  private:
-  const AclSet& source_;
+  const CoveringAcls source_;
   AclPlan& plan_;
-  std::set<size_t> prefix_sizes_;
 };
 
 size_t ChangesOf(const metadata::UpdateSecurityCommand& command) {
@@ -130,6 +149,26 @@ AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here
         Cat("The cluster would have over ", kMirroredAclsMax,
             " ACLs. Give the topics and groups ACLs with prefixes here, and use --no-acls."));
   return plan;
+}
+
+AclSet AclsOnlyHere(const AclSet& source, const AclNames& names, const AclSet& here,
+                    const std::string& mirror) {
+  const CoveringAcls theirs(source);
+  const CoveringAcls ours(here);
+  const auto without_name = [](Acl acl) {
+    acl.pattern = AclPattern::kLiteral;
+    acl.name.clear();
+    return acl;
+  };
+  AclSet found;
+  for (const auto& [resource, name] : names) {
+    AclSet at_source;
+    theirs.ForEach(resource, name, [&](const Acl& acl) { at_source.insert(without_name(acl)); });
+    ours.ForEach(resource, name, [&](const Acl& acl) {
+      if (acl.mirror != mirror && !at_source.contains(without_name(acl))) found.insert(acl);
+    });
+  }
+  return found;
 }
 
 }  // namespace catamaran::broker::mirror

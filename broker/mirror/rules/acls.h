@@ -23,4 +23,9 @@ struct AclPlan {
 AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here,
                  const std::string& mirror);
 
+// The ACLs of `here` that cover one of `names`, while no such ACL covers it at the source. Those
+// that `mirror` has added are left out, since PlanAcls removes them.
+AclSet AclsOnlyHere(const AclSet& source, const AclNames& names, const AclSet& here,
+                    const std::string& mirror);
+
 }  // namespace catamaran::broker::mirror

@@ -1,13 +1,20 @@
 #include "broker/mirror/verify/state.h"
 
+#include "absl/algorithm/container.h"
 #include "base/text.h"
 #include "broker/mirror/controller/obstacles.h"
+#include "broker/mirror/controller/omissions.h"
+#include "broker/mirror/controller/own_state.h"
 #include "broker/mirror/controller/round.h"
+#include "metadata/image/mirror_records.h"
 
 namespace catamaran::broker::mirror {
 namespace {
 
-// If something differs, it looks once more after the rounds have had time to follow.
+// One comparison of all but the records. It takes a snapshot of the source, has the coordinators
+// compare the offsets, asks how the rounds do, and compares the schemas. If something differs, it
+// begins once more after the rounds have had time to follow. It changes nothing on either side.
+// The MirrorController's Verifications own it, on the executor of the mirrors.
 class StateVerification : public Verification {
  public:
   StateVerification(ControllerContext* controller, const Lifeline& life, VerifyResult* result,
@@ -19,7 +26,8 @@ class StateVerification : public Verification {
  private:
   void Look() {
     result_ = {};
-    const SurveyScope scope = controller_.Scope();
+    SurveyScope scope = controller_.Scope();
+    scope.finds_omissions = !controller_.mirror.is_promoted;
     if (!scope.promoted.empty())
       result_.notes.Add("Of promoted topics, only the records before the promotion are compared.");
     survey_.emplace(&controller_.client, life_, scope,
@@ -27,16 +35,57 @@ class StateVerification : public Verification {
   }
 
   void OnSnapshot(SourceSnapshot snapshot) {
-    const Comparison now = controller_.Compare(pictures_.emplace_back(std::move(snapshot)));
+    const Comparison now = controller_.Compare(snapshots_.emplace_back(std::move(snapshot)));
     result_.differences.AddAll(now.source.gaps);
+    now.FindDenied(&result_.differences);
     for (const auto& [name, theirs] : now.source.topics) CompareTopic(now, name);
     now.FindStrays(&result_.differences);
+    now.FindOffsetsPastEnds(&result_.differences);
+    OffsetCopies question{.only_compares = true};
+    following_.clear();
+    for (const metadata::TopicRef& ours : TopicsOf(now.mirror, *now.image)) {
+      if (!ours->mirror->follows()) continue;
+      following_.insert(ours->name);
+      if (controller_.CanListOwnOffsets()) question.listed.push_back(ours->id);
+      CompareCopy(now, *ours);
+    }
+    if (!now.mirror.is_promoted)
+      result_.is_partial = Omissions{now, following_, &result_.notes}.OfSelection();
+    Omissions{now, following_, &result_.notes}.OfOtherEffects();
     Obstacles{now, {}, &result_.differences}.OfAcls(&result_.notes);
+    if (!following_.empty() && !controller_.CanListOwnOffsets())
+      result_.notes.Add(Cat("Offsets that only this cluster has are compared from feature level ",
+                            kFeatureLevelOfMirrorProofs, " on."));
     OffsetSet set;
     if (!now.source.groups.empty()) set = now.Offsets(&result_.differences).value_or(set);
+    if (!set.stopped.empty()) result_.notes.Add(ExplainStoppedTopics(set.stopped));
     result_.groups = set.groups;
-    controller_.CopyOffsets({.offsets = std::move(set.offsets), .only_compares = true}, life_,
+    question.offsets = std::move(set.offsets);
+    controller_.CopyOffsets(std::move(question), life_,
                             std::bind_front(&StateVerification::OnOffsets, this));
+  }
+
+  // The other direction: from a topic here to the source.
+  void CompareCopy(const Comparison& now, const metadata::TopicState& ours) {
+    if (now.source.has_all_topics && !now.source.denied_topics.contains(ours.name) &&
+        now.CopyOf(ours.name) == nullptr)
+      return result_.differences.Add(
+          Cat("The source has deleted topic '", ours.name, "', or has created it again."));
+    const auto has_stopped = [](const auto& each) { return each.feed->has_stopped(); };
+    if (absl::c_any_of(ours.partitions, has_stopped))
+      result_.differences.Add(
+          Cat("Topic '", ours.name, "' has stopped. 'catamaran mirror describe' says why."));
+  }
+
+  // Returns the groups for which it has named a difference.
+  std::set<std::string> CompareOwnState(const CopiedGroups& here) {
+    const Comparison now = controller_.Compare(snapshots_.back());
+    if (!now.source.has_all_topics || !now.source.gaps.empty()) return {};
+    const OwnState own{now, following_, &result_.differences, &result_.notes};
+    own.OfTopics();
+    own.OfAcls();
+    Omissions{now, following_, &result_.notes}.OfDeletedGroups(here);
+    return own.OfGroups(here);
   }
 
   void CompareTopic(const Comparison& now, const std::string& name) {
@@ -65,19 +114,24 @@ class StateVerification : public Verification {
         report.offsets_at >= begun_at_ - kRoundInterval / std::chrono::milliseconds(1) &&
         !controller_.mirror.is_paused;
     result_.differences.AddAll(compared.problems);
+    const std::set<std::string> named = CompareOwnState(compared);
     for (const std::string& name : std::set(compared.kept.begin(), compared.kept.end())) {
       --result_.groups;
-      !do_offsets_follow ||
-              pictures_.front().groups[name].offsets == pictures_.back().groups[name].offsets
-          ? result_.differences.Add(Cat("Group '", name, "' has other offsets here."))
-          : result_.notes.Add(Cat(
-                "Group '", name, "' is committing at the source, so its offsets aren't compared."));
+      if (named.contains(name)) continue;
+      if (do_offsets_follow &&
+          snapshots_.front().groups[name].offsets != snapshots_.back().groups[name].offsets) {
+        result_.is_partial = true;
+        result_.notes.Add(
+            Cat("Group '", name, "' is committing at the source, so its offsets aren't compared."));
+      } else {
+        result_.differences.Add(Cat("Group '", name, "' has other offsets here."));
+      }
     }
     if (controller_.mirror.is_promoted) return done_(absl::OkStatus());
     controller_.schemas.Compare(life_.Bind([this](const SchemaOutcome& outcome) {
       result_.differences.AddAll(outcome.problems);
       result_.notes.AddAll(outcome.notes);
-      if (result_.differences.empty() || pictures_.size() > 1) return done_(absl::OkStatus());
+      if (result_.differences.empty() || snapshots_.size() > 1) return done_(absl::OkStatus());
       life_.After(2 * kRoundInterval, [this] { Look(); });
     }));
   }
@@ -88,7 +142,8 @@ class StateVerification : public Verification {
   const Done done_;
   const TimestampMs begun_at_ = controller_.context.clock->WallNow();
   std::optional<Survey> survey_;
-  std::vector<SourceSnapshot> pictures_;
+  std::vector<SourceSnapshot> snapshots_;  // one for each look
+  std::set<std::string> following_;        // the topics that followed at the last one
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_join.h"
 #include "base/batch/marker.h"
+#include "broker/mirror/service/mirrors.h"
 #include "tests/sim/mirror/clusters.h"
 
 namespace catamaran::sim {
@@ -27,7 +28,12 @@ class MirroringFixture : public testing::Test, public TwoClusters {
     Change(source, metadata::CreateTopicCommand{.name = "t", .partition_count = 2});
   }
 
-  void Run(Duration time = 12s) { world.RunFor(time); }
+  void Run(Duration time = 12s) {
+    world.RunFor(time);
+    for (const auto& each : follower->brokers) {
+      if (each->broker_node() != nullptr) each->broker_node()->context().mirrors->CheckInvariants();
+    }
+  }
   void Change(SimCluster& side, metadata::Command command) {
     EXPECT_EQ(side.Change(std::move(command)), absl::OkStatus());
     Run(1s);

@@ -194,8 +194,10 @@ TEST_F(PromotionTest, KeepsOwnCommitsAndDropsWhatTheSourceHasDeleted) {
   Run();
   EXPECT_EQ(Offsets("gone"), "t-0:2");
   EXPECT_THAT(Problems(), HasSubstr("Group 'g' has committed here"));
-  EXPECT_EQ(TryPromotion(Vouched()), "");
-  EXPECT_THAT(notes_, HasSubstr("Group 'g' keeps offsets"));
+  v1::PromoteMirrorRequest keeping = Vouched();
+  keeping.set_keep_own(true);
+  EXPECT_EQ(TryPromotion(keeping), "");
+  EXPECT_THAT(notes_, testing::AllOf(HasSubstr("Group 'g' keeps offsets"), HasSubstr("'gone'")));
   EXPECT_EQ(Offsets() + Offsets("gone"), "t-0:1");
 }
 

@@ -16,7 +16,7 @@ inline absl::StatusOr<v1::VerifyMirrorResponse> Verify(TwoClusters& both,
   v1::VerifyMirrorResponse response;
   while (!response.finished()) {
     CATAMARAN_ASSIGN_OR_RETURN(response,
-                               both.target.Call(&broker::MirrorApi::VerifyMirror, request));
+                               both.follower->Call(&broker::MirrorApi::VerifyMirror, request));
   }
   return response;
 }

@@ -5,9 +5,10 @@ namespace catamaran::cli {
 class MirrorPromote : public MirrorCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "End the copy of all topics of a mirror, or of some, and make them writable. Without "
-        "--force, it says what is left to do, with exit code 10, until nothing is lost. A group "
-        "that has committed here keeps those offsets",
+        "End the copy of all topics of a mirror, or of some, and make them writable. That is "
+        "permanent. Without --force, it first names what is left out, asks on a terminal, and says "
+        "what is left to do, with exit code 10, until nothing is lost",
+        "  catamaran mirror promote old --dry-run\n"
         "  catamaran mirror promote old\n"
         "  catamaran mirror promote old orders payments --writers-stopped\n"
         "  catamaran mirror promote old --force");
@@ -18,48 +19,111 @@ class MirrorPromote : public MirrorCommand {
     flags.Switch("--force", &forces_,
                  "Don't ask the source. What wasn't copied is lost, and offsets continue "
                  "1,000,000,000 later. Asks for confirmation");
+    flags.Switch(
+        "--keep-own", &keeps_own_,
+        "Keep group offsets, ACLs and topics of this cluster that differ from the source's");
+    flags.DryRun(&dry_run_);
     flags.Yes(&yes_);
   }
 
   Outcome Run() override {
-    if (forces_ && asks()) {
-      CATAMARAN_ASSIGN_OR_RETURN(const auto losses, Losses(/*is_done=*/false));
-      for (const std::string& loss : losses) console_->Warn(loss);
-      CATAMARAN_RETURN_IF_ERROR(
-          Confirm("Give up what wasn't copied, and abort the open transactions? Groups can get "
-                  "records again.",
-                  "promoted"));
+    const bool has_reader = forces_ || console_->can_ask() || !global_.quiet;
+    if (dry_run_ || (!yes_ && has_reader)) {
+      CATAMARAN_ASSIGN_OR_RETURN(const auto foreseen, Foresee());
+      const bool has_person = console_->can_ask() && !forces_;
+      if (dry_run_ || (has_person && !foreseen.obstacles().empty())) return ShowResult(foreseen);
+      CATAMARAN_RETURN_IF_ERROR(Announce(VectorOf(foreseen.notes())));
     }
+    CATAMARAN_ASSIGN_OR_RETURN(auto response, Ask(/*is_dry_run=*/false));
+    if (response.obstacles().empty()) {
+      CATAMARAN_ASSIGN_OR_RETURN(const auto losses, Losses(/*is_done=*/true));
+      AddLosses(losses, &response);
+    }
+    return ShowResult(response);
+  }
+
+  // What a promotion would say. With brokers that have no dry run, only the losses of --force.
+  absl::StatusOr<v1::PromoteMirrorResponse> Foresee() const {
+    CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
+    v1::PromoteMirrorResponse response;
+    if (HasProofs(cluster)) {
+      CATAMARAN_ASSIGN_OR_RETURN(response, Ask(/*is_dry_run=*/true));
+    } else if (dry_run_ && !forces_) {
+      return MakeError(
+          Reason::kUnsupportedVersion,
+          Cat("--dry-run needs feature level ", kFeatureLevelOfProofs, ", and the cluster uses ",
+              cluster.feature_level,
+              ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
+    }
+    if (forces_) {
+      CATAMARAN_ASSIGN_OR_RETURN(const auto losses, Losses(/*is_done=*/false));
+      AddLosses(losses, &response);
+    }
+    return response;
+  }
+
+  // A script needs no --yes for a clean promotion. It also continues after an obstacle of the dry
+  // run, since the promotion gives the copy some seconds to catch up.
+  absl::Status Announce(const std::vector<std::string>& notes) {
+    shown_ = notes;
+    if (forces_) {
+      for (const std::string& note : notes) console_->Warn(Printable(note));
+      return Confirm("Give up what wasn't copied, and abort the open transactions?", "promoted");
+    }
+    if (notes.empty()) return absl::OkStatus();
+    console_->EndProgress();
+    console_->WriteError(Cat("The promotion leaves this out:\n", Bulleted(notes)));
+    return console_->can_ask() ? Confirm("End the copy permanently?", "promoted")
+                               : absl::OkStatus();
+  }
+
+  absl::StatusOr<v1::PromoteMirrorResponse> Ask(bool is_dry_run) const {
     v1::PromoteMirrorRequest request;
     request.set_source(source_);
     request.mutable_topics()->Assign(topics_.begin(), topics_.end());
     request.set_force(forces_);
     request.set_writers_stopped(writers_stopped_);
+    request.set_keep_own(keeps_own_);
+    request.set_validate_only(is_dry_run);
     v1::PromoteMirrorResponse response;
     while (!response.finished()) {
-      console_->Progress("Promoting ...");
+      console_->Progress(is_dry_run ? "Checking ..." : "Promoting ...");
       CATAMARAN_ASSIGN_OR_RETURN(response, admin_->Call<v1::PromoteMirrorResponse>(request));
     }
-    const bool is_done = response.obstacles().empty();
+    return response;
+  }
+
+  static void AddLosses(std::vector<std::string> losses, v1::PromoteMirrorResponse* response) {
+    if (losses.empty()) return;
+    losses.insert(losses.end(), response->notes().begin(), response->notes().end());
+    losses.push_back(
+        "Offsets continue 1,000,000,000 later. Lag can count that gap until a group has passed "
+        "it.");
+    response->mutable_notes()->Assign(losses.begin(), losses.end());
+  }
+
+  Outcome ShowResult(const v1::PromoteMirrorResponse& response) {
+    const bool is_clear = response.obstacles().empty();
     std::vector<std::string> notes = VectorOf(response.notes());
-    if (is_done) {
-      CATAMARAN_ASSIGN_OR_RETURN(const auto losses, Losses(/*is_done=*/true));
-      notes.insert(notes.begin(), losses.begin(), losses.end());
-      if (!losses.empty())
-        notes.push_back(
-            "Offsets continue 1,000,000,000 later. Lag can count that gap until a group has passed "
-            "it.");
-    }
     Report report{Members({{"source", source_},
-                           {"promoted", is_done},
+                           {"promoted", is_clear && !dry_run_},
                            {"obstacles", VectorOf(response.obstacles())},
                            {"notes", notes}}),
                   {source_}};
-    report.table = is_done ? Cat("Promoted: the topics are writable.\n", Bulleted(notes))
-                           : Cat("This is left to do:\n", Bulleted(VectorOf(response.obstacles())));
-    report.next =
-        is_done ? "start the clients with this cluster's address" : "then repeat the command";
-    return Show(report, is_done ? ExitCode::kOk : ExitCode::kUnhealthy);
+    std::erase_if(notes, [this](const std::string& note) { return IsIn(shown_, note); });
+    const std::string left_out =
+        notes.empty() ? "" : Cat("The promotion leaves this out:\n", Bulleted(notes));
+    if (!is_clear) {
+      report.table = Cat("This is left to do:\n", Bulleted(VectorOf(response.obstacles())),
+                         dry_run_ ? left_out : "");
+      report.next = "then repeat the command";
+    } else if (dry_run_) {
+      report.table = Cat("Would promote the topics.\n", left_out);
+    } else {
+      report.table = Cat("Promoted: the topics are writable.\n", Bulleted(notes));
+      report.next = "start the clients with this cluster's address";
+    }
+    return Show(report, is_clear ? ExitCode::kOk : ExitCode::kUnhealthy);
   }
 
   absl::StatusOr<std::vector<std::string>> Losses(bool is_done) const {
@@ -90,6 +154,8 @@ class MirrorPromote : public MirrorCommand {
 
   bool forces_ = false;
   bool writers_stopped_ = false;
+  bool keeps_own_ = false;
+  std::vector<std::string> shown_;  // the notes that were printed before the promotion
 };
 
 template std::unique_ptr<Command> New<MirrorPromote>();
