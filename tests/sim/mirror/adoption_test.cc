@@ -305,7 +305,7 @@ class ClusterAdoptionTest : public AdoptionTest {
     request.set_rewind_revision(Describe().value().revision());
     source.Any()->handlers().mirrors->ResumeMirror({}, request, [](auto) {});
     EXPECT_TRUE(world.RunUntil(
-        [this] { return State().feed->joining == metadata::Joining::kCutting; }, 10s));
+        [this] { return State().feed->join.step == metadata::Joining::kCutting; }, 10s));
     return State();
   }
 };

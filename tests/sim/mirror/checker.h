@@ -1,4 +1,4 @@
-// Checks N1 to N5 of docs/invariants.md.
+// Checks N1 to N5 and N8 of docs/invariants.md.
 #pragma once
 
 #include "tests/sim/mirror/load.h"
@@ -21,6 +21,9 @@ class MirrorChecker {
   }
   // After the promotion.
   void Compare(const PartitionKey& key, const LogContent& theirs, const LogContent& ours);
+  // Likewise. Works out from both logs what `verify` must say, and compares that with `said`.
+  void CompareVerdict(const PartitionKey& key, const LogContent& theirs, const LogContent& ours,
+                      const v1::VerifyMirrorResponse& said);
 
  private:
   struct Pair;

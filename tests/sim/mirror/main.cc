@@ -2,6 +2,7 @@
 #include <cstdio>
 
 #include "absl/strings/str_join.h"
+#include "broker/mirror/service/mirrors.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "tests/sim/harness/campaign.h"
 #include "tests/sim/mirror/checker.h"
@@ -17,14 +18,13 @@ namespace {
 using namespace std::chrono_literals;
 using metadata::FeedStop;
 
-constexpr std::string_view kMustBeSeenOfMirrors[] = {"mirror: promoted cleanly",
-                                                     "mirror: promoted by force",
-                                                     "mirror: promoted under faults",
-                                                     "mirror: a loss accepted",
-                                                     "mirror: diverged",
-                                                     "mirror: a transaction aborted",
-                                                     "mirror: offsets copied",
-                                                     "mirror: the target took a write"};
+constexpr std::string_view kMustBeSeenOfMirrors[] = {
+    "mirror: promoted cleanly",      "mirror: promoted by force",
+    "mirror: promoted under faults", "mirror: a dry run",
+    "mirror: a loss accepted",       "mirror: diverged",
+    "mirror: a transaction aborted", "mirror: offsets copied",
+    "mirror: verified as equal",     "mirror: verified as different",
+    "mirror: verified under faults", "mirror: the target took a write"};
 
 constexpr std::string_view kMustBeSeenOnWayBack[] = {
     "mirror: rewound", "mirror: a record set aside", "mirror: promoted cleanly"};
@@ -84,6 +84,7 @@ struct SideFaults {
     for (const auto& each : side.brokers) {
       if (each->broker_node() == nullptr) continue;
       for (const auto& shard : each->broker_node()->replicas().shards()) shard->CheckInvariants();
+      each->broker_node()->context().mirrors->CheckInvariants();
     }
   }
 
@@ -117,8 +118,10 @@ class MirrorRun {
     SetUp();
     for (SideFaults* faults : {&of_source_, &of_target_}) faults->Begin();
     for (const MonotonicTime end = world_.Now() + both_.source.plan.safety + 5s; world_.Now() < end;
-         world_.RunFor(2s))
+         world_.RunFor(2s)) {
       TendStops();
+      PollVerify();
+    }
     absl::Status promoted = Repeat(12s, [this] { return Promote(); });
     if (promoted.ok()) ++coverage_["mirror: promoted under faults"];
     for (SideFaults* faults : {&of_source_, &of_target_}) faults->End();
@@ -182,18 +185,17 @@ class MirrorRun {
     const metadata::ImageRef image = both_.target.image();
     for (const auto& [name, topic] : image->topics()) {
       for (const metadata::PartitionState& partition : topic->partitions) {
-        if (!topic->mirror || !topic->mirror->follows() || partition.feed->stop == FeedStop::kNone)
+        if (!topic->mirror || !topic->mirror->follows() ||
+            partition.feed->stop.reason == FeedStop::kNone)
           continue;
         const metadata::FeedState& state = *partition.feed;
         const bool has_reason =
-            name == "purged" ? state.stop == FeedStop::kOvertaken ||
-                                   (state.stop == FeedStop::kInDoubt && !state.can_skip())
-            : name == "latest"
-                ? state.stop == FeedStop::kInDoubt && state.complete_at == kNoTimestamp
-                : name == "unsynced" && state.stop == FeedStop::kDiverged;
+            name == "purged" ? state.stop.reason == FeedStop::kOvertaken ||
+                                   (state.stop.reason == FeedStop::kInDoubt && !state.can_skip())
+                             : name == "unsynced" && state.stop.reason == FeedStop::kDiverged;
         if (!has_reason)
-          Violate(Cat(name, " has stopped without a reason: ", static_cast<int>(state.stop), " at ",
-                      state.stop_from.value()));
+          Violate(Cat(name, " has stopped without a reason: ", static_cast<int>(state.stop.reason),
+                      " at ", state.stop.from.value()));
         state.can_skip() ? Accept(name, state) : GiveUp(name, state);
       }
     }
@@ -201,7 +203,7 @@ class MirrorRun {
 
   void Accept(const std::string& topic, const metadata::FeedState& state) {
     ++coverage_["mirror: a loss accepted"];
-    checker_.NoteAccepted({topic, 0}, state.stop_from, state.stop_to);
+    checker_.NoteAccepted({topic, 0}, state.stop.from, state.stop.to);
     v1::ResumeMirrorRequest request;
     request.set_source(kMirrorName);
     request.set_topic(topic);
@@ -210,7 +212,7 @@ class MirrorRun {
   }
 
   void GiveUp(const std::string& topic, const metadata::FeedState& state) {
-    if (state.stop == FeedStop::kDiverged) ++coverage_["mirror: diverged"];
+    if (state.stop.reason == FeedStop::kDiverged) ++coverage_["mirror: diverged"];
     v1::PromoteMirrorRequest request;
     request.add_topics(topic);
     request.set_force(true);
@@ -221,6 +223,11 @@ class MirrorRun {
   absl::Status Promote() {
     v1::PromoteMirrorRequest request;
     request.set_force(is_forced_);
+    if (random_.OneIn(3)) {
+      v1::PromoteMirrorRequest dry_run = request;
+      dry_run.set_validate_only(true);
+      if (both_.Promote(dry_run).ok()) ++coverage_["mirror: a dry run"];
+    }
     if (!is_forced_) {
       load_.StopJob();
       TendStops();
@@ -252,8 +259,8 @@ class MirrorRun {
         if (ours.view.high_watermark < ours.view.log_end || written.size() > written_before)
           return absl::UnavailableError("the target isn't at rest");
         checker_.Compare({name, i}, theirs, ours);
-        CATAMARAN_RETURN_IF_ERROR(CheckVerify(*copy, i, theirs));
-        if (copy->partitions[static_cast<size_t>(i)].feed->aborted > 0)
+        CATAMARAN_RETURN_IF_ERROR(CheckVerify(*copy, i, theirs, ours));
+        if (copy->partitions[static_cast<size_t>(i)].feed->seal.aborted > 0)
           ++coverage_["mirror: a transaction aborted"];
       }
     }
@@ -265,17 +272,49 @@ class MirrorRun {
     return absl::OkStatus();
   }
 
-  // The checker has compared the logs. So only the ends can differ, unless the source has lost
-  // some. No note excuses ends that differ: verify skips a partition only after a return or after
-  // delete.retention.ms, and no run gets that far.
-  absl::Status CheckVerify(const metadata::TopicState& copy, int index, const LogContent& theirs) {
-    const bool has_all = copy.partitions[static_cast<size_t>(index)].feed->promoted_end ==
-                         theirs.view.high_watermark;
-    const bool is_clean = copy.mirror->phase == metadata::MirrorPhase::kPromoted;
+  absl::Status CheckVerify(const metadata::TopicState& copy, int index, const LogContent& theirs,
+                           const LogContent& ours) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto verified, Verify(both_, copy.name, index));
-    if (verified.differences().empty() ? !has_all : is_clean)
-      Violate(Cat("N8: verify says of ", copy.name, "-", index, ": ", verified.ShortDebugString()));
+    if (verified.unreadable()) return absl::UnavailableError(verified.ShortDebugString());
+    CATAMARAN_ASSIGN_OR_RETURN(const LogContent later, both_.source.Read(copy.name, index));
+    if (later.view.log_start != theirs.view.log_start ||
+        later.view.high_watermark != theirs.view.high_watermark)
+      return absl::UnavailableError("the source has changed during the comparison");
+    ++coverage_[verified.differences().empty() ? "mirror: verified as equal"
+                                               : "mirror: verified as different"];
+    checker_.CompareVerdict({copy.name, index}, theirs, ours, verified);
     return absl::OkStatus();
+  }
+
+  // Asks once for the comparison of a partition that loses no records, under faults and while
+  // clients write. If that says equal, it has read all that was acknowledged before it began. That
+  // holds only for a source with one broker, since a leader that is cut off can name an old end.
+  void PollVerify() {
+    if (!verifying_.has_value()) {
+      const int index = static_cast<int>(random_.Below(2));
+      verifying_.emplace();
+      verifying_->set_source(kMirrorName);
+      verifying_->set_topic("out");
+      verifying_->set_partition(index);
+      verifying_->set_attempt(world_.Now().since_start.count());
+      records_to_verify_ =
+          both_.source.plan.brokers == 1 ? std::ssize(load_.acknowledged[{"out", index}]) : 0;
+    }
+    broker::BrokerNode* const node = both_.target.Any();
+    if (node == nullptr) return;
+    node->handlers().mirrors->VerifyMirror(
+        {}, *verifying_,
+        [this,
+         attempt = verifying_->attempt()](const absl::StatusOr<v1::VerifyMirrorResponse>& said) {
+          if (!said.ok() || !said->finished() || !verifying_ || verifying_->attempt() != attempt)
+            return;
+          verifying_.reset();
+          if (!said->differences().empty()) return;
+          ++coverage_["mirror: verified under faults"];
+          if (said->record_count() < records_to_verify_ || said->partial())
+            Violate(Cat("N8: of ", records_to_verify_, " records, verify says ",
+                        said->ShortDebugString()));
+        });
   }
 
   // Until all replicas have followed a rewind, they differ as after an unclean election.
@@ -315,6 +354,8 @@ class MirrorRun {
   Random random_;
   const bool goes_back_;
   const bool is_forced_ = random_.OneIn(3) != goes_back_;
+  std::optional<v1::VerifyMirrorRequest> verifying_;  // under faults
+  int64_t records_to_verify_ = 0;
   TwoClusters both_;
   World& world_ = both_.world;
   Coverage coverage_;

@@ -21,7 +21,7 @@ absl::Status WayBack::Prepare(Offset purged_before) {
       CATAMARAN_ASSIGN_OR_RETURN(past.log, both_.source.Read(name, i));
       if (name == "purged") past.log.visible = Within(past.log.visible, purged_before.value());
       const metadata::PartitionState* state = image->FindPartition({copy->id, PartitionIndex(i)});
-      if (state != nullptr && state->feed) past.copied_end = state->feed->promoted_stable.value();
+      if (state != nullptr && state->feed) past.copied_end = state->feed->seal.stable.value();
     }
   }
   if (!pasts_.contains({"in", 0})) return absl::OkStatus();
