@@ -81,14 +81,16 @@ catamaran_library(
   NAME catamaran_object_store
   COLD tier/bucket_check.cc tier/store/access_keys.cc tier/store/backend.cc tier/store/bucket_address.cc
        tier/store/folder_backend.cc tier/store/object_store.cc tier/store/real_store.cc tier/store/s3_backend.cc
-       tier/store/s3_replies.cc
+       tier/store/s3_replies.cc tier/store/signature.cc tier/store/upload_settings.cc
   DEPS catamaran_http OpenSSL::Crypto re2 tinyxml2)
 catamaran_library(
   NAME catamaran_tier
   SOURCES tier/format.cc
   COLD tier/bucket.cc tier/catalog.cc tier/cursor.cc tier/lead/audit.cc tier/lead/committer.cc tier/lead/tier_leader.cc
        tier/lead/rebuild.cc tier/lead/rules.cc tier/lead/upload.cc tier/read/cold_reader.cc tier/read/lookups.cc
-       tier/read/piece_cache.cc tier/stored/extent.cc tier/stored/inventory.cc tier/stored/reader.cc tier/tier.cc
+       tier/failed_uploads.cc tier/read/download_pace.cc tier/read/piece_cache.cc
+       tier/histories.cc tier/lead/verify.cc tier/salvage.cc
+       tier/stored/extent.cc tier/stored/inventory.cc tier/stored/reader.cc tier/tier.cc
   DEPS catamaran_broker_base catamaran_object_store catamaran_replica
   GRPC)
 catamaran_library(
@@ -96,7 +98,9 @@ catamaran_library(
   COLD mirror/check.cc mirror/rights.cc mirror/selection.cc mirror/source/allowed_hosts.cc mirror/source/link.cc
        mirror/source/sasl_client.cc mirror/sources.cc mirror/broker_fan_out.cc mirror/source/bounds.cc mirror/source/client.cc
        mirror/source/survey.cc mirror/rules/copy.cc mirror/rules/settings.cc mirror/rules/acls.cc
-       mirror/rules/log_comparison.cc mirror/source/listing.cc mirror/return/answers.cc mirror/rules/adoption.cc
+       mirror/rules/log_comparison.cc mirror/source/listing.cc mirror/source/hidden_names.cc
+       mirror/return/answers.cc
+       mirror/grants.cc mirror/outlook.cc mirror/rules/source_limits.cc mirror/rules/adoption.cc
   DEPS catamaran_kafka_wire catamaran_security)
 catamaran_library(
   NAME catamaran_real_sources
@@ -167,16 +171,18 @@ catamaran_part(
   front/api/waiting_read.cc)
 catamaran_part(
   catamaran_broker_node mirrors COLD
-  mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/restore/batches.cc mirror/restore/opening.cc
+  mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/feed/key_check.cc
+  mirror/restore/batches.cc mirror/restore/opening.cc
   mirror/restore/plan.cc mirror/restore/partition_restore.cc mirror/restore/restores.cc mirror/restore/subjects.cc
   mirror/restore/from_backup.cc
   mirror/return/partitions.cc mirror/return/requests.cc mirror/return/return.cc mirror/return/review.cc
-  mirror/return/scan.cc mirror/schemas/check.cc mirror/schemas/copier.cc mirror/schemas/pass.cc mirror/schemas/plan.cc
+  mirror/return/scan.cc mirror/return/left_behind.cc mirror/schemas/check.cc mirror/schemas/copier.cc mirror/schemas/pass.cc mirror/schemas/plan.cc
   mirror/schemas/reader.cc mirror/service/calls.cc mirror/service/changes.cc mirror/service/mirrors.cc
   mirror/service/returns.cc mirror/service/mirror_health.cc mirror/controller/comparison.cc mirror/controller/obstacles.cc
   mirror/controller/controller_context.cc mirror/controller/promotion.cc mirror/controller/round.cc mirror/controller/mirror_controller.cc
   mirror/service/admin.cc mirror/service/local_groups.cc
-  mirror/verify/records.cc mirror/verify/state.cc mirror/verify/verifications.cc)
+  mirror/verify/records.cc mirror/verify/state.cc
+  mirror/controller/omissions.cc mirror/controller/own_state.cc)
 
 catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
 catamaran_library(

@@ -163,6 +163,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(TierService, EnableTiering, Unary, tier, Together, kAlter, kCluster)    \
   X(TierService, DescribeTier, Unary, tier, Together, kDescribe, kTopic)    \
   X(TierService, RepairTier, Unary, tier, Together, kAlter, kCluster)       \
+  X(TierService, VerifyTier, Unary, tier, Together, kAlter, kCluster)       \
   X(TierService, ConfirmBucket, Unary, tier, Together, kAlter, kCluster)    \
   X(TierService, ListStoredTopics, Unary, tier, Together, kAlter, kCluster) \
   X(TierService, RestoreTopic, Unary, tier, Together, kAlter, kCluster)

@@ -4,6 +4,7 @@
 #include "absl/strings/numbers.h"
 #include "base/crc32c.h"
 #include "base/error.h"
+#include "base/join.h"
 #include "base/text.h"
 #include "base/varint.h"
 #include "metadata/image/tier_records.h"
@@ -15,6 +16,7 @@ namespace {
 constexpr char kCatalogFolder[] = "catalog/";
 // A contested cluster deletes none, so it stores one only in so many rounds.
 constexpr int kContestedRounds = 12;
+constexpr size_t kProofsOfAKindMax = 32;
 
 std::string CatalogKey(uint64_t name) {
   return Cat(kCatalogFolder, absl::Hex(name, absl::kZeroPad16));
@@ -48,6 +50,7 @@ class CatalogLister : public Steps<CatalogLister> {
                           "This broker can't reach the controller. Retry after a short pause."));
           catalogs_.state = *context_->metadata->image()->bucket();
           known_.insert(catalogs_.state.catalogs.begin(), catalogs_.state.catalogs.end());
+          known_.insert(catalogs_.state.abandoned.begin(), catalogs_.state.abandoned.end());
           done(absl::OkStatus());
         }));
   }
@@ -84,6 +87,30 @@ void ReplaceMarker(TierContext* context, Done done) {
       });
 }
 
+// Objects that only this cluster's bucket has, the newest first, since a lifecycle rule deletes the
+// oldest. Empty: no records depend on the bucket.
+std::vector<std::string> ProofsOfBucket(const metadata::MetadataImage& image) {
+  std::vector<std::pair<TimestampMs, std::string>> heads;
+  for (const metadata::TopicRef& topic : image.stored_topics()) {
+    for (size_t i = 0; i < topic->partitions.size(); ++i) {
+      const metadata::TierRef& tier = topic->partitions[i].tier;
+      if (!tier || tier->is_empty()) continue;
+      const Row head = DecodeRow(tier->manifest).value();
+      heads.emplace_back(
+          head.dates.appended,
+          FolderOf({topic->id, PartitionIndex(static_cast<int32_t>(i))}) + head.object.ToString());
+    }
+  }
+  std::sort(heads.rbegin(), heads.rend());
+  std::vector<std::string> keys;
+  for (size_t i = 0; i < std::min(heads.size(), kProofsOfAKindMax); ++i)
+    keys.push_back(heads[i].second);
+  const size_t catalogs = keys.empty() ? 0 : image.bucket()->catalogs.size();
+  for (size_t i = 0; i < std::min(catalogs, kProofsOfAKindMax); ++i)
+    keys.push_back(CatalogKey(image.bucket()->catalogs[catalogs - 1 - i]));
+  return keys;
+}
+
 }  // namespace
 
 void ListCatalogs(TierContext* context, Result<Catalogs> done) {
@@ -91,30 +118,32 @@ void ListCatalogs(TierContext* context, Result<Catalogs> done) {
 }
 
 // In another bucket, a new marker would make all objects count as lost.
-void MarkBucket(TierContext* context, Done done) {
-  std::string newest;
-  int64_t revision = 0;
-  const metadata::ImageRef image = context->metadata->image();
-  for (const metadata::TopicRef& topic : image->stored_topics()) {
-    for (size_t i = 0; i < topic->partitions.size(); ++i) {
-      const metadata::TierRef& tier = topic->partitions[i].tier;
-      if (!tier || tier->is_empty() || tier->is_damaged() || tier->revision < revision) continue;
-      revision = tier->revision;
-      newest = FolderOf({topic->id, PartitionIndex(static_cast<int32_t>(i))}) +
-               DecodeRow(tier->manifest).value().object.ToString();
-    }
-  }
-  if (newest.empty()) return ReplaceMarker(context, std::move(done));
-  Bucket(context).Get(
-      newest, ObjectRange{0, 1},
-      [context, newest, done = std::move(done)](const absl::StatusOr<Buffer>& found) mutable {
-        if (found.ok()) return ReplaceMarker(context, std::move(done));
-        if (!absl::IsNotFound(found.status())) return done(found.status());
-        done(MakeError(Reason::kInvalidConfig,
-                       Cat("The bucket lacks this cluster's object ", newest,
-                           ", so it might be the wrong one. Nothing was changed. Check 'tier.url'. "
-                           "If the objects of that topic are lost, end its tiering first.")));
+void MarkBucket(TierContext* context, bool is_forced, Done done) {
+  const std::vector<std::string> keys = ProofsOfBucket(*context->metadata->image());
+  if (keys.empty() || is_forced) return ReplaceMarker(context, std::move(done));
+  struct Search {
+    bool has_found = false;
+    absl::Status error;
+  };
+  const auto join = Join<Search>::Of(
+      keys.size(), {}, [context, one = keys[0], done = std::move(done)](Search search) mutable {
+        if (search.has_found) return ReplaceMarker(context, std::move(done));
+        if (!search.error.ok()) return done(search.error);
+        done(MakeError(
+            Reason::kInvalidConfig,
+            Cat("The bucket has none of this cluster's newest objects, such as ", one,
+                ", so it might be the wrong one. Nothing was changed. Check 'tier.url', and that "
+                "a folder is mounted. If the bucket is the right one, pass --force. That deletes "
+                "nothing: the leaders upload again what the disks have, and name what is lost.")));
       });
+  for (const std::string& key : keys) {
+    Bucket(context).Get(key, ObjectRange{0, 1}, [join](const absl::StatusOr<Buffer>& bytes) {
+      join->Add([&bytes](Search& search) {
+        search.has_found |= bytes.ok();
+        if (!absl::IsNotFound(bytes.status())) search.error.Update(bytes.status());
+      });
+    });
+  }
 }
 
 void ConfirmCatalogs(TierContext* context, Result<bool> done) {
@@ -123,7 +152,15 @@ void ConfirmCatalogs(TierContext* context, Result<bool> done) {
     if (!found.ok()) return done(found.status());
     metadata::BucketState& state = found->state;
     if (!std::exchange(state.is_contested, false) && found->foreign.empty()) return done(false);
-    absl::c_copy(found->foreign, std::back_inserter(state.catalogs));
+    // They stay in the bucket, where they tell a restore which objects to leave out.
+    absl::c_copy(found->foreign, std::back_inserter(state.abandoned));
+    const bool keeps_them =
+        context->metadata->image()->feature_level() >= metadata::kFeatureLevelOfHistories;
+    const auto kept = state.abandoned.end() -
+                      std::min<ptrdiff_t>(std::ssize(state.abandoned),
+                                          keeps_them ? metadata::kAbandonedCatalogsMax : 0);
+    state.catalogs.insert(state.catalogs.begin(), state.abandoned.begin(), kept);
+    state.abandoned.erase(state.abandoned.begin(), kept);
     if (state.catalogs.size() > metadata::kCatalogsMax) {
       std::erase_if(state.catalogs, [&](uint64_t name) { return !found->listed.contains(name); });
     }
@@ -152,7 +189,9 @@ void CatalogKeeper::Fail(const absl::Status& error) {
 void CatalogKeeper::OnListed(Catalogs catalogs) {
   catalogs_ = std::move(catalogs);
   context_->Compute(
-      [image = context_->metadata->image()] { return metadata::EncodeCatalog(*image); },
+      [image = context_->metadata->image(), finds_foreign = !catalogs_.foreign.empty()] {
+        return metadata::EncodeCatalog(*image, finds_foreign);
+      },
       Step(&CatalogKeeper::OnEncoded));
 }
 

@@ -16,13 +16,16 @@ struct Catalogs {
 // Also checks the marker.
 void ListCatalogs(TierContext* context, Result<Catalogs> done);
 
-// Stores a new marker, which enables tiering.
-void MarkBucket(TierContext* context, Done done);
-// Takes the foreign catalogs as this cluster's. False: there was nothing to confirm.
+// Stores a new marker, which enables tiering. Unless it `is_forced`, the bucket must have one of
+// this cluster's objects, if there are any.
+void MarkBucket(TierContext* context, bool is_forced, Done done);
+// Notes that this history counts, and that the foreign catalogs are abandoned.
+// False: there was nothing to confirm.
 void ConfirmCatalogs(TierContext* context, Result<bool> done);
 
 // While this broker is the controller: looks for foreign catalogs, stores one after each change,
-// and deletes the oldest.
+// and deletes the oldest. The Tier owns it, and ticks it on its executor. One round runs at a time:
+// list, encode, commit the new name, store, delete.
 class CatalogKeeper : public Steps<CatalogKeeper> {
  public:
   explicit CatalogKeeper(TierContext* context) : context_(context) {}

@@ -9,12 +9,20 @@
 #include "base/random.h"
 #include "broker/metrics/metrics.h"
 #include "broker/replica/core/commands.h"
+#include "broker/tier/failed_uploads.h"
+#include "broker/tier/format.h"
 #include "broker/tier/options.h"
 #include "metadata/service/metadata_service.h"
 
 namespace catamaran::broker {
 
 class ObjectStore;
+
+// What producers do on this broker, to which downloads for consumers yield.
+struct WriteLoad {
+  int64_t old_reads_percent = 100;  // storage.old_reads_percent, or 100 while nothing is written
+  int64_t written_bytes = 0;        // since the broker's start
+};
 
 // What they point to must outlive the tier and its tasks.
 struct TierSeams {
@@ -27,6 +35,8 @@ struct TierSeams {
   Counters* counters = nullptr;
   std::function<void(TopicPartitionId, ReadCommand)> read_log;
   std::function<void(const std::string&)> warn;  // can be empty
+  int64_t processors = 1;
+  std::function<WriteLoad(MonotonicTime)> write_load = [](MonotonicTime) { return WriteLoad(); };
 };
 
 namespace tier {
@@ -41,6 +51,9 @@ using Done = absl::AnyInvocable<void(absl::Status)>;
 struct TierContext : TierSeams {
   MonotonicTime Now() const { return clock->Now(); }
   uint64_t NewName() { return 1 + random.Below(UINT64_MAX); }
+  ObjectName NameObject(Offset base, Offset end, LeaderEpoch epoch) {
+    return {base, end, epoch, uint64_t{history} << 32 | ++objects_named};
+  }
   void Stop() {
     is_running = false;
     life.End();
@@ -54,8 +67,11 @@ struct TierContext : TierSeams {
 
   const TierOptions options;
   Random random;
+  const uint32_t history = static_cast<uint32_t>(1 + random.Below(UINT32_MAX));  // histories.h
+  uint32_t objects_named = 0;
   Lifeline life{executor, clock};
   bool is_running = true;
+  FailedUploads failed_uploads;  // only Bucket::Store uses it
 };
 
 // The base of an operation in several steps, which ends at its first error. `Self` has Fail().

@@ -106,6 +106,17 @@ std::optional<ObjectName> ObjectName::Parse(std::string_view text) {
   return name;
 }
 
+Row HoleRow(const Row& lost, Offset from, Offset to) {
+  Row row = lost;
+  row.base = from;
+  if (lost.is_leaf() && lost.end == to) return row;
+  row.height = 1;
+  row.end = to;
+  row.bytes = row.position = row.crc = 0;
+  row.length = kTrailerBytesMax;  // version 0.4.0 tries to read it, and so finds it damaged
+  return row;
+}
+
 std::string EncodeRow(const Row& row) {
   std::string bytes;
   VisitFields(row, [&bytes](const auto&... fields) { Write(&bytes, fields...); });

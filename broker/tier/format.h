@@ -20,11 +20,12 @@ namespace catamaran::broker::tier {
 struct ObjectName {
   static std::optional<ObjectName> Parse(std::string_view text);
   std::string ToString() const;
+  uint32_t history() const { return static_cast<uint32_t>(random >> 32); }  // histories.h
 
   Offset base{0};
   Offset end{0};         // no piece in it is needed once the log starts here
   LeaderEpoch epoch{0};  // of the leader that wrote it
-  uint64_t random = 0;   // never 0
+  uint64_t random = 0;   // its history, and then a number within that. Never 0
   auto operator<=>(const ObjectName&) const = default;
 };
 
@@ -32,6 +33,8 @@ struct Row {
   bool is_chunk() const { return height == 0; }
   // A chunk, or the page with the chunks of one object. Retention deletes whole leaves.
   bool is_leaf() const { return height <= 1; }
+  // A leaf in the place of records that nobody has. A read of it fails.
+  bool is_hole() const { return height == 1 && bytes == 0; }
 
   uint8_t height = 0;  // Invariant: above that of each row in its page
   // Of all batches below it. The first one can begin before `base`.
@@ -48,6 +51,9 @@ struct Row {
   uint32_t crc = 0;
   bool operator==(const Row&) const = default;
 };
+// What stays in a manifest for the offsets of `lost` from `from` to `to`. If it can, that is the
+// row itself, so that a read succeeds as soon as its object is back.
+Row HoleRow(const Row& lost, Offset from, Offset to);
 std::string EncodeRow(const Row& row);
 std::optional<Row> DecodeRow(std::string_view bytes);
 

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/mutex.h"
 #include "base/periodic.h"
+#include "base/text.h"
 #include "broker/tier/catalog.h"
 #include "broker/tier/lead/tier_leader.h"
 #include "broker/tier/read/cold_reader.h"
@@ -16,7 +17,11 @@ namespace {
 constexpr Duration kTick = std::chrono::seconds(1);
 // A leader without a state reports only while its topic asks for one.
 constexpr Duration kFirstCommitWait = std::chrono::seconds(10);
+constexpr int kTierVerificationsMax = 4;
 
+// Keeps a TierLeader for each tiered partition that this broker leads, the reader for cold records
+// and the keeper of the catalogs, and gives them a tick each second. The broker's node owns it.
+// Every method posts to the executor, which owns all state but the published status.
 class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl> {
  public:
   TierImpl(TierSeams seams, TierOptions options, Random random)
@@ -64,22 +69,41 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
     });
   }
 
-  void Enable(Done done) override {
-    Serve(std::move(done), std::bind_front(MarkBucket, &context_));
+  void Enable(bool is_forced, Done done) override {
+    Serve(std::move(done), std::bind_front(MarkBucket, &context_, is_forced));
   }
   void Confirm(Result<bool> done) override {
     Serve(std::move(done), std::bind_front(ConfirmCatalogs, &context_));
   }
-  void Repair(TopicPartitionId partition, bool accepts_loss, Result<TierRepair> done) override {
-    Serve(std::move(done), [this, partition, accepts_loss](Result<TierRepair> then) {
+  void Repair(TopicPartitionId partition, TierRepairOrder order, Result<TierRepair> done) override {
+    Serve(std::move(done), [this, partition, order](Result<TierRepair> then) {
       cache_.ForgetErrors();
-      const auto it = led_.find(partition);
-      if (it != led_.end() && it->second->log().state)
-        return it->second->AskForRepair(accepts_loss, std::move(then));
-      then(
-          MakeError(Reason::kLeaderUnknown,
-                    "The partition's leader isn't ready for a repair. Retry after a short pause."));
+      const absl::StatusOr<TierLeader*> led = FindLeader(partition);
+      led.ok() ? (*led)->AskForRepair(order, std::move(then)) : then(led.status());
     });
+  }
+  void Verify(TopicPartitionId partition, Offset from, Result<TierVerification> done) override {
+    Serve(std::move(done), [this, partition, from](Result<TierVerification> then) {
+      const absl::StatusOr<TierLeader*> led = FindLeader(partition);
+      if (!led.ok()) return then(led.status());
+      if (verifications_ == kTierVerificationsMax)
+        return then(
+            MakeError(Reason::kOverloaded, Cat("This broker verifies ", kTierVerificationsMax,
+                                               " partitions already. Retry after a short pause.")));
+      ++verifications_;
+      CheckChunks(&context_, (*led)->log(), from,
+                  [this, partition, last = std::move(then)](const auto& step) mutable {
+                    --verifications_;
+                    for (size_t i = 0; step.ok() && i < step->unreadable.size(); ++i)
+                      OnReadFailed(partition, step->unreadable[i].second);
+                    last(step);
+                  });
+    });
+  }
+  void CheckInvariants() const override {
+    cache_.CheckInvariants();
+    reader_.CheckInvariants();
+    for (const auto& [id, led] : led_) led->CheckInvariants();
   }
   std::shared_ptr<const TierStatus> status() const override {
     MutexLock lock(&mu_);
@@ -103,6 +127,13 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
         if (served_.erase(id) > 0) (*reply)(std::move(result));
       }));
     });
+  }
+
+  absl::StatusOr<TierLeader*> FindLeader(const TopicPartitionId& partition) const {
+    const auto it = led_.find(partition);
+    if (it != led_.end() && it->second->log().state) return it->second.get();
+    return MakeError(Reason::kLeaderUnknown,
+                     "The partition's leader isn't ready yet. Retry after a short pause.");
   }
 
   void OnReport(LedLog log) {
@@ -180,6 +211,7 @@ class TierImpl final : public Tier, public std::enable_shared_from_this<TierImpl
   std::map<TopicPartitionId, std::shared_ptr<TierLeader>> led_;
   std::map<uint64_t, Done> served_;  // requests that a stop must answer
   uint64_t last_served_ = 0;
+  int verifications_ = 0;  // that run
   bool is_ticking_ = false;
 
   mutable Mutex mu_;

@@ -20,14 +20,20 @@ class Tier : public TierSink {
   // Answers the waiting reads, and begins nothing more.
   virtual void Stop() = 0;
 
-  // Call it when all brokers have passed the check of the bucket.
-  virtual void Enable(tier::Done done) = 0;
+  // Call it when all brokers have passed the check of the bucket. Unless it `is_forced`, it refuses
+  // a bucket without any of this cluster's objects.
+  virtual void Enable(bool is_forced, tier::Done done) = 0;
   // False: the bucket wasn't contested.
   virtual void Confirm(tier::Result<bool> done) = 0;
   // For a partition that this broker leads. Repeat it until it's finished.
-  virtual void Repair(TopicPartitionId partition, bool accepts_loss,
+  virtual void Repair(TopicPartitionId partition, TierRepairOrder order,
                       tier::Result<TierRepair> done) = 0;
+  // For a partition that this broker leads. Repeat it from the result's `next`.
+  virtual void Verify(TopicPartitionId partition, Offset from,
+                      tier::Result<TierVerification> done) = 0;
   virtual std::shared_ptr<const TierStatus> status() const = 0;  // up to a second old
+
+  virtual void CheckInvariants() const = 0;  // for simulations, between the executor's tasks
 };
 
 }  // namespace catamaran::broker

@@ -38,7 +38,11 @@ absl::StatusOr<Decision> Decide(const UpdateTierCommand& command, const Metadata
   TierState state = command.state.value_or(TierState());
   state.revision = image.revision().value() + 1;
   const bool is_unwanted = !before && RulesOutTier(*image.FindTopic(topic), image);
-  if (!image.bucket() || is_unwanted || !CanFollow(before, command.state ? state : TierRef())) {
+  const bool is_early =
+      (!state.runs.empty() && image.feature_level() < kFeatureLevelOfHistories) ||
+      (state.released_times != TimeBound() && image.feature_level() < kFeatureLevelOfReleasedTimes);
+  if (!image.bucket() || is_unwanted || is_early ||
+      !CanFollow(before, command.state ? state : TierRef())) {
     return MakeError(Reason::kInvalidArgument, "The partition's tier can't get this state.");
   }
   Decision decision{.answer = TierAnswer{state.revision}};
@@ -66,6 +70,10 @@ absl::StatusOr<Decision> Decide(const UpdateBucketCommand& command, const Metada
                      Cat("The bucket has more than ", kCatalogsMax,
                          " catalogs. Delete old objects in its folder 'catalog', and retry."));
   }
+  if (state.abandoned.size() >
+      (image.feature_level() < kFeatureLevelOfHistories ? 0 : kAbandonedCatalogsMax)) {
+    return MakeError(Reason::kInvalidArgument, "The bucket can't get this state.");
+  }
   state.revision = image.revision().value() + 1;
   Decision decision{.answer = TierAnswer{state.revision}};
   WriteBucket(state, decision.records.emplace_back().mutable_bucket());
@@ -92,9 +100,11 @@ absl::Status CheckTierSettings(const TopicState& topic, const TopicDefaults& old
                   "remove remote.storage.enable.");
   }
   if (after.compact && !before.compact) {
-    return refuse("cleanup.policy",
-                  "is tiered, so it can't be compacted. End its tiering first, and wait until "
-                  "'catamaran tier describe' no longer lists it.");
+    return refuse(
+        "cleanup.policy",
+        "is tiered, so it can't be compacted. Ending its tiering deletes the records that only the "
+        "bucket has. To keep them, copy the records into a new, compacted topic. Otherwise end the "
+        "tiering, and wait until 'catamaran tier describe' no longer lists it.");
   }
   if (before.ends_tier && !after.ends_tier && !after.asks_for_tier) {
     return refuse(kTieredName,
@@ -106,7 +116,8 @@ absl::Status CheckTierSettings(const TopicState& topic, const TopicDefaults& old
                 "has records in the bucket, so remote.storage.enable must stay true for it. To "
                 "pause uploads, set remote.log.copy.disable=true. To delete the records that only "
                 "the bucket has, set remote.storage.enable=false and "
-                "remote.log.delete.on.disable=true in the topic.");
+                "remote.log.delete.on.disable=true in the topic. With --dry-run, 'catamaran topic "
+                "alter' says how many those are.");
 }
 
 }  // namespace catamaran::metadata

@@ -32,6 +32,15 @@ void HashTier(const TierState& tier, StableHash& hash) {
   hash.Add(tier.has_begun);
   HashMark(tier.uploaded, hash);
   hash.AddString(tier.manifest);
+  if (tier.released_times != TimeBound()) {  // older brokers have the same hash without it
+    hash.AddSigned(tier.released_times.end.value());
+    hash.AddSigned(tier.released_times.latest.value());
+  }
+  for (const TierRun& run : tier.runs) {
+    hash.Add(run.history);
+    hash.AddSigned(run.from.value());
+    HashMark({run.epoch, run.to}, hash);
+  }
 }
 
 void HashBucket(const BucketState& bucket, StableHash& hash) {
@@ -39,6 +48,7 @@ void HashBucket(const BucketState& bucket, StableHash& hash) {
   hash.Add(bucket.marker);
   for (uint64_t catalog : bucket.catalogs) hash.Add(catalog);
   hash.Add(bucket.is_contested);
+  for (uint64_t catalog : bucket.abandoned) hash.Add(catalog);
 }
 
 void HashTopic(const TopicState& topic, StableHash& hash) {

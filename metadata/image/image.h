@@ -88,7 +88,7 @@ struct PartitionState {
   TierRef tier;  // has its own record and revision. Null: the partition isn't tiered
   SharedValue<FeedState> feed = {};  // likewise. Null: it was never mirrored
 
-  bool is_fed() const { return feed && !feed->is_sealed; }  // only its mirror writes
+  bool is_fed() const { return feed && !feed->seal.is_done; }  // only its mirror writes
   bool operator==(const PartitionState&) const = default;
 };
 

@@ -27,6 +27,17 @@ struct TierRun {
 };
 inline constexpr size_t kTierRunsMax = 16;
 
+// From this level on, the metadata knows the latest timestamp of the records that have left the
+// disks, so a look-up of a later time needs no bucket.
+inline constexpr int32_t kFeatureLevelOfReleasedTimes = 20;
+
+// No readable record below `end` has a later timestamp than `latest`. The default says nothing.
+struct TimeBound {
+  Offset end{0};
+  TimestampMs latest{0};
+  bool operator==(const TimeBound&) const = default;
+};
+
 // A partition's records in the bucket. While it exists, only its changes delete records.
 // Invariant: start <= released <= end(). `start` and `released` never fall.
 struct TierState {
@@ -54,6 +65,7 @@ struct TierState {
   Offset damaged_to{0};
   // The latest ones, in the order of their offsets. Invariant: none ends after end().
   std::vector<TierRun> runs;
+  TimeBound released_times;  // as the last release has found them
   bool operator==(const TierState&) const = default;
 };
 using TierRef = SharedValue<TierState>;

@@ -7,6 +7,13 @@
 namespace catamaran::metadata {
 namespace {
 
+void MapTierRun(FieldMap<internal::v1::TierRunRecord> map, TierRun& run) {
+  map(run.history, CATAMARAN_FIELD(history));
+  map(run.epoch, CATAMARAN_FIELD(leader_epoch));
+  map(run.from, CATAMARAN_FIELD(from_offset));
+  map(run.to, CATAMARAN_FIELD(to_offset));
+}
+
 void MapTierState(FieldMap<internal::v1::TierStateRecord> map, TierState& state) {
   map(state.revision, CATAMARAN_FIELD(revision));
   map(state.has_begun, CATAMARAN_FIELD(has_begun));
@@ -23,6 +30,9 @@ void MapTierState(FieldMap<internal::v1::TierStateRecord> map, TierState& state)
   map(state.audited_end, CATAMARAN_FIELD(audited_end_offset));
   map(state.damaged_from, CATAMARAN_FIELD(damaged_from_offset));
   map(state.damaged_to, CATAMARAN_FIELD(damaged_to_offset));
+  map(state.released_times.end, CATAMARAN_FIELD(released_times_end_offset));
+  map(state.released_times.latest, CATAMARAN_FIELD(released_latest_ms));
+  map(state.runs, CATAMARAN_FIELD(runs), MapTierRun);
 }
 
 void MapBucketState(FieldMap<internal::v1::BucketRecord> map, BucketState& state) {
@@ -30,6 +40,7 @@ void MapBucketState(FieldMap<internal::v1::BucketRecord> map, BucketState& state
   map(state.marker, CATAMARAN_FIELD(marker));
   map(state.catalogs, CATAMARAN_FIELD(catalogs));
   map(state.is_contested, CATAMARAN_FIELD(is_contested));
+  map(state.abandoned, CATAMARAN_FIELD(abandoned));
 }
 
 }  // namespace
@@ -68,7 +79,8 @@ bool CanFollow(const TierRef& before, const TierRef& after) {
          old.start <= after->start && after->start <= after->released &&
          old.released <= after->released && after->released <= after->end() &&
          after->manifest.empty() == after->is_empty() &&
-         after->manifest.size() <= kTierManifestBytesMax;
+         after->manifest.size() <= kTierManifestBytesMax && after->runs.size() <= kTierRunsMax &&
+         (after->runs.empty() || after->runs.back().to <= after->end());
 }
 
 bool IsTiered(const TopicState& topic) {
@@ -76,7 +88,7 @@ bool IsTiered(const TopicState& topic) {
                         [](const PartitionState& each) { return static_cast<bool>(each.tier); });
 }
 
-std::string EncodeCatalog(const MetadataImage& image) {
+std::string EncodeCatalog(const MetadataImage& image, bool becomes_contested) {
   internal::v1::MetadataSnapshotPart catalog;
   Record record;
   bool is_tiered = false;  // the topic whose records these are
@@ -93,6 +105,11 @@ std::string EncodeCatalog(const MetadataImage& image) {
       *catalog.add_records() = record;
     }
   });
+  if (image.bucket() && image.feature_level() >= kFeatureLevelOfHistories) {
+    const BucketState fork{.is_contested = image.bucket()->is_contested || becomes_contested,
+                           .abandoned = image.bucket()->abandoned};
+    if (fork != BucketState()) WriteBucket(fork, catalog.add_records()->mutable_bucket());
+  }
   return catalog.SerializeAsString();
 }
 

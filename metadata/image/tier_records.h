@@ -20,7 +20,8 @@ absl::Status CheckTiersLevel(const MetadataImage& image);
 bool CanFollow(const TierRef& before, const TierRef& after);
 
 // A MetadataSnapshotPart with the tiered topics, the cluster's settings and the schemas. It has no
-// users and no secret. Equal content gives equal bytes.
-std::string EncodeCatalog(const MetadataImage& image);
+// users and no secret. Equal content gives equal bytes. It says which catalogs are abandoned, and
+// whether the bucket is contested, or `becomes_contested` with it.
+std::string EncodeCatalog(const MetadataImage& image, bool becomes_contested = false);
 
 }  // namespace catamaran::metadata

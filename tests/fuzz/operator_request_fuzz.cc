@@ -142,6 +142,7 @@ class Fuzzed {
       &Fuzzed::Topic<&TopicApi::UndeleteTopic>,
       &Fuzzed::Topic<&TopicApi::PurgeTopic>,
       &Fuzzed::Topic<&TopicApi::PreviewDeletion>,
+      &Fuzzed::OfTier<&TierApi::VerifyTier>,
   };
 
   SimBroker broker_{1};

@@ -59,7 +59,8 @@ metadata::MirrorTopicCommand CreationOf(const BackupOrder& order) {
       .set = order.configs};
   if (order.leaves_no_gap) command.state.copied[metadata::kBackupNoGap] = "true";
   for (const BackupOrder::Partition& each : order.partitions)
-    command.feeds.push_back({.source_end = each.end, .origin = each.start, .skip_to = each.start});
+    command.feeds.push_back(
+        {.source_end = each.end, .copied = {.origin = each.start, .skip_to = each.start}});
   return command;
 }
 
@@ -69,7 +70,7 @@ Commands CompletionOf(const metadata::TopicState& topic, TimestampMs now) {
   size_t count = 0;
   for (size_t i = 0; i < topic.partitions.size() && topic.mirror->follows(); ++i) {
     metadata::FeedState state = *topic.partitions[i].feed;
-    if (std::exchange(state.is_restored, true)) continue;
+    if (std::exchange(state.restore.is_done, true)) continue;
     state.complete_at = now;
     if (count++ % metadata::kFeedChangesMax == 0)
       commands.push_back(metadata::UpdateFeedsCommand());
@@ -154,9 +155,9 @@ class SavedAppend : public std::enable_shared_from_this<SavedAppend> {
       return reply_(MakeError(Reason::kInvalidArgument,
                               Cat("Offset ", saved_.next.value(), " of partition ",
                                   saved_.partition.value(), " isn't part of this restore.")));
-    origin_ = feed->origin;
+    origin_ = feed->copied.origin;
     source_end_ = feed->source_end;
-    if (feed->is_sealed) return reply_(source_end_);
+    if (feed->seal.is_done) return reply_(source_end_);
     context_.replicas->ListOffset(*topic_, saved_.partition,
                                   {.wants_end = true, .reply = Then(&SavedAppend::OnLooked)});
   }

@@ -7,6 +7,9 @@ namespace {
 
 constexpr size_t kExtentsAtATime = 8;
 
+// The beginning of a restore, on the broker that is asked: it takes the inventory, finds each
+// partition's extent, makes the plan, registers the schemas and creates the topic. It runs on the
+// tier's executor, and its requests own it.
 class Opening : public tier::Steps<Opening> {
  public:
   Opening(tier::TierContext* context, RestoreOrder order, metadata::ConfigValues defaults,
@@ -37,21 +40,31 @@ class Opening : public tier::Steps<Opening> {
 
   void FindExtents() {
     const size_t count = std::min(extents_.size() - asked_, kExtentsAtATime);
-    if (count == 0) return Plan();
+    if (count == 0) return OnExtents();
     const auto join = Join<absl::Status>::Of(count, {}, Step(&Opening::FindExtents));
     const tier::StoredTopic& topic = inventory_.topics[0];
     for (const size_t end = asked_ + count; asked_ < end; ++asked_) {
       const auto index = static_cast<int32_t>(asked_);
-      std::optional<metadata::TierState> known;
-      if (topic.catalog_at != kNoTimestamp)
-        known = topic.tiers.contains(index) ? topic.tiers.at(index) : metadata::TierState();
+      tier::ExtentTerms terms = TermsOfExtent(order_, inventory_, index);
+      terms.takes_continued = takes_continued_;
       FindExtent(tier::Bucket(context_, topic.folder.cluster),
-                 {topic.folder.topic, PartitionIndex(index)}, known, order_.from,
+                 {topic.folder.topic, PartitionIndex(index)}, std::move(terms),
                  [join, extent = &extents_[asked_]](const absl::StatusOr<tier::Extent>& found) {
                    if (found.ok()) *extent = *found;
                    join->Add([&found](absl::Status& first) { first.Update(found.status()); });
                  });
     }
+  }
+
+  // A history that a repair has named can seem continued, since its rival's object is lost. But one
+  // that ends a partition mustn't cut off those in which it had a successor.
+  void OnExtents() {
+    if (takes_continued_ || order_.histories.size() != 1 ||
+        EndsAPartition(order_.histories[0], extents_))
+      return Plan();
+    takes_continued_ = true;
+    asked_ = 0;
+    FindExtents();
   }
 
   void Plan() {
@@ -97,7 +110,8 @@ class Opening : public tier::Steps<Opening> {
   tier::Result<Opened> done_;
   tier::Inventory inventory_;
   std::vector<tier::Extent> extents_;
-  size_t asked_ = 0;  // so many of them
+  size_t asked_ = 0;              // so many of them
+  bool takes_continued_ = false;  // as in ExtentTerms
   RestorePlan plan_;
 };
 

@@ -14,8 +14,8 @@ constexpr Duration kRestoreCommitTime = std::chrono::seconds(3);
 
 std::string ExplainLoss(const metadata::TopicState& topic, PartitionIndex index) {
   const metadata::FeedState& state = *topic.partitions[static_cast<size_t>(index.value())].feed;
-  return Cat("The objects with the offsets ", state.stop_from.value(), " to ",
-             state.stop_to.value() - 1, " in ", topic.mirror->cluster_id, "/",
+  return Cat("The objects with the offsets ", state.stop.from.value(), " to ",
+             state.stop.to.value() - 1, " in ", topic.mirror->cluster_id, "/",
              tier::FolderOf({topic.mirror->source_id, index}),
              " are missing or damaged. Put them back, or repeat 'catamaran tier restore' with "
              "--accept-loss.");
@@ -35,8 +35,9 @@ RestoreStatus PartitionRestore::status(const metadata::TopicState& topic) const 
   const metadata::FeedState& feed = *In(topic).feed;
   RestoreStatus status{{.partition = id_, .leader_epoch = epoch_, .source_end = feed.source_end},
                        topic.name,
-                       feed.stop != metadata::FeedStop::kNone};
-  if (end_ >= Offset(0)) status.report.end = std::min(std::max(end_, feed.origin), feed.source_end);
+                       feed.stop.reason != metadata::FeedStop::kNone};
+  if (end_ >= Offset(0))
+    status.report.end = std::min(std::max(end_, feed.copied.origin), feed.source_end);
   if (troubled_since_ != kNever) status.stalled_for = tier_->Now() - troubled_since_;
   if (status.stalled_for > kRestoreCommitTime) status.report.trouble = trouble_;
   if (status.has_stopped) status.report.trouble = ExplainLoss(topic, id_.partition);
@@ -59,7 +60,7 @@ void PartitionRestore::OnLooked(OffsetAnswer answer) {
   if (view.high_watermark < view.log_end)
     return Fail(absl::UnavailableError("The copied records wait for in-sync replicas."));
   end_ = view.log_end;
-  const Offset origin = state().origin;
+  const Offset origin = state().copied.origin;
   if (view.log_start < origin && end_ >= origin) {
     return context_.replicas->DeleteRecords(
         *topic_, id_.partition,
@@ -100,17 +101,17 @@ absl::Status PartitionRestore::CheckUploads() {
 }
 
 void PartitionRestore::Download() {
-  is_in_gate_ = true;
+  has_turn_ = true;
   const metadata::ImageRef image = tier_->metadata->image();
   const metadata::PartitionState* now = image->FindPartition(id_);
   if (now == nullptr || now->leader_epoch != epoch_) return Rest(Duration(0));
-  const Offset from = std::max(end_, state().origin);
+  const Offset from = std::max(end_, state().copied.origin);
   if (reader_ == nullptr || reader_->position() != from) {
     const metadata::TopicMirror& source = *topic_->topic->mirror;
     reader_ = std::make_shared<tier::StoredReader>(
         tier::Bucket(tier_, Uuid::FromString(source.cluster_id).value()),
         TopicPartitionId{source.source_id, id_.partition},
-        tier::DecodeRow(state().manifest).value(), from);
+        tier::RestoreSource::Decode(state().restore.manifest), from);
   }
   // Only its requests own it meanwhile, so a stop frees both.
   const std::weak_ptr reader = reader_;
@@ -123,19 +124,19 @@ void PartitionRestore::Download() {
 }
 
 void PartitionRestore::OnDownloaded(tier::Stretch stretch) {
-  tier_->Compute(
-      std::bind_front(MakePlain, PlainBatches{epoch_, end_}, state().origin, std::move(stretch)),
-      Step(&PartitionRestore::OnConverted));
+  tier_->Compute(std::bind_front(MakePlain, PlainBatches{epoch_, end_}, state().copied.origin,
+                                 std::move(stretch)),
+                 Step(&PartitionRestore::OnConverted));
 }
 
 // Z3: also accepted offsets are skipped only if they are still lost.
 void PartitionRestore::OnConverted(PlainBatches batches) {
   metadata::FeedState next = state();
-  next.stop = metadata::FeedStop::kNone;
+  next.stop.reason = metadata::FeedStop::kNone;
   if (batches.bytes.empty()) {
-    const Offset from = std::max(end_, next.origin);
-    if (from < next.stop_from || batches.lost_to > next.skip_to) {
-      next.skip_to = next.origin;
+    const Offset from = std::max(end_, next.copied.origin);
+    if (from < next.stop.from || batches.lost_to > next.copied.skip_to) {
+      next.copied.skip_to = next.copied.origin;
       return Propose(Stopped(next, metadata::FeedStop::kUnreadable, from, batches.lost_to));
     }
     batches.SkipTo(batches.lost_to);
@@ -146,8 +147,8 @@ void PartitionRestore::OnConverted(PlainBatches batches) {
 void PartitionRestore::Finish(const PartitionView& view) {
   const TimestampMs now = tier_->clock->WallNow();
   metadata::FeedState next = state();
-  next.stop = metadata::FeedStop::kNone;
-  if (!std::exchange(next.is_restored, true)) next.complete_at = now;
+  next.stop.reason = metadata::FeedStop::kNone;
+  if (!std::exchange(next.restore.is_done, true)) next.complete_at = now;
   if (topic_->topic->mirror->follows()) return Propose(next);
   Copy seal = PlanSeal(next, {epoch_, end_}, view.log_start, view.last_stable,
                        /*is_forced=*/metadata::EndsWithGap(*topic_->topic->mirror), now);
@@ -167,7 +168,7 @@ void PartitionRestore::Append(std::string batches, Offset end) {
 
 void PartitionRestore::OnAppended(ProduceOutcome) {
   troubled_since_ = kNever;
-  LeaveGate();
+  EndTurn();
   Look();
 }
 
@@ -190,13 +191,13 @@ void PartitionRestore::Fail(const absl::Status& error) {
 }
 
 void PartitionRestore::Rest(Duration time) {
-  LeaveGate();
+  EndTurn();
   reader_ = nullptr;
   again_ = tier_->Now() + time;
 }
 
-void PartitionRestore::LeaveGate() {
-  if (std::exchange(is_in_gate_, false)) turns_->Leave(1);
+void PartitionRestore::EndTurn() {
+  if (std::exchange(has_turn_, false)) turns_->Leave(1);
 }
 
 }  // namespace catamaran::broker::mirror

@@ -1,5 +1,4 @@
-// The restore of one partition, during one leader epoch of this broker. Each step begins with a
-// look at the log and the metadata, so it needs to remember nothing.
+// The restore of one partition from the bucket.
 #pragma once
 
 #include "base/semaphore.h"
@@ -12,6 +11,16 @@ namespace catamaran::broker::mirror {
 // Of a partition that has stopped: what has happened, and what a person can do.
 std::string ExplainLoss(const metadata::TopicState& topic, PartitionIndex index);
 
+// Appends a stored partition's records to the new topic, and seals it. Restores keeps one for each
+// leader epoch of this broker, on the tier's executor. Each step begins with a look at the log and
+// the metadata, so another leader can continue at any time:
+//
+//   the look finds                          the step
+//   records that wait for replicas          rests
+//   a log that begins before the origin     moves its start
+//   a log that lacks records                downloads up to 4 MiB, and appends them
+//   the same, and the bucket has lost them  stores the stop. Skips them if a person has accepted it
+//   all records                             stores that, and seals after the promotion
 class PartitionRestore : public tier::Steps<PartitionRestore> {
  public:
   // Each download and its append pass `turns` together.
@@ -42,7 +51,7 @@ class PartitionRestore : public tier::Steps<PartitionRestore> {
   void OnAppended(ProduceOutcome outcome);
   void Propose(const metadata::FeedState& next);
   void Rest(Duration time);
-  void LeaveGate();
+  void EndTurn();
 
   const ServiceContext& context_;
   tier::TierContext* const tier_;
@@ -52,7 +61,7 @@ class PartitionRestore : public tier::Steps<PartitionRestore> {
   CatalogTopicRef topic_;  // at the last look
   Offset end_{-1};         // of the log, likewise
   std::shared_ptr<tier::StoredReader> reader_;
-  bool is_in_gate_ = false;
+  bool has_turn_ = false;
   // The log's ends at intervals of some objects. The copy waits until the earlier one is uploaded.
   Offset marks_[2] = {Offset(0), Offset(0)};
   int64_t bytes_since_mark_ = 0;

@@ -1,9 +1,11 @@
 #include "broker/mirror/restore/plan.h"
 
+#include "absl/time/time.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/mirror/restore/batches.h"
 #include "broker/mirror/restore/subjects.h"
+#include "broker/tier/stored/reader.h"
 #include "metadata/image/dynamic_config.h"
 
 namespace catamaran::broker::mirror {
@@ -12,6 +14,7 @@ namespace {
 using metadata::ConfigValues;
 
 constexpr size_t kFoldersShownMax = 10;
+constexpr size_t kDisputesShownMax = 3;
 constexpr int64_t kRestoredLocalBytes = 1 << 30;
 
 // Z5. A person's settings win.
@@ -57,25 +60,83 @@ ConfigValues RestoredSettings(const RestoreOrder& order, const tier::StoredTopic
   return set;
 }
 
-absl::Status PlanFeeds(const std::vector<tier::Extent>& extents, RestorePlan* plan) {
+std::string HistoriesText(const std::vector<StoredHistory>& histories) {
+  std::string text;
+  for (const StoredHistory& each : histories) {
+    text += Cat(text.empty() ? "" : ", ", tier::HistoryId(each.id), " (up to offset ",
+                each.to.value() - 1);
+    if (each.newest_record != kNoTimestamp)
+      text +=
+          absl::FormatTime(", newest record %Y-%m-%dT%H:%M:%SZ",
+                           absl::FromUnixMillis(each.newest_record.value()), absl::UTCTimeZone());
+    text += ")";
+  }
+  return text;
+}
+
+// Z8.
+absl::Status CheckHistories(const RestoreOrder& order, const std::vector<tier::Extent>& extents) {
+  std::string disputed;
+  size_t count = 0;
+  for (size_t i = 0; i < extents.size(); ++i) {
+    if (extents[i].needs_choice && ++count <= kDisputesShownMax)
+      disputed += Cat(" Partition ", i, " has ", HistoriesText(extents[i].histories), ".");
+  }
+  for (const uint32_t id : order.histories) {
+    if (!EndsAPartition(id, extents))
+      return MakeError(Reason::kInvalidArgument,
+                       Cat("No partition would end with the history ", tier::HistoryId(id),
+                           ". Choose one for each partition from those that --dry-run names."));
+  }
+  if (count == 0) return absl::OkStatus();
+  return MakeError(
+      Reason::kInvalidArgument,
+      Cat("The cluster was rolled back or copied, and the bucket has several histories of ", count,
+          " of the partitions",
+          ". Nothing was restored. Choose with --history ID, which you "
+          "can repeat.",
+          disputed));
+}
+
+std::string EncodeSource(const tier::Inventory& inventory, int32_t partition,
+                         const tier::Extent& extent, int32_t feature_level) {
+  if (!extent.head) return "";
+  tier::RestoreSource source{*extent.head};
+  if (feature_level >= metadata::kFeatureLevelOfHistories &&
+      (inventory.has_fork || extent.is_chosen)) {
+    source.runs.emplace();
+    const tier::StoredTopic& topic = inventory.topics.front();
+    if (!extent.is_chosen && !topic.is_abandoned && topic.tiers.contains(partition))
+      source.runs = topic.tiers.at(partition).runs;
+  }
+  return source.Encode();
+}
+
+absl::Status PlanFeeds(const tier::Inventory& inventory, const std::vector<tier::Extent>& extents,
+                       int32_t feature_level, RestorePlan* plan) {
   std::vector<metadata::FeedState>& feeds = plan->creation.feeds;
   for (const tier::Extent& extent : extents) {
     const Offset end = extent.end();
-    if (extent.start < Offset(0) || extent.start > end || end > kRestoredOffsetMax ||
-        (extent.head && extent.head->base > extent.start))
-      return MakeError(Reason::kInvalidArgument,
-                       Cat("Partition ", feeds.size(), " can't be restored from offset ",
-                           extent.start.value(), " to ", end.value(),
-                           ". Its manifest must have these offsets, and they must be below 2^47."));
-    if (extent.listed_end > end)
-      plan->notes.Add(Cat("Partition ", feeds.size(), ": the offsets ", end.value(), " to ",
-                          extent.listed_end.value() - 1,
-                          " are left out. Only an earlier leader has uploaded them, and an "
-                          "election might have replaced them."));
-    feeds.push_back({.source_end = end,
-                     .origin = extent.start,
-                     .skip_to = extent.start,
-                     .manifest = extent.head ? EncodeRow(*extent.head) : ""});
+    if (extent.start < Offset(0) || extent.start > end || end > kRestoredOffsetMax)
+      return MakeError(
+          Reason::kInvalidArgument,
+          Cat("Partition ", feeds.size(), " can't be restored from offset ", extent.start.value(),
+              " to ", end.value(), ". The offsets must be below 2^47."));
+    if (!extent.histories.empty())
+      plan->notes.Add(Cat("Partition ", feeds.size(), " is restored up to offset ", end.value() - 1,
+                          ". The bucket also has uploads that don't belong to that history, as "
+                          "after a rollback or an election. --history ID restores one of these: ",
+                          HistoriesText(extent.histories), "."));
+    if (extent.is_unproven)
+      plan->notes.Add(Cat("Partition ", feeds.size(), " ends with uploads of the history ",
+                          tier::HistoryId(extent.head->object.history()),
+                          ", which the last catalog doesn't name. They can be from either side of "
+                          "the cluster's rollback or copy."));
+    feeds.push_back(
+        {.source_end = end,
+         .copied = {.origin = extent.start, .skip_to = extent.start},
+         .restore = {.manifest = EncodeSource(inventory, static_cast<int32_t>(feeds.size()), extent,
+                                              feature_level)}});
   }
   return absl::OkStatus();
 }
@@ -87,6 +148,33 @@ bool RestoreOrder::HasMade(const metadata::TopicState& existing) const {
   return source && source->is_restore() && source->stored_name == topic &&
          source->cluster_id == folder.cluster.ToString() &&
          (folder.topic.uuid.is_nil() || folder.topic == source->source_id);
+}
+
+bool EndsAPartition(uint32_t history, const std::vector<tier::Extent>& extents) {
+  return absl::c_any_of(extents, [history](const tier::Extent& each) {
+    return each.is_chosen && each.head->object.history() == history;
+  });
+}
+
+tier::ExtentTerms TermsOfExtent(const RestoreOrder& order, const tier::Inventory& inventory,
+                                int32_t partition) {
+  const tier::StoredTopic& topic = inventory.topics.front();
+  // The catalogs of the history that counts can have been there, and be gone by now.
+  tier::ExtentTerms terms{.has_fork = inventory.has_fork,
+                          .is_contested = inventory.is_contested || topic.is_abandoned,
+                          .chosen = order.histories,
+                          .includes_deleted = order.includes_deleted,
+                          .from = order.from};
+  if (topic.catalog_at != kNoTimestamp && !topic.is_abandoned)
+    terms.known =
+        topic.tiers.contains(partition) ? topic.tiers.at(partition) : metadata::TierState();
+  // Damage past the end means that the metadata has lost commits. The end of tiering lowers the
+  // end, usually into an object.
+  terms.is_current = topic.is_here && !inventory.is_contested &&
+                     terms.known->damaged_to <= terms.known->end() &&
+                     !(order.includes_deleted && terms.known->is_empty());
+  if (topic.abandoned.contains(partition)) terms.abandoned = topic.abandoned.at(partition);
+  return terms;
 }
 
 absl::Status CheckChoice(const RestoreOrder& order, const tier::Inventory& inventory) {
@@ -114,12 +202,17 @@ absl::StatusOr<RestorePlan> PlanRestore(const RestoreOrder& order, const tier::I
                                         const metadata::MetadataImage& image,
                                         const ConfigValues& defaults) {
   const tier::StoredTopic& stored = inventory.topics.front();
+  CATAMARAN_RETURN_IF_ERROR(CheckHistories(order, extents));
   RestorePlan plan;
   plan.notes.AddAll(inventory.notes);
   if (stored.was_unfinished)
     plan.notes.Add(
         "This stored topic was itself being restored, so it can have only the first records. "
         "'catamaran tier list' shows the original's folder.");
+  if (stored.is_abandoned)
+    plan.notes.Add(
+        "Only catalogs of a history that 'catamaran tier confirm' has abandoned still have this "
+        "topic. Its settings are theirs, and each partition can have deleted records.");
   if (stored.catalog_at == kNoTimestamp)
     plan.notes.Add(
         "No catalog has the topic, so its settings aren't known. Each partition begins at its "
@@ -134,8 +227,11 @@ absl::StatusOr<RestorePlan> PlanRestore(const RestoreOrder& order, const tier::I
                        order, stored, WithClusterDefaults(image.configs(), defaults), &plan.notes)};
   if (!order.skips_schemas) CATAMARAN_RETURN_IF_ERROR(PlanSubjects(inventory, image, &plan));
   if (absl::c_all_of(extents, [](const tier::Extent& each) { return each.start == each.end(); }))
-    plan.notes.Add("The new topic gets no records: all were deleted, or are before --from.");
-  CATAMARAN_RETURN_IF_ERROR(PlanFeeds(extents, &plan));
+    plan.notes.Add(order.includes_deleted
+                       ? "The new topic gets no records: all are before --from."
+                       : "The new topic gets no records: all were deleted, or are before --from. "
+                         "--include-deleted brings back those whose objects still exist.");
+  CATAMARAN_RETURN_IF_ERROR(PlanFeeds(inventory, extents, image.feature_level(), &plan));
   return plan;
 }
 

@@ -22,6 +22,8 @@ struct RestoreOrder {
   int32_t partition_count = 0;
   bool skips_schemas = false;
   bool only_describes = false;
+  bool includes_deleted = false;
+  std::vector<uint32_t> histories;
   auto operator<=>(const RestoreOrder&) const = default;
 };
 
@@ -30,6 +32,13 @@ struct RestorePlan {
   metadata::MirrorTopicCommand creation;
   Remarks notes;
 };
+
+// How to find what the bucket has of a partition of the inventory's topic.
+tier::ExtentTerms TermsOfExtent(const RestoreOrder& order, const tier::Inventory& inventory,
+                                int32_t partition);
+
+// Whether a person's choice of that history has decided one of them.
+bool EndsAPartition(uint32_t history, const std::vector<tier::Extent>& extents);
 
 // Fails unless the inventory has exactly one topic.
 absl::Status CheckChoice(const RestoreOrder& order, const tier::Inventory& inventory);

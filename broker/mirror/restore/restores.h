@@ -8,6 +8,8 @@
 
 namespace catamaran::broker::mirror {
 
+// Runs the openings that callers poll, and a PartitionRestore for each unsealed partition that this
+// broker leads, and commits their states together. Mirrors owns it.
 // Thread-safe. It runs on the tier's executor, and stops with the tier. The caller checks rights.
 class Restores {
  public:

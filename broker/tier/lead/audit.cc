@@ -2,12 +2,25 @@
 #include "base/join.h"
 #include "broker/tier/catalog.h"
 #include "broker/tier/lead/jobs.h"
+#include "metadata/image/mirror_records.h"
 
 namespace catamaran::broker::tier {
 namespace {
 
 constexpr size_t kDeletedAtATime = 16;
 
+// A restore of deleted records reads objects that no manifest names any more.
+bool IsBeingRestored(const metadata::MetadataImage& image, TopicId source) {
+  for (const auto& [name, topic] : image.topics()) {
+    if (topic->mirror && topic->mirror->is_restore() && topic->mirror->source_id == source &&
+        !metadata::IsSealed(*topic))
+      return true;
+  }
+  return false;
+}
+
+// One partition's daily check. It compares a listing with the manifest, reads a random chunk, and
+// only then deletes the objects that nothing names. Its requests own it.
 class Auditor : public Steps<Auditor> {
  public:
   Auditor(TierContext* context, const LedLog& log, const Sweep& sweep, Result<bool> done)
@@ -28,7 +41,7 @@ class Auditor : public Steps<Auditor> {
     const StoredObject* object = FindObject(objects_, row.object);
     if (object != nullptr) is_named_[static_cast<size_t>(object - objects_.data())] = true;
     if (!row.is_leaf()) return Visit::kEnter;
-    if (object == nullptr || object->size < uint64_t{row.position} + row.length)
+    if (object == nullptr || row.is_hole() || object->size < uint64_t{row.position} + row.length)
       return Visit::kTake;
     if (context_->random.OneIn(++leaves_)) sample_ = row;
     return Visit::kSkip;
@@ -36,6 +49,14 @@ class Auditor : public Steps<Auditor> {
 
   void OnCompared(std::optional<Row> unlisted) {
     if (unlisted.has_value()) return cursor_->Load(*unlisted, Step(&Auditor::OnUnlisted));
+    StoredObjects archived;
+    for (size_t i = 0; i < objects_.size(); ++i) {
+      if (is_named_[i] && objects_[i].is_archived) archived.push_back(objects_[i]);
+    }
+    bucket_.CheckArchived(log_.partition, std::move(archived), Step(&Auditor::ReadSample));
+  }
+
+  void ReadSample() {
     sample_.has_value() ? cursor_->Load(*sample_, Step(&Auditor::OnSample)) : OnScrubbed();
   }
 
@@ -63,7 +84,9 @@ class Auditor : public Steps<Auditor> {
   void OnCatalogs(Catalogs catalogs) { catalogs.foreign.empty() ? DeleteMore() : done_(false); }
 
   void DeleteMore() {
-    if (context_->metadata->image()->bucket()->is_contested) return done_(false);
+    const metadata::ImageRef image = context_->metadata->image();
+    if (image->bucket()->is_contested || IsBeingRestored(*image, log_.partition.topic))
+      return done_(false);
     if (doomed_.empty()) return done_(true);
     const size_t count = std::min(doomed_.size(), kDeletedAtATime);
     const auto join = Join<absl::Status>::Of(count, {}, Step(&Auditor::DeleteMore));

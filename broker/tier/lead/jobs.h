@@ -6,6 +6,7 @@
 
 #include "broker/tier/cursor.h"
 #include "broker/tier/lead/rules.h"
+#include "broker/tier/salvage.h"
 
 namespace catamaran::broker::tier {
 
@@ -17,8 +18,9 @@ void StoreObject(TierContext* context, const LedLog& log, ObjectWriter writer,
                  std::vector<Row> rows, std::optional<Row> leaf, Result<Row> done);
 
 // Checks that the bucket still has the records from the released offset on, and the pages that lead
-// to them. Returns how far, up to `wanted`.
-void VerifyObjects(TierContext* context, const LedLog& log, Offset wanted, Result<Offset> done);
+// to them. Returns how far, up to `wanted`, and the latest timestamp of all records below that.
+void VerifyObjects(TierContext* context, const LedLog& log, Offset wanted,
+                   Result<metadata::TimeBound> done);
 
 // What retention leaves.
 struct Kept {
@@ -29,11 +31,21 @@ struct Kept {
 void FindKept(TierContext* context, const LedLog& log, Result<Kept> done);
 
 // The scrub compares a listing with the manifest, and reads one chunk. If it finds nothing wrong,
-// the sweep follows (B7). False: there was no sweep, since the bucket is contested.
+// the sweep follows (B7). False: there was no sweep, since the bucket is contested, or a restore
+// reads these objects.
 void Audit(TierContext* context, const LedLog& log, const Sweep& sweep, Result<bool> done);
 
+// Reads the chunks from `from` on, for a few seconds.
+void CheckChunks(TierContext* context, const LedLog& log, Offset from,
+                 Result<TierVerification> done);
+
 struct RepairTerms {
-  bool adopts = false;  // objects whose commits the metadata has lost
+  std::set<Offset> suspects;                // the pieces with these offsets have failed a read
+  std::vector<storage::DamagedRange> seen;  // what the repair before has found lost
+  // By a person. Then objects without a proof count if nothing competes with them, such as those
+  // whose commits the metadata has lost.
+  bool is_asked = false;
+  std::vector<uint32_t> histories;  // these count in any case
   // A person has seen that they are lost, and gives them up.
   std::vector<storage::DamagedRange> accepted;
 

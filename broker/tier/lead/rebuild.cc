@@ -1,224 +1,177 @@
-// Makes a manifest of what the bucket still has. Where pages are lost, the objects' trailers stand
-// in for them.
+// Makes a manifest of what the bucket still has of this history.
 #include <algorithm>
-#include <deque>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "broker/tier/lead/jobs.h"
+#include "storage/compaction/clean_history.h"
 
 namespace catamaran::broker::tier {
 namespace {
 
+// The head, and a page that is lost from the beginning for the uploads that the metadata lacks.
+std::vector<Row> RowsToRebuild(const LedLog& log) {
+  const TierState& state = *log.state;
+  std::vector<Row> rows;
+  if (!state.is_empty()) rows.push_back(DecodeRow(state.manifest).value());
+  if (log.local_start > state.end()) {
+    const Row unknown{.last_epoch = std::max(state.uploaded.epoch, LeaderEpoch(0)),
+                      .max_timestamp = log.now.wall,
+                      .dates = {log.now.wall, storage::kUndated}};
+    rows.push_back(HoleRow(unknown, state.end(), log.local_start));
+  }
+  return rows;
+}
+
+// One repair of one partition. It walks the manifest with a Salvage, and collects the leaves for a
+// new one. It reads only the leaves that it has a reason to doubt. The new manifest ends where the
+// disks can serve in the place of the bucket, and uploads do the rest. Offsets that nobody has stay
+// in it as holes, until a person gives them up. Its requests own it.
 class Rebuilder : public Steps<Rebuilder> {
  public:
   Rebuilder(TierContext* context, const LedLog& log, RepairTerms terms, Result<Rebuilt> done)
-      : context_(context), log_(log), terms_(terms), done_(std::move(done)) {}
+      : context_(context), log_(log), terms_(std::move(terms)), done_(std::move(done)) {}
 
   void Start() { bucket_.CheckMarker(Step(&Rebuilder::List)); }
   void Fail(const absl::Status& error) { done_(error); }
 
  private:
-  struct Item {
-    Row row;                  // a leaf, or a page that is lost
-    bool is_suspect = false;  // it's kept only if it can be read
+  struct Part {
+    Row row;
+    std::optional<Row> lost;  // of a hole: the piece that had its offsets
   };
 
   void List() { bucket_.ListObjects(log_.partition, Step(&Rebuilder::OnListed)); }
   void OnListed(StoredObjects objects) {
-    objects_ = std::move(objects);
-    Collect();
+    salvage_.SetObjects(std::move(objects));
+    bucket_.CheckMarker(Step(&Rebuilder::Advance));  // an unmounted folder looks empty
   }
 
-  // Damage is in a leaf, or in a page, which lies in the object of its last leaf.
-  Item ItemOf(const Row& leaf) const {
-    const auto has = [&leaf](Offset offset) { return leaf.base <= offset && offset < leaf.end; };
-    const StoredObject* object = FindObject(objects_, leaf.object);
-    return {leaf, has(state_.damaged_to - 1) || object == nullptr ||
-                      object->size < uint64_t{leaf.position} + leaf.length};
+  // After a rollback or a copy, an object without a rival can be all that is left of the other
+  // side. Past the end, only this cluster's disks can have released records, so the uploads are its
+  // own.
+  Trust TrustOfRepair() const {
+    const metadata::ImageRef image = context_->metadata->image();
+    const bool has_fork = image->bucket()->is_contested || !image->bucket()->abandoned.empty();
+    Trust trust{.runs = state_.runs, .unproven_below = local_, .chosen = terms_.histories};
+    if (terms_.is_asked) trust.unrivaled_from = has_fork ? state_.end() : Offset(0);
+    return trust;
   }
 
-  void Collect() {
-    const auto visit = [this](const Row& row) {
-      if (!row.is_leaf()) return Visit::kEnter;
-      items_.push_back(ItemOf(row));
-      return Visit::kSkip;
-    };
-    cursor_->Next(visit,
-                  [this, self = shared_from_this()](const absl::StatusOr<std::optional<Row>>& end) {
-                    if (end.ok()) return OnCollected();
-                    if (!LossOf(end.status()).has_value()) return Fail(end.status());
-                    items_.push_back({cursor_->row()});
-                    Collect();
-                  });
-  }
-
-  void OnCollected() {
-    if (log_.local_start > state_.end())
-      items_.push_back({{.height = 2, .base = state_.end(), .end = log_.local_start}});
-    Advance();
-  }
+  Offset next() const { return salvage_.position(); }
 
   void Advance() {
-    while (!items_.empty()) {
-      const Item item = items_.front();
-      if (item.row.end <= next_) {
-        items_.pop_front();
-      } else if (!item.row.is_leaf()) {
-        if (Salvage(item.row)) return;
-      } else if (item.is_suspect) {
-        return cursor_->Load(item.row, std::bind_front(&Rebuilder::OnSuspect, shared_from_this()));
+    while (const Salvage::Item* item = salvage_.Front()) {
+      if (item->is_lost) {
+        rebuilt_.is_new |=
+            !item->is_salvaged() && (!item->row.is_leaf() || item->end() > state_.end());
+        const auto replacement = salvage_.Replace();
+        if (const auto* object = std::get_if<StoredObject>(&replacement))
+          return bucket_.LoadTrailer(log_.partition, *object, Step(&Rebuilder::OnTrailer));
+        if (!AddHole(std::get<Salvage::Hole>(replacement))) break;
+      } else if (item->is_uncommitted() && DisksHaveNext() &&
+                 salvage_.HasSibling(item->row.object)) {
+        rebuilt_.is_new = true;
+        break;
+      } else if (!item->row.is_leaf() || IsSuspect(*item)) {
+        return bucket_.Load(log_.partition, item->row,
+                            std::bind_front(&Rebuilder::OnLoaded, shared_from_this()));
       } else {
-        rows_.push_back(item.row);
-        rows_.back().base = std::exchange(next_, item.row.end);
-        rebuilt_.end = {item.row.last_epoch, next_};
+        Keep(item->row, item->is_salvaged());
       }
     }
-    Finish();
+    DateHistories(bucket_, log_.partition, std::move(others_), Step(&Rebuilder::Finish));
   }
 
-  void OnSuspect(const absl::StatusOr<PieceRef>& piece) {
-    if (piece.ok()) {
-      items_.front().is_suspect = false;
-      const std::vector<Row>& chunks = (*piece)->rows;
-      for (auto it = chunks.rbegin(); it != chunks.rend(); ++it) items_.push_front({*it, true});
-    } else if (LossOf(piece.status()).has_value()) {
-      const auto page = std::find_if(items_.begin(), items_.end(),
-                                     [](const Item& item) { return !item.row.is_leaf(); });
-      if (page != items_.end() && page->row.base <= next_ && FindCandidates(page->row)) {
-        items_.erase(items_.begin(), page);
-      } else {
-        Lose(items_.front().row.end);
-      }
+  void OnTrailer(std::optional<Trailer> trailer) {
+    salvage_.OnTrailer(trailer);
+    Advance();
+  }
+
+  // It's kept only if it can be read.
+  bool IsSuspect(const Salvage::Item& item) const {
+    const Row& row = item.row;
+    const StoredObject* object = FindObject(*salvage_.objects(), row.object);
+    const auto reported = terms_.suspects.lower_bound(row.base);
+    return item.is_of_leaf || item.is_uncommitted() || item.end() < row.end || object == nullptr ||
+           object->size < uint64_t{row.position} + row.length ||
+           (reported != terms_.suspects.end() && *reported < row.end);
+  }
+
+  void OnLoaded(const absl::StatusOr<PieceRef>& piece) {
+    const Salvage::Item item = *salvage_.Front();
+    if (!piece.ok()) {
+      if (!LossOf(piece.status()).has_value()) return Fail(piece.status());
+      salvage_.Lose();
+    } else if (!item.row.is_chunk()) {
+      salvage_.Enter(**piece);
+    } else if (item.end() == item.row.end) {
+      Keep(item.row, item.is_salvaged());
     } else {
-      return Fail(piece.status());
+      KeepBeginning(item, **piece);
     }
     Advance();
   }
 
-  // An orphan can have records that an unclean election has replaced. But then the committed object
-  // with these offsets is of a later epoch.
-  bool CanStandIn(const ObjectName& object, const Row& page) const {
-    if (page.base >= state_.end()) return terms_.adopts && object.end <= log_.stable;
-    const ObjectName& last = page.object;
-    const bool has_failed = object != last && object.base == last.base &&
-                            (page.base < last.base || object.end == last.end);
-    if (has_failed && DisksHaveNext()) return false;
-    const bool is_outdone =
-        page.base < last.base && object.end > last.base && object.epoch < last.epoch;
-    return object.end <= page.end && object.epoch <= last.epoch && !is_outdone;
+  void Keep(Row row, bool is_salvaged) {
+    rebuilt_.is_new |= is_salvaged;
+    row.base = next();
+    parts_.push_back({row});
+    rebuilt_.end = {row.last_epoch, row.end};
+    salvage_.MoveTo(row.end);
   }
 
-  bool FindCandidates(const Row& page) {
-    for (; listed_ < objects_.size() && objects_[listed_].name.base <= next_; ++listed_)
-      candidates_.push_back(objects_[listed_]);
-    std::erase_if(candidates_, [&](const StoredObject& each) {
-      return each.name.end <= next_ || each.size == 0 || !CanStandIn(each.name, page);
-    });
-    return !candidates_.empty();
-  }
-
-  // Returns true if it asks the bucket.
-  bool Salvage(const Row& page) {
-    rebuilt_.is_new = true;
-    if (!FindCandidates(page)) {
-      Lose(listed_ < objects_.size() ? std::min(objects_[listed_].name.base, page.end) : page.end);
-      return false;
+  // A row names a whole chunk, so the batches that count are copied. A full object takes no more of
+  // them, and the next repair continues.
+  void KeepBeginning(const Salvage::Item& item, const Piece& chunk) {
+    std::optional<Row> copy;
+    if (std::cmp_less(writer_.size(), log_.config.object_bytes)) {
+      copy = writer_.AddChunk(next(), chunk.Read(next(), SIZE_MAX, item.end(), true), item.end(),
+                              item.row.dates);
     }
-    std::sort(candidates_.begin(), candidates_.end(), [](const auto& a, const auto& b) {
-      return std::tie(a.name.epoch, a.name) < std::tie(b.name.epoch, b.name);
-    });
-    GetTrailer(candidates_.back(), Step(&Rebuilder::OnTrailer));
-    return true;
+    copy.has_value() ? Keep(*copy, /*is_salvaged=*/true) : salvage_.Lose();
   }
 
-  void GetTrailer(const StoredObject& object, Result<Buffer> done) const {
-    const uint64_t length = std::min<uint64_t>(object.size, kTrailerBytesMax);
-    bucket_.Get(FolderOf(log_.partition) + object.name.ToString(),
-                ObjectRange{object.size - length, length}, std::move(done));
-  }
-
-  void OnTrailer(Buffer bytes) {
-    const Trailer trailer = DecodeTrailer(bytes.view()).value_or(Trailer());
-    const std::optional<Row>& leaf = trailer.leaf;
-    const bool is_its_own = trailer.partition == log_.partition && leaf && leaf->is_leaf() &&
-                            leaf->object == candidates_.back().name;
-    candidates_.pop_back();
-    if (is_its_own &&
-        (leaf->end <= log_.local_start || leaf->last_epoch == EpochBefore(log_, leaf->end))) {
-      // It might be an upload that was never read back, or one that a repair has replaced.
-      const auto is_rival = [&leaf](const StoredObject& other) {
-        return other.name.base >= leaf->base && other.name.base < leaf->end;
-      };
-      const bool has_rival = std::any_of(candidates_.begin(), candidates_.end(), is_rival) ||
-                             (listed_ < objects_.size() && is_rival(objects_[listed_]));
-      const bool is_at_edge = next_ == state_.start || leaf->end > log_.local_start;
-      items_.push_front({*leaf, /*is_suspect=*/true});
-      const auto later =
-          std::partition_point(objects_.begin(), objects_.end(),
-                               [&leaf](const auto& each) { return each.name.base < leaf->end; });
-      const bool is_plain = !has_rival && !is_at_edge && !ItemOf(*leaf).is_suspect;
-      if ((is_plain || DisksHaveNext()) && later != objects_.end() && later->size > 0)
-        return GetTrailer(*later, Step(&Rebuilder::OnLaterTrailer));
-    }
-    Advance();
-  }
-
-  // A leaf in a later object's manifest was committed, and so read back. That spares its download.
-  void OnLaterTrailer(Buffer bytes) {
-    const std::optional<Trailer> trailer = DecodeTrailer(bytes.view());
-    if (!trailer.has_value()) return Advance();
-    TierState later;
-    later.start = next_;
-    later.uploaded.end = trailer->head.end;
-    later.manifest = EncodeRow(trailer->head);
-    std::make_shared<Cursor>(context_, nullptr, log_.partition, later)
-        ->Next([](const Row& row) { return row.is_leaf() ? Visit::kTake : Visit::kEnter; },
-               [this, self = shared_from_this()](const absl::StatusOr<std::optional<Row>>& named) {
-                 if (!named.ok() && !LossOf(named.status()).has_value())
-                   return Fail(named.status());
-                 OnNamed(named.value_or(std::nullopt));
-               });
-  }
-
-  void OnNamed(const std::optional<Row>& named) {
-    Item& item = items_.front();
-    const bool is_it =
-        named && named->object == item.row.object && named->position == item.row.position;
-    item.is_suspect = !is_it || DisksHaveNext();
-    if (named && named->object != item.row.object && DisksHaveNext()) items_.pop_front();
-    Advance();
-  }
-
-  // Then a new upload is safer than one that has failed, which a late PUT can still change.
+  // Then a new upload is safer than one that might have failed, which a late PUT can still change.
+  // Any other object stays, since the disks can have damage that nobody has seen.
   bool DisksHaveNext() const {
     const auto& damage = log_.unreadable;
-    return next_ >= std::max(state_.released, log_.local_start) &&
-           !(damage && damage->to > next_ && damage->from < state_.end());
+    return next() >= local_ && !(damage && damage->to > next() && damage->from < state_.end());
   }
 
-  void Lose(Offset to) {
+  // False: the disks have its last offsets, so the manifest ends.
+  bool AddHole(const Salvage::Hole& hole) {
+    if (const Offset to = std::min(hole.to, local_); to > next()) {
+      if (parts_.empty() || parts_.back().lost != hole.row)
+        parts_.push_back({{.base = next()}, hole.row});
+      parts_.back().row = HoleRow(hole.row, parts_.back().row.base, to);
+      std::vector<storage::DamagedRange>& lost = rebuilt_.lost;
+      if (lost.empty() || lost.back().to != next()) lost.push_back({next(), next()});
+      lost.back().to = to;
+      rebuilt_.suspects.insert(to - 1);
+      const bool knows_epoch = to == hole.row.end && !hole.row.is_hole();
+      rebuilt_.end = {knows_epoch ? hole.row.last_epoch : kNoLeaderEpoch, to};
+      salvage_.MoveTo(to);
+      NoteOthers(hole);
+    }
+    if (hole.to <= local_) return true;
+    const auto& damage = log_.unreadable;
+    needs_later_objects_ =
+        damage && std::max(damage->from, hole.to) < std::min(damage->to, state_.end());
     rebuilt_.is_new = true;
-    const Offset local = std::max(state_.released, log_.local_start);
-    if (to > local) {
-      items_.clear();
-      const auto& damage = log_.unreadable;
-      needs_later_objects_ =
-          damage && std::max(damage->from, to) < std::min(damage->to, state_.end());
-    }
-    to = std::min(to, local);
-    if (to <= next_) return;
-    std::vector<storage::DamagedRange>& lost = rebuilt_.lost;
-    if (lost.empty() || lost.back().to != next_) lost.push_back({next_, next_});
-    lost.back().to = to;
-    if (rows_.empty()) {
-      rebuilt_.start = to;
-    } else {
-      rows_.push_back(writer_.AddGap(next_, to, rows_.back().last_epoch, rows_.back().dates));
-    }
-    rebuilt_.end = {kNoLeaderEpoch, next_ = to};
+    return false;
   }
 
-  void Finish() {
+  void NoteOthers(const Salvage::Hole& hole) {
+    needs_choice_ |= hole.needs_choice;
+    for (const History& other : hole.others) {
+      const auto is_known = [&other](const History& each) { return each.id == other.id; };
+      if (others_.size() < kHistoriesShownMax && absl::c_none_of(others_, is_known))
+        others_.push_back(other);
+    }
+  }
+
+  void Finish(std::vector<StoredHistory> others) {
     if (needs_later_objects_) {
       return Fail(
           MakeError(Reason::kCorruptLog,
@@ -226,11 +179,36 @@ class Rebuilder : public Steps<Rebuilder> {
                     "later ones that the bucket has. Nothing was changed, and consumers can read "
                     "both. Put the object back, or copy the records to another topic."));
     }
-    rebuilt_.is_new &= terms_.Accepts(rebuilt_.lost);
-    if (!rebuilt_.is_new || rows_.empty()) return done_(rebuilt_);
-    writer_.SetName({rebuilt_.start, next_, log_.epoch, context_->NewName()});
-    StoreObject(context_, log_, std::move(writer_), std::move(rows_), std::nullopt,
+    rebuilt_.others = std::move(others);
+    rebuilt_.gives_up = !rebuilt_.lost.empty() && terms_.Accepts(rebuilt_.lost);
+    if (rebuilt_.gives_up) {
+      rebuilt_.is_new = true;
+    } else if (!rebuilt_.lost.empty()) {
+      // A store that fails for a moment must not cause a hole, at which consumers would stop.
+      rebuilt_.is_new &= !needs_choice_ && (terms_.is_asked || rebuilt_.lost == terms_.seen);
+    }
+    std::vector<Row> rows = rebuilt_.is_new ? TakeRows() : std::vector<Row>();
+    if (rows.empty()) return done_(rebuilt_);
+    writer_.SetName(context_->NameObject(rebuilt_.start, next(), log_.epoch));
+    StoreObject(context_, log_, std::move(writer_), std::move(rows), std::nullopt,
                 Step(&Rebuilder::OnStored));
+  }
+
+  // Offsets that are given up become empty batches, or fall below the start.
+  std::vector<Row> TakeRows() {
+    std::vector<Row> rows;
+    for (const Part& part : parts_) {
+      if (!part.lost || !rebuilt_.gives_up) {
+        rows.push_back(part.row);
+      } else if (rows.empty()) {
+        rebuilt_.start = part.row.end;
+      } else {
+        rows.push_back(
+            writer_.AddGap(part.row.base, part.row.end, rows.back().last_epoch, rows.back().dates));
+      }
+    }
+    if (rebuilt_.gives_up && parts_.back().lost) rebuilt_.end.epoch = kNoLeaderEpoch;
+    return rows;
   }
 
   void OnStored(Row head) {
@@ -241,20 +219,17 @@ class Rebuilder : public Steps<Rebuilder> {
   TierContext* const context_;
   const LedLog log_;
   const TierState& state_ = *log_.state;
+  const Offset local_ = std::max(state_.released, log_.local_start);  // the disks have the rest
   const RepairTerms terms_;
   const Bucket bucket_{context_};
-  const std::shared_ptr<Cursor> cursor_ =
-      std::make_shared<Cursor>(context_, nullptr, log_.partition, state_);
   Result<Rebuilt> done_;
-  StoredObjects objects_;
-  size_t listed_ = 0;         // so many of them have been candidates
-  StoredObjects candidates_;  // might have `next_`
-  std::deque<Item> items_;
-  Offset next_ = state_.start;  // the offsets below it are kept or lost
+  Salvage salvage_{RowsToRebuild(log_), state_.start, TrustOfRepair()};
+  std::vector<Part> parts_;  // from the start up to next()
+  std::vector<History> others_;
+  bool needs_choice_ = false;
   bool needs_later_objects_ = false;
   ObjectWriter writer_;
-  std::vector<Row> rows_;
-  Rebuilt rebuilt_{.start = next_, .end = {kNoLeaderEpoch, next_}};
+  Rebuilt rebuilt_{.start = state_.start, .end = {kNoLeaderEpoch, state_.start}};
 };
 
 }  // namespace
@@ -268,7 +243,7 @@ bool RepairTerms::Accepts(const std::vector<storage::DamagedRange>& lost) const 
 }
 
 void Rebuild(TierContext* context, const LedLog& log, RepairTerms terms, Result<Rebuilt> done) {
-  std::make_shared<Rebuilder>(context, log, terms, std::move(done))->Start();
+  std::make_shared<Rebuilder>(context, log, std::move(terms), std::move(done))->Start();
 }
 
 }  // namespace catamaran::broker::tier

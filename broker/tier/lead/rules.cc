@@ -12,6 +12,24 @@ void EmptyAt(const LedLog& log, Offset offset, TierState* state) {
   state->start = state->released = offset;
   state->manifest.clear();
   state->bytes = 0;
+  state->runs.clear();
+}
+
+// Past the end, an election can replace the records, so a run proves nothing there.
+void TrimRuns(TierState* state) {
+  for (metadata::TierRun& run : state->runs) run.to = std::min(run.to, state->end());
+  std::erase_if(state->runs, [state](const metadata::TierRun& run) {
+    return run.to <= std::max(run.from, state->start);
+  });
+}
+
+void AddToRuns(const ObjectName& object, TierState* state) {
+  std::vector<metadata::TierRun>& runs = state->runs;
+  const bool continues = !runs.empty() && runs.back().history == object.history() &&
+                         runs.back().epoch == object.epoch && runs.back().to == state->end();
+  if (!continues) runs.push_back({object.history(), object.epoch, state->end()});
+  runs.back().to = object.end;
+  if (runs.size() > metadata::kTierRunsMax) runs.erase(runs.begin());
 }
 
 }  // namespace
@@ -29,6 +47,7 @@ void MoveStart(const LedLog& log, Offset start, TierState* state) {
   if (start >= state->end()) return EmptyAt(log, start, state);
   state->start = start;
   state->released = std::max(state->released, start);
+  TrimRuns(state);
 }
 
 TierState Settled(const LedLog& log, bool is_contested) {
@@ -54,9 +73,9 @@ TierState Settled(const LedLog& log, bool is_contested) {
   if (state.is_empty() && !state.is_damaged() && !is_contested && log.expired <= log.stable) {
     MoveStart(log, log.expired, &state);
   }
-  if (!log.now.may_age) return state;
   const auto is_unknown = [&log](TimestampMs time) {
-    return time == kNoTimestamp || !storage::RecordDates{.appended = time}.is_dated(log.now.wall);
+    return log.now.may_age &&
+           (time == kNoTimestamp || !storage::RecordDates{.appended = time}.is_dated(log.now.wall));
   };
   if (is_unknown(state.dated_at)) state.dated_at = log.now.wall;
   if (is_unknown(state.audited_at)) {
@@ -64,13 +83,16 @@ TierState Settled(const LedLog& log, bool is_contested) {
     state.audited_start = state.start;
     state.audited_end = state.end();
   }
+  // So the first audit after the confirmation deletes nothing.
+  if (is_contested) state.audited_start = state.audited_end = Offset(0);
   return state;
 }
 
-bool AddUpload(const Upload& upload, TierState* state) {
+bool AddUpload(const Upload& upload, bool keeps_runs, TierState* state) {
   const bool continues = state->is_empty() || state->manifest == upload.after;
   if (!continues || state->end() < upload.leaf.base || state->end() >= upload.leaf.end)
     return false;
+  if (keeps_runs) AddToRuns(upload.leaf.object, state);
   state->uploaded = {upload.leaf.last_epoch, upload.leaf.end};
   state->manifest = EncodeRow(upload.head);
   state->bytes += upload.leaf.bytes;
@@ -81,6 +103,8 @@ bool AddUpload(const Upload& upload, TierState* state) {
 bool Replace(const LedLog& log, const Rebuilt& rebuilt, TierState* state) {
   if (rebuilt.end.end < std::max(state->released, log.local_start)) return false;
   state->uploaded = rebuilt.end;
+  state->released_times = {};  // the new manifest can have other records
+  TrimRuns(state);
   if (rebuilt.head.has_value()) {
     state->manifest = EncodeRow(*rebuilt.head);
     state->bytes = rebuilt.head->bytes;

@@ -1,8 +1,11 @@
 // What a leader can commit, and what it can delete. Pure. ../README.md has the invariants.
 #pragma once
 
+#include <set>
+
 #include "broker/replica/core/tier_messages.h"
 #include "broker/tier/format.h"
+#include "broker/tier/status.h"
 
 namespace catamaran::broker::tier {
 
@@ -22,13 +25,16 @@ struct Upload {
   bool is_dated = true;
 };
 // False: it no longer fits, and its object is an orphan.
-bool AddUpload(const Upload& upload, TierState* state);
+bool AddUpload(const Upload& upload, bool keeps_runs, TierState* state);
 
 struct Rebuilt {
   std::vector<storage::DamagedRange> lost;
-  // The new manifest, if the old one has damage and no loss prevents it. It ends before the first
-  // damage that the disks still have.
+  std::set<Offset> suspects;          // one in each lost piece
+  std::vector<StoredHistory> others;  // have some of the lost offsets, without a proof
+  // The new manifest, if it would differ, and no person has to choose first. It ends before the
+  // first damage that the disks still have.
   bool is_new = false;
+  bool gives_up = false;  // it has empty batches for `lost`, and otherwise holes
   Offset start{0};
   LogMark end;
   std::optional<Row> head;

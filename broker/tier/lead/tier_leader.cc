@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/backoff.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
 
@@ -13,6 +14,18 @@ constexpr int kLongPatience = 20;
 // Errors that aren't the bucket's, such as those of a failover, count when they have lasted.
 constexpr int kQuietFailures = 4;
 constexpr Duration kRepairWait = std::chrono::seconds(4);
+constexpr size_t kSuspectsMax = 10'000;
+
+// The state can name only one range. That stays the one that it had, if it's still lost, since the
+// next leader might not notice that one otherwise.
+void MarkLost(const std::vector<storage::DamagedRange>& lost, TierState* state) {
+  const auto marked = std::find_if(lost.begin(), lost.end(), [state](const auto& range) {
+    return range.from < state->damaged_to && range.to > state->damaged_from;
+  });
+  const storage::DamagedRange range = marked != lost.end() ? *marked : lost.front();
+  state->damaged_from = range.from;
+  state->damaged_to = range.to;
+}
 
 }  // namespace
 
@@ -116,10 +129,13 @@ void TierLeader::OnReadFailed(const absl::Status& error) {
   if (!loss.has_value()) {
     read_error_ = error;
     read_error_until_ = context_->Now() + context_->options.pause_max / 3;
-  } else if (log_.state && !is_damaged() && loss->to > state().start) {
-    Warn(Cat("keeps all its records on the disks. ", error.message()));
-    NoteLoss(*loss);
+    return;
   }
+  if (!log_.state || loss->to <= state().start) return;
+  if (suspects_.size() < kSuspectsMax && suspects_.insert(loss->to - 1).second) repair_.again = {};
+  if (is_damaged()) return;
+  Warn(Cat("keeps all its records on the disks. ", error.message()));
+  NoteLoss(*loss);
 }
 
 void TierLeader::NoteLoss(const storage::DamagedRange& range) {
@@ -158,8 +174,10 @@ bool TierLeader::IsUploadDue() const {
 
 void TierLeader::RunUpload() {
   const auto commit = [this](const Upload& upload) {
-    const auto add = [this, upload](TierState& next) {
-      return !log_.config.ends && AddUpload(upload, &next);
+    const bool keeps_runs =
+        context_->metadata->image()->feature_level() >= metadata::kFeatureLevelOfHistories;
+    const auto add = [this, upload, keeps_runs](TierState& next) {
+      return !log_.config.ends && AddUpload(upload, keeps_runs, &next);
     };
     Commit(add, [this](bool is_committed) {
       if (is_committed) context_->counters->Add(Counter::kTierUploads);
@@ -178,16 +196,18 @@ bool TierLeader::IsReleaseDue() const {
 }
 
 void TierLeader::RunRelease() {
-  const auto commit = [this](Offset verified) {
+  const auto commit = [this](metadata::TimeBound verified) {
     const auto release = [this, verified](TierState& next) {
       next.released =
-          std::clamp(std::min(verified, log_.expired_locally), next.released, next.end());
+          std::clamp(std::min(verified.end, log_.expired_locally), next.released, next.end());
+      if (context_->metadata->image()->feature_level() >= metadata::kFeatureLevelOfReleasedTimes)
+        next.released_times = {std::min(verified.end, next.released), verified.latest};
       return IsReleaseDue();
     };
     Commit(release, [this](bool) { End(release_); });
   };
   VerifyObjects(context_, log_, std::min(log_.expired_locally, state().end()),
-                After<Offset>(release_, commit));
+                After<metadata::TimeBound>(release_, commit));
 }
 
 bool TierLeader::IsRetentionDue() const {
@@ -224,7 +244,8 @@ void TierLeader::RunRetention() {
 void TierLeader::MaybePlanSweep() {
   const bool has_ended = log_.config.ends && state().is_empty();
   if (sweep_ && !audit_.is_running &&
-      (sweep_->takes_all != has_ended || sweep_->end > state().end()))
+      (sweep_->takes_all != has_ended || sweep_->end > state().audited_end ||
+       sweep_->end > state().end()))
     sweep_.reset();
   const int64_t interval_ms = context_->options.audit_interval / std::chrono::milliseconds(1);
   if (!log_.now.may_age || state().audited_at == kNoTimestamp ||
@@ -263,13 +284,13 @@ void TierLeader::RunAudit() {
 
 // ---- repairs ----
 
-void TierLeader::AskForRepair(bool accepts_loss, Result<TierRepair> done) {
-  if (asked_ && asked_->accepts_loss != accepts_loss && !asked_->outcome) {
+void TierLeader::AskForRepair(const TierRepairOrder& order, Result<TierRepair> done) {
+  if (asked_ && asked_->order != order && !asked_->outcome) {
     return done(
         MakeError(Reason::kOverloaded,
                   "Another repair of this partition is running. Retry after a short pause."));
   }
-  if (!asked_ || asked_->accepts_loss != accepts_loss) asked_ = AskedRepair{accepts_loss};
+  if (!asked_ || asked_->order != order) asked_ = AskedRepair{order};
   if (asked_->waiting.empty()) asked_->until = context_->Now() + kRepairWait;
   asked_->waiting.push_back(std::move(done));
   Advance();
@@ -293,42 +314,77 @@ bool TierLeader::IsRepairDue() const {
 
 void TierLeader::RunRepair() {
   const bool is_asked = asked_ && !std::exchange(asked_->has_begun, true);
-  RepairTerms terms{is_asked};
-  if (is_asked && asked_->accepts_loss) terms.accepted = shown_;
+  RepairTerms terms{.suspects = suspects_, .seen = found_lost_, .is_asked = is_asked};
+  if (state().is_damaged()) terms.suspects.insert(state().damaged_to - 1);
+  if (is_asked) terms.histories = asked_->order.histories;
+  if (is_asked && asked_->order.accepts_loss) terms.accepted = shown_;
   Rebuild(context_, log_, terms,
           After<Rebuilt>(repair_,
                          std::bind_front(&TierLeader::OnRebuilt, this, terms, state().manifest)));
 }
 
-void TierLeader::OnRebuilt(RepairTerms terms, const std::string& manifest, const Rebuilt& rebuilt) {
-  TierRepair repair{.is_finished = true, .lost = rebuilt.lost};
+void TierLeader::OnRebuilt(const RepairTerms& terms, const std::string& manifest,
+                           const Rebuilt& rebuilt) {
+  TierRepair repair{.is_finished = true, .lost = rebuilt.lost, .others = rebuilt.others};
   if (log_.unreadable && log_.unreadable->to > state().end()) {
     repair.lost.push_back({std::max(log_.unreadable->from, state().end()), log_.unreadable->to});
     if (terms.Accepts(repair.lost)) given_up_ = log_.unreadable;
   }
   const bool is_accepted = terms.Accepts(repair.lost);
-  if (!rebuilt.lost.empty() && !is_accepted) {
-    NoteLoss(rebuilt.lost.front());
-    if (terms.adopts) asked_->outcome = repair;
-    return End(repair_, MakeError(Reason::kCorruptLog, "Records are lost."));
-  }
   repair.has_changed = repair.lost.empty() ? rebuilt.is_new || state().is_damaged() : is_accepted;
-  const auto replace = [this, manifest, rebuilt](TierState& next) {
-    if (next.manifest != manifest) return false;
-    next.damaged_from = next.damaged_to = Offset(0);
-    return !rebuilt.is_new || Replace(log_, rebuilt, &next);
+  Rebuilt taken = rebuilt;
+  // A person gives up all that is lost, or nothing.
+  if (taken.gives_up && !is_accepted) taken.is_new = taken.gives_up = false;
+  if (taken.gives_up) taken.lost.clear();
+  const auto replace = [this, manifest, taken](TierState& next) {
+    if (next.manifest != manifest || (taken.is_new && !Replace(log_, taken, &next))) return false;
+    MarkLost(taken.lost.empty() ? std::vector<storage::DamagedRange>(1) : taken.lost, &next);
+    return true;
   };
-  Commit(replace, [this, terms, repair, is_new = rebuilt.is_new](bool is_committed) {
-    if (!is_committed)
-      return End(repair_, MakeError(Reason::kOverloaded,
-                                    "Records were deleted during the repair. Retry it."));
-    if (terms.adopts) asked_->outcome = repair;
-    if (is_new) sweep_.reset();
-    kept_.reset();
-    if (repair.has_changed || is_new) Warn("is repaired in the bucket");
-    if (is_new || terms.adopts) upload_.again = release_.again = retention_.again = {};
-    End(repair_);
+  Commit(replace, [this, terms, taken, repair](bool is_committed) {
+    if (is_committed) return EndRepair(terms, taken, repair);
+    End(repair_,
+        MakeError(Reason::kOverloaded, "Records were deleted during the repair. Retry it."));
   });
+}
+
+void TierLeader::EndRepair(const RepairTerms& terms, const Rebuilt& rebuilt,
+                           const TierRepair& repair) {
+  if (terms.is_asked) asked_->outcome = repair;
+  if (rebuilt.is_new) sweep_.reset();
+  kept_.reset();
+  if (rebuilt.is_new || terms.is_asked) upload_.again = release_.again = retention_.again = {};
+  // Without a new manifest, the pieces that a stand-in could replace are still in it.
+  if (rebuilt.is_new || rebuilt.lost.empty())
+    std::erase_if(suspects_, [&terms](Offset each) { return terms.suspects.contains(each); });
+  const bool is_news = std::exchange(found_lost_, rebuilt.lost) != rebuilt.lost;
+  if (rebuilt.lost.empty()) {
+    if (repair.has_changed || rebuilt.is_new) Warn("is repaired in the bucket");
+    return End(repair_);
+  }
+  suspects_.insert(rebuilt.suspects.begin(), rebuilt.suspects.end());
+  if (is_news) repair_.failures = 0;  // so the second look, which can leave holes, comes soon
+  if (rebuilt.is_new)
+    Warn("serves all records that the bucket still has. Reads of the lost ones fail");
+  End(repair_, MakeError(Reason::kCorruptLog, "Records are lost."));
+}
+
+void TierLeader::CheckInvariants() const {
+  if (is_closed_ || !log_.state) return;
+  for (const Job* job : {&upload_, &release_, &retention_, &audit_}) {
+    CATAMARAN_CHECK(!job->is_running || !repair_.is_running, "a repair runs alone");
+    CATAMARAN_CHECK((job->failures == 0) == job->error.ok(), "a failure has its error");
+  }
+  CATAMARAN_CHECK(!asked_ || asked_->has_begun || !asked_->outcome,
+                  "a repair answers when it ends");
+  CATAMARAN_CHECK(state().start <= state().released && state().released <= state().end(),
+                  "only uploaded records are released");
+  Offset last(0);
+  for (const metadata::TierRun& run : state().runs) {
+    CATAMARAN_CHECK(last <= run.from && run.from < run.to && run.to <= state().end(),
+                    "the runs follow each other, and end with the tier");
+    last = run.to;
+  }
 }
 
 TierLeaderStatus TierLeader::status() const {

@@ -1,5 +1,4 @@
-// One partition's tier, for one leader epoch: starts the jobs that are due, and commits their
-// results. Jobs of different kinds run side by side, except for a repair.
+// A leader's work for one partition in the bucket.
 #pragma once
 
 #include <array>
@@ -12,18 +11,39 @@
 
 namespace catamaran::broker::tier {
 
+// Starts the jobs of one partition that are due (jobs.h), and commits their results. The Tier keeps
+// one for each leader epoch, on its executor, and running jobs keep it alive after Close().
+//
+// Each of the five jobs has these states:
+//
+//   state       event                               next
+//   idle        it's due, and its pause is over     queued
+//   queued      its turn comes                      working; idle if it's no longer due
+//   working     its result comes                    committing; after an error idle, with a pause
+//   committing  it's committed, or no longer fits   idle
+//
+//   job        is due while                                     commits
+//   upload     enough records wait, or have waited long         the new end and head
+//   release    local retention wants uploaded records gone      the released offset
+//   retention  the first leaf has expired                       the start
+//   audit      a day has passed; its time is committed first    nothing more
+//   repair     the bucket has damage, or a person asks          a new manifest, and the damage
+//
+// Jobs of different kinds run side by side, except that a repair runs alone. While the bucket has
+// damage, nothing is released or swept.
 class TierLeader : public std::enable_shared_from_this<TierLeader> {
  public:
   TierLeader(TierContext* context, JobLimits* limits, LedLog log);
 
   void OnReport(LedLog log);
   void OnReadFailed(const absl::Status& error);
-  void AskForRepair(bool accepts_loss, Result<TierRepair> done);
+  void AskForRepair(const TierRepairOrder& order, Result<TierRepair> done);
   void Advance();  // also call it every second
   void Close();    // its jobs end without a result
 
   const LedLog& log() const { return log_; }
   TierLeaderStatus status() const;
+  void CheckInvariants() const;
 
  private:
   struct Job {
@@ -39,7 +59,7 @@ class TierLeader : public std::enable_shared_from_this<TierLeader> {
   };
   // A request can wait for several seconds, and is then repeated.
   struct AskedRepair {
-    bool accepts_loss = false;
+    TierRepairOrder order;
     bool has_begun = false;
     MonotonicTime until;
     std::vector<Result<TierRepair>> waiting;
@@ -69,7 +89,8 @@ class TierLeader : public std::enable_shared_from_this<TierLeader> {
   void RunAudit();
   bool IsRepairDue() const;
   void RunRepair();
-  void OnRebuilt(RepairTerms terms, const std::string& manifest, const Rebuilt& rebuilt);
+  void OnRebuilt(const RepairTerms& terms, const std::string& manifest, const Rebuilt& rebuilt);
+  void EndRepair(const RepairTerms& terms, const Rebuilt& rebuilt, const TierRepair& repair);
   void AnswerRepair();
 
   TierContext* const context_;
@@ -88,9 +109,13 @@ class TierLeader : public std::enable_shared_from_this<TierLeader> {
   bool is_settling_ = false;
   bool notes_loss_ = false;
   bool plans_sweep_ = false;
-  std::optional<storage::DamagedRange> given_up_;  // of the log
+  std::optional<storage::DamagedRange> given_up_;  // damage in the log, which uploads pass
   std::optional<AskedRepair> asked_;
-  std::vector<storage::DamagedRange> shown_;  // lost, by the last answer to a repair
+  // The lost offsets that the last repair has found, and those that a person was last shown. Only
+  // these can be given up.
+  std::vector<storage::DamagedRange> found_lost_;
+  std::vector<storage::DamagedRange> shown_;
+  std::set<Offset> suspects_;  // one in each piece that has failed a read. The next repair tries it
   absl::Status read_error_;
   MonotonicTime read_error_until_;
 };

@@ -13,6 +13,8 @@ constexpr size_t kChunksPerObjectMax = 1'024;
 constexpr int kVerifiedAtATime = 16;  // leaves
 constexpr size_t kChunksAtATime = 8;
 
+// One upload. It reads the head, fills an object with chunks from the log, adds the leaf and the
+// new head, and stores that. Its requests own it.
 class Uploader : public Steps<Uploader> {
  public:
   Uploader(TierContext* context, const LedLog& log, size_t bytes_max,
@@ -74,7 +76,7 @@ class Uploader : public Steps<Uploader> {
   void Finish() {
     if (chunks_.empty())
       return Fail(MakeError(Reason::kOverloaded, "The log returned no records to upload."));
-    writer_.SetName({chunks_.front().base, next_, log_.epoch, context_->NewName()});
+    writer_.SetName(context_->NameObject(chunks_.front().base, next_, log_.epoch));
     rows_.push_back(writer_.AddLeaf(chunks_));
     StoreObject(context_, log_, std::move(writer_), rows_, rows_.back(), Step(&Uploader::OnStored));
   }
@@ -97,9 +99,11 @@ class Uploader : public Steps<Uploader> {
   std::vector<Row> chunks_;
 };
 
+// Reads records from the bucket once more before they leave the disks (B1), some leaves at a time.
+// Its requests own it.
 class Verifier : public Steps<Verifier> {
  public:
-  Verifier(TierContext* context, const LedLog& log, Offset wanted, Result<Offset> done)
+  Verifier(TierContext* context, const LedLog& log, Offset wanted, Result<metadata::TimeBound> done)
       : cursor_(std::make_shared<Cursor>(context, nullptr, log.partition, *log.state)),
         wanted_(wanted),
         verified_(log.state->released),
@@ -107,10 +111,12 @@ class Verifier : public Steps<Verifier> {
 
   void Start(TierContext* context) { Bucket(context).CheckMarker(Step(&Verifier::Next)); }
   void Next() {
-    if (verified_ >= wanted_ || left_-- == 0) return done_(std::min(verified_, wanted_));
+    if (verified_ >= wanted_ || left_-- == 0)
+      return done_(metadata::TimeBound{std::min(verified_, wanted_), latest_});
     const auto visit = [this](const Row& row) {
-      if (row.end <= verified_) return Visit::kSkip;
-      return row.is_leaf() ? Visit::kTake : Visit::kEnter;
+      if (row.end > verified_) return row.is_leaf() ? Visit::kTake : Visit::kEnter;
+      latest_ = std::max(latest_, row.max_timestamp);
+      return Visit::kSkip;
     };
     cursor_->Next(visit, Step(&Verifier::OnRow));
   }
@@ -119,6 +125,7 @@ class Verifier : public Steps<Verifier> {
  private:
   void OnRow(std::optional<Row> leaf) { cursor_->Load(leaf.value(), Step(&Verifier::OnLeaf)); }
   void OnLeaf(PieceRef leaf) {
+    NoteTimes(*leaf);
     chunks_.assign(leaf->rows.rbegin(), leaf->rows.rend());
     std::erase_if(chunks_,
                   [this](const Row& row) { return row.end <= verified_ || row.base >= wanted_; });
@@ -132,18 +139,32 @@ class Verifier : public Steps<Verifier> {
     const size_t count = std::min(chunks_.size(), kChunksAtATime);
     const auto join = Join<absl::Status>::Of(count, {}, Step(&Verifier::LoadChunks));
     for (size_t i = 0; i < count; ++i, chunks_.pop_back()) {
-      cursor_->Load(chunks_.back(), [join](const absl::StatusOr<PieceRef>& chunk) {
+      cursor_->Load(chunks_.back(), [this, join](const absl::StatusOr<PieceRef>& chunk) {
+        if (chunk.ok()) NoteTimes(**chunk);
         join->Add([&chunk](absl::Status& first) { first.Update(chunk.status()); });
       });
+    }
+  }
+
+  // Of a page's rows or a chunk's batches, as far as they are below `wanted_`.
+  void NoteTimes(const Piece& piece) {
+    for (const Row& row : piece.rows) {
+      if (row.end <= wanted_) latest_ = std::max(latest_, row.max_timestamp);
+    }
+    for (size_t i = 0; i < piece.batches.size(); ++i) {
+      const BatchHeader batch = ParseBatchHeader(piece.BytesOf(i).view()).value();
+      if (batch.base_offset < wanted_ && !batch.is_control())
+        latest_ = std::max(latest_, batch.max_timestamp);
     }
   }
 
   const std::shared_ptr<Cursor> cursor_;
   const Offset wanted_;
   Offset verified_;
-  std::vector<Row> chunks_;  // of the current leaf, the next one last
+  TimestampMs latest_ = kNoTimestamp;  // of the records that it has passed
+  std::vector<Row> chunks_;            // of the current leaf, the next one last
   int left_ = kVerifiedAtATime;
-  Result<Offset> done_;
+  Result<metadata::TimeBound> done_;
 };
 
 }  // namespace
@@ -176,7 +197,8 @@ void StoreObject(TierContext* context, const LedLog& log, ObjectWriter writer,
       });
 }
 
-void VerifyObjects(TierContext* context, const LedLog& log, Offset wanted, Result<Offset> done) {
+void VerifyObjects(TierContext* context, const LedLog& log, Offset wanted,
+                   Result<metadata::TimeBound> done) {
   std::make_shared<Verifier>(context, log, wanted, std::move(done))->Start(context);
 }
 

@@ -1,6 +1,7 @@
 #include "broker/tier/stored/inventory.h"
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/varint.h"
@@ -19,6 +20,7 @@ struct ParsedCatalog {
   std::string content;
   std::vector<StoredTopic> topics;
   int32_t last_schema_id = 0;
+  std::optional<metadata::BucketState> fork;  // none: it knows of no other history
 };
 
 void AddTopicRecord(const internal::v1::MetadataRecord& record, StoredTopic* topic) {
@@ -45,6 +47,8 @@ ParsedCatalog ParseCatalog(TimestampMs time, std::string content) {
                                        record.schema_settings().last_reserved_id()});
     if (record.has_cluster_config()) {
       settings.cluster.values[record.cluster_config().name()] = record.cluster_config().value();
+    } else if (record.has_bucket()) {
+      catalog.fork = metadata::ReadBucket(record.bucket());
     } else if (record.has_topic()) {
       const TopicId id{Uuid::FromBytes(record.topic().topic_id()).value_or(Uuid())};
       catalog.topics.push_back({.name = record.topic().name(),
@@ -64,6 +68,9 @@ ParsedCatalog OpenCatalog(const Buffer& bytes) {
   return in.ok() ? ParseCatalog(time, std::string(in.ReadBytes(in.remaining()))) : ParsedCatalog();
 }
 
+// Lists a cluster's folder, and reads its catalogs one by one to learn each topic's last state. A
+// topic that none has is named by the trailers of its objects. If the newest catalog says that
+// others are abandoned, it reads all once more with that knowledge. Its requests own it.
 class BucketLister : public Steps<BucketLister> {
  public:
   BucketLister(TierContext* context, const Folder& folder, std::string name, Result<Inventory> done)
@@ -73,8 +80,10 @@ class BucketLister : public Steps<BucketLister> {
   void Fail(const absl::Status& error) { done_(error); }
 
  private:
+  enum class Source : uint8_t { kAbandoned, kCatalog, kImage };
   struct Found {
     StoredTopic topic;
+    std::map<int32_t, std::map<uint32_t, Offset>> abandoned;  // as in StoredTopic
     // From the listing.
     int32_t partition_count = 0;
     int64_t bytes = 0;
@@ -117,7 +126,7 @@ class BucketLister : public Steps<BucketLister> {
   }
 
   void ReadCatalog() {
-    if (catalogs_.empty()) return ReadImage();
+    if (catalogs_.empty()) return OnAllRead();
     bucket_.Get(catalogs_.back().key, ObjectRange{0, catalogs_.back().size},
                 [this, self = shared_from_this()](const absl::StatusOr<Buffer>& bytes) {
                   if (bytes.ok() || ReasonOf(bytes.status()) == Reason::kCorruptLog)
@@ -133,39 +142,82 @@ class BucketLister : public Steps<BucketLister> {
     if (catalog.time == kNoTimestamp)
       result_.notes.push_back(Cat("The object ", catalogs_.back().key,
                                   " is damaged, or of a later version. It was left out."));
+    uint64_t name = 0;
+    const bool is_abandoned =
+        absl::SimpleHexAtoi(catalogs_.back().key.substr(sizeof("catalog/") - 1), &name) &&
+        absl::c_linear_search(abandoned_, name);
     catalogs_.pop_back();
-    Merge(std::move(catalog));
+    if (catalog.fork && catalog.time > fork_time_) {
+      fork_ = *catalog.fork;
+      fork_time_ = catalog.time;
+    }
+    Merge(std::move(catalog), is_abandoned ? Source::kAbandoned : Source::kCatalog);
     ReadCatalog();
   }
 
-  // This cluster's metadata counts as its last catalog.
-  void ReadImage() {
+  void OnAllRead() {
     const metadata::ImageRef image = context_->metadata->image();
-    if (image->cluster_id().uuid != folder_.cluster) return NameTopics();
+    const bool is_own = image->cluster_id().uuid == folder_.cluster;
+    if (is_own) fork_ = *image->bucket();
+    if (abandoned_.empty() && !fork_.abandoned.empty()) {
+      abandoned_ = fork_.abandoned;
+      for (auto& [id, found] : found_) found.topic = {};
+      rank_ = {};
+      latest_ = kNoTimestamp;
+      return FindCatalogs();
+    }
+    result_.is_contested = fork_.is_contested;
+    result_.has_fork = fork_.is_contested || !fork_.abandoned.empty();
+    is_own ? ReadImage(image) : NameTopics();
+  }
+
+  // This cluster's metadata counts as its last catalog.
+  void ReadImage(const metadata::ImageRef& image) {
     const TimestampMs now = std::max(context_->clock->WallNow(), latest_ + 1);
     context_->Compute([=] { return ParseCatalog(now, EncodeCatalog(*image)); },
                       Step(&BucketLister::OnImage));
   }
   void OnImage(ParsedCatalog catalog) {
-    Merge(std::move(catalog));
+    Merge(std::move(catalog), Source::kImage);
     NameTopics();
   }
 
-  void Merge(ParsedCatalog catalog) {
-    std::pair rank(false, catalog.time);
+  // Revisions count only within one history: the abandoned one can have come further.
+  void Merge(ParsedCatalog catalog, Source source) {
+    const auto rank_of = [](const StoredTopic& topic) {
+      return std::tuple(topic.is_here, topic.catalog_at != kNoTimestamp && !topic.is_abandoned,
+                        topic.revision, topic.catalog_at);
+    };
+    bool has_topic = false;
     for (StoredTopic& topic : catalog.topics) {
       const auto found = found_.find(topic.folder.topic);
       if (found == found_.end()) continue;
-      rank.first |= topic.name == name_;
+      has_topic |= topic.name == name_;
       if (!name_.empty() && topic.name != name_) topic.tiers.clear();
-      StoredTopic& known = found->second.topic;
-      if (std::tie(known.revision, known.catalog_at) < std::tie(topic.revision, catalog.time))
-        known = std::move(topic);
+      topic.is_here = source == Source::kImage;
+      topic.is_abandoned = source == Source::kAbandoned;
+      if (topic.is_abandoned) NoteAbandoned(topic, &found->second);
+      if (rank_of(found->second.topic) < rank_of(topic)) found->second.topic = std::move(topic);
     }
-    if (rank > rank_) result_.catalog = std::move(catalog.content);
-    rank_ = std::max(rank_, rank);
-    latest_ = std::max(latest_, catalog.time);
+    if (const std::tuple rank(has_topic, source != Source::kAbandoned, catalog.time);
+        rank > rank_) {
+      result_.catalog = std::move(catalog.content);
+      rank_ = rank;
+    }
+    if (source != Source::kAbandoned) latest_ = std::max(latest_, catalog.time);
     result_.last_schema_id = std::max(result_.last_schema_id, catalog.last_schema_id);
+  }
+
+  static void NoteAbandoned(const StoredTopic& topic, Found* found) {
+    for (const auto& [index, state] : topic.tiers) {
+      std::vector<metadata::TierRun> runs = state.runs;
+      if (const std::optional<Row> head = DecodeRow(state.manifest))
+        runs.push_back({.history = head->object.history(), .to = head->end});
+      for (const metadata::TierRun& run : runs) {
+        Offset& to = found->abandoned[index][run.history];
+        to = std::max(to, run.to);
+      }
+    }
   }
 
   void NameTopics() {
@@ -208,6 +260,7 @@ class BucketLister : public Steps<BucketLister> {
     topic.folder = {folder_.cluster, id};
     topic.partition_count = std::max(topic.partition_count, found.partition_count);
     topic.bytes = found.bytes;
+    if (!topic.is_abandoned) topic.abandoned = std::move(found.abandoned);
     const metadata::ImageRef image = context_->metadata->image();
     // Another cluster's topic can also be younger than all catalogs.
     topic.is_deleted = image->cluster_id().uuid == folder_.cluster
@@ -229,7 +282,11 @@ class BucketLister : public Steps<BucketLister> {
   std::map<TopicId, Found> found_;
   std::vector<ListedObject> catalogs_;  // unread
   TimestampMs latest_ = kNoTimestamp;
-  std::pair<bool, TimestampMs> rank_{false, kNoTimestamp};  // of the result's catalog
+  // Of the result's catalog: whether it has the topic, isn't abandoned, and its time.
+  std::optional<std::tuple<bool, bool, TimestampMs>> rank_;
+  metadata::BucketState fork_;  // from the newest catalog that knows of one
+  TimestampMs fork_time_ = kNoTimestamp;
+  std::vector<uint64_t> abandoned_;  // catalogs, in the second pass
   Inventory result_;
 };
 

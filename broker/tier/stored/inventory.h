@@ -22,12 +22,16 @@ struct StoredTopic {
   int64_t bytes = 0;
   TimestampMs newest_record = kNoTimestamp;
   bool is_deleted = false;
-  // From the last catalog that has it.
+  bool is_here = false;  // this cluster's metadata has it, and so has the last word
+  // From the last catalog that has it, of the history that counts if there is one.
   TimestampMs catalog_at = kNoTimestamp;
   int64_t revision = 0;            // of its last change in the bucket. A clock can have jumped
   bool was_unfinished = false;     // as a restore
   metadata::ConfigValues configs;  // with its cluster's defaults
   std::map<int32_t, metadata::TierState> tiers;
+  bool is_abandoned = false;  // only abandoned catalogs have it
+  // By partition: how far each history has come in the abandoned catalogs.
+  std::map<int32_t, std::map<uint32_t, Offset>> abandoned;
 };
 
 struct Inventory {
@@ -35,6 +39,8 @@ struct Inventory {
   // The last one that has any of them, or else the last of all. Empty: there is none.
   std::string catalog;
   int32_t last_schema_id = 0;  // of all catalogs
+  bool has_fork = false;       // the cluster is known to have been copied or rolled back
+  bool is_contested = false;   // and nobody has said since which history counts
   std::vector<std::string> notes;
 };
 

@@ -1,6 +1,7 @@
 #include "broker/tier/stored/reader.h"
 
 #include "base/join.h"
+#include "base/varint.h"
 
 namespace catamaran::broker::tier {
 namespace {
@@ -8,21 +9,41 @@ namespace {
 constexpr size_t kStretchBytesMax = 4 << 20;
 constexpr size_t kStretchChunksMax = 4;
 
-// An orphan of an earlier leader can have records that an unclean election has replaced.
-bool IsOutdone(const ObjectName& object, const Row& lost) {
-  const ObjectName& last = lost.object;
-  return object.epoch < last.epoch &&
-         (lost.is_leaf() || (lost.base < last.base && object.end > last.base));
-}
-
 }  // namespace
 
-StoredReader::StoredReader(Bucket bucket, TopicPartitionId partition, const Row& head, Offset from)
+std::string RestoreSource::Encode() const {
+  std::string bytes = EncodeRow(head);
+  if (!runs.has_value()) return bytes;
+  AppendBigEndian(&bytes, static_cast<uint8_t>(runs->size()));
+  for (const metadata::TierRun& run : *runs) {
+    AppendBigEndian(&bytes, run.history);
+    AppendBigEndian(&bytes, run.epoch.value());
+    AppendBigEndian(&bytes, run.from.value());
+    AppendBigEndian(&bytes, run.to.value());
+  }
+  return bytes;
+}
+
+RestoreSource RestoreSource::Decode(std::string_view bytes) {
+  ByteReader in(bytes);
+  RestoreSource source{DecodeRow(in.ReadBytes(EncodeRow({}).size())).value()};
+  if (in.remaining() == 0) return source;
+  source.runs.emplace(in.ReadBigEndian<uint8_t>());
+  for (metadata::TierRun& run : *source.runs) {
+    run = {in.ReadBigEndian<uint32_t>(), LeaderEpoch(in.ReadBigEndian<int32_t>()),
+           Offset(in.ReadBigEndian<int64_t>()), Offset(in.ReadBigEndian<int64_t>())};
+  }
+  return source;
+}
+
+StoredReader::StoredReader(Bucket bucket, TopicPartitionId partition, const RestoreSource& source,
+                           Offset from)
     : bucket_(bucket),
       partition_(partition),
-      end_(head.end),
-      cursor_(std::make_shared<Cursor>(bucket, partition, head, from)),
-      next_(from) {}
+      salvage_({source.head}, from,
+               {.runs = source.runs.value_or(std::vector<metadata::TierRun>()),
+                .unproven_below = source.head.end,
+                .unrivaled_from = source.runs ? std::nullopt : std::optional(Offset(0))}) {}
 
 void StoredReader::Read(Result<Stretch> done) {
   done_ = std::move(done);
@@ -30,104 +51,57 @@ void StoredReader::Read(Result<Stretch> done) {
 }
 
 void StoredReader::Advance() {
-  while (next_ < lost_.end && spare_rows_.empty()) {
-    if (AskStandIn()) return;
+  while (const Salvage::Item* item = salvage_.Front()) {
+    if (!item->is_lost) {
+      return Load(item->row.is_chunk() ? salvage_.NextChunks(kStretchChunksMax, kStretchBytesMax)
+                                       : std::vector{*item});
+    }
+    if (!salvage_.objects()) return bucket_.ListObjects(partition_, Step(&StoredReader::OnListed));
+    const auto replacement = salvage_.Replace();
+    if (const auto* object = std::get_if<StoredObject>(&replacement))
+      return bucket_.LoadTrailer(partition_, *object, Step(&StoredReader::OnTrailer));
+    has_skipped_ = true;
+    salvage_.MoveTo(std::get<Salvage::Hole>(replacement).to);
   }
-  if (next_ >= end_) return std::exchange(done_, nullptr)(Stretch{.end = end_});
-  if (!rows().empty()) return LoadRows();
-  cursor_->Next([](const Row& row) { return row.is_leaf() ? Visit::kTake : Visit::kEnter; },
-                [this, self = shared_from_this()](const absl::StatusOr<std::optional<Row>>& leaf) {
-                  if (!leaf.ok()) return OnFailed(cursor_->row(), leaf.status());
-                  rows_ = {leaf->value()};
-                  LoadRows();
-                });
+  std::exchange(done_, nullptr)(Stretch{.end = position()});
 }
 
-void StoredReader::MoveTo(Offset offset) {
-  next_ = offset;
-  for (std::deque<Row>* each : {&rows_, &spare_rows_}) {
-    while (!each->empty() && each->front().end <= next_) each->pop_front();
-  }
-}
-
-void StoredReader::LoadRows() {
-  size_t count = 1;
-  for (size_t bytes = rows()[0].length; count < std::min(rows().size(), kStretchChunksMax);
-       ++count) {
-    bytes += rows()[count].length;
-    if (bytes > kStretchBytesMax) break;
-  }
+void StoredReader::Load(std::vector<Salvage::Item> items) {
+  loading_ = std::move(items);
+  const size_t count = loading_.size();
   const auto join = Join<Pieces>::Of(count, Pieces(count), Step(&StoredReader::OnLoaded));
   for (size_t i = 0; i < count; ++i) {
-    bucket_.Load(partition_, rows()[i], [join, i](const absl::StatusOr<PieceRef>& piece) {
+    bucket_.Load(partition_, loading_[i].row, [join, i](const absl::StatusOr<PieceRef>& piece) {
       join->Add([&](Pieces& all) { all[i] = piece; });
     });
   }
 }
 
 void StoredReader::OnLoaded(Pieces pieces) {
-  if (!pieces[0].ok()) return OnFailed(rows()[0], pieces[0].status());
-  if (const std::vector<Row>& chunks = (*pieces[0])->rows; !chunks.empty()) {
-    rows().assign(chunks.begin(), chunks.end());
-    MoveTo(next_);
+  if (!pieces[0].ok() && !LossOf(pieces[0].status())) return Fail(pieces[0].status());
+  if (!pieces[0].ok() || !loading_[0].row.is_chunk()) {
+    pieces[0].ok() ? salvage_.Enter(**pieces[0]) : salvage_.Lose();
     return Advance();
   }
-  Stretch stretch{.end = next_};
+  Stretch stretch{.end = position()};
   for (size_t i = 0; !has_skipped_ && i < pieces.size() && pieces[i].ok(); ++i) {
     stretch.chunks.push_back(*pieces[i]);
-    stretch.end = std::min(rows()[i].end, next_ < lost_.end ? lost_.end : end_);
+    stretch.end = loading_[i].end();
+    // A stretch can't leave out the rest of a chunk in its middle.
+    if (stretch.end < loading_[i].row.end) break;
   }
-  MoveTo(stretch.end);
+  salvage_.MoveTo(stretch.end);
   std::exchange(done_, nullptr)(std::move(stretch));
 }
 
-// ---- after a loss ----
-
-void StoredReader::OnFailed(Row row, const absl::Status& error) {
-  if (!LossOf(error).has_value()) return Fail(error);
-  if (next_ >= lost_.end) lost_ = row;
-  if (row.is_leaf()) useless_before_[row.object] = row.end;
-  spare_rows_.clear();
-  later_ ? Advance() : bucket_.ListObjects(partition_, Step(&StoredReader::OnListed));
-}
-
+// An unmounted folder looks empty.
 void StoredReader::OnListed(StoredObjects objects) {
-  later_.emplace(objects.rbegin(), objects.rend());
+  salvage_.SetObjects(std::move(objects));
   bucket_.CheckMarker(Step(&StoredReader::Advance));
 }
 
-// False: there is none, so it has skipped to where one might be.
-bool StoredReader::AskStandIn() {
-  for (; !later_->empty() && later_->back().name.base <= next_; later_->pop_back())
-    candidates_.push_back(later_->back());
-  std::erase_if(candidates_, [this](const auto& each) { return each.name.end <= next_; });
-  Offset hope = later_->empty() ? lost_.end : std::min(lost_.end, later_->back().name.base);
-  const StoredObject* best = nullptr;
-  for (const StoredObject& each : candidates_) {
-    if (const Offset useful = useless_before_[each.name]; useful > next_) {
-      hope = std::min(hope, useful);
-    } else if (!IsOutdone(each.name, lost_) &&
-               (best == nullptr || each.name.epoch >= best->name.epoch)) {
-      best = &each;
-    }
-  }
-  if (best == nullptr) {
-    has_skipped_ = true;
-    MoveTo(hope);
-    return false;
-  }
-  useless_before_[best->name] = best->name.end;
-  bucket_.LoadTrailer(partition_, *best, Step(&StoredReader::OnTrailer));
-  return true;
-}
-
 void StoredReader::OnTrailer(std::optional<Trailer> trailer) {
-  const std::optional<Row> leaf = trailer ? trailer->leaf : std::nullopt;
-  if (leaf && leaf->is_leaf() && leaf->object == trailer->head.object && leaf->base <= next_ &&
-      next_ < leaf->end) {
-    useless_before_.erase(leaf->object);
-    spare_rows_ = {*leaf};
-  }
+  salvage_.OnTrailer(trailer);
   Advance();
 }
 

@@ -1,11 +1,7 @@
-// Reads a manifest's chunks in order. Where a piece is lost, other objects with its offsets stand
-// in.
+// Reads a stored partition's chunks in order.
 #pragma once
 
-#include <deque>
-#include <map>
-
-#include "broker/tier/cursor.h"
+#include "broker/tier/salvage.h"
 
 namespace catamaran::broker::tier {
 
@@ -15,43 +11,44 @@ struct Stretch {
   Offset end{0};
 };
 
+// What a restore keeps in the metadata to find a partition's records (docs/formats.md).
+struct RestoreSource {
+  static RestoreSource Decode(std::string_view bytes);  // of Encode()
+  std::string Encode() const;
+
+  Row head;
+  // Only if the bucket is known to have a second history: the runs of this one. Then no object
+  // stands in without a proof.
+  std::optional<std::vector<metadata::TierRun>> runs;
+};
+
+// Downloads the records of one manifest for a restore. Where a piece is lost, other objects stand
+// in if they are proven, or if no second history competes for their offsets (salvage.h). It runs on
+// the tier's executor, and lives as long as its owner or one of its requests has it.
 class StoredReader : public Steps<StoredReader> {
  public:
-  StoredReader(Bucket bucket, TopicPartitionId partition, const Row& head, Offset from);
+  StoredReader(Bucket bucket, TopicPartitionId partition, const RestoreSource& source, Offset from);
 
   // One at a time, and none after an error or a loss. It reads up to 4 MiB, or one chunk.
   void Read(Result<Stretch> done);
-  Offset position() const { return next_; }
+  Offset position() const { return salvage_.position(); }
   void Fail(const absl::Status& error) { std::exchange(done_, nullptr)(error); }
 
  private:
   using Pieces = std::vector<absl::StatusOr<PieceRef>>;
 
-  std::deque<Row>& rows() { return next_ < lost_.end ? spare_rows_ : rows_; }
   void Advance();
-  void LoadRows();
+  void Load(std::vector<Salvage::Item> items);
   void OnLoaded(Pieces pieces);
-  void OnFailed(Row row, const absl::Status& error);
   void OnListed(StoredObjects objects);
-  bool AskStandIn();
   void OnTrailer(std::optional<Trailer> trailer);
-  void MoveTo(Offset offset);
 
   const Bucket bucket_;
   const TopicPartitionId partition_;
-  const Offset end_;
-  const std::shared_ptr<Cursor> cursor_;
+  Salvage salvage_;
   Result<Stretch> done_;
-  Offset next_;
-  bool has_skipped_ = false;  // then it only looks for the end of the loss
-  std::deque<Row> rows_;      // a leaf, or its unread chunks
-
-  // From the first lost piece on.
-  Row lost_;
-  std::deque<Row> spare_rows_;          // like `rows_`, of an object that stands in for it
-  std::optional<StoredObjects> later_;  // they begin after `next_`, the first one last
-  StoredObjects candidates_;
-  std::map<ObjectName, Offset> useless_before_;
+  std::vector<Salvage::Item> loading_;  // a page, or chunks that follow each other
+  bool has_skipped_ = false;            // then it only looks for the end of the loss
 };
 
 }  // namespace catamaran::broker::tier

@@ -134,6 +134,7 @@ const std::vector<CommandEntry> kCommands = {
     {"tier check", New<class TierCheck>},
     {"tier enable", New<class TierEnable>},
     {"tier describe", New<class TierDescribe>},
+    {"tier verify", New<class TierVerify>},
     {"tier repair", New<class TierRepair>},
     {"tier confirm", New<class TierConfirm>},
     {"tier list", New<class TierList>},

@@ -27,7 +27,7 @@ TEST(TierThreadsTest, AGroupReadsWhatOnlyTheBucketHas) {
   ThreadedCluster cluster({.brokers = kBrokers, .has_bucket = true});
   // The call EnableTiering would first ask the other brokers, by gRPC.
   const auto enable = [&](auto done) {
-    cluster.first_broker().node().context().tier->Enable(done);
+    cluster.first_broker().node().context().tier->Enable(/*is_forced=*/false, done);
   };
   ASSERT_EQ(cluster.Repeat([&] { return ThreadedCluster::AwaitAnswer<absl::Status>(enable); }),
             absl::OkStatus());

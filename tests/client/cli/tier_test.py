@@ -73,7 +73,9 @@ class TierTest(unittest.TestCase):
         self.assertRegex(self.cli("tier describe cars"), r"LOCAL FROM +UPLOADED TO .*\n +0 +0 +2 +3 ")
         repair = "tier repair cars --partition 0"
         self.assertIn("nothing to repair", self.cli(repair))
+        self.assertIn("All records in the bucket are intact.", self.cli("tier verify cars"))
         sorted((folder / "0").iterdir())[1].unlink()
+        self.assertIn("offsets 1 to 1 (the only copy)", self.cli("tier verify cars", code=10))
         self.assertEqual(self.document(f"{repair} --yes", code=10)["lost"], [{"first_offset": 1, "last_offset": 1}])
         brokers.wait_for("the problem", lambda: "Partition 0: The bucket can't" in self.cli("tier describe cars"))
         self.assertIn("Topic cars: The bucket can't", self.cli("tier describe"))
@@ -81,6 +83,24 @@ class TierTest(unittest.TestCase):
         self.assertIn("Gave up these offsets of cars-0: 1 to 1.", self.cli(f"{repair} --accept-loss --yes"))
         self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,2,")
         self.assertEqual(self.document(repair)["outcome"], "unchanged")
+
+    def test_an_object_of_another_history_is_taken_only_by_its_id(self) -> None:
+        folder = self.upload(3)
+        brokers.wait_for("the local deletion", lambda: self.partition()["local_start_offset"] >= 2)
+        lost = sorted((folder / "0").iterdir())[1]
+        lost.rename(lost.with_name(lost.name[:-16] + "0000000a00000001"))  # which its trailer contradicts
+        repair = "tier repair cars --partition 0"
+        self.assertRegex(self.cli(repair, code=10), r"HISTORY .*\n0000000a +1 +1 ")
+        self.assertIn("No history 0000000b", self.cli(f"{repair} --history 0000000b", code=2))
+        self.assertIn("Take its objects?", self.cli(f"{repair} --history 0000000a", code=2))
+        self.assertEqual(self.document(f"{repair} --history 0000000a --yes", code=10)["outcome"], "lost")
+
+    def test_deleted_records_come_back_on_request(self) -> None:
+        self.upload(3)
+        self.cli("topic delete-records cars --partition 0 --before 2 --yes")
+        self.assertEqual(self.document("tier restore cars --as saved --dry-run")["partitions"][0]["start_offset"], 2)
+        self.cli("tier restore cars --as saved --include-deleted")
+        self.assertEqual(self.cli("-q consume saved --offset start:end -f %o,"), "0,1,2,")
 
     def test_a_queue_that_waits_at_a_loss_does_not_look_empty(self) -> None:
         folder = self.upload(3)

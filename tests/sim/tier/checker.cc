@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/tier/bucket.h"
+#include "broker/tier/tier.h"
 
 namespace catamaran::sim {
 namespace tier = broker::tier;
@@ -62,6 +63,8 @@ void TierChecker::Follow(const metadata::PartitionState& state, Partition* parti
 
 void TierChecker::Walk(const tier::Row& row, Partition* partition) {
   if (row.end <= partition->state->start) return;
+  if (row.is_hole())
+    return violate_(Cat("B1: ", partition->name, " has a hole at ", row.base.value()));
   const std::string key = partition->folder + row.object.ToString();
   const bool is_destroyed = destroyed_.contains(key);
   if (!is_destroyed && !objects_.contains(key))
@@ -100,6 +103,9 @@ void TierChecker::ForEachReplica(
 }
 
 void TierChecker::CheckDisks() const {
+  for (const auto& broker : brokers_) {
+    if (broker->broker_node() != nullptr) broker->broker_node()->context().tier->CheckInvariants();
+  }
   ForEachReplica([this](const broker::ReplicaCore& core, const Partition& partition) {
     const Offset start = core.log()->log_start();
     if (partition.state->has_begun &&

@@ -40,10 +40,79 @@ TEST_F(TierFailuresTest, AnEmptyBucketInThePlaceOfOursIsNoLoss) {
   EXPECT_EQ(ReadFrom(0), "OVERLOADED");
   EXPECT_THAT(Findings(), HasSubstr("that a folder is mounted"));
   EXPECT_THAT(Repair(true), HasSubstr("that a folder is mounted"));
-  EXPECT_FALSE(Call(&broker::TierApi::EnableTiering, {}).ok());
+  EXPECT_THAT(Call(&broker::TierApi::EnableTiering, {}).status().ToString(), HasSubstr("--force"));
   EXPECT_THAT(bucket_.other.objects, testing::IsEmpty());
   bucket_.serve = serve;
   EXPECT_EQ(ReadFrom(0), "0-199");
+}
+
+TEST_F(TierFailuresTest, AnyObjectProvesTheBucketAfterItsMarkerIsLost) {
+  Create({}, {1, 2, 3}, 2);
+  WriteAndWait(100);
+  Write(10, 1);
+  Run(10s);
+  is_checked_ = false;
+  for (const char* part : {"/marker/", "/1/", "/catalog/"}) {
+    for (const std::string& key : Keys(part)) checker_.Destroy(key);
+  }
+  EXPECT_THAT(Repair(false), HasSubstr("catamaran tier enable"));
+  EXPECT_EQ(Call(&broker::TierApi::EnableTiering, {}).status(), absl::OkStatus());
+  PassDays(2);
+  EXPECT_EQ(Keys("/1/").size(), 1u);
+  EXPECT_EQ(ReadFrom(0) + Findings(), "0-99");
+}
+
+TEST_F(TierFailuresTest, AnEmptiedBucketIsMarkedByForceAndFilledAgain) {
+  Create({{"local.retention.bytes", "-2"}});
+  WriteAndWait(100);
+  for (const std::string& key : Keys("/")) checker_.Destroy(key);
+  v1::EnableTieringRequest request;
+  EXPECT_THAT(Call(&broker::TierApi::EnableTiering, request).status().ToString(),
+              HasSubstr("--force"));
+  request.set_force(true);
+  EXPECT_EQ(Call(&broker::TierApi::EnableTiering, request).status(), absl::OkStatus());
+  EXPECT_EQ(Repair(false), "");
+  Run(10s);
+  EXPECT_EQ(State().end(), Offset(100));
+  EXPECT_EQ(Verify() + ReadFrom(0) + Findings(), "0-99");
+}
+
+TEST_F(TierFailuresTest, ALostHeadCostsOnlyItsOwnRecordsUntilItIsBack) {
+  Create({{"local.retention.ms", "1000"}});
+  WriteAndWait(100);
+  LeadAt(2);
+  WriteAndWait(10);
+  ASSERT_EQ(LocalStart(2), 110);
+  const auto lost = *bucket_.s3.objects.find(KeyWith(100));
+  checker_.Destroy(lost.first);
+  is_checked_ = false;
+  WriteAndWait(40);
+  EXPECT_EQ(State().end(), Offset(150));
+  EXPECT_EQ(ReadFrom(0), "0-99 CORRUPT_LOG");
+  EXPECT_EQ(Verify(), "100-109");
+  const size_t objects = Keys().size();
+  LeadAt(3);
+  PassDays(3);
+  EXPECT_EQ(Keys().size(), objects) << "the repairs that look again store nothing";
+  EXPECT_THAT(Findings(), HasSubstr("offsets 100 to 109 of t-0"));
+  EXPECT_EQ(ReadFrom(110), "110-149");
+  bucket_.s3.objects.insert(lost);
+  Run(90s);
+  EXPECT_EQ(ReadFrom(0) + Findings(), "0-149");
+}
+
+TEST_F(TierFailuresTest, VerifyFindsChangedAndArchivedObjectsAndARepairKnowsThem) {
+  Create();
+  WriteAndWait(200);
+  EXPECT_EQ(Verify(), "");
+  refuses_ = [key = KeyWith(60)](const HttpCall& call) { return KeyOf(call) == key; };
+  ChangeObject(20, 5'000);
+  ChangeObject(120, 15'000);
+  EXPECT_EQ(Verify(), "20-29 60-79 130-139");
+  refuses_ = [](const HttpCall&) { return false; };
+  EXPECT_EQ(Repair(false), "20-29 130-139");
+  refuses_ = [](const HttpCall&) { return true; };
+  EXPECT_THAT(Verify(), HasSubstr("AccessDenied"));
 }
 
 TEST_F(TierFailuresTest, AnUploadDuringAShortUnmountDoesNotCount) {
@@ -220,6 +289,7 @@ TEST_F(TierFailuresTest, APersonGivesUpOnlyWhatIsLost) {
 TEST_F(TierFailuresTest, UploadsWaitAtABatchThatNoReplicaHas) {
   Create({{"local.retention.bytes", "-2"}}, {2});
   WriteAndWait(20);
+  ASSERT_EQ(State().end(), Offset(20));
   Set({{"remote.log.copy.disable", "true"}});
   WriteAndWait(180);
   At(2).StopCleanly([] {});

@@ -22,7 +22,8 @@ using testing::HasSubstr;
 // begins with its offset, and its timestamp rises with it.
 class TieringFixture : public testing::Test {
  protected:
-  explicit TieringFixture(int brokers = 3) {
+  explicit TieringFixture(int brokers = 3, std::optional<int32_t> feature_level = {}) {
+    plan_.feature_level = feature_level;
     plan_.brokers = brokers;
     plan_.snapshot_after_bytes = 4 << 10;
     plan_.tier = {.object_bytes = 16 << 10,
@@ -122,7 +123,7 @@ class TieringFixture : public testing::Test {
     ASSERT_EQ(Partition().leader, BrokerId(id));
   }
   TopicPartitionId Id(int partition = 0) {
-    return {Running().metadata()->image()->FindTopic("t")->id, PartitionIndex(partition)};
+    return {Running().metadata()->image()->FindTopic(topic_)->id, PartitionIndex(partition)};
   }
   metadata::PartitionState Partition() {
     return *Running().metadata()->image()->FindPartition(Id());
@@ -156,7 +157,7 @@ class TieringFixture : public testing::Test {
   std::string NextBatch(int partition = 0, BatchBuilderOptions options = {}) {
     BatchBuilder builder(options);
     for (int64_t at = ends_[partition]; at < ends_[partition] + 10; ++at)
-      builder.Add(began_ + at, std::nullopt, Cat(at, std::string(1'000, ' ')));
+      builder.Add(began_ + at, std::nullopt, Cat(at, std::string(1'000, filler_)));
     return builder.Build().value();
   }
   void Write(int records, int partition = 0) {
@@ -168,7 +169,7 @@ class TieringFixture : public testing::Test {
   }
   absl::StatusOr<v1::FetchResponse> Fetch(int64_t offset, v1::FetchRequest request = {},
                                           broker::CallContext call = {}) {
-    request.set_topic("t");
+    request.set_topic(topic_);
     request.set_offset(offset);
     return Call(&broker::FetchApi::Fetch, request, call);
   }
@@ -230,20 +231,36 @@ class TieringFixture : public testing::Test {
     return "";
   }
   // The lost offsets, or the error.
-  std::string Repair(bool accepts_loss) {
+  std::string Repair(bool accepts_loss, const std::vector<std::string>& histories = {}) {
     v1::RepairTierRequest request;
+    request.mutable_histories()->Add(histories.begin(), histories.end());
     request.set_topic("t");
     request.set_accept_loss(accepts_loss);
     absl::StatusOr<v1::RepairTierResponse> repair = v1::RepairTierResponse();
     for (int i = 0; i < 100 && repair.ok() && !repair->finished(); ++i)
       repair = Call(&broker::TierApi::RepairTier, request);
     if (!repair.ok() || !repair->finished()) return repair.status().ToString();
+    histories_ = {repair->histories().begin(), repair->histories().end()};
     std::string text;
     for (const v1::LostOffsets& lost : repair->lost())
       text += Cat(lost.first_offset(), "-", lost.last_offset(), " ");
     if (!text.empty() && repair->changed()) text += "given up";
     Run(5s);
     return Cat(StripSpaces(text));
+  }
+  // The offsets that can't be read, or the error.
+  std::string Verify() {
+    v1::VerifyTierRequest request;
+    request.set_topic("t");
+    std::string text;
+    while (true) {
+      const auto step = Call(&broker::TierApi::VerifyTier, request);
+      if (!step.ok()) return step.status().ToString();
+      for (const v1::UnreadableOffsets& each : step->unreadable())
+        text += Cat(each.first_offset(), "-", each.last_offset(), " ");
+      if (step->next_offset() >= step->end_offset()) return Cat(StripSpaces(text));
+      request.set_from_offset(step->next_offset());
+    }
   }
   std::string Findings() {
     broker::StorageTrouble trouble;
@@ -270,8 +287,11 @@ class TieringFixture : public testing::Test {
   TierChecker checker_{&world_, &brokers_, &bucket_, Duration(0), [this](const std::string& what) {
                          if (std::exchange(is_checked_, false)) ADD_FAILURE() << what;
                        }};
+  std::string topic_ = "t";  // that readers read
   TimestampMs began_{0};
   std::map<int, int64_t> ends_;
+  char filler_ = ' ';                         // of new records. Readers expect spaces
+  std::vector<v1::StoredHistory> histories_;  // that the last repair has named
 };
 
 }  // namespace catamaran::sim

@@ -218,6 +218,40 @@ TEST_F(TierRestoreTest, AFailedUploadHidesNoRecords) {
   EXPECT_EQ(Restore(), "0-59");
 }
 
+TEST_F(TierRestoreTest, DeletedRecordsComeBackAndTheSweepWaitsForThat) {
+  Create();
+  Upload(4);
+  DeleteBefore(65);
+  LeadAt(2);
+  Upload(1);  // its manifest lacks the first three objects
+  const std::string folder = Id().topic.uuid.ToString();
+  const std::string first = Keys(folder).front();
+  refuses_ = [first](const HttpCall& call) { return call.method == "GET" && KeyOf(call) == first; };
+  request_.set_new_name("saved");
+  request_.set_include_deleted(true);
+  ASSERT_EQ(Ask(), absl::OkStatus());
+  PassDays(3);
+  EXPECT_EQ(Keys(folder).size(), 5u);
+  refuses_ = [](const HttpCall&) { return false; };
+  Run(10s);
+  topic_ = "saved";
+  EXPECT_EQ(Restore(), "0-99");
+  PassDays(2);
+  EXPECT_EQ(Keys(folder).size(), 2u);
+}
+
+TEST_F(TierRestoreTest, RecordsThatHaveAllExpiredComeBackFromATime) {
+  Create();
+  Upload(3);
+  DeleteBefore(40);
+  Upload(1);
+  DeleteBefore(80);
+  request_.set_new_name(topic_ = "saved");
+  request_.set_include_deleted(true);
+  request_.set_from_ms(began_.value() + 25);
+  EXPECT_EQ(Restore(), "20-79");
+}
+
 TEST_F(TierRestoreTest, AnOutageIsReportedAndADeletionCancels) {
   Create();
   Upload(2);

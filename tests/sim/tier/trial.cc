@@ -58,7 +58,7 @@ TierTrial::TierTrial(const ClientWorld& shared, const Trial::Brokers* brokers, S
 
 void TierTrial::EndFaults() {
   bucket_.faults = {};
-  reads_ = false;
+  reads_ = has_faults_ = false;
   bucket_.s3.trouble = trouble_chance_ = 0;
   trouble_ = Trouble::kNone;
 }
@@ -66,6 +66,7 @@ void TierTrial::EndFaults() {
 void TierTrial::Turn() {
   shared_.world->Schedule(shared_.world->Now() + milliseconds(500), "tier turn", [this] {
     Operate();
+    if (!has_faults_) ChooseHistories();
     for (int i = 0; i < 4 && reads_; ++i) ReadCold();
     if (shared_.world->Now() >= trouble_until_) trouble_ = Trouble::kNone;
     if (checker_.image().bucket() && random_.Chance(trouble_chance_)) MakeTrouble();
@@ -81,10 +82,29 @@ void TierTrial::Operate() {
     shared_.history->Violate("the bucket is contested without another cluster");
   if (node == nullptr || now < enables_at_) return;
   if (!state) {
-    node->context().tier->Enable([](const absl::Status&) {});
+    node->context().tier->Enable(/*is_forced=*/false, [](const absl::Status&) {});
   } else if (state->is_contested && now >= confirms_at_) {
     Count("confirmed");
     node->context().tier->Confirm([](const auto&) {});
+  }
+}
+
+// Only where the metadata has no runs, since the objects are from before the upgrade or many
+// leaders ago. All other damage must heal without a person.
+void TierTrial::ChooseHistories() {
+  for (const auto& [id, partition] : checker_.partitions()) {
+    const metadata::PartitionState* now = checker_.image().FindPartition(id);
+    if (now == nullptr || !now->tier || !now->tier->is_damaged()) continue;
+    const std::vector<metadata::TierRun>& runs = now->tier->runs;
+    if (!runs.empty() && runs.front().from <= now->tier->start) continue;
+    std::set<uint32_t> histories;
+    for (const broker::tier::Row& leaf : partition.leaves) histories.insert(leaf.object.history());
+    for (const auto& broker : brokers_) {
+      if (broker->id() != now->leader || broker->broker_node() == nullptr) continue;
+      Count("a person chose a history");
+      broker->broker_node()->context().tier->Repair(
+          id, {.histories = {histories.begin(), histories.end()}}, [](const auto&) {});
+    }
   }
 }
 
@@ -181,7 +201,8 @@ HttpReply TierTrial::Serve(BrokerId broker, HttpCall call) {
   const std::string key = KeyOf(call);
   const bool has_records =
       broker::tier::ObjectName::Parse(key.substr(key.rfind('/') + 1)).has_value();
-  if (call.method == "DELETE") Count(has_records ? "an object was swept" : "a catalog was deleted");
+  if (call.method == "DELETE" && key.find("/check/") == key.npos)
+    Count(has_records ? "an object was swept" : "a catalog was deleted");
   if (call.method == "PUT" && has_records &&
       is_changed_.emplace(key, trouble_ == Trouble::kChangesBytes).first->second) {
     Count("the store changed an upload");

@@ -22,6 +22,7 @@ class TierTrial {
 
   void Turn();
   void Operate();
+  void ChooseHistories();
   void ReadCold();
   void MakeTrouble();
   void DestroyAnObject();
@@ -36,6 +37,7 @@ class TierTrial {
   Random random_;
   TierChecker checker_;
   bool reads_ = !shared_.plan->topics.empty();  // other trials have readers that go back
+  bool has_faults_ = true;
   MonotonicTime enables_at_;
   double trouble_chance_ = 0;  // in each turn
   Trouble trouble_ = Trouble::kNone;

@@ -30,6 +30,19 @@ absl::StatusOr<mirror::RestoreOrder> RestoreOrderOf(const ServiceContext& contex
                                                     const v1::RestoreTopicRequest& request) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto folder, FolderToRead(context, caller, request.folder()));
   CATAMARAN_RETURN_IF_ERROR(CheckMirrorsLevel(*context.metadata->image()));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const auto histories,
+      tier::ParseHistoryIds({request.histories().begin(), request.histories().end()}));
+  // Nothing new is stored for these options, but an older leader's sweep wouldn't wait.
+  const metadata::ImageRef image = context.metadata->image();
+  for (const auto& [id, broker] : image->brokers()) {
+    if ((request.include_deleted() || !histories.empty()) &&
+        broker.feature_level_max < metadata::kFeatureLevelOfHistories)
+      return MakeError(Reason::kUnsupportedVersion,
+                       Cat("Broker ", id.value(),
+                           " is too old for a restore of deleted records or of a chosen history. "
+                           "Upgrade all brokers first."));
+  }
   const mirror::RestoreOrder order{
       .folder = folder,
       .topic = request.topic(),
@@ -38,7 +51,9 @@ absl::StatusOr<mirror::RestoreOrder> RestoreOrderOf(const ServiceContext& contex
       .configs = {request.configs().begin(), request.configs().end()},
       .partition_count = request.partition_count(),
       .skips_schemas = request.skip_schemas(),
-      .only_describes = request.validate_only()};
+      .only_describes = request.validate_only(),
+      .includes_deleted = request.include_deleted(),
+      .histories = histories};
   for (const std::string& name : {order.topic, order.new_name})
     CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(name, /*internal=*/false));
   CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicConfigs(order.configs));
@@ -66,9 +81,9 @@ v1::RestoredPartition* AddRestored(const metadata::FeedState& feed,
                                    v1::RestoreTopicResponse* response) {
   v1::RestoredPartition* out = response->add_partitions();
   out->set_partition(response->partitions_size() - 1);
-  out->set_start_offset(feed.origin.value());
+  out->set_start_offset(feed.copied.origin.value());
   out->set_end_offset(feed.source_end.value());
-  out->set_copied_offset((feed.is_restored ? feed.source_end : feed.origin).value());
+  out->set_copied_offset((feed.restore.is_done ? feed.source_end : feed.copied.origin).value());
   return out;
 }
 
@@ -82,14 +97,14 @@ void AddRestoreProgress(const metadata::TopicState& topic, const mirror::MirrorR
   for (size_t i = 0; i < topic.partitions.size() && topic.partitions[i].feed; ++i) {
     const metadata::FeedState& feed = *topic.partitions[i].feed;
     v1::RestoredPartition* out = AddRestored(feed, response);
-    if (feed.is_sealed) continue;
+    if (feed.seal.is_done) continue;
     const mirror::FeedReport& live = report.Of(topic, i);
-    if (live.end >= Offset(0) || !feed.is_restored) out->set_copied_offset(live.end.value());
+    if (live.end >= Offset(0) || !feed.restore.is_done) out->set_copied_offset(live.end.value());
     std::string problem = live.trouble;
     if (feed.can_skip()) {
       problem = mirror::ExplainLoss(topic, PartitionIndex(out->partition()));
-      out->mutable_lost()->set_first_offset(feed.stop_from.value());
-      out->mutable_lost()->set_last_offset(feed.stop_to.value() - 1);
+      out->mutable_lost()->set_first_offset(feed.stop.from.value());
+      out->mutable_lost()->set_last_offset(feed.stop.to.value() - 1);
     }
     if (!problem.empty() && ++problems <= kRestoreProblemsMax) out->set_problem(problem);
   }
@@ -104,7 +119,8 @@ absl::StatusOr<metadata::TopicRef> FindRestored(const ServiceContext& context,
   return MakeError(Reason::kTopicExists,
                    Cat("Topic '", order.new_name,
                        "' already exists, and wasn't restored from this stored topic. Choose "
-                       "another name with --as."),
+                       "another name with --as. If 'catamaran cluster apply' has just created it, "
+                       "delete that empty topic first."),
                    {{"topic", order.new_name}});
 }
 

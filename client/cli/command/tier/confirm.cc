@@ -17,7 +17,8 @@ class TierConfirm : public AdminCommand {
     CATAMARAN_RETURN_IF_ERROR(
         Confirm("This cluster will delete the objects that it doesn't need. A copy of the cluster "
                 "that still uses the bucket then loses records permanently. After a rollback, the "
-                "records that were uploaded after the backup can be deleted, too. Is this the only "
+                "records that were uploaded after the backup can be deleted, too: 'catamaran tier "
+                "restore TOPIC --as NAME' saves them first. Is this the only "
                 "cluster that needs these objects?"));
     CATAMARAN_ASSIGN_OR_RETURN(const auto response,
                                admin_->Call<v1::ConfirmBucketResponse>(v1::ConfirmBucketRequest()));

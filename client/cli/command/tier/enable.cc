@@ -10,6 +10,10 @@ class TierEnable : public AdminCommand {
         "it. If the check fails, nothing changes, and the exit code is 10",
         "  catamaran tier enable --dry-run   # shows which topics would be tiered\n"
         "  catamaran tier enable");
+    flags.Switch(
+        "--force", &is_forced_,
+        "Mark the bucket again even if it has none of this cluster's objects. That deletes "
+        "nothing");
     flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
   }
@@ -47,6 +51,7 @@ class TierEnable : public AdminCommand {
   absl::StatusOr<v1::EnableTieringResponse> Enable(bool validate_only) {
     v1::EnableTieringRequest request;
     request.set_validate_only(validate_only);
+    request.set_force(is_forced_);
     return admin_->Call<v1::EnableTieringResponse>(request);
   }
 
@@ -66,13 +71,16 @@ class TierEnable : public AdminCommand {
 
   static std::string Question(const v1::EnableTieringResponse& response) {
     if (response.enabled()) {
-      return "Tiering is already enabled. The objects that the bucket lacks will count as lost. "
+      return "Tiering is already enabled. The leaders will upload again what the bucket lacks and "
+             "the disks have, and report the rest as lost. Nothing is deleted. "
              "Mark the bucket again as this cluster's?";
     }
     return Cat("Every broker can write, read, list and delete. ", TopicsSentence(response),
                " After a tiered topic's local retention, the bucket has the only copy of its "
                "records. Enable tiering?");
   }
+
+  bool is_forced_ = false;
 };
 
 template std::unique_ptr<Command> New<TierEnable>();

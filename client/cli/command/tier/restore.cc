@@ -7,11 +7,13 @@ namespace catamaran::cli {
 class TierRestore : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Copy a deleted topic, or one of a lost cluster, from the bucket into a new topic with the "
+        "Copy a deleted topic, deleted records, or a topic of a lost cluster from the bucket into "
+        "a new topic with the "
         "same offsets. The brokers continue without this command: repeat it to wait again, or "
         "delete the new topic to cancel. The exit code is 10 if records are lost and not given up",
         "  catamaran tier restore cars --dry-run\n"
         "  catamaran tier restore cars --as old-cars --from 2026-12-01\n"
+        "  catamaran tier restore cars --as saved --include-deleted\n"
         "  catamaran tier restore cars --folder 9f1c2f4e-8a56-4c5e-9c0d-0f6f5c8a2b11");
     flags.Argument("TOPIC", request_.mutable_topic());
     flags.Plain("--folder", "FOLDER", request_.mutable_folder(),
@@ -27,6 +29,12 @@ class TierRestore : public AdminCommand {
                 "A setting of the new topic, in place of the stored one");
     flags.Number("--partitions", &partition_count_, 1, kPartitionsMax,
                  "Create at least this many partitions");
+    flags.Switch("--include-deleted", &includes_deleted_,
+                 "Also restore the records that retention or a person has deleted, while their "
+                 "objects still exist: for at least a day");
+    flags.Plain("--history", "ID", &histories_,
+                "After a rollback, or beside a copy of the cluster: the history to restore. "
+                "--dry-run names them. Repeat it for partitions that end with different ones");
     flags.Switch("--skip-schemas", &skips_schemas_, "Leave the schema registry as it is");
     flags.Switch("--accept-loss", &accepts_loss_,
                  "Continue without the records that the bucket has lost. Shows their offsets and "
@@ -43,12 +51,15 @@ class TierRestore : public AdminCommand {
     if (from_.has_value()) request_.set_from_ms(from_->value());
     request_.set_partition_count(partition_count_);
     request_.set_skip_schemas(skips_schemas_);
+    request_.set_include_deleted(includes_deleted_);
+    request_.mutable_histories()->Add(histories_.begin(), histories_.end());
     request_.set_validate_only(dry_run_);
     return absl::OkStatus();
   }
 
   Outcome Run() override {
     const std::string name = Printable(request_.new_name());
+    if (includes_deleted_ || !histories_.empty()) CATAMARAN_RETURN_IF_ERROR(CheckBrokers());
     while (!response_.has_stored()) {  // the broker waits some seconds before it says no
       console_->Progress("Searching the bucket ...");
       CATAMARAN_RETURN_IF_ERROR(Ask());
@@ -80,6 +91,20 @@ class TierRestore : public AdminCommand {
     return Show(ReportOf(
         "restored",
         Cat("Restored ", name, ". New records get offsets from 1,000,000,000 after END.")));
+  }
+
+  // An older broker would ignore these options.
+  absl::Status CheckBrokers() {
+    constexpr int32_t kLevel = 20;
+    CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
+    for (const auto& broker : cluster.brokers) {
+      if (broker.feature_level_max < kLevel)
+        return MakeError(Reason::kUnsupportedVersion,
+                         Cat("Broker ", broker.broker_id.value(),
+                             " is too old for --include-deleted and --history. Upgrade all "
+                             "brokers first."));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status Ask() {
@@ -163,6 +188,8 @@ class TierRestore : public AdminCommand {
   std::optional<TimestampMs> from_;
   std::vector<std::string> settings_;
   int32_t partition_count_ = 0;
+  bool includes_deleted_ = false;
+  std::vector<std::string> histories_;
   bool skips_schemas_ = false;
   bool accepts_loss_ = false;
   v1::RestoreTopicResponse response_;  // the last

@@ -448,7 +448,7 @@ TEST_P(AclWalkTest, OnlyTheRightOfItsRowLetsAMethodThrough) {
   if (info.resource == Resource::kGroup) Allow(AclOperation::kRead, AclResource::kTopic, "cars");
   if (info.method == Method::kCreateQueue) Allow(AclOperation::kRead, resource, name);
   if (info.method == Method::kUndeleteTopic) Allow(AclOperation::kCreate, resource, name);
-  if (info.method == Method::kRepairTier)
+  if (info.method == Method::kRepairTier || info.method == Method::kVerifyTier)
     Allow(AclOperation::kDescribe, AclResource::kTopic, "cars");
   const std::string answer = Ask(info.method, kValidRequests.at(info.method));
   const bool needs_more = !info.is_public() || info.method == Method::kExportPasswordHashes ||

@@ -117,6 +117,7 @@ inline const std::map<Method, std::string> kValidRequests = {
     {Method::kEnableTiering, ""},
     {Method::kDescribeTier, "topic: 'cars'"},
     {Method::kRepairTier, "topic: 'cars'"},
+    {Method::kVerifyTier, "topic: 'cars'"},
     {Method::kConfirmBucket, ""},
     {Method::kListStoredTopics, ""},
     {Method::kRestoreTopic, "topic: 'cars'"},

@@ -1,0 +1,80 @@
+#include "broker/tier/histories.h"
+
+#include <map>
+#include <set>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/numbers.h"
+#include "base/error.h"
+#include "base/join.h"
+#include "base/text.h"
+
+namespace catamaran::broker::tier {
+
+std::vector<History> AllHistories(const StoredObjects& objects) {
+  std::map<uint32_t, History> by_id;
+  for (const StoredObject& object : objects) {
+    const ObjectName& name = object.name;
+    History& history =
+        by_id.try_emplace(name.history(), History{{name.history(), name.base}}).first->second;
+    if (std::tie(name.epoch, name.end) < std::tie(history.epoch, history.to)) continue;
+    history.to = name.end;
+    history.epoch = name.epoch;
+    history.last = object;
+  }
+  std::vector<History> all;
+  for (const auto& [id, history] : by_id) all.push_back(history);
+  return all;
+}
+
+std::vector<History> LastHistories(const StoredObjects& objects) {
+  std::set<Offset> bases;
+  std::map<Offset, std::set<uint32_t>> ending_at;
+  for (const StoredObject& object : objects) {
+    bases.insert(object.name.base);
+    ending_at[object.name.end].insert(object.name.history());
+  }
+  std::vector<History> last = AllHistories(objects);
+  // If two end at one offset, the names don't say which of them the next object continues.
+  std::erase_if(last, [&](const History& each) {
+    return bases.contains(each.to) && ending_at[each.to].size() == 1;
+  });
+  absl::c_stable_sort(last, [](const History& a, const History& b) { return a.to > b.to; });
+  return last;
+}
+
+void DateHistories(Bucket bucket, TopicPartitionId partition, std::vector<History> histories,
+                   Result<std::vector<StoredHistory>> done) {
+  histories.resize(std::min(histories.size(), kHistoriesShownMax));
+  std::vector<StoredHistory> dated(histories.begin(), histories.end());
+  if (dated.empty()) return done(dated);
+  const auto join = Join<std::vector<StoredHistory>>::Of(dated.size(), dated, std::move(done));
+  for (size_t i = 0; i < histories.size(); ++i) {
+    bucket.LoadTrailer(partition, histories[i].last,
+                       [join, i](const absl::StatusOr<std::optional<Trailer>>& read) {
+                         const std::optional<Trailer> trailer = read.value_or(std::nullopt);
+                         join->Add([&](std::vector<StoredHistory>& all) {
+                           if (trailer)
+                             all[i].newest_record =
+                                 trailer->leaf.value_or(trailer->head).max_timestamp;
+                         });
+                       });
+  }
+}
+
+std::string HistoryId(uint32_t id) { return Cat(absl::Hex(id, absl::kZeroPad8)); }
+
+absl::StatusOr<std::vector<uint32_t>> ParseHistoryIds(const std::vector<std::string>& texts) {
+  if (texts.size() > kHistoriesChosenMax)
+    return MakeError(Reason::kInvalidArgument,
+                     Cat("At most ", kHistoriesChosenMax, " histories can be chosen."));
+  std::vector<uint32_t> ids;
+  for (const std::string& text : texts) {
+    if (!absl::SimpleHexAtoi(text, &ids.emplace_back()) || HistoryId(ids.back()) != text)
+      return MakeError(Reason::kInvalidArgument,
+                       "The id of a history has eight digits from 0 to 9 and a to f.");
+  }
+  return ids;
+}
+
+}  // namespace catamaran::broker::tier
