@@ -7,6 +7,7 @@
 #include "base/batch/batch.h"
 #include "base/file_system.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "storage/log/history_file.h"
 #include "storage/salt.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/stored_log.h"
@@ -216,8 +217,16 @@ std::string ReplicaChecker::Damaged(const Brokers& brokers) {
     const std::string& directory = core.identity().directory;
     const auto files = broker.disk().List(directory);
     if (!files.ok() || core.phase() != ReplicaPhase::kServing) return;
-    const storage::LogKey key{core.identity().partition,
-                              storage::ReadSalt(broker.disk()).value_or(0)};
+    // A log keeps its salt, also if the directory has lost its own and drawn another.
+    storage::HistoryEnd end;
+    const auto history = storage::DecodeHistory(
+        ReadWholeFile(broker.disk(), directory + "/" + std::string(storage::kHistoryFile),
+                      kLogBytesMax)
+            .value_or(""),
+        &end);
+    const storage::LogKey key{
+        core.identity().partition,
+        history.ok() ? history->key.salt : storage::ReadSalt(broker.disk()).value_or(0)};
     for (const FileInfo& info : *files) {
       if (!info.name.ends_with(storage::kLogSuffix)) continue;
       const std::string path = absl::StrCat(directory, "/", info.name);
