@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import pathlib
+import signal
 import socket
 import subprocess
 import sys
@@ -104,7 +105,7 @@ class WithoutAServer(Case):
         keys = self.directory / "keys"
         os.mkfifo(keys)
         with brokers.Broker("--tier.url=http://127.0.0.1:9000/logs", f"--tier.keys_file={keys}",
-                            "--shutdown.timeout_ms=1s") as broker:
+                            "--tier.connect_timeout_ms=1s", "--shutdown.timeout_ms=1s") as broker:
             self.assertEqual(self.check(broker), [("write", "")])
             self.assertEqual(broker.stop(), 1)
 
@@ -123,6 +124,18 @@ class WithMinio(Case):
             self.assertIn("tier.ca", self.checks[0]["advice"])
             self.expect(("write", "AuthorizationHeaderMalformed"), **settings, ca=store.authority.certificate)
             self.expect(PASSED, **settings, ca=store.authority.certificate, region=store.region)
+
+    def test_settings_for_uploads(self):
+        with stores.Minio() as store:
+            settings = {"url": store.url, "keys_file": store.keys}
+            self.expect(PASSED, **settings, checksum="none", storage_class="REDUCED_REDUNDANCY")
+            self.expect(("write", "InvalidStorageClass"), **settings, storage_class="STANDARD_IA")
+            self.expect(("write", "NotImplemented"), **settings, encryption="AES256")
+            self.assertIn("tier.encryption", self.checks[0]["advice"])
+        with stores.Minio(kms_key="logs") as store:
+            settings = {"url": store.url, "keys_file": store.keys}
+            self.expect(PASSED, **settings, checksum="md5", encryption="AES256")
+            self.expect(PASSED, **settings, encryption="aws:kms", kms_key="logs")
 
     def test_web_identity(self):
         with stores.Issuer() as issuer, stores.Minio(issuer=issuer.url) as store:
@@ -229,6 +242,17 @@ class TieredWithMinio(TieredCase):
         self.expect_read_error("OVERLOADED", "NoSuchBucket")
         away.rename(self.store.data / "logs")
         self.expect_recovery()
+
+    def test_a_reader_with_a_time_limit_ends_while_the_store_is_silent(self):
+        self.store.process.send_signal(signal.SIGSTOP)
+        self.addCleanup(self.store.process.send_signal, signal.SIGCONT)
+        done = brokers.run(self.cluster.addresses, "consume", "cars", "--offset=start:end", "--require-all",
+                           "--timeout=3s")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn(b"Nothing has arrived from the bucket", done.stderr)
+        self.assertNotRegex(done.stderr, b"Reading resumed|Waiting for new records")
+        self.store.process.send_signal(signal.SIGCONT)
+        self.topic.check_records()
 
     def test_a_deleted_topic_is_restored(self):
         self.cluster.run("topic", "delete", "cars", "--purge", "--yes")

@@ -1,6 +1,9 @@
+#include <algorithm>
+
 #include "client/cli/command/command.h"
 #include "client/cli/command/group_consume.h"
 #include "client/cli/command/last_records.h"
+#include "client/cli/command/read_trouble.h"
 #include "client/cli/command/template_flag.h"
 #include "client/cli/record/record_printer.h"
 #include "client/cli/report/topic_report.h"
@@ -426,29 +429,26 @@ class Consume : public Command {
     if (progress || read_at_ == MonotonicTime()) read_at_ = now;
     const bool told = told_to_wait_ || (!bounded() && !options_.num.has_value());
     if (told || now - read_at_ < kTroubleNoteAfter) return;
+    // Otherwise it waits for records that exist, such as for their download from the bucket.
+    const std::vector<client::PartitionProgress> all = consumer_->ProgressOfAll();
+    if (std::none_of(all.begin(), all.end(), [](const auto& each) { return each.at_end; })) return;
     told_to_wait_ = true;
     console_->Note(
         "Waiting for new records. Ctrl-C stops. (--offset start:end stops at the current end.)");
   }
 
   absl::Status CheckTrouble(bool progress) {
-    absl::Status trouble = progress ? absl::OkStatus() : consumer_->trouble();
-    if (trouble.ok()) {
-      if (!trouble_told_.empty()) console_->Note("Reading resumed.");
-      trouble_since_.reset();
-      trouble_told_.clear();
+    const MonotonicTime now = SystemClock().Now();
+    trouble_.Observe(now, *consumer_, progress);
+    if (trouble_.error().ok()) {
+      if (std::exchange(has_told_trouble_, false)) console_->Note("Reading resumed.");
       TellToWait(progress);
       return absl::OkStatus();
     }
-    MonotonicTime now = SystemClock().Now();
-    if (!trouble_since_.has_value()) trouble_since_ = now;
-    Duration lasting = now - *trouble_since_;
-    if (bounded() && lasting > global_.timeout) return trouble;
-    std::string message(trouble.message().data(), trouble.message().size());
-    if (lasting > kTroubleNoteAfter && trouble_told_.empty()) {
-      console_->Note(WaitingNote(trouble));
-      trouble_told_ = message;
-    }
+    const Duration lasting = now - trouble_.since();
+    if (bounded() && lasting > global_.timeout) return trouble_.error();
+    if (lasting > kTroubleNoteAfter && !std::exchange(has_told_trouble_, true))
+      console_->Note(WaitingNote(trouble_.error()));
     return absl::OkStatus();
   }
 
@@ -491,8 +491,8 @@ class Consume : public Command {
   std::unique_ptr<client::Consumer> consumer_;
   std::vector<Reading> readings_;
   int64_t shown_ = 0;
-  std::optional<MonotonicTime> trouble_since_;
-  std::string trouble_told_;
+  ReadTrouble trouble_;
+  bool has_told_trouble_ = false;
   MonotonicTime read_at_;  // when the last records were read
   bool told_to_wait_ = false;
 };

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "client/cli/command/read_trouble.h"
 #include "client/cli/command/session.h"
 #include "client/cli/record/printed_positions.h"
 #include "client/cli/record/record_printer.h"
@@ -115,7 +116,8 @@ class GroupConsumeRun {
   std::vector<std::string> missing_topics_;  // already reported
   MonotonicTime commit_at_;
   std::map<std::pair<std::string, PartitionIndex>, Offset> ends_;
-  MonotonicTime stalled_since_ = kNever;             // it has no partitions, or can't read
+  MonotonicTime stalled_since_ = kNever;  // it has no partitions, or can't read
+  ReadTrouble trouble_;
   std::unique_ptr<client::GroupConsumer> consumer_;  // its listeners use all members above
 };
 
@@ -280,8 +282,9 @@ absl::StatusOr<bool> GroupConsumeRun::HasReadToEnds() {
     }
     has_read = has_read && *each.position >= std::min(known->second, end);
   }
-  const absl::Status trouble = consumer_->trouble();
   const MonotonicTime now = SystemClock().Now();
+  trouble_.Observe(now, *consumer_, /*got_records=*/false);
+  const absl::Status trouble = trouble_.error();
   stalled_since_ = all.empty() || !trouble.ok() ? std::min(stalled_since_, now) : kNever;
   if (has_read || stalled_since_ == kNever || now - stalled_since_ <= global_.timeout) {
     return has_read;

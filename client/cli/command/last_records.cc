@@ -6,6 +6,7 @@
 
 #include "base/backward_search.h"
 #include "base/error.h"
+#include "client/cli/command/read_trouble.h"
 #include "client/consumer.h"
 
 namespace catamaran::cli {
@@ -20,7 +21,7 @@ using BackwardSearches = std::map<PartitionIndex, BackwardSearch>;
 // Reads until the consumer has no partitions left.
 absl::Status RunSearches(client::Consumer& consumer, const std::string& topic, Duration timeout,
                          BackwardSearches& searches) {
-  MonotonicTime untroubled_at = SystemClock().Now();
+  ReadTrouble trouble;
   while (!consumer.ProgressOfAll().empty()) {
     const absl::StatusOr<client::PolledRecords> records = consumer.Poll(kSearchPollTime);
     if (!records.ok()) {
@@ -40,9 +41,9 @@ absl::Status RunSearches(client::Consumer& consumer, const std::string& topic, D
               ? consumer.Seek(progress.partition, client::StartPosition::At(search.from()))
               : consumer.RemoveAssignment(progress.partition));
     }
-    const absl::Status trouble = records->empty() ? consumer.trouble() : absl::OkStatus();
-    if (trouble.ok()) untroubled_at = SystemClock().Now();
-    if (!trouble.ok() && SystemClock().Now() - untroubled_at > timeout) return trouble;
+    const MonotonicTime now = SystemClock().Now();
+    trouble.Observe(now, consumer, !records->empty());
+    if (!trouble.error().ok() && now - trouble.since() > timeout) return trouble.error();
   }
   return absl::OkStatus();
 }
