@@ -165,6 +165,8 @@ def neighbors(rig: Rig) -> None:
         rig.system.create_topic("written", 6, synced=True)  # after the restarts, so that each broker leads
         for case in loads.in_turns(("alone", beside), rig.options.rounds):
             has_ended.clear()
+            # The readers begin while producers write, as in production. Before any write, they don't yield.
+            rig.write("written", STEADY_RATE, f"--rate={STEADY_RATE}")
             with concurrent.futures.ThreadPoolExecutor(COLD_READERS) as pool:
                 readers = pool.map(read, topics if case == beside else [])
                 try:
