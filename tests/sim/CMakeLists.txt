@@ -4,7 +4,7 @@ catamaran_library(
   NAME catamaran_sim
   SOURCES sim_disk.cc sim_executor.cc sim_file_data.cc sim_file_system.cc sim_network.cc
   DEPS catamaran_base)
-catamaran_library(NAME catamaran_sim_http COLD http/sim_http.cc http/sim_s3.cc DEPS catamaran_http catamaran_sim)
+catamaran_library(NAME catamaran_sim_http COLD http/sim_http.cc http/sim_s3.cc DEPS catamaran_object_store catamaran_sim)
 catamaran_library(
   NAME catamaran_sim_scenario
   SOURCES fault_driver.cc history.cc history_ages.cc history_places.cc replica_checker.cc saboteur.cc scenario.cc
