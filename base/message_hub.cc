@@ -70,8 +70,6 @@ class MessageHub::End : public std::enable_shared_from_this<MessageHub::End> {
     if (on_closed) on_closed(absl::UnavailableError(absl::StrCat("Connection to ", to, ": ", why)));
   }
 
-  const std::string& peer_name() const { return out_.to; }
-
  private:
   void Receive(Buffer message) {
     if (closed_) return;

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "metadata/image/schema_rules.h"
 #include "schema/json_text.h"
+#include "schema/registry_answers.h"
 #include "schema/schema.h"
 #include "schema/wire.h"
 
@@ -21,38 +22,21 @@ constexpr char kIsNoRegistry[] =
     "gives an answer that isn't a schema registry's. Check the key registry.";
 constexpr char kRegistryTooLarge[] = "has more subjects or schemas than a mirror can read.";
 
-std::string Unqualified(const std::string& subject) {
-  return subject.starts_with(":.:") ? subject.substr(3) : subject;
-}
-
 std::string VersionsPath(const std::string& subject) {
   return Cat("/subjects/", UrlEncoded(subject), "/versions");
 }
 
-int32_t NumberAt(std::string_view object, std::string_view name) {
-  return ParseNumber<int32_t>(JsonPartOf(object, name).value_or("")).value_or(0);
-}
-
-std::optional<metadata::StoredSchema> SchemaIn(std::string_view body) {
-  metadata::StoredSchema stored{.id = NumberAt(body, "id"),
-                                .guid = schema::GuidBytes(JsonTextOf(body, "guid")).value_or(""),
-                                .text = JsonTextOf(body, "schema")};
-  const std::string type = JsonTextOf(body, "schemaType");
-  if (type == "PROTOBUF") stored.format = schema::Format::kProtobuf;
-  if (type == "JSON") stored.format = schema::Format::kJson;
-  const bool is_known = stored.format != schema::Format::kAvro || type.empty() || type == "AVRO";
-  if (!is_known || stored.id < 1 || stored.text.empty()) return std::nullopt;
-  for (JsonParts part(body); part.Next();) {
-    if (!part.value().starts_with('{')) continue;
-    if (part.name() == "metadata") stored.metadata = CompactJson(part.value());
-    if (part.name() == "ruleSet") stored.rule_set = CompactJson(part.value());
-  }
-  for (JsonParts each(JsonPartOf(body, "references").value_or("")); each.Next();) {
-    stored.references.push_back({JsonTextOf(each.value(), "name"),
-                                 Unqualified(JsonTextOf(each.value(), "subject")),
-                                 NumberAt(each.value(), "version")});
-    if (stored.references.size() > schema::kReferencesMax) break;  // it's refused later
-  }
+std::optional<metadata::StoredSchema> SchemaIn(const schema::VersionAnswer& answer) {
+  metadata::StoredSchema stored{
+      .id = answer.id, .guid = schema::GuidBytes(answer.guid).value_or(""), .text = answer.text};
+  if (answer.type == "PROTOBUF") stored.format = schema::Format::kProtobuf;
+  if (answer.type == "JSON") stored.format = schema::Format::kJson;
+  const bool is_known = stored.format != schema::Format::kAvro || answer.type == "AVRO";
+  if (!is_known || !answer.has_schema()) return std::nullopt;
+  if (!answer.metadata.empty()) stored.metadata = CompactJson(answer.metadata);
+  if (!answer.rule_set.empty()) stored.rule_set = CompactJson(answer.rule_set);
+  for (const auto& each : answer.references)
+    stored.references.push_back({each.name, each.subject, each.version});
   return stored;
 }
 
@@ -140,15 +124,18 @@ void RegistryReader::ReadVersions(const std::string& name, const RegistryItems& 
 }
 
 void RegistryReader::TakeVersion(const std::string& name, int32_t version, std::string_view body) {
-  std::optional<metadata::StoredSchema> stored = SchemaIn(body);
+  // One reference more than the limit is enough for the schema to be refused later.
+  const schema::VersionAnswer answer = schema::ReadVersionAnswer(body, schema::kReferencesMax + 1);
+  std::optional<metadata::StoredSchema> stored = SchemaIn(answer);
   if (!stored.has_value())
     return Fail(name, Cat("has no Avro, Protobuf or JSON Schema as version ", version, "."));
-  if (const std::string of = Unqualified(JsonTextOf(body, "subject")); !of.empty() && of != name)
+  if (!answer.subject.empty() && answer.subject != name)
     return Fail(name, "has it as an alias of another subject. Leave it out of the selection.");
   if (content_.id_max == 0) {
-    waiting_.push_back({"", Cat("/schemas/ids/", stored->id, "?fetchMaxId=true"), '{',
-                        [this](std::string_view one) { content_.last_id = NumberAt(one, "maxId"); },
-                        /*is_optional=*/true});
+    waiting_.push_back(
+        {"", Cat("/schemas/ids/", stored->id, "?fetchMaxId=true"), '{',
+         [this](std::string_view one) { content_.last_id = schema::NumberInAnswer(one, "maxId"); },
+         /*is_optional=*/true});
   }
   content_.id_max = std::max(content_.id_max, stored->id);
   for (const metadata::SchemaReference& each : stored->references) ReadSubject(each.subject);
@@ -164,7 +151,8 @@ void RegistryReader::List(const std::string& subject, const std::string& path, L
     if (page.empty() && subject.empty() && offset == 0) return Fail("", kIsNoRegistry);
     size_t count = offset;
     for (JsonParts each(page); each.Next();) {
-      all->insert(Unqualified(JsonStringOf(each.value()).value_or(std::string(each.value()))));
+      all->insert(schema::WithoutDefaultContext(
+          JsonStringOf(each.value()).value_or(std::string(each.value()))));
       if (all->size() > kRegistryItemsMax || ++count > 2 * kRegistryItemsMax)
         return Fail(subject, kRegistryTooLarge);
     }

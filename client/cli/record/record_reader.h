@@ -76,7 +76,6 @@ class RecordReader {
   // records end with a line) and the cause. The next call continues after that record.
   absl::StatusOr<bool> Next(InputRecord* record);
 
-  int64_t records_read() const { return records_read_; }
   const InputNotes& notes() const { return notes_; }
 
  private:

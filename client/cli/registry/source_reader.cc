@@ -10,16 +10,12 @@
 #include "client/cli/report/schema_report.h"
 #include "client/cli/text.h"
 #include "schema/json_text.h"
+#include "schema/registry_answers.h"
 
 namespace catamaran::cli {
 namespace {
 
 constexpr size_t kSubjectBytesMax = 255;
-
-// ":.:cars" is "cars" in the default context.
-std::string WithoutDefaultContext(const std::string& subject) {
-  return subject.starts_with(":.:") ? subject.substr(3) : subject;
-}
 
 // ".test" for ":.test:cars". Empty: the default context.
 std::string ContextOfSubject(const std::string& subject) {
@@ -30,15 +26,6 @@ bool IsSubjectName(std::string_view name) {
   const auto is_control = [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); };
   return !name.empty() && name.size() <= kSubjectBytesMax &&
          std::none_of(name.begin(), name.end(), is_control);
-}
-
-int32_t NumberMember(std::string_view object, std::string_view name) {
-  return ParseNumber<int32_t>(JsonPartOf(object, name).value_or("")).value_or(0);
-}
-
-std::string ObjectMember(std::string_view object, std::string_view name) {
-  const std::string_view member = JsonPartOf(object, name).value_or("");
-  return std::string(member.starts_with('{') ? member : "");
 }
 
 absl::Status InvalidAnswer(const std::string& path) {
@@ -86,7 +73,7 @@ class SourceReader {
     CATAMARAN_ASSIGN_OR_RETURN(const auto listed, List("/contexts"));
     std::set<std::string> contexts = listed.value_or(std::set<std::string>());
     for (const std::string& qualified : *subjects) {
-      const std::string subject = WithoutDefaultContext(qualified);
+      const std::string subject = schema::WithoutDefaultContext(qualified);
       if (subject.starts_with(":.")) {
         contexts.insert(ContextOfSubject(subject));
       } else if (!IsSubjectName(subject)) {
@@ -163,34 +150,31 @@ class SourceReader {
   absl::Status ReadVersion(const std::string& path, client::SchemaVersion version) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto body, Get(path, '{'));
     NoteId(version.subject, body.value_or(""));
-    const std::string type = JsonTextOf(body.value_or(""), "schemaType");
-    const auto format = ParseWord<client::SchemaFormat>(type.empty() ? "AVRO" : type);
+    const schema::VersionAnswer answer = schema::ReadVersionAnswer(body.value_or(""));
+    const auto format = ParseWord<client::SchemaFormat>(answer.type);
     if (!body.has_value() || !format.has_value()) {
       LeaveOut(LeftOut::Kind::kVersion, VersionsText(version.subject, {version.version}),
                body.has_value()
-                   ? Cat("Catamaran doesn't have the format ", PrintableCut(type, 50), ".")
+                   ? Cat("Catamaran doesn't have the format ", PrintableCut(answer.type, 50), ".")
                    : "The source lists it, but doesn't find it.");
       return absl::OkStatus();
     }
-    client::Schema schema{.id = NumberMember(*body, "id"),
-                          .guid = JsonTextOf(*body, "guid"),
+    if (!answer.has_schema()) return InvalidAnswer(path);
+    client::Schema schema{.id = answer.id,
+                          .guid = answer.guid,
                           .format = *format,
-                          .text = JsonTextOf(*body, "schema"),
-                          .metadata_json = ObjectMember(*body, "metadata"),
-                          .rule_set_json = ObjectMember(*body, "ruleSet")};
-    if (schema.id < 1 || schema.text.empty()) return InvalidAnswer(path);
-    for (JsonParts parts(JsonPartOf(*body, "references").value_or("")); parts.Next();) {
-      schema.references.push_back({JsonTextOf(parts.value(), "name"),
-                                   WithoutDefaultContext(JsonTextOf(parts.value(), "subject")),
-                                   NumberMember(parts.value(), "version")});
-    }
+                          .text = answer.text,
+                          .metadata_json = answer.metadata,
+                          .rule_set_json = answer.rule_set};
+    for (const auto& each : answer.references)
+      schema.references.push_back({each.name, each.subject, each.version});
     version.id = schema.id;
     content_.versions.push_back({std::move(version), std::move(schema)});
     return absl::OkStatus();
   }
 
   void NoteId(const std::string& subject, std::string_view version) {
-    const int32_t id = NumberMember(version, "id");
+    const int32_t id = schema::NumberInAnswer(version, "id");
     if (id > 0) id_in_context_[ContextOfSubject(subject)] = id;
     content_.last_id = std::max(content_.last_id, id);
   }
@@ -212,7 +196,8 @@ class SourceReader {
     const std::string in = context.empty() ? "" : "&subject=" + UrlEncoded(Cat(":", context, ":"));
     CATAMARAN_ASSIGN_OR_RETURN(const auto body,
                                Get(Cat("/schemas/ids/", id, "?fetchMaxId=true", in), '{'));
-    content_.last_id = std::max(content_.last_id, NumberMember(body.value_or(""), "maxId"));
+    content_.last_id =
+        std::max(content_.last_id, schema::NumberInAnswer(body.value_or(""), "maxId"));
     return absl::OkStatus();
   }
 
