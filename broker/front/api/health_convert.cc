@@ -3,7 +3,10 @@
 #include <algorithm>
 #include <chrono>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/strip.h"
 #include "broker/front/api/proto_convert.h"
+#include "broker/service/admin/doctor.h"
 #include "broker/service/admin/quorum.h"
 
 namespace catamaran::broker {
@@ -104,6 +107,20 @@ void AddMembers(const QuorumView& all, v1::Quorum* quorum) {
 }
 
 }  // namespace
+
+std::string NameOfKind(HealthKind kind) {
+  const std::string& name = v1::HealthFindingKind_Name(static_cast<int>(kind));
+  return absl::AsciiStrToLower(absl::StripPrefix(name, "HEALTH_FINDING_KIND_"));
+}
+
+void ToProto(const CheckResult& result, v1::CheckResult* out) {
+  out->set_check(result.check);
+  const bool is_of_health = result.finding != HealthKind::kUnspecified;
+  out->set_subject(is_of_health ? NameOfKind(result.finding) : result.subject);
+  out->set_level(static_cast<v1::CheckLevel>(result.level));
+  out->set_found(result.found);
+  out->set_advice(result.advice);
+}
 
 void ToProto(BrokerId broker, const BrokerClock& clock, v1::BrokerClock* out) {
   const ClockVerdict& verdict = clock.report.verdict;

@@ -107,8 +107,8 @@ Results JudgeVoters(const DoctorInputs& inputs) {
             Counted(voters, "voter"), " in all), tolerates ", std::max<int64_t>(spare, 0),
             spare == 1 ? " more failure" : " more failures");
     const std::string advice =
-        "Start these brokers. If one is lost permanently, replace it: catamaran quorum remove, "
-        "then catamaran quorum add.";
+        "Start these brokers. If the disk of one is lost, start it on a new disk with its old id. "
+        "To do without a broker, run catamaran broker decommission, which also moves its replicas.";
     return {spare > 0 ? Warned("", found, advice) : Failed("", found, advice)};
   }
   const bool could_be_more = inputs.image.brokers().size() > static_cast<size_t>(voters);
@@ -129,9 +129,9 @@ Results JudgeLearners(const DoctorInputs& inputs) {
     const std::string subject = Cat("broker ", member.member.id.node.value());
     const double lag = static_cast<double>(ToMillis(member.lag_time)) / 1000;
     if (!IsHeard(quorum, member)) {
-      results.push_back(Warned(
-          subject, "no contact with the leader",
-          "Start this broker. If it is lost permanently, remove it with catamaran quorum remove."));
+      results.push_back(Warned(subject, "no contact with the leader",
+                               "Start this broker. If it is lost permanently, run catamaran broker "
+                               "decommission, which also moves its replicas."));
     } else if (member.lag_time > kLearnerLagMax) {
       results.push_back(Warned(
           subject,
@@ -233,8 +233,8 @@ Results JudgeReplication(const DoctorInputs& inputs) {
   // There can't be more replicas than brokers.
   if (inputs.image.brokers().size() < 2) return {Passed("", found)};
   return {Warned("", found,
-                 "Topics with one replica are unavailable while their broker restarts, and lost "
-                 "if its disk fails.")};
+                 "Topics with one replica are unavailable while their broker restarts, and lost if "
+                 "its disk fails. catamaran partition reassign adds replicas.")};
 }
 
 Results JudgeSettings(const DoctorInputs& inputs) {
@@ -303,8 +303,8 @@ Results JudgeHealth(const DoctorInputs& inputs) {
   for (const HealthFinding& finding : inputs.health) {
     if (finding.severity == HealthSeverity::kInfo || HasOwnCheck(finding.kind)) continue;
     const auto judged = LeavesStatus(finding.kind) ? Warned : Failed;
-    results.push_back(
-        judged(std::string(NameOfKind(finding.kind)), finding.message, finding.action));
+    results.push_back(judged("", finding.message, finding.action));
+    results.back().finding = finding.kind;
   }
   return results;
 }
@@ -339,53 +339,6 @@ void DiagnoseWith(const ServiceContext& context, const CallContext& call,
 }
 
 }  // namespace
-
-std::string_view NameOfKind(HealthKind kind) {
-  static constexpr std::string_view kNames[] = {"unspecified",
-                                                "no_controller",
-                                                "metadata_stopped",
-                                                "metadata_differs",
-                                                "quorum_even",
-                                                "quorum_small",
-                                                "broker_fenced",
-                                                "broker_stopped",
-                                                "broker_draining",
-                                                "partition_lost",
-                                                "partition_awaits_all",
-                                                "partition_awaits_one",
-                                                "partition_below_min_in_sync",
-                                                "partition_under_replicated",
-                                                "partition_not_preferred",
-                                                "upgrade_not_finalized",
-                                                "storage_full",
-                                                "storage_failed",
-                                                "clock_contradicted",
-                                                "files_exhausted",
-                                                "disk_slow",
-                                                "data_outdated",
-                                                "kafka_listener_missing",
-                                                "records_unreadable",
-                                                "committed_data_missing",
-                                                "address_unreachable",
-                                                "certificate_expiring",
-                                                "permissions_not_enforced",
-                                                "listener_missing",
-                                                "dead_letters_stuck",
-                                                "security_optional",
-                                                "budget_reached",
-                                                "queue_held_up",
-                                                "queue_has_dead_records",
-                                                "transaction_open_long",
-                                                "tier_stalled",
-                                                "tier_damaged",
-                                                "bucket_contested",
-                                                "mirror_stopped",
-                                                "mirror_behind",
-                                                "mirror_differs",
-                                                "settings_differ"};
-  const auto number = static_cast<size_t>(kind);
-  return kNames[number < std::size(kNames) ? number : 0];
-}
 
 std::vector<CheckResult> Diagnose(const DoctorInputs& inputs) {
   Results all;

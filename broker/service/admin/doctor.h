@@ -24,6 +24,8 @@ struct CheckResult {
   CheckLevel level = CheckLevel::kOk;
   std::string found;
   std::string advice;
+  // The finding of health that this result repeats, if any. Callers get its name as the subject.
+  HealthKind finding = HealthKind::kUnspecified;
 };
 
 struct QuorumView;  // quorum.h
@@ -41,8 +43,5 @@ std::vector<CheckResult> Diagnose(const DoctorInputs& inputs);
 // Needs Describe on the cluster. Answers also if the quorum has no leader.
 void DiagnoseCluster(const ServiceContext& context, const CallContext& call,
                      Reply<std::vector<CheckResult>> reply);
-
-// "clock_contradicted"
-std::string_view NameOfKind(HealthKind kind);
 
 }  // namespace catamaran::broker

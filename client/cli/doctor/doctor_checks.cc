@@ -294,8 +294,8 @@ Findings JudgeOldBrokers(const DoctorFacts& facts) {
   for (const client::HealthFinding& finding : facts.cluster->health_of_old_brokers->findings) {
     const bool is_mild = finding.severity == client::HealthSeverity::kInfo ||
                          finding.kind == client::HealthFindingKind::kQuorumSmall;
-    findings.push_back((is_mild ? Warning : Failed)(std::string(FindingKindText(finding.kind)),
-                                                    finding.message, finding.action));
+    findings.push_back((is_mild ? Warning : Failed)(FindingKindText(finding.kind), finding.message,
+                                                    finding.action));
   }
   return findings;
 }

@@ -3,7 +3,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
+#include "catamaran/v1/cluster_service.pb.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -136,94 +139,10 @@ std::string PartitionsInShort(const std::vector<PartitionHealth>& partitions, in
   return more > 0 ? Cat(text, " and ", FormatCount(more), " more") : text;
 }
 
-std::string_view FindingKindText(HealthFindingKind kind) {
-  switch (kind) {
-    case HealthFindingKind::kUnknown:
-      return "unknown";
-    case HealthFindingKind::kNoController:
-      return "no_controller";
-    case HealthFindingKind::kMetadataStopped:
-      return "metadata_stopped";
-    case HealthFindingKind::kMetadataDiffers:
-      return "metadata_differs";
-    case HealthFindingKind::kQuorumEven:
-      return "quorum_even";
-    case HealthFindingKind::kQuorumSmall:
-      return "quorum_small";
-    case HealthFindingKind::kBrokerFenced:
-      return "broker_fenced";
-    case HealthFindingKind::kBrokerStopped:
-      return "broker_stopped";
-    case HealthFindingKind::kBrokerDraining:
-      return "broker_draining";
-    case HealthFindingKind::kPartitionLost:
-      return "partition_lost";
-    case HealthFindingKind::kPartitionAwaitsAll:
-      return "partition_awaits_all";
-    case HealthFindingKind::kPartitionAwaitsOne:
-      return "partition_awaits_one";
-    case HealthFindingKind::kPartitionBelowMinInSync:
-      return "partition_below_min_in_sync";
-    case HealthFindingKind::kPartitionUnderReplicated:
-      return "partition_under_replicated";
-    case HealthFindingKind::kPartitionNotPreferred:
-      return "partition_not_preferred";
-    case HealthFindingKind::kUpgradeNotFinalized:
-      return "upgrade_not_finalized";
-    case HealthFindingKind::kStorageFull:
-      return "storage_full";
-    case HealthFindingKind::kStorageFailed:
-      return "storage_failed";
-    case HealthFindingKind::kClockContradicted:
-      return "clock_contradicted";
-    case HealthFindingKind::kFilesExhausted:
-      return "files_exhausted";
-    case HealthFindingKind::kDiskSlow:
-      return "disk_slow";
-    case HealthFindingKind::kDataOutdated:
-      return "data_outdated";
-    case HealthFindingKind::kKafkaListenerMissing:
-      return "kafka_listener_missing";
-    case HealthFindingKind::kRecordsUnreadable:
-      return "records_unreadable";
-    case HealthFindingKind::kCommittedDataMissing:
-      return "committed_data_missing";
-    case HealthFindingKind::kAddressUnreachable:
-      return "address_unreachable";
-    case HealthFindingKind::kCertificateExpiring:
-      return "certificate_expiring";
-    case HealthFindingKind::kPermissionsNotEnforced:
-      return "permissions_not_enforced";
-    case HealthFindingKind::kListenerMissing:
-      return "listener_missing";
-    case HealthFindingKind::kDeadLettersStuck:
-      return "dead_letters_stuck";
-    case HealthFindingKind::kSecurityOptional:
-      return "security_optional";
-    case HealthFindingKind::kBudgetReached:
-      return "budget_reached";
-    case HealthFindingKind::kQueueHeldUp:
-      return "queue_held_up";
-    case HealthFindingKind::kQueueHasDeadRecords:
-      return "queue_has_dead_records";
-    case HealthFindingKind::kTransactionOpenLong:
-      return "transaction_open_long";
-    case HealthFindingKind::kTierStalled:
-      return "tier_stalled";
-    case HealthFindingKind::kTierDamaged:
-      return "tier_damaged";
-    case HealthFindingKind::kBucketContested:
-      return "bucket_contested";
-    case HealthFindingKind::kMirrorStopped:
-      return "mirror_stopped";
-    case HealthFindingKind::kMirrorBehind:
-      return "mirror_behind";
-    case HealthFindingKind::kMirrorDiffers:
-      return "mirror_differs";
-    case HealthFindingKind::kSettingsDiffer:
-      return "settings_differ";
-  }
-  return "unknown";
+std::string FindingKindText(HealthFindingKind kind) {
+  const std::string& name = v1::HealthFindingKind_Name(static_cast<int>(kind));
+  if (kind == HealthFindingKind::kUnknown || name.empty()) return "unknown";
+  return absl::AsciiStrToLower(absl::StripPrefix(name, "HEALTH_FINDING_KIND_"));
 }
 
 std::string_view HealthStatusText(HealthStatus status) {

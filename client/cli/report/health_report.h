@@ -12,7 +12,7 @@
 namespace catamaran::cli {
 
 // For example "partition_lost". "unknown" for a kind of a newer version.
-std::string_view FindingKindText(client::HealthFindingKind kind);
+std::string FindingKindText(client::HealthFindingKind kind);
 std::string_view HealthStatusText(client::HealthStatus status);
 
 Report HealthShown(const client::HealthReport& health);

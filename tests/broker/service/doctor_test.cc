@@ -1,6 +1,5 @@
 #include "broker/service/admin/doctor.h"
 
-#include "absl/strings/ascii.h"
 #include "broker/front/api/health_convert.h"
 #include "broker/service/admin/other_brokers.h"
 #include "broker/service/admin/quorum.h"
@@ -49,9 +48,11 @@ class DoctorTest : public ImageTest {
       EXPECT_EQ(result.advice.empty(), result.level == CheckLevel::kOk) << result.check;
       const char* level =
           std::array{"", "ok", "warning", "failure"}[static_cast<size_t>(result.level)];
-      if (result.check == check)
-        found.push_back((result.subject.empty() ? "" : result.subject + ": ") + level + ": " +
-                        result.found);
+      v1::CheckResult sent;
+      ToProto(result, &sent);
+      if (sent.check() == check)
+        found.push_back((sent.subject().empty() ? "" : sent.subject() + ": ") + level + ": " +
+                        sent.found());
     }
     return found;
   }
@@ -164,10 +165,6 @@ TEST_F(DoctorTest, FindingsOfHealthWithoutACheckOfTheirOwn) {
   EXPECT_THAT(Found("health"), ElementsAre("clock_contradicted: failure: It is so."));
   health_ = {{HealthKind::kQueueHeldUp, HealthSeverity::kWarning, "It is so.", "Do."}};
   EXPECT_THAT(Found("health"), ElementsAre("queue_held_up: warning: It is so."));
-  for (int kind = 0; kind <= v1::HealthFindingKind_MAX; ++kind) {
-    EXPECT_EQ("health_finding_kind_" + std::string(NameOfKind(static_cast<HealthKind>(kind))),
-              absl::AsciiStrToLower(v1::HealthFindingKind_Name(kind)));
-  }
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ TEST(HealthReport, AHealthyClusterIsShort) {
 }
 
 TEST(HealthReport, EveryKindHasANameOfItsOwn) {
-  std::set<std::string_view> names;
+  std::set<std::string> names;
   for (int kind = 0; kind <= static_cast<int>(client::kHealthFindingKindLast); ++kind) {
     names.insert(FindingKindText(static_cast<HealthFindingKind>(kind)));
   }

@@ -153,14 +153,7 @@ void ClusterApi::GetClusterHealth(const CallContext& call, v1::GetClusterHealthR
 void ClusterApi::DiagnoseCluster(const CallContext& call, v1::DiagnoseClusterRequest,
                                  Reply<v1::DiagnoseClusterResponse> reply) {
   const auto fill = [](const std::vector<CheckResult>& all, v1::DiagnoseClusterResponse* response) {
-    for (const CheckResult& result : all) {
-      v1::CheckResult* out = response->add_results();
-      out->set_check(result.check);
-      out->set_subject(result.subject);
-      out->set_level(static_cast<v1::CheckLevel>(result.level));
-      out->set_found(result.found);
-      out->set_advice(result.advice);
-    }
+    for (const CheckResult& result : all) ToProto(result, response->add_results());
   };
   broker::DiagnoseCluster(*context_, call,
                           Translating<std::vector<CheckResult>>(std::move(reply), fill));
