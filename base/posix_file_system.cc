@@ -79,9 +79,7 @@ absl::Status ErrnoError(std::string_view operation, const std::string& path, int
     case ENOSPC:
     case EDQUOT:
       return MakeError(Reason::kStorageFull,
-                       absl::StrCat(what,
-                                    ". Free disk space, for example by lowering retention.ms or "
-                                    "deleting topics, or use a larger disk."),
+                       absl::StrCat(what, ". Free disk space, or use a larger disk."),
                        std::move(metadata));
     case EMFILE:
     case ENFILE:

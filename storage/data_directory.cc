@@ -60,7 +60,8 @@ absl::Status Unreadable(std::string_view what) {
   return MakeError(
       Reason::kCorruptLog,
       Cat("The data directory's identity, ", kIdentityFile, ", can't be read: ", what,
-          " Restore the file from a backup, or start with an empty directory and a new node.id."),
+          " Restore the file from a backup, or start with an empty directory and a new node.id. "
+          "Keep this directory, which can have the only replica of a partition."),
       {{"file", std::string(kIdentityFile)}});
 }
 

@@ -75,7 +75,7 @@ std::vector<ProbeCheck> Probes::Ready() const {
       {"storage", true,
        sources_.storage_full()
            ? "free disk space is down to storage.free_bytes_reserve, so writes are rejected. "
-             "Delete records or topics, lower retention.ms or use a larger disk"
+             "Enlarge the disk. 'catamaran cluster health' names other ways to make room"
            : ""});
   const int64_t failed = sources_.counters->Get(Gauge::kLogsFailed);
   if (failed > 0) checks.push_back({"logs", true, Cat(failed, " partition logs have failed")});

@@ -52,7 +52,7 @@ std::string HintOf(Reason reason) {
     case Reason::kOutcomeUnknown:
       return "The change might have been made. Check before you repeat the command.";
     case Reason::kStorageFull:
-      return "Free space on the broker's disk, or lower retention.ms.";
+      return "catamaran cluster health names the brokers with a full disk, and how to make room.";
     case Reason::kDeadlineExceeded:
       return "--timeout sets a longer time limit.";
     case Reason::kUnauthenticated:

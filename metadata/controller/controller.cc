@@ -78,15 +78,16 @@ absl::Status CheckPartitionCount(int64_t wanted, int64_t added, const std::strin
   const int64_t total = image.partition_count() + added;
   if (added == 0 || PurgeForPartitions(total - limits.partitions_max, principal, image, decision))
     return absl::OkStatus();
-  return MakeError(Reason::kLimitExceeded,
-                   Cat("The cluster would have ", total, " partitions, and the limit is ",
-                       limits.partitions_max, ". Nothing was changed. ",
-                       image.trash().empty()
-                           ? "Delete topics"
-                           : "The trash counts, too. Purge topics there ('catamaran topic list "
-                             "--deleted'), delete other topics with --purge",
-                       ", or raise the limit: 'catamaran config set cluster limits.partitions=N'."),
-                   {{"partitions", Cat(total)}, {"max", Cat(limits.partitions_max)}});
+  return MakeError(
+      Reason::kLimitExceeded,
+      Cat("The cluster would have ", total, " partitions, and the limit is ", limits.partitions_max,
+          ". Nothing was changed. Raise the limit with 'catamaran config set cluster "
+          "limits.partitions=N', or erase topics whose records aren't needed: "
+          "'catamaran topic delete TOPIC --purge --dry-run' says how many they have.",
+          image.trash().empty()
+              ? ""
+              : " The trash counts, too. 'catamaran topic list --deleted' shows it."),
+      {{"partitions", Cat(total)}, {"max", Cat(limits.partitions_max)}});
 }
 
 // Brokers that are down for a moment count: a topic that is created during a rolling restart needs

@@ -239,7 +239,9 @@ absl::Status CheckCanLeave(BrokerId broker, const MetadataImage& image) {
                 " might have records that no other broker has. Start the partition's other "
                 "brokers. If they are lost permanently, elect another replica with the records "
                 "that it has ('catamaran partition elect-leaders --topic ",
-                name, " --unclean'), or delete the topic. Then retry.", AdviceIfInTrash(*topic)),
+                name, " --partition ", i,
+                " --unclean'), which loses those that it lacks. Then retry.",
+                AdviceIfInTrash(*topic)),
             {{"broker_id", id}, {"partition", partition}});
       }
       const auto free = std::count_if(

@@ -319,7 +319,7 @@ absl::StatusOr<Decision> Decide(const AlterPartitionCommand& command, const Meta
         Cat("Broker ", command.broker.value(),
             " stays the leader, because no other running broker has all acknowledged records. Fix "
             "and restart it, or start another broker of this partition. If all others are lost "
-            "permanently, stop it and run 'catamaran partition elect-leaders --unclean'."),
+            "permanently, stop it. 'catamaran cluster health' then says what to do."),
         {{"partition", Cat(index)}});
   }
   if (decision.records.empty()) {

@@ -58,9 +58,10 @@ absl::StatusOr<int32_t> ChooseVersion(const SchemaState& state,
   if (state.versions.count({command.subject, command.version}) == 0) {
     return static_cast<int32_t>(version);
   }
-  return SchemaError(SchemaCode::kNotPermitted,
-                     Cat("Version ", version, " of ", SubjectInWords(command.subject),
-                         " is another schema. Delete it permanently first."));
+  return SchemaError(
+      SchemaCode::kNotPermitted,
+      Cat("Version ", version, " of ", SubjectInWords(command.subject),
+          " is another schema. If no record needs that one, delete it permanently first."));
 }
 
 // V1, V2: the schema as it's stored after the command.

@@ -128,7 +128,9 @@ absl::Status CheckMayBeRemoved(BrokerId broker, DirectoryId directory, const Met
             "decommission it ('catamaran broker decommission ",
             id,
             "'). If it is lost permanently, elect another replica with the records that it has "
-            "('catamaran partition elect-leaders --topic TOPIC --unclean'), or delete the topics."),
+            "('catamaran partition elect-leaders --topic TOPIC --partition N --unclean'). For a "
+            "partition without another replica, first start the broker with an empty directory and "
+            "--data.accept_loss=true. Both give up the records that only this broker has."),
         {{"broker_id", id}, {"partition", copies.example}});
   }
   if (known->second.fenced || IsEmptied(broker, image)) return absl::OkStatus();

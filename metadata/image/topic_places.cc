@@ -38,7 +38,8 @@ std::string AdviceIfInTrash(const TopicState& topic) {
   if (!topic.deletion) return "";
   return Cat(" Topic '", topic.name,
              "' is in the trash. If its records aren't needed, 'catamaran topic purge ", topic.name,
-             "' erases it.");
+             " --id ", topic.id.uuid.ToString(),
+             "' erases it. 'catamaran topic list --deleted' shows its size.");
 }
 
 void WriteDeletion(const TopicDeletion& deletion, internal::v1::TopicDeletionRecord* out) {

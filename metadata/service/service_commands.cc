@@ -242,7 +242,8 @@ absl::Status MetadataService::Impl::CheckLoss(const RegisterBrokerCommand& comma
         Cat("The data directory of broker ", id,
             " is an older copy, and no other broker has a copy of ", all,
             ". To continue with the older records, start the broker with --data.accept_loss=true. "
-            "Then give these partitions a leader: 'catamaran partition elect-leaders --unclean'."),
+            "Then give each of these partitions a leader: 'catamaran partition elect-leaders "
+            "--topic TOPIC --partition N --unclean'."),
         {{"broker_id", id}, {"directory_id", directory}, {"partition", copies.example}});
   }
   return MakeError(
@@ -250,8 +251,9 @@ absl::Status MetadataService::Impl::CheckLoss(const RegisterBrokerCommand& comma
       Cat("The data directory is new, but the previous one of broker ", id, " (", directory,
           ") has the only copy of ", all,
           ". Check that all volumes are mounted, and start the broker with its previous directory. "
-          "If that is lost permanently, delete the topics with --purge, or start the broker with "
-          "--data.accept_loss=true to give up these partitions."),
+          "If that is lost permanently, start the broker with --data.accept_loss=true, which gives "
+          "up the records that only that directory had. The topics' other partitions and the "
+          "records in the bucket stay."),
       {{"broker_id", id}, {"directory_id", directory}, {"partition", copies.example}});
 }
 

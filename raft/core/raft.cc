@@ -15,7 +15,8 @@ namespace {
 absl::Status Corrupt(std::string_view what) {
   return MakeError(Reason::kCorruptLog,
                    "the metadata log on disk is damaged: " + std::string(what) +
-                       ". Start this node with an empty directory, so that it joins again",
+                       ". Keep the directory, which also has the partitions, and start this node "
+                       "with an empty one, so that it joins again",
                    {{"what", std::string(what)}});
 }
 

@@ -180,9 +180,10 @@ void RaftNode::Impl::OnOpened(Opened opened) {
   state_ = NodeState::kFounding;
   if (started) {
     if (cluster_.uuid.is_nil()) {
-      return Fail(MakeError(Reason::kCorruptLog,
-                            "The store has a log, but doesn't belong to a cluster. Start this node "
-                            "with an empty directory."));
+      return Fail(
+          MakeError(Reason::kCorruptLog,
+                    "The store has a log, but doesn't belong to a cluster. Keep the directory, "
+                    "which also has the partitions, and start this node with an empty one."));
     }
     StartCore();
   } else {

@@ -91,11 +91,12 @@ absl::Status CheckFresh(const Reports& all) {
       }
       // Excluded by the pick itself: by an interrupted recovery, which this one completes.
       if (witness.replica == pick.replica) continue;
-      return Refuse(
-          RecoveryRefusal::kStale,
-          absl::StrCat(NodeText(witness), " excluded ", Describe(report.replica),
-                       " in an earlier recovery. Continue with that recovery, or start ",
-                       NodeText(witness), ". Then empty the directory of the excluded node."));
+      return Refuse(RecoveryRefusal::kStale,
+                    absl::StrCat(NodeText(witness), " excluded ", Describe(report.replica),
+                                 " in an earlier recovery. Continue with that recovery, or start ",
+                                 NodeText(witness),
+                                 ". Then start the excluded node with an empty directory, and keep "
+                                 "its old one, which also has the partitions."));
     }
   }
   return absl::OkStatus();
@@ -177,11 +178,11 @@ absl::Status CheckMembers(const Reports& all, const Membership& group) {
     const bool pick = &report == &all.front();
     return Refuse(
         RecoveryRefusal::kNotMember,
-        absl::StrCat(
-            Describe(report.replica),
-            " isn't a member in the newest membership that a survivor has. ",
-            pick ? "Pick a survivor that is a member."
-                 : "Leave out its report, and empty its directory, so that it can join again."));
+        absl::StrCat(Describe(report.replica),
+                     " isn't a member in the newest membership that a survivor has. ",
+                     pick ? "Pick a survivor that is a member."
+                          : "Leave out its report, and start it with an empty directory, so that "
+                            "it can join again. Keep its old one, which also has the partitions."));
   }
   return absl::OkStatus();
 }

@@ -8,9 +8,10 @@ namespace catamaran::raft {
 absl::Status CorruptStoreError(std::string_view what) {
   return MakeError(
       Reason::kCorruptLog,
-      absl::StrCat("The store of the metadata quorum is damaged: ", std::string(what),
-                   ". This node can no longer vote. Keep the directory for inspection, and start "
-                   "the node with an empty directory, so that it joins as a new member."));
+      absl::StrCat(
+          "The store of the metadata quorum is damaged: ", std::string(what),
+          ". This node can no longer vote. Keep the directory, which also has the partitions, and "
+          "start this node with an empty one, so that it joins as a new member."));
 }
 
 absl::Status StoreFullError(const std::string& path) {

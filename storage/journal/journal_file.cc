@@ -208,7 +208,8 @@ class JournalReplay {
     failure_ = MakeError(
         Reason::kCorruptLog,
         Cat("The file ", name, " in the data directory is damaged at byte ", position,
-            ". Its other records were replayed. Remove the file and start again, while the other "
+            ". Its other records were replayed. Move the file out of the data directory and start "
+            "again, while the other "
             "brokers are running. If the machine has lost power, this broker can lack some of the "
             "last acknowledged records, which it then copies from other replicas."),
         {{"file", name}});

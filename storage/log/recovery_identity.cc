@@ -18,14 +18,14 @@ bool DiffersInOneByte(std::string_view a, std::string_view b) {
 }
 
 absl::Status OfAnotherTopic(const LogIdentity& identity, const TopicPartitionId& found) {
-  return MakeError(
-      Reason::kTopicIdMismatch,
-      Cat("The directory ", identity.directory, " belongs to topic id ",
-          found.topic.uuid.ToString(), ", partition ", found.partition.value(),
-          ". It might be left over from a deleted topic. Remove it, or correct the topic's id."),
-      {{"directory", identity.directory},
-       {"found_topic_id", found.topic.uuid.ToString()},
-       {"expected_topic_id", identity.partition.topic.uuid.ToString()}});
+  return MakeError(Reason::kTopicIdMismatch,
+                   Cat("The directory ", identity.directory, " belongs to topic id ",
+                       found.topic.uuid.ToString(), ", partition ", found.partition.value(),
+                       ". It might be left over from a deleted topic. Move it out of the data "
+                       "directory, or correct the topic's id."),
+                   {{"directory", identity.directory},
+                    {"found_topic_id", found.topic.uuid.ToString()},
+                    {"expected_topic_id", identity.partition.topic.uuid.ToString()}});
 }
 
 }  // namespace

@@ -95,7 +95,7 @@ class Elections(Story):
         self.assertEqual(self.refusal("patient"), "LEADER_UNKNOWN")
         found = self.await_finding("partition_awaits_all", "2 partitions", "Missing: broker 3.")
         self.assertEqual({each["topic"] for each in found["partitions"]}, {"patient", "forced"})
-        self.assertIn("partition elect-leaders --topic TOPIC --unclean", found["action"])
+        self.assertIn("partition elect-leaders --topic TOPIC --partition N --unclean", found["action"])
 
         cluster.run("partition", "elect-leaders", "--topic", "forced", "--unclean", "--yes")
         self.write("forced", "new")
@@ -151,6 +151,7 @@ class Elections(Story):
             (kept,) = three.data.glob(f"aside/*/{topic}-0")
             self.assertRegex(damage.stored(kept), b"(?s)second.*third")
 
+    # Follows the advice of partition_lost.
     def test_a_sole_replica_says_what_it_has_lost(self) -> None:
         self.begin(brokers.Cluster(1, console=True))
         (broker,) = self.cluster.brokers
@@ -213,6 +214,7 @@ class Holes(Story):
             broker.stop()
         self.check_damage_on_all()
 
+    # Follows the advice of records_unreadable.
     def test_a_batch_that_only_a_stopped_replica_has(self) -> None:
         self.begin(cluster := damage.Trio())
         one, two, three = cluster.brokers

@@ -22,11 +22,14 @@ std::string WhyHeldUp(const InspectedQueue& queue, const QueueTotals& totals) {
     if (!partition.report.ok()) continue;
     const QueueReport& report = *partition.report;
     if (report.unstable_age_ms >= kHeldUpAfterMs) {
-      return Cat("Records of ", partition.topic, "-", partition.id.partition.value(),
-                 " wait behind a transaction of producer ", report.unstable_producer.value(),
-                 ", which has been open for ", report.unstable_age_ms / 60'000,
-                 " min. 'catamaran transaction list' shows it, and 'catamaran transaction abort' "
-                 "ends it.");
+      return Cat(
+          "Records of ", partition.topic, "-", partition.id.partition.value(),
+          " wait behind a transaction of producer ", report.unstable_producer.value(),
+          ", which has been open for ", report.unstable_age_ms / 60'000,
+          partition.is_mirrored
+              ? " min. The topic follows a mirror, so the transaction must end at the source."
+              : " min. 'catamaran transaction list' shows it, and 'catamaran transaction "
+                "abort' discards its records.");
     }
     // Records that can't be read have no known age.
     const bool is_unreadable = ReasonOf(report.limit) == Reason::kLeaderUnknown;

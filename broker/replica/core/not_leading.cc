@@ -36,13 +36,14 @@ absl::Status NotLeadingError(BrokerId self, const std::string& name,
                     state.eligible_leader_replicas.empty() && state.last_known_eligible.empty();
   return MakeError(
       Reason::kLeaderUnknown,
-      lost ? absl::StrCat(name,
-                          " was lost: the data directories of all its brokers were replaced with "
-                          "empty ones. Delete and recreate the topic, or continue with an empty "
-                          "partition: 'catamaran partition elect-leaders --unclean'.")
-           : absl::StrCat(name,
-                          " has no leader at the moment. The request was rejected. Retry after a "
-                          "short pause."),
+      lost
+          ? absl::StrCat(
+                name,
+                " was lost: the data directories of all its brokers were replaced with "
+                "empty ones. The request was rejected. 'catamaran cluster health' says what to do.")
+          : absl::StrCat(name,
+                         " has no leader at the moment. The request was rejected. Retry after a "
+                         "short pause."),
       {{"partition", name}});
 }
 

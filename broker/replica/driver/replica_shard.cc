@@ -23,8 +23,8 @@ absl::Status ShuttingDown() {
 absl::Status StorageFull() {
   return MakeError(Reason::kStorageFull,
                    "The broker's free disk space is down to storage.free_bytes_reserve. The "
-                   "records were rejected. Delete records or topics, lower retention.ms or use a "
-                   "larger disk. Writes then work again automatically.");
+                   "records were rejected. Enlarge the disk. 'catamaran cluster health' names "
+                   "other ways to make room. Writes then work again automatically.");
 }
 
 bool HasPartition(const absl::StatusOr<CatalogTopicRef>& topic, PartitionIndex index) {

@@ -12,7 +12,9 @@
 #include "base/text.h"
 #include "broker/service/admin/partition_findings.h"
 #include "broker/service/admin/settings_finding.h"
+#include "metadata/image/dynamic_config.h"
 #include "metadata/image/partition_rules.h"
+#include "metadata/image/retention_rules.h"
 
 namespace catamaran::broker {
 namespace {
@@ -61,6 +63,88 @@ MisleadingAddresses FindMisleadingAddresses(const metadata::MetadataImage& image
                           of_kafka ? "listen.kafka or advertised.kafka" : "advertised.client");
   }
   return found;
+}
+
+// The kinds of topics on some brokers, as far as they need different advice for making room.
+struct TopicKinds {
+  bool in_trash = false;
+  bool tiered = false;
+  bool is_protected = false;
+  bool compacted = false;  // and without retention
+  bool plain = false;      // none of the above
+  bool mirrored = false;   // whatever else it is
+};
+
+TopicKinds FindTopicKinds(const HealthInputs& inputs, const std::set<BrokerId>& brokers) {
+  const auto is_there = [&brokers](const metadata::PartitionState& partition) {
+    return std::any_of(partition.replicas.begin(), partition.replicas.end(),
+                       [&brokers](BrokerId id) { return brokers.contains(id); });
+  };
+  const metadata::TopicDefaults defaults =
+      metadata::WithClusterDefaults(inputs.image.configs(), inputs.defaults);
+  TopicKinds kinds;
+  for (const metadata::TopicRef& topic : inputs.image.stored_topics()) {
+    const auto& partitions = topic->partitions;
+    if (topic->internal || std::none_of(partitions.begin(), partitions.end(), is_there)) continue;
+    kinds.mirrored |= topic->mirror && topic->mirror->follows();
+    if (topic->deletion) {
+      kinds.in_trash = true;
+    } else if (metadata::IsTiered(*topic)) {
+      kinds.tiered = true;
+    } else if (metadata::IsProtected(topic->configs)) {
+      kinds.is_protected = true;
+    } else if (metadata::EffectiveTopicSetting("cleanup.policy", topic->configs, defaults)
+                   .find("delete") == std::string_view::npos) {
+      kinds.compacted = true;
+    } else {
+      kinds.plain = true;
+    }
+  }
+  return kinds;
+}
+
+// The ways that lose nothing come first. No topic is named, since the caller might not have the
+// right to describe it.
+std::string AdviceForRoom(const HealthInputs& inputs) {
+  const TopicKinds kinds = FindTopicKinds(inputs, inputs.storage.full);
+  std::string advice =
+      "Enlarge the disk, or move partitions to other brokers. That loses no records, and writes "
+      "then resume automatically. 'catamaran broker describe ID' shows the largest topics.";
+  if (kinds.tiered) {
+    for (const auto& [kind, name] : {std::pair(HealthKind::kTierStalled, "tier_stalled"),
+                                     std::pair(HealthKind::kTierDamaged, "tier_damaged"),
+                                     std::pair(HealthKind::kBucketContested, "bucket_contested")}) {
+      if (!inputs.storage.losses.contains(kind)) continue;
+      advice +=
+          Cat(" Fix the finding ", name, ", which keeps records of tiered topics on the disks.");
+    }
+    advice +=
+        " For a tiered topic, run 'catamaran topic alter TOPIC --set local.retention.bytes=SIZE', "
+        "which frees only records that the bucket has. Don't lower its retention.ms or "
+        "retention.bytes, and don't delete its records: that deletes the bucket's records first.";
+  }
+  if (kinds.in_trash) {
+    advice +=
+        " Deleted topics use space until they are purged: 'catamaran topic list --deleted' shows "
+        "their sizes.";
+  }
+  if (kinds.plain) {
+    advice += Cat(" A topic", kinds.tiered ? " that isn't tiered" : "",
+                  " can give up its oldest segments permanently: 'catamaran topic alter TOPIC "
+                  "--set retention.bytes=SIZE --dry-run' says how many records that deletes.");
+  }
+  if (kinds.compacted) {
+    advice +=
+        " Retention frees nothing in a compacted topic, and deleting its records deletes the "
+        "current values of keys.";
+  }
+  if (kinds.is_protected) advice += " A protected topic refuses to give up records.";
+  if (kinds.mirrored) {
+    advice +=
+        " Records that you delete from a mirror's copy aren't copied again, so a failover lacks "
+        "them.";
+  }
+  return advice;
 }
 
 class Assessor {
@@ -187,17 +271,15 @@ void Assessor::TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers) {
       message = Cat(
           names, one ? " rejects" : " reject",
           " writes: the free disk space is down to storage.free_bytes_reserve. Reads still work.");
-      action =
-          "Delete records or topics, lower retention.ms or retention.bytes, move partitions, or "
-          "use a larger disk. Whole segments are freed, and writes then resume automatically. A "
-          "deleted topic frees its space only when it's purged from the trash.";
+      action = AdviceForRoom(inputs_);
       break;
     case HealthKind::kStorageFailed:
       severity = HealthSeverity::kCritical;
       message = Cat(names, one ? " rejects" : " reject", " all writes: a sync to disk failed.");
       action =
-          "Check the broker's log and the kernel's log. Replace the disk if it is failing, then "
-          "restart the broker.";
+          "Check the broker's log and the kernel's log. If the disk is sound, restart the broker. "
+          "Otherwise replace the disk, but keep the old one: it can have the only complete replica "
+          "of the partitions that 'catamaran partition describe --leaderless' lists.";
       break;
     case HealthKind::kFilesExhausted:
       severity = HealthSeverity::kCritical;
@@ -215,8 +297,8 @@ void Assessor::TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers) {
                     "other brokers reject it.");
       action =
           "The broker restarts and joins again as a new replica by itself. If it doesn't within "
-          "some "
-          "minutes, look at its log, or start it on an empty directory.";
+          "some minutes, its log says what it needs. If you start it on an empty directory, keep "
+          "the old one, which can have a partition's only replica.";
       break;
     default:
       severity = HealthSeverity::kInfo;
@@ -275,10 +357,12 @@ void Assessor::AssessClocks() {
   }
   message += brokers.size() == 1 ? "This broker deletes no records by age (retention.ms)."
                                  : "These brokers delete no records by age (retention.ms).";
-  HealthFinding* finding = Add(
-      HealthKind::kClockContradicted, HealthSeverity::kWarning, std::move(message),
-      "Correct the clock, preferably with NTP. Deletion resumes 10 minutes later. If this clock is "
-      "right and the others are wrong, run 'catamaran broker confirm-clock ID'.");
+  HealthFinding* finding =
+      Add(HealthKind::kClockContradicted, HealthSeverity::kWarning, std::move(message),
+          "Correct the clock, preferably with NTP. Deletion resumes 10 minutes later. If this "
+          "clock is right and the others are wrong, run 'catamaran broker confirm-clock ID'. A "
+          "confirmed clock that is ahead deletes records that much too early, also in the bucket "
+          "and in protected topics.");
   finding->count = static_cast<int64_t>(brokers.size());
   NameBrokers(brokers, finding);
   for (BrokerId id : finding->brokers) finding->clocks[id] = inputs_.storage.clocks.at(id);

@@ -8,6 +8,7 @@
 #include "broker/coordinator/transaction_coordinators.h"
 #include "broker/replica/driver/topic_catalog.h"
 #include "broker/service/admin/partition_findings.h"
+#include "metadata/image/retention_rules.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
@@ -30,7 +31,14 @@ std::string OffsetsOf(std::string_view partition, Offset from, Offset to) {
   return Cat(partition, ", offsets ", from.value(), " to ", to.value() - 1);
 }
 
-std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition, Offset next) {
+bool IsCompacted(const metadata::MetadataImage& image, const metadata::TopicState& topic) {
+  const metadata::TopicDefaults defaults = metadata::WithClusterDefaults(image.configs(), {});
+  return metadata::EffectiveTopicConfig(topic.configs, defaults).compact;
+}
+
+// How readers get past damage that ends before `next`, and what that costs.
+std::string WayPast(const metadata::MetadataImage& image, const metadata::TopicState& topic,
+                    PartitionIndex partition, Offset next) {
   const std::string where = Cat(topic.name, " --partition ", partition.value());
   if (topic.name == kTransactionsTopic) {
     return Cat(
@@ -51,25 +59,38 @@ std::string WayPast(const metadata::TopicState& topic, PartitionIndex partition,
     return Cat(
         "Check whether the disk is failing. If the bucket has these records, consumers get them "
         "from there. Otherwise uploads wait, and 'catamaran tier repair ",
-        where, " --accept-loss' gives up only these records.");
+        where, "' names the lost offsets. With --accept-loss, it gives up only those.");
   }
-  return Cat(
-      "To let a group continue after these records, stop it and run 'catamaran group reset-offsets "
-      "GROUP --topic ",
-      where, " --to-offset ", next.value(),
-      "'. This finding lasts until they are repaired or deleted: 'catamaran topic delete-records ",
-      where, " --before ", next.value(),
-      "' deletes them and all earlier ones. Check whether the disk is failing.");
+  const std::string skip =
+      Cat("Check whether the disk is failing. To let a group continue after these records, stop it "
+          "and run 'catamaran group reset-offsets GROUP --topic ",
+          where, " --to-offset ", next.value(),
+          "'. This finding lasts until they are repaired or deleted");
+  if (metadata::IsProtected(topic.configs))
+    return Cat(skip, ". The topic is protected, so only its retention or compaction deletes them.");
+  return Cat(skip, ": 'catamaran topic delete-records ", where, " --before ", next.value(),
+             "' deletes them and all earlier ones",
+             IsCompacted(image, topic) ? ", including the current values of their keys" : "",
+             ". With --dry-run, it says how many those are.");
 }
 
-std::string_view MightBeElsewhere(const metadata::MetadataImage& image,
-                                  const metadata::TopicState& topic, const TopicPartitionId& id) {
+// Where the damaged records might still exist: sentences with a space after them, or nothing.
+std::string MightBeElsewhere(const metadata::MetadataImage& image,
+                             const metadata::TopicState& topic, const TopicPartitionId& id) {
+  std::string text;
   const metadata::PartitionState* state = image.FindPartition(id);
-  const metadata::TopicDefaults defaults = metadata::WithClusterDefaults(image.configs(), {});
-  const bool is_compacted = metadata::EffectiveTopicConfig(topic.configs, defaults).compact;
-  if (!is_compacted || state == nullptr || state->replicas.size() == 1) return "";
-  return "The topic is compacted, so another damaged replica might still have these records. Save "
-         "the directories of the partition on all brokers before you delete any. ";
+  if (IsCompacted(image, topic) && state != nullptr && state->replicas.size() > 1) {
+    text =
+        "The topic is compacted, so another damaged replica might still have these records. Save "
+        "the directories of the partition on all brokers before you delete any. ";
+  }
+  if (topic.mirror && topic.mirror->follows() && !topic.mirror->is_restore()) {
+    text +=
+        Cat("The topic follows a mirror. If the source still has all its records, delete the "
+            "topic here, and the mirror copies it again. 'catamaran topic delete ",
+            topic.name, " --dry-run' says how many records that erases. ");
+  }
+  return text;
 }
 
 std::set<BrokerId> FencedReplicas(const TopicPartitionId& id,
@@ -106,8 +127,8 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
       finding.action =
           "Start the brokers that are named: their replicas might have these records. If the disk "
           "of one is lost, start it with an empty data directory. If one is running, its log says "
-          "why it can't read its replica: repair that, or stop it and remove the directory of "
-          "the partition.";
+          "why it can't read its replica: repair that, or stop it and move the directory of the "
+          "partition out of its data directory.";
     }
     if (topic->deletion && finding.action.empty()) {
       finding.action =
@@ -115,14 +136,16 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
     }
     if (range && finding.action.empty()) {
       finding.action =
-          Cat(MightBeElsewhere(image, *topic, id), WayPast(*topic, id.partition, range->to));
+          Cat(MightBeElsewhere(image, *topic, id), WayPast(image, *topic, id.partition, range->to));
     }
   }
   if (items.empty()) return;
   if (finding.action.empty()) {
     finding.action =
         "No other replica can take over. Fix the disk or restore the partition's directory, and "
-        "restart the broker. Otherwise delete the topic.";
+        "restart the broker. To give up only this partition, stop the broker, move that directory "
+        "out of the data directory, and start the broker. The finding partition_lost then says "
+        "what is missing.";
   }
   finding.message = Cat("Damaged on broker ", self.value(), ": ", Enumerated(items), ".");
   finding.count = std::ssize(items);
@@ -163,6 +186,8 @@ void AddMissing(const Losses::View& losses, const metadata::MetadataImage& image
       "rewound, or this broker's files were damaged. On the broker's "
       "machine, 'catamarand aside list DATA_DIRECTORY' shows what was kept, and 'catamarand aside "
       "read' prints its records. 'catamarand inspect-log' reads a damaged or contradicting log. "
+      "Records that you write again follow the newer ones, so in a compacted topic they replace "
+      "newer values. "
       "Then confirm the loss with 'catamarand aside confirm "
       "DATA_DIRECTORY'.";
   finding.count = std::ssize(missing);

@@ -21,6 +21,8 @@ struct Gathered {
   std::vector<PartitionHealth> examples;
   std::vector<std::string> shortfalls;  // of some lost ones: what their longest log lacks
   std::string of_trash;                 // advice, if some are in the trash
+  bool has_tiered = false;
+  bool has_mirrored = false;  // that still follow a mirror
 };
 
 // Whether its logs are being compared, since a broker with an eligible replica is running.
@@ -59,8 +61,12 @@ std::string ShortfallOf(const WalkedPartition& partition) {
   for (const metadata::LogEnd& log : state.log_ends) end = std::max(end, log.end);
   end = std::max(end, state.log_start);
   if (end >= state.committed.end) return "";
-  return Cat(partition.topic.name, "-", partition.index.value(), " lacks at least the offsets ",
-             end.value(), " to ", state.committed.end.value() - 1, ".");
+  const std::string name = Cat(partition.topic.name, "-", partition.index.value());
+  if (state.tier) end = std::max(end, state.tier->end());
+  if (end >= state.committed.end)
+    return Cat("The bucket has ", name, " up to offset ", end.value() - 1, ".");
+  return Cat(name, " lacks at least the offsets ", end.value(), " to ",
+             state.committed.end.value() - 1, ".");
 }
 
 // kUnspecified: the partition has no problem to report.
@@ -112,6 +118,19 @@ void AddBrokers(const PartitionState& state, HealthKind kind, const metadata::Me
   }
 }
 
+// The last resort for partitions without a leader, and what it costs. It names the partition, since
+// the topic's other partitions might only wait for a broker.
+std::string UncleanElectionAdvice(const Gathered& gathered) {
+  return Cat(
+      "run 'catamaran partition elect-leaders --topic TOPIC --partition N --unclean'. The longest "
+      "running replica then leads, and the records that it lacks, possibly all, are lost "
+      "permanently. New records get their offsets, so reset the groups and queues that are past "
+      "the new end.",
+      gathered.has_tiered ? " A tiered partition keeps the records that the bucket has." : "",
+      gathered.has_mirrored ? " A mirror copies the lost records again if its source has them."
+                            : "");
+}
+
 // The severity and texts of a finding about partitions of one kind.
 struct Words {
   HealthSeverity severity = HealthSeverity::kCritical;
@@ -127,45 +146,39 @@ Words WordsOf(HealthKind kind, const Gathered& gathered) {
       "Start these brokers if they are down, or make room if their disks are full. Their replicas "
       "catch up automatically.";
   switch (kind) {
-    case HealthKind::kPartitionLost:
-      if (!gathered.shortfalls.empty()) {
-        std::string message =
-            Cat(unled, ": every replica has lost acknowledged records. The replicas are on ", names,
-                ".");
-        for (const std::string& shortfall : gathered.shortfalls) message += Cat(" ", shortfall);
-        return {
-            HealthSeverity::kCritical, message,
-            "If you have the partition's directory, stop the broker, put the directory back and "
-            "start the broker. Otherwise run 'catamaran partition elect-leaders --topic TOPIC "
-            "--unclean'. The longest log then leads, and new records get the lost offsets."};
-      }
-      return {
-          HealthSeverity::kCritical,
-          Cat(unled, ": every data directory with ", one ? "its" : "their",
-              " acknowledged records was lost. The replicas are on ", names, "."),
-          "Run 'catamaran partition elect-leaders --topic TOPIC --unclean'. It elects any running "
-          "replica, with the records that this one has. The others, possibly all, are lost "
-          "permanently. Or delete the topic."};
+    case HealthKind::kPartitionLost: {
+      std::string message = Cat(unled,
+                                gathered.shortfalls.empty()
+                                    ? Cat(": every data directory with ", one ? "its" : "their",
+                                          " acknowledged records was lost.")
+                                    : ": every replica has lost acknowledged records.",
+                                " The replicas are on ", names, ".");
+      for (const std::string& shortfall : gathered.shortfalls) message += Cat(" ", shortfall);
+      return {HealthSeverity::kCritical, message,
+              Cat("If you have the partition's directory, stop the broker, put the directory back "
+                  "and start the broker. If you don't, or the partition still has no leader, ",
+                  UncleanElectionAdvice(gathered))};
+    }
     case HealthKind::kPartitionAwaitsAll:
-      return {
-          HealthSeverity::kCritical,
-          Cat(unled,
-              ": the running replicas might have lost acknowledged records in a crash or to "
-              "damage, so the election waits for the other replicas' logs. Missing: ",
-              names, "."),
-          "Start these brokers with their data directories. If one is running, its log says why it "
-          "can't read its replica. If one is lost permanently, run "
-          "'catamaran partition elect-leaders --topic TOPIC --unclean', which might lose records."};
+      return {HealthSeverity::kCritical,
+              Cat(unled,
+                  ": the running replicas might have lost acknowledged records in a crash or to "
+                  "damage, so the election waits for the other replicas' logs. Missing: ",
+                  names, "."),
+              Cat("Start these brokers with their data directories. If one is running, its log "
+                  "says why it can't read its replica. If one is lost permanently, ",
+                  UncleanElectionAdvice(gathered))};
     case HealthKind::kPartitionAwaitsOne:
       return {HealthSeverity::kCritical,
               Cat(unled, " and can't be read or written. ",
                   one ? "It needs one broker that has all its"
                       : "Each needs one broker that has all its",
                   " acknowledged records. Missing: ", names, "."),
-              "Start these brokers with their data directories: one for each partition is enough. "
-              "If all are lost permanently, run 'catamaran partition elect-leaders --topic TOPIC "
-              "--unclean', which might lose records. If a partition has no replica left, first "
-              "start one of these brokers with an empty directory and --data.accept_loss=true."};
+              Cat("Start these brokers with their data directories: one for each partition is "
+                  "enough. If all are lost permanently, ",
+                  UncleanElectionAdvice(gathered),
+                  " If a partition has no running replica, first start one of these brokers with "
+                  "an empty directory and --data.accept_loss=true, and keep the old directory.")};
     case HealthKind::kPartitionBelowMinInSync:
       return {
           HealthSeverity::kCritical,
@@ -226,6 +239,9 @@ void AddPartitionFindings(const HealthInputs& inputs, std::vector<HealthFinding>
     if (kind == HealthKind::kUnspecified) return;
     Gathered& all = gathered[kind];
     ++all.count;
+    const auto& mirror = partition.topic.mirror;
+    all.has_tiered |= static_cast<bool>(partition.state.tier);
+    all.has_mirrored |= mirror && mirror->follows() && !mirror->is_restore();
     if (all.of_trash.empty()) all.of_trash = metadata::AdviceIfInTrash(partition.topic);
     AddBrokers(partition.state, kind, inputs.image, &all.brokers);
     if (all.examples.size() < kHealthPartitionsMax) {

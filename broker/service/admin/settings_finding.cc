@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "broker/service/admin/partition_findings.h"
 #include "metadata/image/agreed_settings.h"
+#include "metadata/image/dynamic_config.h"
 
 namespace catamaran::broker {
 namespace {
@@ -55,9 +56,11 @@ void AddSettingsFinding(const metadata::MetadataImage& image,
   std::vector<std::string> sentences;
   std::set<BrokerId> deviants;
   std::string governed;
+  bool is_of_topics = false;
   for (const metadata::SettingDifference& difference : differences) {
     if (sentences.size() < kDifferencesNamedMax) sentences.push_back(SentencesAbout(difference));
     AddDeviants(difference, &deviants);
+    is_of_topics |= difference.name.starts_with(metadata::kTopicDefaultPrefix);
     if (difference.in_force.has_value() && governed.empty()) governed = difference.name;
   }
   if (differences.size() > sentences.size())
@@ -70,6 +73,11 @@ void AddSettingsFinding(const metadata::MetadataImage& image,
     finding.action +=
         Cat(" Or set it for all with 'catamaran config set cluster ", governed,
             "=VALUE', which also works if the brokers with the other value are gone.");
+  }
+  if (is_of_topics) {
+    finding.action +=
+        " A default of topics can delete records, also in the bucket. Before you choose a value in "
+        "either way, 'catamaran config set cluster KEY=VALUE --dry-run' says how many.";
   }
   finding.count = std::ssize(differences);
   NameBrokers(deviants, &finding);

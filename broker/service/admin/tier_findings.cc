@@ -78,8 +78,11 @@ void AddTierFindings(const TierStatus& status, const metadata::MetadataImage& im
        .message = "The bucket has a catalog that this cluster doesn't know. A copy of the cluster "
                   "uses the same bucket, or the metadata was rolled back. Retention deletes no "
                   "tiered records, also not from the disks.",
-       .action = "Stop the copy, or give it a copy of the bucket. Then run 'catamaran tier "
-                 "confirm' on the cluster that keeps this bucket.",
+       .action = "Stop the copy, or give it a copy of the bucket. After a rollback, save the "
+                 "records from after the backup with 'catamaran tier restore TOPIC --as NAME --set "
+                 "local.retention.bytes=-1', which needs room for them on the disks. "
+                 "Then run 'catamaran tier confirm' on the cluster that keeps this bucket, which "
+                 "lets it delete the other side's objects.",
        .count = 1});
 }
 

@@ -58,15 +58,17 @@ HealthFinding FindingOfTransactions(const OpenTransactionStats& stats,
                                     const metadata::MetadataImage& image) {
   if (stats.open_long == 0) return {};
   const int64_t minutes = stats.oldest_age / std::chrono::minutes(1);
-  return {.severity = HealthSeverity::kWarning,
-          .message = Cat("A transaction of producer id ", stats.oldest_producer.value(),
-                         ", open for ", Plural(minutes, "minute"), ", holds up ",
-                         WaitingParticipantText(stats.oldest_at, image), ".",
-                         stats.open_long > 1 ? " Other partitions or groups wait, too." : ""),
-          .action =
-              "'catamaran transaction list -o wide' shows its id and timeout. If its producer has "
-              "failed and won't resume it, end it with 'catamaran transaction abort ID'.",
-          .count = stats.open_long};
+  return {
+      .severity = HealthSeverity::kWarning,
+      .message = Cat("A transaction of producer id ", stats.oldest_producer.value(), ", open for ",
+                     Plural(minutes, "minute"), ", holds up ",
+                     WaitingParticipantText(stats.oldest_at, image), ".",
+                     stats.open_long > 1 ? " Other partitions or groups wait, too." : ""),
+      .action =
+          "'catamaran transaction list -o wide' shows its id and timeout. If its producer has "
+          "failed and won't resume it, end it with 'catamaran transaction abort ID', which "
+          "discards all its records. 'catamaran transaction describe ID' shows their partitions.",
+      .count = stats.open_long};
 }
 
 }  // namespace
@@ -85,7 +87,8 @@ void AddWorkFindings(const std::vector<QueueWatch::Sample>& queues,
       FindingOfQueues(queues, &QueueCounts::dead, DeadRecordsSentence,
                       "'catamaran queue describe QUEUE' names the topic with their dead letters. "
                       "Fix the cause, and then run 'catamaran queue redrive QUEUE'. If they "
-                      "were rightly rejected, run 'catamaran queue discard QUEUE'."));
+                      "were rightly rejected, run 'catamaran queue discard QUEUE', after which "
+                      "they can't be redriven."));
   add(HealthKind::kTransactionOpenLong, FindingOfTransactions(transactions, image));
 }
 

@@ -54,7 +54,8 @@ Findings JudgeDiskSpace(const DoctorFacts& facts) {
   const std::string found = Cat(FormatBytes(free), " of ", FormatBytes(total), " free (",
                                 FormatFixed(share * 100, 0), " %)");
   const std::string advice =
-      "Free disk space, use a larger disk, or lower retention.ms or retention.bytes.";
+      "Use a larger disk, or remove other programs' files. Before you delete records for room, "
+      "read the page 'Disk full' of the manual.";
   if (disk->free_bytes < kFreeBytesMin) return {Failed(disk->directory, found, advice)};
   if (share < kFreeShareWanted) return {Warning(disk->directory, found, advice)};
   return {Ok(disk->directory, found)};
