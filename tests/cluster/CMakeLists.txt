@@ -71,6 +71,13 @@ foreach(name rescue_test tier_test unconfirmed_test)
     COMMAND python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand>)
 endforeach()
+if(NOT CATAMARAN_SANITIZE)  # the address sanitizer allows no preloaded library
+  foreach(suite FullDisk Bucket Brokers Damage Work)
+    catamaran_check(NAME cluster_advice_test.${suite} LABELS cluster TIMEOUT 600
+      COMMAND env FAILING_SYNC=$<TARGET_FILE:failing_sync> python3 tests/cluster/advice_test.py
+              --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand> ${suite})
+  endforeach()
+endif()
 # Debian's Python has gRPC.
 foreach(suite Calls Kills)
   catamaran_check(NAME cluster_queue_workers_test.${suite} LABELS cluster TIMEOUT 400

@@ -65,6 +65,7 @@ class DiskFull(unittest.TestCase):
         self.cluster.wait_until_healthy()
         self.assertTrue(self.writes())
 
+    # Follows the advice of storage_full.
     def test_a_larger_file_system(self):
         self.fill()
         subprocess.run(["mount", "-o", "remount,size=200m", self.broker.data], check=True)
@@ -300,6 +301,7 @@ class Losses(unittest.TestCase):
                 self.assertIn("new-0, offset 0 (the cluster doesn't have this topic)",
                               self.lose_a_majority(cluster, meanwhile, stop, forgets_a_term=how == "kill"))
 
+    # Follows the advice of committed_data_missing.
     def test_committed_records_are_kept_aside_without_a_new_topic(self):
         cluster = self.three()
         _, second, third = cluster.brokers

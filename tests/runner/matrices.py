@@ -8,6 +8,10 @@ MATRICES = {
         "cluster_damage_matrix_test.Killed", "cluster_damage_matrix_test.KilledWithJournal",
         "cluster_damage_matrix_test.Stopped", "cluster_damage_cases_test.Holes", "cluster_warnings_test.Losses"
     ],
+    "health's advice": [
+        "cluster_advice_test.Bucket", "cluster_advice_test.Brokers", "cluster_advice_test.Damage",
+        "cluster_advice_test.Work"
+    ],
     "faults under load": ["fault_storm_check", "slow_disk_check", "stuck_follower_check", "kafka_broker_kill"],
     "crash points and seeds": [
         "raft_test.StoreCrashTest", "raft_test.StoreFaultTest", "sim_test.Seed/ConsumeSeedTest",
