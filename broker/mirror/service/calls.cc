@@ -57,6 +57,9 @@ void MapCopiedGroups(FieldMap<internal::v1::CopyOffsetsResponse> map, CopiedGrou
   map(groups.listed, CATAMARAN_FIELD(listed));
   map(groups.kept, CATAMARAN_FIELD(kept));
   map(groups.problems, CATAMARAN_FIELD(problems));
+  map(groups.own, CATAMARAN_FIELD(own), MapCopiedOffset);
+  map(groups.before_adoption, CATAMARAN_FIELD(before_adoption), MapCopiedOffset);
+  map(groups.last_copied_at, CATAMARAN_FIELD(last_copied_at_ms));
 }
 
 void MapPartitionOrder(FieldMap<internal::v1::ReturnRecordsRequest> map, PartitionOrder& order) {

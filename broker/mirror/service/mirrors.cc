@@ -31,13 +31,13 @@ void MergeReport(const MirrorReport& one, MirrorReport* all) {
 
 }  // namespace
 
+// The parts of one mirror on this broker. Call AnswerCallers before it's destroyed.
 struct Mirrors::Running {
   mirror::Feeds feeds;
   mirror::MirrorController controller;
-  mirror::SourceClient verifier{feeds.context.sources, feeds.mirror, feeds.life};
-  mirror::Verifications verifications{feeds.life};
+  mirror::RecordsVerifications verifications{&feeds};
   mirror::PartitionReturns returns{&feeds};
-  Duration troubled_for{0};  // its rounds
+  Duration troubled_for{0};  // how long its rounds have had problems
 
   void AnswerCallers() {
     controller.Resign();
@@ -46,12 +46,14 @@ struct Mirrors::Running {
   }
 };
 
+// One call of PreviewAcls, with its own connections, since the mirror might not exist yet.
 struct Mirrors::Preview {
   mirror::SourceClient client;
   Reply<mirror::AclPlan> reply;
   std::optional<mirror::Survey> survey;
 };
 
+// A report that waits for the offsets of its logs. It's answered once, at the latest by a timer.
 struct Mirrors::Pending {
   MirrorReport report;
   Reply<MirrorReport> reply;
@@ -137,6 +139,13 @@ void Mirrors::Watch() {
   if (is_watching_) life_.After(kMirrorWatchInterval, [this] { Watch(); });
   MutexLock lock(&mu_);
   health_ = std::move(health);
+}
+
+void Mirrors::CheckInvariants() const {
+  for (const auto& [name, one] : running_) {
+    one->feeds.CheckInvariants();
+    one->controller.CheckInvariants();
+  }
 }
 
 void Mirrors::AddFindings(StorageTrouble* trouble) const {
@@ -253,9 +262,7 @@ void Mirrors::Verify(std::string name, mirror::VerifyRequest request,
     if (!self->running_.contains(name)) return reply(mirror::ControllerChanges());
     Running& one = *self->running_.at(name);
     if (!request.partition.has_value()) return one.controller.Verify(request, std::move(reply));
-    one.verifications.Ask(
-        request, std::bind_front(mirror::VerifyRecords, &one.feeds, &one.verifier, request),
-        std::move(reply));
+    one.verifications.Ask(request, std::move(reply));
   });
 }
 
@@ -270,6 +277,7 @@ void Mirrors::PreviewAcls(metadata::Mirror planned, Reply<mirror::AclPlan> reply
     const auto seen = [this, one, planned, image](const mirror::SourceSnapshot& snapshot) {
       mirror::AclPlan plan = mirror::Comparison{snapshot, planned, image}.Acls(/*foresees=*/true);
       plan.problems.AddAll(snapshot.gaps);
+      mirror::Comparison{snapshot, planned, image}.FindDenied(&plan.problems);
       one->reply(std::move(plan));
       std::erase_if(previews_, [one](const auto& each) { return each.get() == one; });
     };

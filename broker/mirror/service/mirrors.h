@@ -18,12 +18,18 @@ class MirrorChange;
 class MirrorInspection;
 class Restores;
 
+// From this level on, a promotion can be a dry run, and coordinators name the offsets that clients
+// have committed in mirrored topics.
+inline constexpr int32_t kFeatureLevelOfMirrorProofs = 20;
+
 // As in mirror_service.proto.
 struct PromotionRequest {
   std::set<std::string> topics;  // empty: all
   bool is_forced = false;
   bool writers_stopped = false;
-  bool operator==(const PromotionRequest&) const = default;
+  bool is_dry_run = false;
+  bool keeps_own = false;
+  auto operator<=>(const PromotionRequest&) const = default;
 };
 struct PromotionResult {
   bool is_finished = false;
@@ -41,6 +47,8 @@ struct VerifyResult {
   Remarks notes;
   int64_t records = 0;
   int32_t groups = 0;
+  bool is_partial = false;
+  bool is_unreadable = false;
 };
 
 }  // namespace mirror
@@ -72,6 +80,7 @@ class Mirrors : public std::enable_shared_from_this<Mirrors> {
                      Reply<mirror::PartitionOutcome> reply);
   void CopyOffsets(BrokerId coordinator, OffsetCopies copies, Reply<CopiedGroups> reply);
   void AddFindings(StorageTrouble* trouble) const;
+  void CheckInvariants() const;  // only on the executor, or in a simulation
   mirror::Restores& restores() { return *restores_; }
 
  private:

@@ -29,6 +29,8 @@ v1::VerifyMirrorResponse VerifiedOf(const mirror::VerifyResult& result) {
                                          result.differences.all().end());
   response.mutable_notes()->Assign(result.notes.all().begin(), result.notes.all().end());
   response.set_group_count(result.groups);
+  response.set_partial(result.is_partial);
+  response.set_unreadable(result.is_unreadable);
   return response;
 }
 
