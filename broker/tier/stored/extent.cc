@@ -62,8 +62,7 @@ class ExtentFinder : public Steps<ExtentFinder> {
     }
     if (chosen_) return TakeChosen(*chosen_);
     // To choose the known head is to refuse what the other side has added to it.
-    extent_.is_chosen =
-        terms_.is_contested && known_head_ && IsChosen(known_head_->object.history());
+    extent_.is_chosen = terms_.has_fork && known_head_ && IsChosen(known_head_->object.history());
     extent_.is_chosen ? NameOthers() : TakeNewest();
   }
 
@@ -98,9 +97,12 @@ class ExtentFinder : public Steps<ExtentFinder> {
     if (newest == later.end() || (extent_.head && newest->name.epoch < extent_.head->object.epoch))
       return NameOthers();
     extent_.is_unproven = terms_.has_fork && !IsKnown(newest->name.history());
-    // Who chooses in one partition doesn't want the other side's records in the next.
-    extent_.needs_choice = extent_.is_unproven && (LastHistories(later).size() > 1 ||
-                                                   (terms_.is_contested && !terms_.chosen.empty()));
+    // Before a confirmation, a person usually wants the uploads that a rollback has cut off. But
+    // who chooses in one partition doesn't want the other side's records in the next.
+    const bool might_be_unwanted =
+        terms_.is_contested ? !terms_.chosen.empty() : known_head_.has_value();
+    extent_.needs_choice =
+        extent_.is_unproven && (might_be_unwanted || LastHistories(later).size() > 1);
     std::copy_if(
         later.rbegin(), later.rend(), std::back_inserter(heads_), [&](const StoredObject& each) {
           return each.name.epoch == newest->name.epoch && each.name.end == newest->name.end;
@@ -148,7 +150,7 @@ class ExtentFinder : public Steps<ExtentFinder> {
     });
     extent_.needs_choice |= leaves_out && terms_.is_contested && !extent_.is_chosen;
     if (!leaves_out && !extent_.needs_choice) histories_.clear();
-    if (extent_.needs_choice && terms_.is_contested && known_head_) OfferKnownHead();
+    if (extent_.needs_choice && known_head_) OfferKnownHead();
     DateHistories(bucket_, partition_, std::move(histories_), Step(&ExtentFinder::OnDated));
   }
 

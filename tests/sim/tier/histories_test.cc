@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "tests/sim/tier/fixture.h"
 
 namespace catamaran::sim {
@@ -178,6 +179,26 @@ TEST_F(TierHistoriesTest, DeletedRecordsOfTwoHistoriesNeedAChoice) {
   EXPECT_EQ(ReadFrom(0), "0-159");
 }
 
+TEST_F(TierHistoriesTest, UploadsThatNoCatalogNamesNeedAChoiceAfterAConfirmation) {
+  WriteAndWait(40);
+  const std::string ours = IdOf(Keys().back());
+  Fork([&] {
+    Run(10s);
+    refuses_ = [](const HttpCall& call) {
+      return call.method == "PUT" && absl::StrContains(KeyOf(call), "catalog/");
+    };
+    WriteAndWait(20);
+  });
+  refuses_ = [](const HttpCall&) { return false; };
+  ForkAndWrite(0);
+  Confirm();
+  Purge();
+  EXPECT_THAT(RestoreAsSaved().status().ToString(), HasSubstr(ours));
+  v1::RestoreTopicRequest request;
+  request.add_histories(ours);
+  EXPECT_EQ(RestoreAsSaved(request).value().partitions(0).end_offset(), 40);
+}
+
 TEST_F(TierHistoriesTest, AHistoryThatARepairNamesCanBeLookedAt) {
   WriteAndWait(40);
   ForkAndWrite(20);
@@ -330,19 +351,21 @@ TEST_P(TierHistoriesFaultsTest, ReadersGetOnlyOurRecordsAndAllThatStillExist) {
   Confirm();
   // A restore has no disks to help it, so it can lack more.
   if (random_.OneIn(2)) {
-    if (random_.OneIn(2)) Purge();
+    const bool is_purged = random_.OneIn(2);
+    if (is_purged) Purge();
     if (const auto restored = RestoreAsSaved(); restored.ok()) {
       Unread();
-    } else {
+    } else if (!is_purged || !absl::StrContains(restored.status().message(), "with --history")) {
       EXPECT_THAT(restored.status().ToString(), HasSubstr("has no objects"));
     }
     topic_ = "t";
-    if (Running().metadata()->image()->FindTopic("t") == nullptr) return;
+    if (is_purged) return;
   }
   Verify();  // nobody repairs by hand
   Run(20s);
   WriteSome();
   EXPECT_EQ(State().end(), Offset(ends_[0])) << "B9: the uploads wait";
+  Restart();  // the cache can still have a lost object's records
   const std::set<int64_t> unread = Unread();
   EXPECT_THAT(unread, testing::IsSubsetOf(excused_)) << "B9";
   EXPECT_EQ(unread.empty(), Findings().empty());
