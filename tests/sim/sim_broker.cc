@@ -248,6 +248,7 @@ broker::BrokerSeams SimBroker::Seams() {
 
 broker::NodeOptions SimBroker::NodeOptions() const {
   broker::NodeOptions options;
+  options.authorizer = authorizer_;
   options.replicas.replica_lag_max = plan_.replica_lag_max;
   options.replicas.free_bytes_min = plan_.free_bytes_min;
   options.replicas.scrub = {plan_.brokers > 1 ? kScrubBytesPerSecond : 0, kScrubRound};

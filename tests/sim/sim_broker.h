@@ -62,6 +62,8 @@ class SimBroker {
   // From the next start on. `tap` must outlive the broker's lives.
   void Tap(ServerTap* tap) { tap_ = tap; }
   void UseBucket(SimBucket* bucket) { bucket_ = bucket; }  // likewise
+  // Likewise. It decides about the rights of clients, and must outlive that run of the broker.
+  void UseAuthorizer(const broker::Authorizer* authorizer) { authorizer_ = authorizer; }
   using OpenSource = std::function<absl::StatusOr<broker::mirror::Source>(Transport*)>;
   void UseSource(SimNetwork* network, OpenSource open) {  // likewise, with a network of its own
     source_network_ = network;
@@ -126,6 +128,7 @@ class SimBroker {
   SimBucket* bucket_ = nullptr;
   SimNetwork* source_network_ = nullptr;
   OpenSource open_source_;
+  const broker::Authorizer* authorizer_ = broker::AllowEverything();
   bool has_old_copy_ = false;  // was put back in some life
   std::vector<std::string> warnings_;
   std::map<TopicPartitionId, int32_t> partition_epochs_;  // past those that were traced

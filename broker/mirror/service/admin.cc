@@ -4,6 +4,8 @@
 #include "broker/mirror/schemas/check.h"
 #include "broker/mirror/sources.h"
 #include "broker/service/access.h"
+#include "metadata/controller/placement.h"
+#include "metadata/image/dynamic_config.h"
 #include "metadata/image/mirror_records.h"
 
 namespace catamaran::broker::mirror {
@@ -35,6 +37,7 @@ absl::StatusOr<metadata::Mirror> CreatedState(const NewMirror& request,
   if (request.from.has_value() && *request.from < TimestampMs(0))
     return MakeError(Reason::kInvalidArgument, "`from_ms` can't be negative.");
   state.from = request.from.value_or(kNoTimestamp);
+  state.has_first_topics = known.has_first_topics;
   if (request.adopts)
     state.adopts_since = known.adopts_since > 0 ? known.adopts_since : image.revision().value();
   if (known.revision == 0 || state == known) return state;
@@ -136,6 +139,23 @@ std::vector<BrokerId> MirrorInspection::OtherCheckers() const {
   return others;
 }
 
+RoomForCopy MirrorInspection::RoomFor(const std::string& source) const {
+  constexpr char kFactorName[] = "cluster.default_replication_factor";
+  const metadata::ImageRef image = context_->metadata->image();
+  const auto own = context_->own_config.find(kFactorName);
+  int64_t factor =
+      own == context_->own_config.end() ? 0 : ParseNumber<int64_t>(own->second).value_or(0);
+  factor = metadata::DynamicNumber(image->configs(), kNoBroker, kFactorName).value_or(factor);
+  if (factor == 0)
+    factor =
+        std::min<int64_t>(std::ssize(image->brokers()), metadata::kDefaultReplicationFactorMax);
+  RoomForCopy room{.replication_factor = static_cast<int32_t>(factor),
+                   .has_mirror = image->mirrors().contains(source)};
+  if (const FreeSpace space = context_->replicas->free_space(); space.total_bytes > 0)
+    room.free_bytes = static_cast<int64_t>(space.free_bytes);
+  return room;
+}
+
 void MirrorInspection::CheckHere(const std::string& source, const Selection& selection,
                                  std::function<void(Verdict)> done) const {
   if (context_->sources != nullptr)
@@ -168,6 +188,16 @@ absl::StatusOr<BrokerId> MirrorInspection::FindVerifier(const std::string& sourc
                              FindTopic(*context_, BrokerItself(), Operation::kDescribe, copy->id));
   request->partition = {copy->id, partition};
   return context_->router.FindLeader(call_, *known, partition);
+}
+
+absl::Status MirrorInspection::CheckDryRunOfPromotion() const {
+  const int32_t level = context_->metadata->image()->feature_level();
+  if (level >= kFeatureLevelOfMirrorProofs) return absl::OkStatus();
+  return MakeError(Reason::kUnsupportedVersion,
+                   Cat("A dry run of a promotion needs feature level ", kFeatureLevelOfMirrorProofs,
+                       ", and the cluster uses ", level,
+                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+                   {{"feature_level", Cat(level)}});
 }
 
 void MirrorInspection::Verify(std::string source, VerifyRequest request,

@@ -42,6 +42,13 @@ struct ResumeRequest {
   std::optional<bool> follows_deletions;
 };
 
+// What this cluster has for the copy of a source.
+struct RoomForCopy {
+  int32_t replication_factor = 1;     // of new topics
+  std::optional<int64_t> free_bytes;  // on this broker's disk
+  bool has_mirror = false;            // so a part of the copy can be on the disks already
+};
+
 struct DescribedMirrors {
   metadata::ImageRef image;
   std::vector<std::pair<metadata::Mirror, MirrorReport>> mirrors;  // sorted by name
@@ -59,11 +66,15 @@ class MirrorInspection {
 
   // All mirrors if `source` is empty. Otherwise `topic` must be empty or one of that mirror's.
   void Describe(std::string source, std::string topic, Reply<DescribedMirrors> reply) const;
+  // kUnsupportedVersion while the controller might be a broker that would take a dry run of a
+  // promotion for a real one. Check that before the call is forwarded.
+  absl::Status CheckDryRunOfPromotion() const;
   // The other brokers that must check a source, too: none for a forwarded call.
   std::vector<BrokerId> OtherCheckers() const;
   // Checks the source from this broker. `source` has passed CheckSourceName.
   void CheckHere(const std::string& source, const Selection& selection,
                  std::function<void(Verdict)> done) const;
+  RoomForCopy RoomFor(const std::string& source) const;
   // The plan's commands add all ACLs that a mirror with this selection would copy.
   void PreviewAcls(const std::string& source, SelectedNames selection, Reply<AclPlan> reply) const;
   // The broker that runs a comparison: the leader of the partition, or the controller if `topic` is

@@ -80,11 +80,12 @@ class LocalGroupsReader : public std::enable_shared_from_this<LocalGroupsReader>
   }
 
   void AddOffset(const std::string& group, const std::string& topic, int32_t partition,
-                 Offset offset, const std::string& metadata) {
+                 Offset offset, const std::string& metadata, bool is_copied = false) {
     constexpr size_t kBytesPerEntry = 100;
     if (!question_.topics.contains(topic) || offset < Offset(0)) return;
     bytes_ += kBytesPerEntry + metadata.size();
     groups_[group].offsets[topic][partition] = {offset, metadata};
+    if (is_copied) groups_[group].copied.emplace(topic, partition);
   }
 
   // ---- this broker ----
@@ -113,7 +114,8 @@ class LocalGroupsReader : public std::enable_shared_from_this<LocalGroupsReader>
           const metadata::ImageRef image = context_.metadata->image();
           for (const auto& [id, stored] : offsets) {
             if (const metadata::TopicRef topic = image->FindTopic(id.topic))
-              AddOffset(group, topic->name, id.partition.value(), stored.offset, stored.metadata);
+              AddOffset(group, topic->name, id.partition.value(), stored.offset, stored.metadata,
+                        stored.is_copied());
           }
           return absl::OkStatus();
         });
@@ -185,7 +187,8 @@ class LocalGroupsReader : public std::enable_shared_from_this<LocalGroupsReader>
     request.set_group(group);
     const auto take = [this, group](const v1::FetchOffsetsResponse& page) {
       for (const v1::PartitionOffset& one : page.offsets())
-        AddOffset(group, one.topic(), one.partition(), Offset(one.offset()), one.metadata());
+        AddOffset(group, one.topic(), one.partition(), Offset(one.offset()), one.metadata(),
+                  one.copied());
       return absl::OkStatus();
     };
     AskAt<v1::FetchOffsetsResponse>(broker, Method::kFetchOffsets, request, take);

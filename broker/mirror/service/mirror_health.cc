@@ -22,7 +22,7 @@ void MirrorHealth::AddFeed(const Feed& feed, bool is_paused) {
   const int64_t seconds = feed.LagMs() / 1'000;
   lag_records_ = std::min(lag_records_, INT64_MAX / 2) + feed.LagOffsets();
   lag_seconds_ = std::max(lag_seconds_, seconds);
-  if (feed.stored().stop != metadata::FeedStop::kNone) {
+  if (feed.stored().stop.reason != metadata::FeedStop::kNone) {
     if (HealthFinding* first = Count(HealthKind::kMirrorStopped, mirror))
       first->message = Cat("The mirror of ", name, " has stopped. ",
                            ExplainStop(feed.stored(), mirror, topic.name));

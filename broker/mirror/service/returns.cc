@@ -7,10 +7,7 @@ namespace catamaran::broker::mirror {
 metadata::FeedState FeedOf(const metadata::TopicState& topic, int32_t partition) {
   const auto& feed = topic.partitions[static_cast<size_t>(partition)].feed;
   if (feed) return *feed;
-  return {.promoted_start = Offset(0),
-          .promoted_stable = Offset(0),
-          .promoted_end = Offset(0),
-          .is_sealed = true};
+  return {.seal = {.start = Offset(0), .stable = Offset(0), .end = Offset(0), .is_done = true}};
 }
 
 bool HasWritesOff(const metadata::TopicState& topic) {
@@ -26,7 +23,7 @@ bool IsReturned(const metadata::TopicState& topic) {
 
 Offset ExpectedSourceEnd(const metadata::TopicState& topic, const metadata::FeedState& feed) {
   if (feed.returned.is_done && HasWritesOff(topic)) return Offset(INT64_MAX);
-  return feed.promoted_end + feed.returned.records;
+  return feed.seal.end + feed.returned.records;
 }
 
 std::string DescribeReturn(const metadata::TopicState& topic) {

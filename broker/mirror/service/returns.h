@@ -48,6 +48,9 @@ struct LocalGroup {
   std::map<std::string, Offsets> offsets;                             // by topic
   bool is_queue = false;
   bool has_members = false;
+  // The topics and partitions of those offsets that a mirror has copied, and no client has
+  // committed here.
+  std::set<std::pair<std::string, int32_t>> copied;
   bool operator==(const LocalGroup&) const = default;
 };
 using LocalGroups = std::map<std::string, LocalGroup>;

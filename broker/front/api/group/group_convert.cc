@@ -131,6 +131,7 @@ void ToProto(const TopicPartitionId& partition, const StoredOffset& offset,
     out->set_leader_epoch(offset.leader_epoch.value());
   }
   out->set_metadata(offset.metadata);
+  out->set_copied(offset.is_copied());
   if (offset.tombstones_from.has_value()) {
     out->set_tombstones_from(offset.tombstones_from->value());
   }

@@ -23,8 +23,7 @@ v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
                                    mirror::FeedReport feed) {
   const metadata::FeedState& state = *topic.partitions[index].feed;
   if (state.seal.is_done)
-    feed = {
-        .start = state.seal.start, .stable = state.seal.stable, .end = state.seal.end};
+    feed = {.start = state.seal.start, .stable = state.seal.stable, .end = state.seal.end};
   if (feed.leader_epoch == kNoLeaderEpoch) {
     feed.source_end = state.source_end;
     feed.complete_at = state.complete_at;
@@ -39,12 +38,15 @@ v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
   v1::MirrorProgress& progress = *out.mutable_progress();
   progress.set_state(StateOfFeed(mirror, *topic.mirror, state, !feed.trouble.empty()));
   if (std::min(feed.end, feed.source_end) >= Offset(0))
-    progress.set_lag(std::max<int64_t>(0, feed.source_end - std::max(feed.end, state.copied.origin)));
+    progress.set_lag(
+        std::max<int64_t>(0, feed.source_end - std::max(feed.end, state.copied.origin)));
   if (feed.complete_at != kNoTimestamp) progress.set_complete_as_of_ms(feed.complete_at.value());
   progress.set_aborted_count(state.seal.aborted);
   const bool has_stopped = progress.state() == v1::MIRROR_STATE_STOPPED;
   progress.set_problem(has_stopped ? mirror::ExplainStop(state, mirror.name, topic.name)
                                    : feed.trouble);
+  if (progress.problem().empty() && state.doubt.is_open() && topic.mirror->follows())
+    progress.set_problem(mirror::kDoubtExplanation);
   out.set_can_skip(has_stopped && state.can_skip());
   if (has_stopped && state.can_rewind()) {
     std::string& problem = *progress.mutable_problem();
@@ -57,7 +59,8 @@ v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
     v1::MirrorRewind& rewind = *out.mutable_rewind();
     rewind.set_first_offset(std::max(state.stop.cut_to, feed.start).value());
     rewind.set_last_offset(std::max(state.stop.to, feed.end).value() - 1);
-    rewind.set_differing_offset(state.stop.from.value());
+    const bool is_anywhere = state.stop.reason == metadata::FeedStop::kKeysDiffer;
+    rewind.set_differing_offset(is_anywhere ? rewind.first_offset() : state.stop.from.value());
   }
   return out;
 }

@@ -87,7 +87,9 @@ void ServePromoteMirror(const MirrorChange& change, const v1::PromoteMirrorReque
                         Reply<v1::PromoteMirrorResponse> reply) {
   mirror::PromotionRequest asked{.topics = {request.topics().begin(), request.topics().end()},
                                  .is_forced = request.force(),
-                                 .writers_stopped = request.writers_stopped()};
+                                 .writers_stopped = request.writers_stopped(),
+                                 .is_dry_run = request.validate_only(),
+                                 .keeps_own = request.keep_own()};
   change.Promote(request.source(), std::move(asked),
                  MirrorReply<mirror::PromotionResult>(std::move(reply), PromotedOf));
 }
@@ -124,6 +126,12 @@ void MirrorApi::ResumeMirror(const CallContext& call, v1::ResumeMirrorRequest re
 
 void MirrorApi::PromoteMirror(const CallContext& call, v1::PromoteMirrorRequest request,
                               Reply<v1::PromoteMirrorResponse> reply) {
+  if (request.validate_only()) {
+    const auto inspection = mirror::MirrorInspection::Begin(context_, call);
+    const absl::Status allowed =
+        inspection.ok() ? inspection->CheckDryRunOfPromotion() : inspection.status();
+    if (!allowed.ok()) return reply(allowed);
+  }
   ServeMirrorChangeAtController(context_, call, Method::kPromoteMirror, "promote_mirror", request,
                                 std::move(reply), ServePromoteMirror);
 }

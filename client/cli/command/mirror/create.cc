@@ -19,7 +19,8 @@ class MirrorCreate : public MirrorCommand {
       return ParseTimeOrAgo(word, now, rule());
     };
     flags.Parsed("--from", "TIME", &from_, parse,
-                 "Leave out the records before this time, such as 2026-12-01 or -24h");
+                 "Leave out the records before this time, such as 2026-12-01 or -24h. Compacted "
+                 "topics, and topics that the mirror adds later, are copied whole");
     flags.Yes(&yes_);
   }
 
