@@ -628,8 +628,10 @@ type PartitionOffset struct {
 	// On a compacted topic: tombstones_from of the last read. It shows the next member whether it
 	// might have missed tombstones. Absent: not known.
 	TombstonesFrom *int64 `protobuf:"varint,7,opt,name=tombstones_from,json=tombstonesFrom,proto3,oneof" json:"tombstones_from,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Only in responses: a mirror has copied it, and no client has committed here since.
+	Copied        bool `protobuf:"varint,8,opt,name=copied,proto3" json:"copied,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PartitionOffset) Reset() {
@@ -709,6 +711,13 @@ func (x *PartitionOffset) GetTombstonesFrom() int64 {
 		return *x.TombstonesFrom
 	}
 	return 0
+}
+
+func (x *PartitionOffset) GetCopied() bool {
+	if x != nil {
+		return x.Copied
+	}
+	return false
 }
 
 // The result of one committed offset.
@@ -3425,7 +3434,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\tCommitted\x12=\n" +
 	"\aresults\x18\x01 \x03(\v2#.catamaran.v1.PartitionOffsetResultR\aresults\x12\x1b\n" +
 	"\tcommit_id\x18\x02 \x01(\x03R\bcommitIdB\x06\n" +
-	"\x04kind\"\x8f\x02\n" +
+	"\x04kind\"\xa7\x02\n" +
 	"\x0fPartitionOffset\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1c\n" +
@@ -3433,7 +3442,8 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x06offset\x18\x04 \x01(\x03R\x06offset\x12&\n" +
 	"\fleader_epoch\x18\x05 \x01(\x05H\x00R\vleaderEpoch\x88\x01\x01\x12\x1a\n" +
 	"\bmetadata\x18\x06 \x01(\tR\bmetadata\x12,\n" +
-	"\x0ftombstones_from\x18\a \x01(\x03H\x01R\x0etombstonesFrom\x88\x01\x01B\x0f\n" +
+	"\x0ftombstones_from\x18\a \x01(\x03H\x01R\x0etombstonesFrom\x88\x01\x01\x12\x16\n" +
+	"\x06copied\x18\b \x01(\bR\x06copiedB\x0f\n" +
 	"\r_leader_epochB\x12\n" +
 	"\x10_tombstones_from\"v\n" +
 	"\x15PartitionOffsetResult\x12\x14\n" +

@@ -25,6 +25,67 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+// Whether a return would work.
+type WayBackState int32
+
+const (
+	// Not used.
+	WayBackState_WAY_BACK_STATE_UNSPECIFIED WayBackState = 0
+	// The source has the protocol and the settings for it, and the mirror's user has the rights.
+	WayBackState_WAY_BACK_STATE_WORKS WayBackState = 1
+	// The same, but the user lacks rights. They can be granted right before the return.
+	WayBackState_WAY_BACK_STATE_NEEDS_RIGHTS WayBackState = 2
+	// Nothing that was checked prevents it, but the source didn't show everything.
+	WayBackState_WAY_BACK_STATE_NOT_CHECKED WayBackState = 3
+	// The source's version or settings prevent it.
+	WayBackState_WAY_BACK_STATE_BLOCKED WayBackState = 4
+)
+
+// Enum value maps for WayBackState.
+var (
+	WayBackState_name = map[int32]string{
+		0: "WAY_BACK_STATE_UNSPECIFIED",
+		1: "WAY_BACK_STATE_WORKS",
+		2: "WAY_BACK_STATE_NEEDS_RIGHTS",
+		3: "WAY_BACK_STATE_NOT_CHECKED",
+		4: "WAY_BACK_STATE_BLOCKED",
+	}
+	WayBackState_value = map[string]int32{
+		"WAY_BACK_STATE_UNSPECIFIED":  0,
+		"WAY_BACK_STATE_WORKS":        1,
+		"WAY_BACK_STATE_NEEDS_RIGHTS": 2,
+		"WAY_BACK_STATE_NOT_CHECKED":  3,
+		"WAY_BACK_STATE_BLOCKED":      4,
+	}
+)
+
+func (x WayBackState) Enum() *WayBackState {
+	p := new(WayBackState)
+	*p = x
+	return p
+}
+
+func (x WayBackState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (WayBackState) Descriptor() protoreflect.EnumDescriptor {
+	return file_catamaran_v1_mirror_service_proto_enumTypes[0].Descriptor()
+}
+
+func (WayBackState) Type() protoreflect.EnumType {
+	return &file_catamaran_v1_mirror_service_proto_enumTypes[0]
+}
+
+func (x WayBackState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use WayBackState.Descriptor instead.
+func (WayBackState) EnumDescriptor() ([]byte, []int) {
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{0}
+}
+
 // What a copy does.
 type MirrorState int32
 
@@ -82,11 +143,11 @@ func (x MirrorState) String() string {
 }
 
 func (MirrorState) Descriptor() protoreflect.EnumDescriptor {
-	return file_catamaran_v1_mirror_service_proto_enumTypes[0].Descriptor()
+	return file_catamaran_v1_mirror_service_proto_enumTypes[1].Descriptor()
 }
 
 func (MirrorState) Type() protoreflect.EnumType {
-	return &file_catamaran_v1_mirror_service_proto_enumTypes[0]
+	return &file_catamaran_v1_mirror_service_proto_enumTypes[1]
 }
 
 func (x MirrorState) Number() protoreflect.EnumNumber {
@@ -95,7 +156,7 @@ func (x MirrorState) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use MirrorState.Descriptor instead.
 func (MirrorState) EnumDescriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{0}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{1}
 }
 
 // A part of a source. In a pattern, "*" matches any text, and a dot is a dot. One that looks like a
@@ -238,7 +299,13 @@ type CheckSourceResponse struct {
 	// At most 100, with the warnings last.
 	Problems []*SourceProblem `protobuf:"bytes,3,rep,name=problems,proto3" json:"problems,omitempty"`
 	// There are more missing rights or problems than these.
-	Truncated     bool `protobuf:"varint,4,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	Truncated bool `protobuf:"varint,4,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	// How much disk the copy needs. Absent: the check has failed, or the source doesn't show its
+	// sizes, which needs Describe on that cluster.
+	Size *CopySize `protobuf:"bytes,5,opt,name=size,proto3" json:"size,omitempty"`
+	// Whether ReturnMirror would work after a promotion. Absent: the check has failed, or the brokers
+	// have an older version.
+	WayBack       *WayBackCheck `protobuf:"bytes,6,opt,name=way_back,json=wayBack,proto3" json:"way_back,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,6 +368,20 @@ func (x *CheckSourceResponse) GetTruncated() bool {
 	return false
 }
 
+func (x *CheckSourceResponse) GetSize() *CopySize {
+	if x != nil {
+		return x.Size
+	}
+	return nil
+}
+
+func (x *CheckSourceResponse) GetWayBack() *WayBackCheck {
+	if x != nil {
+		return x.WayBack
+	}
+	return nil
+}
+
 // The source as one broker sees it.
 type SourceCheck struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -317,7 +398,9 @@ type SourceCheck struct {
 	// The number of their partitions.
 	PartitionCount int32 `protobuf:"varint,6,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
 	// The number of selected groups that it has found.
-	GroupCount    int32 `protobuf:"varint,7,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"`
+	GroupCount int32 `protobuf:"varint,7,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"`
+	// On the disk of `broker_id`. Absent: it isn't known.
+	FreeBytes     *int64 `protobuf:"varint,8,opt,name=free_bytes,json=freeBytes,proto3,oneof" json:"free_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -401,6 +484,151 @@ func (x *SourceCheck) GetGroupCount() int32 {
 	return 0
 }
 
+func (x *SourceCheck) GetFreeBytes() int64 {
+	if x != nil && x.FreeBytes != nil {
+		return *x.FreeBytes
+	}
+	return 0
+}
+
+// How much disk a copy of the selected topics needs.
+type CopySize struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of one replica of each partition on the source's disks, without records in its tiered storage.
+	SourceBytes int64 `protobuf:"varint,1,opt,name=source_bytes,json=sourceBytes,proto3" json:"source_bytes,omitempty"`
+	// That the copies get here.
+	ReplicationFactor int32 `protobuf:"varint,2,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`
+	// The product of both.
+	NeededBytes int64 `protobuf:"varint,3,opt,name=needed_bytes,json=neededBytes,proto3" json:"needed_bytes,omitempty"`
+	// On the disks of all brokers of this cluster. Absent: a broker didn't say.
+	FreeBytes     *int64 `protobuf:"varint,4,opt,name=free_bytes,json=freeBytes,proto3,oneof" json:"free_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopySize) Reset() {
+	*x = CopySize{}
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopySize) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopySize) ProtoMessage() {}
+
+func (x *CopySize) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopySize.ProtoReflect.Descriptor instead.
+func (*CopySize) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CopySize) GetSourceBytes() int64 {
+	if x != nil {
+		return x.SourceBytes
+	}
+	return 0
+}
+
+func (x *CopySize) GetReplicationFactor() int32 {
+	if x != nil {
+		return x.ReplicationFactor
+	}
+	return 0
+}
+
+func (x *CopySize) GetNeededBytes() int64 {
+	if x != nil {
+		return x.NeededBytes
+	}
+	return 0
+}
+
+func (x *CopySize) GetFreeBytes() int64 {
+	if x != nil && x.FreeBytes != nil {
+		return *x.FreeBytes
+	}
+	return 0
+}
+
+// What a return to the source would need. Nothing is written to find that out.
+type WayBackCheck struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The worst that was found.
+	State WayBackState `protobuf:"varint,1,opt,name=state,proto3,enum=catamaran.v1.WayBackState" json:"state,omitempty"`
+	// What stands against a return, or limits it. At most 100, without `broker_ids`.
+	Notes []*SourceProblem `protobuf:"bytes,2,rep,name=notes,proto3" json:"notes,omitempty"`
+	// For how long after a promotion the source's settings allow a return of all selected topics.
+	// Absent: they set no limit, or aren't known.
+	WindowMs      *int64 `protobuf:"varint,3,opt,name=window_ms,json=windowMs,proto3,oneof" json:"window_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WayBackCheck) Reset() {
+	*x = WayBackCheck{}
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WayBackCheck) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WayBackCheck) ProtoMessage() {}
+
+func (x *WayBackCheck) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WayBackCheck.ProtoReflect.Descriptor instead.
+func (*WayBackCheck) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *WayBackCheck) GetState() WayBackState {
+	if x != nil {
+		return x.State
+	}
+	return WayBackState_WAY_BACK_STATE_UNSPECIFIED
+}
+
+func (x *WayBackCheck) GetNotes() []*SourceProblem {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *WayBackCheck) GetWindowMs() int64 {
+	if x != nil && x.WindowMs != nil {
+		return *x.WindowMs
+	}
+	return 0
+}
+
 // A right that the source has denied, in the words of Kafka's ACLs.
 type MissingRight struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -420,7 +648,7 @@ type MissingRight struct {
 
 func (x *MissingRight) Reset() {
 	*x = MissingRight{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[4]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -432,7 +660,7 @@ func (x *MissingRight) String() string {
 func (*MissingRight) ProtoMessage() {}
 
 func (x *MissingRight) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[4]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -445,7 +673,7 @@ func (x *MissingRight) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissingRight.ProtoReflect.Descriptor instead.
 func (*MissingRight) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{4}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *MissingRight) GetResource() string {
@@ -502,7 +730,7 @@ type SourceProblem struct {
 
 func (x *SourceProblem) Reset() {
 	*x = SourceProblem{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[5]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -514,7 +742,7 @@ func (x *SourceProblem) String() string {
 func (*SourceProblem) ProtoMessage() {}
 
 func (x *SourceProblem) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[5]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -527,7 +755,7 @@ func (x *SourceProblem) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SourceProblem.ProtoReflect.Descriptor instead.
 func (*SourceProblem) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{5}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SourceProblem) GetMessage() string {
@@ -578,7 +806,7 @@ type PreviewMirrorAclsRequest struct {
 
 func (x *PreviewMirrorAclsRequest) Reset() {
 	*x = PreviewMirrorAclsRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[6]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -590,7 +818,7 @@ func (x *PreviewMirrorAclsRequest) String() string {
 func (*PreviewMirrorAclsRequest) ProtoMessage() {}
 
 func (x *PreviewMirrorAclsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[6]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -603,7 +831,7 @@ func (x *PreviewMirrorAclsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewMirrorAclsRequest.ProtoReflect.Descriptor instead.
 func (*PreviewMirrorAclsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{6}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *PreviewMirrorAclsRequest) GetSource() string {
@@ -635,7 +863,7 @@ type PreviewMirrorAclsResponse struct {
 
 func (x *PreviewMirrorAclsResponse) Reset() {
 	*x = PreviewMirrorAclsResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[7]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -647,7 +875,7 @@ func (x *PreviewMirrorAclsResponse) String() string {
 func (*PreviewMirrorAclsResponse) ProtoMessage() {}
 
 func (x *PreviewMirrorAclsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[7]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -660,7 +888,7 @@ func (x *PreviewMirrorAclsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PreviewMirrorAclsResponse.ProtoReflect.Descriptor instead.
 func (*PreviewMirrorAclsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{7}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PreviewMirrorAclsResponse) GetAcls() []string {
@@ -694,6 +922,7 @@ type CreateMirrorRequest struct {
 	// That each broker fetches at most, from 1,024 on. 0: no limit.
 	BytesPerSecond int64 `protobuf:"varint,3,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
 	// Each partition begins at its first record of this time or later. Absent: at its start.
+	// Compacted topics, and topics that the mirror adds later, are copied whole.
 	FromMs *int64 `protobuf:"varint,4,opt,name=from_ms,json=fromMs,proto3,oneof" json:"from_ms,omitempty"`
 	// A topic that exists here follows, too, if it has writes=off, and the source has promoted its
 	// copy of it. A partition with records that the source lacks stops until it's rewound.
@@ -704,7 +933,7 @@ type CreateMirrorRequest struct {
 
 func (x *CreateMirrorRequest) Reset() {
 	*x = CreateMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[8]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -716,7 +945,7 @@ func (x *CreateMirrorRequest) String() string {
 func (*CreateMirrorRequest) ProtoMessage() {}
 
 func (x *CreateMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[8]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -729,7 +958,7 @@ func (x *CreateMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMirrorRequest.ProtoReflect.Descriptor instead.
 func (*CreateMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{8}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *CreateMirrorRequest) GetSource() string {
@@ -780,7 +1009,7 @@ type CreateMirrorResponse struct {
 
 func (x *CreateMirrorResponse) Reset() {
 	*x = CreateMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[9]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -792,7 +1021,7 @@ func (x *CreateMirrorResponse) String() string {
 func (*CreateMirrorResponse) ProtoMessage() {}
 
 func (x *CreateMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[9]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -805,7 +1034,7 @@ func (x *CreateMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateMirrorResponse.ProtoReflect.Descriptor instead.
 func (*CreateMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{9}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *CreateMirrorResponse) GetCreated() bool {
@@ -841,7 +1070,7 @@ type UpdateMirrorRequest struct {
 
 func (x *UpdateMirrorRequest) Reset() {
 	*x = UpdateMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[10]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +1082,7 @@ func (x *UpdateMirrorRequest) String() string {
 func (*UpdateMirrorRequest) ProtoMessage() {}
 
 func (x *UpdateMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[10]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +1095,7 @@ func (x *UpdateMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMirrorRequest.ProtoReflect.Descriptor instead.
 func (*UpdateMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{10}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *UpdateMirrorRequest) GetSource() string {
@@ -915,7 +1144,7 @@ type UpdateMirrorResponse struct {
 
 func (x *UpdateMirrorResponse) Reset() {
 	*x = UpdateMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -927,7 +1156,7 @@ func (x *UpdateMirrorResponse) String() string {
 func (*UpdateMirrorResponse) ProtoMessage() {}
 
 func (x *UpdateMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -940,7 +1169,7 @@ func (x *UpdateMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateMirrorResponse.ProtoReflect.Descriptor instead.
 func (*UpdateMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{11}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateMirrorResponse) GetChanged() bool {
@@ -961,7 +1190,7 @@ type DeleteMirrorRequest struct {
 
 func (x *DeleteMirrorRequest) Reset() {
 	*x = DeleteMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -973,7 +1202,7 @@ func (x *DeleteMirrorRequest) String() string {
 func (*DeleteMirrorRequest) ProtoMessage() {}
 
 func (x *DeleteMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -986,7 +1215,7 @@ func (x *DeleteMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMirrorRequest.ProtoReflect.Descriptor instead.
 func (*DeleteMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{12}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *DeleteMirrorRequest) GetSource() string {
@@ -1007,7 +1236,7 @@ type DeleteMirrorResponse struct {
 
 func (x *DeleteMirrorResponse) Reset() {
 	*x = DeleteMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1019,7 +1248,7 @@ func (x *DeleteMirrorResponse) String() string {
 func (*DeleteMirrorResponse) ProtoMessage() {}
 
 func (x *DeleteMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1032,7 +1261,7 @@ func (x *DeleteMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteMirrorResponse.ProtoReflect.Descriptor instead.
 func (*DeleteMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{13}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *DeleteMirrorResponse) GetChanged() bool {
@@ -1055,7 +1284,7 @@ type DescribeMirrorsRequest struct {
 
 func (x *DescribeMirrorsRequest) Reset() {
 	*x = DescribeMirrorsRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1067,7 +1296,7 @@ func (x *DescribeMirrorsRequest) String() string {
 func (*DescribeMirrorsRequest) ProtoMessage() {}
 
 func (x *DescribeMirrorsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1080,7 +1309,7 @@ func (x *DescribeMirrorsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeMirrorsRequest.ProtoReflect.Descriptor instead.
 func (*DescribeMirrorsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{14}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DescribeMirrorsRequest) GetSource() string {
@@ -1110,7 +1339,7 @@ type DescribeMirrorsResponse struct {
 
 func (x *DescribeMirrorsResponse) Reset() {
 	*x = DescribeMirrorsResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1122,7 +1351,7 @@ func (x *DescribeMirrorsResponse) String() string {
 func (*DescribeMirrorsResponse) ProtoMessage() {}
 
 func (x *DescribeMirrorsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1135,7 +1364,7 @@ func (x *DescribeMirrorsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeMirrorsResponse.ProtoReflect.Descriptor instead.
 func (*DescribeMirrorsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{15}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DescribeMirrorsResponse) GetMirrors() []*Mirror {
@@ -1185,7 +1414,7 @@ type Mirror struct {
 
 func (x *Mirror) Reset() {
 	*x = Mirror{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1197,7 +1426,7 @@ func (x *Mirror) String() string {
 func (*Mirror) ProtoMessage() {}
 
 func (x *Mirror) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1210,7 +1439,7 @@ func (x *Mirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mirror.ProtoReflect.Descriptor instead.
 func (*Mirror) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{16}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Mirror) GetSource() string {
@@ -1319,7 +1548,7 @@ type MirroredTopic struct {
 
 func (x *MirroredTopic) Reset() {
 	*x = MirroredTopic{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1331,7 +1560,7 @@ func (x *MirroredTopic) String() string {
 func (*MirroredTopic) ProtoMessage() {}
 
 func (x *MirroredTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1344,7 +1573,7 @@ func (x *MirroredTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirroredTopic.ProtoReflect.Descriptor instead.
 func (*MirroredTopic) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{17}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *MirroredTopic) GetTopic() string {
@@ -1416,7 +1645,7 @@ type MirroredPartition struct {
 
 func (x *MirroredPartition) Reset() {
 	*x = MirroredPartition{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1428,7 +1657,7 @@ func (x *MirroredPartition) String() string {
 func (*MirroredPartition) ProtoMessage() {}
 
 func (x *MirroredPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1441,7 +1670,7 @@ func (x *MirroredPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirroredPartition.ProtoReflect.Descriptor instead.
 func (*MirroredPartition) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{18}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MirroredPartition) GetPartition() int32 {
@@ -1522,7 +1751,7 @@ type MirrorRewind struct {
 
 func (x *MirrorRewind) Reset() {
 	*x = MirrorRewind{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1763,7 @@ func (x *MirrorRewind) String() string {
 func (*MirrorRewind) ProtoMessage() {}
 
 func (x *MirrorRewind) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +1776,7 @@ func (x *MirrorRewind) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirrorRewind.ProtoReflect.Descriptor instead.
 func (*MirrorRewind) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{19}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *MirrorRewind) GetFirstOffset() int64 {
@@ -1590,7 +1819,7 @@ type MirrorProgress struct {
 
 func (x *MirrorProgress) Reset() {
 	*x = MirrorProgress{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1602,7 +1831,7 @@ func (x *MirrorProgress) String() string {
 func (*MirrorProgress) ProtoMessage() {}
 
 func (x *MirrorProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1615,7 +1844,7 @@ func (x *MirrorProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MirrorProgress.ProtoReflect.Descriptor instead.
 func (*MirrorProgress) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{20}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *MirrorProgress) GetState() MirrorState {
@@ -1670,7 +1899,7 @@ type VerifyMirrorRequest struct {
 
 func (x *VerifyMirrorRequest) Reset() {
 	*x = VerifyMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1682,7 +1911,7 @@ func (x *VerifyMirrorRequest) String() string {
 func (*VerifyMirrorRequest) ProtoMessage() {}
 
 func (x *VerifyMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1695,7 +1924,7 @@ func (x *VerifyMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyMirrorRequest.ProtoReflect.Descriptor instead.
 func (*VerifyMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{21}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *VerifyMirrorRequest) GetSource() string {
@@ -1738,14 +1967,18 @@ type VerifyMirrorResponse struct {
 	// The records that were compared so far.
 	RecordCount int64 `protobuf:"varint,4,opt,name=record_count,json=recordCount,proto3" json:"record_count,omitempty"`
 	// The groups with equal offsets.
-	GroupCount    int32 `protobuf:"varint,5,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"`
+	GroupCount int32 `protobuf:"varint,5,opt,name=group_count,json=groupCount,proto3" json:"group_count,omitempty"`
+	// Something that is selected wasn't compared. The notes name it.
+	Partial bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
+	// One side of the partition couldn't be read to its end. A difference says why.
+	Unreadable    bool `protobuf:"varint,7,opt,name=unreadable,proto3" json:"unreadable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *VerifyMirrorResponse) Reset() {
 	*x = VerifyMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1757,7 +1990,7 @@ func (x *VerifyMirrorResponse) String() string {
 func (*VerifyMirrorResponse) ProtoMessage() {}
 
 func (x *VerifyMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1770,7 +2003,7 @@ func (x *VerifyMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VerifyMirrorResponse.ProtoReflect.Descriptor instead.
 func (*VerifyMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{22}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *VerifyMirrorResponse) GetFinished() bool {
@@ -1808,6 +2041,20 @@ func (x *VerifyMirrorResponse) GetGroupCount() int32 {
 	return 0
 }
 
+func (x *VerifyMirrorResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *VerifyMirrorResponse) GetUnreadable() bool {
+	if x != nil {
+		return x.Unreadable
+	}
+	return false
+}
+
 // What to resume.
 type ResumeMirrorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1830,7 +2077,7 @@ type ResumeMirrorRequest struct {
 
 func (x *ResumeMirrorRequest) Reset() {
 	*x = ResumeMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1842,7 +2089,7 @@ func (x *ResumeMirrorRequest) String() string {
 func (*ResumeMirrorRequest) ProtoMessage() {}
 
 func (x *ResumeMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1855,7 +2102,7 @@ func (x *ResumeMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMirrorRequest.ProtoReflect.Descriptor instead.
 func (*ResumeMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{23}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResumeMirrorRequest) GetSource() string {
@@ -1904,7 +2151,7 @@ type ResumeMirrorResponse struct {
 
 func (x *ResumeMirrorResponse) Reset() {
 	*x = ResumeMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1916,7 +2163,7 @@ func (x *ResumeMirrorResponse) String() string {
 func (*ResumeMirrorResponse) ProtoMessage() {}
 
 func (x *ResumeMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1929,7 +2176,7 @@ func (x *ResumeMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeMirrorResponse.ProtoReflect.Descriptor instead.
 func (*ResumeMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{24}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ResumeMirrorResponse) GetResumedCount() int32 {
@@ -1951,13 +2198,19 @@ type PromoteMirrorRequest struct {
 	Force bool `protobuf:"varint,3,opt,name=force,proto3" json:"force,omitempty"`
 	// The caller vouches that nothing writes to the source, so it needn't refuse writes.
 	WritersStopped bool `protobuf:"varint,4,opt,name=writers_stopped,json=writersStopped,proto3" json:"writers_stopped,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Looks at the source once, names the obstacles and what would be left out, and changes nothing.
+	// It needs feature level 20. Check that first: brokers of version 0.4.0 ignore it, and promote.
+	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Group offsets, ACLs and topics of this cluster that differ from the source are no obstacles.
+	// They stay, and the notes name them.
+	KeepOwn       bool `protobuf:"varint,6,opt,name=keep_own,json=keepOwn,proto3" json:"keep_own,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PromoteMirrorRequest) Reset() {
 	*x = PromoteMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1969,7 +2222,7 @@ func (x *PromoteMirrorRequest) String() string {
 func (*PromoteMirrorRequest) ProtoMessage() {}
 
 func (x *PromoteMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1982,7 +2235,7 @@ func (x *PromoteMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMirrorRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{25}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PromoteMirrorRequest) GetSource() string {
@@ -2013,15 +2266,29 @@ func (x *PromoteMirrorRequest) GetWritersStopped() bool {
 	return false
 }
 
+func (x *PromoteMirrorRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *PromoteMirrorRequest) GetKeepOwn() bool {
+	if x != nil {
+		return x.KeepOwn
+	}
+	return false
+}
+
 // The result.
 type PromoteMirrorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False: it continues. Repeat the request.
 	Finished bool `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
 	// What has to be done first, at most 100. If it has finished without any, the topics are
-	// writable.
+	// writable, unless the request only validates.
 	Obstacles []string `protobuf:"bytes,2,rep,name=obstacles,proto3" json:"obstacles,omitempty"`
-	// What differs from the source, at most 100.
+	// What is left out, or differs from the source, at most 100.
 	Notes         []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2029,7 +2296,7 @@ type PromoteMirrorResponse struct {
 
 func (x *PromoteMirrorResponse) Reset() {
 	*x = PromoteMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2041,7 +2308,7 @@ func (x *PromoteMirrorResponse) String() string {
 func (*PromoteMirrorResponse) ProtoMessage() {}
 
 func (x *PromoteMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2054,7 +2321,7 @@ func (x *PromoteMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMirrorResponse.ProtoReflect.Descriptor instead.
 func (*PromoteMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{26}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *PromoteMirrorResponse) GetFinished() bool {
@@ -2095,7 +2362,7 @@ type ReturnMirrorRequest struct {
 
 func (x *ReturnMirrorRequest) Reset() {
 	*x = ReturnMirrorRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2374,7 @@ func (x *ReturnMirrorRequest) String() string {
 func (*ReturnMirrorRequest) ProtoMessage() {}
 
 func (x *ReturnMirrorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2387,7 @@ func (x *ReturnMirrorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReturnMirrorRequest.ProtoReflect.Descriptor instead.
 func (*ReturnMirrorRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{27}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReturnMirrorRequest) GetSource() string {
@@ -2172,7 +2439,7 @@ type ReturnMirrorResponse struct {
 
 func (x *ReturnMirrorResponse) Reset() {
 	*x = ReturnMirrorResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2184,7 +2451,7 @@ func (x *ReturnMirrorResponse) String() string {
 func (*ReturnMirrorResponse) ProtoMessage() {}
 
 func (x *ReturnMirrorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2197,7 +2464,7 @@ func (x *ReturnMirrorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReturnMirrorResponse.ProtoReflect.Descriptor instead.
 func (*ReturnMirrorResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{28}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReturnMirrorResponse) GetFinished() bool {
@@ -2268,7 +2535,7 @@ type RestoreBackupRequest struct {
 
 func (x *RestoreBackupRequest) Reset() {
 	*x = RestoreBackupRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2280,7 +2547,7 @@ func (x *RestoreBackupRequest) String() string {
 func (*RestoreBackupRequest) ProtoMessage() {}
 
 func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2293,7 +2560,7 @@ func (x *RestoreBackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupRequest.ProtoReflect.Descriptor instead.
 func (*RestoreBackupRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{29}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RestoreBackupRequest) GetTopic() string {
@@ -2367,7 +2634,7 @@ type RestoreBackupResponse struct {
 
 func (x *RestoreBackupResponse) Reset() {
 	*x = RestoreBackupResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2646,7 @@ func (x *RestoreBackupResponse) String() string {
 func (*RestoreBackupResponse) ProtoMessage() {}
 
 func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2659,7 @@ func (x *RestoreBackupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBackupResponse.ProtoReflect.Descriptor instead.
 func (*RestoreBackupResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{30}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RestoreBackupResponse) GetTopicId() []byte {
@@ -2437,7 +2704,7 @@ type RestoreBatchesRequest struct {
 
 func (x *RestoreBatchesRequest) Reset() {
 	*x = RestoreBatchesRequest{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2716,7 @@ func (x *RestoreBatchesRequest) String() string {
 func (*RestoreBatchesRequest) ProtoMessage() {}
 
 func (x *RestoreBatchesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2729,7 @@ func (x *RestoreBatchesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBatchesRequest.ProtoReflect.Descriptor instead.
 func (*RestoreBatchesRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{31}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *RestoreBatchesRequest) GetTopic() string {
@@ -2518,7 +2785,7 @@ type RestoreBatchesResponse struct {
 
 func (x *RestoreBatchesResponse) Reset() {
 	*x = RestoreBatchesResponse{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2530,7 +2797,7 @@ func (x *RestoreBatchesResponse) String() string {
 func (*RestoreBatchesResponse) ProtoMessage() {}
 
 func (x *RestoreBatchesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2543,7 +2810,7 @@ func (x *RestoreBatchesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreBatchesResponse.ProtoReflect.Descriptor instead.
 func (*RestoreBatchesResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{32}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *RestoreBatchesResponse) GetEndOffset() int64 {
@@ -2566,7 +2833,7 @@ type RestoreBackupRequest_SavedPartition struct {
 
 func (x *RestoreBackupRequest_SavedPartition) Reset() {
 	*x = RestoreBackupRequest_SavedPartition{}
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2578,7 +2845,7 @@ func (x *RestoreBackupRequest_SavedPartition) String() string {
 func (*RestoreBackupRequest_SavedPartition) ProtoMessage() {}
 
 func (x *RestoreBackupRequest_SavedPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_mirror_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2591,7 +2858,7 @@ func (x *RestoreBackupRequest_SavedPartition) ProtoReflect() protoreflect.Messag
 
 // Deprecated: Use RestoreBackupRequest_SavedPartition.ProtoReflect.Descriptor instead.
 func (*RestoreBackupRequest_SavedPartition) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{29, 1}
+	return file_catamaran_v1_mirror_service_proto_rawDescGZIP(), []int{31, 1}
 }
 
 func (x *RestoreBackupRequest_SavedPartition) GetStartOffset() int64 {
@@ -2620,12 +2887,14 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\bsubjects\x18\x04 \x03(\tR\bsubjects\"i\n" +
 	"\x12CheckSourceRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12;\n" +
-	"\tselection\x18\x02 \x01(\v2\x1d.catamaran.v1.SourceSelectionR\tselection\"\xe4\x01\n" +
+	"\tselection\x18\x02 \x01(\v2\x1d.catamaran.v1.SourceSelectionR\tselection\"\xc7\x02\n" +
 	"\x13CheckSourceResponse\x123\n" +
 	"\abrokers\x18\x01 \x03(\v2\x19.catamaran.v1.SourceCheckR\abrokers\x12A\n" +
 	"\x0emissing_rights\x18\x02 \x03(\v2\x1a.catamaran.v1.MissingRightR\rmissingRights\x127\n" +
 	"\bproblems\x18\x03 \x03(\v2\x1b.catamaran.v1.SourceProblemR\bproblems\x12\x1c\n" +
-	"\ttruncated\x18\x04 \x01(\bR\ttruncated\"\xfc\x01\n" +
+	"\ttruncated\x18\x04 \x01(\bR\ttruncated\x12*\n" +
+	"\x04size\x18\x05 \x01(\v2\x16.catamaran.v1.CopySizeR\x04size\x125\n" +
+	"\bway_back\x18\x06 \x01(\v2\x1a.catamaran.v1.WayBackCheckR\awayBack\"\xaf\x02\n" +
 	"\vSourceCheck\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x16\n" +
 	"\x06passed\x18\x02 \x01(\bR\x06passed\x12\x1d\n" +
@@ -2636,7 +2905,23 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"topicCount\x12'\n" +
 	"\x0fpartition_count\x18\x06 \x01(\x05R\x0epartitionCount\x12\x1f\n" +
 	"\vgroup_count\x18\a \x01(\x05R\n" +
-	"groupCount\"\x9a\x01\n" +
+	"groupCount\x12\"\n" +
+	"\n" +
+	"free_bytes\x18\b \x01(\x03H\x00R\tfreeBytes\x88\x01\x01B\r\n" +
+	"\v_free_bytes\"\xb2\x01\n" +
+	"\bCopySize\x12!\n" +
+	"\fsource_bytes\x18\x01 \x01(\x03R\vsourceBytes\x12-\n" +
+	"\x12replication_factor\x18\x02 \x01(\x05R\x11replicationFactor\x12!\n" +
+	"\fneeded_bytes\x18\x03 \x01(\x03R\vneededBytes\x12\"\n" +
+	"\n" +
+	"free_bytes\x18\x04 \x01(\x03H\x00R\tfreeBytes\x88\x01\x01B\r\n" +
+	"\v_free_bytes\"\xa3\x01\n" +
+	"\fWayBackCheck\x120\n" +
+	"\x05state\x18\x01 \x01(\x0e2\x1a.catamaran.v1.WayBackStateR\x05state\x121\n" +
+	"\x05notes\x18\x02 \x03(\v2\x1b.catamaran.v1.SourceProblemR\x05notes\x12 \n" +
+	"\twindow_ms\x18\x03 \x01(\x03H\x00R\bwindowMs\x88\x01\x01B\f\n" +
+	"\n" +
+	"_window_ms\"\x9a\x01\n" +
 	"\fMissingRight\x12\x1a\n" +
 	"\bresource\x18\x01 \x01(\tR\bresource\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1d\n" +
@@ -2751,14 +3036,18 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x18\n" +
-	"\aattempt\x18\x04 \x01(\x03R\aattempt\"\xae\x01\n" +
+	"\aattempt\x18\x04 \x01(\x03R\aattempt\"\xe8\x01\n" +
 	"\x14VerifyMirrorResponse\x12\x1a\n" +
 	"\bfinished\x18\x01 \x01(\bR\bfinished\x12 \n" +
 	"\vdifferences\x18\x02 \x03(\tR\vdifferences\x12\x14\n" +
 	"\x05notes\x18\x03 \x03(\tR\x05notes\x12!\n" +
 	"\frecord_count\x18\x04 \x01(\x03R\vrecordCount\x12\x1f\n" +
 	"\vgroup_count\x18\x05 \x01(\x05R\n" +
-	"groupCount\"\xe6\x01\n" +
+	"groupCount\x12\x18\n" +
+	"\apartial\x18\x06 \x01(\bR\apartial\x12\x1e\n" +
+	"\n" +
+	"unreadable\x18\a \x01(\bR\n" +
+	"unreadable\"\xe6\x01\n" +
 	"\x13ResumeMirrorRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x120\n" +
@@ -2767,12 +3056,14 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x0frewind_revision\x18\x05 \x01(\x03R\x0erewindRevisionB\x14\n" +
 	"\x12_follows_deletions\";\n" +
 	"\x14ResumeMirrorResponse\x12#\n" +
-	"\rresumed_count\x18\x01 \x01(\x05R\fresumedCount\"\x85\x01\n" +
+	"\rresumed_count\x18\x01 \x01(\x05R\fresumedCount\"\xc5\x01\n" +
 	"\x14PromoteMirrorRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12\x14\n" +
 	"\x05force\x18\x03 \x01(\bR\x05force\x12'\n" +
-	"\x0fwriters_stopped\x18\x04 \x01(\bR\x0ewritersStopped\"g\n" +
+	"\x0fwriters_stopped\x18\x04 \x01(\bR\x0ewritersStopped\x12#\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\x12\x19\n" +
+	"\bkeep_own\x18\x06 \x01(\bR\akeepOwn\"g\n" +
 	"\x15PromoteMirrorResponse\x12\x1a\n" +
 	"\bfinished\x18\x01 \x01(\bR\bfinished\x12\x1c\n" +
 	"\tobstacles\x18\x02 \x03(\tR\tobstacles\x12\x14\n" +
@@ -2823,7 +3114,13 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\abatches\x18\x06 \x01(\fR\abatches\"7\n" +
 	"\x16RestoreBatchesResponse\x12\x1d\n" +
 	"\n" +
-	"end_offset\x18\x01 \x01(\x03R\tendOffset*\xe5\x01\n" +
+	"end_offset\x18\x01 \x01(\x03R\tendOffset*\xa5\x01\n" +
+	"\fWayBackState\x12\x1e\n" +
+	"\x1aWAY_BACK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14WAY_BACK_STATE_WORKS\x10\x01\x12\x1f\n" +
+	"\x1bWAY_BACK_STATE_NEEDS_RIGHTS\x10\x02\x12\x1e\n" +
+	"\x1aWAY_BACK_STATE_NOT_CHECKED\x10\x03\x12\x1a\n" +
+	"\x16WAY_BACK_STATE_BLOCKED\x10\x04*\xe5\x01\n" +
 	"\vMirrorState\x12\x1c\n" +
 	"\x18MIRROR_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15MIRROR_STATE_PROMOTED\x10\x01\x12\x17\n" +
@@ -2860,96 +3157,103 @@ func file_catamaran_v1_mirror_service_proto_rawDescGZIP() []byte {
 	return file_catamaran_v1_mirror_service_proto_rawDescData
 }
 
-var file_catamaran_v1_mirror_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_mirror_service_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_catamaran_v1_mirror_service_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_catamaran_v1_mirror_service_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_catamaran_v1_mirror_service_proto_goTypes = []any{
-	(MirrorState)(0),                            // 0: catamaran.v1.MirrorState
-	(*SourceSelection)(nil),                     // 1: catamaran.v1.SourceSelection
-	(*CheckSourceRequest)(nil),                  // 2: catamaran.v1.CheckSourceRequest
-	(*CheckSourceResponse)(nil),                 // 3: catamaran.v1.CheckSourceResponse
-	(*SourceCheck)(nil),                         // 4: catamaran.v1.SourceCheck
-	(*MissingRight)(nil),                        // 5: catamaran.v1.MissingRight
-	(*SourceProblem)(nil),                       // 6: catamaran.v1.SourceProblem
-	(*PreviewMirrorAclsRequest)(nil),            // 7: catamaran.v1.PreviewMirrorAclsRequest
-	(*PreviewMirrorAclsResponse)(nil),           // 8: catamaran.v1.PreviewMirrorAclsResponse
-	(*CreateMirrorRequest)(nil),                 // 9: catamaran.v1.CreateMirrorRequest
-	(*CreateMirrorResponse)(nil),                // 10: catamaran.v1.CreateMirrorResponse
-	(*UpdateMirrorRequest)(nil),                 // 11: catamaran.v1.UpdateMirrorRequest
-	(*UpdateMirrorResponse)(nil),                // 12: catamaran.v1.UpdateMirrorResponse
-	(*DeleteMirrorRequest)(nil),                 // 13: catamaran.v1.DeleteMirrorRequest
-	(*DeleteMirrorResponse)(nil),                // 14: catamaran.v1.DeleteMirrorResponse
-	(*DescribeMirrorsRequest)(nil),              // 15: catamaran.v1.DescribeMirrorsRequest
-	(*DescribeMirrorsResponse)(nil),             // 16: catamaran.v1.DescribeMirrorsResponse
-	(*Mirror)(nil),                              // 17: catamaran.v1.Mirror
-	(*MirroredTopic)(nil),                       // 18: catamaran.v1.MirroredTopic
-	(*MirroredPartition)(nil),                   // 19: catamaran.v1.MirroredPartition
-	(*MirrorRewind)(nil),                        // 20: catamaran.v1.MirrorRewind
-	(*MirrorProgress)(nil),                      // 21: catamaran.v1.MirrorProgress
-	(*VerifyMirrorRequest)(nil),                 // 22: catamaran.v1.VerifyMirrorRequest
-	(*VerifyMirrorResponse)(nil),                // 23: catamaran.v1.VerifyMirrorResponse
-	(*ResumeMirrorRequest)(nil),                 // 24: catamaran.v1.ResumeMirrorRequest
-	(*ResumeMirrorResponse)(nil),                // 25: catamaran.v1.ResumeMirrorResponse
-	(*PromoteMirrorRequest)(nil),                // 26: catamaran.v1.PromoteMirrorRequest
-	(*PromoteMirrorResponse)(nil),               // 27: catamaran.v1.PromoteMirrorResponse
-	(*ReturnMirrorRequest)(nil),                 // 28: catamaran.v1.ReturnMirrorRequest
-	(*ReturnMirrorResponse)(nil),                // 29: catamaran.v1.ReturnMirrorResponse
-	(*RestoreBackupRequest)(nil),                // 30: catamaran.v1.RestoreBackupRequest
-	(*RestoreBackupResponse)(nil),               // 31: catamaran.v1.RestoreBackupResponse
-	(*RestoreBatchesRequest)(nil),               // 32: catamaran.v1.RestoreBatchesRequest
-	(*RestoreBatchesResponse)(nil),              // 33: catamaran.v1.RestoreBatchesResponse
-	nil,                                         // 34: catamaran.v1.MirroredTopic.DifferingSettingsEntry
-	nil,                                         // 35: catamaran.v1.RestoreBackupRequest.ConfigsEntry
-	(*RestoreBackupRequest_SavedPartition)(nil), // 36: catamaran.v1.RestoreBackupRequest.SavedPartition
+	(WayBackState)(0),                           // 0: catamaran.v1.WayBackState
+	(MirrorState)(0),                            // 1: catamaran.v1.MirrorState
+	(*SourceSelection)(nil),                     // 2: catamaran.v1.SourceSelection
+	(*CheckSourceRequest)(nil),                  // 3: catamaran.v1.CheckSourceRequest
+	(*CheckSourceResponse)(nil),                 // 4: catamaran.v1.CheckSourceResponse
+	(*SourceCheck)(nil),                         // 5: catamaran.v1.SourceCheck
+	(*CopySize)(nil),                            // 6: catamaran.v1.CopySize
+	(*WayBackCheck)(nil),                        // 7: catamaran.v1.WayBackCheck
+	(*MissingRight)(nil),                        // 8: catamaran.v1.MissingRight
+	(*SourceProblem)(nil),                       // 9: catamaran.v1.SourceProblem
+	(*PreviewMirrorAclsRequest)(nil),            // 10: catamaran.v1.PreviewMirrorAclsRequest
+	(*PreviewMirrorAclsResponse)(nil),           // 11: catamaran.v1.PreviewMirrorAclsResponse
+	(*CreateMirrorRequest)(nil),                 // 12: catamaran.v1.CreateMirrorRequest
+	(*CreateMirrorResponse)(nil),                // 13: catamaran.v1.CreateMirrorResponse
+	(*UpdateMirrorRequest)(nil),                 // 14: catamaran.v1.UpdateMirrorRequest
+	(*UpdateMirrorResponse)(nil),                // 15: catamaran.v1.UpdateMirrorResponse
+	(*DeleteMirrorRequest)(nil),                 // 16: catamaran.v1.DeleteMirrorRequest
+	(*DeleteMirrorResponse)(nil),                // 17: catamaran.v1.DeleteMirrorResponse
+	(*DescribeMirrorsRequest)(nil),              // 18: catamaran.v1.DescribeMirrorsRequest
+	(*DescribeMirrorsResponse)(nil),             // 19: catamaran.v1.DescribeMirrorsResponse
+	(*Mirror)(nil),                              // 20: catamaran.v1.Mirror
+	(*MirroredTopic)(nil),                       // 21: catamaran.v1.MirroredTopic
+	(*MirroredPartition)(nil),                   // 22: catamaran.v1.MirroredPartition
+	(*MirrorRewind)(nil),                        // 23: catamaran.v1.MirrorRewind
+	(*MirrorProgress)(nil),                      // 24: catamaran.v1.MirrorProgress
+	(*VerifyMirrorRequest)(nil),                 // 25: catamaran.v1.VerifyMirrorRequest
+	(*VerifyMirrorResponse)(nil),                // 26: catamaran.v1.VerifyMirrorResponse
+	(*ResumeMirrorRequest)(nil),                 // 27: catamaran.v1.ResumeMirrorRequest
+	(*ResumeMirrorResponse)(nil),                // 28: catamaran.v1.ResumeMirrorResponse
+	(*PromoteMirrorRequest)(nil),                // 29: catamaran.v1.PromoteMirrorRequest
+	(*PromoteMirrorResponse)(nil),               // 30: catamaran.v1.PromoteMirrorResponse
+	(*ReturnMirrorRequest)(nil),                 // 31: catamaran.v1.ReturnMirrorRequest
+	(*ReturnMirrorResponse)(nil),                // 32: catamaran.v1.ReturnMirrorResponse
+	(*RestoreBackupRequest)(nil),                // 33: catamaran.v1.RestoreBackupRequest
+	(*RestoreBackupResponse)(nil),               // 34: catamaran.v1.RestoreBackupResponse
+	(*RestoreBatchesRequest)(nil),               // 35: catamaran.v1.RestoreBatchesRequest
+	(*RestoreBatchesResponse)(nil),              // 36: catamaran.v1.RestoreBatchesResponse
+	nil,                                         // 37: catamaran.v1.MirroredTopic.DifferingSettingsEntry
+	nil,                                         // 38: catamaran.v1.RestoreBackupRequest.ConfigsEntry
+	(*RestoreBackupRequest_SavedPartition)(nil), // 39: catamaran.v1.RestoreBackupRequest.SavedPartition
 }
 var file_catamaran_v1_mirror_service_proto_depIdxs = []int32{
-	1,  // 0: catamaran.v1.CheckSourceRequest.selection:type_name -> catamaran.v1.SourceSelection
-	4,  // 1: catamaran.v1.CheckSourceResponse.brokers:type_name -> catamaran.v1.SourceCheck
-	5,  // 2: catamaran.v1.CheckSourceResponse.missing_rights:type_name -> catamaran.v1.MissingRight
-	6,  // 3: catamaran.v1.CheckSourceResponse.problems:type_name -> catamaran.v1.SourceProblem
-	1,  // 4: catamaran.v1.PreviewMirrorAclsRequest.selection:type_name -> catamaran.v1.SourceSelection
-	1,  // 5: catamaran.v1.CreateMirrorRequest.selection:type_name -> catamaran.v1.SourceSelection
-	3,  // 6: catamaran.v1.CreateMirrorResponse.check:type_name -> catamaran.v1.CheckSourceResponse
-	1,  // 7: catamaran.v1.UpdateMirrorRequest.selection:type_name -> catamaran.v1.SourceSelection
-	17, // 8: catamaran.v1.DescribeMirrorsResponse.mirrors:type_name -> catamaran.v1.Mirror
-	1,  // 9: catamaran.v1.Mirror.selection:type_name -> catamaran.v1.SourceSelection
-	18, // 10: catamaran.v1.Mirror.topics:type_name -> catamaran.v1.MirroredTopic
-	21, // 11: catamaran.v1.MirroredTopic.progress:type_name -> catamaran.v1.MirrorProgress
-	34, // 12: catamaran.v1.MirroredTopic.differing_settings:type_name -> catamaran.v1.MirroredTopic.DifferingSettingsEntry
-	19, // 13: catamaran.v1.MirroredTopic.partitions:type_name -> catamaran.v1.MirroredPartition
-	21, // 14: catamaran.v1.MirroredPartition.progress:type_name -> catamaran.v1.MirrorProgress
-	20, // 15: catamaran.v1.MirroredPartition.rewind:type_name -> catamaran.v1.MirrorRewind
-	0,  // 16: catamaran.v1.MirrorProgress.state:type_name -> catamaran.v1.MirrorState
-	36, // 17: catamaran.v1.RestoreBackupRequest.partitions:type_name -> catamaran.v1.RestoreBackupRequest.SavedPartition
-	35, // 18: catamaran.v1.RestoreBackupRequest.configs:type_name -> catamaran.v1.RestoreBackupRequest.ConfigsEntry
-	2,  // 19: catamaran.v1.MirrorService.CheckSource:input_type -> catamaran.v1.CheckSourceRequest
-	7,  // 20: catamaran.v1.MirrorService.PreviewMirrorAcls:input_type -> catamaran.v1.PreviewMirrorAclsRequest
-	9,  // 21: catamaran.v1.MirrorService.CreateMirror:input_type -> catamaran.v1.CreateMirrorRequest
-	11, // 22: catamaran.v1.MirrorService.UpdateMirror:input_type -> catamaran.v1.UpdateMirrorRequest
-	13, // 23: catamaran.v1.MirrorService.DeleteMirror:input_type -> catamaran.v1.DeleteMirrorRequest
-	15, // 24: catamaran.v1.MirrorService.DescribeMirrors:input_type -> catamaran.v1.DescribeMirrorsRequest
-	22, // 25: catamaran.v1.MirrorService.VerifyMirror:input_type -> catamaran.v1.VerifyMirrorRequest
-	24, // 26: catamaran.v1.MirrorService.ResumeMirror:input_type -> catamaran.v1.ResumeMirrorRequest
-	26, // 27: catamaran.v1.MirrorService.PromoteMirror:input_type -> catamaran.v1.PromoteMirrorRequest
-	28, // 28: catamaran.v1.MirrorService.ReturnMirror:input_type -> catamaran.v1.ReturnMirrorRequest
-	30, // 29: catamaran.v1.MirrorService.RestoreBackup:input_type -> catamaran.v1.RestoreBackupRequest
-	32, // 30: catamaran.v1.MirrorService.RestoreBatches:input_type -> catamaran.v1.RestoreBatchesRequest
-	3,  // 31: catamaran.v1.MirrorService.CheckSource:output_type -> catamaran.v1.CheckSourceResponse
-	8,  // 32: catamaran.v1.MirrorService.PreviewMirrorAcls:output_type -> catamaran.v1.PreviewMirrorAclsResponse
-	10, // 33: catamaran.v1.MirrorService.CreateMirror:output_type -> catamaran.v1.CreateMirrorResponse
-	12, // 34: catamaran.v1.MirrorService.UpdateMirror:output_type -> catamaran.v1.UpdateMirrorResponse
-	14, // 35: catamaran.v1.MirrorService.DeleteMirror:output_type -> catamaran.v1.DeleteMirrorResponse
-	16, // 36: catamaran.v1.MirrorService.DescribeMirrors:output_type -> catamaran.v1.DescribeMirrorsResponse
-	23, // 37: catamaran.v1.MirrorService.VerifyMirror:output_type -> catamaran.v1.VerifyMirrorResponse
-	25, // 38: catamaran.v1.MirrorService.ResumeMirror:output_type -> catamaran.v1.ResumeMirrorResponse
-	27, // 39: catamaran.v1.MirrorService.PromoteMirror:output_type -> catamaran.v1.PromoteMirrorResponse
-	29, // 40: catamaran.v1.MirrorService.ReturnMirror:output_type -> catamaran.v1.ReturnMirrorResponse
-	31, // 41: catamaran.v1.MirrorService.RestoreBackup:output_type -> catamaran.v1.RestoreBackupResponse
-	33, // 42: catamaran.v1.MirrorService.RestoreBatches:output_type -> catamaran.v1.RestoreBatchesResponse
-	31, // [31:43] is the sub-list for method output_type
-	19, // [19:31] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	2,  // 0: catamaran.v1.CheckSourceRequest.selection:type_name -> catamaran.v1.SourceSelection
+	5,  // 1: catamaran.v1.CheckSourceResponse.brokers:type_name -> catamaran.v1.SourceCheck
+	8,  // 2: catamaran.v1.CheckSourceResponse.missing_rights:type_name -> catamaran.v1.MissingRight
+	9,  // 3: catamaran.v1.CheckSourceResponse.problems:type_name -> catamaran.v1.SourceProblem
+	6,  // 4: catamaran.v1.CheckSourceResponse.size:type_name -> catamaran.v1.CopySize
+	7,  // 5: catamaran.v1.CheckSourceResponse.way_back:type_name -> catamaran.v1.WayBackCheck
+	0,  // 6: catamaran.v1.WayBackCheck.state:type_name -> catamaran.v1.WayBackState
+	9,  // 7: catamaran.v1.WayBackCheck.notes:type_name -> catamaran.v1.SourceProblem
+	2,  // 8: catamaran.v1.PreviewMirrorAclsRequest.selection:type_name -> catamaran.v1.SourceSelection
+	2,  // 9: catamaran.v1.CreateMirrorRequest.selection:type_name -> catamaran.v1.SourceSelection
+	4,  // 10: catamaran.v1.CreateMirrorResponse.check:type_name -> catamaran.v1.CheckSourceResponse
+	2,  // 11: catamaran.v1.UpdateMirrorRequest.selection:type_name -> catamaran.v1.SourceSelection
+	20, // 12: catamaran.v1.DescribeMirrorsResponse.mirrors:type_name -> catamaran.v1.Mirror
+	2,  // 13: catamaran.v1.Mirror.selection:type_name -> catamaran.v1.SourceSelection
+	21, // 14: catamaran.v1.Mirror.topics:type_name -> catamaran.v1.MirroredTopic
+	24, // 15: catamaran.v1.MirroredTopic.progress:type_name -> catamaran.v1.MirrorProgress
+	37, // 16: catamaran.v1.MirroredTopic.differing_settings:type_name -> catamaran.v1.MirroredTopic.DifferingSettingsEntry
+	22, // 17: catamaran.v1.MirroredTopic.partitions:type_name -> catamaran.v1.MirroredPartition
+	24, // 18: catamaran.v1.MirroredPartition.progress:type_name -> catamaran.v1.MirrorProgress
+	23, // 19: catamaran.v1.MirroredPartition.rewind:type_name -> catamaran.v1.MirrorRewind
+	1,  // 20: catamaran.v1.MirrorProgress.state:type_name -> catamaran.v1.MirrorState
+	39, // 21: catamaran.v1.RestoreBackupRequest.partitions:type_name -> catamaran.v1.RestoreBackupRequest.SavedPartition
+	38, // 22: catamaran.v1.RestoreBackupRequest.configs:type_name -> catamaran.v1.RestoreBackupRequest.ConfigsEntry
+	3,  // 23: catamaran.v1.MirrorService.CheckSource:input_type -> catamaran.v1.CheckSourceRequest
+	10, // 24: catamaran.v1.MirrorService.PreviewMirrorAcls:input_type -> catamaran.v1.PreviewMirrorAclsRequest
+	12, // 25: catamaran.v1.MirrorService.CreateMirror:input_type -> catamaran.v1.CreateMirrorRequest
+	14, // 26: catamaran.v1.MirrorService.UpdateMirror:input_type -> catamaran.v1.UpdateMirrorRequest
+	16, // 27: catamaran.v1.MirrorService.DeleteMirror:input_type -> catamaran.v1.DeleteMirrorRequest
+	18, // 28: catamaran.v1.MirrorService.DescribeMirrors:input_type -> catamaran.v1.DescribeMirrorsRequest
+	25, // 29: catamaran.v1.MirrorService.VerifyMirror:input_type -> catamaran.v1.VerifyMirrorRequest
+	27, // 30: catamaran.v1.MirrorService.ResumeMirror:input_type -> catamaran.v1.ResumeMirrorRequest
+	29, // 31: catamaran.v1.MirrorService.PromoteMirror:input_type -> catamaran.v1.PromoteMirrorRequest
+	31, // 32: catamaran.v1.MirrorService.ReturnMirror:input_type -> catamaran.v1.ReturnMirrorRequest
+	33, // 33: catamaran.v1.MirrorService.RestoreBackup:input_type -> catamaran.v1.RestoreBackupRequest
+	35, // 34: catamaran.v1.MirrorService.RestoreBatches:input_type -> catamaran.v1.RestoreBatchesRequest
+	4,  // 35: catamaran.v1.MirrorService.CheckSource:output_type -> catamaran.v1.CheckSourceResponse
+	11, // 36: catamaran.v1.MirrorService.PreviewMirrorAcls:output_type -> catamaran.v1.PreviewMirrorAclsResponse
+	13, // 37: catamaran.v1.MirrorService.CreateMirror:output_type -> catamaran.v1.CreateMirrorResponse
+	15, // 38: catamaran.v1.MirrorService.UpdateMirror:output_type -> catamaran.v1.UpdateMirrorResponse
+	17, // 39: catamaran.v1.MirrorService.DeleteMirror:output_type -> catamaran.v1.DeleteMirrorResponse
+	19, // 40: catamaran.v1.MirrorService.DescribeMirrors:output_type -> catamaran.v1.DescribeMirrorsResponse
+	26, // 41: catamaran.v1.MirrorService.VerifyMirror:output_type -> catamaran.v1.VerifyMirrorResponse
+	28, // 42: catamaran.v1.MirrorService.ResumeMirror:output_type -> catamaran.v1.ResumeMirrorResponse
+	30, // 43: catamaran.v1.MirrorService.PromoteMirror:output_type -> catamaran.v1.PromoteMirrorResponse
+	32, // 44: catamaran.v1.MirrorService.ReturnMirror:output_type -> catamaran.v1.ReturnMirrorResponse
+	34, // 45: catamaran.v1.MirrorService.RestoreBackup:output_type -> catamaran.v1.RestoreBackupResponse
+	36, // 46: catamaran.v1.MirrorService.RestoreBatches:output_type -> catamaran.v1.RestoreBatchesResponse
+	35, // [35:47] is the sub-list for method output_type
+	23, // [23:35] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_mirror_service_proto_init() }
@@ -2957,11 +3261,14 @@ func file_catamaran_v1_mirror_service_proto_init() {
 	if File_catamaran_v1_mirror_service_proto != nil {
 		return
 	}
-	file_catamaran_v1_mirror_service_proto_msgTypes[8].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[3].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[4].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[5].OneofWrappers = []any{}
 	file_catamaran_v1_mirror_service_proto_msgTypes[10].OneofWrappers = []any{}
-	file_catamaran_v1_mirror_service_proto_msgTypes[16].OneofWrappers = []any{}
-	file_catamaran_v1_mirror_service_proto_msgTypes[20].OneofWrappers = []any{}
-	file_catamaran_v1_mirror_service_proto_msgTypes[23].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[12].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[18].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[22].OneofWrappers = []any{}
+	file_catamaran_v1_mirror_service_proto_msgTypes[25].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -2969,8 +3276,8 @@ func file_catamaran_v1_mirror_service_proto_init() {
 			FileRegistry:  Files,
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_mirror_service_proto_rawDesc), len(file_catamaran_v1_mirror_service_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   36,
+			NumEnums:      2,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

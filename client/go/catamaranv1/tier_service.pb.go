@@ -284,7 +284,10 @@ func (x *BucketCheck) GetAdvice() string {
 type EnableTieringRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Only checks the bucket and lists the topics.
-	ValidateOnly  bool `protobuf:"varint,1,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,1,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Marks the bucket as this cluster's even if it has none of the cluster's objects. Those then
+	// count as lost.
+	Force         bool `protobuf:"varint,2,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -322,6 +325,13 @@ func (*EnableTieringRequest) Descriptor() ([]byte, []int) {
 func (x *EnableTieringRequest) GetValidateOnly() bool {
 	if x != nil {
 		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *EnableTieringRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
 	}
 	return false
 }
@@ -757,7 +767,10 @@ type RepairTierRequest struct {
 	// Gives up the records that neither the bucket nor a replica has, permanently. Consumers then
 	// pass their offsets without an error. It has no effect if more is lost than the leader's last
 	// repair has reported, so ask without it first.
-	AcceptLoss    bool `protobuf:"varint,3,opt,name=accept_loss,json=acceptLoss,proto3" json:"accept_loss,omitempty"`
+	AcceptLoss bool `protobuf:"varint,3,opt,name=accept_loss,json=acceptLoss,proto3" json:"accept_loss,omitempty"`
+	// The ids of histories whose objects can take the place of lost ones, at most 100. A response
+	// names them.
+	Histories     []string `protobuf:"bytes,4,rep,name=histories,proto3" json:"histories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -813,6 +826,13 @@ func (x *RepairTierRequest) GetAcceptLoss() bool {
 	return false
 }
 
+func (x *RepairTierRequest) GetHistories() []string {
+	if x != nil {
+		return x.Histories
+	}
+	return nil
+}
+
 // The outcome of a repair.
 type RepairTierResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -821,7 +841,9 @@ type RepairTierResponse struct {
 	// Whether something was wrong, and is now repaired. With `lost`: whether those are given up.
 	Changed bool `protobuf:"varint,2,opt,name=changed,proto3" json:"changed,omitempty"`
 	// The first 100 ranges of lost records. Without accept_loss, they prevent the repair.
-	Lost          []*LostOffsets `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`
+	Lost []*LostOffsets `protobuf:"bytes,3,rep,name=lost,proto3" json:"lost,omitempty"`
+	// Objects that have some of the lost offsets, but might have other records there. At most 20.
+	Histories     []*StoredHistory `protobuf:"bytes,4,rep,name=histories,proto3" json:"histories,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -877,6 +899,306 @@ func (x *RepairTierResponse) GetLost() []*LostOffsets {
 	return nil
 }
 
+func (x *RepairTierResponse) GetHistories() []*StoredHistory {
+	if x != nil {
+		return x.Histories
+	}
+	return nil
+}
+
+// The objects that one broker has uploaded between its start and its stop. After a rollback, or
+// beside a copy of the cluster, two histories can have different records at the same offsets.
+type StoredHistory struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Eight hexadecimal digits.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// The first offset of its own objects. They continue those of earlier histories.
+	FirstOffset int64 `protobuf:"varint,2,opt,name=first_offset,json=firstOffset,proto3" json:"first_offset,omitempty"`
+	// The last one.
+	LastOffset int64 `protobuf:"varint,3,opt,name=last_offset,json=lastOffset,proto3" json:"last_offset,omitempty"`
+	// Of its last upload.
+	LeaderEpoch int32 `protobuf:"varint,4,opt,name=leader_epoch,json=leaderEpoch,proto3" json:"leader_epoch,omitempty"`
+	// The highest timestamp of that upload's records. Absent: it can't be read.
+	NewestRecordMs *int64 `protobuf:"varint,5,opt,name=newest_record_ms,json=newestRecordMs,proto3,oneof" json:"newest_record_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *StoredHistory) Reset() {
+	*x = StoredHistory{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoredHistory) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoredHistory) ProtoMessage() {}
+
+func (x *StoredHistory) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoredHistory.ProtoReflect.Descriptor instead.
+func (*StoredHistory) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *StoredHistory) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *StoredHistory) GetFirstOffset() int64 {
+	if x != nil {
+		return x.FirstOffset
+	}
+	return 0
+}
+
+func (x *StoredHistory) GetLastOffset() int64 {
+	if x != nil {
+		return x.LastOffset
+	}
+	return 0
+}
+
+func (x *StoredHistory) GetLeaderEpoch() int32 {
+	if x != nil {
+		return x.LeaderEpoch
+	}
+	return 0
+}
+
+func (x *StoredHistory) GetNewestRecordMs() int64 {
+	if x != nil && x.NewestRecordMs != nil {
+		return *x.NewestRecordMs
+	}
+	return 0
+}
+
+// The records to verify.
+type VerifyTierRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The topic's name.
+	Topic string `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// From 0.
+	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	// 0 at first, and then the last response's next_offset.
+	FromOffset    int64 `protobuf:"varint,3,opt,name=from_offset,json=fromOffset,proto3" json:"from_offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VerifyTierRequest) Reset() {
+	*x = VerifyTierRequest{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VerifyTierRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VerifyTierRequest) ProtoMessage() {}
+
+func (x *VerifyTierRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VerifyTierRequest.ProtoReflect.Descriptor instead.
+func (*VerifyTierRequest) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *VerifyTierRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *VerifyTierRequest) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *VerifyTierRequest) GetFromOffset() int64 {
+	if x != nil {
+		return x.FromOffset
+	}
+	return 0
+}
+
+// What one step of a verification has found.
+type VerifyTierResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Where the next request begins.
+	NextOffset int64 `protobuf:"varint,1,opt,name=next_offset,json=nextOffset,proto3" json:"next_offset,omitempty"`
+	// One past the last offset in the bucket. The partition is verified when next_offset reaches it.
+	EndOffset int64 `protobuf:"varint,2,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
+	// Records below it are only in the bucket.
+	LocalStartOffset int64 `protobuf:"varint,3,opt,name=local_start_offset,json=localStartOffset,proto3" json:"local_start_offset,omitempty"`
+	// Of the record batches that were read and are intact.
+	IntactBytes int64 `protobuf:"varint,4,opt,name=intact_bytes,json=intactBytes,proto3" json:"intact_bytes,omitempty"`
+	// In order, at most 100.
+	Unreadable    []*UnreadableOffsets `protobuf:"bytes,5,rep,name=unreadable,proto3" json:"unreadable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *VerifyTierResponse) Reset() {
+	*x = VerifyTierResponse{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *VerifyTierResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*VerifyTierResponse) ProtoMessage() {}
+
+func (x *VerifyTierResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use VerifyTierResponse.ProtoReflect.Descriptor instead.
+func (*VerifyTierResponse) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *VerifyTierResponse) GetNextOffset() int64 {
+	if x != nil {
+		return x.NextOffset
+	}
+	return 0
+}
+
+func (x *VerifyTierResponse) GetEndOffset() int64 {
+	if x != nil {
+		return x.EndOffset
+	}
+	return 0
+}
+
+func (x *VerifyTierResponse) GetLocalStartOffset() int64 {
+	if x != nil {
+		return x.LocalStartOffset
+	}
+	return 0
+}
+
+func (x *VerifyTierResponse) GetIntactBytes() int64 {
+	if x != nil {
+		return x.IntactBytes
+	}
+	return 0
+}
+
+func (x *VerifyTierResponse) GetUnreadable() []*UnreadableOffsets {
+	if x != nil {
+		return x.Unreadable
+	}
+	return nil
+}
+
+// Offsets that the bucket doesn't serve.
+type UnreadableOffsets struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first one.
+	FirstOffset int64 `protobuf:"varint,1,opt,name=first_offset,json=firstOffset,proto3" json:"first_offset,omitempty"`
+	// The last one.
+	LastOffset int64 `protobuf:"varint,2,opt,name=last_offset,json=lastOffset,proto3" json:"last_offset,omitempty"`
+	// Why, such as that their object is missing, damaged or archived.
+	Problem       string `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UnreadableOffsets) Reset() {
+	*x = UnreadableOffsets{}
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UnreadableOffsets) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UnreadableOffsets) ProtoMessage() {}
+
+func (x *UnreadableOffsets) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UnreadableOffsets.ProtoReflect.Descriptor instead.
+func (*UnreadableOffsets) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *UnreadableOffsets) GetFirstOffset() int64 {
+	if x != nil {
+		return x.FirstOffset
+	}
+	return 0
+}
+
+func (x *UnreadableOffsets) GetLastOffset() int64 {
+	if x != nil {
+		return x.LastOffset
+	}
+	return 0
+}
+
+func (x *UnreadableOffsets) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
 // Offsets whose records are lost.
 type LostOffsets struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -890,7 +1212,7 @@ type LostOffsets struct {
 
 func (x *LostOffsets) Reset() {
 	*x = LostOffsets{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -902,7 +1224,7 @@ func (x *LostOffsets) String() string {
 func (*LostOffsets) ProtoMessage() {}
 
 func (x *LostOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -915,7 +1237,7 @@ func (x *LostOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostOffsets.ProtoReflect.Descriptor instead.
 func (*LostOffsets) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{12}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *LostOffsets) GetFirstOffset() int64 {
@@ -941,7 +1263,7 @@ type ConfirmBucketRequest struct {
 
 func (x *ConfirmBucketRequest) Reset() {
 	*x = ConfirmBucketRequest{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -953,7 +1275,7 @@ func (x *ConfirmBucketRequest) String() string {
 func (*ConfirmBucketRequest) ProtoMessage() {}
 
 func (x *ConfirmBucketRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -966,7 +1288,7 @@ func (x *ConfirmBucketRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBucketRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmBucketRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{13}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{17}
 }
 
 // The outcome of a confirmation.
@@ -980,7 +1302,7 @@ type ConfirmBucketResponse struct {
 
 func (x *ConfirmBucketResponse) Reset() {
 	*x = ConfirmBucketResponse{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -992,7 +1314,7 @@ func (x *ConfirmBucketResponse) String() string {
 func (*ConfirmBucketResponse) ProtoMessage() {}
 
 func (x *ConfirmBucketResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1005,7 +1327,7 @@ func (x *ConfirmBucketResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmBucketResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmBucketResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{14}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ConfirmBucketResponse) GetChanged() bool {
@@ -1026,7 +1348,7 @@ type ListStoredTopicsRequest struct {
 
 func (x *ListStoredTopicsRequest) Reset() {
 	*x = ListStoredTopicsRequest{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1360,7 @@ func (x *ListStoredTopicsRequest) String() string {
 func (*ListStoredTopicsRequest) ProtoMessage() {}
 
 func (x *ListStoredTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1373,7 @@ func (x *ListStoredTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStoredTopicsRequest.ProtoReflect.Descriptor instead.
 func (*ListStoredTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{15}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListStoredTopicsRequest) GetClusterId() string {
@@ -1076,7 +1398,7 @@ type ListStoredTopicsResponse struct {
 
 func (x *ListStoredTopicsResponse) Reset() {
 	*x = ListStoredTopicsResponse{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1088,7 +1410,7 @@ func (x *ListStoredTopicsResponse) String() string {
 func (*ListStoredTopicsResponse) ProtoMessage() {}
 
 func (x *ListStoredTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1101,7 +1423,7 @@ func (x *ListStoredTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStoredTopicsResponse.ProtoReflect.Descriptor instead.
 func (*ListStoredTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{16}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ListStoredTopicsResponse) GetFinished() bool {
@@ -1148,7 +1470,7 @@ type StoredTopic struct {
 
 func (x *StoredTopic) Reset() {
 	*x = StoredTopic{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1160,7 +1482,7 @@ func (x *StoredTopic) String() string {
 func (*StoredTopic) ProtoMessage() {}
 
 func (x *StoredTopic) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1173,7 +1495,7 @@ func (x *StoredTopic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredTopic.ProtoReflect.Descriptor instead.
 func (*StoredTopic) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{17}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *StoredTopic) GetTopic() string {
@@ -1246,13 +1568,19 @@ type RestoreTopicRequest struct {
 	AcceptLossRevision int64 `protobuf:"varint,8,opt,name=accept_loss_revision,json=acceptLossRevision,proto3" json:"accept_loss_revision,omitempty"`
 	// The new topic has at least so many partitions. Without a catalog, empty ones aren't known.
 	PartitionCount int32 `protobuf:"varint,9,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Also restores the records that retention or a person has deleted, as far as their objects still
+	// exist. All brokers must support feature level 20.
+	IncludeDeleted bool `protobuf:"varint,10,opt,name=include_deleted,json=includeDeleted,proto3" json:"include_deleted,omitempty"`
+	// The ids of the histories to restore, at most 100. A partition that has none of them gets the
+	// history that counts. All brokers must support feature level 20.
+	Histories     []string `protobuf:"bytes,11,rep,name=histories,proto3" json:"histories,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *RestoreTopicRequest) Reset() {
 	*x = RestoreTopicRequest{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1592,7 @@ func (x *RestoreTopicRequest) String() string {
 func (*RestoreTopicRequest) ProtoMessage() {}
 
 func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1605,7 @@ func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTopicRequest.ProtoReflect.Descriptor instead.
 func (*RestoreTopicRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{18}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RestoreTopicRequest) GetTopic() string {
@@ -1343,6 +1671,20 @@ func (x *RestoreTopicRequest) GetPartitionCount() int32 {
 	return 0
 }
 
+func (x *RestoreTopicRequest) GetIncludeDeleted() bool {
+	if x != nil {
+		return x.IncludeDeleted
+	}
+	return false
+}
+
+func (x *RestoreTopicRequest) GetHistories() []string {
+	if x != nil {
+		return x.Histories
+	}
+	return nil
+}
+
 // How far a restore is.
 type RestoreTopicResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1364,7 +1706,7 @@ type RestoreTopicResponse struct {
 
 func (x *RestoreTopicResponse) Reset() {
 	*x = RestoreTopicResponse{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1376,7 +1718,7 @@ func (x *RestoreTopicResponse) String() string {
 func (*RestoreTopicResponse) ProtoMessage() {}
 
 func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1389,7 +1731,7 @@ func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTopicResponse.ProtoReflect.Descriptor instead.
 func (*RestoreTopicResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{19}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RestoreTopicResponse) GetFinished() bool {
@@ -1455,7 +1797,7 @@ type RestoredPartition struct {
 
 func (x *RestoredPartition) Reset() {
 	*x = RestoredPartition{}
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1467,7 +1809,7 @@ func (x *RestoredPartition) String() string {
 func (*RestoredPartition) ProtoMessage() {}
 
 func (x *RestoredPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_tier_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_tier_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1480,7 +1822,7 @@ func (x *RestoredPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoredPartition.ProtoReflect.Descriptor instead.
 func (*RestoredPartition) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{20}
+	return file_catamaran_v1_tier_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *RestoredPartition) GetPartition() int32 {
@@ -1541,9 +1883,10 @@ const file_catamaran_v1_tier_service_proto_rawDesc = "" +
 	"failedStep\x12\x18\n" +
 	"\aproblem\x18\x04 \x01(\tR\aproblem\x12#\n" +
 	"\rprovider_code\x18\x05 \x01(\tR\fproviderCode\x12\x16\n" +
-	"\x06advice\x18\x06 \x01(\tR\x06advice\";\n" +
+	"\x06advice\x18\x06 \x01(\tR\x06advice\"Q\n" +
 	"\x14EnableTieringRequest\x12#\n" +
-	"\rvalidate_only\x18\x01 \x01(\bR\fvalidateOnly\"\x9f\x01\n" +
+	"\rvalidate_only\x18\x01 \x01(\bR\fvalidateOnly\x12\x14\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"\x9f\x01\n" +
 	"\x15EnableTieringResponse\x123\n" +
 	"\abrokers\x18\x01 \x03(\v2\x19.catamaran.v1.BucketCheckR\abrokers\x12\x18\n" +
 	"\aenabled\x18\x02 \x01(\bR\aenabled\x12\x1f\n" +
@@ -1575,16 +1918,46 @@ const file_catamaran_v1_tier_service_proto_rawDesc = "" +
 	"\fstart_offset\x18\x02 \x01(\x03R\vstartOffset\x12,\n" +
 	"\x12local_start_offset\x18\x03 \x01(\x03R\x10localStartOffset\x12'\n" +
 	"\x0fuploaded_offset\x18\x04 \x01(\x03R\x0euploadedOffset\x12-\n" +
-	"\x05usage\x18\x05 \x01(\v2\x17.catamaran.v1.TierUsageR\x05usage\"h\n" +
+	"\x05usage\x18\x05 \x01(\v2\x17.catamaran.v1.TierUsageR\x05usage\"\x86\x01\n" +
 	"\x11RepairTierRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1f\n" +
 	"\vaccept_loss\x18\x03 \x01(\bR\n" +
-	"acceptLoss\"y\n" +
+	"acceptLoss\x12\x1c\n" +
+	"\thistories\x18\x04 \x03(\tR\thistories\"\xb4\x01\n" +
 	"\x12RepairTierResponse\x12\x1a\n" +
 	"\bfinished\x18\x01 \x01(\bR\bfinished\x12\x18\n" +
 	"\achanged\x18\x02 \x01(\bR\achanged\x12-\n" +
-	"\x04lost\x18\x03 \x03(\v2\x19.catamaran.v1.LostOffsetsR\x04lost\"Q\n" +
+	"\x04lost\x18\x03 \x03(\v2\x19.catamaran.v1.LostOffsetsR\x04lost\x129\n" +
+	"\thistories\x18\x04 \x03(\v2\x1b.catamaran.v1.StoredHistoryR\thistories\"\xca\x01\n" +
+	"\rStoredHistory\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12!\n" +
+	"\ffirst_offset\x18\x02 \x01(\x03R\vfirstOffset\x12\x1f\n" +
+	"\vlast_offset\x18\x03 \x01(\x03R\n" +
+	"lastOffset\x12!\n" +
+	"\fleader_epoch\x18\x04 \x01(\x05R\vleaderEpoch\x12-\n" +
+	"\x10newest_record_ms\x18\x05 \x01(\x03H\x00R\x0enewestRecordMs\x88\x01\x01B\x13\n" +
+	"\x11_newest_record_ms\"h\n" +
+	"\x11VerifyTierRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1f\n" +
+	"\vfrom_offset\x18\x03 \x01(\x03R\n" +
+	"fromOffset\"\xe6\x01\n" +
+	"\x12VerifyTierResponse\x12\x1f\n" +
+	"\vnext_offset\x18\x01 \x01(\x03R\n" +
+	"nextOffset\x12\x1d\n" +
+	"\n" +
+	"end_offset\x18\x02 \x01(\x03R\tendOffset\x12,\n" +
+	"\x12local_start_offset\x18\x03 \x01(\x03R\x10localStartOffset\x12!\n" +
+	"\fintact_bytes\x18\x04 \x01(\x03R\vintactBytes\x12?\n" +
+	"\n" +
+	"unreadable\x18\x05 \x03(\v2\x1f.catamaran.v1.UnreadableOffsetsR\n" +
+	"unreadable\"q\n" +
+	"\x11UnreadableOffsets\x12!\n" +
+	"\ffirst_offset\x18\x01 \x01(\x03R\vfirstOffset\x12\x1f\n" +
+	"\vlast_offset\x18\x02 \x01(\x03R\n" +
+	"lastOffset\x12\x18\n" +
+	"\aproblem\x18\x03 \x01(\tR\aproblem\"Q\n" +
 	"\vLostOffsets\x12!\n" +
 	"\ffirst_offset\x18\x01 \x01(\x03R\vfirstOffset\x12\x1f\n" +
 	"\vlast_offset\x18\x02 \x01(\x03R\n" +
@@ -1608,7 +1981,7 @@ const file_catamaran_v1_tier_service_proto_rawDesc = "" +
 	"\x10newest_record_ms\x18\x06 \x01(\x03H\x01R\x0enewestRecordMs\x88\x01\x01\x12\x18\n" +
 	"\adeleted\x18\a \x01(\bR\adeletedB\x10\n" +
 	"\x0e_catalog_at_msB\x13\n" +
-	"\x11_newest_record_ms\"\xb1\x03\n" +
+	"\x11_newest_record_ms\"\xf8\x03\n" +
 	"\x13RestoreTopicRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x16\n" +
 	"\x06folder\x18\x02 \x01(\tR\x06folder\x12\x19\n" +
@@ -1618,7 +1991,10 @@ const file_catamaran_v1_tier_service_proto_rawDesc = "" +
 	"\fskip_schemas\x18\x06 \x01(\bR\vskipSchemas\x12#\n" +
 	"\rvalidate_only\x18\a \x01(\bR\fvalidateOnly\x120\n" +
 	"\x14accept_loss_revision\x18\b \x01(\x03R\x12acceptLossRevision\x12'\n" +
-	"\x0fpartition_count\x18\t \x01(\x05R\x0epartitionCount\x1a:\n" +
+	"\x0fpartition_count\x18\t \x01(\x05R\x0epartitionCount\x12'\n" +
+	"\x0finclude_deleted\x18\n" +
+	" \x01(\bR\x0eincludeDeleted\x12\x1c\n" +
+	"\thistories\x18\v \x03(\tR\thistories\x1a:\n" +
 	"\fConfigsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\n" +
@@ -1650,13 +2026,15 @@ const file_catamaran_v1_tier_service_proto_rawDesc = "" +
 	"\x10BUCKET_STEP_READ\x10\x04\x12\x14\n" +
 	"\x10BUCKET_STEP_LIST\x10\x05\x12\x15\n" +
 	"\x11BUCKET_STEP_SHARE\x10\x06\x12\x16\n" +
-	"\x12BUCKET_STEP_DELETE\x10\a2\x9a\x05\n" +
+	"\x12BUCKET_STEP_DELETE\x10\a2\xf0\x05\n" +
 	"\vTierService\x12W\n" +
 	"\vCheckBucket\x12 .catamaran.v1.CheckBucketRequest\x1a!.catamaran.v1.CheckBucketResponse\"\x03\x90\x02\x02\x12]\n" +
 	"\rEnableTiering\x12\".catamaran.v1.EnableTieringRequest\x1a#.catamaran.v1.EnableTieringResponse\"\x03\x90\x02\x02\x12Z\n" +
 	"\fDescribeTier\x12!.catamaran.v1.DescribeTierRequest\x1a\".catamaran.v1.DescribeTierResponse\"\x03\x90\x02\x01\x12T\n" +
 	"\n" +
-	"RepairTier\x12\x1f.catamaran.v1.RepairTierRequest\x1a .catamaran.v1.RepairTierResponse\"\x03\x90\x02\x02\x12]\n" +
+	"RepairTier\x12\x1f.catamaran.v1.RepairTierRequest\x1a .catamaran.v1.RepairTierResponse\"\x03\x90\x02\x02\x12T\n" +
+	"\n" +
+	"VerifyTier\x12\x1f.catamaran.v1.VerifyTierRequest\x1a .catamaran.v1.VerifyTierResponse\"\x03\x90\x02\x02\x12]\n" +
 	"\rConfirmBucket\x12\".catamaran.v1.ConfirmBucketRequest\x1a#.catamaran.v1.ConfirmBucketResponse\"\x03\x90\x02\x02\x12f\n" +
 	"\x10ListStoredTopics\x12%.catamaran.v1.ListStoredTopicsRequest\x1a&.catamaran.v1.ListStoredTopicsResponse\"\x03\x90\x02\x01\x12Z\n" +
 	"\fRestoreTopic\x12!.catamaran.v1.RestoreTopicRequest\x1a\".catamaran.v1.RestoreTopicResponse\"\x03\x90\x02\x02BW\n" +
@@ -1675,7 +2053,7 @@ func file_catamaran_v1_tier_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_tier_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_tier_service_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_catamaran_v1_tier_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_catamaran_v1_tier_service_proto_goTypes = []any{
 	(BucketStep)(0),                  // 0: catamaran.v1.BucketStep
 	(*CheckBucketRequest)(nil),       // 1: catamaran.v1.CheckBucketRequest
@@ -1690,16 +2068,20 @@ var file_catamaran_v1_tier_service_proto_goTypes = []any{
 	(*TieredPartition)(nil),          // 10: catamaran.v1.TieredPartition
 	(*RepairTierRequest)(nil),        // 11: catamaran.v1.RepairTierRequest
 	(*RepairTierResponse)(nil),       // 12: catamaran.v1.RepairTierResponse
-	(*LostOffsets)(nil),              // 13: catamaran.v1.LostOffsets
-	(*ConfirmBucketRequest)(nil),     // 14: catamaran.v1.ConfirmBucketRequest
-	(*ConfirmBucketResponse)(nil),    // 15: catamaran.v1.ConfirmBucketResponse
-	(*ListStoredTopicsRequest)(nil),  // 16: catamaran.v1.ListStoredTopicsRequest
-	(*ListStoredTopicsResponse)(nil), // 17: catamaran.v1.ListStoredTopicsResponse
-	(*StoredTopic)(nil),              // 18: catamaran.v1.StoredTopic
-	(*RestoreTopicRequest)(nil),      // 19: catamaran.v1.RestoreTopicRequest
-	(*RestoreTopicResponse)(nil),     // 20: catamaran.v1.RestoreTopicResponse
-	(*RestoredPartition)(nil),        // 21: catamaran.v1.RestoredPartition
-	nil,                              // 22: catamaran.v1.RestoreTopicRequest.ConfigsEntry
+	(*StoredHistory)(nil),            // 13: catamaran.v1.StoredHistory
+	(*VerifyTierRequest)(nil),        // 14: catamaran.v1.VerifyTierRequest
+	(*VerifyTierResponse)(nil),       // 15: catamaran.v1.VerifyTierResponse
+	(*UnreadableOffsets)(nil),        // 16: catamaran.v1.UnreadableOffsets
+	(*LostOffsets)(nil),              // 17: catamaran.v1.LostOffsets
+	(*ConfirmBucketRequest)(nil),     // 18: catamaran.v1.ConfirmBucketRequest
+	(*ConfirmBucketResponse)(nil),    // 19: catamaran.v1.ConfirmBucketResponse
+	(*ListStoredTopicsRequest)(nil),  // 20: catamaran.v1.ListStoredTopicsRequest
+	(*ListStoredTopicsResponse)(nil), // 21: catamaran.v1.ListStoredTopicsResponse
+	(*StoredTopic)(nil),              // 22: catamaran.v1.StoredTopic
+	(*RestoreTopicRequest)(nil),      // 23: catamaran.v1.RestoreTopicRequest
+	(*RestoreTopicResponse)(nil),     // 24: catamaran.v1.RestoreTopicResponse
+	(*RestoredPartition)(nil),        // 25: catamaran.v1.RestoredPartition
+	nil,                              // 26: catamaran.v1.RestoreTopicRequest.ConfigsEntry
 }
 var file_catamaran_v1_tier_service_proto_depIdxs = []int32{
 	3,  // 0: catamaran.v1.CheckBucketResponse.brokers:type_name -> catamaran.v1.BucketCheck
@@ -1709,31 +2091,35 @@ var file_catamaran_v1_tier_service_proto_depIdxs = []int32{
 	9,  // 4: catamaran.v1.TieredTopic.usage:type_name -> catamaran.v1.TierUsage
 	10, // 5: catamaran.v1.TieredTopic.partitions:type_name -> catamaran.v1.TieredPartition
 	9,  // 6: catamaran.v1.TieredPartition.usage:type_name -> catamaran.v1.TierUsage
-	13, // 7: catamaran.v1.RepairTierResponse.lost:type_name -> catamaran.v1.LostOffsets
-	18, // 8: catamaran.v1.ListStoredTopicsResponse.topics:type_name -> catamaran.v1.StoredTopic
-	22, // 9: catamaran.v1.RestoreTopicRequest.configs:type_name -> catamaran.v1.RestoreTopicRequest.ConfigsEntry
-	18, // 10: catamaran.v1.RestoreTopicResponse.stored:type_name -> catamaran.v1.StoredTopic
-	21, // 11: catamaran.v1.RestoreTopicResponse.partitions:type_name -> catamaran.v1.RestoredPartition
-	13, // 12: catamaran.v1.RestoredPartition.lost:type_name -> catamaran.v1.LostOffsets
-	1,  // 13: catamaran.v1.TierService.CheckBucket:input_type -> catamaran.v1.CheckBucketRequest
-	4,  // 14: catamaran.v1.TierService.EnableTiering:input_type -> catamaran.v1.EnableTieringRequest
-	6,  // 15: catamaran.v1.TierService.DescribeTier:input_type -> catamaran.v1.DescribeTierRequest
-	11, // 16: catamaran.v1.TierService.RepairTier:input_type -> catamaran.v1.RepairTierRequest
-	14, // 17: catamaran.v1.TierService.ConfirmBucket:input_type -> catamaran.v1.ConfirmBucketRequest
-	16, // 18: catamaran.v1.TierService.ListStoredTopics:input_type -> catamaran.v1.ListStoredTopicsRequest
-	19, // 19: catamaran.v1.TierService.RestoreTopic:input_type -> catamaran.v1.RestoreTopicRequest
-	2,  // 20: catamaran.v1.TierService.CheckBucket:output_type -> catamaran.v1.CheckBucketResponse
-	5,  // 21: catamaran.v1.TierService.EnableTiering:output_type -> catamaran.v1.EnableTieringResponse
-	7,  // 22: catamaran.v1.TierService.DescribeTier:output_type -> catamaran.v1.DescribeTierResponse
-	12, // 23: catamaran.v1.TierService.RepairTier:output_type -> catamaran.v1.RepairTierResponse
-	15, // 24: catamaran.v1.TierService.ConfirmBucket:output_type -> catamaran.v1.ConfirmBucketResponse
-	17, // 25: catamaran.v1.TierService.ListStoredTopics:output_type -> catamaran.v1.ListStoredTopicsResponse
-	20, // 26: catamaran.v1.TierService.RestoreTopic:output_type -> catamaran.v1.RestoreTopicResponse
-	20, // [20:27] is the sub-list for method output_type
-	13, // [13:20] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	17, // 7: catamaran.v1.RepairTierResponse.lost:type_name -> catamaran.v1.LostOffsets
+	13, // 8: catamaran.v1.RepairTierResponse.histories:type_name -> catamaran.v1.StoredHistory
+	16, // 9: catamaran.v1.VerifyTierResponse.unreadable:type_name -> catamaran.v1.UnreadableOffsets
+	22, // 10: catamaran.v1.ListStoredTopicsResponse.topics:type_name -> catamaran.v1.StoredTopic
+	26, // 11: catamaran.v1.RestoreTopicRequest.configs:type_name -> catamaran.v1.RestoreTopicRequest.ConfigsEntry
+	22, // 12: catamaran.v1.RestoreTopicResponse.stored:type_name -> catamaran.v1.StoredTopic
+	25, // 13: catamaran.v1.RestoreTopicResponse.partitions:type_name -> catamaran.v1.RestoredPartition
+	17, // 14: catamaran.v1.RestoredPartition.lost:type_name -> catamaran.v1.LostOffsets
+	1,  // 15: catamaran.v1.TierService.CheckBucket:input_type -> catamaran.v1.CheckBucketRequest
+	4,  // 16: catamaran.v1.TierService.EnableTiering:input_type -> catamaran.v1.EnableTieringRequest
+	6,  // 17: catamaran.v1.TierService.DescribeTier:input_type -> catamaran.v1.DescribeTierRequest
+	11, // 18: catamaran.v1.TierService.RepairTier:input_type -> catamaran.v1.RepairTierRequest
+	14, // 19: catamaran.v1.TierService.VerifyTier:input_type -> catamaran.v1.VerifyTierRequest
+	18, // 20: catamaran.v1.TierService.ConfirmBucket:input_type -> catamaran.v1.ConfirmBucketRequest
+	20, // 21: catamaran.v1.TierService.ListStoredTopics:input_type -> catamaran.v1.ListStoredTopicsRequest
+	23, // 22: catamaran.v1.TierService.RestoreTopic:input_type -> catamaran.v1.RestoreTopicRequest
+	2,  // 23: catamaran.v1.TierService.CheckBucket:output_type -> catamaran.v1.CheckBucketResponse
+	5,  // 24: catamaran.v1.TierService.EnableTiering:output_type -> catamaran.v1.EnableTieringResponse
+	7,  // 25: catamaran.v1.TierService.DescribeTier:output_type -> catamaran.v1.DescribeTierResponse
+	12, // 26: catamaran.v1.TierService.RepairTier:output_type -> catamaran.v1.RepairTierResponse
+	15, // 27: catamaran.v1.TierService.VerifyTier:output_type -> catamaran.v1.VerifyTierResponse
+	19, // 28: catamaran.v1.TierService.ConfirmBucket:output_type -> catamaran.v1.ConfirmBucketResponse
+	21, // 29: catamaran.v1.TierService.ListStoredTopics:output_type -> catamaran.v1.ListStoredTopicsResponse
+	24, // 30: catamaran.v1.TierService.RestoreTopic:output_type -> catamaran.v1.RestoreTopicResponse
+	23, // [23:31] is the sub-list for method output_type
+	15, // [15:23] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_tier_service_proto_init() }
@@ -1741,8 +2127,9 @@ func file_catamaran_v1_tier_service_proto_init() {
 	if File_catamaran_v1_tier_service_proto != nil {
 		return
 	}
-	file_catamaran_v1_tier_service_proto_msgTypes[17].OneofWrappers = []any{}
-	file_catamaran_v1_tier_service_proto_msgTypes[18].OneofWrappers = []any{}
+	file_catamaran_v1_tier_service_proto_msgTypes[12].OneofWrappers = []any{}
+	file_catamaran_v1_tier_service_proto_msgTypes[21].OneofWrappers = []any{}
+	file_catamaran_v1_tier_service_proto_msgTypes[22].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -1751,7 +2138,7 @@ func file_catamaran_v1_tier_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_tier_service_proto_rawDesc), len(file_catamaran_v1_tier_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   22,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,7 @@ const (
 	TierService_EnableTiering_FullMethodName    = "/catamaran.v1.TierService/EnableTiering"
 	TierService_DescribeTier_FullMethodName     = "/catamaran.v1.TierService/DescribeTier"
 	TierService_RepairTier_FullMethodName       = "/catamaran.v1.TierService/RepairTier"
+	TierService_VerifyTier_FullMethodName       = "/catamaran.v1.TierService/VerifyTier"
 	TierService_ConfirmBucket_FullMethodName    = "/catamaran.v1.TierService/ConfirmBucket"
 	TierService_ListStoredTopics_FullMethodName = "/catamaran.v1.TierService/ListStoredTopics"
 	TierService_RestoreTopic_FullMethodName     = "/catamaran.v1.TierService/RestoreTopic"
@@ -49,6 +50,10 @@ type TierServiceClient interface {
 	// Compares a partition's objects with its manifest, and repairs what it can. Answers within about
 	// 5 seconds. Repeat the request until the response says that the repair is finished.
 	RepairTier(ctx context.Context, in *RepairTierRequest, opts ...grpc.CallOption) (*RepairTierResponse, error)
+	// Reads a partition's records from the bucket, and checks their checksums. Answers within about
+	// 5 seconds with how far it has come. Damage that it finds is reported by health, and repaired if
+	// the disks still have the records.
+	VerifyTier(ctx context.Context, in *VerifyTierRequest, opts ...grpc.CallOption) (*VerifyTierResponse, error)
 	// Confirms that no other copy of this cluster needs the bucket. Deletions then resume, and remove
 	// the objects that only such a copy has written.
 	ConfirmBucket(ctx context.Context, in *ConfirmBucketRequest, opts ...grpc.CallOption) (*ConfirmBucketResponse, error)
@@ -107,6 +112,16 @@ func (c *tierServiceClient) RepairTier(ctx context.Context, in *RepairTierReques
 	return out, nil
 }
 
+func (c *tierServiceClient) VerifyTier(ctx context.Context, in *VerifyTierRequest, opts ...grpc.CallOption) (*VerifyTierResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(VerifyTierResponse)
+	err := c.cc.Invoke(ctx, TierService_VerifyTier_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *tierServiceClient) ConfirmBucket(ctx context.Context, in *ConfirmBucketRequest, opts ...grpc.CallOption) (*ConfirmBucketResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ConfirmBucketResponse)
@@ -156,6 +171,10 @@ type TierServiceServer interface {
 	// Compares a partition's objects with its manifest, and repairs what it can. Answers within about
 	// 5 seconds. Repeat the request until the response says that the repair is finished.
 	RepairTier(context.Context, *RepairTierRequest) (*RepairTierResponse, error)
+	// Reads a partition's records from the bucket, and checks their checksums. Answers within about
+	// 5 seconds with how far it has come. Damage that it finds is reported by health, and repaired if
+	// the disks still have the records.
+	VerifyTier(context.Context, *VerifyTierRequest) (*VerifyTierResponse, error)
 	// Confirms that no other copy of this cluster needs the bucket. Deletions then resume, and remove
 	// the objects that only such a copy has written.
 	ConfirmBucket(context.Context, *ConfirmBucketRequest) (*ConfirmBucketResponse, error)
@@ -185,6 +204,9 @@ func (UnimplementedTierServiceServer) DescribeTier(context.Context, *DescribeTie
 }
 func (UnimplementedTierServiceServer) RepairTier(context.Context, *RepairTierRequest) (*RepairTierResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method RepairTier not implemented")
+}
+func (UnimplementedTierServiceServer) VerifyTier(context.Context, *VerifyTierRequest) (*VerifyTierResponse, error) {
+	return nil, status.Errorf(codes.Unimplemented, "method VerifyTier not implemented")
 }
 func (UnimplementedTierServiceServer) ConfirmBucket(context.Context, *ConfirmBucketRequest) (*ConfirmBucketResponse, error) {
 	return nil, status.Errorf(codes.Unimplemented, "method ConfirmBucket not implemented")
@@ -288,6 +310,24 @@ func _TierService_RepairTier_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _TierService_VerifyTier_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(VerifyTierRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TierServiceServer).VerifyTier(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TierService_VerifyTier_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TierServiceServer).VerifyTier(ctx, req.(*VerifyTierRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _TierService_ConfirmBucket_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ConfirmBucketRequest)
 	if err := dec(in); err != nil {
@@ -364,6 +404,10 @@ var TierService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RepairTier",
 			Handler:    _TierService_RepairTier_Handler,
+		},
+		{
+			MethodName: "VerifyTier",
+			Handler:    _TierService_VerifyTier_Handler,
 		},
 		{
 			MethodName: "ConfirmBucket",

@@ -408,6 +408,7 @@ class PartitionOffset(Message):
     leader_epoch: int
     metadata: str
     tombstones_from: int
+    copied: bool
     def __init__(
         self,
         *,
@@ -418,6 +419,7 @@ class PartitionOffset(Message):
         leader_epoch: int | None = ...,
         metadata: str | None = ...,
         tombstones_from: int | None = ...,
+        copied: bool | None = ...,
     ) -> None: ...
 
 class PartitionOffsetResult(Message):
@@ -2638,6 +2640,11 @@ class FetchResponse(Message):
         open_transaction: OpenTransaction | None = ...,
     ) -> None: ...
 
+WAY_BACK_STATE_UNSPECIFIED: int
+WAY_BACK_STATE_WORKS: int
+WAY_BACK_STATE_NEEDS_RIGHTS: int
+WAY_BACK_STATE_NOT_CHECKED: int
+WAY_BACK_STATE_BLOCKED: int
 MIRROR_STATE_UNSPECIFIED: int
 MIRROR_STATE_PROMOTED: int
 MIRROR_STATE_FORCED: int
@@ -2686,6 +2693,10 @@ class CheckSourceResponse(Message):
     @property
     def problems(self) -> RepeatedCompositeFieldContainer[SourceProblem]: ...
     truncated: bool
+    @property
+    def size(self) -> CopySize: ...
+    @property
+    def way_back(self) -> WayBackCheck: ...
     def __init__(
         self,
         *,
@@ -2693,6 +2704,8 @@ class CheckSourceResponse(Message):
         missing_rights: Iterable[MissingRight] | None = ...,
         problems: Iterable[SourceProblem] | None = ...,
         truncated: bool | None = ...,
+        size: CopySize | None = ...,
+        way_back: WayBackCheck | None = ...,
     ) -> None: ...
 
 class SourceCheck(Message):
@@ -2703,6 +2716,7 @@ class SourceCheck(Message):
     topic_count: int
     partition_count: int
     group_count: int
+    free_bytes: int
     def __init__(
         self,
         *,
@@ -2713,6 +2727,34 @@ class SourceCheck(Message):
         topic_count: int | None = ...,
         partition_count: int | None = ...,
         group_count: int | None = ...,
+        free_bytes: int | None = ...,
+    ) -> None: ...
+
+class CopySize(Message):
+    source_bytes: int
+    replication_factor: int
+    needed_bytes: int
+    free_bytes: int
+    def __init__(
+        self,
+        *,
+        source_bytes: int | None = ...,
+        replication_factor: int | None = ...,
+        needed_bytes: int | None = ...,
+        free_bytes: int | None = ...,
+    ) -> None: ...
+
+class WayBackCheck(Message):
+    state: int
+    @property
+    def notes(self) -> RepeatedCompositeFieldContainer[SourceProblem]: ...
+    window_ms: int
+    def __init__(
+        self,
+        *,
+        state: int | None = ...,
+        notes: Iterable[SourceProblem] | None = ...,
+        window_ms: int | None = ...,
     ) -> None: ...
 
 class MissingRight(Message):
@@ -3013,6 +3055,8 @@ class VerifyMirrorResponse(Message):
     def notes(self) -> RepeatedScalarFieldContainer[str]: ...
     record_count: int
     group_count: int
+    partial: bool
+    unreadable: bool
     def __init__(
         self,
         *,
@@ -3021,6 +3065,8 @@ class VerifyMirrorResponse(Message):
         notes: Iterable[str] | None = ...,
         record_count: int | None = ...,
         group_count: int | None = ...,
+        partial: bool | None = ...,
+        unreadable: bool | None = ...,
     ) -> None: ...
 
 class ResumeMirrorRequest(Message):
@@ -3059,6 +3105,8 @@ class PromoteMirrorRequest(Message):
     def topics(self) -> RepeatedScalarFieldContainer[str]: ...
     force: bool
     writers_stopped: bool
+    validate_only: bool
+    keep_own: bool
     def __init__(
         self,
         *,
@@ -3066,6 +3114,8 @@ class PromoteMirrorRequest(Message):
         topics: Iterable[str] | None = ...,
         force: bool | None = ...,
         writers_stopped: bool | None = ...,
+        validate_only: bool | None = ...,
+        keep_own: bool | None = ...,
     ) -> None: ...
 
 class PromoteMirrorResponse(Message):
@@ -5180,10 +5230,12 @@ class EnableTieringRequest(Message):
     _response: type[EnableTieringResponse]
     _idempotency: str
     validate_only: bool
+    force: bool
     def __init__(
         self,
         *,
         validate_only: bool | None = ...,
+        force: bool | None = ...,
     ) -> None: ...
 
 class EnableTieringResponse(Message):
@@ -5282,12 +5334,15 @@ class RepairTierRequest(Message):
     topic: str
     partition: int
     accept_loss: bool
+    @property
+    def histories(self) -> RepeatedScalarFieldContainer[str]: ...
     def __init__(
         self,
         *,
         topic: str | None = ...,
         partition: int | None = ...,
         accept_loss: bool | None = ...,
+        histories: Iterable[str] | None = ...,
     ) -> None: ...
 
 class RepairTierResponse(Message):
@@ -5295,12 +5350,75 @@ class RepairTierResponse(Message):
     changed: bool
     @property
     def lost(self) -> RepeatedCompositeFieldContainer[LostOffsets]: ...
+    @property
+    def histories(self) -> RepeatedCompositeFieldContainer[StoredHistory]: ...
     def __init__(
         self,
         *,
         finished: bool | None = ...,
         changed: bool | None = ...,
         lost: Iterable[LostOffsets] | None = ...,
+        histories: Iterable[StoredHistory] | None = ...,
+    ) -> None: ...
+
+class StoredHistory(Message):
+    id: str
+    first_offset: int
+    last_offset: int
+    leader_epoch: int
+    newest_record_ms: int
+    def __init__(
+        self,
+        *,
+        id: str | None = ...,
+        first_offset: int | None = ...,
+        last_offset: int | None = ...,
+        leader_epoch: int | None = ...,
+        newest_record_ms: int | None = ...,
+    ) -> None: ...
+
+class VerifyTierRequest(Message):
+    _method: str
+    _response: type[VerifyTierResponse]
+    _idempotency: str
+    topic: str
+    partition: int
+    from_offset: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        partition: int | None = ...,
+        from_offset: int | None = ...,
+    ) -> None: ...
+
+class VerifyTierResponse(Message):
+    next_offset: int
+    end_offset: int
+    local_start_offset: int
+    intact_bytes: int
+    @property
+    def unreadable(self) -> RepeatedCompositeFieldContainer[UnreadableOffsets]: ...
+    def __init__(
+        self,
+        *,
+        next_offset: int | None = ...,
+        end_offset: int | None = ...,
+        local_start_offset: int | None = ...,
+        intact_bytes: int | None = ...,
+        unreadable: Iterable[UnreadableOffsets] | None = ...,
+    ) -> None: ...
+
+class UnreadableOffsets(Message):
+    first_offset: int
+    last_offset: int
+    problem: str
+    def __init__(
+        self,
+        *,
+        first_offset: int | None = ...,
+        last_offset: int | None = ...,
+        problem: str | None = ...,
     ) -> None: ...
 
 class LostOffsets(Message):
@@ -5385,6 +5503,9 @@ class RestoreTopicRequest(Message):
     validate_only: bool
     accept_loss_revision: int
     partition_count: int
+    include_deleted: bool
+    @property
+    def histories(self) -> RepeatedScalarFieldContainer[str]: ...
     def __init__(
         self,
         *,
@@ -5397,6 +5518,8 @@ class RestoreTopicRequest(Message):
         validate_only: bool | None = ...,
         accept_loss_revision: int | None = ...,
         partition_count: int | None = ...,
+        include_deleted: bool | None = ...,
+        histories: Iterable[str] | None = ...,
     ) -> None: ...
 
 class RestoreTopicResponse(Message):
