@@ -78,6 +78,8 @@ nav:
       - Disaster recovery: docs/troubleshoot/disaster-recovery.md
       - Lost majority: docs/quorum-recovery.md
   - Reference:
+      - Commands: docs/reference/commands.md
+      - Exit codes and formats: docs/reference/command-line.md
       - Settings: docs/configuration.md
       - Metrics: docs/metrics.md
       - Errors: docs/errors.md

@@ -5,6 +5,8 @@ catamaran_check(NAME docs_library_examples_test COMMAND python3 tests/docs/libra
 catamaran_check(NAME docs_health_findings_test COMMAND python3 tests/docs/health_findings_test.py LABELS lint)
 catamaran_check(NAME docs_style_examples_test COMMAND python3 tests/docs/style_examples_test.py LABELS lint)
 catamaran_check(NAME docs_references COMMAND python3 tests/docs/references.py LABELS lint)
+catamaran_check(NAME docs_commands_reference LABELS docs
+  COMMAND python3 tests/docs/references.py --catamaran $<TARGET_FILE:catamaran>)
 catamaran_check(NAME docs_site COMMAND docs/site/build.sh LABELS lint)
 catamaran_check(NAME docs_site_test COMMAND python3 tests/docs/site_test.py LABELS docs TIMEOUT 600)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)

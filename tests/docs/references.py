@@ -1,20 +1,27 @@
 #!/usr/bin/env python3
 """Checks that the generated parts of docs/reference are what the code says.
 
-  references.py [--update]     --update writes them
+  references.py [--update] [--catamaran PATH]
+
+--update writes them. The pages about the command line come from that program, so they need --catamaran.
 """
 
 import argparse
+import functools
 import pathlib
 import re
+import subprocess
 import sys
-from collections.abc import Iterator
+import textwrap
+from collections.abc import Callable, Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/proto/lint"))
 import descriptors  # noqa: E402
 
 BEGIN, END = "<!-- generated from the code: begin -->\n", "<!-- generated from the code: end -->\n"
+FIRST_HELP = "\n## catamaran\n"
+HELP_COLUMNS = 100
 NO_SIDE_EFFECTS, IDEMPOTENT = 1, 2
 KINDS = {(False, False): "unary", (False, True): "server stream", (True, False): "client stream",
          (True, True): "two-way stream"}
@@ -25,6 +32,7 @@ LEVEL_COMMENT = "From this level on, "
 # Replaces a comment that is missing, or that needs the code to be understood. "": the constant adds nothing.
 LEVEL_TEXTS = {
     "Activity": "`GetActivity` measures all brokers.",
+    "Backups": "Backups can be restored.",
     "ComputedMinInSync": "",
     "ExpressLinks": "Internal topics have their own connections between brokers, after the next restart.",
     "ForeignSchemas": "The registry takes schemas that version 0.3.0 can't parse, reserves ids, and knows when a "
@@ -96,22 +104,52 @@ def feature_levels() -> Iterator[str]:
         yield f"| {level} | {since} | {' '.join(filter(None, texts))} |\n"
 
 
-PAGES = {"docs/reference/grpc.md": calls, "docs/reference/feature-levels.md": feature_levels}
+def conventions(reference: str) -> Iterator[str]:
+    """What `catamaran __reference` prints between its introduction and the help of the commands."""
+    yield "\n" + reference[reference.index("Data goes to standard output"):reference.index(FIRST_HELP)] + "\n"
+
+
+def commands(reference: str) -> Iterator[str]:
+    """An index, and the help of each command."""
+    helps = reference[reference.index(FIRST_HELP):]
+    index: dict[str, list[str]] = {}
+    for command, subcommand in re.findall(r"^###? catamaran (\S+) ?(.*)$", helps, re.MULTILINE):
+        links = index.setdefault(command, [])
+        if subcommand:
+            links.append(f"[{subcommand}](#catamaran-{command}-{subcommand.replace(' ', '-')})")
+    yield "| command | subcommands |\n| --- | --- |\n"
+    for command, links in sorted(index.items()):
+        yield f"| [{command}](#catamaran-{command}) | {', '.join(links)} |\n"
+    # A terminal wraps the summary, which is a help's first line. The page names the global flags once.
+    wrapper = textwrap.TextWrapper(HELP_COLUMNS, break_on_hyphens=False)
+    helps = re.sub(r"(?<=```text\n).*", lambda summary: wrapper.fill(summary[0]), helps)
+    yield re.sub(r"\ncatamaran --help lists the global flags.*\n", "", helps).rstrip() + "\n\n"
+
+
+def pages(catamaran: pathlib.Path | None) -> dict[str, Callable[[], Iterator[str]]]:
+    found: dict[str, Callable[[], Iterator[str]]] = {
+        "docs/reference/grpc.md": calls, "docs/reference/feature-levels.md": feature_levels}
+    if catamaran:
+        reference = subprocess.run([catamaran, "__reference"], check=True, stdout=subprocess.PIPE, text=True).stdout
+        found["docs/reference/command-line.md"] = functools.partial(conventions, reference)
+        found["docs/reference/commands.md"] = functools.partial(commands, reference)
+    return found
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
     parser.add_argument("--update", action="store_true")
-    update = parser.parse_args().update
+    parser.add_argument("--catamaran", type=pathlib.Path, metavar="PATH")
+    options = parser.parse_args()
     behind = []
-    for page, generate in PAGES.items():
+    for page, generate in pages(options.catamaran).items():
         text = (ROOT / page).read_text(encoding="utf-8")
         current = text[:text.index(BEGIN)] + BEGIN + "".join(generate()) + text[text.index(END):]
-        if update:
+        if options.update:
             (ROOT / page).write_text(current, encoding="utf-8")
         elif current != text:
             behind.append(page)
-            print(f"{page} is behind the code. Run tests/docs/references.py --update")
+            print(f"{page} is behind the code. Run tests/docs/references.py --update", *sys.argv[1:])
     return 1 if behind else 0
 
 
