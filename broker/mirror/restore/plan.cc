@@ -98,6 +98,27 @@ absl::Status CheckHistories(const RestoreOrder& order, const std::vector<tier::E
           disputed));
 }
 
+// Which partitions end on the other side of a fork, and what that means for the rest.
+void NoteUnproven(const tier::Inventory& inventory, const std::vector<tier::Extent>& extents,
+                  Remarks* notes) {
+  size_t count = 0;
+  for (size_t i = 0; i < extents.size(); ++i) {
+    if (!extents[i].is_unproven) continue;
+    ++count;
+    notes->Add(Cat("Partition ", i, " ends with uploads of the history ",
+                   tier::HistoryId(extents[i].head->object.history()),
+                   ", which the last catalog doesn't name. ",
+                   extents[i].is_chosen
+                       ? "It begins with that history's oldest object, which can have deleted "
+                         "records."
+                       : "They can be from either side of the cluster's rollback or copy."));
+  }
+  if (inventory.has_fork && count > 0 && count < extents.size())
+    notes->Add(
+        "The other partitions are as the last catalog has them. So they can have records that were "
+        "written after the rollback or the copy, on its other side.");
+}
+
 std::string EncodeSource(const tier::Inventory& inventory, int32_t partition,
                          const tier::Extent& extent, int32_t feature_level) {
   if (!extent.head) return "";
@@ -127,11 +148,6 @@ absl::Status PlanFeeds(const tier::Inventory& inventory, const std::vector<tier:
                           ". The bucket also has uploads that don't belong to that history, as "
                           "after a rollback or an election. --history ID restores one of these: ",
                           HistoriesText(extent.histories), "."));
-    if (extent.is_unproven)
-      plan->notes.Add(Cat("Partition ", feeds.size(), " ends with uploads of the history ",
-                          tier::HistoryId(extent.head->object.history()),
-                          ", which the last catalog doesn't name. They can be from either side of "
-                          "the cluster's rollback or copy."));
     feeds.push_back(
         {.source_end = end,
          .copied = {.origin = extent.start, .skip_to = extent.start},
@@ -231,6 +247,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const RestoreOrder& order, const tier::I
                        ? "The new topic gets no records: all are before --from."
                        : "The new topic gets no records: all were deleted, or are before --from. "
                          "--include-deleted brings back those whose objects still exist.");
+  NoteUnproven(inventory, extents, &plan.notes);
   CATAMARAN_RETURN_IF_ERROR(PlanFeeds(inventory, extents, image.feature_level(), &plan));
   return plan;
 }

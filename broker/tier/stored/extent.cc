@@ -58,7 +58,8 @@ class ExtentFinder : public Steps<ExtentFinder> {
       const auto oldest = absl::c_min_element(objects_, [](const auto& a, const auto& b) {
         return std::tie(a.name.end, b.name.base) < std::tie(b.name.end, a.name.base);
       });
-      extent_.start = terms_.known ? std::min(extent_.start, oldest->name.base) : oldest->name.base;
+      oldest_ = oldest->name.base;
+      extent_.start = terms_.known ? std::min(extent_.start, oldest_) : oldest_;
     }
     if (chosen_) return TakeChosen(*chosen_);
     // To choose the known head is to refuse what the other side has added to it.
@@ -76,10 +77,8 @@ class ExtentFinder : public Steps<ExtentFinder> {
   // What the known history has deleted says nothing about another one.
   void TakeChosen(const History& chosen) {
     extent_.is_chosen = true;
-    if (!IsKnown(chosen.id)) {
-      knows_start_ = false;
-      extent_.start = Offset(0);
-    }
+    extent_.is_unproven = !IsKnown(chosen.id);
+    if (extent_.is_unproven) extent_.start = terms_.includes_deleted ? oldest_ : Offset(0);
     heads_ = {chosen.last};
     LoadHead();
   }
@@ -127,7 +126,7 @@ class ExtentFinder : public Steps<ExtentFinder> {
     if (!terms_.includes_deleted) start = std::max(start, extent_.head->base);
     const auto first =
         absl::c_find_if(objects_, [&](const auto& each) { return each.name.end > start; });
-    if (!knows_start_ && first != objects_.end()) start = std::max(start, first->name.base);
+    if (!terms_.known && first != objects_.end()) start = std::max(start, first->name.base);
     start = std::min(start, name.end);
     NameOthers();
   }
@@ -170,13 +169,13 @@ class ExtentFinder : public Steps<ExtentFinder> {
     SkipOlderDeleted();
   }
 
-  // The head no longer has their rows, so each object tells its own time.
+  // The head no longer has their rows, so each object tells its own time. Offsets without an object
+  // are passed only if a later one is too old.
   void SkipOlderDeleted() {
     if (extent_.start >= extent_.head->base) return SkipOlder();
     const auto next = absl::c_partition_point(
         objects_, [this](const auto& each) { return each.name.base < extent_.start; });
     if (next == objects_.end()) return done_(extent_);
-    extent_.start = std::min(next->name.base, extent_.head->base);
     bucket_.LoadTrailer(partition_, *next, Step(&ExtentFinder::OnDeleted));
   }
 
@@ -208,7 +207,7 @@ class ExtentFinder : public Steps<ExtentFinder> {
   const ExtentTerms terms_;
   Result<Extent> done_;
   std::optional<Row> known_head_;
-  bool knows_start_ = terms_.known.has_value();
+  Offset oldest_{0};                // where the objects begin, if deleted records are included
   StoredObjects objects_;           // without abandoned ones
   std::vector<History> histories_;  // with them
   std::optional<History> chosen_;

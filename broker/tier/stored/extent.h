@@ -31,7 +31,7 @@ struct Extent {
   std::vector<StoredHistory> histories;
   bool is_chosen = false;     // by a person
   bool needs_choice = false;  // several of them compete
-  // After a fork, no catalog of the history that counts names the head's history.
+  // After a fork or a choice: no catalog of the history that counts names the head's history.
   bool is_unproven = false;
 };
 

@@ -252,6 +252,20 @@ TEST_F(TierRestoreTest, RecordsThatHaveAllExpiredComeBackFromATime) {
   EXPECT_EQ(Restore(), "20-79");
 }
 
+TEST_F(TierRestoreTest, ATimeHidesNoLossAmongDeletedRecords) {
+  Create();
+  Upload(4);
+  DeleteBefore(60);
+  Upload(1);
+  is_checked_ = false;
+  checker_.Destroy(Keys().at(1));
+  request_.set_new_name("saved");
+  request_.set_include_deleted(true);
+  request_.set_from_ms(began_.value() + 25);
+  ASSERT_EQ(Ask(), absl::OkStatus());
+  EXPECT_EQ(response_.partitions(0).start_offset(), 20);
+}
+
 TEST_F(TierRestoreTest, AnOutageIsReportedAndADeletionCancels) {
   Create();
   Upload(2);

@@ -33,15 +33,14 @@ absl::StatusOr<mirror::RestoreOrder> RestoreOrderOf(const ServiceContext& contex
   CATAMARAN_ASSIGN_OR_RETURN(
       const auto histories,
       tier::ParseHistoryIds({request.histories().begin(), request.histories().end()}));
-  // Nothing new is stored for these options, but an older leader's sweep wouldn't wait.
-  const metadata::ImageRef image = context.metadata->image();
-  for (const auto& [id, broker] : image->brokers()) {
-    if ((request.include_deleted() || !histories.empty()) &&
-        broker.feature_level_max < metadata::kFeatureLevelOfHistories)
-      return MakeError(Reason::kUnsupportedVersion,
-                       Cat("Broker ", id.value(),
-                           " is too old for a restore of deleted records or of a chosen history. "
-                           "Upgrade all brokers first."));
+  // Version 0.4.0 couldn't continue such a restore. For a chosen history, nothing new is stored.
+  if (const int32_t level = context.metadata->image()->feature_level();
+      request.include_deleted() && level < metadata::kFeatureLevelOfHistories) {
+    return MakeError(Reason::kUnsupportedVersion,
+                     Cat("A restore of deleted records needs feature level ",
+                         metadata::kFeatureLevelOfHistories, ", and the cluster uses ", level,
+                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+                     {{"feature_level", Cat(level)}});
   }
   const mirror::RestoreOrder order{
       .folder = folder,
