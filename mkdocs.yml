@@ -24,59 +24,59 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: README.md
-      - Tutorial: docs/tutorial.md
-      - Install: docs/install.md
-      - Known problems: docs/known-problems.md
-      - Performance: docs/performance.md
-      - Fault test: docs/reliability.md
+      - Tutorial: docs/start/tutorial.md
+      - Install: docs/start/install.md
+      - Known problems: docs/start/known-problems.md
+      - Performance: docs/start/performance.md
+      - Fault test: docs/start/reliability.md
       - Pages by goal: docs/README.md
   - Concepts:
       - How it works: docs/concepts/how-it-works.md
       - Guarantees: docs/concepts/guarantees.md
-      - Durability and retention: docs/durability.md
-      - Clusters: docs/cluster.md
-      - Replicas: docs/replication.md
-      - Compaction: docs/compaction.md
-      - Glossary: docs/glossary.md
+      - Durability and retention: docs/concepts/durability.md
+      - Clusters: docs/concepts/cluster.md
+      - Replicas: docs/concepts/replication.md
+      - Compaction: docs/concepts/compaction.md
+      - Glossary: docs/concepts/glossary.md
   - Develop:
-      - Kafka clients: docs/kafka.md
+      - Kafka clients: docs/develop/kafka.md
       - Client libraries and C++: client/README.md
       - Python: client/python/README.md
       - Go: client/go/README.md
       - Java: client/java/README.md
       - Node: client/node/README.md
-      - HTTP and curl: docs/http.md
-      - Consumer groups: docs/consuming.md
-      - Queues: docs/queues.md
-      - Transactions: docs/transactions.md
-      - Schemas: docs/schemas.md
-      - Recipes without Java: docs/recipes.md
-      - Producing with stubs: docs/producing.md
+      - HTTP and curl: docs/develop/http.md
+      - Consumer groups: docs/develop/consuming.md
+      - Queues: docs/develop/queues.md
+      - Transactions: docs/develop/transactions.md
+      - Schemas: docs/develop/schemas.md
+      - Recipes without Java: docs/develop/recipes.md
+      - Producing with stubs: docs/develop/producing.md
       - Write a library: client/protocol.md
   - Operate:
       - Production checklist: docs/operate/production-checklist.md
-      - Sizing: docs/operations/sizing.md
-      - First start: docs/operations/first-start.md
-      - Kubernetes: docs/operations/kubernetes.md
-      - Security and authentication: docs/security.md
+      - Sizing: docs/operate/sizing.md
+      - First start: docs/operate/first-start.md
+      - Kubernetes: docs/operate/kubernetes.md
+      - Security and authentication: docs/operate/security.md
       - Threat model: SECURITY.md
-      - Console: docs/console.md
-      - Restart, upgrade and scale: docs/operations/brokers.md
-      - The cluster as a file: docs/operations/cluster-file.md
-      - Undo a mistake: docs/operations/undo.md
-      - Backup and restore: docs/operations/backup.md
-      - Tiered storage: docs/tiering.md
-      - Migrate from Kafka: docs/move-from-kafka.md
-      - A second data center: docs/operations/second-data-center.md
-      - Mirrors: docs/mirrors.md
+      - Console: docs/operate/console.md
+      - Restart, upgrade and scale: docs/operate/brokers.md
+      - The cluster as a file: docs/operate/cluster-file.md
+      - Undo a mistake: docs/operate/undo.md
+      - Backup and restore: docs/operate/backup.md
+      - Tiered storage: docs/operate/tiering.md
+      - Migrate from Kafka: docs/operate/move-from-kafka.md
+      - A second data center: docs/operate/second-data-center.md
+      - Mirrors: docs/operate/mirrors.md
   - Troubleshoot:
       - By symptom: docs/troubleshoot/README.md
       - Health findings: docs/troubleshoot/health-findings.md
-      - Alerts: docs/operations/alerts.md
-      - Full disk: docs/operations/disk-full.md
-      - Wrong clock: docs/operations/clocks.md
+      - Alerts: docs/troubleshoot/alerts.md
+      - Full disk: docs/troubleshoot/disk-full.md
+      - Wrong clock: docs/troubleshoot/clocks.md
       - Disaster recovery: docs/troubleshoot/disaster-recovery.md
-      - Lost majority: docs/quorum-recovery.md
+      - Lost majority: docs/troubleshoot/quorum-recovery.md
   - Reference:
       - Commands: docs/reference/commands.md
       - Exit codes and formats: docs/reference/command-line.md

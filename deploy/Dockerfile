@@ -2,7 +2,7 @@
 #
 #   docker build -f deploy/Dockerfile -t catamaran .
 #
-# docs/install.md says how to run it.
+# docs/start/install.md says how to run it.
 # tests/deploy/image_build.sh runs the same steps where there is no container engine.
 FROM debian:12-slim AS build
 WORKDIR /src
@@ -26,7 +26,7 @@ EXPOSE 7400 7401 7402 7403 9092
 # You can mount your own file there. Environment variables such as CATAMARAN_NODE_ID take precedence over it.
 ENV CATAMARAN_CONFIG=/etc/catamaran/broker.toml
 # The check asks only this broker. Missing other brokers or a long recovery don't make it unhealthy.
-# If the port requires TLS or a login, the check needs the command line's variables (docs/install.md).
+# If the port requires TLS or a login, the check needs the command line's variables (docs/start/install.md).
 HEALTHCHECK --start-period=60s --interval=10s --timeout=10s \
   CMD ["/usr/bin/catamaran", "--brokers=127.0.0.1:7400", "--timeout=5s", "-q", "quorum", "status", "--stale"]
 # The broker handles SIGTERM as PID 1 and has no child processes. A clean stop can take longer than the 10 s that

@@ -3,7 +3,7 @@
 #
 #   deploy/install-deps.sh [build|test|packages|kafka|recipes|kubernetes]
 # build (default): packages to compile the broker, the client library and the command line, and to pack them.
-#   To pack the manual with them, cpack also needs python3-venv (docs/install.md).
+#   To pack the manual with them, cpack also needs python3-venv (docs/start/install.md).
 # test: also what tests/run.sh needs: Go, Java, Maven, Node, and the tools of tests/tools/fetch.sh.
 # packages: also what the tests of the packages need.
 # kafka: also what the tests with Kafka's own programs need.

@@ -29,7 +29,8 @@ const (
 	writeBufferBytes = batchBytesDefault
 )
 
-// The gRPC options that docs/consuming.md requires, and a write buffer that a connection has only while it writes.
+// The gRPC options that docs/develop/consuming.md requires,
+// and a write buffer that a connection has only while it writes.
 var dialOptions = []grpc.DialOption{
 	grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)),
 	grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 10 * time.Second}),

@@ -54,7 +54,7 @@ func (o *ConsumerOptions) hasRebalanceFuncs() bool {
 	return o.OnAssigned != nil || o.OnRevoked != nil || o.OnLost != nil
 }
 
-// Gap reports records that the group can't read any more. docs/consuming.md explains the causes.
+// Gap reports records that the group can't read any more. docs/develop/consuming.md explains the causes.
 type Gap struct {
 	Topic     string
 	Partition int32

@@ -37,7 +37,7 @@ def damage(broker, partition, position):
 
 
 class DiskFull(unittest.TestCase):
-    """Each step of docs/operations/disk-full.md, on a file system of 120 MiB."""
+    """Each step of docs/troubleshoot/disk-full.md, on a file system of 120 MiB."""
 
     def setUp(self):
         self.cluster = brokers.Cluster(1)

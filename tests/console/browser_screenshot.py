@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Renews docs/console.png. Install the fonts Inter and JetBrains Mono first.
+"""Renews docs/operate/console.png. Install the fonts Inter and JetBrains Mono first.
 
   browser_screenshot.py [--build build/release]
 """
@@ -39,7 +39,7 @@ def main() -> None:
                 api.produce("orders", order(number))
                 if number % 50 == 49:  # so that the page skips none
                     tab.see(f'"order": {number}')
-            tab.screenshot(ROOT / "docs/console.png")
+            tab.screenshot(ROOT / "docs/operate/console.png")
 
 
 if __name__ == "__main__":

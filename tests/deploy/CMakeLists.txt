@@ -1,4 +1,4 @@
-# How it's run: deploy/ and docs/operations against real programs. They say nothing more in a sanitized tree,
+# How it's run: deploy/ and docs/operate against real programs. They say nothing more in a sanitized tree,
 # so that one leaves out the label.
 if(TARGET catamarand AND TARGET catamaran)
   # Debian's own, for which deploy/install-deps.sh installs what they import.

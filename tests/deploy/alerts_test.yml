@@ -240,7 +240,7 @@ tests:
             exp_annotations:
               summary: 'The disk of broker a:7401 is slow: a sync takes 2s'
               description: 'Partitions continue without this disk if they have min.insync.replicas other in-sync replicas. Otherwise their writes wait for it.'
-              runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamarandiskslow
+              runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarandiskslow
   - name: CatamaranClockContradicted
     interval: 1m
     input_series:
@@ -271,7 +271,7 @@ tests:
             exp_annotations:
               summary: 'The clock of broker a:7401 seems wrong, so the broker deletes no records by age'
               description: 'It is 30d 0h 0m 0s ahead of the other brokers'' clocks (negative: behind). At the current rate, the disk will be full in 2h 0m 0s.'
-              runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/operations/alerts.md#catamaranclockcontradicted
+              runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamaranclockcontradicted
   - name: CatamaranStorageFull
     interval: 1m
     input_series:

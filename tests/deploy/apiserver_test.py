@@ -128,7 +128,7 @@ class ApiServerTest(unittest.TestCase):
                 self.plane.kubectl("delete", "services", "--all", namespace)
 
     def test_the_pod_for_recovery_is_admitted(self):
-        page = (ROOT / "docs/operations/kubernetes.md").read_text()
+        page = (ROOT / "docs/operate/kubernetes.md").read_text()
         pod = yaml.safe_load(re.search(r"```yaml\n(apiVersion.*?)```", page, re.DOTALL)[1])
         self.apply([pod], "--warnings-as-errors")
 

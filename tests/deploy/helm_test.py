@@ -336,7 +336,7 @@ class HelmTest(unittest.TestCase):
                 render_chart(values)
 
     def test_the_values_in_the_manual_are_valid(self):
-        page = (ROOT / "docs/operations/kubernetes.md").read_text()
+        page = (ROOT / "docs/operate/kubernetes.md").read_text()
         values = yaml.safe_load(re.search(r"```yaml\n(# values.yaml\n.*?)```", page, re.DOTALL)[1])
         self.assertEqual(tomllib.loads(toml_of(render_chart(values)))["security"]["profile"], "production")
 

@@ -139,7 +139,7 @@ def check(root):
         raise AssertionError(f"more than {IMAGE_MIB_MAX} MiB")
     check_records(root)
     check_oidc_parts(root)
-    run = re.search(r"^docker run [^`]*", (ROOT / "docs/install.md").read_text(), re.MULTILINE)[0]
+    run = re.search(r"^docker run [^`]*", (ROOT / "docs/start/install.md").read_text(), re.MULTILINE)[0]
     environment = re.findall(r"\S+=\S+", of("ENV")) + re.findall(r" -e (\S+)", run)
     health = json.loads(of("HEALTHCHECK").partition(" CMD ")[2])
     with brokers.BrokerProcess("the image's broker") as broker:

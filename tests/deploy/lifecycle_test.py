@@ -190,7 +190,7 @@ class Life:
             raise AssertionError(f"not all five serve: {listed}")
 
     def scale_in(self):
-        """The highest ordinals leave, each only when it's empty, as docs/operations/kubernetes.md says."""
+        """The highest ordinals leave, each only when it's empty, as docs/operate/kubernetes.md says."""
         for _ in range(2):
             ordinal = self.cluster.pods[-1].ordinal
             self.cluster.cli("broker", "decommission", str(ordinal), "--yes", "--wait=120s")

@@ -23,7 +23,7 @@ import brokers
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 RULES = ROOT / "deploy/prometheus/catamaran.rules.yml"
 RULE_TESTS = ROOT / "tests/deploy/alerts_test.yml"
-RUNBOOKS = ROOT / "docs/operations/alerts.md"
+RUNBOOKS = ROOT / "docs/troubleshoot/alerts.md"
 DASHBOARDS = sorted((ROOT / "deploy/grafana").glob("*.json"))
 # Stands for what a dashboard's reader chooses, and for the step of the picture.
 CHOSEN = {"$job": "catamaran", "$instance": ".*", "$topic": ".*", "$__rate_interval": "1m"}

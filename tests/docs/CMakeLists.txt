@@ -11,7 +11,7 @@ catamaran_check(NAME docs_site COMMAND docs/site/build.sh LABELS lint)
 catamaran_check(NAME docs_site_test COMMAND python3 tests/docs/site_test.py LABELS docs TIMEOUT 600)
 file(GLOB_RECURSE pages CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/docs/*.md)
 list(PREPEND pages README.md)
-list(REMOVE_ITEM pages docs/move-from-kafka.md)  # It needs Apache Kafka: tests/kafka/manual_test.py.
+list(REMOVE_ITEM pages docs/operate/move-from-kafka.md)  # It needs Apache Kafka: tests/kafka/manual_test.py.
 foreach(page IN LISTS pages)
   string(REGEX REPLACE "[/.]" "_" name ${page})
   catamaran_check(NAME docs_${name} LABELS docs TIMEOUT 600

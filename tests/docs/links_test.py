@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Checks that the relative links of all Markdown files lead to files and headings that exist."""
+"""Checks that the relative links of all Markdown files lead to files and headings that exist.
+
+So must the addresses of pages that programs and alerts show to their users, also those of released versions.
+"""
 
 import os
 import pathlib
@@ -12,6 +15,21 @@ import run_blocks
 
 LINK = re.compile(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)")
 NOT_OURS = {"build", "node_modules", "target"}
+# The pages that versions up to 0.4.0 name in their messages, or in the comments of their public APIs.
+RELEASED_PAGES = ("configuration.md", "consuming.md", "errors.md", "formats.md", "operations/backup.md",
+                  "quorum-recovery.md", "transactions.md")
+RELEASED_ALERTS = """
+    AuditIncomplete BrokerDown BrokerFenced BrokerRestarts BucketContested CertificateExpired CertificateExpiring
+    CertificateRefused ClockContradicted CommittedDataMissing DeadLettersStuck DiskSlow Down FilesRunOut
+    GroupFallsBehind LogFailed LoginsFail MetadataChangesFail MetadataDiffers MetadataStopped MirrorBehind
+    MirrorDiffers MirrorStopped NoController Overloaded PartitionBelowMinInSync PartitionLeaderless
+    PartitionUnderReplicated ProduceSlow QueueFallsBehind QueueHeldUp QueueRecordsDeleted QueueRecordsDied
+    QuorumMemberLags QuorumUnstable RecordsUnreadable RequestsFail StorageFillsSoon StorageFull StorageLow SyncSlow
+    TierDamaged TierStalled TierUploadsLag TransactionStaysOpen
+"""
+PRODUCT_FOLDERS = ("base", "broker", "client/cli", "deploy", "metadata", "raft", "schema", "storage")
+# In a string or a URL of this repository, so not in a comment.
+SHOWN_ADDRESS = re.compile(r'(?:^[^"\n]*"[^"\n]*|/blob/main/)docs/([\w/-]+\.md(?:#[\w-]+)?)', re.MULTILINE)
 
 
 def pages(root: pathlib.Path) -> Iterator[pathlib.Path]:
@@ -38,11 +56,28 @@ def broken_links(root: pathlib.Path) -> Iterator[str]:
                 yield f"{page.relative_to(root)}: {link[0][2:-1]}"
 
 
+def exists(address: str) -> bool:
+    page, _, anchor = address.partition("#")
+    target = run_blocks.ROOT / "docs" / page
+    return target.is_file() and (not anchor or anchor in anchors(target))
+
+
 class LinksTest(unittest.TestCase):
     maxDiff = None
 
     def test_no_link_is_broken(self) -> None:
         self.assertEqual(list(broken_links(run_blocks.ROOT)), [])
+
+    def test_the_addresses_of_released_versions_still_work(self) -> None:
+        alerts = [f"operations/alerts.md#catamaran{name.lower()}" for name in RELEASED_ALERTS.split()]
+        self.assertEqual([address for address in [*RELEASED_PAGES, *alerts] if not exists(address)], [])
+
+    def test_the_addresses_in_messages_and_alerts_work(self) -> None:
+        files = (file for folder in PRODUCT_FOLDERS for file in (run_blocks.ROOT / folder).rglob("*")
+                 if file.suffix in (".cc", ".h", ".tpl", ".yml"))
+        shown = {address for file in files for address in SHOWN_ADDRESS.findall(file.read_text(encoding="utf-8"))}
+        self.assertIn("troubleshoot/alerts.md#catamarandown", shown)
+        self.assertEqual([address for address in shown if not exists(address)], [])
 
     def test_a_missing_file_or_heading_is_found(self) -> None:
         with tempfile.TemporaryDirectory() as directory:

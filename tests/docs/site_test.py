@@ -15,8 +15,8 @@ from browser_devtools import Chromium  # noqa: E402
 
 # What people search for, and a page among the first three results.
 SEARCHES = {
-    "authentication": "docs/security.html",
-    "migrating from Kafka": "docs/move-from-kafka.html",
+    "authentication": "docs/operate/security.html",
+    "migrating from Kafka": "docs/operate/move-from-kafka.html",
     "disaster": "docs/troubleshoot/disaster-recovery.html",
     "a disk is lost": "docs/troubleshoot/disaster-recovery.html",
     "troubleshoot": "docs/troubleshoot/index.html",
@@ -57,14 +57,14 @@ class SiteTest(unittest.TestCase):
         self.assertEqual(tab.evaluate(f"{steps}.querySelectorAll('li pre').length"), 1)
 
     def test_the_search_finds_the_usual_words(self) -> None:
-        tab = self.open("docs/operations/backup.html")
+        tab = self.open("docs/operate/backup.html")
         for words, page in SEARCHES.items():
             with self.subTest(words):
                 self.assertIn(page, self.search(tab, words)[:3])
         self.assertEqual(self.search(tab, "xylophone (*"), [])
 
     def test_enter_opens_the_first_result_also_on_the_same_page(self) -> None:
-        tab = self.open("docs/tutorial.html")
+        tab = self.open("docs/start/tutorial.html")
         self.search(tab, "keep records longer than seven days")
         self.assertEqual(tab.accessibility_problems(), [])
         tab.press("Enter")

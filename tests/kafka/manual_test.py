@@ -1,4 +1,4 @@
-"""Runs the commands of docs/move-from-kafka.md, with Apache Kafka as the source."""
+"""Runs the commands of docs/operate/move-from-kafka.md, with Apache Kafka as the source."""
 
 import os
 import shlex
@@ -18,7 +18,7 @@ import brokers  # isort: skip (harness has made it importable)
 import certificates  # isort: skip
 import run_blocks  # isort: skip
 
-PAGE = "docs/move-from-kafka.md"
+PAGE = "docs/operate/move-from-kafka.md"
 RECIPE = "## If Kafka allows everyone"
 
 

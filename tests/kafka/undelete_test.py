@@ -1,6 +1,6 @@
 """Clients with default settings run through the deletion of their topic, and its return from the trash.
 
-docs/operations/undo.md says which of them to restart.
+docs/operate/undo.md says which of them to restart.
 """
 
 import sys

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What docs/operations/kubernetes.md promises, in real pods. run.sh starts this on the node."""
+"""What docs/operate/kubernetes.md promises, in real pods. run.sh starts this on the node."""
 
 import argparse
 import contextlib

@@ -153,7 +153,7 @@ inside apt-get purge -qq -y catamaran-broker >"$folder/purge.log" 2>&1 || fail "
 grep -q 'records in /var/lib/catamaran are kept' "$folder/purge.log" || fail "the purge doesn't say what it keeps"
 rm -r "$tree/run/systemd" "$tree/usr/bin/systemctl"
 
-say "libcatamaran-dev brings all that the CMake lines of docs/install.md need"
+say "libcatamaran-dev brings all that the CMake lines of docs/start/install.md need"
 inside apt-get install -qq -y --no-install-recommends cmake g++ make \
   "/packages/$(basename "$tree"/packages/libcatamaran-dev_*.deb)" >"$folder/dev.log" 2>&1 ||
   { cat "$folder/dev.log" >&2; fail "libcatamaran-dev can't be installed"; }

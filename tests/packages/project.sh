@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a user's project: main.cc, and as its whole CMakeLists.txt the block of docs/install.md that has a word.
+# Makes a user's project: main.cc, and as its whole CMakeLists.txt the block of docs/start/install.md that has a word.
 #
 #   project.sh WORD FOLDER
 set -euo pipefail
@@ -7,4 +7,5 @@ here=$(dirname "${BASH_SOURCE[0]}")
 
 mkdir "$2"
 cp "$here/main.cc" "$2"
-awk -v RS='```' -v word="$1" 'sub(/^cmake\n/, "") && index($0, word)' "$here/../../docs/install.md" >"$2/CMakeLists.txt"
+awk -v RS='```' -v word="$1" 'sub(/^cmake\n/, "") && index($0, word)' \
+  "$here/../../docs/start/install.md" >"$2/CMakeLists.txt"

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Installs the project in every way that docs/install.md names, outside of the checkout, and uses it with real brokers.
+# Installs the project in every way that docs/start/install.md names, outside of the checkout,
+# and uses it with real brokers.
 #
 #   tests/packages/run.sh BUILD [WAY]...     default: all
 #

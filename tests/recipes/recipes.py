@@ -37,7 +37,7 @@ def leader_of(cluster: brokers.Cluster, topic: str, partition: int) -> brokers.B
 
 
 def sql_of_page(start: str) -> str:
-    """The block of SQL in docs/recipes.md that has this start."""
-    blocks: list[str] = re.findall(r"```sql\n(.*?)```", (ROOT / "docs/recipes.md").read_text(), re.DOTALL)
+    """The block of SQL in docs/develop/recipes.md that has this start."""
+    blocks: list[str] = re.findall(r"```sql\n(.*?)```", (ROOT / "docs/develop/recipes.md").read_text(), re.DOTALL)
     (block,) = (block for block in blocks if block.startswith(start))
     return block

@@ -46,9 +46,9 @@ class ConcernsTest(unittest.TestCase):
         self.assertEqual(names_for("tests/kafka/connect_test.py"), set())
 
     def test_a_page_runs_its_commands_with_the_programs(self):
-        self.assertGreater(names_for("docs/tutorial.md"), {"docs_docs_tutorial_md", "docs_links_test"})
+        self.assertGreater(names_for("docs/start/tutorial.md"), {"docs_docs_start_tutorial_md", "docs_links_test"})
         self.assertIn("broker_test", targets_for("docs/configuration.md"))
-        self.assertIn("catamarand", targets_for("docs/tutorial.md"))
+        self.assertIn("catamarand", targets_for("docs/start/tutorial.md"))
         self.assertEqual(targets_for("storage/README.md"), set())
 
     def test_a_library_has_its_own_tests(self):

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Copies the changes of a PostgreSQL database into a topic, at least once, until it's stopped (docs/recipes.md).
+# Copies the changes of a PostgreSQL database into a topic, at least once, until it's stopped (docs/develop/recipes.md).
 #
 #   postgres_changes.sh SLOT TOPIC
 #

@@ -1,4 +1,4 @@
-// The route api/topics/NAME/records (docs/http.md).
+// The route api/topics/NAME/records (docs/develop/http.md).
 import type { Error as ErrorMessage } from "catamaran/v1";
 import { type Params, queryString } from "../lib/route";
 import { ApiError, type Post, request } from "./client";

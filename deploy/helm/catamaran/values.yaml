@@ -1,4 +1,4 @@
-# docs/operations/kubernetes.md explains the chart. Without changes, it installs three brokers without any security.
+# docs/operate/kubernetes.md explains the chart. Without changes, it installs three brokers without any security.
 
 replicas: 3
 # The first voters of the metadata quorum. All further brokers join through them. Never change it after the installation.
@@ -23,7 +23,7 @@ image:
   pullPolicy: ""  # empty: Kubernetes' default
   pullSecrets: []  # names
 
-# docs/operations/sizing.md explains the sizes. No limit of processor time: a throttled broker misses its heartbeats.
+# docs/operate/sizing.md explains the sizes. No limit of processor time: a throttled broker misses its heartbeats.
 resources:
   requests:
     cpu: 500m
@@ -66,7 +66,7 @@ security:
   # Prometheus must log in, and permissions are enforced.
   adminSecret: ""
 
-# The bucket for tiered storage (docs/tiering.md). Brokers store records there after `catamaran tier enable`.
+# The bucket for tiered storage (docs/operate/tiering.md). Brokers store records there after `catamaran tier enable`.
 # Encryption, the storage class and the checksum are keys of config.tier, such as config.tier.encryption.
 tier:
   url: ""  # s3://BUCKET/PREFIX for Amazon, or https://HOST:PORT/BUCKET/PREFIX for another server. Empty: none
@@ -78,7 +78,7 @@ tier:
   # A secret whose ca.crt issues the server's certificate. Empty: the public authorities.
   caSecret: ""
 
-# The clusters that mirrors can copy (docs/mirrors.md).
+# The clusters that mirrors can copy (docs/operate/mirrors.md).
 mirror:
   # A secret with a key NAME.toml for each source, and a key for each password or certificate file that those name.
   # Brokers take changes without a restart. Empty: none

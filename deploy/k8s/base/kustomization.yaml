@@ -1,4 +1,4 @@
-# A cluster of three brokers. Apply one of the overlays in deploy/k8s/overlays, as docs/operations/kubernetes.md explains.
+# A cluster of three brokers. Apply one of the overlays in deploy/k8s/overlays, as docs/operate/kubernetes.md explains.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 

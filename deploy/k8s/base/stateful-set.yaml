@@ -15,7 +15,8 @@ spec:
   # A broker must stay ready for this long before the next one is restarted, and hands it partitions. By then, the DNS
   # caches of clients, usually of 30 s, have its new address.
   minReadySeconds: 35
-  # The volume of a broker is kept when the broker is removed. docs/operations explains when you can delete a claim.
+  # The volume of a broker is kept when the broker is removed.
+  # docs/operate/kubernetes.md explains when you can delete a claim.
   persistentVolumeClaimRetentionPolicy:
     whenDeleted: Retain
     whenScaled: Retain

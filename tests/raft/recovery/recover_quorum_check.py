@@ -110,8 +110,8 @@ class RecoverQuorumTest(unittest.TestCase):
         self.refused(4, "excluded node 1", "plan", "--data", self.data(1), "--survivor", self.report(2))
 
     def test_the_page_shows_what_is_printed(self):
-        """docs/quorum-recovery.md, whose example is this group."""
-        page = pathlib.Path("docs/quorum-recovery.md").read_text()
+        """docs/troubleshoot/quorum-recovery.md, whose example is this group."""
+        page = pathlib.Path("docs/troubleshoot/quorum-recovery.md").read_text()
         self.make(5, 2, "1:3:40", "2:3:52", "6:3:50")
         self.report(1), self.report(6)
         plan = run("plan", "--data", "n2", "--survivor", "report-1", "report-6", cwd=self.root)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Copies the new records of a topic into Parquet files, each record once, and ends (docs/recipes.md).
+"""Copies the new records of a topic into Parquet files, each record once, and ends (docs/develop/recipes.md).
 
     export.py cars ./lake
 

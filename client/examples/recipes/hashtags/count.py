@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Counts the hashtags of each minute exactly once, with Quix Streams (docs/recipes.md).
+"""Counts the hashtags of each minute exactly once, with Quix Streams (docs/develop/recipes.md).
 
     count.py --brokers 127.0.0.1:9092
 

@@ -32,7 +32,8 @@ SHUN_SECONDS = 30.0  # for so long, a broker that was silent is tried only if th
 LEARN_SECONDS = 300.0  # the brokers of a cluster seldom change
 LEARN_TIMEOUT_SECONDS = 5.0  # then they are asked for again
 
-# docs/consuming.md has the reasons of the first six. The others make gRPC connect soon after a broker has restarted.
+# docs/develop/consuming.md has the reasons of the first six.
+# The others make gRPC connect soon after a broker has restarted.
 OPTIONS = [
     ("grpc.max_receive_message_length", -1),
     ("grpc.keepalive_time_ms", 20_000),

@@ -26,7 +26,7 @@ class Record(NamedTuple):
 
 
 class Gap(NamedTuple):
-    """Records that can't be read any more (docs/consuming.md).
+    """Records that can't be read any more (docs/develop/consuming.md).
 
     cause: "deleted", "lost", "tombstones" or "unknown".
     position: the next offset without the gap.

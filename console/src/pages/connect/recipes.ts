@@ -1,4 +1,4 @@
-// Settings and first programs for each client. The READMEs in client/ and docs/kafka.md are their sources.
+// Settings and first programs for each client. The READMEs in client/ and docs/develop/kafka.md are their sources.
 import type { Listener } from "../../api/session";
 import { flag, shell } from "../../lib/shell";
 

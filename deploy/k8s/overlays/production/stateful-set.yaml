@@ -1,4 +1,4 @@
-# docs/operations/sizing.md explains these sizes.
+# docs/operate/sizing.md explains these sizes.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

@@ -167,7 +167,7 @@ final class Brokers {
     learnAt = System.nanoTime() + LEARN_INTERVAL_NANOS;
   }
 
-  /** docs/consuming.md says why these options are needed. */
+  /** docs/develop/consuming.md says why these options are needed. */
   ManagedChannel connect(String broker) {
     return channels.apply(broker)
         .maxInboundMessageSize(Integer.MAX_VALUE)

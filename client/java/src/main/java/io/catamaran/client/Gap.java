@@ -18,7 +18,7 @@ public final class Gap {
     return proto.getPartition();
   }
 
-  /** Why: they were deleted, or lost, or they were tombstones (docs/consuming.md). */
+  /** Why: they were deleted, or lost, or they were tombstones (docs/develop/consuming.md). */
   public ConsumeResponse.Gap.Cause cause() {
     return proto.getCause();
   }
