@@ -36,6 +36,7 @@ nav:
       - Durability and retention: docs/concepts/durability.md
       - Clusters: docs/concepts/cluster.md
       - Replicas: docs/concepts/replication.md
+      - Damaged files: docs/concepts/damage.md
       - Compaction: docs/concepts/compaction.md
       - Glossary: docs/concepts/glossary.md
   - Develop:
@@ -77,6 +78,8 @@ nav:
       - Wrong clock: docs/troubleshoot/clocks.md
       - Disaster recovery: docs/troubleshoot/disaster-recovery.md
       - Lost majority: docs/troubleshoot/quorum-recovery.md
+      - Data that was set aside: docs/troubleshoot/set-aside.md
+      - Inspect a partition's files: docs/troubleshoot/inspect-log.md
   - Reference:
       - Commands: docs/reference/commands.md
       - Exit codes and formats: docs/reference/command-line.md
