@@ -61,6 +61,7 @@ nav:
       - Kubernetes: docs/operate/kubernetes.md
       - Security and authentication: docs/operate/security.md
       - Threat model: SECURITY.md
+      - Monitoring: docs/operate/monitoring.md
       - Console: docs/operate/console.md
       - Restart, upgrade and scale: docs/operate/brokers.md
       - The cluster as a file: docs/operate/cluster-file.md
