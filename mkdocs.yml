@@ -79,6 +79,8 @@ nav:
       - Wrong clock: docs/troubleshoot/clocks.md
       - Disaster recovery: docs/troubleshoot/disaster-recovery.md
       - Lost majority: docs/troubleshoot/quorum-recovery.md
+      - Repair tiered topics: docs/troubleshoot/repair-bucket.md
+      - Restore from the bucket: docs/troubleshoot/restore-from-bucket.md
       - Data that was set aside: docs/troubleshoot/set-aside.md
       - Inspect a partition's files: docs/troubleshoot/inspect-log.md
   - Reference:
