@@ -24,12 +24,12 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: README.md
+      - Pages by goal: docs/README.md
       - Tutorial: docs/start/tutorial.md
       - Install: docs/start/install.md
       - Known problems: docs/start/known-problems.md
       - Performance: docs/start/performance.md
       - Fault test: docs/start/reliability.md
-      - Pages by goal: docs/README.md
   - Concepts:
       - How it works: docs/concepts/how-it-works.md
       - Guarantees: docs/concepts/guarantees.md

@@ -18,7 +18,10 @@ SEARCHES = {
     "authentication": "docs/operate/security.html",
     "migrating from Kafka": "docs/operate/move-from-kafka.html",
     "disaster": "docs/troubleshoot/disaster-recovery.html",
+    "a disk died": "docs/troubleshoot/disaster-recovery.html",
     "a disk is lost": "docs/troubleshoot/disaster-recovery.html",
+    "upgrade": "docs/operate/brokers.html",
+    "exit codes": "docs/reference/command-line.html",
     "troubleshoot": "docs/troubleshoot/index.html",
     "partition_awaits_all": "docs/troubleshoot/health-findings.html",
 }
