@@ -4,6 +4,7 @@ catamaran_check(NAME docs_links_test COMMAND python3 tests/docs/links_test.py LA
 catamaran_check(NAME docs_library_examples_test COMMAND python3 tests/docs/library_examples_test.py LABELS lint)
 catamaran_check(NAME docs_health_findings_test COMMAND python3 tests/docs/health_findings_test.py LABELS lint)
 catamaran_check(NAME docs_style_examples_test COMMAND python3 tests/docs/style_examples_test.py LABELS lint)
+catamaran_check(NAME docs_named_commands_test COMMAND python3 tests/docs/named_commands_test.py LABELS lint)
 catamaran_check(NAME docs_references COMMAND python3 tests/docs/references.py LABELS lint)
 catamaran_check(NAME docs_commands_reference LABELS docs
   COMMAND python3 tests/docs/references.py --catamaran $<TARGET_FILE:catamaran>)
