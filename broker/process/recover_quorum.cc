@@ -280,7 +280,7 @@ Flags:
   --accept-data-loss PLAN  id of the plan that you accept. The command plan prints it
 
 Exit codes: 0 done, 1 failed, 2 invalid usage or report, 4 rejected because it isn't safe.
-https://github.com/catamaran-log/catamaran/blob/main/docs/quorum-recovery.md explains each step.
+https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/quorum-recovery.md explains each step.
 )";
 }
 

@@ -16,8 +16,8 @@
 //
 // One fault after the other, drawn by the seed; after each all replicas must come into sync again
 // by themselves. A broker that ended because of a fault is started again, as a supervisor would.
-// Prints what each kind of fault cost, as a table for docs/reliability.md. Needs root, network
-// namespaces and loop devices; without them it says so and exits with 77.
+// Prints what each kind of fault cost, as a table for docs/start/reliability.md. Needs root,
+// network namespaces and loop devices; without them it says so and exits with 77.
 #include <signal.h>
 
 #include <algorithm>

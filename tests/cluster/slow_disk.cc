@@ -27,7 +27,7 @@ constexpr int kWriters = 2;
 constexpr int kRate = 200;  // records a second, of each
 constexpr int kSlow = 2;    // the broker
 constexpr Duration kSlowerBy = seconds(1);
-// As docs/replication.md promises it.
+// As docs/concepts/replication.md promises it.
 constexpr Duration kPromised = seconds(10);
 constexpr Duration kQuickAcknowledgement = milliseconds(500);
 

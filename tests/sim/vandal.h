@@ -3,7 +3,8 @@
 // be lost, no reader may get a final error, and all replicas must end whole.
 //
 // A loss that leaves no sign is only survived if the intact replica takes part in the election
-// (docs/durability.md). So those are left to LastBlackout(), when no other fault delays a broker.
+// (docs/concepts/damage.md). So those are left to LastBlackout(), when no other fault delays a
+// broker.
 #pragma once
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// The parameters of GET /api/topics/NAME/records (docs/http.md). Pure.
+// The parameters of GET /api/topics/NAME/records (docs/develop/http.md). Pure.
 #pragma once
 
 #include <cstdint>

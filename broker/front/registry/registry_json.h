@@ -1,4 +1,4 @@
-// The bodies of Confluent's REST API for schemas (docs/schemas.md). Pure.
+// The bodies of Confluent's REST API for schemas (docs/develop/schemas.md). Pure.
 #pragma once
 
 #include <string>

@@ -188,7 +188,7 @@ std::optional<Offset> CheckedOffset(const Reader& reader, const client::TopicPar
                        ", which is ", bounds.end.value(), "."),
                    "Apply the file without --offsets, restore the records, and then apply the "
                    "offsets. Records that were written again can have other offsets: see "
-                   "docs/operations/backup.md."));
+                   "docs/operate/backup.md."));
     return std::nullopt;
   }
   return reader.is_queue ? std::max(wanted.offset, bounds.start) : wanted.offset;

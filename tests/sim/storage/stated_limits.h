@@ -1,4 +1,5 @@
-// The limits that docs/durability.md states. A story leaves out the harms that are beyond them.
+// The limits that docs/concepts/damage.md states. A story leaves out the harms that are beyond
+// them.
 #pragma once
 
 #include "tests/sim/storage/harms.h"
