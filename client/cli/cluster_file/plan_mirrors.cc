@@ -70,6 +70,35 @@ void PlanMirrorDeletion(const std::string& name, const Mirror& now, Plan* plan) 
        /*round=*/-1});
 }
 
+// A * in a mirror's pattern matches any text.
+bool MatchesSelected(std::string_view pattern, std::string_view name) {
+  size_t star = pattern.find('*');
+  if (star == pattern.npos) return name == pattern;
+  if (!name.starts_with(pattern.substr(0, star))) return false;
+  for (; star != pattern.npos; star = pattern.find('*')) {
+    const size_t at = name.find(pattern.substr(0, star));
+    if (at == name.npos) return false;
+    name.remove_prefix(at + star);
+    pattern.remove_prefix(star + 1);
+  }
+  return name.ends_with(pattern);
+}
+
+bool SelectsGroup(const Mirror& mirror, const std::string& group) {
+  bool is_matched = false;
+  bool is_excluded = false;
+  for (const std::string_view text : mirror.selection.groups) {
+    if (text.starts_with('!')) {
+      is_excluded |= MatchesSelected(text.substr(1), group);
+    } else if (text == group) {
+      return true;
+    } else {
+      is_matched |= MatchesSelected(text, group);
+    }
+  }
+  return is_matched && !is_excluded;
+}
+
 // Changes a file so that its other sections don't work against the mirrors.
 class CopyKeeper {
  public:
@@ -101,11 +130,33 @@ class CopyKeeper {
         if (topic != nullptr && file_.topics) file_.topics->emplace(name, *topic);
       }
     }
+    if (file_.acls && mirror.selection.acls) KeepDenials(mirror);
     if (!file_.schemas || mirror.is_promoted || mirror.selection.subjects.empty()) return;
     for (const auto& [name, subject] : now_.model.schemas->subjects) {
       if (subject.settings.mode == client::SchemaMode::kImport)
         file_.schemas->subjects[name] = subject;
     }
+  }
+
+  // The file can have a copied right, and lack the denial that the source has limited it with
+  // since. A client can't tell which ACLs are copies, but all copies are literal.
+  void KeepDenials(const Mirror& mirror) {
+    int64_t kept = 0;
+    for (const client::Acl& acl : *now_.model.acls) {
+      if (acl.effect != client::AclEffect::kDeny || acl.pattern != client::AclPattern::kLiteral ||
+          acl.name == "*" || !Owns(file_, acl))
+        continue;
+      const bool might_be_copy =
+          acl.resource == client::AclResource::kGroup
+              ? SelectsGroup(mirror, acl.name)
+              : acl.resource == client::AclResource::kTopic &&
+                    (mirror.copies.contains(acl.name) || mirror.promoted_topics.contains(acl.name));
+      if (might_be_copy) kept += file_.acls->insert(acl).second;
+    }
+    if (kept == 0 || !plan_->deletes) return;
+    plan_->warnings.push_back(
+        Cat("Kept ", Plural(kept, "denial"),
+            " that the file lacks, on the topics and groups of a mirror that copies ACLs."));
   }
 
   // A topic that the file created would be this cluster's own, and the mirror couldn't copy it.

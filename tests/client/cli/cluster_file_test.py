@@ -496,6 +496,27 @@ class MirrorTest(Case):
         self.assertEqual(self.converges(file, "--mirrors"), ["change topic cars", "create queue wash"])
         self.assertEqual(self.export(), file)
 
+    def test_delete_keeps_the_denials_that_a_mirror_might_have_copied(self) -> None:
+        def acl(effect: str, resource: str, name: str) -> dict[str, str]:
+            return {"principal": "User:eve", "effect": effect, "operation": "read", "resource": resource, "name": name}
+
+        file: dict[str, Any] = {"mirrors": {"old": {"topics": ["*"], "groups": ["g*s", "!guests"], "acls": True}}}
+        self.apply(file, "--mirrors")
+        self.await_the_copy()
+        kept = [acl("deny", "topic", "cars"), acl("deny", "group", "garages")]
+        others = [acl("allow", "topic", "cars"), acl("deny", "topic", "own"), acl("deny", "group", "guests"),
+                  acl("deny", "group", "garage")]
+        self.apply({"acls": kept + others})
+        self.apply(file | {"acls": []}, "--mirrors", "--delete")
+        self.assertIn("Kept 2 denials", self.said)
+        self.assertCountEqual(self.export()["acls"], kept)
+
+    def test_a_clean_promotion_with_yes_first_says_what_is_left_out(self) -> None:
+        self.do("mirror create old")
+        self.await_the_copy()
+        self.cli("mirror", "promote", "old", "--yes", code=10)  # the source accepts writes
+        self.assertIn("The promotion leaves this out", self.said)
+
     def test_only_the_flag_touches_mirrors(self) -> None:
         file: dict[str, Any] = {"topics": {}, "mirrors": {"old": {"topics": ["*"]}}}
         self.assertEqual(self.apply(file), [])

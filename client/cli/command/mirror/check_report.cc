@@ -98,14 +98,21 @@ std::pair<const char*, const char*> WayBackWords(v1::WayBackState state) {
   return {"not_checked", "not fully checked"};
 }
 
-std::string WayBackText(const v1::WayBackCheck& way_back) {
+// What blocks the way back is also a warning, and is only printed as that.
+std::string WayBackText(const v1::CheckSourceResponse& response) {
+  const v1::WayBackCheck& way_back = response.way_back();
   std::string text = Cat(WayBackWords(way_back.state()).second, ".\n");
   if (way_back.has_window_ms() && way_back.state() != v1::WAY_BACK_STATE_BLOCKED)
     text += Cat("  The topics' retention and timestamp limits allow a return for ",
                 FormatDuration(std::chrono::milliseconds(way_back.window_ms())),
                 " after the promotion.\n");
-  for (const v1::SourceProblem& note : way_back.notes())
-    text += Cat("  ", Printable(note.message()), "\n", SubjectLines(note, "    "));
+  for (const v1::SourceProblem& note : way_back.notes()) {
+    const auto repeats = [&](const v1::SourceProblem& problem) {
+      return problem.message().ends_with(note.message());
+    };
+    if (std::none_of(response.problems().begin(), response.problems().end(), repeats))
+      text += Cat("  ", Printable(note.message()), "\n", SubjectLines(note, "    "));
+  }
   return text;
 }
 
@@ -130,7 +137,7 @@ void AddOutlook(const v1::CheckSourceResponse& response, Report* report) {
   report->document.Add("way_back", response.has_way_back() ? way_back_document : Value());
   if (response.has_way_back()) {
     report->Append(
-        {.table = Cat("Disk: ", CopySizeText(response), "\nWay back: ", WayBackText(way_back))});
+        {.table = Cat("Disk: ", CopySizeText(response), "\nWay back: ", WayBackText(response))});
   } else if (HasPassed(response)) {
     report->Append(
         {.table = "The brokers' version doesn't check the disk space and the way back.\n"});

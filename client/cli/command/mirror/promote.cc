@@ -27,10 +27,9 @@ class MirrorPromote : public MirrorCommand {
   }
 
   Outcome Run() override {
-    const bool has_reader = forces_ || console_->can_ask() || !global_.quiet;
-    if (dry_run_ || (!yes_ && has_reader)) {
+    const bool has_person = console_->can_ask() && !yes_ && !forces_;
+    if (dry_run_ || (forces_ ? !yes_ : has_person || !global_.quiet)) {
       CATAMARAN_ASSIGN_OR_RETURN(const auto foreseen, Foresee());
-      const bool has_person = console_->can_ask() && !forces_;
       if (dry_run_ || (has_person && !foreseen.obstacles().empty())) return ShowResult(foreseen);
       CATAMARAN_RETURN_IF_ERROR(Announce(VectorOf(foreseen.notes())));
     }
