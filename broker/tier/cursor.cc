@@ -24,7 +24,7 @@ Cursor::Cursor(Bucket bucket, TopicPartitionId partition, const Row& head, Offse
 }
 
 void Cursor::Load(const Row& row, Result<PieceRef> done) {
-  if (cache_ != nullptr) return cache_->Load(partition_, row, std::move(done));
+  if (cache_ != nullptr) return cache_->LoadFirst(partition_, row, std::move(done));
   bucket_.Load(partition_, row, std::move(done));
 }
 

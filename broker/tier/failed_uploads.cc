@@ -28,6 +28,10 @@ void FailedUploads::OnReadBack(const std::string& folder, const absl::Status& st
                          " uploads couldn't be read back. Each leaves an object in the bucket, so "
                          "uploads pause for ",
                          pause / std::chrono::seconds(1), " s.");
+  trouble.advice += Cat(trouble.advice.empty() ? "" : " ", "The pause doubles up to ",
+                        kPauseFactorMax * first_pause / std::chrono::minutes(1),
+                        " minutes. Once the cause is fixed, 'catamaran tier repair' ends it for a "
+                        "partition, and a restart of the broker for all its uploads.");
   unread.error = StoreError(trouble);
   unread.paused_until = now + pause;
 }

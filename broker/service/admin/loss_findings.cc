@@ -74,9 +74,9 @@ std::string WayPast(const metadata::MetadataImage& image, const metadata::TopicS
              ". With --dry-run, it says how many those are.");
 }
 
-// Where the damaged records might still exist: sentences with a space after them, or nothing.
-std::string MightBeElsewhere(const metadata::MetadataImage& image,
-                             const metadata::TopicState& topic, const TopicPartitionId& id) {
+// What to do about damage that ends before `next`. Steps that might lose nothing come first.
+std::string AdviceForDamage(const metadata::MetadataImage& image, const metadata::TopicState& topic,
+                            const TopicPartitionId& id, Offset next) {
   std::string text;
   const metadata::PartitionState* state = image.FindPartition(id);
   if (IsCompacted(image, topic) && state != nullptr && state->replicas.size() > 1) {
@@ -84,13 +84,20 @@ std::string MightBeElsewhere(const metadata::MetadataImage& image,
         "The topic is compacted, so another damaged replica might still have these records. Save "
         "the directories of the partition on all brokers before you delete any. ";
   }
-  if (topic.mirror && topic.mirror->follows() && !topic.mirror->is_restore()) {
-    text +=
-        Cat("The topic follows a mirror. If the source still has all its records, delete the "
-            "topic here, and the mirror copies it again. 'catamaran topic delete ",
-            topic.name, " --dry-run' says how many records that erases. ");
+  const std::string way_past = WayPast(image, topic, id.partition, next);
+  const bool follows = topic.mirror && topic.mirror->follows() && !topic.mirror->is_restore();
+  if (!follows || metadata::IsProtected(topic.configs)) return Cat(text, way_past);
+  const std::string copy_again =
+      Cat("If the source still has all its records, delete the topic here, and the mirror copies "
+          "it again. 'catamaran topic delete ",
+          topic.name, " --dry-run' says how many records that erases.");
+  if (metadata::IsTiered(topic)) {
+    return Cat(
+        text, way_past,
+        " If it names lost offsets, there is another way, since the topic follows a mirror. ",
+        copy_again);
   }
-  return text;
+  return Cat(text, "The topic follows a mirror. ", copy_again, " ", way_past);
 }
 
 std::set<BrokerId> FencedReplicas(const TopicPartitionId& id,
@@ -135,8 +142,7 @@ void AddUnreadable(const Losses::View& losses, const metadata::MetadataImage& im
           Cat("To read the other records, undelete the topic.", metadata::AdviceIfInTrash(*topic));
     }
     if (range && finding.action.empty()) {
-      finding.action =
-          Cat(MightBeElsewhere(image, *topic, id), WayPast(image, *topic, id.partition, range->to));
+      finding.action = AdviceForDamage(image, *topic, id, range->to);
     }
   }
   if (items.empty()) return;

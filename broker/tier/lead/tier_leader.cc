@@ -290,7 +290,12 @@ void TierLeader::AskForRepair(const TierRepairOrder& order, Result<TierRepair> d
         MakeError(Reason::kOverloaded,
                   "Another repair of this partition is running. Retry after a short pause."));
   }
-  if (!asked_ || asked_->order != order) asked_ = AskedRepair{order};
+  if (!asked_ || asked_->order != order) {
+    asked_ = AskedRepair{order};
+    // A person's request ends the folder's pause, as an upload does that is read back.
+    context_->failed_uploads.OnReadBack(FolderOf(log_.partition), absl::OkStatus(), context_->Now(),
+                                        context_->options.pause_max);
+  }
   if (asked_->waiting.empty()) asked_->until = context_->Now() + kRepairWait;
   asked_->waiting.push_back(std::move(done));
   Advance();

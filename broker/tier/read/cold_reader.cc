@@ -236,11 +236,11 @@ void ColdReader::GiveUp(ReadId id, bool is_late) {
   Finish(id, storage::ReadResult());
 }
 
-// A search that only waits for its turn behind other downloads isn't stuck.
+// A search that only waits for its turn or for room in the cache isn't stuck.
 bool ColdReader::IsStuck(const Wish& wish) const {
   const auto search = searches_.find(wish);
   return search != searches_.end() &&
-         context_->Now() >= std::max(search->second.began, cache_->last_arrival()) + kColdWaitMax;
+         context_->Now() - kColdWaitMax >= std::max(search->second.began, cache_->silent_since());
 }
 
 void ColdReader::Cancel(uint64_t token) {

@@ -25,13 +25,25 @@ PieceRef PieceCache::Find(const Row& row) {
 }
 
 void PieceCache::Load(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done) {
+  Ask(partition, row, /*is_first=*/false, std::move(done));
+}
+
+void PieceCache::LoadFirst(const TopicPartitionId& partition, const Row& row,
+                           Result<PieceRef> done) {
+  Ask(partition, row, /*is_first=*/true, std::move(done));
+}
+
+void PieceCache::Ask(const TopicPartitionId& partition, const Row& row, bool is_first,
+                     Result<PieceRef> done) {
   if (PieceRef piece = Find(row)) return done(std::move(piece));
   const auto [it, is_new] =
       entries_.try_emplace(KeyOf(row), Entry{partition, row, row.length + kEntryBytes});
   if (it->second.loaded.has_value()) return done(it->second.loaded->status());
   it->second.waiting.push_back(std::move(done));
-  if (!is_new) return;
-  (row.is_chunk() ? waiting_chunks_ : waiting_pages_).push_back(it->first);
+  const bool moves_up = !is_new && is_first && std::erase(waiting_chunks_, it->first) > 0;
+  if (!is_new && !moves_up) return;
+  std::deque<Key>& chunks = is_first ? waiting_first_ : waiting_chunks_;
+  (row.is_chunk() ? chunks : waiting_pages_).push_back(it->first);
   StartDownloads();
 }
 
@@ -47,9 +59,10 @@ bool PieceCache::LoadAhead(const TopicPartitionId& partition, const Row& row) {
 void PieceCache::StartDownloads() {
   const int64_t capacity = context_->options.cache_bytes;
   while (downloads_ < kDownloadsMax) {
-    const bool takes_chunk = !waiting_chunks_.empty() && fresh_bytes_ < capacity / 4 * 3 &&
-                             TakeTurn(entries_.at(waiting_chunks_.front()).row);
-    std::deque<Key>& queue = takes_chunk ? waiting_chunks_ : waiting_pages_;
+    std::deque<Key>& chunks = waiting_first_.empty() ? waiting_chunks_ : waiting_first_;
+    const bool takes_chunk = !chunks.empty() && fresh_bytes_ < capacity / 4 * 3 &&
+                             TakeTurn(entries_.at(chunks.front()).row);
+    std::deque<Key>& queue = takes_chunk ? chunks : waiting_pages_;
     if (queue.empty()) break;
     Download(queue.front());
     queue.pop_front();
@@ -85,6 +98,7 @@ void PieceCache::Evict(Used& used, int64_t bytes_max) {
 void PieceCache::Download(Key key) {
   const Entry& entry = entries_.at(key);
   ++downloads_;
+  asked_since_ = std::min(asked_since_, context_->Now());
   fresh_bytes_ += entry.cost;
   Bucket(context_).Load(entry.partition, entry.row,
                         std::bind_front(&PieceCache::OnLoaded, this, key));
@@ -94,7 +108,7 @@ void PieceCache::OnLoaded(Key key, absl::StatusOr<PieceRef> piece) {
   Entry& entry = entries_.at(key);
   --downloads_;
   entry.loaded = piece;
-  if (piece.ok()) last_arrival_ = context_->Now();
+  if (piece.ok()) asked_since_ = downloads_ > 0 ? context_->Now() : kNever;
   const int64_t more =
       piece.ok() ? static_cast<int64_t>((*piece)->batches.capacity() * sizeof(Piece::Batch))
                  : -entry.cost;
@@ -151,11 +165,11 @@ void PieceCache::CheckInvariants() const {
     unloaded += !entry.loaded.has_value();
     bytes += entry.cost;
   }
-  for (const std::deque<Key>* queue : {&waiting_pages_, &waiting_chunks_}) {
+  for (const std::deque<Key>* queue : {&waiting_pages_, &waiting_first_, &waiting_chunks_}) {
+    unloaded -= queue->size();
     for (const Key& key : *queue) bytes -= entries_.at(key).cost;
   }
-  CATAMARAN_CHECK(unloaded == downloads_ + waiting_pages_.size() + waiting_chunks_.size(),
-                  "each download is counted");
+  CATAMARAN_CHECK(unloaded == downloads_, "each download is counted");
   CATAMARAN_CHECK(bytes == fresh_bytes_ + pages_.bytes + chunks_.bytes, "each byte is counted");
 }
 

@@ -20,7 +20,7 @@ namespace catamaran::broker::tier {
 //
 // clang-format off
 //   an entry is   and becomes   when
-//   absent        waiting       Load() or LoadAhead() asks for it
+//   absent        waiting       Load(), LoadFirst() or LoadAhead() asks for it
 //   waiting       downloading   few enough downloads run. A chunk also needs room, and its turn
 //   downloading   fresh         a chunk has arrived
 //   downloading   used          a page has arrived
@@ -36,12 +36,16 @@ class PieceCache {
   PieceRef Find(const Row& row);  // null: it isn't in memory
   // `done` can run at once. An error of Bucket::Load is repeated for a second.
   void Load(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done);
+  // The same for a look-up, which has one short wait. Its chunk passes those that consumers wait
+  // for, and is charged to the same pace.
+  void LoadFirst(const TopicPartitionId& partition, const Row& row, Result<PieceRef> done);
   // False: there is no room to spare, or other downloads wait for their turn.
   bool LoadAhead(const TopicPartitionId& partition, const Row& row);
   void MarkRead(const Row& row);
   void OnTick();
   void ForgetErrors();
-  MonotonicTime last_arrival() const { return last_arrival_; }  // of any piece
+  // Since when the bucket has been asked, and has delivered nothing. kNever: no download runs.
+  MonotonicTime silent_since() const { return downloads_ > 0 ? asked_since_ : kNever; }
   void CheckInvariants() const;
 
  private:
@@ -61,6 +65,7 @@ class PieceCache {
   Used& UsedOf(const Row& row) { return row.is_chunk() ? chunks_ : pages_; }
   static Key KeyOf(const Row& row) { return {row.object.random, row.position, row.crc}; }
 
+  void Ask(const TopicPartitionId& partition, const Row& row, bool is_first, Result<PieceRef> done);
   void StartDownloads();
   bool TakeTurn(const Row& chunk);  // False: StartDownloads() runs again at the next turn
   void Evict(Used& used, int64_t bytes_max);
@@ -71,6 +76,7 @@ class PieceCache {
   TierContext* const context_;
   std::map<Key, Entry> entries_;
   std::deque<Key> waiting_pages_;
+  std::deque<Key> waiting_first_;  // the chunks of LoadFirst()
   std::deque<Key> waiting_chunks_;
   std::map<Key, MonotonicTime> expiring_;  // errors, and loaded chunks that are fresh
   Used pages_;
@@ -78,8 +84,8 @@ class PieceCache {
   int64_t fresh_bytes_ = 0;  // Invariant: the cost of the downloading and the fresh entries
   size_t downloads_ = 0;     // Invariant: the number of downloading entries
   DownloadPace pace_;
-  bool awaits_turn_ = false;  // a timer is set
-  MonotonicTime last_arrival_;
+  bool awaits_turn_ = false;            // a timer is set
+  MonotonicTime asked_since_ = kNever;  // only an arrival ends it, and no failure
 };
 
 }  // namespace catamaran::broker::tier

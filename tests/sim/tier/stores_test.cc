@@ -1,5 +1,8 @@
 // What real stores do: they deny reads, archive objects and fall silent. And what must work without
 // the bucket.
+#include "broker/service/admin/loss_findings.h"
+#include "metadata/image/mirror_records.h"
+#include "metadata/image/replay.h"
 #include "tests/sim/tier/fixture.h"
 
 namespace catamaran::sim {
@@ -30,6 +33,31 @@ class TierStoresTest : public TieringFixture {
     for (const MonotonicTime end = world_.Now() + 20s; world_.Now() < end; Run(500ms))
       count += Fetch(0, request).ok();
     return count;
+  }
+  absl::StatusOr<v1::FetchResponse> FetchBriefly(int64_t offset, int wait_ms) {
+    v1::FetchRequest request;
+    request.set_max_wait_ms(wait_ms);
+    return Fetch(offset, request);
+  }
+  // Asks for each chunk below `end`, and finishes none. About 18 fill the cache for 5 s.
+  void AbandonReads(int64_t end) {
+    bucket_.on_send = [](BrokerId, const HttpCall&) { return Duration(20ms); };
+    for (int64_t at = 0; at < end; at += 10) EXPECT_TRUE(FetchBriefly(at, 1).ok());
+    Run(500ms);  // for the pages
+  }
+  // What health would advise if the topic were damaged, and followed a mirror.
+  std::string AdviceForDamagedCopy(std::string_view name) {
+    const metadata::ImageRef image = Running().metadata()->image();
+    const TopicId topic = image->FindTopic(name)->id;
+    internal::v1::MetadataRecord record;
+    metadata::WriteTopicMirror(topic, {.mirror = "old"}, &record);
+    metadata::ImageBuilder builder(image);
+    EXPECT_EQ(builder.Replay(record), absl::OkStatus());
+    broker::Losses::View losses;
+    losses.unreadable[{topic, PartitionIndex(0)}].range = {Offset(0), Offset(10)};
+    broker::StorageTrouble trouble;
+    AddLosses(losses, *builder.Build().value().image, BrokerId(1), &trouble);
+    return trouble.losses[broker::HealthKind::kRecordsUnreadable][BrokerId(1)].action;
   }
 };
 
@@ -69,6 +97,33 @@ TEST_F(TierStoresTest, UploadsPauseForLongerAndLongerIfOnlyTheProbeIsReadBack) {
   EXPECT_EQ(Findings(), "");
 }
 
+TEST_F(TierStoresTest, ARepairEndsThePauseOfUploads) {
+  Create({}, {1});
+  WriteAndWait(20);
+  refuses_ = [old = bucket_.s3.objects](const HttpCall& call) {
+    const std::string key = KeyOf(call);
+    return call.method == "GET" && key.find("/0/") != std::string::npos && !old.contains(key);
+  };
+  Write(20);
+  Run(2min);
+  refuses_ = [](const HttpCall&) { return false; };
+  WriteAndWait(20);
+  ASSERT_EQ(State().end(), Offset(20));
+  EXPECT_THAT(Findings(), HasSubstr("'catamaran tier repair' ends it"));
+  EXPECT_EQ(Repair(false), "");
+  EXPECT_EQ(State().end(), Offset(60));
+}
+
+TEST_F(TierStoresTest, ADamagedCopyIsDeletedOnlyAfterARepairAndNeverIfItIsProtected) {
+  Create({}, {1});
+  WriteAndWait(20);
+  EXPECT_THAT(AdviceForDamagedCopy("t"), testing::ContainsRegex("tier repair.*delete the topic"));
+  Change(metadata::CreateTopicCommand{.name = "plain"});
+  EXPECT_THAT(AdviceForDamagedCopy("plain"), HasSubstr("delete the topic"));
+  Change(metadata::UpdateTopicConfigCommand{"plain", {{"protected", "true"}}});
+  EXPECT_THAT(AdviceForDamagedCopy("plain"), testing::Not(HasSubstr("delete the topic")));
+}
+
 TEST_F(TierStoresTest, TheDailyCheckFindsOneArchivedObjectUntilItIsRestored) {
   Create({}, {1});
   WriteAndWait(400);
@@ -100,6 +155,32 @@ TEST_F(TierStoresTest, ASilentBucketGivesAReaderErrorsAfterFourSeconds) {
   bucket_.faults.lost = 1;
   EXPECT_LE(EmptyAnswers(), 4);
   EXPECT_EQ(EmptyAnswers(), 0);
+}
+
+TEST_F(TierStoresTest, AReaderThatWaitsForRoomInTheCacheGetsNoError) {
+  Create({}, {1});
+  WriteAndWait(700);
+  AbandonReads(500);
+  const MonotonicTime began = world_.Now();
+  absl::StatusOr<v1::FetchResponse> fetched = FetchBriefly(550, 100);
+  while (fetched.ok() && fetched->records().empty() && world_.Now() < began + 30s)
+    fetched = FetchBriefly(550, 100);
+  ASSERT_EQ(fetched.status(), absl::OkStatus());
+  EXPECT_FALSE(fetched->records().empty());
+  EXPECT_GT(world_.Now() - began, 5s) << "it has waited";
+}
+
+TEST_F(TierStoresTest, LookUpsPassTheChunksThatConsumersWaitFor) {
+  Create({}, {1});
+  WriteAndWait(700);
+  AbandonReads(580);
+  const auto waits = [this](int64_t at) { return FetchBriefly(at, 1).value().records().empty(); };
+  ASSERT_TRUE(waits(580) && waits(590));
+  Run(2s);
+  EXPECT_EQ(TryFind(began_ + 595), 595) << "its chunk was at the end of the queue";
+  EXPECT_TRUE(waits(580));
+  Run(3s);
+  EXPECT_EQ(TryFind(began_ + 605), 605) << "nobody has asked for its chunk";
 }
 
 TEST_F(TierStoresTest, ATimeThatOnlyTheDiskCanHaveIsFoundWithoutTheBucket) {
