@@ -11,7 +11,9 @@ std::string DescentId(TopicId id) { return absl::BytesToHexString(id.uuid.ToByte
 // The transactions that the promotion has aborted can have committed at the source.
 Offset CopiedEnd(const FeedState& state) {
   Offset end = state.seal.stable;
-  if (state.stop.cut_to >= Offset(0)) return std::min(end, state.stop.cut_to);
+  // Keys that differ are a fault of the copy. The source's log is right.
+  if (state.stop.cut_to >= Offset(0) && state.stop.reason != FeedStop::kKeysDiffer)
+    return std::min(end, state.stop.cut_to);
   if (state.join.step == Joining::kCutting) end = std::min(end, state.join.parted.end);
   return state.join.step == Joining::kComparing ? Offset(0) : end;
 }

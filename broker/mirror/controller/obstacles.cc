@@ -73,7 +73,9 @@ void Obstacles::OfTopic(const std::string& name) const {
           Cat(partition, " has stopped. ", ExplainStop(state, now.mirror.name, name)));
     if (state.doubt.is_open())
       return found->Add(Cat("The keys of ", partition, " aren't compared yet. ", kDoubtExplanation,
-                            " 'catamaran mirror describe' shows when that has ended."));
+                            " 'catamaran mirror describe' shows when that has ended. To take the "
+                            "risk instead, run 'catamaran mirror resume ",
+                            now.mirror.name, " ", name, " --accept-loss'."));
     if (!bounds.status.ok())
       return found->Add(Cat("The end of ", partition, " isn't known. ", bounds.status.message()));
     if (bounds.stable < bounds.end || bounds.epoch_end > bounds.end) {

@@ -74,6 +74,7 @@ void Omissions::OfDeletedGroups(const CopiedGroups& here) const {
 void Omissions::OfRecords(const MirrorReport& report) const {
   std::set<std::string> younger;
   std::set<std::string> with_losses;
+  std::set<std::string> with_risks;
   for (const std::string& name : topics) {
     const metadata::TopicRef ours = now.CopyOf(name);
     if (ours == nullptr) continue;
@@ -82,14 +83,16 @@ void Omissions::OfRecords(const MirrorReport& report) const {
       const metadata::CopyState& copied = ours->partitions[i].feed->copied;
       const Offset start = std::max(report.Of(*ours, i).start, copied.origin);
       if (theirs[i].status.ok() && theirs[i].start < start) younger.insert(name);
-      if (copied.skip_to > std::max(copied.origin, Offset(0)) || copied.trusted_before > Offset(0))
-        with_losses.insert(name);
+      if (copied.skip_to > std::max(copied.origin, Offset(0))) with_losses.insert(name);
+      if (copied.trusted_before > Offset(0)) with_risks.insert(name);
     }
   }
   Add("The source has older records than this cluster in these topics", younger,
       "The mirror's --from has left them out, or they were deleted here. 'catamaran mirror "
       "describe SOURCE TOPIC' shows the offsets.");
   Add("These topics have skipped records that were lost before they were copied", with_losses);
+  Add("These topics can have keys that the source has deleted, or records that it has aborted",
+      with_risks, "Their keys differed or weren't compared, and --accept-loss has kept them.");
 }
 
 void Omissions::OfClients() const {

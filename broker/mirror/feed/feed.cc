@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "broker/mirror/feed/feeds.h"
 #include "broker/mirror/rules/adoption.h"
+#include "broker/mirror/rules/doubts.h"
 #include "broker/mirror/rules/settings.h"
 #include "metadata/image/retention_rules.h"
 
@@ -103,8 +104,10 @@ void Feed::Retry(const absl::Status& why) {
 void Feed::Restart(Duration pause) {
   attempt_.Cut();
   step_ = Step::kLoading;
+  const bool has_new_consent = stored().copied.trusted_before != state_.copied.trusted_before;
   state_ = stored();
-  if (!state_.doubt.is_open() || state_.has_stopped() || !topic().mirror->follows())
+  if (has_new_consent || !state_.doubt.is_open() || state_.has_stopped() ||
+      !topic().mirror->follows())
     key_check_.reset();
   report_.source_epoch.reset();
   goal_.reset();
@@ -142,6 +145,12 @@ void Feed::OnLoaded(const absl::StatusOr<OffsetAnswer>& answer) {
   if (!HasJoined(*answer)) return;
   if (const FeedState next = WithinConsent(state_, tail_.end); next != state_)
     return Commit(next, [this] { Restart(); });
+  // A key check would find the same, but has to wait for its turn.
+  if (IsDoubtAccepted(state_) && view.last_stable >= state_.doubt.before) {
+    FeedState next = state_;
+    next.doubt.before = Offset(0);
+    return Commit(next, [this] { Restart(); });
+  }
   if (std::ssize(here.in_sync_replicas) < ToReplicaConfig(*topic_, here).min_insync_replicas)
     return Retry(absl::UnavailableError("It has too few in-sync replicas here."));
   tail_.end > std::max(answer->local_start, state_.copied.skip_to) ? LoadLast() : Seek();

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "broker/mirror/feed/feeds.h"
 #include "broker/mirror/source/listing.h"
+#include "broker/mirror/source/quota.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -33,7 +34,8 @@ KeyCheck::~KeyCheck() { Leave(Step::kDone); }
 
 void KeyCheck::CheckInvariants() const {
   CATAMARAN_CHECK(result_.has_value() == (step_ == Step::kDone), "a verdict ends a key check");
-  CATAMARAN_CHECK(logs_.has_value() == (step_ == Step::kReading), "only a reading holds keys");
+  CATAMARAN_CHECK(step_ == Step::kWaiting || logs_.has_value() == (step_ == Step::kReading),
+                  "only a reading holds keys");
 }
 
 // ---- turns ----
@@ -43,7 +45,7 @@ void KeyCheck::Wait(Duration pause) {
   life_.After(pause, [this] {
     all_.key_checks.Enter(1, [this, turns = &all_.key_checks, alive = life_.token()] {
       if (alive.expired()) return turns->Leave(1);
-      step_ = Step::kOpening;
+      step_ = logs_.has_value() ? Step::kReading : Step::kOpening;
       failures_ = 0;
       Look();
     });
@@ -58,7 +60,6 @@ void KeyCheck::BeginAgain() {
 
 void KeyCheck::Leave(Step next) {
   if (has_turn()) all_.key_checks.Leave(1);
-  logs_.reset();
   step_ = next;
 }
 
@@ -86,7 +87,10 @@ void KeyCheck::OnListed(const absl::StatusOr<kafka::MetadataResponse>& listing) 
   const auto found =
       Listing(listing).Find(topic.name, topic.mirror->source_id, partition_.partition);
   if (!found.ok()) return Retry(found.status());
-  if (step_ == Step::kReading && found->leader_id != source_.leader) return Wait(0ms);
+  if (step_ == Step::kReading && found->leader_id != source_.leader) {
+    logs_.reset();
+    return Wait(0ms);
+  }
   const Bounds question{.topic = topic.name,
                         .partition = partition_.partition.value(),
                         .leader = found->leader_id,
@@ -119,15 +123,17 @@ void KeyCheck::Open() {
     return Retry(absl::UnavailableError(
         Cat("It waits for the end of the transaction from offset ", stable.value(), ".")));
   }
+  const metadata::CopyState& copied =
+      topic_->topic->partitions[static_cast<size_t>(partition_.partition.value())].feed->copied;
+  if (copied.trusted_before >= doubted_before_)
+    return Finish(Verdict::kEqual, std::min(stable, copied.trusted_before));
   if (source_.end < ours_.high_watermark)
     return Retry(absl::UnavailableError("The source's leader is behind the copy."));
-  const Offset origin = topic_->topic->partitions[static_cast<size_t>(partition_.partition.value())]
-                            .feed->copied.origin;
   step_ = Step::kReading;
   stable_ = stable;
-  logs_.emplace(
-      LogComparison::Span{std::max({ours_.log_start, source_.start, origin}), ours_.high_watermark},
-      /*compacts=*/true);
+  logs_.emplace(LogComparison::Span{std::max({ours_.log_start, source_.start, copied.origin}),
+                                    ours_.high_watermark},
+                /*compacts=*/true);
   Continue();
 }
 
@@ -190,10 +196,9 @@ void KeyCheck::OnFetched(const absl::StatusOr<kafka::FetchResponse>& response) {
   for (const Buffer& run : runs)
     all_.throttle.Charge(std::ssize(run.view()), context_.clock->Now());
   const Duration quota = std::clamp<Duration>(1ms * response->throttle_time_ms, 0ms, 60s);
+  const bool is_held_back = IsHeldBackByQuota(*response);
   life_.After(quota, [=, this] {
-    // A source enforces its quota by an empty answer.
-    const bool is_throttled = quota > 0ms && status.ok() && (runs.empty() || runs[0].size() == 0);
-    is_throttled ? Continue() : Take(LogComparison::kReadTheirs, status, runs);
+    is_held_back ? Continue() : Take(LogComparison::kReadTheirs, status, runs);
   });
 }
 
@@ -217,6 +222,7 @@ void KeyCheck::Take(LogComparison::Step read, absl::Status status,
 void KeyCheck::Retry(const absl::Status& why) {
   if (++failures_ < kKeyCheckFailuresMax) return life_.After(50ms * failures_, [this] { Look(); });
   trouble_ = Shown(FromAbsl(why.message()));
+  if (logs_.has_value() && !logs_->RestartShare()) logs_.reset();
   BeginAgain();
 }
 
@@ -225,6 +231,7 @@ void KeyCheck::Retry(const absl::Status& why) {
 void KeyCheck::Judge() {
   const Offset end = logs_->span().end;
   const std::vector<std::string> earlier = std::exchange(differences_, logs_->Differences());
+  logs_.reset();
   if (differences_.empty()) return Finish(Verdict::kEqual, stable_);
   const auto lasting = absl::c_find_first_of(differences_, earlier);
   if (lasting != differences_.end()) return Finish(Verdict::kKeysDiffer, end, *lasting);

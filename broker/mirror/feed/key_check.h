@@ -25,12 +25,14 @@ inline constexpr int64_t kKeyChecksAtOnce = 4;  // of a mirror on one broker
 //   step     | event                                                  | next
 //   ---------+--------------------------------------------------------+-------------------
 //   kWaiting | it's one of the first kKeyChecksAtOnce                 | kOpening
+//            | the same, and it has finished shares of the keys       | kReading
 //   kOpening | the transactions from before the doubt have ended here | kReading
 //            | one of them has ended only at the source               | kDone, kLacksMarker
+//            | they have ended, and a person has accepted the doubt   | kDone, kEqual
 //   kReading | both logs are read, and have the same keys             | kDone, kEqual
 //            | a key differs, as it did in the last reading           | kDone, kKeysDiffer
 //            | another key differs, or the source has another leader  | kWaiting
-//   both     | 20 failures in a row                                   | kWaiting
+//   both     | 20 failures in a row. The finished shares stay         | kWaiting
 // clang-format on
 class KeyCheck {
  public:
@@ -90,8 +92,9 @@ class KeyCheck {
   PartitionView ours_;
   Offset stable_{0};  // ours, when it began
   Bounds source_;
-  std::optional<LogComparison> logs_;  // Invariant: exactly in kReading
-  int failures_ = 0;                   // in a row
+  // Invariant: in kReading. Otherwise only in kWaiting, and without keys.
+  std::optional<LogComparison> logs_;
+  int failures_ = 0;  // in a row
 };
 
 }  // namespace catamaran::broker::mirror

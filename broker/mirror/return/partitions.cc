@@ -6,6 +6,7 @@
 #include "broker/mirror/return/scan.h"
 #include "broker/mirror/rules/copy.h"
 #include "broker/mirror/source/listing.h"
+#include "broker/mirror/source/quota.h"
 
 namespace catamaran::broker::mirror {
 
@@ -250,8 +251,10 @@ class PartitionReturns::One : public PolledWork {
     if (source_.stable < source_.end || source_.epoch_end > source_.end)
       return Retry(
           absl::UnavailableError("The source has an open transaction or unfinished writes."));
-    if (count < 0 || feed_.stop.cut_to >= Offset(0) ||
-        feed_.join.step != metadata::Joining::kDone ||
+    // Keys that differ offer a rewind too, but then the source has lost nothing.
+    const bool has_diverged =
+        feed_.stop.cut_to >= Offset(0) && feed_.stop.reason != metadata::FeedStop::kKeysDiffer;
+    if (count < 0 || has_diverged || feed_.join.step != metadata::Joining::kDone ||
         (source_.end_of != kNoLeaderEpoch && source_.epoch_end < feed_.seal.end))
       return Stop(
           "The source has lost records from before the promotion. Copy the topic with another "
@@ -277,6 +280,9 @@ class PartitionReturns::One : public PolledWork {
 
   void OnLast(const absl::StatusOr<kafka::FetchResponse>& response) {
     if (!response.ok()) return Retry(response.status());
+    if (IsHeldBackByQuota(*response))
+      return life_.After(std::chrono::milliseconds(std::min(response->throttle_time_ms, 60'000)),
+                         [this] { FetchLast(); });
     const absl::Status own =
         CheckOwnEnd(*response, ProducerId(plan_.producer), feed_.seal.end, source_.end);
     own.ok() ? Continue() : Retry(own);

@@ -223,6 +223,7 @@ FeedState Stopped(FeedState state, FeedStop why, Offset from, Offset to) {
 FeedState WithLossAccepted(FeedState state) {
   if (state.stop.reason == FeedStop::kKeysDiffer) {
     state.doubt.before = Offset(0);
+    state.copied.trusted_before = std::max(state.copied.trusted_before, state.stop.to);
   } else if (state.stop.reason == FeedStop::kInDoubt) {
     state.copied.trusted_before = state.stop.to;
   } else {

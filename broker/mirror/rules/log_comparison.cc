@@ -54,6 +54,14 @@ void LogComparison::Rewind() {
   tails_read_ = 0;
 }
 
+bool LogComparison::RestartShare() {
+  if (first_key_ == 0) return false;
+  Rewind();
+  keys_.rehash(0);
+  wants_tail_ = false;
+  return true;
+}
+
 LogComparison::Step LogComparison::Next() {
   const auto& [ours, theirs] = sides_;
   if (theirs.next < theirs.goal && (theirs.next <= ours.next || ours.next >= ours.goal))

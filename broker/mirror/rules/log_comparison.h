@@ -44,6 +44,9 @@ class LogComparison {
   absl::Status OnRead(Step read, std::string_view batches);
   // What both logs have now. For kLook, and after a failed read.
   void OnLook(Span ours, Span theirs);
+  // Frees the keys of the current share, which is then read again. The finished shares stay. False:
+  // there is none, and nothing has changed.
+  bool RestartShare();
 
   Span span() const { return span_; }  // retention can raise its start
   int64_t records() const { return records_; }

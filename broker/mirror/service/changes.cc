@@ -2,6 +2,7 @@
 
 #include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/copy.h"
+#include "broker/mirror/rules/doubts.h"
 #include "broker/mirror/schemas/copier.h"
 #include "broker/service/access.h"
 
@@ -39,10 +40,15 @@ Resumption PlanResumption(const metadata::TopicState& topic, Consent consent,
     command.state.follows_deletions = *follows_deletions;
     plan.commands.push_back(command);
   }
+  const bool accepts_doubts =
+      consent.to_losses > 0 && consent.to_rewinds == 0 && OffersDoubts(topic, consent.to_losses);
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     if (!topic.partitions[i].is_fed()) continue;
     metadata::FeedState state = *topic.partitions[i].feed;
-    if (state.stop.reason == metadata::FeedStop::kNone) continue;
+    if (!state.has_stopped()) {
+      if (!accepts_doubts || !state.doubt.is_open() || IsDoubtAccepted(state)) continue;
+      state.copied.trusted_before = state.doubt.before;
+    }
     if (state.can_skip() && state.revision <= consent.to_losses) state = WithLossAccepted(state);
     if (state.can_rewind() && state.revision <= consent.to_rewinds) {
       state = Rewound(state);

@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "broker/mirror/rules/log_comparison.h"
 #include "broker/mirror/source/listing.h"
+#include "broker/mirror/source/quota.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -198,8 +199,11 @@ class RecordsVerification : public Verification {
     }
     for (const Buffer& run : runs)
       feeds_.throttle.Charge(std::ssize(run.view()), context_.clock->Now());
-    life_.After(std::clamp<Duration>(1ms * response->throttle_time_ms, 0ms, 60s),
-                [=, this] { Take(LogComparison::kReadTheirs, status, runs); });
+    const Duration quota = std::clamp<Duration>(1ms * response->throttle_time_ms, 0ms, 60s);
+    const bool is_held_back = IsHeldBackByQuota(*response);
+    life_.After(quota, [=, this] {
+      is_held_back ? Continue() : Take(LogComparison::kReadTheirs, status, runs);
+    });
   }
 
   void Take(LogComparison::Step read, absl::Status status, const std::vector<Buffer>& runs) {

@@ -33,13 +33,17 @@ std::string BatchOfWord(std::string word, Offset at) {
 
 // Up to the end of the shorter log.
 std::string Compared(std::string_view ours, std::string_view theirs, bool compacts = true,
-                     size_t keys_max = 99) {
+                     size_t keys_max = 99, int fails_at_read = -1) {
   const std::vector<std::string_view> logs[] = {Split(ours, ' '), Split(theirs, ' ')};
   const Offset ends[] = {Offset(std::ssize(logs[0])), Offset(std::ssize(logs[1]))};
   LogComparison comparison({Offset(0), std::min(ends[0], ends[1])}, compacts, keys_max);
   for (auto step = comparison.Next(); step != LogComparison::kDone; step = comparison.Next()) {
     if (step == LogComparison::kLook) {
       comparison.OnLook({Offset(0), ends[0]}, {Offset(0), ends[1]});
+      continue;
+    }
+    if (fails_at_read-- == 0) {
+      if (!comparison.RestartShare()) return "It begins again.";
       continue;
     }
     const Offset at = comparison.position(step);
@@ -95,6 +99,14 @@ TEST(LogComparisonTest, AgreesWithAPlainMapInAnyNumberOfReadings) {
         << run;
   }
   EXPECT_NEAR(equal, 100, 60);
+}
+
+TEST(LogComparisonTest, AFailureKeepsTheFinishedShares) {
+  const auto compared = [](int fails_at_read) {
+    return Compared("a1 b1 c1 d1 e1 f1", "_ _ _ _ _ f1", true, /*keys_max=*/2, fails_at_read);
+  };
+  EXPECT_EQ(compared(11), "It begins again.") << "a share takes 12 reads";
+  for (int read = 12; read < 36; ++read) EXPECT_EQ(compared(read), compared(-1)) << read;
 }
 
 TEST(LogComparisonTest, FindsAFlippedBitAndFollowsRetention) {

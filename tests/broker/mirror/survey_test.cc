@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "broker/mirror/source/quota.h"
 #include "tests/broker/mirror/sim_source.h"
 
 namespace catamaran::broker::mirror {
@@ -48,6 +49,8 @@ TEST_F(SurveyTest, FindsWhatANameOrAPrefixInAnAclHides) {
   const SourceSnapshot all = Look();
   EXPECT_THAT(all.denied_topics, ElementsAre("b", "b.*"));
   EXPECT_THAT(all.denied_groups, ElementsAre("bills"));
+  for (const char* exclusion : {"!*mirror*", "!*-*", "!*k"})
+    EXPECT_THAT(Look({"*", exclusion}).denied_topics, ElementsAre("b", "b.*")) << exclusion;
   const SourceSnapshot others = Look({"*", "!b*"}, {"g*"});
   EXPECT_TRUE(others.denied_topics.empty() && others.denied_groups.empty() && !others.might_hide);
   const SourceSnapshot named = Look({"b"}, {"bills"});
@@ -60,6 +63,17 @@ TEST_F(SurveyTest, SaysThatASourceWithoutDescribeAclsMightHideNames) {
   const SourceSnapshot snapshot = Look();
   EXPECT_TRUE(snapshot.might_hide);
   EXPECT_EQ(snapshot.topics.size(), 2u);
+}
+
+TEST(SourceQuotaTest, OnlyAnEmptyAnswerWithAThrottleTimeIsHeldBack) {
+  kafka::FetchResponse response;
+  EXPECT_FALSE(IsHeldBackByQuota(response));
+  response.throttle_time_ms = 100;
+  EXPECT_TRUE(IsHeldBackByQuota(response));
+  auto& answer = response.responses.emplace_back().partitions.emplace_back();
+  EXPECT_TRUE(IsHeldBackByQuota(response));
+  answer.error_code = static_cast<decltype(answer.error_code)>(6);  // NOT_LEADER_OR_FOLLOWER
+  EXPECT_FALSE(IsHeldBackByQuota(response));
 }
 
 }  // namespace

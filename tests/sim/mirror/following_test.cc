@@ -1,4 +1,6 @@
+#include "broker/mirror/service/changes.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "metadata/image/descent.h"
 #include "tests/sim/mirror/fixture.h"
 
 namespace catamaran::sim {
@@ -38,6 +40,14 @@ class FollowingTest : public MirroringFixture {
       Run(11min);
     }
     WriteSlowly("bbz");
+  }
+  void FollowIntoHarmlessDoubt() {
+    Compact("100");
+    for (const char* key : {"a", "b", "c"}) ASSERT_TRUE(Append(source, Batch(key, -1, 8'000)).ok());
+    WriteSlowly("xxxz");
+    Fence();
+    FollowSlowly();
+    for (int i = 0; i < 60 && Progress().lag() > 0; ++i) Run(1s);
   }
   // The mirror copies the key "a", and never sees a short delete.retention.ms.
   void LoseTombstoneDuringFirstCopy() {
@@ -329,15 +339,68 @@ TEST_F(FollowingTest, APersonCanKeepKeysThatDiffer) {
   Fence();
   EXPECT_EQ(Progress().problem() + TryPromotion(), "");
   EXPECT_EQ(Copied(), "0a 6b 7z 8y");
+  EXPECT_THAT(notes_, HasSubstr("or records that it has aborted: 't'"));
+}
+
+TEST_F(FollowingTest, KeysThatDifferLeaveTheWayBackOpen) {
+  LoseTombstoneDuringFirstCopy();
+  ASSERT_THAT(Progress().problem(), HasSubstr("The keys differ"));
+  ASSERT_EQ(Force(), "");
+  EXPECT_THAT(metadata::DescribeDescent(*target.image()->FindTopic("t"))
+                  .at(Cat(metadata::kDescentName, ".0")),
+              testing::ContainsRegex("^[0-9]+ 8 "))
+      << "an adopting source keeps its log";
+  ASSERT_TRUE(Append(target, Batch("n")).ok());
+  v1::ReturnMirrorRequest request;
+  request.set_source(kMirrorName);
+  v1::ReturnMirrorResponse response;
+  for (int calls = 0; calls < 50 && !response.finished(); ++calls)
+    response = target.Call(&broker::MirrorApi::ReturnMirror, request).value();
+  EXPECT_EQ(absl::StrJoin(response.obstacles(), " "), "");
+  EXPECT_TRUE(source.Read("t").value().visible.contains(8));
+}
+
+TEST_F(FollowingTest, APersonCanGiveUpAComparison) {
+  FollowIntoHarmlessDoubt();
+  const v1::DescribeMirrorsResponse shown = Describe("t").value();
+  EXPECT_TRUE(shown.mirrors(0).topics(0).partitions(0).can_skip());
+  EXPECT_FALSE(shown.mirrors(0).topics(0).partitions(1).can_skip());
+
+  // No consent covers a doubt that it wasn't given for.
+  metadata::TopicState topic = *target.image()->FindTopic("t");
+  const auto resumed = [&](int64_t revision) {
+    return broker::mirror::PlanResumption(topic, {.to_losses = revision}, {}).partitions;
+  };
+  EXPECT_EQ(resumed(topic.partitions[0].feed->revision - 1), 0u);
+  metadata::FeedState other = *topic.partitions[1].feed;
+  other.stop = {metadata::FeedStop::kOvertaken, Offset(0), Offset(1)};
+  decltype(topic.partitions)::Editor(&topic.partitions).Mutable(1).feed = other;
+  EXPECT_EQ(resumed(shown.revision()), 1u) << "only the partition that has stopped";
+
+  Resume(shown.revision());
+  EXPECT_EQ(Progress().problem() + TryPromotion(), "");
+  EXPECT_THAT(notes_, HasSubstr("or records that it has aborted: 't'"));
+}
+
+TEST_F(FollowingTest, AnAcceptedDoubtStillFindsALostMarker) {
+  Compact("1000");
+  Write("a", 7);
+  Follow();
+  v1::UpdateMirrorRequest pause;
+  pause.set_paused(true);
+  Update(pause);
+  LoseAbortMarkerAtSource(7);
+  pause.set_source(kMirrorName);
+  pause.set_paused(false);
+  ASSERT_TRUE(target.Call(&broker::MirrorApi::UpdateMirror, pause).ok());
+  ASSERT_TRUE(world.RunUntil([this] { return IsInDoubt(); }, 20s));
+  Resume(target.image()->revision().value());
+  EXPECT_GT(target.image()->FindTopic("t")->partitions[0].feed->copied.trusted_before, Offset(0));
+  EXPECT_THAT(Progress().problem(), HasSubstr("A transaction stays open here"));
 }
 
 TEST_F(FollowingTest, AHarmlessDoubtEndsByItselfAndAPromotionWaitsForThat) {
-  Compact("100");
-  for (const char* key : {"a", "b", "c"}) ASSERT_TRUE(Append(source, Batch(key, -1, 8'000)).ok());
-  WriteSlowly("xxxz");
-  Fence();
-  FollowSlowly();
-  for (int i = 0; i < 60 && Progress().lag() > 0; ++i) Run(1s);
+  FollowIntoHarmlessDoubt();
   EXPECT_EQ(Copied(), "0a 1b 2c 5x 6z");
   EXPECT_THAT(Progress().problem(), HasSubstr("compares the keys"));
   EXPECT_THAT(TryPromotion(), HasSubstr("The keys of t-0 aren't compared yet"));

@@ -2,6 +2,7 @@
 #include "base/text.h"
 #include "broker/front/api/mirror/mirror_api.h"
 #include "broker/mirror/rules/copy.h"
+#include "broker/mirror/rules/doubts.h"
 #include "metadata/image/mirror_records.h"
 
 namespace catamaran::broker {
@@ -20,7 +21,7 @@ v1::MirrorState StateOfFeed(const metadata::Mirror& mirror, const metadata::Topi
 
 v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
                                    const metadata::TopicState& topic, size_t index,
-                                   mirror::FeedReport feed) {
+                                   mirror::FeedReport feed, bool offers_doubts) {
   const metadata::FeedState& state = *topic.partitions[index].feed;
   if (state.seal.is_done)
     feed = {.start = state.seal.start, .stable = state.seal.stable, .end = state.seal.end};
@@ -47,7 +48,11 @@ v1::MirroredPartition DescribeFeed(const metadata::Mirror& mirror,
                                    : feed.trouble);
   if (progress.problem().empty() && state.doubt.is_open() && topic.mirror->follows())
     progress.set_problem(mirror::kDoubtExplanation);
-  out.set_can_skip(has_stopped && state.can_skip());
+  const bool offers_doubt =
+      offers_doubts && state.doubt.is_open() && !mirror::IsDoubtAccepted(state);
+  if (offers_doubt && !feed.trouble.empty())
+    progress.set_problem("Its keys aren't compared yet. " + feed.trouble);
+  out.set_can_skip(offers_doubt || (has_stopped && state.can_skip()));
   if (has_stopped && state.can_rewind()) {
     std::string& problem = *progress.mutable_problem();
     if (feed.start > state.stop.from)
@@ -90,8 +95,10 @@ v1::MirroredTopic DescribeMirrored(const metadata::Mirror& mirror,
                                            topic.mirror->differing.end());
   out.mutable_progress()->set_lag(0);
   out.mutable_progress()->set_complete_as_of_ms(INT64_MAX);
+  const bool offers_doubts = mirror::OffersDoubts(topic);
   for (size_t i = 0; i < topic.partitions.size() && topic.partitions[i].feed; ++i) {
-    const v1::MirroredPartition partition = DescribeFeed(mirror, topic, i, report.Of(topic, i));
+    const v1::MirroredPartition partition =
+        DescribeFeed(mirror, topic, i, report.Of(topic, i), offers_doubts);
     AddProgress(partition, out.mutable_progress());
     if (with_partitions) *out.add_partitions() = partition;
   }

@@ -11,9 +11,10 @@ class MirrorResume : public MirrorCommand {
         "  catamaran mirror resume old count-repartition --deletions follow");
     flags.Argument("SOURCE", &source_);
     flags.Topic(&topic_).Required(false);
-    flags.Switch("--accept-loss", &accepts_loss_,
-                 "Continue without the records that can't be copied. Shows their offsets and asks "
-                 "for confirmation");
+    flags.Switch(
+        "--accept-loss", &accepts_loss_,
+        "Continue without the records that can't be copied. If no partition has stopped, give up "
+        "the comparison of compacted keys. Shows what that affects and asks for confirmation");
     flags
         .Plain("--deletions", "follow|keep", &deletions_,
                "follow: from now on, delete and skip all that the source deletes of the topic. "
@@ -46,7 +47,12 @@ class MirrorResume : public MirrorCommand {
                                admin_->Call<v1::ResumeMirrorResponse>(request));
     Report report = Changed(
         response.resumed_count() > 0 || !deletions_.empty(),
-        Cat("Resumed ", Plural(response.resumed_count(), "stopped partition"), " of ", topic_, ".",
+        Cat(accepts_doubts_ ? "Accepted the doubt about " : "Resumed ",
+            Plural(response.resumed_count(), accepts_doubts_ ? "partition" : "stopped partition"),
+            " of ", topic_, ".",
+            accepts_doubts_ && response.resumed_count() == 0
+                ? " The topic has changed meanwhile, so repeat the command."
+                : "",
             deletions_.empty()            ? ""
             : request.follows_deletions() ? " It deletes what the source deletes."
                                           : " It keeps what the source deletes."));
@@ -61,18 +67,24 @@ class MirrorResume : public MirrorCommand {
         for (const v1::MirroredPartition& each : topic.partitions()) {
           if (!each.can_skip()) continue;
           const std::string& problem = each.progress().problem();
-          console_->Warn(Printable(Cat("Partition ", each.partition(), ": ",
-                                       problem.substr(0, problem.find(". ") + 1))));
+          accepts_doubts_ = each.progress().state() != v1::MIRROR_STATE_STOPPED;
+          const std::string loss = accepts_doubts_
+                                       ? "Its keys aren't compared with the source's yet, so it "
+                                         "can have deleted keys or aborted records."
+                                       : problem.substr(0, problem.find(". ") + 1);
+          console_->Warn(Printable(Cat("Partition ", each.partition(), ": ", loss)));
           request->set_accept_loss_revision(described.revision());
         }
       }
     }
     if (request->accept_loss_revision() == 0) return absl::OkStatus();
+    if (accepts_doubts_) return Confirm("Give up the comparison, and keep such records?");
     return Confirm(
         "Accept this permanently? Where a marker might be lost, open transactions are aborted.");
   }
 
   bool accepts_loss_ = false;
+  bool accepts_doubts_ = false;  // a broker offers either stops or doubts
   std::string deletions_;
 };
 
