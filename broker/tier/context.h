@@ -71,7 +71,7 @@ struct TierContext : TierSeams {
   uint32_t objects_named = 0;
   Lifeline life{executor, clock};
   bool is_running = true;
-  FailedUploads failed_uploads;  // only Bucket::Store uses it
+  FailedUploads failed_uploads;  // of Bucket::Store. A repair ends a pause
 };
 
 // The base of an operation in several steps, which ends at its first error. `Self` has Fail().

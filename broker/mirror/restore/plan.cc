@@ -144,10 +144,11 @@ absl::Status PlanFeeds(const tier::Inventory& inventory, const std::vector<tier:
           Cat("Partition ", feeds.size(), " can't be restored from offset ", extent.start.value(),
               " to ", end.value(), ". The offsets must be below 2^47."));
     if (!extent.histories.empty())
-      plan->notes.Add(Cat("Partition ", feeds.size(), " is restored up to offset ", end.value() - 1,
-                          ". The bucket also has uploads that don't belong to that history, as "
-                          "after a rollback or an election. --history ID restores one of these: ",
-                          HistoriesText(extent.histories), "."));
+      plan->notes.Add(
+          Cat("Partition ", feeds.size(), " is restored up to offset ", end.value() - 1,
+              ". The bucket also has uploads that this leaves out, as after a rollback or an "
+              "election. These are all its histories, and --history ID restores one: ",
+              HistoriesText(extent.histories), "."));
     feeds.push_back(
         {.source_end = end,
          .copied = {.origin = extent.start, .skip_to = extent.start},

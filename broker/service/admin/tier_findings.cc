@@ -80,7 +80,9 @@ void AddTierFindings(const TierStatus& status, const metadata::MetadataImage& im
                   "tiered records, also not from the disks.",
        .action = "Stop the copy, or give it a copy of the bucket. After a rollback, save the "
                  "records from after the backup with 'catamaran tier restore TOPIC --as NAME --set "
-                 "local.retention.bytes=-1', which needs room for them on the disks. "
+                 "local.retention.bytes=-1', which needs room for them on the disks. 'catamaran "
+                 "tier list' also shows the topics that are younger than the backup. Repair each "
+                 "tiered partition. "
                  "Then run 'catamaran tier confirm' on the cluster that keeps this bucket, which "
                  "lets it delete the other side's objects.",
        .count = 1});

@@ -92,7 +92,7 @@ class TierTest(unittest.TestCase):
         repair = "tier repair cars --partition 0"
         self.assertRegex(self.cli(repair, code=10), r"HISTORY .*\n0000000a +1 +1 ")
         self.assertIn("No history 0000000b", self.cli(f"{repair} --history 0000000b", code=2))
-        self.assertIn("Take its objects?", self.cli(f"{repair} --history 0000000a", code=2))
+        self.assertIn("No repair undoes that", self.cli(f"{repair} --history 0000000a", code=2))
         self.assertEqual(self.document(f"{repair} --history 0000000a --yes", code=10)["outcome"], "lost")
 
     def test_deleted_records_come_back_on_request(self) -> None:

@@ -118,8 +118,8 @@ absl::StatusOr<metadata::TopicRef> FindRestored(const ServiceContext& context,
   return MakeError(Reason::kTopicExists,
                    Cat("Topic '", order.new_name,
                        "' already exists, and wasn't restored from this stored topic. Choose "
-                       "another name with --as. If 'catamaran cluster apply' has just created it, "
-                       "delete that empty topic first."),
+                       "another name with --as. Only if 'catamaran cluster apply' has just created "
+                       "it, and it has no records, delete it first."),
                    {{"topic", order.new_name}});
 }
 

@@ -27,27 +27,31 @@ class TierRepair : public AdminCommand {
     CATAMARAN_ASSIGN_OR_RETURN(auto response, Repair(/*accepts_loss=*/false));
     if (!histories_.empty() && !response.lost().empty()) {
       CATAMARAN_RETURN_IF_ERROR(CheckHistories(response));
-      CATAMARAN_RETURN_IF_ERROR(
-          Confirm(Cat(HistoriesText(response), "If ", Printable(Join(histories_, " or ")),
-                      " is from before a rollback, or of a copy of the cluster, consumers of ",
-                      name_, " get other records than those that were written. Take its objects?"),
-                  "taken"));
+      console_->Warn(
+          Cat("If ", Printable(Join(histories_, " or ")),
+              " is from before a rollback, or of a copy of the cluster, consumers of ", name_,
+              " get other records than those that were written. No repair undoes "
+              "that. 'catamaran tier restore --as NAME --history ID' shows them first."));
+      CATAMARAN_RETURN_IF_ERROR(Confirm(Cat("Fill the offsets ", LostText(response), " of ", name_,
+                                            " with that history's records?"),
+                                        "taken"));
       is_choice_confirmed_ = true;
       CATAMARAN_ASSIGN_OR_RETURN(response, Repair(/*accepts_loss=*/false));
     }
     // The broker gives up only what it has named before.
     while (!response.lost().empty() && !response.changed()) {
-      const std::string loss = Cat(
-          "Neither the bucket nor a replica has these offsets of ", name_, ": ", LostText(response),
-          ".", response.histories().empty() ? "" : "\n", HistoriesText(response));
+      const std::string loss = Cat("Neither the bucket nor a replica has these offsets of ", name_,
+                                   ": ", LostText(response), ".");
       if (!accepts_loss_) {
-        Report report = ReportOf(response, "lost", loss);
+        Report report = ReportOf(response, "lost", Cat(loss, "\n", HistoriesText(response)));
         report.next =
             Cat("put the objects back and repeat the command, ",
                 response.histories().empty() ? "" : "choose the right history with --history ID, ",
                 "or give the records up with --accept-loss");
         return Show(report, ExitCode::kUnhealthy);
       }
+      if (!response.histories().empty())
+        console_->Warn("Other objects have some of them. Without --accept-loss, it lists those.");
       CATAMARAN_RETURN_IF_ERROR(
           Confirm(loss + " Give them up permanently, so that consumers skip them?", "given up"));
       CATAMARAN_ASSIGN_OR_RETURN(response, Repair(/*accepts_loss=*/true));

@@ -66,7 +66,8 @@ class TierRestore : public AdminCommand {
     }
     if (response_.stored().partition_count() == 0)
       AddNote(Cat("The restore of ", name,
-                  " has begun earlier, and keeps the options that it had then."));
+                  " has begun earlier, and keeps the options that it had then. For other options, "
+                  "choose another name with --as."));
     if (!response_.created())
       return Show(ReportOf(
           "planned", Cat("Would restore ", name, " from ", response_.stored().folder(), ".")));
