@@ -1635,7 +1635,8 @@ type MirroredPartition struct {
 	SourceStartOffset int64 `protobuf:"varint,6,opt,name=source_start_offset,json=sourceStartOffset,proto3" json:"source_start_offset,omitempty"`
 	// The source's end, when it was last seen.
 	SourceEndOffset int64 `protobuf:"varint,7,opt,name=source_end_offset,json=sourceEndOffset,proto3" json:"source_end_offset,omitempty"`
-	// It has stopped at a loss or a doubt that a person can accept.
+	// It has stopped at a loss or a doubt that a person can accept. While no partition of the topic
+	// has stopped, also: its keys aren't compared yet, and a person can give that up.
 	CanSkip bool `protobuf:"varint,8,opt,name=can_skip,json=canSkip,proto3" json:"can_skip,omitempty"`
 	// It has stopped, since it has records that the source lacks.
 	Rewind        *MirrorRewind `protobuf:"bytes,9,opt,name=rewind,proto3" json:"rewind,omitempty"`
@@ -2063,7 +2064,8 @@ type ResumeMirrorRequest struct {
 	// One of its topics that isn't promoted.
 	Topic string `protobuf:"bytes,2,opt,name=topic,proto3" json:"topic,omitempty"`
 	// Skips the offsets that a DescribeMirrorsResponse with this revision has named as lost.
-	// Transactions that are open there are aborted. 0: nothing is skipped.
+	// Transactions that are open there are aborted. If it named no stop, this gives up the
+	// comparison of the keys in the partitions with `can_skip`. 0: nothing is skipped.
 	AcceptLossRevision int64 `protobuf:"varint,3,opt,name=accept_loss_revision,json=acceptLossRevision,proto3" json:"accept_loss_revision,omitempty"`
 	// Whether the topic deletes and skips all that the source deletes, from now on and without
 	// asking. Absent: as before.
@@ -2143,7 +2145,7 @@ func (x *ResumeMirrorRequest) GetRewindRevision() int64 {
 // The result.
 type ResumeMirrorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The number of partitions that had stopped.
+	// The number of partitions that had stopped, or whose doubt was accepted.
 	ResumedCount  int32 `protobuf:"varint,1,opt,name=resumed_count,json=resumedCount,proto3" json:"resumed_count,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
