@@ -160,13 +160,18 @@ class LocalGroupsReader : public std::enable_shared_from_this<LocalGroupsReader>
                                 reply);
         },
         [=, this](const Response& page) {
-          if constexpr (requires(Request paged) { paged.page_token(); }) {
-            Request next = request;
-            next.set_page_token(page.next_page_token());
-            if (!next.page_token().empty()) AskAt<Response>(broker, method, next, take);
-          }
+          this->AskAfter(page, broker, method, request, take);
           return take(page);
         });
+  }
+
+  template <class Response, class Request, class Take>
+  void AskAfter([[maybe_unused]] const Response& page, [[maybe_unused]] BrokerId broker,
+                [[maybe_unused]] Method method, Request request, [[maybe_unused]] Take take) {
+    if constexpr (requires { request.page_token(); }) {
+      request.set_page_token(page.next_page_token());
+      if (!request.page_token().empty()) AskAt<Response>(broker, method, request, take);
+    }
   }
 
   void ListGroupsAt(BrokerId broker, const std::string& topic) {

@@ -489,7 +489,7 @@ class FullDiskTest(unittest.TestCase):
         result = brokers.run(broker.client, "produce", "full", "--timeout", "1s", "-o", "json", stdin=b"x\n")
         error = brokers.error_of(result)
         self.assertEqual((result.returncode, error["reason"]), (6, "STORAGE_FULL"), result.stderr)
-        self.assertIn("Free space", error["hint"])
+        self.assertIn("how to make room", error["hint"])
         examined = json.loads(brokers.run(broker.client, "cluster", "doctor", "-o", "json").stdout)
         self.assertIn("storage_full", [c["subject"] for c in examined["checks"] if c["check"] == "health"])
         # Reading goes on.

@@ -12,7 +12,7 @@ class MirrorRewind : public MirrorCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Set aside the records that the source lacks, or a partition whose keys differ, so that "
-"the partitions follow the source again. "
+        "the partitions follow the source again. "
         "Shows their offsets and asks for confirmation",
         "  catamaran mirror rewind west --dry-run\n"
         "  catamaran mirror rewind west orders");
