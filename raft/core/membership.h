@@ -70,7 +70,6 @@ class MembershipHistory {
   LogIndex latest_index() const { return items_.back().first; }
   // In force at `index`, which isn't before the oldest.
   const Membership& At(LogIndex index) const { return ItemAt(index).second; }
-  LogIndex IndexAt(LogIndex index) const { return ItemAt(index).first; }
 
   void Append(LogIndex index, Membership membership);
   void TruncateFrom(LogIndex index);  // removes those at or after it

@@ -141,12 +141,6 @@ TransactionStep ProducerEntry::Remember(const Marker& marker, Offset offset, Tim
           std::exchange(open_from, kNoOffset)};
 }
 
-bool ProducerEntry::SameAnswers(const ProducerEntry& other) const {
-  return epoch == other.epoch && batch_count == other.batch_count && open_from == other.open_from &&
-         ended_at == other.ended_at && numbered == other.numbered &&
-         std::equal(batches.begin(), batches.begin() + batch_count, other.batches.begin());
-}
-
 const ProducerEntry* ProducerOverlay::Find(const ProducerMap& base, ProducerId id) const {
   if (auto it = changed_.find(id); it != changed_.end()) return &it->second;
   if (auto it = base.find(id); it != base.end()) return &it->second;

@@ -63,8 +63,6 @@ struct ProducerEntry {
   }
   TransactionStep Remember(const BatchHeader& header, TimestampMs now);
   TransactionStep Remember(const Marker& marker, Offset offset, TimestampMs now);
-  // Whether both give the same answers. Ignores last_seen.
-  bool SameAnswers(const ProducerEntry& other) const;
 };
 
 using ProducerMap = absl::flat_hash_map<ProducerId, ProducerEntry>;
