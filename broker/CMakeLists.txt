@@ -72,10 +72,11 @@ catamaran_library(
           security/scram.cc
   COLD security/audit_file.cc
        security/certificates.cc
+       security/jws_key.cc
        security/login_limiter.cc
        security/oidc.cc
        security/oidc_fetch.cc
-  DEPS cjose jansson catamaran_broker_base catamaran_http catamaran_logging catamaran_metadata
+  DEPS jansson OpenSSL::Crypto catamaran_broker_base catamaran_http catamaran_logging catamaran_metadata
   EXCEPTIONS)
 catamaran_library(
   NAME catamaran_object_store

@@ -1,8 +1,6 @@
 #include "broker/security/oidc.h"
 
-#include <cjose/cjose.h>
 #include <jansson.h>
-#include <openssl/err.h>
 
 #include <algorithm>
 #include <optional>
@@ -13,20 +11,19 @@
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/security/jws_key.h"
 
 namespace catamaran::broker {
 
 struct ProviderKey {
   std::string id;
-  std::vector<std::string> algorithms;
-  std::shared_ptr<cjose_jwk_t> jwk;
+  std::string only_algorithm;  // empty: each that the key supports
+  JwsKey verifier;
 };
 
 namespace {
 
 constexpr int64_t kNotBeforeToleranceMs = 60'000;
-constexpr size_t kModulusBytesMin = 2048 / 8;
-constexpr size_t kModulusBytesMax = 8192 / 8;
 
 // jansson's getters take null and values of other types, and then return null or 0.
 using JsonOwner = std::shared_ptr<json_t>;
@@ -60,67 +57,53 @@ bool JsonListHas(const json_t* list, std::string_view text) {
                                       [&](const json_t* value) { return JsonText(value) == text; });
 }
 
-// Empty if it's invalid.
+// Without padding. Abseil's decoder alone would also take spaces and dots.
+bool IsBase64Url(std::string_view text) {
+  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
+    return absl::ascii_isalnum(c) || c == '-' || c == '_';
+  });
+}
+
+// Empty if it's invalid. Some providers pad the numbers of their keys, although RFC 7515 doesn't.
 std::string FromBase64Url(std::string_view text) {
+  text = text.substr(0, text.find_last_not_of('=') + 1);
   std::string bytes;
-  return absl::WebSafeBase64Unescape(ToAbsl(text), &bytes) ? bytes : "";
+  return IsBase64Url(text) && absl::WebSafeBase64Unescape(ToAbsl(text), &bytes) ? bytes : "";
 }
 
 // ---- keys ----
 
-// Our own choice by the key's type, so that a token can't pick "none" or an HMAC with a public key.
-std::vector<std::string> AlgorithmsFor(const json_t* key) {
-  const std::string_view type = JsonText(key, "kty");
-  const std::string_view curve = JsonText(key, "crv");
-  if (type == "EC" && curve == "P-256") return {"ES256"};
-  if (type == "EC" && curve == "P-384") return {"ES384"};
-  if (type == "EC" && curve == "P-521") return {"ES512"};
-  std::string modulus = FromBase64Url(JsonText(key, "n"));
-  modulus.erase(0, modulus.find_first_not_of('\0'));
-  if (type != "RSA" || modulus.size() < kModulusBytesMin || modulus.size() > kModulusBytesMax) {
-    return {};
-  }
-  return {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"};
+std::optional<JwsKey> JwsKeyOf(const json_t* json) {
+  const auto number = [json](const char* name) { return FromBase64Url(JsonText(json, name)); };
+  const std::string_view type = JsonText(json, "kty");
+  if (type == "RSA") return JwsKey::Rsa(number("n"), number("e"));
+  if (type == "EC") return JwsKey::Curve(JsonText(json, "crv"), number("x"), number("y"));
+  return std::nullopt;
 }
 
-std::optional<ProviderKey> ImportKey(json_t* json) {
+std::optional<ProviderKey> ImportKey(const json_t* json) {
   const std::string_view use = JsonText(json, "use");
   const json_t* operations = json_object_get(json, "key_ops");
   if (!use.empty() && use != "sig") return std::nullopt;
   if (operations != nullptr && !JsonListHas(operations, "verify")) return std::nullopt;
   if (json_object_get(json, "d") != nullptr) return std::nullopt;  // anybody could sign with it
-  ProviderKey key{std::string(JsonText(json, "kid")), AlgorithmsFor(json)};
-  if (const std::string_view only = JsonText(json, "alg"); !only.empty()) {
-    std::erase_if(key.algorithms, [&](const std::string& other) { return other != only; });
-  }
-  cjose_jwk_t* jwk = key.algorithms.empty() ? nullptr : cjose_jwk_import_json(json, nullptr);
-  ERR_clear_error();
-  if (jwk == nullptr) return std::nullopt;
-  key.jwk.reset(jwk, cjose_jwk_release);
-  return key;
+  std::optional<JwsKey> key = JwsKeyOf(json);
+  const std::string_view only = JsonText(json, "alg");
+  if (!key || (!only.empty() && !key->Supports(only))) return std::nullopt;
+  return ProviderKey{std::string(JsonText(json, "kid")), std::string(only), *std::move(key)};
 }
 
 bool IsSignedBy(std::string_view token, std::string_view algorithm, const ProviderKey& key) {
-  if (std::count(key.algorithms.begin(), key.algorithms.end(), algorithm) == 0) return false;
-  cjose_err error;
-  cjose_jws_t* jws = cjose_jws_import(token.data(), token.size(), &error);
-  const bool verified = jws != nullptr && cjose_jws_verify(jws, key.jwk.get(), &error);
-  if (jws != nullptr) cjose_jws_release(jws);
-  ERR_clear_error();  // TLS on this thread would take what is left for its own error
-  return verified;
+  if (!key.only_algorithm.empty() && algorithm != key.only_algorithm) return false;
+  const size_t dot = token.rfind('.');
+  const std::string signature = FromBase64Url(token.substr(dot + 1));
+  return key.verifier.Verifies(algorithm, token.substr(0, dot), signature);
 }
 
 // ---- tokens ----
 
 absl::Status InvalidJwt(std::string_view why) {
   return MakeError(Reason::kUnauthenticated, Cat("The token isn't valid: ", why, "."));
-}
-
-// cjose gets nothing else, so that it can't read other parts than we do.
-bool IsJwtPart(std::string_view part) {
-  return !part.empty() && std::all_of(part.begin(), part.end(), [](unsigned char c) {
-    return absl::ascii_isalnum(c) || c == '-' || c == '_';
-  });
 }
 
 absl::Status CheckJwtHeader(const json_t* header) {
@@ -271,7 +254,7 @@ absl::StatusOr<size_t> OidcVerifier::SetKeys(std::string_view json) {
 
 absl::StatusOr<OidcIdentity> OidcVerifier::Verify(std::string_view token) {
   const std::vector<std::string_view> parts = Split(token, '.');
-  const bool well_formed = parts.size() == 3 && std::all_of(parts.begin(), parts.end(), IsJwtPart);
+  const bool well_formed = parts.size() == 3 && absl::c_all_of(parts, IsBase64Url);
   const JsonOwner header = well_formed ? ParseJsonObject(FromBase64Url(parts[0])) : nullptr;
   if (header == nullptr) return InvalidJwt("it isn't a signed JWT");
   CATAMARAN_RETURN_IF_ERROR(CheckJwtHeader(header.get()));

@@ -1,4 +1,4 @@
-// Checks the tokens of an OIDC provider (JWT, RFC 7519 and 8725). cjose verifies the signatures.
+// Checks the tokens of an OIDC provider (JWT, RFC 7519 and 8725). JwsKey verifies the signatures.
 #pragma once
 
 #include <atomic>

@@ -1,9 +1,6 @@
 // An authenticator with a clock, users and an OIDC provider that the test controls.
 #pragma once
 
-#include <cjose/cjose.h>
-#include <jansson.h>
-
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +11,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/security/logins.h"
+#include "tests/broker/security/logins/signing_key.h"
 
 namespace catamaran::broker {
 
@@ -25,43 +23,6 @@ struct RigClock final : Clock {
     return TimestampMs(kRigSeconds * 1000 + passed / std::chrono::milliseconds(1));
   }
   Duration passed{0};
-};
-
-// A key of the provider.
-class SigningKey {
- public:
-  static SigningKey Rsa(const std::string& id, size_t bits = 2048) {
-    return {id, cjose_jwk_create_RSA_random(bits, nullptr, 0, nullptr)};
-  }
-  static SigningKey Curve(const std::string& id, cjose_jwk_ec_curve curve = CJOSE_JWK_EC_P_256) {
-    return {id, cjose_jwk_create_EC_random(curve, nullptr)};
-  }
-
-  // `more`: further members, each followed by a comma.
-  std::string Jwk(const std::string& more = "", bool with_secret = false) const {
-    char* json = cjose_jwk_to_json(jwk_.get(), with_secret, nullptr);
-    std::string text = Cat("{", more, json + 1);
-    cjose_get_dealloc()(json);
-    return text;
-  }
-  std::string Sign(const std::string& header, std::string_view claims) const {
-    json_t* parsed = json_loads(header.c_str(), 0, nullptr);
-    cjose_jws_t* jws =
-        cjose_jws_sign(jwk_.get(), parsed, reinterpret_cast<const uint8_t*>(claims.data()),
-                       claims.size(), nullptr);
-    const char* compact = nullptr;
-    CATAMARAN_CHECK(jws != nullptr && cjose_jws_export(jws, &compact, nullptr), "cjose signs");
-    std::string token = compact;
-    cjose_jws_release(jws);
-    json_decref(parsed);
-    return token;
-  }
-
- private:
-  SigningKey(const std::string& id, cjose_jwk_t* jwk) : jwk_(jwk, cjose_jwk_release) {
-    CATAMARAN_CHECK(cjose_jwk_set_kid(jwk, id.c_str(), id.size(), nullptr), "cjose makes keys");
-  }
-  std::shared_ptr<cjose_jwk_t> jwk_;
 };
 
 inline std::string KeySetOf(const std::string& jwks) { return Cat(R"({"keys":[)", jwks, "]}"); }

@@ -94,8 +94,8 @@ TEST_F(OidcTest, TakesSeveralAudiencesAndTheClientOfATokenWithoutOne) {
 }
 
 TEST_F(OidcTest, TakesEachAlgorithm) {
-  const SigningKey p384 = SigningKey::Curve("384", CJOSE_JWK_EC_P_384);
-  const SigningKey p521 = SigningKey::Curve("521", CJOSE_JWK_EC_P_521);
+  const SigningKey p384 = SigningKey::Curve("384", "P-384");
+  const SigningKey p521 = SigningKey::Curve("521", "P-521");
   Publish(Cat(RsaKey().Jwk(), ",", p384.Jwk(), ",", p521.Jwk()));
   for (const char* algorithm : {"RS256", "RS384", "RS512", "PS256", "PS384", "PS512"}) {
     EXPECT_EQ(SignedBy(RsaKey(), JwtHeader(algorithm, "rsa")), "User:eve") << algorithm;
@@ -201,6 +201,21 @@ TEST_F(OidcTest, UnusableKeysLeaveTheOldOnes) {
   }
   EXPECT_FALSE(oidc->SetKeys("<html>").ok());
   EXPECT_EQ(Who(With({})), "User:eve");
+}
+
+TEST_F(OidcTest, TheNumbersOfAKeyAreBase64UrlWithOrWithoutPadding) {
+  const std::string x = absl::WebSafeBase64Escape(key.x());
+  const auto with_x = [&](const std::string& text) {
+    std::string jwk = key.Jwk();
+    return jwk.replace(jwk.find(x), x.size(), text);
+  };
+  for (const std::string& text : {std::string(), x + ".", " " + x, "=" + x, x + "A"}) {
+    EXPECT_FALSE(oidc->SetKeys(KeySetOf(with_x(text))).ok()) << text;
+  }
+  Publish(with_x(x + "="));
+  EXPECT_EQ(Who(With({})), "User:eve");
+  EXPECT_EQ(Who(Bearer(key.Sign(JwtHeader("ES256", "ec"), ClaimsWith({})) + "==")),
+            "UNAUTHENTICATED");
 }
 
 TEST_F(OidcTest, AWithdrawnKeyEndsItsCachedTokens) {
