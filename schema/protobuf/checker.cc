@@ -147,7 +147,7 @@ bool Fault::In(std::string_view field) {
 }
 
 absl::Status Fault::ToStatus(const pb::Descriptor& root) const {
-  std::string path = root.name() + path_;
+  std::string path = Cat(root.name(), path_);
   if (path.size() > kPathBytesMax) {
     path.replace(kPathBytesMax / 2, path.size() - kPathBytesMax, "...");
   }

@@ -15,8 +15,8 @@ constexpr size_t kComparedFieldsMax = 2'000'000;
 
 // Without the package.
 std::string LocalName(const pb::Descriptor& type) {
-  const std::string& package = type.file()->package();
-  return type.full_name().substr(package.empty() ? 0 : package.size() + 1);
+  const std::string_view package = type.file()->package();
+  return std::string(type.full_name().substr(package.empty() ? 0 : package.size() + 1));
 }
 
 std::string TypeText(const Field& field) {
@@ -24,7 +24,7 @@ std::string TypeText(const Field& field) {
     if (!field.is_map()) return Cat(field.type_name(), " ", type->full_name());
     return Cat("map<", TypeText(*type->map_key()), ", ", TypeText(*type->map_value()), ">");
   }
-  return field.enum_type() ? "enum " + field.enum_type()->full_name() : field.type_name();
+  return field.enum_type() ? Cat("enum ", field.enum_type()->full_name()) : Cat(field.type_name());
 }
 
 const char* LabelText(const Field& field) {
@@ -79,7 +79,7 @@ class FileComparison {
   std::vector<Incompatibility> Run(const pb::FileDescriptor& reader,
                                    const pb::FileDescriptor& writer) && {
     if (reader.package() != writer.package()) {
-      const std::string& older = Older(reader, writer).package();
+      const std::string_view older = Older(reader, writer).package();
       Add("package", "PACKAGE_CHANGED",
           Cat("The package changed from \"", older, "\" to \"", Newer(reader, writer).package(),
               "\"."),
@@ -200,7 +200,8 @@ class FileComparison {
   }
 
   void Labels(const Field& read, const Field& written, const std::string& path) {
-    if (read.label() == written.label()) return;
+    if (read.is_repeated() == written.is_repeated() && read.is_required() == written.is_required())
+      return;
     const bool is_number = !read.message_type() && read.cpp_type() != Field::CPPTYPE_STRING;
     if (!is_number && !read.is_required()) return;
     const char* older = LabelText(Older(read, written));
@@ -213,7 +214,7 @@ class FileComparison {
   // know all those fields, although they can be elsewhere.
   void OneofMembers(const pb::Descriptor& reader, const pb::OneofDescriptor& written) {
     const pb::OneofDescriptor* namesake = reader.FindOneofByName(written.name());
-    bool is_continued = namesake != nullptr && !namesake->is_synthetic();
+    bool is_continued = namesake != nullptr && namesake->index() < reader.real_oneof_decl_count();
     std::vector<const Field*> unknown;
     for (int i = 0; i < written.field_count(); ++i) {
       const Field* read = FieldOrExtension(reader, written.field(i)->number());

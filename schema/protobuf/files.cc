@@ -8,6 +8,7 @@
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/protobuf_parser.h"
 #include "google/protobuf/compiler/parser.h"
 #include "google/protobuf/io/tokenizer.h"
 #include "google/protobuf/io/zero_copy_stream.h"
@@ -26,7 +27,7 @@ constexpr char kConfluentOptions[] = "confluent/meta.proto";
 std::string Excerpt(std::string_view text) { return Shown(text.substr(0, 300)); }
 
 // The first error of a file.
-class FileErrors : public pb::io::ErrorCollector, public pb::DescriptorPool::ErrorCollector {
+class FileErrors : public versions::ProtobufErrors {
  public:
   explicit FileErrors(const std::string& name)
       : subject_(name == kRootName ? "The schema" : Cat("The import \"", Excerpt(name), "\"")) {}
@@ -42,25 +43,22 @@ class FileErrors : public pb::io::ErrorCollector, public pb::DescriptorPool::Err
                                Cat(subject_, " isn't valid Protobuf", place, ": ", problem));
   }
 
-  void AddError(int line, int column, const std::string& message) override {
+  void InText(int line, int column, std::string_view message) override {
     const std::string place = Cat(" at line ", line + 1, ", column ", column + 1);
     Add(Excerpt(message), has_lines_ && line >= 0 ? place : "").IgnoreError();
   }
 
-  void AddError(const std::string&, const std::string& element, const pb::Message* descriptor,
-                ErrorLocation location, const std::string& message) override {
+  void InElement(std::string_view element, const pb::Message* descriptor, ErrorLocation location,
+                 std::string_view message) override {
     if (!status_.ok()) return;
     int line, column;
     if (has_lines_ && locations_.Find(descriptor, location, &line, &column)) {
-      return AddError(line, column, message);
+      return InText(line, column, message);
     }
     Add(Excerpt(message), element == kRootName ? "" : Cat(" at ", Excerpt(element))).IgnoreError();
   }
 
  private:
-  using pb::DescriptorPool::ErrorCollector::AddWarning;
-  using pb::io::ErrorCollector::AddWarning;
-
   const std::string subject_;
   pb::compiler::SourceLocationTable locations_;
   bool has_lines_ = true;
@@ -99,7 +97,7 @@ absl::Status CheckTokens(std::string_view text, bool can_be_empty, FileErrors* e
   for (; tokenizer.Next(); is_first = false) {
     const pb::io::Tokenizer::Token& token = tokenizer.current();
     const auto refuse = [&](const std::string& problem) {
-      errors->AddError(token.line, token.column, problem);
+      errors->InText(token.line, token.column, problem);
     };
     braces += (token.text == "{") - (token.text == "}" && braces > 0);
     angles += (token.text == "<") - (token.text == ">" && angles > 0);

@@ -24,7 +24,7 @@ struct Files {
 
 // `text` takes the place of the source's. It and the dependencies are .proto files, or
 // FileDescriptorProtos in base64. Errors are INVALID_SCHEMA. The library logs warnings, unless the
-// caller has a LogSilencer.
+// caller has silenced it.
 absl::StatusOr<Files> LoadFiles(std::string_view text, const Source& source);
 
 }  // namespace catamaran::schema::protobuf

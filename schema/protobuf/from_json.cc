@@ -263,7 +263,7 @@ class JsonEncoder {
     *bits = number.value_or(0);
     if (number) return true;
     const pb::EnumDescriptor* type = field.enum_type();
-    return Needs(Cat("a value of type ", type ? type->name().c_str() : field.type_name()), json);
+    return Needs(Cat("a value of type ", type ? Cat(type->name()) : Cat(field.type_name())), json);
   }
 
   bool Any(const pb::Descriptor& any, std::string_view json, size_t depth, std::string* out) {

@@ -15,7 +15,7 @@ std::string ScalarLiteral(const Field& field, const Value& value) {
   if (field.cpp_type() == Field::CPPTYPE_STRING) return StringLiteral(value.bytes);
   if (field.enum_type()) {
     const auto* constant = field.enum_type()->FindValueByNumber(static_cast<int>(value.bits));
-    if (constant) return constant->name();
+    if (constant) return std::string(constant->name());
   }
   std::string text = NumberText(field, value.bits);
   if (field.type() != Field::TYPE_FLOAT && field.type() != Field::TYPE_DOUBLE) return text;
@@ -84,7 +84,7 @@ std::string OptionPrinter::Aggregate(const pb::Descriptor& type, Values parts, s
     const Field& field = *values[0].field;
     if (!field.message_type() && IsImplied(values.back())) continue;
     const bool is_group = field.type() == Field::TYPE_GROUP && !field.is_extension();
-    const std::string name = is_group ? field.message_type()->name() : MemberName(field);
+    const std::string name = is_group ? Cat(field.message_type()->name()) : MemberName(field);
     for (const std::string& value : Elements(values, depth + 1)) {
       members.push_back(Cat(name, ": ", value));
     }

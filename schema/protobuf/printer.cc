@@ -185,9 +185,9 @@ class FilePrinter {
   std::vector<std::string> Options(const pb::Message& options, const std::string& scope) {
     std::vector<std::string> texts;
     for (const auto& [field, value] : options_.Print(options)) {
-      std::string name = field->name();
+      std::string name(field->name());
       if (field->is_extension()) {
-        const std::string& full = field->full_name();
+        const std::string full(field->full_name());
         name = Cat(Resolves(full, scope, "." + full) ? "(" : "(.", full, ")");
       }
       texts.push_back(Cat(name, " = ", value));
@@ -287,7 +287,7 @@ class FilePrinter {
 
   std::string TypeOf(const FieldProto& field, const Scope& scope) const {
     if (!field.type_name().empty()) return TypeName(field.type_name(), scope.name);
-    return Field::TypeName(static_cast<Field::Type>(field.type()));
+    return std::string(Field::TypeName(static_cast<Field::Type>(field.type())));
   }
 
   const char* LabelOf(const FieldProto& field) const {

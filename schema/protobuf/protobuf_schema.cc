@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "base/varint.h"
+#include "base/versions/protobuf.h"
 #include "schema/formats.h"
 #include "schema/protobuf/checker.h"
 #include "schema/protobuf/compatibility.h"
@@ -61,7 +62,6 @@ class ProtobufSchema final : public Schema {
   MapEntries map_entries() const override { return map_entries_; }
 
   std::string Serialized() const override {
-    const pb::LogSilencer silencer;
     return absl::Base64Escape(ProtoOf(file_).SerializeAsString());
   }
 
@@ -106,7 +106,7 @@ class ProtobufSchema final : public Schema {
   std::string NameOf(const Payload& payload) const override {
     std::string_view bytes;
     const pb::Descriptor* type = TypeOf(payload, &bytes);
-    return type ? type->full_name() : "";
+    return type ? std::string(type->full_name()) : "";
   }
 
  private:
@@ -121,7 +121,7 @@ class ProtobufSchema final : public Schema {
     const std::optional<ErrorDetail> detail = GetErrorDetail(status);
     const int count = file_.message_type_count();
     if (!detail || count == 1) return status;
-    std::string others = file_.message_type(1)->name();
+    std::string others(file_.message_type(1)->name());
     int listed = 2;
     for (; listed < count && others.size() < 200; ++listed) {
       others += Cat(", ", file_.message_type(listed)->name());
@@ -137,7 +137,6 @@ class ProtobufSchema final : public Schema {
   }
 
   std::string Print(Order order, bool declares_entries) const {
-    const pb::LogSilencer silencer;
     return PrintFile(ProtoOf(file_), pool_.get(), order, declares_entries);
   }
 
@@ -222,7 +221,7 @@ bool HaveSameIndexes(const pb::RepeatedPtrField<pb::DescriptorProto>& some,
 // The registry stores our text. So the schema is always built from that text, and behaves the same
 // in whichever form it came.
 absl::StatusOr<std::shared_ptr<const Schema>> ParseUntilStable(const Source& source) {
-  const pb::LogSilencer silencer;
+  versions::SilenceProtobuf();
   std::string text = source.text;
   CATAMARAN_ASSIGN_OR_RETURN(Files files, LoadFiles(text, source));
   if (source.puts_map_entries_last) PutEntriesLast(&files.root_proto);

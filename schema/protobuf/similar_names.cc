@@ -58,9 +58,9 @@ void UseStandIns(pb::FileDescriptorProto* file) {
   for (pb::DescriptorProto& message : *file->mutable_message_type()) UseStandInsIn(&message);
 }
 
-std::string OwnName(const std::string& field_name) {
-  if (field_name.size() <= kIdentifierBytesMax) return field_name;
-  return field_name.substr(0, field_name.rfind('X'));
+std::string OwnName(std::string_view field_name) {
+  if (field_name.size() <= kIdentifierBytesMax) return std::string(field_name);
+  return std::string(field_name.substr(0, field_name.rfind('X')));
 }
 
 pb::FileDescriptorProto ProtoOf(const pb::FileDescriptor& file) {
