@@ -7,7 +7,11 @@ namespace {
 
 std::string FromHex(std::string hex) {
   std::erase(hex, ' ');
-  return absl::HexStringToBytes(hex);
+  std::string bytes;
+  for (size_t at = 0; at < hex.size(); at += 2) {
+    bytes.push_back(static_cast<char>(std::stoi(hex.substr(at, 2), nullptr, 16)));
+  }
+  return bytes;
 }
 
 const Schema& Car() {
