@@ -17,3 +17,5 @@ if(TARGET catamarand AND TARGET catamaran)
     COMMAND ${CATAMARAN_PYTHON} tests/deploy/image_test.py ${PROJECT_BINARY_DIR})
   set_tests_properties(deploy_lifecycle_test deploy_image_test PROPERTIES SKIP_RETURN_CODE 77)  # without root
 endif()
+catamaran_check(NAME deploy_install_deps_test LABELS deploy COMMAND python3 tests/deploy/install_deps_test.py)
+set_tests_properties(deploy_install_deps_test PROPERTIES SKIP_RETURN_CODE 77)  # without apt-get

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """postgres_changes.sh misses no change of a real PostgreSQL, while the program and brokers are killed."""
 
+import glob
 import json
 import os
 import shutil
@@ -12,7 +13,8 @@ import recipes
 import brokers
 import harness
 
-PROGRAMS = "/usr/lib/postgresql/15/bin"
+# Of the newest PostgreSQL that has the plugin.
+PROGRAMS = max(glob.glob("/usr/lib/postgresql/*/lib/wal2json.so"), default="").replace("lib/wal2json.so", "bin")
 ROWS = 100  # of each call of change()
 
 # Stands in for the command line, and kills the recipe that has called it with changes.
@@ -28,6 +30,7 @@ class Postgres(brokers.Workspace):
     """A new server, which listens only on a socket in its directory."""
 
     def start(self):
+        assert PROGRAMS, "PostgreSQL with wal2json isn't installed. Run deploy/install-deps.sh recipes"
         # No variable of the user's must lead to another server.
         for name in [name for name in os.environ if name.startswith("PG")]:
             del os.environ[name]
