@@ -5,6 +5,7 @@ catamaran_check(NAME heavy_headers_test COMMAND python3 tests/tidy/heavy_headers
 catamaran_check(NAME hidden_names COMMAND python3 tests/tidy/hidden_names.py LABELS lint)
 catamaran_check(NAME hidden_names_test COMMAND python3 tests/tidy/hidden_names_test.py LABELS lint)
 catamaran_check(NAME format COMMAND python3 tests/tidy/tools.py format LABELS lint)
+set_tests_properties(format PROPERTIES SKIP_RETURN_CODE 77)  # without clang-format-14
 catamaran_check(NAME shellcheck COMMAND python3 tests/tidy/tools.py shell LABELS lint)
 foreach(tool ruff mypy go typescript console)
   catamaran_check(NAME lint_${tool} COMMAND python3 tests/tidy/tools.py ${tool} LABELS lint)

@@ -9,12 +9,14 @@
   tools.py typescript       tsc --strict over client/node: its source, its declarations and its tests
   tools.py console [--fix]  tsc --strict, and Biome's formatter and linter, over console; the hashes of its libraries
 
-tests/tools/fetch.sh installs the tools that Debian doesn't have.
+tests/tools/fetch.sh installs the tools that Debian doesn't have. Without clang-format-14, which Debian 13 lacks,
+`format` exits with 77, which ctest shows as skipped.
 """
 
 import argparse
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 
@@ -25,6 +27,7 @@ TOOLS = ROOT / "build/tools"
 # It has its own settings of ruff and mypy, for an older Python.
 PYTHON_PACKAGE = "client/python/"
 TEST_CASES = ("_test.py", "_check.py")
+SKIPPED = 77
 
 
 def run(*command: str | pathlib.Path, folder: str = ".") -> bool:
@@ -52,6 +55,10 @@ def python_scripts() -> list[str]:
 
 
 def check_format(fix: bool) -> bool:
+    if shutil.which("clang-format-14") is None:
+        print("format: SKIPPED: clang-format-14 is missing, and other versions format differently. "
+              "deploy/install-deps.sh test installs it if the distribution offers it, as Debian 12 does.")
+        sys.exit(SKIPPED)
     return run("clang-format-14", *(["-i"] if fix else ["--dry-run", "-Werror"]), *files(".cc", ".h", ".proto"))
 
 
