@@ -8,6 +8,8 @@
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>
+#elif defined(__AARCH64EL__)
+#include <sys/auxv.h>
 #endif
 
 namespace catamaran {
@@ -53,13 +55,54 @@ uint32_t ExtendPortable(uint32_t crc, const char* at, size_t length) {
   return crc;
 }
 
+// What differs between processors: the instruction, and how to find out whether it's there.
 #if defined(__x86_64__)
+
+#define CATAMARAN_CRC_TARGET __attribute__((target("sse4.2")))
+
+namespace {
+constexpr std::string_view kInstructionName = "sse4.2";
+using Register = uint64_t;  // narrowing it after each word would cost an instruction
+CATAMARAN_CRC_TARGET inline Register StepWord(Register crc, uint64_t word) {
+  return _mm_crc32_u64(crc, word);
+}
+CATAMARAN_CRC_TARGET inline uint32_t StepByte(uint32_t crc, uint8_t byte) {
+  return _mm_crc32_u8(crc, byte);
+}
+}  // namespace
+
+bool HasInstruction() { return __builtin_cpu_supports("sse4.2") != 0; }
+
+#elif defined(__AARCH64EL__)
+
+// Assembly, since clang 14 declares the intrinsics only if the whole program can use them.
+// Without volatile, GCC puts the streams one after the other.
+#define CATAMARAN_CRC_TARGET
+
+namespace {
+constexpr std::string_view kInstructionName = "armv8";
+using Register = uint32_t;
+inline Register StepWord(Register crc, uint64_t word) {
+  asm volatile(".arch_extension crc\n\tcrc32cx %w0, %w1, %x2" : "=r"(crc) : "r"(crc), "r"(word));
+  return crc;
+}
+inline uint32_t StepByte(uint32_t crc, uint8_t byte) {
+  asm volatile(".arch_extension crc\n\tcrc32cb %w0, %w1, %w2" : "=r"(crc) : "r"(crc), "r"(byte));
+  return crc;
+}
+}  // namespace
+
+bool HasInstruction() { return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0; }
+
+#endif
+
+#if defined(CATAMARAN_CRC_TARGET)
 
 namespace {
 
-// crc32q takes 3 cycles, and one can start in each cycle. So three streams run in parallel, and are
-// joined by appending zeros: the register of A ++ B is Shift(register of A, |B|) ^ register of B
-// from 0.
+// The instruction takes up to 3 cycles, and one can start in each cycle. So three streams run in
+// parallel, and are joined by appending zeros: the register of A ++ B is Shift(register of A, |B|)
+// ^ register of B from 0.
 constexpr size_t kLongStreamBytes = 2048;
 constexpr size_t kShortStreamBytes = 256;
 constexpr size_t kCacheLineBytes = 64;
@@ -93,28 +136,27 @@ class ZeroShift {
 };
 
 template <size_t kStreamBytes>
-__attribute__((target("sse4.2"))) uint32_t ExtendThreeStreams(uint32_t crc, const char** at,
-                                                              size_t* length,
-                                                              const ZeroShift& shift) {
+CATAMARAN_CRC_TARGET uint32_t ExtendThreeStreams(uint32_t crc, const char** at, size_t* length,
+                                                 const ZeroShift& shift) {
   const char* p = *at;
   const char* end = p + *length;
   constexpr size_t kBlockBytes = 3 * kStreamBytes;
   for (; static_cast<size_t>(end - p) >= kBlockBytes; p += kBlockBytes) {
     // The processor doesn't foresee three streams in one page, so the loop asks for the next block.
     const char* next = p + std::min(kBlockBytes, static_cast<size_t>(end - p) - kBlockBytes);
-    uint64_t a = crc;
-    uint64_t b = 0;
-    uint64_t c = 0;
+    Register a = crc;
+    Register b = 0;
+    Register c = 0;
     for (size_t line = 0; line < kStreamBytes; line += kCacheLineBytes) {
 #pragma GCC unroll 3
       for (int stream = 0; stream < 3; ++stream, next += kCacheLineBytes) {
-        _mm_prefetch(next, _MM_HINT_T1);
+        __builtin_prefetch(next, 0, 2);  // to read, into the second cache
       }
 #pragma GCC unroll 8
       for (size_t i = 0; i < kCacheLineBytes; i += 8) {
-        a = _mm_crc32_u64(a, LoadWord(p + line + i));
-        b = _mm_crc32_u64(b, LoadWord(p + line + kStreamBytes + i));
-        c = _mm_crc32_u64(c, LoadWord(p + line + 2 * kStreamBytes + i));
+        a = StepWord(a, LoadWord(p + line + i));
+        b = StepWord(b, LoadWord(p + line + kStreamBytes + i));
+        c = StepWord(c, LoadWord(p + line + 2 * kStreamBytes + i));
       }
     }
     crc = shift(static_cast<uint32_t>(a)) ^ static_cast<uint32_t>(b);
@@ -127,25 +169,23 @@ __attribute__((target("sse4.2"))) uint32_t ExtendThreeStreams(uint32_t crc, cons
 
 }  // namespace
 
-__attribute__((target("sse4.2"))) uint32_t ExtendSse42(uint32_t crc, const char* at,
-                                                       size_t length) {
+CATAMARAN_CRC_TARGET uint32_t ExtendInstruction(uint32_t crc, const char* at, size_t length) {
   static const ZeroShift long_shift(kLongStreamBytes);
   static const ZeroShift short_shift(kShortStreamBytes);
   crc = ExtendThreeStreams<kLongStreamBytes>(crc, &at, &length, long_shift);
   crc = ExtendThreeStreams<kShortStreamBytes>(crc, &at, &length, short_shift);
-  uint64_t wide = crc;
-  for (; length >= 8; at += 8, length -= 8) wide = _mm_crc32_u64(wide, LoadWord(at));
+  Register wide = crc;
+  for (; length >= 8; at += 8, length -= 8) wide = StepWord(wide, LoadWord(at));
   crc = static_cast<uint32_t>(wide);
-  for (; length > 0; ++at, --length) crc = _mm_crc32_u8(crc, static_cast<uint8_t>(*at));
+  for (; length > 0; ++at, --length) crc = StepByte(crc, static_cast<uint8_t>(*at));
   return crc;
 }
 
-bool HasSse42() { return __builtin_cpu_supports("sse4.2") != 0; }
-
 #else
 
-bool HasSse42() { return false; }
-uint32_t ExtendSse42(uint32_t crc, const char* at, size_t length) {
+constexpr std::string_view kInstructionName = "none";
+bool HasInstruction() { return false; }
+uint32_t ExtendInstruction(uint32_t crc, const char* at, size_t length) {
   return ExtendPortable(crc, at, length);
 }
 
@@ -153,7 +193,7 @@ uint32_t ExtendSse42(uint32_t crc, const char* at, size_t length) {
 
 std::vector<Kernel> Kernels() {
   std::vector<Kernel> kernels = {{"portable", ExtendPortable}};
-  if (HasSse42()) kernels.push_back({"sse4.2", ExtendSse42});
+  if (HasInstruction()) kernels.push_back({kInstructionName, ExtendInstruction});
   if (HasVpclmul()) kernels.push_back({"vpclmulqdq", ExtendVpclmul});
   return kernels;
 }

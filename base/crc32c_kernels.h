@@ -27,9 +27,10 @@ inline uint64_t LoadWord(const char* at) {
 // Tables; runs everywhere.
 uint32_t ExtendPortable(uint32_t crc, const char* at, size_t length);
 
-// The crc32 instruction in three streams. Only where HasSse42().
-bool HasSse42();
-uint32_t ExtendSse42(uint32_t crc, const char* at, size_t length);
+// The instruction of x86-64 (SSE4.2) or arm64 (ARMv8) in three streams. Only where
+// HasInstruction().
+bool HasInstruction();
+uint32_t ExtendInstruction(uint32_t crc, const char* at, size_t length);
 
 // The crc32 instruction and carry-less multiplication side by side (crc32c_vpclmul.cc). Only where
 // HasVpclmul(), which looks at both the processor and whether the system saves the wide registers.

@@ -157,7 +157,7 @@ static_assert(kWays == 4 && kStreamWords == 5, "TakeBlocks writes them out");
 
 bool HasVpclmul() {
   // "avx2" is reported only if the operating system saves the 256-bit registers (XGETBV).
-  return HasSse42() && __builtin_cpu_supports("pclmul") != 0 &&
+  return HasInstruction() && __builtin_cpu_supports("pclmul") != 0 &&
          __builtin_cpu_supports("avx2") != 0 && __builtin_cpu_supports("vpclmulqdq") != 0;
 }
 
@@ -169,7 +169,7 @@ uint32_t ExtendVpclmul(uint32_t crc, const char* at, size_t length) {
     crc = TakeBlocks<16>(crc, &at, &length);
     crc = TakeBlocks<4>(crc, &at, &length);
   }
-  return ExtendSse42(crc, at, length);
+  return ExtendInstruction(crc, at, length);
 }
 
 }  // namespace catamaran::crc32c
@@ -180,7 +180,7 @@ namespace catamaran::crc32c {
 
 bool HasVpclmul() { return false; }
 uint32_t ExtendVpclmul(uint32_t crc, const char* at, size_t length) {
-  return ExtendSse42(crc, at, length);
+  return ExtendInstruction(crc, at, length);
 }
 
 }  // namespace catamaran::crc32c
