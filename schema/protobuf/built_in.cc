@@ -1,20 +1,8 @@
 #include "schema/protobuf/built_in.h"
 
 #include <algorithm>
-#include <array>
 
 #include "base/text.h"
-#include "google/protobuf/any.pb.h"
-#include "google/protobuf/api.pb.h"
-#include "google/protobuf/descriptor.pb.h"
-#include "google/protobuf/duration.pb.h"
-#include "google/protobuf/empty.pb.h"
-#include "google/protobuf/field_mask.pb.h"
-#include "google/protobuf/source_context.pb.h"
-#include "google/protobuf/struct.pb.h"
-#include "google/protobuf/timestamp.pb.h"
-#include "google/protobuf/type.pb.h"
-#include "google/protobuf/wrappers.pb.h"
 
 namespace catamaran::schema::protobuf {
 namespace {
@@ -94,19 +82,6 @@ constexpr std::pair<std::string_view, std::string_view> kCommonFiles[] = {
 };
 
 }  // namespace
-
-const pb::FileDescriptor* WellKnownFile(std::string_view name) {
-  // A statically linked program has only the generated files that it names.
-  static const std::array kTypes = {
-      pb::Any::descriptor(),           pb::Api::descriptor(),      pb::FileOptions::descriptor(),
-      pb::Duration::descriptor(),      pb::Empty::descriptor(),    pb::FieldMask::descriptor(),
-      pb::SourceContext::descriptor(), pb::Struct::descriptor(),   pb::Timestamp::descriptor(),
-      pb::Type::descriptor(),          pb::BoolValue::descriptor()};
-  for (const pb::Descriptor* type : kTypes) {
-    if (type->file()->name() == name) return type->file();
-  }
-  return nullptr;
-}
 
 std::optional<std::string> CommonFileText(std::string_view name) {
   for (const auto& [file, body] : kCommonFiles) {

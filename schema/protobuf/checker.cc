@@ -162,12 +162,12 @@ bool CheckValueDepth(size_t depth, Fault* fault) {
          Reject(fault, nullptr, "is nested more than ", kValueDepthMax, " times");
 }
 
-Checker::Checker(const std::vector<const pb::Descriptor*>& types) {
+Checker::Checker(const std::vector<const pb::Descriptor*>& types, const JsonNames& json_names) {
   for (const pb::Descriptor* type : types) tables_[type].type = type;
-  for (auto& [type, table] : tables_) Fill(&table);
+  for (auto& [type, table] : tables_) Fill(&table, json_names);
 }
 
-void Checker::Fill(MessageTable* table) const {
+void Checker::Fill(MessageTable* table, const JsonNames& json_names) const {
   for (const Field* field : FieldsOf(*table->type)) {
     Row& row = table->rows.emplace_back();
     row.field = field;
@@ -179,7 +179,11 @@ void Checker::Fill(MessageTable* table) const {
     if (!HasPresence(*field)) table->without_presence.push_back(field);
     // A field's name wins over the JSON name of another.
     table->by_name[MemberName(*field)] = field;
-    if (!field->is_extension()) table->by_name.emplace(field->json_name(), field);
+    if (const auto own = json_names.find(field); own != json_names.end()) {
+      table->by_name.emplace(own->second, field);
+    } else if (!field->is_extension()) {
+      table->by_name.emplace(field->json_name(), field);
+    }
   }
   for (const Row& row : table->rows) {
     if (row.number > 4 * table->rows.size() + 16) break;

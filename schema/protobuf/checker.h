@@ -58,17 +58,20 @@ struct MessageTable {
   size_t required_count = 0;
 };
 
+// Of the fields that have one of their own.
+using JsonNames = std::unordered_map<const Field*, std::string>;
+
 class Checker {
  public:
   // `types` has every message that a field of one of them has as its type.
-  explicit Checker(const std::vector<const pb::Descriptor*>& types);
+  Checker(const std::vector<const pb::Descriptor*>& types, const JsonNames& json_names);
   Checker(const Checker&) = delete;
   Checker& operator=(const Checker&) = delete;
 
   const MessageTable& TableOf(const pb::Descriptor& type) const { return tables_.at(&type); }
 
  private:
-  void Fill(MessageTable* table) const;
+  void Fill(MessageTable* table, const JsonNames& json_names) const;
 
   std::unordered_map<const pb::Descriptor*, MessageTable> tables_;  // They point to each other.
 };

@@ -8,134 +8,19 @@
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
-#include "base/versions/protobuf_parser.h"
-#include "google/protobuf/compiler/parser.h"
-#include "google/protobuf/io/tokenizer.h"
-#include "google/protobuf/io/zero_copy_stream.h"
 #include "schema/protobuf/built_in.h"
 #include "schema/protobuf/limits.h"
+#include "schema/protobuf/linker.h"
 #include "schema/protobuf/map_entries.h"
 #include "schema/protobuf/printer.h"
+#include "schema/protobuf/proto_text.h"
 #include "schema/protobuf/similar_names.h"
+#include "schema/protobuf/well_known.h"
 
 namespace catamaran::schema::protobuf {
 namespace {
 
-constexpr char kRootName[] = "default";  // as in Confluent's registry
 constexpr char kConfluentOptions[] = "confluent/meta.proto";
-
-std::string Excerpt(std::string_view text) { return Shown(text.substr(0, 300)); }
-
-// The first error of a file.
-class FileErrors : public versions::ProtobufErrors {
- public:
-  explicit FileErrors(const std::string& name)
-      : subject_(name == kRootName ? "The schema" : Cat("The import \"", Excerpt(name), "\"")) {}
-
-  const absl::Status& status() const { return status_; }
-  pb::compiler::SourceLocationTable* locations() { return &locations_; }
-  // For text that the user hasn't written.
-  void HideLines() { has_lines_ = false; }
-
-  absl::Status Add(std::string_view problem, std::string_view place = "") {
-    if (!status_.ok()) return status_;
-    return status_ = MakeError(Reason::kInvalidSchema,
-                               Cat(subject_, " isn't valid Protobuf", place, ": ", problem));
-  }
-
-  void InText(int line, int column, std::string_view message) override {
-    const std::string place = Cat(" at line ", line + 1, ", column ", column + 1);
-    Add(Excerpt(message), has_lines_ && line >= 0 ? place : "").IgnoreError();
-  }
-
-  void InElement(std::string_view element, const pb::Message* descriptor, ErrorLocation location,
-                 std::string_view message) override {
-    if (!status_.ok()) return;
-    int line, column;
-    if (has_lines_ && locations_.Find(descriptor, location, &line, &column)) {
-      return InText(line, column, message);
-    }
-    Add(Excerpt(message), element == kRootName ? "" : Cat(" at ", Excerpt(element))).IgnoreError();
-  }
-
- private:
-  const std::string subject_;
-  pb::compiler::SourceLocationTable locations_;
-  bool has_lines_ = true;
-  absl::Status status_;
-};
-
-// Ends soon after the first error. While the parser recovers from errors, it can skip closing
-// braces, and so recurse deeper than CheckTokens has counted.
-class TextUntilError : public pb::io::ZeroCopyInputStream {
- public:
-  TextUntilError(std::string_view text, const FileErrors& errors) : text_(text), errors_(errors) {}
-
-  bool Next(const void** data, int* size) override {
-    const std::string_view block = text_.substr(at_, 256);
-    if (block.empty() || !errors_.status().ok()) return false;
-    *data = block.data();
-    *size = static_cast<int>(block.size());
-    at_ += block.size();
-    return true;
-  }
-  void BackUp(int count) override { at_ -= count; }
-  bool Skip(int) override { return false; }  // A tokenizer never skips.
-  int64_t ByteCount() const override { return static_cast<int64_t>(at_); }
-
- private:
-  const std::string_view text_;
-  const FileErrors& errors_;
-  size_t at_ = 0;
-};
-
-absl::Status CheckTokens(std::string_view text, bool can_be_empty, FileErrors* errors) {
-  TextUntilError input(text, *errors);
-  pb::io::Tokenizer tokenizer(&input, errors);
-  size_t braces = 0, angles = 0;  // The value of an option can nest with either.
-  bool is_first = true;
-  for (; tokenizer.Next(); is_first = false) {
-    const pb::io::Tokenizer::Token& token = tokenizer.current();
-    const auto refuse = [&](const std::string& problem) {
-      errors->InText(token.line, token.column, problem);
-    };
-    braces += (token.text == "{") - (token.text == "}" && braces > 0);
-    angles += (token.text == "<") - (token.text == ">" && angles > 0);
-    if (braces + angles > kDepthMax) refuse(Cat("It is nested more than ", kDepthMax, " times."));
-    if (token.type == pb::io::Tokenizer::TYPE_IDENTIFIER &&
-        token.text.size() > kIdentifierBytesMax) {
-      refuse(Cat("The name has more than ", kIdentifierBytesMax, " bytes."));
-    }
-    if (is_first && token.text == "edition") {
-      refuse("Editions aren't supported. Use proto2 or proto3.");
-    }
-  }
-  return is_first && !can_be_empty ? errors->Add("It's empty, or has only comments.")
-                                   : errors->status();
-}
-
-absl::Status ParseProtoText(std::string_view text, bool can_be_empty, FileErrors* errors,
-                            pb::FileDescriptorProto* file) {
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
-  // Only LF ends a comment. In a file whose lines end with CR, the first one would hide all the
-  // rest.
-  std::string with_line_feeds;
-  if (text.find('\n') > text.find_last_not_of(" \t\r\n")) {
-    with_line_feeds = text;
-    std::replace(with_line_feeds.begin(), with_line_feeds.end(), '\r', '\n');
-    text = with_line_feeds;
-  }
-  CATAMARAN_RETURN_IF_ERROR(CheckTokens(text, can_be_empty, errors));
-  TextUntilError input(text, *errors);
-  pb::io::Tokenizer tokenizer(&input, errors);
-  pb::compiler::Parser parser;
-  parser.RecordErrorsTo(errors);
-  parser.RecordSourceLocationsTo(errors->locations());
-  if (!parser.Parse(&tokenizer, file)) return errors->Add("It can't be parsed.");
-  file->clear_source_code_info();
-  file->clear_weak_dependency();
-  return errors->status();
-}
 
 // Every statement of a .proto file has a character that base64 lacks, and a comment starts with /.
 bool IsSerialized(std::string_view text) {
@@ -180,15 +65,10 @@ class FileLoader {
     started_.insert(kRootName);
     CATAMARAN_RETURN_IF_ERROR(Load(kRootName, text));
     files_.root = files_.pool->FindFileByName(kRootName);
-    if (IsSerialized(text)) {
-      files_.map_entries = MapEntries::kInDescriptor;
-    } else {
-      files_.root_proto = ProtoOf(*files_.root);
-    }
+    if (IsSerialized(text)) files_.map_entries = MapEntries::kInDescriptor;
+    files_.json_names = std::move(withheld_.json_names);
     return std::move(files_);
   }
-
-  bool had_custom_options() const { return limits_.had_custom_options(); }
 
  private:
   absl::Status Load(const std::string& name, std::string_view text) {
@@ -213,17 +93,25 @@ class FileLoader {
         std::count(imports.begin(), imports.end(), kConfluentOptions) == 0) {
       file.add_dependency(kConfluentOptions);
     }
-    return Build(&file, &errors);
+    CATAMARAN_RETURN_IF_ERROR(Build(&file, &errors));
+    if (is_root && printed.empty()) files_.root_proto = std::move(file);
+    return absl::OkStatus();
   }
 
   absl::Status Build(pb::FileDescriptorProto* file, FileErrors* errors) {
     for (const std::string& name : file->dependency()) {
       CATAMARAN_RETURN_IF_ERROR(Import(name, errors));
     }
-    CATAMARAN_RETURN_IF_ERROR(
-        limits_.Admit(file, keeps_custom_options_ && file->name() == kRootName));
-    const pb::FileDescriptor* built = files_.pool->BuildFileCollectingErrors(*file, errors);
-    if (built == nullptr) return errors->Add("It can't be built.");
+    const bool keeps_custom_options = keeps_custom_options_ && file->name() == kRootName;
+    CATAMARAN_RETURN_IF_ERROR(limits_.Admit(file, keeps_custom_options));
+    // With this file in the pool, no other can redefine the types of options.
+    if (keeps_custom_options && limits_.had_custom_options() &&
+        files_.pool->FindFileByName(kDescriptorFile) == nullptr) {
+      return errors->Add(
+          "It uses a custom option that no import defines. Import the option's file.");
+    }
+    CATAMARAN_ASSIGN_OR_RETURN(const pb::FileDescriptor* built,
+                               LinkFile(file, files_.pool.get(), &withheld_, errors));
     for (int i = 0; i < built->message_type_count(); ++i) {
       AppendMessages(*built->message_type(i), &files_.messages);
     }
@@ -253,21 +141,12 @@ class FileLoader {
   std::map<std::string_view, std::string_view> texts_;
   std::set<std::string> started_;
   Limits limits_;
+  Withheld withheld_;
   Files files_;
 };
 
 absl::StatusOr<Files> LoadWithOptions(std::string_view text, const Source& source,
                                       bool adds_confluent_options) {
-  // The library interprets options before it validates their types, and crashes on invalid ones. So
-  // a first pass goes without custom options.
-  FileLoader loader(source, /*keeps_custom_options=*/false, adds_confluent_options);
-  CATAMARAN_ASSIGN_OR_RETURN(Files files, loader.LoadRoot(text));
-  if (!loader.had_custom_options()) return files;
-  // With this file in the pool, no other can redefine the types of options.
-  if (files.pool->FindFileByName("google/protobuf/descriptor.proto") == nullptr) {
-    return FileErrors(kRootName).Add(
-        "It uses a custom option that no import defines. Import the option's file.");
-  }
   return FileLoader(source, /*keeps_custom_options=*/true, adds_confluent_options).LoadRoot(text);
 }
 

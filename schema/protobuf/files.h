@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "google/protobuf/descriptor.pb.h"
-#include "schema/protobuf/encoding.h"
+#include "schema/protobuf/checker.h"
 
 namespace catamaran::schema::protobuf {
 
@@ -16,8 +16,8 @@ struct Files {
   std::unique_ptr<pb::DescriptorPool> pool;
   const pb::FileDescriptor* root = nullptr;
   std::vector<const pb::Descriptor*> messages;  // of all files
-  // The root as a descriptor with qualified names. If it came serialized, only this has its custom
-  // options.
+  JsonNames json_names;
+  // The root as a descriptor with qualified names. Only this has all of it (linker.h).
   pb::FileDescriptorProto root_proto;
   MapEntries map_entries = MapEntries::kImplied;  // of the root, also if they are harmless
 };

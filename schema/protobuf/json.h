@@ -5,8 +5,8 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "schema/protobuf/built_in.h"
 #include "schema/protobuf/checker.h"
+#include "schema/protobuf/well_known.h"
 
 namespace catamaran::schema::protobuf {
 

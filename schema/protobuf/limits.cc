@@ -19,15 +19,16 @@ bool IsNewerOption(const pb::UninterpretedOption& option) {
          std::count(kNames.begin(), kNames.end(), option.name(0).name_part()) > 0;
 }
 
+}  // namespace
+
 bool IsCustomOption(const pb::UninterpretedOption& option) {
   return option.name_size() != 1 || option.name(0).is_extension() || option.has_aggregate_value();
 }
 
-}  // namespace
-
 template <class Element>
 void Limits::VisitOptions(Element* element) {
   if (!element->has_options()) return;
+  ++elements_with_options_;
   auto& options = *element->mutable_options()->mutable_uninterpreted_option();
   int kept = 0;
   for (int i = 0; i < options.size(); ++i) {
@@ -55,6 +56,7 @@ void Limits::VisitOptionsOfAll(Elements* elements) {
 void Limits::VisitEnum(pb::EnumDescriptorProto* type) {
   const size_t ranges = type->reserved_range_size();
   comparisons_ += ranges * (ranges + type->value_size());
+  ++elements_with_options_;  // LinkFile gives it one.
   VisitOptions(type);
   VisitOptionsOfAll(type->mutable_value());
 }
@@ -76,6 +78,10 @@ void Limits::VisitMessage(pb::DescriptorProto* message, const std::string& scope
   }
   comparisons_ += ranges * (ranges + fields);
   fields_max_ = std::max(fields_max_, fields);
+  fields_ += fields;
+  has_own_options_ |=
+      !is_well_known_ && name.ends_with("Options") &&
+      (name.starts_with("google.protobuf.") || name.starts_with(".google.protobuf."));
   VisitOptions(message);
   VisitOptionsOfAll(message->mutable_field());
   VisitOptionsOfAll(message->mutable_extension());
@@ -86,10 +92,13 @@ void Limits::VisitMessage(pb::DescriptorProto* message, const std::string& scope
 }
 
 // The library compares each range with each range and field, and each option with the earlier ones
-// of its element. For each message in an option's value, it initializes all fields.
+// of its element. For each message in an option's value, it initializes all fields. If a schema
+// defines FieldOptions or the like itself, later pools visit all types that this reaches, for each
+// element with options.
 absl::Status Limits::Admit(pb::FileDescriptorProto* file, bool keeps_custom_options) {
   keeps_custom_options_ = keeps_custom_options;
   had_custom_options_ = false;
+  is_well_known_ = file->name() == kDescriptorFile;
   if (file->package().size() > kFullNameBytesMax) {
     excess_ = Cat("a package name of more than ", kFullNameBytesMax, " bytes");
   }
@@ -99,7 +108,8 @@ absl::Status Limits::Admit(pb::FileDescriptorProto* file, bool keeps_custom_opti
   for (auto& service : *file->mutable_service()) VisitOptionsOfAll(service.mutable_method());
   for (auto& type : *file->mutable_enum_type()) VisitEnum(&type);
   for (auto& message : *file->mutable_message_type()) VisitMessage(&message, file->package());
-  if (comparisons_ + option_messages_ * fields_max_ > kComparisonsMax) {
+  if (comparisons_ + option_messages_ * fields_max_ > kComparisonsMax ||
+      (has_own_options_ && elements_with_options_ * (messages_ + fields_) > kComparisonsMax)) {
     excess_ = "too many options, reserved ranges or extension ranges";
   }
   if (excess_.empty()) return absl::OkStatus();

@@ -16,11 +16,16 @@ inline constexpr size_t kMessagesMax = 5000;
 // Of the steps that grow faster than the text: see Limits::Admit.
 inline constexpr size_t kComparisonsMax = 4'000'000;
 
+inline constexpr char kDescriptorFile[] = "google/protobuf/descriptor.proto";
+
+// Whether it has another form than the standard options have.
+bool IsCustomOption(const pb::UninterpretedOption& option);
+
 // Counts over a schema and all its imports.
 class Limits {
  public:
-  // Also removes the options that aren't to be interpreted: those that are newer than libprotobuf,
-  // and custom ones unless `keeps_custom_options`.
+  // Also removes the options that aren't to be interpreted: those that are newer than
+  // libprotobuf 3.21, and custom ones unless `keeps_custom_options`.
   absl::Status Admit(pb::FileDescriptorProto* file, bool keeps_custom_options);
   // Of the last file.
   bool had_custom_options() const { return had_custom_options_; }
@@ -35,7 +40,11 @@ class Limits {
 
   bool keeps_custom_options_ = false;
   bool had_custom_options_ = false;
+  bool is_well_known_ = false;
+  bool has_own_options_ = false;
   size_t messages_ = 0;
+  size_t fields_ = 0;
+  size_t elements_with_options_ = 0;
   size_t comparisons_ = 0;
   size_t fields_max_ = 0;
   size_t option_messages_ = 0;

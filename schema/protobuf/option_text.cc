@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "schema/protobuf/checker.h"
+#include "schema/protobuf/well_known.h"
 
 namespace catamaran::schema::protobuf {
 namespace {
@@ -44,7 +45,7 @@ std::vector<OptionPrinter::Option> OptionPrinter::Print(const pb::Message& optio
   const std::string bytes = options.SerializePartialAsString();
   if (bytes.empty()) return {};
   const Value whole{.bytes = bytes};
-  const pb::Descriptor* standard = options.GetDescriptor();
+  const pb::Descriptor* standard = &StandardTypeOf(options);
   const pb::Descriptor* custom =
       pool_ ? pool_->FindMessageTypeByName(standard->full_name()) : nullptr;
   std::vector<Option> printed;

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "absl/strings/escaping.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/varint.h"
@@ -12,7 +13,6 @@
 #include "schema/protobuf/json.h"
 #include "schema/protobuf/map_entries.h"
 #include "schema/protobuf/printer.h"
-#include "schema/protobuf/similar_names.h"
 #include "schema/protobuf/values.h"
 
 namespace catamaran::schema {
@@ -49,9 +49,10 @@ class ProtobufSchema final : public Schema {
   ProtobufSchema(Files files, std::string text, MapEntries map_entries)
       : pool_(std::move(files.pool)),
         file_(*files.root),
+        serialized_(files.root_proto.SerializeAsString()),
         text_(std::move(text)),
         map_entries_(map_entries),
-        checker_(files.messages) {}
+        checker_(files.messages, files.json_names) {}
 
   Format format() const override { return Format::kProtobuf; }
   std::string Text() const override { return AsSent(/*normalized=*/false); }
@@ -61,9 +62,7 @@ class ProtobufSchema final : public Schema {
   }
   MapEntries map_entries() const override { return map_entries_; }
 
-  std::string Serialized() const override {
-    return absl::Base64Escape(ProtoOf(file_).SerializeAsString());
-  }
+  std::string Serialized() const override { return absl::Base64Escape(serialized_); }
 
   std::vector<Incompatibility> WhyCantRead(const Schema& writer,
                                            const Comparison& comparison) const override {
@@ -137,7 +136,9 @@ class ProtobufSchema final : public Schema {
   }
 
   std::string Print(Order order, bool declares_entries) const {
-    return PrintFile(ProtoOf(file_), pool_.get(), order, declares_entries);
+    pb::FileDescriptorProto file;
+    CATAMARAN_CHECK(file.ParseFromString(serialized_), "we have serialized it");
+    return PrintFile(file, pool_.get(), order, declares_entries);
   }
 
   // Java counts the messages that it finds in the text. So the text has the entries if its sender
@@ -204,6 +205,7 @@ class ProtobufSchema final : public Schema {
 
   const std::unique_ptr<const pb::DescriptorPool> pool_;
   const pb::FileDescriptor& file_;
+  const std::string serialized_;
   const std::string text_;
   const MapEntries map_entries_;
   const Checker checker_;

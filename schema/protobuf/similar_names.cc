@@ -37,11 +37,6 @@ void UseStandInsIn(pb::DescriptorProto* message) {
   for (pb::DescriptorProto& nested : *message->mutable_nested_type()) UseStandInsIn(&nested);
 }
 
-void UseOwnNamesIn(pb::DescriptorProto* message) {
-  for (auto& field : *message->mutable_field()) field.set_name(OwnName(field.name()));
-  for (pb::DescriptorProto& nested : *message->mutable_nested_type()) UseOwnNamesIn(&nested);
-}
-
 }  // namespace
 
 std::string DefaultJsonName(std::string_view name) {
@@ -61,13 +56,6 @@ void UseStandIns(pb::FileDescriptorProto* file) {
 std::string OwnName(std::string_view field_name) {
   if (field_name.size() <= kIdentifierBytesMax) return std::string(field_name);
   return std::string(field_name.substr(0, field_name.rfind('X')));
-}
-
-pb::FileDescriptorProto ProtoOf(const pb::FileDescriptor& file) {
-  pb::FileDescriptorProto proto;
-  file.CopyTo(&proto);
-  for (pb::DescriptorProto& message : *proto.mutable_message_type()) UseOwnNamesIn(&message);
-  return proto;
 }
 
 }  // namespace catamaran::schema::protobuf

@@ -16,7 +16,5 @@ std::string DefaultJsonName(std::string_view name);
 void UseStandIns(pb::FileDescriptorProto* file);
 // The name that the user has written.
 std::string OwnName(std::string_view field_name);
-// The file's descriptor, with those names.
-pb::FileDescriptorProto ProtoOf(const pb::FileDescriptor& file);
 
 }  // namespace catamaran::schema::protobuf

@@ -2,6 +2,7 @@
 #include "google/protobuf/descriptor.pb.h"
 #include "google/protobuf/text_format.h"
 #include "schema/protobuf/built_in.h"
+#include "schema/protobuf/well_known.h"
 #include "tests/schema/protobuf/schemas.h"
 
 namespace catamaran::schema {
