@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <array>
+
 #include "base/error.h"
 #include "client/cli/text.h"
 
@@ -59,6 +62,21 @@ TEST_F(ReplicaCountTest, NewReplicasAreSpreadAndOldOnesStay) {
   EXPECT_EQ(Plan(2), "12 13 14");
   brokers_[1].replica_count = 100;
   EXPECT_EQ(Plan(2), "13 14 12");
+}
+
+TEST_F(ReplicaCountTest, ATopicIsSpreadEvenlyWhateverElseTheBrokersHave) {
+  AddBrokers("---");
+  for (const auto& lists : {std::array{"123", "231", "312"}, std::array{"1", "2", "3"}}) {
+    topic_.partitions.clear();
+    selected_.clear();
+    for (const char* replicas : lists) AddPartition(replicas);
+    for (int loads = 0; loads < 64; ++loads) {
+      for (int i = 0; i < 3; ++i) brokers_[i].replica_count = 10 + (loads >> (2 * i) & 3);
+      std::string spread = Plan(2);
+      std::sort(spread.begin(), spread.end());
+      EXPECT_EQ(spread, "  112233") << "loads " << loads << ": " << Plan(2);
+    }
+  }
 }
 
 TEST_F(ReplicaCountTest, RacksCountMoreThanLoad) {

@@ -11,6 +11,8 @@
 namespace catamaran::cli {
 namespace {
 
+constexpr int kPlanRoundsMax = 8;
+
 // The brokers, with the replicas that they have after the changes so far.
 class ReplicaLoads {
  public:
@@ -30,6 +32,13 @@ class ReplicaLoads {
 
   static const std::vector<BrokerId>& PlannedFor(const client::PartitionDescription& partition) {
     return partition.target_replicas.empty() ? partition.replicas : partition.target_replicas;
+  }
+
+  // Undoes what the next two functions did to the partition's `replicas`.
+  void TakeBack(const client::PartitionDescription& partition, std::vector<BrokerId>* replicas) {
+    for (const BrokerId broker : *replicas) Count(broker, -1);
+    *replicas = PlannedFor(partition);
+    for (const BrokerId broker : *replicas) Count(broker, 1);
   }
 
   // False: no broker is left.
@@ -92,17 +101,27 @@ absl::StatusOr<std::vector<std::vector<BrokerId>>> PlanReplicaCount(
   ReplicaLoads loads(topic, brokers);
   std::vector<std::vector<BrokerId>> plan;
   for (const PartitionIndex index : selected) {
-    const auto& partition = topic.partitions[static_cast<size_t>(index.value())];
-    std::vector<BrokerId>& replicas = plan.emplace_back(ReplicaLoads::PlannedFor(partition));
-    while (replicas.size() > count) loads.RemoveOne(partition, &replicas);
-    while (replicas.size() < count) {
-      if (loads.AddOne(&replicas)) continue;
-      return WithHint(MakeError(Reason::kReplicationUnavailable,
-                                Cat(topic.name, "-", index.value(), " can't have ", count,
-                                    " replicas, because the running brokers suffice only for ",
-                                    replicas.size(), ". Nothing was changed.")),
-                      "Start or add brokers. catamaran broker list shows them.");
+    plan.push_back(ReplicaLoads::PlannedFor(topic.partitions[static_cast<size_t>(index.value())]));
+  }
+  // The first partitions choose without knowing what the later ones will have to. So all choose
+  // again, until none finds a better choice.
+  for (int round = 0; round < kPlanRoundsMax; ++round) {
+    const std::vector<std::vector<BrokerId>> before = plan;
+    for (size_t i = 0; i < selected.size(); ++i) {
+      const auto& partition = topic.partitions[static_cast<size_t>(selected[i].value())];
+      std::vector<BrokerId>& replicas = plan[i];
+      loads.TakeBack(partition, &replicas);
+      while (replicas.size() > count) loads.RemoveOne(partition, &replicas);
+      while (replicas.size() < count) {
+        if (loads.AddOne(&replicas)) continue;
+        return WithHint(MakeError(Reason::kReplicationUnavailable,
+                                  Cat(topic.name, "-", selected[i].value(), " can't have ", count,
+                                      " replicas, because the running brokers suffice only for ",
+                                      replicas.size(), ". Nothing was changed.")),
+                        "Start or add brokers. catamaran broker list shows them.");
+      }
     }
+    if (plan == before) break;
   }
   return plan;
 }
