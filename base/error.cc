@@ -81,8 +81,7 @@ absl::Status MakeError(Reason reason, std::string_view message, ErrorMetadata me
 }
 
 std::optional<ErrorDetail> GetErrorDetail(const absl::Status& status) {
-  absl::optional<absl::Cord> payload =
-      status.GetPayload(absl::string_view(kPayloadUrl.data(), kPayloadUrl.size()));
+  const auto payload = status.GetPayload(absl::string_view(kPayloadUrl.data(), kPayloadUrl.size()));
   if (!payload.has_value()) return std::nullopt;
   std::string bytes(*payload);
   ByteReader reader(bytes);

@@ -1,4 +1,4 @@
-find_package(Boost 1.81 REQUIRED CONFIG)
+find_path(CATAMARAN_BOOST boost/beast.hpp REQUIRED)  # only headers, which not every package announces to CMake
 find_package(prometheus-cpp REQUIRED CONFIG)
 find_package(spdlog REQUIRED CONFIG)
 find_package(tomlplusplus REQUIRED CONFIG)
@@ -118,7 +118,7 @@ catamaran_library(
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
-       catamaran_mirror catamaran_tier catamaran_transaction
+       catamaran_mirror catamaran_tier catamaran_transaction catamaran_versions
   GRPC)
 # The node's services and its API. Only the API's parts include all generated messages.
 catamaran_part(
@@ -207,7 +207,7 @@ catamaran_alone(front/http/http_parser.cc)
 catamaran_library(
   NAME catamaran_broker_http
   COLD front/http/http.cc front/http/http_loop.cc front/http/http_message.cc front/http/http_parser.cc
-  DEPS catamaran_broker_base catamaran_logging Boost::headers
+  DEPS catamaran_broker_base catamaran_logging
   EXCEPTIONS)
 # listen.console and listen.schemas.
 catamaran_library(

@@ -1,5 +1,4 @@
 // catamarand: reads the configuration, starts the broker, waits for a signal, stops it.
-#include <google/protobuf/stubs/logging.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -16,7 +15,10 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/net/host_openssl.h"
 #include "base/text.h"
+#include "base/versions/grpc.h"
+#include "base/versions/protobuf.h"
 #include "broker/config/config.h"
 #include "broker/process/aside_command.h"
 #include "broker/process/inspect_command.h"
@@ -217,7 +219,7 @@ void UseOpenFilesLimit() {
 
 int Serve(const Arguments& arguments, const BrokerConfig& config) {
   // protobuf logs a line for every invalid string from a client. The client gets an error instead.
-  google::protobuf::SetLogHandler(nullptr);
+  versions::SilenceProtobuf();
   signal(SIGPIPE, SIG_IGN);
   umask(077);  // only the broker's user can read its files
   const StopSignals signals;
@@ -261,6 +263,7 @@ int Serve(const Arguments& arguments, const BrokerConfig& config) {
        {"peer", (*process)->peer_address()},
        {"data", config.data_directory},
        {"version", VersionText()},
+       {"grpc", versions::GrpcVersion()},
        {"took_ms", elapsed_ms()}});
   manager.Tell("READY=1\nSTATUS=Serves");
   const int signal_number = AwaitStop(signals, manager, **process);
@@ -306,6 +309,7 @@ int InspectLogDirectory(int argc, char** argv) {
 }
 
 int Main(int argc, char** argv) {
+  if (const absl::Status loaded = LoadHostOpenSslConfig(); !loaded.ok()) return Fail(loaded);
   if (argc > 1 && std::string_view(argv[1]) == "inspect-log")
     return InspectLogDirectory(argc, argv);
   if (argc > 1 && std::string_view(argv[1]) == "recover-quorum") return RecoverQuorum(argc, argv);
@@ -326,7 +330,7 @@ int Main(int argc, char** argv) {
     return kOk;
   }
   if (arguments->version) {
-    std::printf("catamarand %s\n", VersionText());
+    std::printf("catamarand %s\ngRPC %s\n", VersionText(), versions::GrpcVersion().c_str());
     return kOk;
   }
   if (arguments->sample_config) {

@@ -53,6 +53,9 @@ endif()
 # Declares the target `name`, which precompiles the headers of a level with the options that follow.
 function(catamaran_precompile name level)
   set(headers ${CATAMARAN_PRECOMPILED_HEADERS})
+  if(NOT EXISTS ${Protobuf_INCLUDE_DIRS}/google/protobuf/map_field_inl.h)
+    list(TRANSFORM headers REPLACE map_field_inl map_field)  # which has its content in current versions
+  endif()
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/empty.cc CONTENT "")
   add_library(${name} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/empty.cc)
   target_compile_options(${name} PRIVATE ${ARGN})

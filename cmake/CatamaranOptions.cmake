@@ -23,6 +23,8 @@ if(CATAMARAN_CLIENT_ONLY)
   set(CATAMARAN_TESTS OFF)
 endif()
 option(CATAMARAN_TESTS "Build the tests, fuzzers and benchmarks" ON)
+# Another compiler finds other warnings, which must not keep a user from building. The developers' presets set this.
+option(CATAMARAN_WERROR "Make the compiler's warnings errors" OFF)
 option(CATAMARAN_PCH "Precompile the headers that most sources include" ON)
 option(CATAMARAN_UNITY "Compile several sources of a target as one" ON)
 set(CATAMARAN_EDITING "" CACHE STRING "Sources to compile alone and with little optimization, as paths from the root")
@@ -71,11 +73,13 @@ if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Precompiled headers need the sloppiness settings (ccache manual, "Precompiled headers"). Settings of
   # the user's own environment or ccache.conf stay in force; the directory and the size are ccache's.
   # CatamaranCompile.cmake explains the sum. The quicker depend mode isn't safe: it hashes a source after its
-  # compilation, when it might have been saved again.
+  # compilation, when it might have been saved again. What the quickstart has compiled also serves the tests, whose
+  # warnings are errors.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
       CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
+      CCACHE_IGNOREOPTIONS=-Werror
       CCACHE_NOHASHDIR=1
       CCACHE_PCH_EXTSUM=1
       ${CCACHE_PROGRAM})
@@ -108,7 +112,7 @@ endif()
 add_compile_options(
   -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wno-missing-field-initializers
   -fstack-protector-strong -pthread)
-if(PROJECT_IS_TOP_LEVEL)
+if(CATAMARAN_WERROR)
   add_compile_options(-Werror)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")

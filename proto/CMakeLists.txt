@@ -6,15 +6,17 @@ set(PROTO_FRESH ${PROTO_OUT}/fresh)
 file(MAKE_DIRECTORY ${PROTO_FRESH})
 find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 add_custom_target(catamaran_protoc)
+# Each file of messages has static variables with some of these names, depending on protoc's version.
+set(PROTO_STATICS schemas file_default_instances file_message_globals _static_init2_)
 
 # catamaran_proto_unit(library name flags sources...): compiles generated sources as one.
 function(catamaran_proto_unit library name flags)
   set(text "")
   foreach(source IN LISTS ARGN)
-    # Each file of messages has two static variables with these names.
     string(MAKE_C_IDENTIFIER ${source} id)
-    string(APPEND text "#define schemas schemas_${id}\n#define file_default_instances instances_${id}\n"
-           "#include \"${source}\"\n#undef schemas\n#undef file_default_instances\n")
+    list(TRANSFORM PROTO_STATICS REPLACE ".+" "#define \\0 \\0_${id}\n" OUTPUT_VARIABLE before)
+    list(TRANSFORM PROTO_STATICS REPLACE ".+" "#undef \\0\n" OUTPUT_VARIABLE after)
+    string(APPEND text ${before} "#include \"${source}\"\n" ${after})
   endforeach()
   file(CONFIGURE OUTPUT ${name}.cc CONTENT "${text}")
   target_sources(${library} PRIVATE ${PROTO_OUT}/${name}.cc)

@@ -8,6 +8,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/abseil.h"
 
 namespace catamaran::schema {
 namespace {
@@ -121,7 +122,7 @@ absl::StatusOr<Json> ParseJsonTree(std::string_view text, size_t depth_max, Json
   if (text.find('\0') == std::string_view::npos &&
       Json::sax_parse(text, &builder, Json::input_format_t::json, /*strict=*/true,
                       /*ignore_comments=*/dialect == JsonDialect::kJava)) {
-    return absl::StatusOr<Json>(absl::in_place, std::move(builder.root()));
+    return absl::StatusOr<Json>(versions::kInPlace, std::move(builder.root()));
   }
   return MakeError(Reason::kInvalidSchema,
                    Cat("The schema can't be read as JSON: ", builder.problem(), "."));

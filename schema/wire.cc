@@ -3,6 +3,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "base/text.h"
+#include "base/versions/abseil.h"
 
 namespace catamaran::schema {
 
@@ -17,7 +18,7 @@ std::optional<std::string> GuidBytes(std::string_view text) {
   std::string digits(text);
   std::erase(digits, '-');
   if (digits.size() != 2 * kGuidBytes) return std::nullopt;
-  std::string bytes = absl::HexStringToBytes(digits);
+  std::string bytes = versions::BytesOfHex(digits);
   if (GuidText(bytes) != absl::AsciiStrToLower(ToAbsl(text))) return std::nullopt;
   return bytes;
 }

@@ -12,6 +12,7 @@
 #include "base/http/http_client.h"
 #include "base/http/url.h"
 #include "base/mutex.h"
+#include "base/net/host_openssl.h"
 #include "base/text.h"
 
 namespace catamaran {
@@ -140,6 +141,9 @@ class Transfer {
     if (!call_.ca_file.empty()) {
       Set(CURLOPT_CAINFO, call_.ca_file.c_str());
       Set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));  // instead of the system's
+    } else if (const std::optional<AuthorityPaths> host = HostAuthorities()) {
+      Set(CURLOPT_CAINFO, host->file);
+      Set(CURLOPT_CAPATH, host->folder);
     }
   }
 

@@ -3,8 +3,8 @@
 #include <arpa/inet.h>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/escaping.h"
 #include "base/text.h"
+#include "base/versions/abseil.h"
 
 namespace catamaran {
 
@@ -26,7 +26,7 @@ std::string UrlDecoded(std::string_view text) {
   std::string decoded;
   for (size_t at = 0; at < text.size(); ++at) {
     if (text[at] == '%' && is_hex(at + 1) && is_hex(at + 2)) {
-      decoded += absl::HexStringToBytes(ToAbsl(text.substr(at + 1, 2)));
+      decoded += versions::BytesOfHex(text.substr(at + 1, 2));
       at += 2;
     } else {
       decoded += text[at] == '+' ? ' ' : text[at];

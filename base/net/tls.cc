@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "base/net/host_openssl.h"
 #include "base/net/mutual_tls.h"
 #include "base/net/openssl.h"
 #include "base/text.h"
@@ -143,7 +144,7 @@ absl::StatusOr<std::shared_ptr<const TlsContext>> TlsContext::MakeForClient(TlsM
   const bool has_certificate = !material.certificate.empty() || !material.key.empty();
   auto made = std::make_shared<TlsContext>();
   CATAMARAN_RETURN_IF_ERROR(made->Load(std::move(material), has_certificate, now));
-  if (made->material_.authorities.empty() && SSL_CTX_set_default_verify_paths(made->native()) != 1)
+  if (made->material_.authorities.empty() && !TrustHostAuthorities(made->native()))
     return Unusable(Cat("The system's CA certificates can't be used (", TakeOpenSslError(), ")."));
   return std::shared_ptr<const TlsContext>(std::move(made));
 }
@@ -155,6 +156,7 @@ absl::Status TlsContext::Load(TlsMaterial material, bool has_certificate, Timest
   if (native_ == nullptr || !SetPolicy(native())) {
     return Unusable(Cat("OpenSSL can't be set up (", TakeOpenSslError(), ")."));
   }
+  SSL_CTX_set_app_data(native(), this);  // it's no foreign one (foreign_tls.h)
   if (has_certificate) {
     CATAMARAN_ASSIGN_OR_RETURN(expires_, UseChain(native(), material_.certificate, now));
     CATAMARAN_RETURN_IF_ERROR(UseKey(native(), material_.key));

@@ -1,12 +1,12 @@
 #include "broker/process/grpc_setup.h"
 
-#include <grpc/support/log.h>
-
 #include <atomic>
 
 #include "absl/synchronization/mutex.h"
 #include "base/clock.h"
 #include "base/mutex.h"
+#include "base/net/foreign_tls.h"
+#include "base/versions/grpc.h"
 #include "broker/runtime/logging.h"
 #include "broker/security/audit.h"
 
@@ -22,25 +22,23 @@ GrpcAudit& TheGrpcAudit() {
   return *audit;
 }
 
-// gRPC tells of a refused certificate only in its log, and without the address.
-void AuditGrpcError(std::string_view message) {
-  if (message.find("certificate verify failed") == std::string_view::npos) return;
+// The client's address isn't known there.
+void AuditGrpcRefusal(std::string_view reason) {
   MutexLock lock(&TheGrpcAudit().mu);
-  AuditIfCertificateRefused(TheGrpcAudit().audit, "",
-                            MakeError(Reason::kTlsFailed, Cat("gRPC says ", kCertificateRefusal)));
+  AuditIfCertificateRefused(
+      TheGrpcAudit().audit, "",
+      MakeError(Reason::kTlsFailed, Cat("gRPC says ", kCertificateRefusal, ": ", reason)));
 }
 
 // Any client can cause most of these messages, so at most one per second is logged. Otherwise they
 // would displace important ones.
-void LogGrpcError(gpr_log_func_args* args) {
+void LogGrpcError(std::string_view message) {
   static std::atomic<int64_t> next_at{0};
-  if (args->severity != GPR_LOG_SEVERITY_ERROR) return;
-  AuditGrpcError(args->message);
   const int64_t now = SystemClock().Now().since_start.count();
   int64_t at = next_at.load();
   const int64_t second = Duration(std::chrono::seconds(1)).count();
   if (now < at || !next_at.compare_exchange_strong(at, now + second)) return;
-  Log(LogLevel::kWarning, "grpc", args->message);
+  Log(LogLevel::kWarning, "grpc", message);
 }
 
 }  // namespace
@@ -51,7 +49,8 @@ void AuditGrpcHandshakes(Audit* audit) {
 }
 
 void SetUpGrpc() {
-  gpr_set_log_function(LogGrpcError);
+  versions::RedirectGrpcLog(LogGrpcError);
+  WatchForeignTls(AuditGrpcRefusal);
   // Debian's abseil checks all of gRPC's locks for deadlocks, under one global lock.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }

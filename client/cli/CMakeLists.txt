@@ -80,7 +80,7 @@ catamaran_library(
        command/transaction/lookup.cc command/undo_command.cc command/user/alter.cc command/user/create.cc
        command/user/delete.cc command/user/list.cc command/validation_advice.cc command/version.cc command/whoami.cc
        dev/dev_start.cc doctor/facts.cc registry/importer.cc
-  DEPS catamaran_cli_backup catamaran_cli_cluster_file catamaran_cli_text catamaran_client)
+  DEPS catamaran_cli_backup catamaran_cli_cluster_file catamaran_cli_text catamaran_client catamaran_versions)
 catamaran_part(catamaran_cli_commands parser COLD command/arguments.cc command/command_tree.cc command/flags.cc
                command/help.cc EXCEPTIONS)
 target_compile_definitions(catamaran_cli_commands_cold PRIVATE CATAMARAN_VERSION="${PROJECT_VERSION}")

@@ -215,7 +215,7 @@ Failure DescribeFailure(const absl::Status& status) {
     // From gRPC: usually the address that a broker advertises can't be reached from this machine.
     failure.hint = HintOf(Reason::kLeaderUnknown);
   }
-  if (absl::optional<absl::Cord> payload = status.GetPayload(kFailureUrl); payload.has_value()) {
+  if (const auto payload = status.GetPayload(kFailureUrl); payload.has_value()) {
     std::string parts(*payload);
     size_t end = parts.find('\0');
     failure.reason = parts.substr(0, end);

@@ -1,14 +1,16 @@
 // catamaran: the command line.
 #include <fcntl.h>
-#include <grpc/support/log.h>
 #include <unistd.h>
 
+#include <cstdio>
 #include <cstdlib>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "absl/synchronization/mutex.h"
+#include "base/net/host_openssl.h"
+#include "base/versions/grpc.h"
 #include "client/cli/command/arguments.h"
 #include "client/cli/console.h"
 
@@ -53,10 +55,14 @@ int main(int argc, char** argv) {
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) {
     if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) != fd) return 1;
   }
+  if (const absl::Status loaded = catamaran::LoadHostOpenSslConfig(); !loaded.ok()) {
+    std::fprintf(stderr, "error: %s\n", std::string(loaded.message()).c_str());
+    return 1;
+  }
   // Debian's abseil checks every lock of gRPC for deadlocks, under one global lock.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   // gRPC would log each failed handshake, between the messages that explain it.
-  if (std::getenv("GRPC_VERBOSITY") == nullptr) gpr_set_log_function([](gpr_log_func_args*) {});
+  if (std::getenv("GRPC_VERBOSITY") == nullptr) catamaran::versions::RedirectGrpcLog(nullptr);
   // An empty argv[0] is allowed.
   std::vector<std::string> words(argv + (argc > 0 ? 1 : 0), argv + argc);
   if (words == std::vector<std::string>{"--version"}) words = {"version"};  // as programs have it

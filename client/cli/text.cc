@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
+#include "base/versions/abseil.h"
 
 namespace catamaran::cli {
 namespace {
@@ -160,7 +161,7 @@ std::optional<std::string> FromHex(std::string_view text) {
   if (text.size() % 2 != 0 || !std::all_of(text.begin(), text.end(), absl::ascii_isxdigit)) {
     return std::nullopt;
   }
-  return absl::HexStringToBytes(ToAbsl(text));
+  return versions::BytesOfHex(text);
 }
 
 std::string ToBase64(std::string_view bytes) { return absl::Base64Escape(ToAbsl(bytes)); }

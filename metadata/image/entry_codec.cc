@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/varint.h"
@@ -46,7 +47,7 @@ class SnapshotReader {
   absl::Status Take(std::string_view bytes, Lineage* lineage) {
     if (ended_) return BadSnapshot("bytes follow its last part");
     google::protobuf::Arena arena;
-    auto* part = google::protobuf::Arena::CreateMessage<internal::v1::MetadataSnapshotPart>(&arena);
+    auto* part = internal::v1::MetadataSnapshotPart::default_instance().New(&arena);
     if (!part->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
       return BadSnapshot("a part isn't valid");
     }
@@ -84,7 +85,7 @@ class SnapshotWriter {
     internal::v1::MetadataSnapshotPart first;
     first.set_revision(revision.value());
     lineage.Write(&first);
-    first.AppendToString(&part_);
+    AppendFields(first);
   }
 
   // The caller writes the next record here.
@@ -94,8 +95,7 @@ class SnapshotWriter {
     const size_t size = one_.ByteSizeLong();
     if (part_.size() + size > kMetadataEntryBytesMax - kPartSlackBytes && !part_.empty()) EndPart();
     if (part_.empty()) Append({}, &revision_);
-    // Concatenated serialized messages are one message with all their fields.
-    one_.AppendToString(&part_);
+    AppendFields(one_);
     ++records_;
   }
   std::vector<Buffer> Finish() {
@@ -109,11 +109,15 @@ class SnapshotWriter {
   // The part's own fields and its length prefix.
   static constexpr size_t kPartSlackBytes = 64;
 
+  // Concatenated serialized messages are one message with all their fields.
+  void AppendFields(const internal::v1::MetadataSnapshotPart& fields) {
+    CATAMARAN_CHECK(fields.AppendToString(&part_), "a record is far below protobuf's limit");
+  }
   void Append(std::optional<int64_t> total_records, const MetadataRevision* revision) {
     internal::v1::MetadataSnapshotPart part;
     if (revision != nullptr) part.set_revision(revision->value());
     if (total_records) part.set_total_records(*total_records);
-    part.AppendToString(&part_);
+    AppendFields(part);
   }
   void EndPart() {
     std::string bytes;

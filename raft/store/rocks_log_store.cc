@@ -22,6 +22,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/mutex.h"
+#include "base/versions/rocksdb.h"
 #include "raft/store/kv_log_store.h"
 #include "raft/store/rocks_latched_files.h"
 #include "raft/store/rocks_synced_mark.h"
@@ -167,7 +168,12 @@ rocksdb::ColumnFamilyOptions FamilyOptions(size_t memtable_bytes,
   // Rewrites no data because of its age.
   options.ttl = 0;
   options.periodic_compaction_seconds = 0;
+  // What RocksDB 7.8 writes by default. Newer ones have other defaults, and a store must open with
+  // every build.
+  options.level_compaction_dynamic_level_bytes = false;
   rocksdb::BlockBasedTableOptions table;
+  table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
   table.block_cache = cache;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
@@ -258,14 +264,14 @@ absl::Status Database::Open(Machine& machine, const std::string& path, Access ac
     opened.push_back(family);
   }
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* db = nullptr;
+  versions::OpenedRocksDb db = nullptr;
   const rocksdb::Status status =
       access == Access::kRead
           ? rocksdb::DB::OpenForReadOnly(options, path, descriptors, &handles, &db)
           : rocksdb::DB::Open(options, path, descriptors, &handles, &db);
   CATAMARAN_RETURN_IF_ERROR(access == Access::kRead ? ToStatus(path, status)
                                                     : ToWriteStatus(machine, path, status));
-  db_.reset(db);
+  db_ = std::unique_ptr<rocksdb::DB>(std::move(db));
   for (size_t i = 0; i < opened.size(); ++i) {
     families_[static_cast<size_t>(opened[i])] = handles[i];
   }

@@ -6,4 +6,4 @@ catamaran_test(
   DEPS catamaran_net catamaran_sim
   LABELS threads)
 catamaran_test(NAME base_test FOLDERS . batch DEPS catamaran_batch catamaran_sim)
-catamaran_test(NAME http_client_test FOLDERS http DEPS catamaran_net catamaran_sim_http cpp-httplib LABELS threads)
+catamaran_test(NAME http_client_test FOLDERS http DEPS catamaran_net catamaran_sim_http catamaran_httplib LABELS threads)

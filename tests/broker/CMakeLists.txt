@@ -8,13 +8,13 @@ catamaran_test(
   FOLDERS front/http peer
   SOURCES observe/metrics_test.cc process/threads_test.cc process/transaction_threads_test.cc
           process/mirror_threads_test.cc process/tier_threads_test.cc security/certificates_test.cc
-  DEPS catamaran_broker_process catamaran_raft_sim_store catamaran_sim cpp-httplib
+  DEPS catamaran_broker_process catamaran_raft_sim_store catamaran_sim catamaran_httplib
   LABELS threads
   GRPC)
 catamaran_test(
   NAME logins_test
   FOLDERS security/logins
-  DEPS catamaran_security cpp-httplib
+  DEPS catamaran_security catamaran_httplib
   LABELS threads)
 catamaran_test(NAME tier_test FOLDERS tier DEPS catamaran_net catamaran_sim_http catamaran_tier LABELS threads)
 catamaran_library(NAME catamaran_sim_source COLD mirror/sim_source.cc DEPS catamaran_mirror catamaran_sim)

@@ -1,7 +1,6 @@
 // Metadata from a disk or a member: the first byte chooses between a snapshot, records that are
 // replayed, and a message. Whatever they are, reading ends; what it accepts is an image that
 // rebuilds from its own records, or a message that means the same when it's sent on.
-#include <google/protobuf/stubs/logging.h>
 
 #include <cstdint>
 #include <memory>
@@ -9,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/versions/protobuf.h"
 #include "metadata/image/entry_codec.h"
 #include "metadata/image/replay.h"
 #include "metadata/service/call_codec.h"
@@ -65,9 +65,7 @@ void Replay(std::string_view bytes) {
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
-  // protobuf tells of every invalid string on stderr.
-  static const bool kQuiet = (google::protobuf::SetLogHandler(nullptr), true);
-  (void)kQuiet;
+  catamaran::versions::SilenceProtobuf();  // it tells of every invalid string
   std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
   switch (data[0] % 3) {
     case 0:

@@ -87,7 +87,7 @@ inline std::string WithCaller(const broker::Caller& caller, std::string_view req
   message.set_is_broker(caller.is_broker);
   std::string payload;
   AppendBigEndian<int32_t>(&payload, static_cast<int32_t>(message.ByteSizeLong()));
-  message.AppendToString(&payload);
+  CATAMARAN_CHECK(message.AppendToString(&payload), "a message can be encoded");
   payload.append(request);
   return payload;
 }

@@ -17,7 +17,7 @@ import tempfile
 
 # Who may include whom (ARCHITECTURE.md). A file belongs to its longest matching folder; a folder may always
 # include itself. "proto" stands for every generated header.
-BASE = ["base", "base/batch"]
+BASE = ["base", "base/batch", "base/versions"]
 METADATA = ["metadata/image", "metadata/controller", "metadata/service"]
 REPLICA = ["broker/metrics", "broker/clocks", "broker/peer", "broker/replica/core", "broker/replica/driver"]
 GROUPS = [
@@ -31,11 +31,12 @@ BELOW_SERVICES = [
     "broker/runtime", "broker/security", *REPLICA, *GROUPS, *METADATA, "schema", "storage", "proto", *BASE
 ]
 ARROWS = {
-    "base": [],
+    "base": ["base/versions"],
     "base/batch": ["base"],
+    "base/versions": ["base"],
     "schema": BASE,
     "raft/core": ["base"],
-    "raft/store": ["raft/core", "base"],
+    "raft/store": ["raft/core", "base", "base/versions"],
     "raft/driver": ["raft/core", "raft/store", "base"],
     "raft/recovery": ["raft/core", "raft/store", "base"],
     "storage": BASE,
@@ -137,7 +138,7 @@ ARROWS = {
 
 # Which folders may know a library. Folders inside a named one may too, unless they have a row in ARROWS.
 LIBRARIES = [
-    (r"rocksdb/", ["raft/store"]),
+    (r"rocksdb/", ["raft/store", "base/versions"]),
     (r"prometheus/", ["broker/observe"]),
     (r"boost/", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
@@ -149,7 +150,7 @@ LIBRARIES = [
     (r"nlohmann/", ["broker", "broker/front/console", "broker/security", "client/cli", "client/examples", "schema"]),
     (r"grpcpp/|grpc\+\+/|grpc/", [
         "broker", "broker/front/grpc", "broker/runtime", "client/rpc", "client/driver", "client/cli",
-        "client/examples"
+        "client/examples", "base/versions"
     ]),
     (r"zstd|lz4|snappy|zlib\.h", ["base/batch"]),
 ]
@@ -191,6 +192,9 @@ DETERMINISTIC = [
 # Requests get from a topic's name to the topic in one place, where the caller's permissions are checked.
 TOPIC_FINDERS = r"(->|\.)FindBy(Name|Id)\("
 TOPIC_FINDERS_BANNED = ["broker/service", "broker/queue/service", "broker/front"]
+
+# Only base/versions asks which version a library has.
+LIBRARY_VERSIONS = r"\b(GRPC_CPP_VERSION_\w+|GOOGLE_PROTOBUF_VERSION|ROCKSDB_M[A-Z]+OR|ABSL_LTS_RELEASE_\w+)\b"
 
 # A service takes and returns plain values, so it includes no generated message.
 PLAIN_VALUES = ["broker/service", "broker/queue/service"]
@@ -352,6 +356,9 @@ def check_cxx(root, path, text):
     if owner(path, TOPIC_FINDERS_BANNED):
         for match in re.finditer(TOPIC_FINDERS, code):
             yield Finding(path, line_of(code, match.start()), "topic-access", "use FindTopic (broker/service/access.h)")
+    if not owner(path, ["base/versions"]):
+        for match in re.finditer(LIBRARY_VERSIONS, code):
+            yield Finding(path, line_of(code, match.start()), "library-version", "move the difference to base/versions")
     if owner(path, PLAIN_VALUES):
         for match in re.finditer(r'\.pb\.h"', text):
             yield Finding(path, line_of(text, match.start()), "plain-values", "translate the message in a front")

@@ -55,6 +55,7 @@ VIOLATIONS = [
     ("include-arrow", "broker/service/admin/a.cc", '#include "broker/kafka_wire/wire.h"\n'),
     ("plain-values", "broker/service/a.h", '#pragma once\n#include "catamaran/v1/common.pb.h"\n'),
     ("one-router", "broker/front/api/a.cc", "RemoteCalls* calls;\n"),
+    ("library-version", "raft/store/a.cc", "#if ROCKSDB_MAJOR < 9\n#endif\n"),
     ("include-arrow", "broker/front/kafka/admin/a.cc", '#include "broker/front/api/handlers.h"\n'),
     ("include-arrow", "broker/front/kafka/admin/a.cc", '#include "catamaran/v1/common.pb.h"\n'),
     ("include-arrow", "broker/front/api/a.cc", '#include "raft/driver/raft_node.h"\n'),

@@ -25,6 +25,16 @@ bool ShutDownSocket(int descriptor, ino_t socket) {
   return SocketBehind(copy.get()) == socket && shutdown(copy.get(), SHUT_RDWR) == 0;
 }
 
+// Of a connection from which gRPC has read a call. A gRPC that doesn't read with the broker's
+// recvmsg() would take the limit away in silence, also by a mere update of a shared library.
+void CheckReadsWereCounted(int descriptor) {
+  static std::atomic<bool> was_told{false};
+  if (ReadsAllowed(descriptor) != kGrpcBytesBeforeLoginMax || was_told.exchange(true)) return;
+  Log(LogLevel::kError, "read_limit_missing",
+      "This build can't limit what gRPC reads from a connection before its login. Let only trusted "
+      "clients reach the gRPC ports, or use a build with a gRPC that the manual names.");
+}
+
 }  // namespace
 
 std::string PlainAddress(std::string address) {
@@ -123,6 +133,7 @@ absl::Status GrpcAcceptor::Identified(const Caller& caller) {
       if (is_renewed) known = caller;
       continue;
     }
+    if (connections_.count(caller.address) == 1) CheckReadsWereCounted(it->second.descriptor);
     CATAMARAN_RETURN_IF_ERROR(it->second.pass->LogIn(caller));
     it->second.caller = caller;
     Identify(it->second);

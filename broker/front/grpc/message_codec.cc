@@ -69,7 +69,7 @@ RequestSize SizeOf(const MessageSizes& sizes, grpc::ByteBuffer* bytes) {
 
 absl::Status Decode(grpc::ByteBuffer* bytes, google::protobuf::Message* request) {
   if (MessageTraits::Deserialize(bytes, request).ok()) return absl::OkStatus();
-  const std::string& name = request->GetDescriptor()->full_name();
+  const std::string name(request->GetDescriptor()->full_name());
   return MakeError(
       Reason::kInvalidArgument,
       absl::StrCat("The request isn't a valid ", name,

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "base/versions/grpc.h"
 #include "broker/front/admission.h"
 #include "broker/front/api/waiting_read.h"
 #include "broker/front/grpc/acceptor.h"
@@ -153,6 +154,7 @@ class RpcServerImpl final : public RpcServer {
     builder->AddChannelArgument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kLookaheadBytes);
     builder->AddChannelArgument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kFrameBytesMax);
     builder->AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, kMetadataBytesMax);
+    builder->AddChannelArgument(versions::kGrpcMetadataBytesHardMax, kMetadataBytesMax);
     builder->AddChannelArgument(GRPC_ARG_HTTP2_BDP_PROBE, 1);
     builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
     // A client whose machine is gone says nothing, and may hold partitions of a group meanwhile.

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/error.h"
 #include "broker/routing/wire_error.h"
 #include "google/protobuf/any.pb.h"
@@ -45,12 +46,12 @@ std::string Details(const absl::Status& status, const std::string& message,
     if (key == kRetryDelayKey) continue;
     (*info.mutable_metadata())[key] = Truncate(value, kMetadataValueBytesMax);
   }
-  rpc.add_details()->PackFrom(info);
+  CATAMARAN_CHECK(rpc.add_details()->PackFrom(info), "a detail is small");
   if (int64_t delay = RetryDelayMs(status); delay > 0) {
     google::rpc::RetryInfo retry;
     retry.mutable_retry_delay()->set_seconds(delay / 1'000);
     retry.mutable_retry_delay()->set_nanos(static_cast<int32_t>(delay % 1'000) * 1'000'000);
-    rpc.add_details()->PackFrom(retry);
+    CATAMARAN_CHECK(rpc.add_details()->PackFrom(retry), "a detail is small");
   }
   return rpc.SerializeAsString();
 }

@@ -2,38 +2,28 @@
 
 #include <string>
 
-#include "base/check.h"
 #include "base/mutex.h"
+#include "base/versions/grpc.h"
 #include "grpc/grpc.h"
 #include "grpc/grpc_security.h"
+#include "grpcpp/security/server_credentials.h"
 
 namespace catamaran::broker {
 namespace {
 
-// gRPC's C++ interface can only follow files. Its C interface asks before each handshake.
-class FollowingCredentials final : public grpc::ServerCredentials {
+// Gives one port of gRPC the current certificate. gRPC's C++ interface can only follow files, but
+// its C interface asks before each handshake. Thread-safe.
+class CertificateFetcher {
  public:
-  explicit FollowingCredentials(const TlsSource* source)
-      : source_(source),
-        request_(Request()),
-        native_(grpc_ssl_server_credentials_create_with_options(
-            grpc_ssl_server_credentials_create_options_using_config_fetcher(request_, Fetch,
-                                                                            this))) {}
-  ~FollowingCredentials() override { grpc_server_credentials_release(native_); }
+  explicit CertificateFetcher(const TlsSource* source) : source_(source), request_(Request()) {}
 
-  void SetAuthMetadataProcessor(const std::shared_ptr<grpc::AuthMetadataProcessor>&) override {
-    CATAMARAN_CHECK(false, "the broker identifies callers itself");
+  // This object must outlive them. Call it once.
+  grpc_server_credentials* MakeCredentials() {
+    return grpc_ssl_server_credentials_create_with_options(
+        grpc_ssl_server_credentials_create_options_using_config_fetcher(request_, Fetch, this));
   }
 
  private:
-  int AddPortToServer(const std::string& address, grpc_server* server) override {
-    {
-      MutexLock lock(&mu_);
-      CATAMARAN_CHECK(given_ == nullptr, "each port has credentials of its own");
-    }
-    return grpc_server_add_http2_port(server, address.c_str(), native_);
-  }
-
   grpc_ssl_client_certificate_request_type Request() const {
     return source_->Current()->material().authorities.empty()
                ? GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE
@@ -41,8 +31,8 @@ class FollowingCredentials final : public grpc::ServerCredentials {
   }
 
   static grpc_ssl_certificate_config_reload_status Fetch(
-      void* credentials, grpc_ssl_server_certificate_config** config) {
-    auto* const self = static_cast<FollowingCredentials*>(credentials);
+      void* fetcher, grpc_ssl_server_certificate_config** config) {
+    auto* const self = static_cast<CertificateFetcher*>(fetcher);
     const std::shared_ptr<const TlsContext> current = self->source_->Current();
     MutexLock lock(&self->mu_);
     if (current == self->given_) return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
@@ -60,13 +50,13 @@ class FollowingCredentials final : public grpc::ServerCredentials {
   const grpc_ssl_client_certificate_request_type request_;
   Mutex mu_;
   std::shared_ptr<const TlsContext> given_ ABSL_GUARDED_BY(mu_);  // to gRPC
-  grpc_server_credentials* const native_;
 };
 
 }  // namespace
 
 std::shared_ptr<grpc::ServerCredentials> MakeTlsCredentials(const TlsSource* source) {
-  return std::make_shared<FollowingCredentials>(source);
+  const auto fetcher = std::make_shared<CertificateFetcher>(source);
+  return versions::WrapServerCredentials(fetcher->MakeCredentials(), fetcher);
 }
 
 }  // namespace catamaran::broker

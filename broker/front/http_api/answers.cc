@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/protobuf.h"
 #include "broker/routing/wire_error.h"
 #include "google/protobuf/util/json_util.h"
 #include "google/protobuf/util/type_resolver_util.h"
@@ -60,9 +61,9 @@ absl::StatusOr<std::string> RequestFromJson(const google::protobuf::Descriptor& 
   std::string why = "it isn't one JSON object";
   if (std::string_view rest = json; IsJson(json) && TakeJsonValue(&rest).starts_with('{')) {
     const auto read =
-        protobuf::util::JsonToBinaryString(types, "/" + type.full_name(), json, &wire);
+        protobuf::util::JsonToBinaryString(types, Cat("/", type.full_name()), json, &wire);
     if (read.ok()) return wire;
-    why = Shown(read.message().substr(0, 300).ToString());
+    why = Shown(std::string(read.message().substr(0, 300)));
   }
   return MakeError(Reason::kInvalidArgument, Cat("The body isn't a valid ", type.full_name(), ": ",
                                                  why, " (/api/openapi.json describes it)."));
@@ -70,7 +71,7 @@ absl::StatusOr<std::string> RequestFromJson(const google::protobuf::Descriptor& 
 
 std::string JsonOf(const google::protobuf::Message& message) {
   google::protobuf::util::JsonPrintOptions options;
-  options.always_print_primitive_fields = true;
+  versions::PrintDefaults(&options);
   options.preserve_proto_field_names = true;
   std::string json;
   if (google::protobuf::util::MessageToJsonString(message, &json, options).ok()) return json;

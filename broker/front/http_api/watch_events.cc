@@ -84,7 +84,9 @@ void ServeWatch(Exchange exchange, const std::string& request) {
   absl::StatusOr<StreamCredit> credit = exchange.web->AdmitStream(exchange.caller);
   if (!credit.ok()) return exchange.Fail(credit.status());
   v1::WatchMetadataRequest parsed;
-  parsed.ParseFromString(request);
+  if (!parsed.ParseFromString(request)) {
+    return exchange.Fail(MakeError(Reason::kInvalidArgument, "The request isn't a valid watch."));
+  }
   auto watch = exchange.web->handlers.cluster->WatchMetadata({.caller = exchange.caller}, parsed);
   if (!watch.ok()) return exchange.Fail(watch.status());
   const auto events =

@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <type_traits>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -32,7 +33,7 @@ AnyMessage ToAnyMessage(Response response) {
 }
 AnyMessage ToAnyMessage(const FetchAnswer& answer) {
   auto response = std::make_unique<v1::FetchBatchesResponse>();
-  response->ParseFromString(answer.SerializeAsString());
+  std::ignore = response->ParseFromString(answer.SerializeAsString());  // we have encoded it
   return response;
 }
 

@@ -173,7 +173,7 @@ class Transactions::Writing : public std::enable_shared_from_this<Writing> {
     if (!begun.ok()) return reply_(begun.status());
     if (const auto* first_answer = std::get_if<std::string>(&*begun)) {
       v1::TransactResponse stored;
-      stored.ParseFromString(*first_answer);
+      if (!stored.ParseFromString(*first_answer)) stored.Clear();  // it has committed all the same
       answer_ = FromMessage(MapStoredAnswer, std::move(stored)).value_or(TransactAnswer());
       answer_.duplicate = true;
       return reply_(std::move(answer_));

@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,6 +25,16 @@ constexpr size_t kTailBytes = 16u << 10;
 // After SIGKILL, only the kernel still has work to do.
 constexpr Duration kKillGrace = std::chrono::seconds(5);
 constexpr int kExecFailed = 127;
+
+// Linux has these from 5.1 to 5.11 on, and the oldest C library that we build for lacks their
+// names. The numbers are the same on x86-64 and arm64.
+constexpr long kPidfdSendSignal = 424;
+constexpr long kPidfdOpen = 434;
+constexpr long kCloseRange = 436;
+constexpr unsigned kCloseRangeOnExec = 1U << 2;
+// For a kernel without them.
+constexpr int kInheritedDescriptorsMax = 1 << 16;
+constexpr int kLookForEndMs = 10;
 
 std::string BootId() {
   std::ifstream file("/proc/sys/kernel/random/boot_id");
@@ -82,7 +91,11 @@ struct ChildPlan {
     dup2(plan.log, STDERR_FILENO);
   }
   // Closes descriptors that this process has inherited: the child must not get them.
-  close_range(STDERR_FILENO + 1, UINT_MAX, CLOSE_RANGE_CLOEXEC);
+  if (syscall(kCloseRange, STDERR_FILENO + 1, UINT_MAX, kCloseRangeOnExec) != 0) {
+    for (int fd = STDERR_FILENO + 1; fd < kInheritedDescriptorsMax; ++fd) {
+      fcntl(fd, F_SETFD, FD_CLOEXEC);
+    }
+  }
   if (plan.keep >= 0) fcntl(plan.keep, F_SETFD, 0);
   if (chdir(plan.directory) == 0) execve(plan.program, plan.arguments, plan.environment);
   const int error = errno;
@@ -102,9 +115,7 @@ std::vector<char*> PointersTo(std::vector<std::string>& words) {
   return pointers;
 }
 
-Descriptor OpenPidfd(int pid) {
-  return Descriptor(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
-}
+Descriptor OpenPidfd(int pid) { return Descriptor(static_cast<int>(syscall(kPidfdOpen, pid, 0))); }
 
 }  // namespace
 
@@ -158,9 +169,7 @@ std::optional<Process> Process::Open(const ProcessId& id) {
   if (id.pid <= 0) return std::nullopt;
   Descriptor fd = OpenPidfd(id.pid);
   // Checked after opening the descriptor, so both refer to the same process.
-  if (!fd.is_open() || StartTicksOf(id.pid) != id.start_ticks || BootId() != id.boot_id) {
-    return std::nullopt;
-  }
+  if (StartTicksOf(id.pid) != id.start_ticks || BootId() != id.boot_id) return std::nullopt;
   return Process(id, std::move(fd));
 }
 
@@ -168,6 +177,12 @@ bool Process::WaitForEnd(Duration timeout) const {
   const MonotonicTime deadline = SystemClock().Now() + timeout;
   while (true) {
     const Duration left = std::max(deadline - SystemClock().Now(), Duration(0));
+    if (!fd_.is_open()) {
+      if (StartTicksOf(id_.pid) != id_.start_ticks) return true;
+      if (left == Duration(0)) return false;
+      poll(nullptr, 0, kLookForEndMs);
+      continue;
+    }
     pollfd wait{fd_.get(), POLLIN, 0};
     const int ready = poll(&wait, 1, static_cast<int>(left / std::chrono::milliseconds(1)));
     if (ready >= 0 || errno != EINTR) return ready > 0;
@@ -175,7 +190,11 @@ bool Process::WaitForEnd(Duration timeout) const {
 }
 
 void Process::Signal(int number) const {
-  syscall(SYS_pidfd_send_signal, fd_.get(), number, nullptr, 0);
+  if (fd_.is_open()) {
+    syscall(kPidfdSendSignal, fd_.get(), number, nullptr, 0);
+  } else if (!HasEnded()) {
+    kill(id_.pid, number);
+  }
 }
 
 std::vector<int> EndAll(const std::vector<Process>& processes, Duration grace) {

@@ -40,7 +40,8 @@ struct SpawnRequest {
 // from a thread that lives as long as the child should, because end_with_us depends on that thread.
 absl::StatusOr<ProcessId> Spawn(const SpawnRequest& request);
 
-// A process that is running, or has ended since Open. Never refers to another process.
+// A process that is running, or has ended since Open. Never refers to another process. Before
+// Linux 5.3 that has a gap: a pid could be reused between a look at its start time and a signal.
 class Process {
  public:
   // nullopt: it has ended.
@@ -56,7 +57,7 @@ class Process {
   Process(ProcessId id, Descriptor fd) : id_(std::move(id)), fd_(std::move(fd)) {}
 
   ProcessId id_;
-  Descriptor fd_;
+  Descriptor fd_;  // a pidfd, if the kernel has them
 };
 
 // Sends SIGTERM to all, and kills those that haven't ended after `grace`. Returns the pids of the

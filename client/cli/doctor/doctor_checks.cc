@@ -172,21 +172,39 @@ Findings JudgeIdentity(const DoctorFacts& facts) {
   return findings;
 }
 
-Findings JudgeVersions(const DoctorFacts& facts) {
+// Each version that brokers have told. If there are several, with these brokers: "0.1.0 (1, 2)".
+std::vector<std::string> VersionsOfBrokers(const DoctorFacts& facts,
+                                           std::string client::ClusterDescription::*field) {
   if (!facts.cluster.has_value()) return {};
   std::map<std::string, std::vector<std::string>> by_version;
   for (const BrokerFacts& broker : facts.cluster->brokers) {
     if (!broker.answer.cluster.has_value()) continue;
-    by_version[broker.answer.cluster->version].push_back(Number(broker.id.value()));
+    const std::string& version = (*broker.answer.cluster).*field;
+    by_version[version.empty() ? "unknown" : version].push_back(Number(broker.id.value()));
   }
-  if (by_version.empty()) return {};
-  if (by_version.size() == 1) return {Ok("", by_version.begin()->first)};
-  std::vector<std::string> parts;
+  std::vector<std::string> found;
   for (const auto& [version, brokers] : by_version) {
-    parts.push_back(Cat(version, " (", Names(brokers), ")"));
+    found.push_back(by_version.size() == 1 ? version : Cat(version, " (", Names(brokers), ")"));
   }
-  return {Warning("", Join(parts, ", "),
+  return found;
+}
+
+Findings JudgeVersions(const DoctorFacts& facts) {
+  const auto found = VersionsOfBrokers(facts, &client::ClusterDescription::version);
+  if (found.empty()) return {};
+  if (found.size() == 1) return {Ok("", found[0])};
+  return {Warning("", Join(found, ", "),
                   "Finish the upgrade, so that all brokers run the same version.")};
+}
+
+// Never a warning: builds can be mixed, and Debian's packages have no other gRPC.
+Findings JudgeGrpcVersions(const DoctorFacts& facts) {
+  const auto found = VersionsOfBrokers(facts, &client::ClusterDescription::grpc_version);
+  if (found.empty()) return {};
+  const bool has_holes = std::any_of(found.begin(), found.end(), [](const std::string& version) {
+    return version.starts_with("1.51.");
+  });
+  return {Ok("", Cat(Join(found, ", "), has_holes ? "; 1.51 has known holes (SECURITY.md)" : ""))};
 }
 
 // ---- permissions ----
@@ -343,6 +361,7 @@ const std::vector<Check>& DoctorChecks() {
       {"reachable", JudgeReachable},
       {"identity", JudgeIdentity},
       {"version", JudgeVersions},
+      {"grpc-version", JudgeGrpcVersions},
       {"broker-state", nullptr},
       {"quorum-leader", JudgeLeader},
       {"quorum-voters", nullptr},

@@ -6,6 +6,7 @@
 
 #include <memory>
 
+#include "base/net/host_openssl.h"
 #include "client/cli/doctor/prober.h"
 #include "client/cli/text.h"
 
@@ -16,8 +17,8 @@ std::optional<std::string> CertificateTroubleAt(const std::string& address,
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()),
                                                                   SSL_CTX_free);
   if (context == nullptr) return std::nullopt;
-  tls.ca_file.empty() ? SSL_CTX_set_default_verify_paths(context.get())
-                      : SSL_CTX_load_verify_file(context.get(), tls.ca_file.c_str());
+  tls.ca_file.empty() ? TrustHostAuthorities(context.get())
+                      : SSL_CTX_load_verify_file(context.get(), tls.ca_file.c_str()) == 1;
   const std::unique_ptr<SSL, decltype(&SSL_free)> ssl(SSL_new(context.get()), SSL_free);
   const int socket = ssl == nullptr ? -1 : ConnectTo(address, timeout);
   if (socket < 0) return std::nullopt;

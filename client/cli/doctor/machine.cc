@@ -37,7 +37,7 @@ std::string FileSystemName(const std::string& path) {
   if (statfs(path.c_str(), &facts) != 0) return "";
   // Only file systems that are unsuitable for a broker.
   if (facts.f_type == TMPFS_MAGIC || facts.f_type == RAMFS_MAGIC) return "tmpfs";
-  if (facts.f_type == FUSE_SUPER_MAGIC) return "fuse";
+  if (facts.f_type == 0x65735546) return "fuse";  // older headers lack FUSE_SUPER_MAGIC
   return facts.f_type == NFS_SUPER_MAGIC ? "nfs" : "";
 }
 

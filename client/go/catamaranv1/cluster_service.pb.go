@@ -851,7 +851,9 @@ type GetClusterInfoResponse struct {
 	// Limits that a client should know.
 	Limits *Limits `protobuf:"bytes,9,opt,name=limits,proto3" json:"limits,omitempty"`
 	// The cluster's feature level (see FinalizeUpgrade).
-	FeatureLevel  int32 `protobuf:"varint,10,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	FeatureLevel int32 `protobuf:"varint,10,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
+	// Version of the gRPC library in the answering broker, such as "1.51.1". Empty before 0.5.0.
+	GrpcVersion   string `protobuf:"bytes,11,opt,name=grpc_version,json=grpcVersion,proto3" json:"grpc_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -954,6 +956,13 @@ func (x *GetClusterInfoResponse) GetFeatureLevel() int32 {
 		return x.FeatureLevel
 	}
 	return 0
+}
+
+func (x *GetClusterInfoResponse) GetGrpcVersion() string {
+	if x != nil {
+		return x.GrpcVersion
+	}
+	return ""
 }
 
 // Limits that a client should know.
@@ -2648,7 +2657,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x0eBrokerListener\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"\x17\n" +
-	"\x15GetClusterInfoRequest\"\xfc\x02\n" +
+	"\x15GetClusterInfoRequest\"\x9f\x03\n" +
 	"\x16GetClusterInfoResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
@@ -2662,7 +2671,8 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\aversion\x18\b \x01(\tR\aversion\x12,\n" +
 	"\x06limits\x18\t \x01(\v2\x14.catamaran.v1.LimitsR\x06limits\x12#\n" +
 	"\rfeature_level\x18\n" +
-	" \x01(\x05R\ffeatureLevel\"\\\n" +
+	" \x01(\x05R\ffeatureLevel\x12!\n" +
+	"\fgrpc_version\x18\v \x01(\tR\vgrpcVersion\"\\\n" +
 	"\x06Limits\x12*\n" +
 	"\x11request_bytes_max\x18\x01 \x01(\x03R\x0frequestBytesMax\x12&\n" +
 	"\x0fbatch_bytes_max\x18\x02 \x01(\x03R\rbatchBytesMax\"h\n" +

@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "base/batch/filter.h"
 #include "base/text.h"
+#include "base/versions/abseil.h"
 #include "tests/base/batch/old_entries.h"
 
 namespace catamaran {
@@ -89,7 +90,7 @@ TEST(OldFormatsTest, ReadsWhatKafkaHasWritten) {
        "3c78010028034e000056005053c0b63e3b09000002002003eb5f001f645f002850787878787800000000"},
   };
   for (const auto& [text, hex] : kSegments)
-    EXPECT_EQ(ConvertedText(absl::HexStringToBytes(hex)), text);
+    EXPECT_EQ(ConvertedText(versions::BytesOfHex(hex)), text);
 }
 
 TEST(OldFormatsTest, StopsAtWhatItCannotProve) {

@@ -2,7 +2,9 @@
 // simulation.
 #define CPPHTTPLIB_OPENSSL_SUPPORT  // as the library was built
 #define CPPHTTPLIB_ZLIB_SUPPORT
+#if __has_include(<brotli/decode.h>)
 #define CPPHTTPLIB_BROTLI_SUPPORT
+#endif
 #include <httplib.h>
 
 #include "base/error.h"

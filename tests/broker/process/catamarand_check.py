@@ -206,7 +206,7 @@ class CatamarandTest(unittest.TestCase):
 
     def test_texts(self):
         self.assertIn("--ports-file", run("--help").stdout)
-        self.assertRegex(run("--version").stdout, r"^catamarand \d+\.\d+\.\d+\n$")
+        self.assertRegex(run("--version").stdout, r"^catamarand \d+\.\d+\.\d+\ngRPC 1\.\d+\.\d+\n$")
         printed = run("--print-config", "--limits.calls=9", env={"CATAMARAN_NODE_RACK": "r"})
         self.assertEqual(printed.returncode, 0)
         self.assertIn("calls = 9  # flag --limits.calls", printed.stdout)

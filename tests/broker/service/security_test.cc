@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "base/versions/message_text.h"
 #include "broker/security/acl_authorizer.h"
 #include "broker/security/scram.h"
 #include "broker/service/access.h"
@@ -44,7 +45,7 @@ class SecurityServiceTest : public testing::Test {
     EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &request)) << text;
     const auto answer = broker_.Await<Response>(
         [&](auto reply) { (api->*handler)({.caller = caller}, request, std::move(reply)); });
-    if (answer.ok()) return answer->ShortDebugString();
+    if (answer.ok()) return versions::OneLineText(*answer);
     return Cat(ReasonName(ReasonOf(answer.status())), ": ", answer.status().message());
   }
   void AllowAda(const std::string& operation, const std::string& resource,

@@ -123,7 +123,8 @@ class ThreeBrokersTest(DevTest):
         checks = self.checks("--data", str(self.directory))
         self.assertNotIn("failure", checks.values())
         self.assertEqual(checks["replication", ""], "ok")
-        for check in ("identity", "version", "broker-state", "quorum-leader", "quorum-voters", "partitions"):
+        for check in ("identity", "version", "grpc-version", "broker-state", "quorum-leader", "quorum-voters",
+                      "partitions"):
             self.assertEqual(checks[check, ""], "ok", check)
         for check in ("reachable", "advertised-name"):
             self.assertEqual([checks[check, f"broker {id}"] for id in (1, 2, 3)], ["ok"] * 3, check)

@@ -255,6 +255,17 @@ TEST(DoctorChecksTest, VersionsDiffer) {
   EXPECT_EQ(Only(facts, "version").found, "0.1.0 (1, 2), 0.2.0 (3)");
 }
 
+TEST(DoctorChecksTest, NamesEachGrpcAndItsHoles) {
+  DoctorFacts facts = Healthy();
+  for (BrokerFacts& broker : facts.cluster->brokers) broker.answer.cluster->grpc_version = "1.83.1";
+  EXPECT_EQ(Only(facts, "grpc-version").found, "1.83.1");
+  facts.cluster->brokers[1].answer.cluster->grpc_version = "1.51.1";
+  facts.cluster->brokers[2].answer.cluster->grpc_version = "";
+  EXPECT_EQ(Only(facts, "grpc-version").found,
+            "1.51.1 (2), 1.83.1 (1), unknown (3); 1.51 has known holes (SECURITY.md)");
+  EXPECT_EQ(Only(facts, "grpc-version").level, Level::kOk);
+}
+
 TEST(DoctorChecksTest, NoLeader) {
   DoctorFacts facts = Healthy();
   facts.cluster->diagnosis = {{"quorum-leader", "", CheckLevel::kFailure, "I know none."}};

@@ -477,7 +477,7 @@ class OtherTest(WithBroker):
         self.assertEqual(asked.stdout, b"completed-topic\ncompleted-topic\nall\n")
 
     def test_version(self):
-        self.assertRegex(self.run_cli("version").stdout.decode(), r"^catamaran \d+\.\d+\.\d+\n$")
+        self.assertRegex(self.run_cli("version").stdout.decode(), r"^catamaran \d+\.\d+\.\d+\ngRPC 1\.\d+\.\d+\n$")
 
 
 class FullDiskTest(unittest.TestCase):

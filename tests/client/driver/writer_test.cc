@@ -23,7 +23,7 @@ grpc::Status Refusal(Reason reason, const std::string& metadata_key = "", int va
   info.set_reason(std::string(ReasonName(reason)));
   if (!metadata_key.empty()) (*info.mutable_metadata())[metadata_key] = std::to_string(value);
   google::rpc::Status details;
-  details.add_details()->PackFrom(info);
+  EXPECT_TRUE(details.add_details()->PackFrom(info));
   return {grpc::StatusCode::ABORTED, info.reason(), details.SerializeAsString()};
 }
 

@@ -27,7 +27,7 @@ grpc::Status LoginError(const char* reason) {
   info.set_domain("catamaran");
   info.set_reason(reason);
   google::rpc::Status details;
-  details.add_details()->PackFrom(info);
+  EXPECT_TRUE(details.add_details()->PackFrom(info));
   return {grpc::StatusCode::UNAUTHENTICATED, "Not you.", details.SerializeAsString()};
 }
 

@@ -63,8 +63,8 @@ grpc::Status WithInfo(const std::string& reason, const std::string& domain) {
   google::rpc::RetryInfo retry;
   retry.mutable_retry_delay()->set_seconds(2);
   google::rpc::Status details;
-  details.add_details()->PackFrom(info);
-  details.add_details()->PackFrom(retry);
+  EXPECT_TRUE(details.add_details()->PackFrom(info));
+  EXPECT_TRUE(details.add_details()->PackFrom(retry));
   return grpc::Status(grpc::StatusCode::OUT_OF_RANGE, "too low", details.SerializeAsString());
 }
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "base/text.h"
+#include "base/versions/abseil.h"
 #include "schema/formats.h"
 
 namespace catamaran::schema {
@@ -20,7 +21,7 @@ class Driver {
       const absl::StatusOr<std::string> bytes = writer_->FromJson(parts[1], "");
       return bytes.ok() ? absl::BytesToHexString(*bytes) : bytes;
     }
-    const std::string bytes = absl::HexStringToBytes(ToAbsl(parts[1]));
+    const std::string bytes = versions::BytesOfHex(parts[1]);
     if (absl::Status status = writer_->Check({.bytes = bytes}); !status.ok()) return status;
     return writer_->ToJson({.bytes = bytes});
   }

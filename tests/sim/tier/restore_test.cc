@@ -2,6 +2,7 @@
 #include <cstdlib>
 
 #include "base/batch/marker.h"
+#include "base/versions/message_text.h"
 #include "broker/mirror/service/mirrors.h"
 #include "broker/service/schemas/drafts.h"
 #include "metadata/image/schema_rules.h"
@@ -73,7 +74,7 @@ class TierRestoreTest : public TieringFixture {
           return Cat("lost ", each.lost().first_offset(), "-", each.lost().last_offset());
       }
     }
-    return response_.ShortDebugString();
+    return versions::OneLineText(response_);
   }
   std::string Accept(int64_t revision) {
     request_.set_accept_loss_revision(revision);

@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/grpc.h"
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/health_convert.h"
 #include "broker/front/api/proto_convert.h"
@@ -102,6 +103,7 @@ void ClusterApi::GetClusterInfo(const CallContext& call, v1::GetClusterInfoReque
   response.set_partition_count(partitions);
   response.set_revision(image->revision().value());
   response.set_version(context_->version);
+  response.set_grpc_version(versions::GrpcVersion());
   response.mutable_limits()->set_request_bytes_max(
       static_cast<int64_t>(context_->limits.request_bytes_max));
   response.mutable_limits()->set_batch_bytes_max(metadata::kMaxMessageBytesLimit);

@@ -2,6 +2,7 @@
 // broker/mirror/service/admin.h does the rest.
 #pragma once
 
+#include "base/versions/message_text.h"
 #include "broker/front/api/handlers.h"
 #include "broker/mirror/service/admin.h"
 
@@ -23,7 +24,7 @@ void ServeMirrorChange(const ServiceContext* context, const CallContext& call,
                        std::string_view action, const Request& request, Reply<Response> reply,
                        Serve serve) {
   mirror::MirrorChange::Begin(
-      context, call, action, request.ShortDebugString(), std::move(reply),
+      context, call, action, versions::OneLineText(request), std::move(reply),
       [request, serve](const mirror::MirrorChange& change, Reply<Response> admitted) {
         serve(change, request, std::move(admitted));
       });

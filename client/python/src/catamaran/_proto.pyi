@@ -1769,6 +1769,7 @@ class GetClusterInfoResponse(Message):
     @property
     def limits(self) -> Limits: ...
     feature_level: int
+    grpc_version: str
     def __init__(
         self,
         *,
@@ -1782,6 +1783,7 @@ class GetClusterInfoResponse(Message):
         version: str | None = ...,
         limits: Limits | None = ...,
         feature_level: int | None = ...,
+        grpc_version: str | None = ...,
     ) -> None: ...
 
 class Limits(Message):

@@ -7,6 +7,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/message_text.h"
 #include "broker/replica/core/replica_limits.h"
 #include "broker/service/admin/work_findings.h"
 #include "google/protobuf/text_format.h"
@@ -82,17 +83,17 @@ TEST_F(TransactTest, ARetryGetsTheFirstAnswerEvenIfItsTopicIsGone) {
       To("t", "a") + To("small", "b") + To("t", "c") + Processed(0, 7) + "state: 's'";
   auto first = Transact(1, request);
   ASSERT_TRUE(first.ok()) << first.status();
-  EXPECT_EQ(first->ShortDebugString(),
+  EXPECT_EQ(versions::OneLineText(*first),
             "partitions { topic: \"small\" } partitions { topic: \"t\" last_offset: 1 }");
   EXPECT_EQ(Committed(), 7);
   ASSERT_TRUE(broker_.DeleteTopic("small").ok());
   broker_.Kill();
   ASSERT_TRUE(broker_.Start().ok());
   first->set_duplicate(true);
-  EXPECT_EQ(Transact(1, request)->ShortDebugString(), first->ShortDebugString());
+  EXPECT_EQ(versions::OneLineText(*Transact(1, request)), versions::OneLineText(*first));
   EXPECT_EQ(Outcome(1, To("t", "other")), "VERSION_MISMATCH");
   EXPECT_EQ(Outcome(2, request), "UNKNOWN_TOPIC");
-  EXPECT_EQ(Call(&TransactionApi::GetWriter, "writer: 'w'")->ShortDebugString(),
+  EXPECT_EQ(versions::OneLineText(*Call(&TransactionApi::GetWriter, "writer: 'w'")),
             "sequence: 1 state: \"s\"");
   EXPECT_EQ(Read("t"), (Values{"a", "c"}));
 }
@@ -136,7 +137,7 @@ TEST_F(TransactTest, BatchesThatFindTheirPartitionFullWaitAndAbortNothing) {
   });
   ASSERT_TRUE(written.ok()) << written.status();
   EXPECT_GT(broker_.counters().Get(Counter::kProduceErrors), 0) << "the partition was full";
-  EXPECT_EQ(written->partitions(0).ShortDebugString(), "topic: \"large\" last_offset: 10");
+  EXPECT_EQ(versions::OneLineText(written->partitions(0)), "topic: \"large\" last_offset: 10");
   EXPECT_EQ(broker_.counters().Get(Counter::kTransactionsAborted), 0);
   EXPECT_EQ(Read("t"), Values{"beside"});
 }

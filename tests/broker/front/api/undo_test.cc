@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/message_text.h"
 #include "gmock/gmock.h"
 #include "google/protobuf/text_format.h"
 #include "gtest/gtest.h"
@@ -52,7 +53,7 @@ class UndoTest : public testing::Test {
   template <class Api, class Method>
   std::string Ask(Api* handlers, Method method, const std::string& text) {
     const auto answer = Call(handlers, method, text);
-    return answer.ok() ? "OK " + answer->ShortDebugString()
+    return answer.ok() ? "OK " + versions::OneLineText(*answer)
                        : std::string(ReasonName(ReasonOf(answer.status())));
   }
   std::string Delete() { return Ask(api().topics, &TopicApi::DeleteTopic, "name: 't'"); }

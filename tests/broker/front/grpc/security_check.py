@@ -128,6 +128,26 @@ class LoginTest(Fixture):
         for bad in (certificates.Authority(self.directory, "other").issue("bob"), self.authority.issue("old", days=-1)):
             self.assertIn(self.client(ca=self.ca, identity=bad).reason("Login"), ("UNAVAILABLE", "UNAUTHENTICATED"))
 
+    def test_a_refused_certificate_is_audited_once_with_its_reason(self):
+        audit = self.directory / "audit"
+        self.start_closed(f"--audit.file={audit}")
+        self.client(ca=self.ca, identity=self.authority.issue("bob")).call("Login")
+        expired = self.authority.issue("old", days=-1)
+        context = ssl.create_default_context(cafile=self.ca)
+        context.set_alpn_protocols(["h2"])
+        context.load_cert_chain(expired.certificate, expired.key)
+        with (self.assertRaises(OSError),
+              context.wrap_socket(self.broker.connect("client"), server_hostname="localhost") as connection):
+            if not connection.recv(1):
+                raise ConnectionResetError
+
+        def refusals():
+            return [event for event in brokers.json_lines(audit.read_text()) if event["outcome"] != "ok"]
+
+        self.assertEqual([(event["action"], event["reason"]) for event in brokers.wait_for("the refusal", refusals)],
+                         [("login", "UNAUTHENTICATED")])
+        self.assertIn("certificate has expired", audit.read_text())
+
     def test_a_client_that_names_another_caller_gains_nothing(self):
         self.start_closed()
         self.user("ada")
@@ -141,6 +161,12 @@ class LoginTest(Fixture):
         self.start_closed()
         token = ("authorization", "Bearer " + "x" * 30_000)
         self.assertEqual(self.client(token, ca=self.ca).reason("ListUsers"), "UNAUTHENTICATED")
+
+    def test_larger_headers_never_do(self):
+        self.start_closed()
+        for _ in range(5):
+            client = self.client(("authorization", "Bearer " + "x" * 42_000), ca=self.ca)
+            self.assertEqual(client.reason("ListUsers"), "RESOURCE_EXHAUSTED")
 
     def test_connections_without_a_valid_call_are_closed(self):
         self.start_closed("--limits.login_timeout_ms=3s", "--tls.client=optional")
@@ -170,6 +196,8 @@ class LoginTest(Fixture):
                 answers += more
         self.assertLessEqual(answers.count(acknowledgment) * len(settings), 80 << 10)
         self.assertIn(acknowledgment, answers)
+        self.admin.call("ListUsers")
+        self.assertNotIn("read_limit_missing", self.broker.log())
 
     def test_a_connection_has_few_open_health_checks(self):
         self.start_closed("--limits.login_timeout_ms=120s")

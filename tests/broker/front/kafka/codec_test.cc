@@ -11,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "base/text.h"
 #include "base/transport.h"
+#include "base/versions/abseil.h"
 #include "broker/kafka_wire/admin.h"
 #include "broker/kafka_wire/discovery.h"
 #include "broker/kafka_wire/groups.h"
@@ -61,7 +62,7 @@ void Pass(Wire& from, Wire& to) {
   message.Transfer(to);
 }
 
-Buffer FromHex(const std::string& hex) { return Buffer::FromString(absl::HexStringToBytes(hex)); }
+Buffer FromHex(const std::string& hex) { return Buffer::FromString(versions::BytesOfHex(hex)); }
 
 class GoldenTest : public ::testing::Test {
  protected:
