@@ -48,6 +48,9 @@ readonly STAGES=(
   "buckets:the client for object stores, and tiered topics under its failures, with MinIO and SeaweedFS"
   "upgrade:builds the latest release from git, and upgrades a cluster from it under load"
   "kubernetes:the image, the chart and the manifests in the pods of a real node, under load"
+  "debian13:the quickstart and tests/run.sh in a tree of Debian 13, as a plain user with sudo"
+  "conda:the quickstart and the tests with the compiler and libraries of conda-forge"
+  "arm64:cross-compiles base/ for arm64, and runs its tests in an emulator"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )
 readonly USUAL_STAGES=(deps lint build test clients)
@@ -76,6 +79,8 @@ readonly sim_scale fuzz_runs jobs
 # A time box for campaigns by hand. Here every test runs the seeds that it names.
 unset CATAMARAN_SIM_SECONDS
 export NINJA_STATUS='[%f/%t, %e s] '
+# Debian 13 has /tmp in memory. Brokers use no journal there, and the doctor warns.
+if [[ -z ${TMPDIR:-} && $(stat --file-system --format=%T /tmp) == tmpfs ]]; then export TMPDIR=/var/tmp; fi
 
 say() { printf '== %s\n' "$*"; }
 
@@ -289,6 +294,18 @@ stage_upgrade() {
 stage_kubernetes() {
   build release catamarand catamaran
   tests/kubernetes/run.sh build/release
+}
+
+stage_debian13() {
+  bash deploy/install-deps.sh platforms
+  tests/platforms/debian.sh trixie
+}
+
+stage_conda() { tests/platforms/conda.sh; }
+
+stage_arm64() {
+  bash deploy/install-deps.sh arm64
+  tests/platforms/arm64.sh
 }
 
 stage_mutations() { tests/mutations/run.py; }
