@@ -94,6 +94,8 @@ class HttpParser::Message final : public beast::http::basic_parser<true> {
         request.headers.try_emplace(absl::AsciiStrToLower(ToAbsl(FromBeast(name))));
     header->second.append(first ? "" : ", ").append(FromBeast(value));
   }
+  // Only newer versions of Beast have this function, and call it instead.
+  void on_trailer_field_impl(beast::http::field, Text, Text, Error&) {}
   void on_header_impl(Error&) override {
     has_head = true;
     refusal = RefusalOfHead(request, is_1_0);
