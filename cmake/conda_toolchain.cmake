@@ -12,8 +12,9 @@ set(CMAKE_FIND_ROOT_PATH ${CATAMARAN_CONDA} ${CATAMARAN_CONDA}/x86_64-conda-linu
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
-# For the libraries that targets name without a path. -B: where the compiler finds mold.
-set(CMAKE_CXX_FLAGS_INIT "-isystem ${CATAMARAN_CONDA}/include")
+# NDEBUG: as the libraries were compiled. Without it, abseil's headers call a function that its library lacks.
+set(CMAKE_CXX_FLAGS_INIT "-isystem ${CATAMARAN_CONDA}/include -DNDEBUG")
+# Where the compiler finds mold, and the libraries that targets name without a path.
 set(CMAKE_EXE_LINKER_FLAGS_INIT "-B${CATAMARAN_CONDA}/bin -L${CATAMARAN_CONDA}/lib")
 
 # conda-forge has no archives of gRPC, protobuf and abseil.

@@ -1,9 +1,7 @@
 // The parser of all commands and flags. Only the files that include this header use CLI11.
 #pragma once
 
-#include <CLI/App.hpp>
-#include <CLI/Config.hpp>
-#include <CLI/Formatter.hpp>
+#include <CLI/CLI.hpp>
 
 #include "client/cli/command/command.h"
 
