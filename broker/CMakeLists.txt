@@ -185,7 +185,7 @@ catamaran_part(
   mirror/verify/records.cc mirror/verify/state.cc
   mirror/controller/omissions.cc mirror/controller/own_state.cc)
 
-catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net GRPC)
+catamaran_library(NAME catamaran_grpc_pollers SOURCES runtime/grpc_pollers.cc DEPS catamaran_net catamaran_versions GRPC)
 catamaran_library(
   NAME catamaran_broker_rpc
   SOURCES front/grpc/callers.cc front/grpc/message_codec.cc front/grpc/remote_channels.cc
@@ -239,6 +239,9 @@ catamaran_library(
 set_source_files_properties(process/version.cc PROPERTIES COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")
 # jemalloc is the broker's alone: libraries and clients leave the choice to their program.
 catamaran_binary(NAME catamarand SOURCES main.cc LEVEL COLD DEPS catamaran_broker_process jemalloc GRPC)
+if(CATAMARAN_CONDA)
+  target_sources(catamarand PRIVATE ${PROJECT_SOURCE_DIR}/base/versions/aligned_alloc.cc)
+endif()
 catamaran_link_statically(
   catamarand
   ALSO rocksdb

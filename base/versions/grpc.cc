@@ -1,6 +1,7 @@
 #include "base/versions/grpc.h"
 
 #include <atomic>
+#include <cstdlib>
 #include <utility>
 
 #include "base/check.h"
@@ -27,6 +28,8 @@ void TellOfGrpcError(std::string_view message) {
 
 #if GRPC_CPP_VERSION_MINOR < 64
 
+constexpr std::string_view kPoolExperimentsOff;
+
 void CaptureGrpcLog() {
   gpr_set_log_function([](gpr_log_func_args* entry) {
     if (entry->severity == GPR_LOG_SEVERITY_ERROR) TellOfGrpcError(entry->message);
@@ -50,6 +53,10 @@ class NativeCredentials : public grpc::ServerCredentials {
 };
 
 #else
+
+constexpr std::string_view kPoolExperimentsOff =
+    "-event_engine_callback_cq,-event_engine_client,-event_engine_for_all_other_endpoints,"
+    "-event_engine_listener";
 
 struct GrpcLogSink final : absl::LogSink {
   void Send(const absl::LogEntry& entry) override {
@@ -82,6 +89,15 @@ class WrappedCredentials final : public NativeCredentials {
 }  // namespace
 
 std::string GrpcVersion() { return grpc::Version(); }
+
+void KeepGrpcOnPollingThreads() {
+  if (kPoolExperimentsOff.empty()) return;
+  std::string experiments(kPoolExperimentsOff);
+  if (const char* const chosen = std::getenv("GRPC_EXPERIMENTS")) {
+    experiments.append(",").append(chosen);  // the last word on each counts
+  }
+  setenv("GRPC_EXPERIMENTS", experiments.c_str(), /*overwrite=*/1);
+}
 
 void RedirectGrpcLog(void (*on_error)(std::string_view message)) {
   on_grpc_error = on_error;

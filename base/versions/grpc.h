@@ -19,6 +19,12 @@ inline constexpr char kGrpcMetadataBytesHardMax[] = "grpc.absolute_max_metadata_
 // Of the library that runs, such as "1.51.1".
 std::string GrpcVersion();
 
+// Makes gRPC read, write and run callbacks on the threads that poll its completion queues, as 1.51
+// does. By default, current versions pass each event through a pool of their own, which costs a
+// small write two thirds more context switches. $GRPC_EXPERIMENTS still wins. Call it before other
+// threads and gRPC start.
+void KeepGrpcOnPollingThreads();
+
 // From now on, gRPC prints nothing in this process. Its errors go to `on_error`, on any thread, if
 // that isn't null. Call it before gRPC starts.
 void RedirectGrpcLog(void (*on_error)(std::string_view message));

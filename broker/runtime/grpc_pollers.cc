@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/net/event_loop.h"
+#include "base/versions/grpc.h"
 #include "grpc/grpc.h"
 #include "grpcpp/alarm.h"
 #include "grpcpp/completion_queue.h"
@@ -14,6 +15,9 @@ namespace catamaran::broker {
 namespace {
 
 constexpr unsigned kPollersMax = 16;
+
+// Before main(), since any use of gRPC fixes its choice of threads.
+[[maybe_unused]] const bool kUsesPollers = (versions::KeepGrpcOnPollingThreads(), true);
 
 thread_local CallbackId running_callback = nullptr;
 

@@ -2,7 +2,8 @@
 //
 // gRPC 1.51 starts at least two, which wake each other for every message. Each sleeps for 100 ms
 // after a second without one, and a call that arrives then waits. gRPC has no setting for either,
-// so a program that links this file replaces the function that starts them.
+// so a program that links this file replaces the function that starts them. It also makes current
+// versions of gRPC use that function (base/versions/grpc.h).
 #pragma once
 
 namespace catamaran::broker {
