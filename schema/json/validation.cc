@@ -178,7 +178,7 @@ class Validation {
     return std::all_of(pattern.begin(), pattern.end(), [&](const PatternPart& part) {
       const auto instructions = static_cast<size_t>(part.compiled->ProgramSize());
       return Spend(kKeySteps + text.size() * (1 + instructions / kInstructionsPerStep)) &&
-             RE2::PartialMatch(text, *part.compiled) == part.must_match;
+             RE2::PartialMatch({text.data(), text.size()}, *part.compiled) == part.must_match;
     });
   }
 
