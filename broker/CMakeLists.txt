@@ -238,10 +238,7 @@ catamaran_library(
   GRPC)
 set_source_files_properties(process/version.cc PROPERTIES COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")
 # jemalloc is the broker's alone: libraries and clients leave the choice to their program.
-catamaran_binary(NAME catamarand SOURCES main.cc LEVEL COLD DEPS catamaran_broker_process jemalloc GRPC)
-if(CATAMARAN_CONDA)
-  target_sources(catamarand PRIVATE ${PROJECT_SOURCE_DIR}/base/versions/aligned_alloc.cc)
-endif()
+catamaran_binary(NAME catamarand SOURCES main.cc LEVEL COLD DEPS catamaran_broker_process catamaran_jemalloc GRPC)
 catamaran_link_statically(
   catamarand
   ALSO rocksdb

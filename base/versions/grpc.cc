@@ -88,6 +88,15 @@ class WrappedCredentials final : public NativeCredentials {
 
 }  // namespace
 
+bool SaysUnconnected(std::string_view message) {
+  for (const std::string_view start :
+       {"failed to connect to all addresses", "DNS resolution failed", "errors resolving ",
+        "No results from DNS queries"}) {
+    if (message.starts_with(start)) return true;
+  }
+  return false;
+}
+
 std::string GrpcVersion() { return grpc::Version(); }
 
 void KeepGrpcOnPollingThreads() {

@@ -16,6 +16,13 @@ namespace catamaran::versions {
 // GRPC_ARG_MAX_METADATA_SIZE.
 inline constexpr char kGrpcMetadataBytesHardMax[] = "grpc.absolute_max_metadata_size";
 
+// A channel argument. Current versions wait this long for the answer to a ping, by default 60 s,
+// whatever GRPC_ARG_KEEPALIVE_TIMEOUT_MS says. So set both.
+inline constexpr char kGrpcPingTimeoutMs[] = "grpc.http2.ping_timeout_ms";
+
+// Whether the message of an UNAVAILABLE call says that gRPC found no connection for it.
+bool SaysUnconnected(std::string_view message);
+
 // Of the library that runs, such as "1.51.1".
 std::string GrpcVersion();
 

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/versions/grpc.h"
 #include "client/rpc/append_connection.h"
 #include "client/rpc/convert.h"
 #include "client/rpc/credentials.h"
@@ -50,6 +51,7 @@ std::shared_ptr<grpc::Channel> MakeChannel(const ClientOptions& options,
                    static_cast<int>(kLookUpAgain / std::chrono::milliseconds(1)));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
+  arguments.SetInt(versions::kGrpcPingTimeoutMs, kKeepaliveTimeoutMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);  // also for an idle watch
   // http_proxy is meant for the web, and would apply to brokers on this machine, too. To use a
   // proxy for gRPC, set the variable grpc_proxy.

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/versions/grpc.h"
 #include "broker/front/grpc/services.h"
 #include "broker/runtime/grpc_pollers.h"
 #include "grpcpp/grpcpp.h"
@@ -21,6 +22,7 @@ constexpr std::pair<const char*, int> kForwardedServerArguments[] = {
     // However long a connection is silent, it is asked.
     {GRPC_ARG_KEEPALIVE_TIME_MS, 20'000},
     {GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 10'000},
+    {versions::kGrpcPingTimeoutMs, 10'000},
     {GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1},
     {GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0},
     // Other brokers ask every 20 s; half of it leaves room for jitter.

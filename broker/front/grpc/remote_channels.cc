@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/grpc.h"
 #include "broker/front/grpc/callers.h"
 #include "broker/front/grpc/message_codec.h"
 #include "broker/front/grpc/status.h"
@@ -43,6 +44,7 @@ grpc::ChannelArguments ArgumentsForBrokers() {
                    static_cast<int>(kLookUpAgain / std::chrono::milliseconds(1)));
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kLinkKeepaliveMs);
   arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kLinkKeepaliveTimeoutMs);
+  arguments.SetInt(versions::kGrpcPingTimeoutMs, kLinkKeepaliveTimeoutMs);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kBrokerLookaheadBytes);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kBrokerFrameBytesMax);
@@ -71,10 +73,8 @@ std::string Flat(const grpc::ByteBuffer& buffer) {
 // Whether gRPC found no connection for the request. Only the message shows that: the status code is
 // the same as for a broken connection, where the request might have arrived.
 bool NeverLeft(const grpc::Status& status) {
-  const std::string& why = status.error_message();
   return status.error_code() == grpc::StatusCode::UNAVAILABLE &&
-         (why.starts_with("failed to connect to all addresses") ||
-          why.starts_with("DNS resolution failed"));
+         versions::SaysUnconnected(status.error_message());
 }
 
 absl::Status Unreached(BrokerId broker, const std::string& why) {

@@ -160,6 +160,7 @@ class RpcServerImpl final : public RpcServer {
     // A client whose machine is gone says nothing, and may hold partitions of a group meanwhile.
     builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
     builder->AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
+    builder->AddChannelArgument(versions::kGrpcPingTimeoutMs, kKeepaliveTimeoutMs);
     builder->AddChannelArgument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
     builder->AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS,
                                 kPingIntervalMsMin);

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/error.h"
 #include "client/cli/command/command_tree.h"
 
@@ -116,7 +117,9 @@ std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error
     return Cat(PathOf(app), " needs a command. Use one of: ", Join(commands, ", "), ".");
   }
   std::string what = error.what();
-  if (const size_t repeated = what.find(": At Most 1 required"); repeated != what.npos) {
+  // CLI11's versions differ in their capitals.
+  const size_t repeated = absl::AsciiStrToLower(what).find(": at most 1 required");
+  if (repeated != what.npos) {
     return Cat("Pass ", what.substr(0, repeated), " only once.");
   }
   return !what.empty() && what.back() == '.' ? what : what + ".";

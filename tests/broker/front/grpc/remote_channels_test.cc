@@ -134,6 +134,14 @@ TEST(RemoteChannelsTest, WhatNeverLeftIsRefusedAndWhatBrokeIsUnknown) {
   EXPECT_EQ(ReasonOf(unknown.Wait().status()), Reason::kLeaderUnknown);
 }
 
+// No server is asked for a name with an empty label.
+TEST(RemoteChannelsTest, WhatGoesToANameWithoutAnAddressNeverLeft) {
+  RemoteChannels channels(&SystemClock(), At("broker..invalid:7402"));
+  Asked unresolved(channels, Silent());
+  EXPECT_EQ(ReasonOf(unresolved.Wait().status()), Reason::kLeaderUnknown)
+      << unresolved.Wait().status();
+}
+
 TEST(RemoteChannelsTest, EndsWithItsDeadlineAndWhenGivenUp) {
   OtherBroker other;
   RemoteChannels channels(&SystemClock(), At(other.address()));
