@@ -11,7 +11,6 @@ template <class Parent>
 void AppendElements(Parent* parent, pb::RepeatedPtrField<pb::DescriptorProto>* messages,
                     Elements* all) {
   for (auto& type : *parent->mutable_enum_type()) all->enums.push_back(&type);
-  for (auto& extension : *parent->mutable_extension()) all->extensions.push_back(&extension);
   for (pb::DescriptorProto& message : *messages) {
     all->messages.push_back(&message);
     for (auto& field : *message.mutable_field()) all->fields.push_back(&field);

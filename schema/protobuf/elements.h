@@ -13,7 +13,6 @@ struct Elements {
   std::vector<pb::DescriptorProto*> messages;
   std::vector<pb::EnumDescriptorProto*> enums;
   std::vector<pb::FieldDescriptorProto*> fields;  // without extensions
-  std::vector<pb::FieldDescriptorProto*> extensions;
 };
 
 // Also the nested ones.

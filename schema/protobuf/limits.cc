@@ -98,6 +98,7 @@ void Limits::VisitMessage(pb::DescriptorProto* message, const std::string& scope
 absl::Status Limits::Admit(pb::FileDescriptorProto* file, bool keeps_custom_options) {
   keeps_custom_options_ = keeps_custom_options;
   had_custom_options_ = false;
+  has_own_options_ = false;
   is_well_known_ = file->name() == kDescriptorFile;
   if (file->package().size() > kFullNameBytesMax) {
     excess_ = Cat("a package name of more than ", kFullNameBytesMax, " bytes");
@@ -108,8 +109,9 @@ absl::Status Limits::Admit(pb::FileDescriptorProto* file, bool keeps_custom_opti
   for (auto& service : *file->mutable_service()) VisitOptionsOfAll(service.mutable_method());
   for (auto& type : *file->mutable_enum_type()) VisitEnum(&type);
   for (auto& message : *file->mutable_message_type()) VisitMessage(&message, file->package());
+  if (has_own_options_) own_options_reach_ = messages_ + fields_;  // Its imports came before it.
   if (comparisons_ + option_messages_ * fields_max_ > kComparisonsMax ||
-      (has_own_options_ && elements_with_options_ * (messages_ + fields_) > kComparisonsMax)) {
+      elements_with_options_ * own_options_reach_ > kComparisonsMax) {
     excess_ = "too many options, reserved ranges or extension ranges";
   }
   if (excess_.empty()) return absl::OkStatus();

@@ -41,10 +41,11 @@ class Limits {
   bool keeps_custom_options_ = false;
   bool had_custom_options_ = false;
   bool is_well_known_ = false;
-  bool has_own_options_ = false;
+  bool has_own_options_ = false;  // of the last file
   size_t messages_ = 0;
   size_t fields_ = 0;
   size_t elements_with_options_ = 0;
+  size_t own_options_reach_ = 0;  // at most so many messages and fields
   size_t comparisons_ = 0;
   size_t fields_max_ = 0;
   size_t option_messages_ = 0;

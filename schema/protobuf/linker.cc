@@ -43,18 +43,21 @@ bool IsEncodedByUs(const ElementOptions& element, const pb::UninterpretedOption&
 }
 
 // Later pools decide whether a field is a map before they interpret options, and also for a group.
-void MarkEntries(const Elements& elements) {
+void MarkEntries(const pb::RepeatedPtrField<FieldProto>& fields,
+                 const pb::RepeatedPtrField<FieldProto>& extensions,
+                 pb::RepeatedPtrField<pb::DescriptorProto>* messages) {
   std::set<std::string_view> group_names;
-  for (const auto* fields : {&elements.fields, &elements.extensions}) {
-    for (const FieldProto* field : *fields) {
-      if (field->type() == FieldProto::TYPE_GROUP) group_names.insert(field->type_name());
+  for (const auto* list : {&fields, &extensions}) {
+    for (const FieldProto& field : *list) {
+      if (field.type() == FieldProto::TYPE_GROUP) group_names.insert(field.type_name());
     }
   }
-  for (pb::DescriptorProto* message : elements.messages) {
-    for (const pb::UninterpretedOption& option : message->options().uninterpreted_option()) {
+  for (pb::DescriptorProto& message : *messages) {
+    MarkEntries(message.field(), message.extension(), message.mutable_nested_type());
+    for (const pb::UninterpretedOption& option : message.options().uninterpreted_option()) {
       if (IsNamed(option, "map_entry") && option.identifier_value() == "true" &&
-          !group_names.contains(message->name())) {
-        message->mutable_options()->set_map_entry(true);
+          !group_names.contains(message.name())) {
+        message.mutable_options()->set_map_entry(true);
       }
     }
   }
@@ -98,7 +101,7 @@ class Linker {
 
   // Takes from the file what the pool must not get.
   void Withhold() {
-    MarkEntries(elements_);
+    MarkEntries({}, file_.extension(), file_.mutable_message_type());
     for (pb::DescriptorProto* message : elements_.messages) {
       CheckNumbersDiffer(message->field(), "Give it another.");
       WithholdRanges(message);
@@ -136,6 +139,7 @@ class Linker {
       if (copies.enums[i]->has_options()) ForgetSimilarValues(copies.enums[i]->mutable_options());
     }
     CompleteOptions(built, linked, &withheld->weak_fields);
+    if (!errors_.status().ok()) return;  // The options can be malformed.
     for (pb::EnumDescriptorProto* type : copies.enums) {
       if (type->options().ByteSizeLong() == 0) type->clear_options();
     }
@@ -261,7 +265,7 @@ class Linker {
     if (built.type() == Field::TYPE_MESSAGE && built.message_type()->options().map_entry() &&
         !built.is_map()) {
       errors_.InElement(built.full_name(), &parsed, FileErrors::TYPE,
-                        "A message with the option map_entry can't have the name of a group.");
+                        "A group with the option map_entry can't be the type of another field.");
     }
   }
 

@@ -233,6 +233,10 @@ absl::StatusOr<std::shared_ptr<const Schema>> ParseUntilStable(const Source& sou
   for (int i = 0; i < kPrintingsMax; ++i) {
     std::string printed = PrintFile(files.root_proto, files.pool.get(), Order::kAsDeclared);
     if (printed == text) {
+      if (source.grammar == Grammar::kNew &&
+          (map_entries == MapEntries::kInText || map_entries == MapEntries::kInDescriptor)) {
+        CATAMARAN_RETURN_IF_ERROR(CheckEntriesPrecedeOptions(files.root_proto, *files.pool));
+      }
       auto schema =
           std::make_shared<ProtobufSchema>(std::move(files), std::move(text), map_entries);
       // The name of an entry is longer than its field's, and can exceed the limit.

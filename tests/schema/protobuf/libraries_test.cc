@@ -42,6 +42,10 @@ TEST(ProtobufLibraries, TakeWhatLaterOnesRefuse) {
       {Proto2("message M { extensions 1; } extend M { optional M m = 1 [unverified_lazy=true]; }"),
        "[unverified_lazy = true]"},
       {Proto2("message M { repeated group G = 1 { option map_entry = true; } }"), "group G"},
+      {Proto2("message M { repeated AEntry a = 1; message AEntry { option map_entry = true;"
+              "optional int32 key = 1; optional int32 value = 2; } }"
+              "message N { optional group AEntry = 1 {} }"),
+       "map<int32, int32> a = 1;"},
       {Proto2("extend M { optional group G = 1 { message N {} } } message M { extensions 1; }"),
        "message N"},
       {Proto3("message M { repeated AEntry a = 1; message AEntry {\n\t/* é */\toption\tmap_entry = "
@@ -177,6 +181,55 @@ TEST(ProtobufOptions, DoNotAbortTheLibrary) {
       message BEntry { option map_entry = true;
                        optional int32 key = 1; optional O value = 2; } })"),
              "map<int32, O> b = 2;");
+}
+
+TEST(ProtobufOptions, RefuseGroupsThatAreNestedTooDeeply) {
+  std::string text =
+      "extend google.protobuf.FileOptions { optional group G0 = 5000 { extensions 1; } }";
+  for (int i = 1; i <= 110; ++i) {
+    text += Cat("extend G", i - 1, " { optional group G", i, " = 1 { extensions 1; } }");
+  }
+  text += Cat("option (g0)", Repeated(".(g#)", 59), " = {");
+  for (int i = 60; i <= 110; ++i) text += Cat("[g", i, "] {");
+  text += Repeated("}", 52) + ";";
+  EXPECT_THAT(Refusal(WithOptionTypes(text)), HasSubstr("nested too deeply"));
+}
+
+// Version 0.4.0 crashes on the text of each schema that is refused here, and reads the others.
+TEST(ProtobufOptions, MustNotReachAMapBeforeItsEntryIsDeclared) {
+  const std::string option = "extend google.protobuf.MessageOptions { optional O o = 5000; }";
+  const std::string has_map = R"(message P { repeated BEntry b = 1;
+    message BEntry { option map_entry = true; optional int32 key = 1; optional int32 value = 2; }
+    message N {} })";
+  const std::tuple<const char*, const char*, bool> cases[] = {
+      {"message O { optional P p = 1; }", "(o) = {}", true},
+      {"message O { optional P p = 1; optional int32 a = 2; }", "(o).a = 1", true},
+      {"message O { map<int32, P> p = 1; }", "(o) = {}", true},
+      {"message O { repeated P p = 1; }", "(o) = { p {} }", true},
+      {"message O { extensions 1; } extend O { optional P p = 1; }", "(o) = { [p] {} }", true},
+      {"message O { repeated P p = 1; }", "(o) = {}", false},
+      {"message O { oneof u { P p = 1; } }", "(o) = {}", false}};
+  for (const auto& [type, value, is_refused] : cases) {
+    const std::string user = Cat(option, type, "message M { option ", value, "; }");
+    const std::string text = WithOptionTypes(user + has_map);
+    const auto stored = ParsedAs(Grammar::kStored, text);
+    ASSERT_TRUE(stored.ok()) << text;
+    for (const std::string& form : {text, (*stored)->Serialized()}) {
+      if (is_refused) {
+        EXPECT_THAT(Refusal(form), HasSubstr("uses the message P before the entry")) << text;
+      } else {
+        EXPECT_EQ(Parsed(form)->Text(), (*stored)->Text());
+      }
+    }
+    ExpectKept(WithOptionTypes(has_map + user), "option map_entry = true;");
+  }
+}
+
+TEST(ProtobufOptions, CanComeFromACopyOfTheirTypesInALargeSchema) {
+  const Imports copy = {
+      {"o", Proto3("package google.protobuf; message FieldOptions { bool deprecated = 3; }")}};
+  const std::string fields = Repeated("bool f# = # [deprecated = true];", 2100);
+  Parsed(Proto3(Cat("import 'o'; message N {", fields, "}")), copy);
 }
 
 // A later pool would visit 4,900 types for each element, which takes minutes.
