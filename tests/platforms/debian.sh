@@ -93,6 +93,14 @@ as_tester() {
     PIP_CERT="$CERTIFICATES" NODE_EXTRA_CA_CERTS="$CERTIFICATES" "$@"
 }
 
+# The quickstart tolerates warnings. tests/run.sh takes the same objects from the compiler cache, so it would, too.
+run_quickstart() {
+  as_tester deploy/quickstart.sh </dev/null 2>&1 | tee /tmp/quickstart.log
+  grep ': warning: ' /tmp/quickstart.log || return 0
+  rm build/release/.ninja_log # so that the next run shows them again
+  fail "the quickstart's build has the warnings above."
+}
+
 if [[ ! $release =~ ^[a-z]+$ ]]; then
   sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' tests/platforms/debian.sh
   [[ $release == -h || $release == --help ]] && exit 0 || exit 2
@@ -116,7 +124,7 @@ if [[ $# -gt 1 ]]; then
   as_tester "${@:2}"
 else
   say "the quickstart, on Debian $(</etc/debian_version)"
-  as_tester deploy/quickstart.sh </dev/null
+  run_quickstart
   say "tests/run.sh"
   as_tester tests/run.sh </dev/null
   say "passed"
