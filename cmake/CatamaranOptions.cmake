@@ -73,8 +73,8 @@ if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   # Precompiled headers need the sloppiness settings (ccache manual, "Precompiled headers"). Settings of
   # the user's own environment or ccache.conf stay in force; the directory and the size are ccache's.
   # CatamaranCompile.cmake explains the sum. The quicker depend mode isn't safe: it hashes a source after its
-  # compilation, when it might have been saved again. What the quickstart has compiled also serves the tests, whose
-  # warnings are errors.
+  # compilation, when it might have been saved again. What the quickstart has compiled also serves the tests: its
+  # warnings are printed again, and only those of files that have changed since are errors.
   set(CMAKE_CXX_COMPILER_LAUNCHER
       ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime

@@ -30,12 +30,13 @@ catamaran_test(NAME tiering_test FOLDERS tier DEPS catamaran_sim_scenario GRPC)
 catamaran_library(NAME catamaran_two_clusters COLD mirror/clusters.cc DEPS catamaran_sim_scenario GRPC)
 catamaran_test(NAME mirroring_test FOLDERS mirror DEPS catamaran_two_clusters GRPC)
 # With the broker's allocator: a quarter faster.
-catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc DEPS catamaran_campaign catamaran_sim_queues jemalloc GRPC)
+catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc
+                 DEPS catamaran_campaign catamaran_sim_queues catamaran_jemalloc GRPC)
 catamaran_binary(
   NAME catamaran_mirror_sim
   SOURCES mirror/checker.cc mirror/load.cc mirror/main.cc mirror/way_back.cc
   LEVEL COLD
-  DEPS catamaran_campaign catamaran_two_clusters jemalloc
+  DEPS catamaran_campaign catamaran_two_clusters catamaran_jemalloc
   GRPC)
 catamaran_only_for(catamaran_simulations catamaran_sim_run catamaran_mirror_sim)
 

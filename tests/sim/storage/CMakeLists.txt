@@ -2,7 +2,7 @@ catamaran_binary(
   NAME catamaran_storage_sim
   SOURCES checks.cc cluster.cc controller.cc copies.cc enumeration.cc findings.cc harms.cc history.cc main.cc player.cc
           process.cc profile.cc scripts.cc stated_limits.cc
-  DEPS catamaran_broker_node catamaran_sim jemalloc
+  DEPS catamaran_broker_node catamaran_sim catamaran_jemalloc
   GRPC)
 catamaran_only_for(catamaran_simulations catamaran_storage_sim)
 set(cases --cases=12000 --coverage)
