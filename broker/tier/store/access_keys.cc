@@ -130,8 +130,8 @@ absl::StatusOr<AccessKeys> ParseKeysFile(std::string_view text) {
   for (const std::string_view line : Split(text, '\n')) {
     std::string name;
     std::string value;
-    if (RE2::FullMatch(ToAbsl(line), *kProfile, &profile)) continue;
-    if (RE2::FullMatch(ToAbsl(line), *kValue, &name, &value))
+    if (RE2::FullMatch({line.data(), line.size()}, *kProfile, &profile)) continue;
+    if (RE2::FullMatch({line.data(), line.size()}, *kValue, &name, &value))
       profiles[profile][absl::AsciiStrToLower(name)] = value;
   }
   auto& values = profiles.size() == 1 ? profiles.begin()->second : profiles["default"];
