@@ -5,7 +5,7 @@
 #include <sstream>
 
 #include "base/error.h"
-#include "base/toml.h"
+#include "base/versions/toml.h"
 #include "client/cli/console.h"
 #include "client/cli/text.h"
 

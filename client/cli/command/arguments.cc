@@ -100,6 +100,7 @@ std::string AdviceOnFlag(const CLI::App* app, const std::string& word) {
 std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error) {
   const CLI::App* app = DeepestParsed(root);
   std::vector<std::string> unknown = root.remaining(true);
+  for (std::string& word : unknown) word = WithPlainValues(std::move(word));
   const std::vector<std::string> commands = CommandNamesOf(app);
   // The flags of an unknown command can't be known either.
   if (!unknown.empty() && !commands.empty() && !IsFlagWord(unknown[0])) {
@@ -116,7 +117,7 @@ std::string ExplainParseError(const CLI::App& root, const CLI::ParseError& error
   if (!commands.empty()) {
     return Cat(PathOf(app), " needs a command. Use one of: ", Join(commands, ", "), ".");
   }
-  std::string what = error.what();
+  const std::string what = WithPlainNames(error.what());
   // CLI11's versions differ in their capitals.
   const size_t repeated = absl::AsciiStrToLower(what).find(": at most 1 required");
   if (repeated != what.npos) {
@@ -252,6 +253,7 @@ absl::StatusOr<std::vector<std::string>> Prepare(const CLI::App& root,
 std::optional<EarlyExit> RunParser(CLI::App& app, const std::vector<std::string>& words) {
   absl::StatusOr<std::vector<std::string>> prepared = Prepare(app, words);
   if (!prepared.ok()) return UsageError(app, words, prepared.status());
+  for (std::string& word : *prepared) word = DisguisedValue(std::move(word));
   std::reverse(prepared->begin(), prepared->end());  // CLI11 expects them in this order
   try {
     app.parse(*std::move(prepared));

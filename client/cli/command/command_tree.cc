@@ -6,6 +6,9 @@ namespace {
 constexpr Duration kTimeoutMin = std::chrono::milliseconds(100);
 constexpr Duration kTimeoutMax = std::chrono::minutes(5);
 
+constexpr char kAfterBracket = '\0';  // no argument of a program has it
+constexpr char kEqualsInName = '\x7f';
+
 std::optional<Duration> ParseTimeout(std::string_view text) {
   std::optional<Duration> timeout = ParseDuration(text);
   bool fits = timeout.has_value() && *timeout >= kTimeoutMin && *timeout <= kTimeoutMax;
@@ -78,6 +81,26 @@ CommandTree::CommandTree(const std::vector<CommandEntry>& entries, TimestampMs n
       (commands[command] = entry.make())->Define(flags);
     }
   }
+}
+
+std::string DisguisedValue(std::string word) {
+  if (word.ends_with(']')) word.push_back(kAfterBracket);
+  return word;
+}
+
+std::string DisguisedName(std::string name) {
+  std::replace(name.begin(), name.end(), '=', kEqualsInName);
+  return name;
+}
+
+std::string WithPlainValues(std::string text) {
+  std::erase(text, kAfterBracket);
+  return text;
+}
+
+std::string WithPlainNames(std::string text) {
+  std::replace(text.begin(), text.end(), kEqualsInName, '=');
+  return text;
 }
 
 std::string PathOf(const CLI::App* app) {

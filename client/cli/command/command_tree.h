@@ -24,6 +24,14 @@ class HelpFormatter : public CLI::Formatter {
                         CLI::AppFormatMode mode) const override;
 };
 
+// CLI11 has ideas of its own about some words. Current versions take "[a,b]" for a list and "[[]]"
+// for "[]", and refuse an argument whose name has '='. So it gets these words in disguise.
+std::string DisguisedValue(std::string word);
+std::string DisguisedName(std::string name);
+// Restore the words, also within a message of CLI11.
+std::string WithPlainValues(std::string text);
+std::string WithPlainNames(std::string text);
+
 // "catamaran topic create".
 std::string PathOf(const CLI::App* app);
 // The commands directly below `app`.

@@ -69,6 +69,7 @@ std::string Flags::Invalid(std::string_view word, std::string_view expected) {
 
 Flag Flags::Finish(CLI::Option* option, const std::string& type) {
   option->type_name(type)->required(option->get_positional());
+  option->transform(std::function<std::string(std::string)>(WithPlainValues));  // before the checks
   if (!option->get_positional()) option->allow_extra_args(false);
   return {option, &(*offers_)[option]};
 }
@@ -93,7 +94,7 @@ Flag Flags::Switch(const std::string& names, bool* target, const std::string& ab
 template <class T>
 Flag Flags::Plain(const std::string& names, const std::string& type, T* target,
                   const std::string& about) {
-  CLI::Option* option = app_->add_option(names, *target, about);
+  CLI::Option* option = app_->add_option(DisguisedName(names), *target, about);
   if (option->get_items_expected_max() > 1) option->description(about + " (repeatable)");
   return Finish(option, type);
 }

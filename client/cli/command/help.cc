@@ -69,7 +69,7 @@ std::string UsageOf(const CLI::App* app) {
   for (const CLI::Option* option : app->get_options()) {
     if (!option->get_positional()) continue;
     bool many = option->get_items_expected_max() > 1;
-    std::string name = Cat(option->get_name(true), many ? "..." : "");
+    std::string name = Cat(WithPlainNames(option->get_name(true)), many ? "..." : "");
     usage += option->get_required() ? Cat(" ", name) : Cat(" [", name, "]");
   }
   return usage + " [flags]";

@@ -23,6 +23,8 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
 import brokers
 
 IDLE_MIB_MAX = 40
+# With gRPC and the others as shared libraries, as from conda-forge, pages of a hundred files are resident, too.
+SHARED_LIBRARIES_MIB_MAX = 20
 FIRST_BYTES = {"client": b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "peer": b"\0\0\0\5CTMR\1"}
 
 
@@ -72,7 +74,8 @@ class CatamarandTest(unittest.TestCase):
         print(f"ready after {start_seconds * 1000:.0f} ms on an empty directory, "
               f"{resident:.1f} MiB resident", file=sys.stderr)
         if not brokers.sanitized():
-            self.assertLess(resident, IDLE_MIB_MAX)
+            is_shared = "libgrpc" in pathlib.Path(f"/proc/{broker.process.pid}/maps").read_text()
+            self.assertLess(resident, IDLE_MIB_MAX + is_shared * SHARED_LIBRARIES_MIB_MAX)
         code, text = broker.stop(), broker.log()
         self.assertEqual(code, 0, text)
         self.assertIn("broker_stopped: Stopped cleanly.", text)

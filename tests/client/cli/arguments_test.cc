@@ -141,6 +141,16 @@ TEST_F(ArgumentsTest, Consume) {
                   "consume t u --group billing --offset end", "consume t"});
 }
 
+TEST_F(ArgumentsTest, BracketsAndBracesAreText) {
+  for (const std::string text : {"[]", "[[]]", "[[11]]", "[1,2]", "{}", "%%"}) {
+    EXPECT_EQ(ValuesOf("try --value " + text)->value, text);
+    EXPECT_EQ(ValuesOf("try --value=" + text)->value, text);
+    EXPECT_EQ(ValuesOf("try -c [a=" + text)->settings["[a"], text);
+  }
+  EXPECT_THAT(Refused("topic list [[]]").error, HasSubstr("\"[[]]\""));
+  EXPECT_THAT(Refused("config set cluster").error, HasSubstr("NAME=VALUE is required"));
+}
+
 TEST_F(ArgumentsTest, EachKindOfFlagStoresItsValue) {
   const auto all = ValuesOf(
       "try 1 0 --on --value _ -c a=1 --config b=x=y 7 --version 3 -n 9 --size 1m --codec zstd "
