@@ -4,7 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "base/toml.h"
+#include "base/versions/toml.h"
 #include "broker/config/config.h"
 
 namespace catamaran::broker {

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/versions/protobuf.h"
@@ -64,6 +65,7 @@ absl::StatusOr<std::string> RequestFromJson(const google::protobuf::Descriptor& 
         protobuf::util::JsonToBinaryString(types, Cat("/", type.full_name()), json, &wire);
     if (read.ok()) return wire;
     why = Shown(std::string(read.message().substr(0, 300)));
+    absl::RemoveExtraAsciiWhitespace(&why);  // current versions of protobuf add some at random
   }
   return MakeError(Reason::kInvalidArgument, Cat("The body isn't a valid ", type.full_name(), ": ",
                                                  why, " (/api/openapi.json describes it)."));

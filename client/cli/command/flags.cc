@@ -94,7 +94,14 @@ Flag Flags::Switch(const std::string& names, bool* target, const std::string& ab
 template <class T>
 Flag Flags::Plain(const std::string& names, const std::string& type, T* target,
                   const std::string& about) {
-  CLI::Option* option = app_->add_option(DisguisedName(names), *target, about);
+  CLI::Option* option = nullptr;
+  if constexpr (std::is_same_v<T, std::optional<std::string>>) {
+    // Current versions of CLI11 would take an empty text for none.
+    option = app_->add_option_function<std::string>(
+        DisguisedName(names), [target](const std::string& text) { *target = text; }, about);
+  } else {
+    option = app_->add_option(DisguisedName(names), *target, about);
+  }
   if (option->get_items_expected_max() > 1) option->description(about + " (repeatable)");
   return Finish(option, type);
 }

@@ -53,7 +53,7 @@ class Api(unittest.TestCase):
                     self.assertEqual(refusal.status, 404 if service == "PeerService" else 501)
                     continue
                 self.assertEqual(refusal.refusal(), (400, "INVALID_ARGUMENT"))
-                self.assertIn(f"{method}Request: no_such_field", refusal.json()["message"])
+                self.assertRegex(refusal.json()["message"], f"valid catamaran.v1.{method}Request: .*no_such_field")
                 self.assertEqual(self.web.ask(path).status, 405)
                 with self.web.open(path, {}) as response:  # the handler answers
                     self.assertIn(response.status, (403,) if method == "ExportPasswordHashes" else (200, 400, 404))
