@@ -1,6 +1,8 @@
 // Includes toml++, so that no file that a user has written can abort the process.
 #pragma once
 
+#include <cstdint>
+
 #define TOML_EXCEPTIONS 0
 // Disables the parser's assertions: some fail for invalid TOML, although the parser then reports a
 // proper error. A configuration file must never abort the process.

@@ -36,7 +36,7 @@ HEAVY = {
     r"asio/.*": ["base/net/socket.h"],
     r"rocksdb/.*": ["raft/store/rocks_latched_files.h", "raft/store/rocks_synced_mark.h"],
     r"CLI/.*": ["client/cli/command/command_tree.h"],
-    r"toml\+\+/.*": ["base/toml.h"],
+    r"toml\+\+/.*": ["base/versions/toml.h"],
     r"nlohmann/.*": ["schema/json_tree.h"],
     r"(spdlog|fmt|re2)/.*|regex|iostream": [],
 }

@@ -142,7 +142,7 @@ LIBRARIES = [
     (r"prometheus/", ["broker/observe"]),
     (r"boost/", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
-    (r"toml\+\+/|toml\.hpp", ["base"]),
+    (r"toml\+\+/|toml\.hpp", ["base/versions"]),
     (r"curl/", ["base"]),
     (r"tinyxml2", ["broker/tier/store"]),
     (r"yaml\.h", ["client/cli"]),
