@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <array>
+#include <set>
 
 #include "base/error.h"
 #include "client/cli/text.h"
@@ -66,15 +66,26 @@ TEST_F(ReplicaCountTest, NewReplicasAreSpreadAndOldOnesStay) {
 
 TEST_F(ReplicaCountTest, ATopicIsSpreadEvenlyWhateverElseTheBrokersHave) {
   AddBrokers("---");
-  for (const auto& lists : {std::array{"123", "231", "312"}, std::array{"1", "2", "3"}}) {
-    topic_.partitions.clear();
-    selected_.clear();
-    for (const char* replicas : lists) AddPartition(replicas);
-    for (int loads = 0; loads < 64; ++loads) {
-      for (int i = 0; i < 3; ++i) brokers_[i].replica_count = 10 + (loads >> (2 * i) & 3);
-      std::string spread = Plan(2);
-      std::sort(spread.begin(), spread.end());
-      EXPECT_EQ(spread, "  112233") << "loads " << loads << ": " << Plan(2);
+  const std::vector<std::string> orders = {"123", "132", "213", "231", "312", "321"};
+  for (const size_t replicas_before : {1, 3}) {
+    for (int lists = 0; lists < 6 * 6 * 6; ++lists) {
+      topic_.partitions.clear();
+      selected_.clear();
+      std::set<BrokerId> leaders;
+      for (const int list : {lists % 6, lists / 6 % 6, lists / 36}) {
+        leaders.insert(AddPartition(orders[list].substr(0, replicas_before)).leader);
+      }
+      if (leaders.size() == 1) continue;  // a leader stays
+      for (int loads = 0; loads < 27; ++loads) {
+        brokers_[0].replica_count = 10 + loads % 3;
+        brokers_[1].replica_count = 10 + loads / 3 % 3;
+        brokers_[2].replica_count = 10 + loads / 9;
+        std::string plan = Plan(2);
+        for (int i = 0; i < 3; ++i)
+          ASSERT_EQ(plan[3 * i] - '0', topic_.partitions[i].leader.value());
+        std::sort(plan.begin(), plan.end());
+        ASSERT_EQ(plan, "  112233") << "lists " << lists << ", loads " << loads << ": " << Plan(2);
+      }
     }
   }
 }

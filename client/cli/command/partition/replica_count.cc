@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <tuple>
 
 #include "base/error.h"
@@ -11,7 +12,11 @@
 namespace catamaran::cli {
 namespace {
 
-constexpr int kPlanRoundsMax = 8;
+// A partition, and the replicas that the plan gives it.
+struct ReplicaChoice {
+  const client::PartitionDescription* partition;
+  std::vector<BrokerId> replicas;
+};
 
 // The brokers, with the replicas that they have after the changes so far.
 class ReplicaLoads {
@@ -34,13 +39,6 @@ class ReplicaLoads {
     return partition.target_replicas.empty() ? partition.replicas : partition.target_replicas;
   }
 
-  // Undoes what the next two functions did to the partition's `replicas`.
-  void TakeBack(const client::PartitionDescription& partition, std::vector<BrokerId>* replicas) {
-    for (const BrokerId broker : *replicas) Count(broker, -1);
-    *replicas = PlannedFor(partition);
-    for (const BrokerId broker : *replicas) Count(broker, 1);
-  }
-
   // False: no broker is left.
   bool AddOne(std::vector<BrokerId>* replicas) {
     std::optional<BrokerId> best;
@@ -56,15 +54,20 @@ class ReplicaLoads {
 
   void RemoveOne(const client::PartitionDescription& partition, std::vector<BrokerId>* replicas) {
     const auto dispensability = [&](BrokerId broker) {
-      return std::tuple(!IsIn(partition.in_sync_replicas, broker), !loads_.at(broker).takes_more,
-                        broker != partition.leader, broker != replicas->front(),
-                        Crowding(broker, *replicas));
+      return std::pair(Dispensability(partition, broker), Crowding(broker, *replicas));
     };
     const auto worst = std::max_element(
         replicas->begin(), replicas->end(),
         [&](BrokerId a, BrokerId b) { return dispensability(a) < dispensability(b); });
     Count(*worst, -1);
     replicas->erase(worst);
+  }
+
+  // The first partitions have chosen without knowing what the later ones would have to. So brokers
+  // pass replicas on, for as long as that makes their shares of the topic more even.
+  void EvenOut(std::vector<ReplicaChoice>* choices) {
+    const auto relieve = [&](const auto& entry) { return Relieve(entry.first, choices); };
+    while (std::any_of(loads_.begin(), loads_.end(), relieve)) continue;
   }
 
  private:
@@ -85,6 +88,61 @@ class ReplicaLoads {
     return {in_rack, load.of_topic, load.of_all};
   }
 
+  std::tuple<bool, bool, bool, bool> Dispensability(const client::PartitionDescription& partition,
+                                                    BrokerId broker) const {
+    return {!IsIn(partition.in_sync_replicas, broker), !loads_.at(broker).takes_more,
+            broker != partition.leader, broker != PlannedFor(partition).front()};
+  }
+
+  // Whether `to` is as good a choice as `from`, apart from their loads.
+  bool CanReplace(const ReplicaChoice& choice, BrokerId from, BrokerId to) const {
+    if (IsIn(choice.replicas, to)) return false;
+    std::vector<BrokerId> others = choice.replicas;
+    std::erase(others, from);
+    if (std::get<0>(Crowding(to, others)) > std::get<0>(Crowding(from, others))) return false;
+    const client::PartitionDescription& partition = *choice.partition;
+    if (!IsIn(PlannedFor(partition), from)) return loads_.at(to).takes_more;
+    return IsIn(PlannedFor(partition), to) &&
+           Dispensability(partition, from) == Dispensability(partition, to);
+  }
+
+  void Replace(ReplicaChoice* choice, BrokerId from, BrokerId to) {
+    std::replace(choice->replicas.begin(), choice->replicas.end(), from, to);
+    const std::vector<BrokerId>& order = PlannedFor(*choice->partition);
+    std::stable_sort(choice->replicas.begin(), choice->replicas.end(), [&](BrokerId a, BrokerId b) {
+      return std::find(order.begin(), order.end(), a) < std::find(order.begin(), order.end(), b);
+    });
+    Count(from, -1);
+    Count(to, 1);
+  }
+
+  // Searches breadth first for a chain of replacements, each in another partition, from `busy` to
+  // a broker with at least two replicas fewer. False: there is none.
+  bool Relieve(BrokerId busy, std::vector<ReplicaChoice>* choices) {
+    std::map<BrokerId, std::pair<BrokerId, ReplicaChoice*>> replaces = {{busy, {busy, nullptr}}};
+    std::set<const ReplicaChoice*> used;
+    std::vector<BrokerId> reached = {busy};
+    for (size_t next = 0; next < reached.size(); ++next) {
+      const BrokerId from = reached[next];
+      if (loads_.at(from).of_topic + 2 <= loads_.at(busy).of_topic) {
+        for (BrokerId to = from; to != busy; to = replaces.at(to).first) {
+          Replace(replaces.at(to).second, replaces.at(to).first, to);
+        }
+        return true;
+      }
+      for (ReplicaChoice& choice : *choices) {
+        if (!IsIn(choice.replicas, from) || used.contains(&choice)) continue;
+        for (const auto& [to, load] : loads_) {
+          if (replaces.contains(to) || !CanReplace(choice, from, to)) continue;
+          replaces[to] = {from, &choice};
+          used.insert(&choice);
+          reached.push_back(to);
+        }
+      }
+    }
+    return false;
+  }
+
   void Count(BrokerId broker, int64_t change) {
     loads_.at(broker).of_topic += change;
     loads_.at(broker).of_all += change;
@@ -99,30 +157,24 @@ absl::StatusOr<std::vector<std::vector<BrokerId>>> PlanReplicaCount(
     const client::TopicDescription& topic, const std::vector<PartitionIndex>& selected,
     const std::vector<client::BrokerDetails>& brokers, size_t count) {
   ReplicaLoads loads(topic, brokers);
-  std::vector<std::vector<BrokerId>> plan;
+  std::vector<ReplicaChoice> choices;
   for (const PartitionIndex index : selected) {
-    plan.push_back(ReplicaLoads::PlannedFor(topic.partitions[static_cast<size_t>(index.value())]));
-  }
-  // The first partitions choose without knowing what the later ones will have to. So all choose
-  // again, until none finds a better choice.
-  for (int round = 0; round < kPlanRoundsMax; ++round) {
-    const std::vector<std::vector<BrokerId>> before = plan;
-    for (size_t i = 0; i < selected.size(); ++i) {
-      const auto& partition = topic.partitions[static_cast<size_t>(selected[i].value())];
-      std::vector<BrokerId>& replicas = plan[i];
-      loads.TakeBack(partition, &replicas);
-      while (replicas.size() > count) loads.RemoveOne(partition, &replicas);
-      while (replicas.size() < count) {
-        if (loads.AddOne(&replicas)) continue;
-        return WithHint(MakeError(Reason::kReplicationUnavailable,
-                                  Cat(topic.name, "-", selected[i].value(), " can't have ", count,
-                                      " replicas, because the running brokers suffice only for ",
-                                      replicas.size(), ". Nothing was changed.")),
-                        "Start or add brokers. catamaran broker list shows them.");
-      }
+    const auto& partition = topic.partitions[static_cast<size_t>(index.value())];
+    choices.push_back({&partition, ReplicaLoads::PlannedFor(partition)});
+    std::vector<BrokerId>& replicas = choices.back().replicas;
+    while (replicas.size() > count) loads.RemoveOne(partition, &replicas);
+    while (replicas.size() < count) {
+      if (loads.AddOne(&replicas)) continue;
+      return WithHint(MakeError(Reason::kReplicationUnavailable,
+                                Cat(topic.name, "-", index.value(), " can't have ", count,
+                                    " replicas, because the running brokers suffice only for ",
+                                    replicas.size(), ". Nothing was changed.")),
+                      "Start or add brokers. catamaran broker list shows them.");
     }
-    if (plan == before) break;
   }
+  loads.EvenOut(&choices);
+  std::vector<std::vector<BrokerId>> plan;
+  for (ReplicaChoice& choice : choices) plan.push_back(std::move(choice.replicas));
   return plan;
 }
 
