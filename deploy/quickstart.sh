@@ -1,11 +1,14 @@
 #!/usr/bin/env bash
-# Tries out Catamaran on a fresh Debian 12 machine: installs missing packages, builds, starts a cluster of three
+# Tries out Catamaran on a fresh Linux machine: installs missing packages, builds, starts a cluster of three
 # brokers, writes a file to a topic and kills a broker meanwhile, compares the records with the file, and runs
 # the connected-cars example.
 #
-#   deploy/quickstart.sh [--keep] [FILE]
+#   deploy/quickstart.sh [--conda] [--keep] [FILE]
 #
-# FILE: the file to store, line by line. Default: this machine's package log, /var/log/dpkg.log.
+# FILE: the file to store, line by line. Default: this machine's package log, /var/log/dpkg.log, or else CHANGELOG.md.
+# --conda: take the compiler and the libraries from conda-forge, and build in build/conda instead of build/release.
+#          That needs micromamba, mamba or conda, and no root. It's the default where the distribution's packages
+#          can't be installed.
 # --keep: leave the brokers running on 127.0.0.1:7400, 7410 and 7420 (metrics on 7401, the console on 7404, and
 #         so on; Kafka clients on 9092 to 9094 if these are free), and print commands to try next. Without it, the
 #         brokers use free ports, and everything except the build is removed at the end.
@@ -13,6 +16,7 @@ set -euo pipefail
 
 # Processor time of a build from nothing: on a current server, and on one that is a few years old.
 readonly BUILD_MINUTES_MIN=12 BUILD_MINUTES_MAX=28
+readonly NO_SYSTEM_PACKAGES=3 # the exit code of deploy/install-deps.sh
 readonly READY_SECONDS_MAX=30
 readonly STOP_SECONDS_MAX=30
 readonly CARS=20
@@ -30,12 +34,16 @@ crash() {
   disown "$1"
   kill -9 "$1"
 }
+# count_lines FILE: a last line without a newline counts, too.
+count_lines() { LC_ALL=C grep -a -c '' "$1"; }
 
+conda=no
 keep=no
 input=/var/log/dpkg.log
-[[ -s $input ]] || input=/var/lib/dpkg/status # the log doesn't exist yet, or was just rotated
+[[ -s $input && -r $input ]] || input=CHANGELOG.md
 for argument in "$@"; do
   case $argument in
+    --conda) conda=yes ;;
     --keep) keep=yes ;;
     -h | --help)
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}"
@@ -52,15 +60,27 @@ cd "$root"
 [[ -s $input ]] || fail "'$input' is empty. Choose a file with content: deploy/quickstart.sh FILE"
 
 step "1/5 Install missing packages"
-deploy/install-deps.sh build
+if [[ $conda == no ]]; then
+  deploy/install-deps.sh build || {
+    code=$?
+    [[ $code -eq $NO_SYSTEM_PACKAGES ]] || exit "$code"
+    printf 'The compiler and the libraries come from conda-forge instead.\n'
+    conda=yes
+  }
+fi
+if [[ $conda == yes ]]; then
+  deploy/install-conda.sh
+  readonly cmake=build/conda-forge/bin/cmake preset=conda-quickstart build=$root/build/conda
+else
+  readonly cmake=cmake preset=quickstart build=$root/build/release
+fi
 
 step "2/5 Build"
-cmake --preset quickstart >/dev/null
+"$cmake" --preset "$preset" >/dev/null
 cores=$(nproc)
 printf 'With %s cores, the first build takes %s to %s minutes. Later ones compile only what has changed.\n' "$cores" \
   $((BUILD_MINUTES_MIN / cores + 1)) $((BUILD_MINUTES_MAX / cores + 2))
-NINJA_STATUS='[step %f of %t, %e s] ' cmake --build --preset quickstart --target catamarand catamaran connected_cars
-readonly build=$root/build/release
+NINJA_STATUS='[step %f of %t, %e s] ' "$cmake" --build --preset "$preset" --target catamarand catamaran connected_cars
 PATH=$build/broker:$build/client/cli:$build/client/examples:$PATH
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/catamaran-quickstart.XXXXXX")
@@ -145,16 +165,16 @@ catamaran quorum status
 step "4/5 Store $input line by line on three brokers, kill one of them half-way, read it back and compare"
 catamaran topic create files --partitions 1
 # Write half of the lines, kill the partition's leader, then write the rest.
-half=$(($(awk 'END { print NR }' "$input") / 2))
+lines=$(count_lines "$input")
+half=$((lines / 2))
 head -n "$half" "$input" | catamaran produce files --keep-delimiter
 leader=$(catamaran topic describe files -o json | sed -n 's/.*"leader": *\([0-9]*\).*/\1/p' | head -n 1)
 crash "${broker_pids[leader - 1]}"
 printf 'Killed broker %s, the leader of the partition (kill -9).\n' "$leader"
 tail -n "+$((half + 1))" "$input" | catamaran produce files --keep-delimiter
 # Every line is one record, including its newline.
-lines=$(awk 'END { print NR }' "$input")
 catamaran consume files --offset start --num "$lines" -f '%v' >"$work/read-back"
-cmp "$input" "$work/read-back"
+[[ $(sha256sum <"$input") == "$(sha256sum <"$work/read-back")" ]] || fail "the records differ from '$input'"
 printf 'No data was lost: read back the same %s bytes in %s records, sha256 %s\n' "$(wc -c <"$input")" "$lines" \
   "$(sha256sum <"$work/read-back" | cut -c 1-16)..."
 
