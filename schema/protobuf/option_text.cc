@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "google/protobuf/descriptor.pb.h"
 #include "schema/protobuf/checker.h"
 #include "schema/protobuf/well_known.h"
 

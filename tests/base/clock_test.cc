@@ -17,7 +17,8 @@ constexpr std::chrono::seconds kSuspended{1'000'000};
 
 // For processes that are born from here on, the machine has been suspended for so long.
 bool PretendSuspension() {
-  if (unshare(CLONE_NEWTIME) != 0) return false;
+  constexpr int kNewTime = 0x80;  // CLONE_NEWTIME, which older C libraries don't name
+  if (unshare(kNewTime) != 0) return false;
   std::FILE* const offsets = std::fopen("/proc/self/timens_offsets", "w");
   if (offsets == nullptr) return false;
   std::fprintf(offsets, "boottime %lld 0\n", static_cast<long long>(kSuspended.count()));
