@@ -170,10 +170,9 @@ void ServeAlterPartitionReassignments(const Call& call, AlterPartitionReassignme
         RejectEntry(ErrorCode::kInvalidReplicaAssignment, "The list of replicas is empty.", out);
       }
       if (out->error_code != kUnanswered) continue;
-      auto plan = [moved = *found, asked] {
-        return metadata::ReassignPartitionsCommand{
-            {{moved->name, moved->id, PartitionIndex(asked.partition_index),
-              ToBrokerIds(asked.replicas.value_or(std::vector<int32_t>()))}}};
+      auto plan = [moved = *found, index = PartitionIndex(asked.partition_index),
+                   replicas = ToBrokerIds(asked.replicas.value_or(std::vector<int32_t>()))] {
+        return metadata::ReassignPartitionsCommand{{{moved->name, moved->id, index, replicas}}};
       };
       auto done = [response, out, cancels](const ChangeOutcome& outcome) {
         SetOutcome(outcome.status(), out, ErrorCode::kInvalidReplicaAssignment);
