@@ -34,7 +34,7 @@ HEAVY = {
     r".*\.grpc\.pb\.h": ["client/rpc"],
     r"grpcpp/.*": ["broker/front/grpc", "client/rpc", "client/driver"],
     r"asio/.*": ["base/net/socket.h"],
-    r"rocksdb/.*": ["raft/store/rocks_latched_files.h", "raft/store/rocks_synced_mark.h"],
+    r"rocksdb/.*": ["base/versions/rocksdb.h", "raft/store/rocks_latched_files.h", "raft/store/rocks_synced_mark.h"],
     r"CLI/.*": ["client/cli/command/command_tree.h"],
     r"toml\+\+/.*": ["base/versions/toml.h"],
     r"nlohmann/.*": ["schema/json_tree.h"],
