@@ -217,7 +217,9 @@ inline google::rpc::ErrorInfo InfoOf(const grpc::Status& status) {
   google::rpc::ErrorInfo info;
   if (!details.ParseFromString(status.error_details())) return info;
   for (const auto& any : details.details()) {
-    if (any.Is<google::rpc::ErrorInfo>()) any.UnpackTo(&info);
+    if (any.Is<google::rpc::ErrorInfo>()) {
+      EXPECT_TRUE(any.UnpackTo(&info));
+    }
   }
   return info;
 }
