@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <functional>
 #include <optional>
-#include <type_traits>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 #include <vector>
 

@@ -248,7 +248,11 @@ TEST(Http, MetricsCanNeedALogin) {
       const auto answer = client.Get(path, httplib::Headers{{"Authorization", header}});
       ASSERT_TRUE(answer);
       EXPECT_EQ(answer->status, status) << header;
-      EXPECT_EQ(answer->get_header_value("WWW-Authenticate").starts_with("Basic "), status == 401);
+      bool offers_basic = false;  // httplib's versions give the challenges in different orders
+      for (const auto& [name, value] : answer->headers) {
+        offers_basic |= name == "WWW-Authenticate" && value.starts_with("Basic ");
+      }
+      EXPECT_EQ(offers_basic, status == 401);
       EXPECT_EQ(answer->body == "metric 1\n" || answer->body == "detail 2\n", status == 200);
     }
   }
