@@ -103,7 +103,7 @@ TEST(DoctorChecksTest, AHealthyClusterOnAFitMachine) {
     EXPECT_FALSE(finding.found.empty()) << finding.check;
     EXPECT_TRUE(finding.advice.empty()) << finding.check;
   }
-  EXPECT_EQ(seen.size(), 14u);  // all but file-system, quorum-learner, quorum-node: nothing to say
+  EXPECT_EQ(seen.size(), 15u);  // all but file-system, quorum-learner, quorum-node: nothing to say
 }
 
 TEST(DoctorChecksTest, NamesAreDifferentAndWithoutFactsNothingIsFound) {
