@@ -249,6 +249,16 @@ absl::StatusOr<std::vector<std::string>> Prepare(const CLI::App& root,
   return prepared;
 }
 
+// Current versions of CLI11 ignore a variable with an invalid value. This throws its error.
+void CheckIgnoredVariables(CLI::App& app) {
+  for (CLI::Option* option : app.get_options()) {
+    const std::string& variable = option->get_envname();
+    const char* const value = variable.empty() ? nullptr : std::getenv(variable.c_str());
+    if (option->count() > 0 || value == nullptr || *value == '\0') continue;
+    option->add_result(std::string(value))->run_callback();
+  }
+}
+
 // Runs the parser. Absent: a command was selected.
 std::optional<EarlyExit> RunParser(CLI::App& app, const std::vector<std::string>& words) {
   absl::StatusOr<std::vector<std::string>> prepared = Prepare(app, words);
@@ -257,6 +267,7 @@ std::optional<EarlyExit> RunParser(CLI::App& app, const std::vector<std::string>
   std::reverse(prepared->begin(), prepared->end());  // CLI11 expects them in this order
   try {
     app.parse(*std::move(prepared));
+    CheckIgnoredVariables(app);
   } catch (const CLI::CallForHelp&) {
     const CLI::App* command = DeepestParsed(app);
     return EarlyExit{ExitCode::kOk, command->help(), ""};
