@@ -1,6 +1,6 @@
 // CRC-32C (Castagnoli, polynomial 0x1EDC6F41 reflected), as used by record batch v2 and our own
-// files. "123456789" -> 0xE3069283. Uses SSE4.2 and VPCLMULQDQ if the processor has them, otherwise
-// tables. Thread-safe.
+// files. "123456789" -> 0xE3069283. Uses the instructions of x86-64 (SSE4.2, VPCLMULQDQ) or of
+// arm64 if the processor has them, otherwise tables. Thread-safe.
 #pragma once
 
 #include <cstdint>

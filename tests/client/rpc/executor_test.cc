@@ -1,4 +1,6 @@
 // The executor on a completion queue, and the timer that several threads set.
+#include <grpc/grpc.h>
+
 #include <functional>
 #include <future>
 #include <memory>
@@ -14,20 +16,37 @@ namespace {
 using std::chrono::hours;
 using std::chrono::milliseconds;
 
-// An operation that completes while it is started.
-class InstantOperation : public Tag {
+// An operation that completes while it is started: an empty batch of a call. An alarm wouldn't do,
+// since current versions of gRPC ring it on another thread.
+class InstantOperation : public Tag, grpc::internal::CompletionQueueTag {
  public:
-  explicit InstantOperation(QueueExecutor* executor) : executor_(executor) {}
+  explicit InstantOperation(QueueExecutor* executor)
+      : executor_(executor),
+        channel_(grpc_lame_client_channel_create("nowhere", GRPC_STATUS_UNAVAILABLE, "")),
+        call_(grpc_channel_create_call(channel_, nullptr, 0, executor->queue()->cq(),
+                                       grpc_slice_from_static_string("/nothing"), nullptr,
+                                       gpr_inf_future(GPR_CLOCK_MONOTONIC), nullptr)) {}
+  ~InstantOperation() override {
+    grpc_call_unref(call_);
+    grpc_channel_destroy(channel_);
+  }
   void Start() {
-    alarm_.Set(executor_->queue(), gpr_inf_past(GPR_CLOCK_MONOTONIC), static_cast<Tag*>(this));
+    CompletionQueueTag* const tag = this;
+    ASSERT_EQ(grpc_call_start_batch(call_, nullptr, 0, tag, nullptr), GRPC_CALL_OK);
   }
   void Proceed(bool) override { on_executor_.set_value(executor_->IsCurrent()); }
   // Waits for Proceed.
   bool ProceedsOnExecutor() { return on_executor_.get_future().get(); }
 
  private:
+  bool FinalizeResult(void** tag, bool*) override {
+    *tag = static_cast<Tag*>(this);
+    return true;
+  }
+
   QueueExecutor* const executor_;
-  grpc::Alarm alarm_;
+  grpc_channel* const channel_;
+  grpc_call* const call_;
   std::promise<bool> on_executor_;
 };
 

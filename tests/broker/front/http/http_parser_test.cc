@@ -44,7 +44,6 @@ TEST(HttpParser, FindsTheBodyOrRefusesInWhateverPiecesARequestArrives) {
            {chunked + "2\r\n01\r\n9\r\n", "413"},
            {chunked + "2\r\n01\r\nffffffffffffffff\r\n", "413"},
            {chunked + "zz\r\n", "400"},
-           {chunked + "1;" + std::string(kHttpHeadBytesMax, 'a'), "431"},
            {chunked + "0\r\n" + Repeated("A: b\r\n", 3000), "431"},
            {post + Repeated("A: b\r\n", 3000) + "\r\n", "431"},
            {Repeated("\r\n", 9000), "400"},
@@ -62,6 +61,16 @@ TEST(HttpParser, FindsTheBodyOrRefusesInWhateverPiecesARequestArrives) {
     for (const size_t piece : {size_t{1}, size_t{5}, bytes.size()}) {
       EXPECT_EQ(ParsedAs(bytes, piece), outcome) << bytes.substr(0, 120) << " by " << piece;
     }
+  }
+}
+
+TEST(HttpParser, RefusesAnEndlessLineBeforeAChunk) {
+  const std::string bytes = "POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;" +
+                            std::string(kHttpHeadBytesMax, 'a');
+  for (const size_t piece : {size_t{1}, size_t{5}, bytes.size()}) {
+    // Current versions of Beast call it invalid before it has reached our limit.
+    const std::string outcome = ParsedAs(bytes, piece);
+    EXPECT_TRUE(outcome == "431" || outcome == "400") << outcome << " by " << piece;
   }
 }
 
