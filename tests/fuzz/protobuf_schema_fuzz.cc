@@ -4,6 +4,7 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
@@ -28,7 +29,12 @@ std::shared_ptr<const Schema> Examine(const std::string& text,
   CATAMARAN_CHECK(IsUtf8(schema.Text()), "the text is UTF-8");
   const auto printed = parse(schema.Text());
   CATAMARAN_CHECK(printed.ok() && (*printed)->Text() == schema.Text(), schema.Text());
-  for (const auto& again : {printed, parse(schema.Serialized())}) {
+  auto serialized = parse(schema.Serialized());
+  // A descriptor is stored with its maps' entries, which isn't allowed with some options.
+  if (absl::StrContains(serialized.status().message(), "before the entry of its map")) {
+    serialized = ParseProtobuf({Format::kProtobuf, schema.Serialized(), imports, Grammar::kStored});
+  }
+  for (const auto& again : {printed, serialized}) {
     CATAMARAN_CHECK(again.ok() && (*again)->ResolvedText(false) == schema.ResolvedText(false),
                     schema.Text());
   }

@@ -24,7 +24,7 @@ bool IsFlagWord(const std::string& word) { return word.size() > 1 && word[0] == 
 std::vector<std::string> FlagsOf(const CLI::App* app) {
   std::vector<std::string> flags;
   for (; app != nullptr; app = app->get_parent()) {
-    for (const CLI::Option* option : app->get_options()) {
+    for (const CLI::Option* option : OwnOptionsOf(app)) {
       for (const std::string& name : option->get_lnames()) flags.push_back("--" + name);
       for (const std::string& name : option->get_snames()) flags.push_back("-" + name);
     }

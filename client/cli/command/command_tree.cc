@@ -108,6 +108,14 @@ std::string PathOf(const CLI::App* app) {
   return parent == nullptr ? app->get_name() : Cat(PathOf(parent), " ", app->get_name());
 }
 
+std::vector<const CLI::Option*> OwnOptionsOf(const CLI::App* app) {
+  std::vector<const CLI::Option*> options = app->get_options();
+  if (const CLI::App* const parent = app->get_parent()) {
+    for (const CLI::Option* inherited : parent->get_options()) std::erase(options, inherited);
+  }
+  return options;
+}
+
 std::vector<const CLI::App*> CommandsOf(const CLI::App* app) {
   return app->get_subcommands(/*filter=*/nullptr);
 }

@@ -36,5 +36,7 @@ std::string WithPlainNames(std::string text);
 std::string PathOf(const CLI::App* app);
 // The commands directly below `app`.
 std::vector<const CLI::App*> CommandsOf(const CLI::App* app);
+// Without those of its parents, which current versions of CLI11 list as well.
+std::vector<const CLI::Option*> OwnOptionsOf(const CLI::App* app);
 
 }  // namespace catamaran::cli

@@ -1,5 +1,7 @@
 #include "client/cli/command/flags.h"
 
+#include <cstdlib>
+
 #include "client/cli/command/command_tree.h"
 
 namespace catamaran::cli {
@@ -8,6 +10,13 @@ namespace {
 constexpr const char* kBrokerExpected = "broker id: use a whole number, such as 1";
 constexpr const char* kDurationExpected =
     "duration: use a number with a unit (ms, s, m, h or d), such as 30s";
+
+// CLI11 converts the word. Its current versions would take "2,3" for 23, and "true" for 1.
+bool IsOneWholeNumber(const std::string& word) {
+  char* end = nullptr;
+  std::strtoll(word.c_str(), &end, /*base=*/0);
+  return *end == '\0';
+}
 
 }  // namespace
 
@@ -102,6 +111,12 @@ Flag Flags::Plain(const std::string& names, const std::string& type, T* target,
   } else {
     option = app_->add_option(DisguisedName(names), *target, about);
   }
+  if constexpr (std::is_same_v<T, std::optional<int64_t>> ||
+                std::is_same_v<T, std::vector<int32_t>>) {
+    option->check([](const std::string& word) {
+      return IsOneWholeNumber(word) ? "" : Invalid(word, "number: use one whole number");
+    });
+  }
   if (option->get_items_expected_max() > 1) option->description(about + " (repeatable)");
   return Finish(option, type);
 }
@@ -141,11 +156,11 @@ Flag Flags::Brokers(std::vector<BrokerId>* target) {
 }
 
 Flag Flags::Partitions(std::vector<int32_t>* target, const std::string& about) {
-  const Flag flag = Plain("-p,--partition", "N", target, about);
-  flag.option_->check([](const std::string& word) {
-    return ParseNumber<int32_t>(word) >= 0 ? "" : Invalid(word, "partition number: use 0 or more.");
-  });
-  return flag;
+  const auto read = [target](const std::string& word) {
+    target->push_back(ParseNumber<int32_t>(word).value_or(-1));
+    return target->back() < 0 ? Invalid(word, "partition number: use 0 or more.") : "";
+  };
+  return Add("-p,--partition", "N", about + " (repeatable)", /*many=*/true, read);
 }
 
 Flag Flags::Replicas(const std::string& name, Assignments* target, const std::string& about) {

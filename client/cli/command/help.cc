@@ -101,12 +101,8 @@ void AppendCommands(std::string* out, const CLI::App* app) {
 // The help flag is listed only with the global flags.
 void AppendFlags(std::string* out, const CLI::App* app, const std::string& title) {
   bool global = app->get_parent() == nullptr;
-  // Current versions of CLI11 also list the flags of the parents.
-  std::vector<const CLI::Option*> inherited;
-  if (!global) inherited = app->get_parent()->get_options();
   std::string entries;
-  for (const CLI::Option* option : app->get_options()) {
-    if (std::count(inherited.begin(), inherited.end(), option) > 0) continue;
+  for (const CLI::Option* option : OwnOptionsOf(app)) {
     if (option->get_positional() || (option == app->get_help_ptr() && !global)) continue;
     AppendEntry(&entries, LabelOf(option), AboutOf(option));
   }

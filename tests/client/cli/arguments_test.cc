@@ -151,6 +151,14 @@ TEST_F(ArgumentsTest, BracketsAndBracesAreText) {
   EXPECT_THAT(Refused("config set cluster").error, HasSubstr("NAME=VALUE is required"));
 }
 
+TEST_F(ArgumentsTest, AListIsNoNumber) {
+  for (const std::string text : {"2,3", "2_3", "2'3", "true"}) {
+    EXPECT_THAT(Refused("queue receive q --exec cat --reject-on " + text).error,
+                HasSubstr("use one whole number"));
+    EXPECT_THAT(Refused("consume t -p " + text).error, HasSubstr("partition number"));
+  }
+}
+
 TEST_F(ArgumentsTest, EachKindOfFlagStoresItsValue) {
   const auto all = ValuesOf(
       "try 1 0 --on --value _ -c a=1 --config b=x=y 7 --version 3 -n 9 --size 1m --codec zstd "
@@ -466,6 +474,7 @@ TEST_F(ArgumentsTest, Completion) {
   EXPECT_THAT(words("topic list -o j"), ElementsAre("json"));
   EXPECT_THAT(words("topic list --output=j"), ElementsAre("--output=json"));
   EXPECT_THAT(words("produce t --ac"), ElementsAre("--acks"));
+  EXPECT_THAT(words("topic create --bro"), ElementsAre("--brokers"));
   EXPECT_THAT(words("completion _"), ElementsAre("bash", "zsh", "fish"));
   EXPECT_THAT(words("_"), Not(Contains(HasSubstr("__"))));
   EXPECT_EQ(FindCandidates(Words("consume _")).names, Names::kTopics);

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <tuple>
+#include <utility>
 
 #include "base/error.h"
 #include "client/cli/failure.h"
@@ -66,8 +67,12 @@ class ReplicaLoads {
   // The first partitions have chosen without knowing what the later ones would have to. So brokers
   // pass replicas on, for as long as that makes their shares of the topic more even.
   void EvenOut(std::vector<ReplicaChoice>* choices) {
-    const auto relieve = [&](const auto& entry) { return Relieve(entry.first, choices); };
-    while (std::any_of(loads_.begin(), loads_.end(), relieve)) continue;
+    // In sweeps, since a search that fails has read all partitions.
+    for (bool has_moved = true; std::exchange(has_moved, false);) {
+      for (const auto& [broker, load] : loads_) {
+        while (Relieve(broker, choices)) has_moved = true;
+      }
+    }
   }
 
  private:
@@ -97,13 +102,15 @@ class ReplicaLoads {
   // Whether `to` is as good a choice as `from`, apart from their loads.
   bool CanReplace(const ReplicaChoice& choice, BrokerId from, BrokerId to) const {
     if (IsIn(choice.replicas, to)) return false;
+    const client::PartitionDescription& partition = *choice.partition;
+    const bool is_equal = IsIn(PlannedFor(partition), from)
+                              ? IsIn(PlannedFor(partition), to) &&
+                                    Dispensability(partition, from) == Dispensability(partition, to)
+                              : loads_.at(to).takes_more;
+    if (!is_equal) return false;
     std::vector<BrokerId> others = choice.replicas;
     std::erase(others, from);
-    if (std::get<0>(Crowding(to, others)) > std::get<0>(Crowding(from, others))) return false;
-    const client::PartitionDescription& partition = *choice.partition;
-    if (!IsIn(PlannedFor(partition), from)) return loads_.at(to).takes_more;
-    return IsIn(PlannedFor(partition), to) &&
-           Dispensability(partition, from) == Dispensability(partition, to);
+    return std::get<0>(Crowding(to, others)) <= std::get<0>(Crowding(from, others));
   }
 
   void Replace(ReplicaChoice* choice, BrokerId from, BrokerId to) {
