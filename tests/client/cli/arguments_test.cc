@@ -153,7 +153,7 @@ TEST_F(ArgumentsTest, BracketsAndBracesAreText) {
 
 TEST_F(ArgumentsTest, AListIsNoNumber) {
   for (const std::string text : {"2,3", "2_3", "2'3", "true"}) {
-    EXPECT_THAT(Refused("queue receive q --exec cat --reject-on " + text).error,
+    EXPECT_THAT(Refused("queue receive q --reject-on " + text + " -- cat").error,
                 HasSubstr("use one whole number"));
     EXPECT_THAT(Refused("consume t -p " + text).error, HasSubstr("partition number"));
   }
