@@ -22,6 +22,10 @@ set(CPACK_CATAMARAN_BROKER_CONTAINS libasio-dev ${boost} libtomlplusplus-dev nlo
 if(CATAMARAN_STATIC)
   list(APPEND CPACK_CATAMARAN_CLI_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev)
   list(APPEND CPACK_CATAMARAN_BROKER_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev libjemalloc-dev librocksdb-dev)
+  if(CATAMARAN_RE2_USES_ABSEIL)
+    list(APPEND CPACK_CATAMARAN_CLI_CONTAINS libre2-dev)
+    list(APPEND CPACK_CATAMARAN_BROKER_CONTAINS libre2-dev)
+  endif()
 endif()
 # Nothing but the components' own targets is built.
 set(CMAKE_SKIP_INSTALL_ALL_DEPENDENCY ON)

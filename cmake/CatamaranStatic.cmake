@@ -9,6 +9,12 @@ include(CMakeDependentOption)
 cmake_dependent_option(CATAMARAN_STATIC "Link gRPC, protobuf, abseil, RocksDB and jemalloc into the two programs" ON
                        "MOLD_PROGRAM;NOT CATAMARAN_SANITIZE" OFF)
 
+# An RE2 that uses abseil, as Debian 13's does, is contained, too. As a shared library, it would load a second abseil.
+find_file(CATAMARAN_RE2_HEADER re2/re2.h)
+if(CATAMARAN_RE2_HEADER)
+  file(STRINGS ${CATAMARAN_RE2_HEADER} CATAMARAN_RE2_USES_ABSEIL REGEX "^#include \"absl/")
+endif()
+
 # Sets `result` to the paths of the static libraries with the given names.
 function(catamaran_find_archives result)
   set(paths "")
@@ -29,6 +35,9 @@ function(catamaran_link_statically program)
   cmake_parse_arguments(ARG "" "" "ALSO;WHOLE;REPLACEMENTS" ${ARGN})
   if(NOT CATAMARAN_STATIC)
     return()
+  endif()
+  if(CATAMARAN_RE2_USES_ABSEIL)
+    list(APPEND ARG_ALSO re2)
   endif()
   catamaran_find_archives(archives grpc++ grpc gpr upb address_sorting protobuf ${ARG_ALSO})
   catamaran_find_archives(whole ${ARG_WHOLE})
