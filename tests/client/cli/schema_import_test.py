@@ -76,6 +76,7 @@ class MockHandler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         status, body = self.answer()
         self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))  # Python ends TLS without the alert that marks the end
         self.end_headers()
         self.wfile.write(body)
 
