@@ -72,7 +72,7 @@ absl::Status LoadHostOpenSslConfig() {
                                           "/usr/lib64/ossl-modules", "/usr/lib/ossl-modules"}));
   const char* const file =
       Locate("OPENSSL_CONF", {"/etc/ssl/openssl.cnf", "/etc/pki/tls/openssl.cnf"});
-  if (file == nullptr || access(file, R_OK) != 0) return absl::OkStatus();  // as OpenSSL does
+  if (file == nullptr) return absl::OkStatus();
   const Owned<CONF, NCONF_free> config(NCONF_new(nullptr));
   if (config == nullptr || NCONF_load(config.get(), file, nullptr) <= 0) return ConfigError(file);
   DropRedHatOptions(config.get());

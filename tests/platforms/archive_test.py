@@ -200,6 +200,13 @@ class Archive(unittest.TestCase):
             self.assertNotEqual(done.returncode, 0)
             self.assertRegex(done.stderr, r"'/etc/ssl/openssl.cnf' \(.*misspelled.*OPENSSL_CONF")
 
+    def test_a_configuration_that_cannot_be_read_is_an_error(self):
+        self.set("OPENSSL_CONF", "/etc/missing.cnf")
+        done = subprocess.run([brokers.CATAMARAND, "--check-config"], capture_output=True, text=True, check=False,
+                              env=brokers.environment())
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("can't use '/etc/missing.cnf'", done.stderr)
+
 
 def unpack(archive, bare):
     subprocess.run(["cp", "--archive", bare, tree], check=True)
