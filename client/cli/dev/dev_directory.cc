@@ -90,8 +90,8 @@ absl::StatusOr<Descriptor> LockDevDirectory(const std::string& directory) {
   return MakeFailure(
       absl::StatusCode::kAlreadyExists, "ALREADY_RUNNING",
       Cat("A cluster is already running in ", Printable(directory), "."),
-      Cat("catamaran dev status --data ", Printable(directory),
-          " shows it, and catamaran dev stop --data ", Printable(directory), " stops it."));
+      Cat("catamaran dev status --data ", ShellWord(directory),
+          " shows it, and catamaran dev stop --data ", ShellWord(directory), " stops it."));
 }
 
 absl::StatusOr<DevShare> ShareDevDirectory(const std::string& directory) {

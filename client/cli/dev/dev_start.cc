@@ -399,10 +399,11 @@ Report DevStarter::MakeReport() const {
   std::vector<DevBrokerStatus> brokers;
   for (const DevBroker& broker : cluster_.brokers) brokers.push_back({broker, "ready", ""});
   Report report = DevReport(directory_, cluster_, brokers);
-  const std::string data = command_.data.empty() ? "" : Cat(" --data ", Printable(command_.data));
-  report.next = command_.detach ? Cat("catamaran dev status", data, ". catamaran dev stop", data,
-                                      " stops the brokers")
-                                : "catamaran topic create cars --partitions 3";
+  const std::string data = command_.data.empty() ? "" : Cat(" --data ", ShellWord(command_.data));
+  report.next = command_.detach
+                    ? Cat("catamaran dev status", data,
+                          " shows the brokers, and catamaran dev stop", data, " stops them")
+                    : "catamaran topic create cars --partitions 3";
   return report;
 }
 

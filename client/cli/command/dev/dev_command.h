@@ -28,7 +28,7 @@ class DevCommand : public Command {
   // The command that starts this cluster.
   std::string StartCommand() const {
     const bool is_usual = DirectoryOf("").value_or("") == directory_;
-    return Cat("catamaran dev start", is_usual ? "" : " --data " + Printable(directory_));
+    return Cat("catamaran dev start", is_usual ? "" : " --data " + ShellWord(directory_));
   }
 
   // Broker `id` of a cluster that was started and hasn't been stopped.

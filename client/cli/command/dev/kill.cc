@@ -27,7 +27,7 @@ class DevKill : public DevCommand {
       report = BrokerReport(id_, "killed", Cat("Killed broker ", broker.id, "."));
     }
     report.next = Cat("catamaran dev restart ", broker.id,
-                      data_.empty() ? "" : " --data " + Printable(data_));
+                      data_.empty() ? "" : " --data " + ShellWord(data_));
     return Show(report);
   }
 
