@@ -16,7 +16,8 @@ if [[ ! -x $programs/catamarand ]]; then
   tree=$programs/tree
   mkdir -p "$tree"
   git archive "$commit" | tar -x -C "$tree"
-  (cd "$tree" && cmake --preset quickstart --log-level=WARNING &&
+  # A release can need libraries that today's code doesn't.
+  (cd "$tree" && bash deploy/install-deps.sh && cmake --preset quickstart --log-level=WARNING &&
     cmake --build --preset quickstart --target catamarand catamaran) >&2
   mv "$tree/build/release/client/cli/catamaran" "$tree/build/release/broker/catamarand" "$programs"
   rm -r "$tree"
