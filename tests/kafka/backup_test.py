@@ -177,7 +177,8 @@ class Backup(unittest.TestCase):
         self.assertEqual(consumer.committed([client.TopicPartition("payments", 1)])[0].offset, 2)
         new.run("produce", "jobs", "--value=last")
         jobs = [each[4].decode() for each in saved["jobs"][FINISHED_JOBS:]] + ["last"]
-        self.assertEqual(new.run("queue", "receive", "work", "--num", len(jobs)).split(), jobs)
+        # A queue promises no order.
+        self.assertCountEqual(new.run("queue", "receive", "work", "--num", len(jobs)).split(), jobs)
 
         changed, missing = (next(self.folder.glob(f"records/*-{name}/0-0.records")) for name in ("bulk", "jobs"))
         with open(changed, "r+b") as file:
