@@ -174,6 +174,14 @@ class OneBrokerTest(DevTest):
         self.dev("stop")
         self.dev("restart", "1", code=4)
 
+    def test_hints_quote_a_folder_with_a_space(self):
+        self.directory = self.root / "my dev"
+        quoted = f"--data '{self.directory}'".encode()
+        start = ("start", "--detach", "--catamarand", brokers.CATAMARAND, "-n", "1", "--base-port", "0")
+        self.assertIn(b"dev stop " + quoted, self.dev(*start).stderr)
+        self.assertIn(b"dev stop " + quoted, self.dev(*start, code=4).stderr)
+        self.assertIn(b"dev restart 1 " + quoted, self.dev("kill", "1").stderr)
+
     def test_a_restarted_broker_ends_with_the_foreground(self):
         process, before = self.start_in_foreground()
         self.dev("restart", "1")
