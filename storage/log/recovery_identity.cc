@@ -224,7 +224,8 @@ absl::StatusOr<Loader::CheckpointFit> Loader::FitOf(const LogCheckpoint& checkpo
   return differs ? CheckpointFit::kOfOtherFiles : CheckpointFit::kFits;
 }
 
-// Whether the history, a bind entry or a seal shows that its last batch was replaced.
+// Whether its last batch might have been replaced. The history tells, or else the batch's bind
+// entry, or else the batch itself. If none of them is left, nothing vouches for the checkpoint.
 absl::StatusOr<bool> Loader::EndsOtherwise(const LogCheckpoint& checkpoint) const {
   const LeaderEpoch epoch = checkpoint.epochs.last_epoch();
   const CheckpointSegment& last = checkpoint.segments.back();
@@ -235,7 +236,7 @@ absl::StatusOr<bool> Loader::EndsOtherwise(const LogCheckpoint& checkpoint) cons
   if (!checkpoint.key.seals()) {
     BindReader bindings(segment.files->bind);
     CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, bindings.At(last.batches - 1));
-    return !IsBlank(entry) && (entry.base_offset >= checkpoint.end || entry.leader_epoch != epoch);
+    if (!IsBlank(entry)) return entry.base_offset >= checkpoint.end || entry.leader_epoch != epoch;
   }
   SegmentCursor cursor(segment, checkpoint.last_index.FloorOffset(last.end, segment.Begin()));
   CATAMARAN_ASSIGN_OR_RETURN(const SegmentCursor::Step step, cursor.SeekTo(last.end - 1));

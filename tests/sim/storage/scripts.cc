@@ -123,6 +123,17 @@ class Scripts {
     // Its third batch has the right epoch, and only a search finds the entry that refutes it.
     Add(small, {step::FailOver{}, kWrite, kWrite, kWrite, Kill(kAllBrokers), kStartAll, kWrite,
                 Kill(kAllBrokers), Hurt(0, ".log: foreign file"), kStartAll});
+    // A checkpoint from before a truncation comes back, and the power failure takes the bind entry
+    // that refutes it. Its last batch is then intact, or damaged.
+    for (const bool is_damaged : {false, true}) {
+      std::vector<Step> steps = {
+          kWrite, StopAhead(kBroker0),   step::Backup{}, kWrite, kStartAll, kWrite,
+          kWrite, LosePower(kAllBrokers)};
+      steps.push_back(Hurt(0, "checkpoint.clean: older copy"));
+      if (is_damaged) steps.push_back(Hurt(0, ".log: zeros, header", 2));
+      steps.insert(steps.end(), {kStartAll, Kill(kAllBrokers), kStartAll});
+      Add(std::move(steps));
+    }
     // The last batch has a wrong offset, and no bind entry. The one before it has a wrong bit.
     for (const auto& [sort, index] : {std::pair(".log: wrong bit, base offset", 1),
                                       {".log: wrong bit, length", 1},
