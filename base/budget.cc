@@ -90,17 +90,36 @@ void KeepFullest(size_t count_max, std::vector<BudgetUse>* uses) {
 int64_t Ledger::budget() const { return BudgetOf(limit_, book_->percent()); }
 
 int64_t Ledger::Used(const std::string& owner) const {
-  if (owner.empty()) return 0;
-  MutexLock lock(&mu_);
-  const auto it = used_.find(owner);
-  return it == used_.end() ? 0 : it->second;
+  return owner.empty() ? 0 : Change(owner, 0);
 }
 
 void Ledger::Add(const std::string& owner, int64_t amount) {
-  if (owner.empty() || amount == 0) return;
+  if (!owner.empty() && amount != 0) Change(owner, amount);
+}
+
+int64_t Ledger::Change(const std::string& owner, int64_t amount) const {
+  constexpr size_t kRecentAccountsMax = 256;
+  RecentAccounts& recent = recent_.OfThisThread();
+  MutexLock lock(&recent.mu);
+  auto it = recent.accounts.find(owner);
+  if (it == recent.accounts.end()) {
+    if (recent.accounts.size() == kRecentAccountsMax) recent.accounts.clear();
+    it = recent.accounts.emplace(owner, OpenAccount(owner)).first;
+  }
+  return amount == 0 ? it->second->load() : *it->second += amount;
+}
+
+Ledger::Account Ledger::OpenAccount(const std::string& owner) const {
   MutexLock lock(&mu_);
-  const auto it = used_.try_emplace(owner).first;
-  if ((it->second += amount) == 0) used_.erase(it);
+  if (accounts_.size() > 2 * accounts_after_sweep_) {
+    absl::erase_if(accounts_, [](const auto& entry) {
+      return entry.second.use_count() == 1 && *entry.second == 0;
+    });
+    accounts_after_sweep_ = accounts_.size();
+  }
+  Account& account = accounts_[owner];
+  if (account == nullptr) account = std::make_shared<std::atomic<int64_t>>(0);
+  return account;
 }
 
 absl::StatusOr<std::shared_ptr<const void>> Ledger::Take(const std::string& owner) {
@@ -113,7 +132,9 @@ absl::StatusOr<std::shared_ptr<const void>> Ledger::Take(const std::string& owne
 
 void Ledger::AppendUses(std::vector<BudgetUse>* uses) const {
   MutexLock lock(&mu_);
-  for (const auto& [owner, used] : used_) uses->push_back({owner, kind_, used, budget()});
+  for (const auto& [owner, account] : accounts_) {
+    if (const int64_t used = *account; used != 0) uses->push_back({owner, kind_, used, budget()});
+  }
 }
 
 LedgerRef BudgetBook::Open(BudgetKind kind, int64_t limit) {

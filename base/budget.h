@@ -12,6 +12,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "base/mutex.h"
+#include "base/stripes.h"
 
 namespace catamaran {
 
@@ -66,7 +67,8 @@ void KeepFullest(size_t count_max, std::vector<BudgetUse>* uses);
 
 class BudgetBook;
 
-// What each owner has of one limit. Thread-safe. Without an owner, no call takes a lock.
+// What each owner has of one limit. Thread-safe. Without an owner, no call takes a lock. With one
+// that the thread has met lately, only that of the thread's stripe.
 class Ledger : public std::enable_shared_from_this<Ledger> {
  public:
   Ledger(std::shared_ptr<const BudgetBook> book, BudgetKind kind, int64_t limit)
@@ -92,11 +94,25 @@ class Ledger : public std::enable_shared_from_this<Ledger> {
   void AppendUses(std::vector<BudgetUse>* uses) const;
 
  private:
+  using Account = std::shared_ptr<std::atomic<int64_t>>;
+  using Accounts = absl::flat_hash_map<std::string, Account>;
+  struct RecentAccounts {
+    Mutex mu;  // taken before mu_
+    Accounts accounts ABSL_GUARDED_BY(mu);
+  };
+
+  // Returns what the owner uses after that.
+  int64_t Change(const std::string& owner, int64_t amount) const;
+  Account OpenAccount(const std::string& owner) const;
+
   const std::shared_ptr<const BudgetBook> book_;
   const BudgetKind kind_;
   std::atomic<int64_t> limit_;
   mutable Mutex mu_;
-  absl::flat_hash_map<std::string, int64_t> used_ ABSL_GUARDED_BY(mu_);  // none is 0
+  // One that is at 0 and that no stripe has is removed when their number has doubled.
+  mutable Accounts accounts_ ABSL_GUARDED_BY(mu_);
+  mutable size_t accounts_after_sweep_ ABSL_GUARDED_BY(mu_) = 0;
+  mutable Stripes<RecentAccounts, 32> recent_;
 };
 using LedgerRef = std::shared_ptr<Ledger>;
 

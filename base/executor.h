@@ -36,9 +36,10 @@ class Executor {
 };
 
 // The kind of a job on an IoPool. Each lane has its own queue, so that a slow sync never delays a
-// read, and background deletion delays nothing else. Jobs of kCompute don't use the disk.
-enum class IoLane : uint8_t { kWrite, kSync, kRead, kBackground, kCompute };
-inline constexpr int kIoLanes = 5;
+// read, and background deletion delays nothing else. Jobs of kCompute don't use the disk. kOldRead
+// is for data that is unlikely to be in the page cache, so that recent reads don't wait behind it.
+enum class IoLane : uint8_t { kWrite, kSync, kRead, kBackground, kCompute, kOldRead };
+inline constexpr int kIoLanes = 6;
 
 // Runs blocking jobs (storage/ code over a FileSystem) off the shards. Submit and complete: `job`
 // runs on some I/O thread, then `done` is posted to `reply_to`. Jobs can run in any order and at

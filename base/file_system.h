@@ -28,6 +28,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/clock.h"
 
 namespace catamaran {
 
@@ -105,6 +106,8 @@ class FileSystem {
   // Whether a SyncAll that began after Mark() has succeeded. False if that isn't known.
   virtual uint64_t Mark() const { return 0; }
   virtual bool HasSyncedAllSince(uint64_t /*mark*/) const { return false; }
+  // For how long the oldest running File::ReadAt has waited. 0: none runs, or that isn't known.
+  virtual Duration LongestRunningRead() const { return Duration(0); }
   virtual absl::StatusOr<FreeSpace> GetFreeSpace() = 0;
   // Creates the file `path` if it is missing. kDirectoryInUse: another process has the lock, or
   // this process has already locked it.

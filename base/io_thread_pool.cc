@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/arenas.h"
 #include "base/check.h"
 #include "base/mutex.h"
 #include "base/thread_executor.h"
@@ -16,8 +17,8 @@
 namespace catamaran {
 namespace {
 
-constexpr const char* kLaneThreadNames[kIoLanes] = {"io-write", "io-sync", "io-read",
-                                                    "io-background", "compute"};
+constexpr const char* kLaneThreadNames[kIoLanes] = {"io-write",      "io-sync", "io-read",
+                                                    "io-background", "compute", "io-read"};
 
 // A queue and the threads that take from it.
 class Lane {
@@ -27,6 +28,7 @@ class Lane {
     for (int i = 0; i < threads; ++i) {
       threads_.emplace_back([this, name, niceness] {
         pthread_setname_np(pthread_self(), name);
+        JoinNextArena();
         std::ignore = nice(niceness);  // on Linux, only of this thread; a sandbox can refuse it
         Run();
       });

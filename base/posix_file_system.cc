@@ -22,6 +22,7 @@
 #include "base/file_system.h"
 #include "base/mutex.h"
 #include "base/open_files.h"
+#include "base/stripes.h"
 
 namespace catamaran {
 namespace {
@@ -126,10 +127,49 @@ void Advance(std::vector<iovec>& parts, size_t& first, size_t done) {
   }
 }
 
+// When the running reads of a file system began. Thread-safe, without locks.
+class RunningReads {
+ public:
+  // Counts as a running read while it exists, unless all places are taken by earlier ones.
+  class Entry {
+   public:
+    explicit Entry(RunningReads& reads) {
+      const MonotonicTime now = SystemClock().Now();
+      for (size_t i = 0; i < kPlaces && place_ == nullptr; ++i) {
+        Place& place = reads.places_.Of(NumberOfThisThread() + i);
+        MonotonicTime vacant = kNever;
+        if (place.began.compare_exchange_strong(vacant, now)) place_ = &place.began;
+      }
+    }
+    Entry(const Entry&) = delete;
+    ~Entry() {
+      if (place_ != nullptr) place_->store(kNever, std::memory_order_relaxed);
+    }
+
+   private:
+    std::atomic<MonotonicTime>* place_ = nullptr;
+  };
+
+  // The time is read first, so a pause of this thread makes no read look older.
+  Duration Longest() {
+    const MonotonicTime now = SystemClock().Now();
+    MonotonicTime first = now;
+    for (const Place& place : places_) first = std::min(first, place.began.load());
+    return now - first;
+  }
+
+ private:
+  static constexpr size_t kPlaces = 64;
+  struct Place {
+    std::atomic<MonotonicTime> began{kNever};
+  };
+  Stripes<Place, kPlaces> places_;
+};
+
 class PosixFile : public File {
  public:
-  PosixFile(Descriptor fd, std::string path, bool writable)
-      : fd_(std::move(fd)), path_(std::move(path)), writable_(writable) {}
+  PosixFile(Descriptor fd, std::string path, bool writable, std::shared_ptr<RunningReads> reads)
+      : fd_(std::move(fd)), path_(std::move(path)), writable_(writable), reads_(std::move(reads)) {}
 
   absl::Status WriteAt(uint64_t position, std::span<const std::string_view> parts) override {
     CATAMARAN_RETURN_IF_ERROR(Writable());
@@ -153,6 +193,7 @@ class PosixFile : public File {
   }
 
   absl::StatusOr<size_t> ReadAt(uint64_t position, char* into, size_t length) override {
+    const RunningReads::Entry running(*reads_);
     size_t got = 0;
     while (got < length) {
       ssize_t done = Retrying([&] {
@@ -214,6 +255,7 @@ class PosixFile : public File {
   const Descriptor fd_;
   const std::string path_;
   const bool writable_;
+  const std::shared_ptr<RunningReads> reads_;
 };
 
 class PosixLock : public DirectoryLock {
@@ -248,8 +290,9 @@ class PosixFileSystem : public FileSystem {
     if (mode == OpenMode::kCreate) flags |= O_CREAT;
     if (mode == OpenMode::kCreateNew) flags |= O_CREAT | O_EXCL;
     CATAMARAN_ASSIGN_OR_RETURN(Descriptor fd, OpenFile(path, flags));
-    return std::make_shared<PosixFile>(std::move(fd), path, mode != OpenMode::kRead);
+    return std::make_shared<PosixFile>(std::move(fd), path, mode != OpenMode::kRead, reads_);
   }
+  Duration LongestRunningRead() const override { return reads_->Longest(); }
 
   absl::Status Rename(const std::string& from, const std::string& to) override {
     CATAMARAN_ASSIGN_OR_RETURN(Place source, FindPlace(from));
@@ -445,6 +488,7 @@ class PosixFileSystem : public FileSystem {
   const Descriptor root_;
   const std::string root_path_;
   const bool syncfs_is_a_sync_;
+  const std::shared_ptr<RunningReads> reads_ = std::make_shared<RunningReads>();
   Mutex sync_mu_;
   std::atomic<uint64_t> syncs_begun_{0};  // raised under sync_mu_
   absl::Status sync_failure_ ABSL_GUARDED_BY(sync_mu_);

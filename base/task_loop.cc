@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/arenas.h"
 #include "base/check.h"
 
 namespace catamaran {
@@ -25,6 +26,7 @@ void TaskLoop::Start(std::string thread_name) {
   thread_name.resize(std::min(thread_name.size(), kThreadNameBytesMax));
   thread_ = std::thread([this, name = std::move(thread_name)] {
     pthread_setname_np(pthread_self(), name.c_str());
+    JoinNextArena();
     Run();
   });
 }

@@ -14,7 +14,7 @@ std::unique_ptr<Executor> MakeThreadExecutor(std::string thread_name, Clock& clo
 
 struct IoPoolOptions {
   // Threads per lane, in the order of IoLane.
-  int threads[kIoLanes] = {2, 2, 2, 1, 2};
+  int threads[kIoLanes] = {2, 2, 2, 1, 2, 2};
   int bulk_niceness = 0;  // added to that of the threads of all lanes but kSync
 };
 // The destructor finishes the jobs that are running, drops those that are queued, and joins.

@@ -62,6 +62,10 @@ class Connection {
     return Send(JoinParts(parts));
   }
 
+  // True until the other side has accepted it. It can wait for its turn for long, but the transport
+  // ends it if the other side doesn't answer. Not every transport tells.
+  virtual bool is_opening() const { return false; }
+
   // Messages that were sent before are still delivered. No event of this side runs afterwards.
   virtual void Close() = 0;
 };

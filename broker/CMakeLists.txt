@@ -113,8 +113,9 @@ catamaran_library(
   SOURCES replica/driver/losses.cc replica/driver/replica_effects.cc replica/driver/replica_manager.cc
           replica/driver/replica_shard.cc replica/driver/replica_sweep.cc replica/driver/shard_log_starts.cc
           replica/driver/shard_maintenance.cc replica/driver/shard_opening.cc replica/driver/shard_tier.cc
-          replica/driver/shard_topics.cc
-          replica/driver/shard_peers.cc replica/driver/shard_reports.cc replica/driver/shard_scrub.cc
+          replica/driver/shard_topics.cc replica/driver/shard_peers.cc replica/driver/shard_scrub.cc
+          replica/driver/controller_reports.cc replica/driver/saved_marks.cc replica/driver/scrub_rounds.cc
+          replica/driver/waiting_reads.cc
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
@@ -140,6 +141,7 @@ catamaran_part(
   service/admin/cluster_tally.cc service/admin/doctor.cc service/admin/health.cc service/admin/image_watch.cc
   service/admin/loss_findings.cc service/admin/other_brokers.cc service/admin/partition_findings.cc
   service/admin/partitions.cc service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc
+  service/admin/size_survey.cc
   service/admin/deletion_count.cc service/admin/settings.cc service/admin/settings_finding.cc
   service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
   service/schemas/registry.cc service/schemas/schema_cache.cc service/schemas/schema_reader.cc
@@ -198,6 +200,7 @@ catamaran_library(
   NAME catamaran_broker_config
   COLD config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_table.cc
        config/config_toml.cc config/listener_keys.cc config/live_settings.cc config/security_config.cc
+       config/sizing.cc runtime/machine.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_object_store
   GRPC)
 add_subdirectory(kafka_wire)

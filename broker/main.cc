@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/arenas.h"
 #include "base/error.h"
 #include "base/net/host_openssl.h"
 #include "base/text.h"
@@ -29,14 +30,16 @@
 #include "broker/process/stop_signals.h"
 #include "broker/process/version.h"
 #include "broker/runtime/descriptor_reserve.h"
+#include "broker/runtime/grpc_pollers.h"
 #include "broker/runtime/logging.h"
+#include "storage/compaction/offset_map.h"
 #include "storage/segment/cache_pool.h"
 
 extern char** environ;
 
-// Read by jemalloc at its start. Two arenas are enough for the broker's threads and keep an idle
-// one small; a background thread gives unused memory back. A thread that sleeps keeps its cache, so
-// the caches are small.
+// Read by jemalloc at its start. Two arenas keep a small broker small, and a large one adds more
+// (base/arenas.h). A background thread gives unused memory back. A thread that sleeps keeps its
+// cache, so the caches are small.
 extern "C" {
 extern const char* malloc_conf;
 const char* malloc_conf =
@@ -159,6 +162,7 @@ absl::StatusOr<LoadedConfig> Load(const Arguments& arguments) {
     sources.file_text.assign(std::istreambuf_iterator<char>(file), {});
   }
   sources.environment = Environment();
+  sources.machine = ReadMachine();
   return LoadConfig(sources);
 }
 
@@ -217,6 +221,22 @@ void UseOpenFilesLimit() {
       {{"limit", Cat(limit.rlim_cur)}});
 }
 
+// The sizes that hold for the whole process.
+void UseSizing(const Sizing& sizing) {
+  AddArenas(sizing.arenas);
+  SetGrpcPollers(sizing.grpc_pollers);
+  storage::IndexPool().SetCapacity(static_cast<size_t>(sizing.index_cache_bytes));
+  storage::SetOffsetMapBytesMax(static_cast<size_t>(sizing.compaction_map_bytes));
+  Log(LogLevel::kInfo, "sizing", Cat(SizingInWords(sizing), "."));
+  const int64_t budgets = BytesOfAllBudgets(sizing);
+  const int64_t memory = sizing.machine.memory_limit.value_or(sizing.machine.memory_bytes);
+  if (budgets <= memory) return;
+  Log(LogLevel::kWarning, "memory_too_small",
+      Cat("Caches and limits can take ", budgets >> 20, " MiB, but this broker has only ",
+          memory >> 20, " MiB. It can be killed under load. Give it more memory, or lower ",
+          "limits.memory_bytes, limits.inflight_bytes or tier.cache_bytes."));
+}
+
 int Serve(const Arguments& arguments, const BrokerConfig& config) {
   // protobuf logs a line for every invalid string from a client. The client gets an error instead.
   versions::SilenceProtobuf();
@@ -227,6 +247,7 @@ int Serve(const Arguments& arguments, const BrokerConfig& config) {
               config.log_format == "json" ? LogFormat::kJson : LogFormat::kText,
               static_cast<int32_t>(config.node_id));
   UseOpenFilesLimit();
+  UseSizing(config.sizing);
   const ServiceManager manager(Environment(), getpid());
   manager.Tell("STATUS=Starting: /readyz shows what the broker is waiting for");
   MonotonicTime began = SystemClock().Now();

@@ -43,6 +43,7 @@ struct ClusterDescription {
   int64_t batch_bytes_max = 0;
   int32_t feature_level = 0;
   std::string grpc_version;  // of the answering broker; empty before 0.5.0
+  std::string sizing;        // likewise: its machine, and the sizes that it derives, for people
 };
 
 // A broker with its numbers of replicas and leaders.
@@ -135,8 +136,10 @@ enum class HealthFindingKind : uint8_t {
   kMirrorBehind = 39,
   kMirrorDiffers = 40,
   kSettingsDiffer = 41,
+  kDataSkewed = 42,
+  kNoRoomForMoves = 43,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kSettingsDiffer;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kNoRoomForMoves;
 
 struct PartitionHealth {
   std::string topic;

@@ -19,7 +19,7 @@ struct LineRule {
 constexpr LineRule kLineRules[kDiskLines] = {
     {IoLane::kRead, 4},       {IoLane::kBackground, 2}, {IoLane::kSync, 2},
     {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 1},
-    {IoLane::kBackground, 0}, {IoLane::kBackground, 0},
+    {IoLane::kBackground, 1}, {IoLane::kBackground, 1}, {IoLane::kBackground, 0},
 };
 constexpr size_t kJobsPerBatchMax = 1'024;
 // Beside writes, which a sync of all would hold up, so many routine jobs count as one.
@@ -71,6 +71,7 @@ void DiskScheduler::Hurry(Ticket ticket) {
   {
     MutexLock lock(&mu_);
     auto entry = QueueOf(DiskLine::kRoutine).waiting.extract(ticket);
+    if (entry.empty()) entry = QueueOf(DiskLine::kCompaction).waiting.extract(ticket);
     if (entry.empty()) {
       entry = QueueOf(DiskLine::kSweep).waiting.extract(ticket);
       to = DiskLine::kDeletion;
@@ -154,8 +155,8 @@ void DiskScheduler::DropRoutine(Executor* reply_to) {
   std::vector<Work> dropped;
   {
     MutexLock lock(&mu_);
-    for (DiskLine line :
-         {DiskLine::kAwaited, DiskLine::kHurried, DiskLine::kRoutine, DiskLine::kSweep}) {
+    for (DiskLine line : {DiskLine::kAwaited, DiskLine::kHurried, DiskLine::kRoutine,
+                          DiskLine::kCompaction, DiskLine::kSweep}) {
       std::map<Ticket, Work>& waiting = QueueOf(line).waiting;
       for (auto next = waiting.begin(); next != waiting.end();) {
         const auto it = next++;

@@ -33,7 +33,8 @@ class DiskScheduler : public std::enable_shared_from_this<DiskScheduler> {
   // As IoPool::Submit(). `run` must call the job's Run(), and `done` must own the job. A log has at
   // most one write and one other job here.
   Ticket Submit(Job job, Task run, Executor* reply_to, Task done);
-  // Something waits for this job. A routine one becomes a hurried one, and a sweep a deletion.
+  // Something waits for this job. A routine one or a step of compaction becomes a hurried one, and
+  // a sweep a deletion.
   void Hurry(Ticket ticket);
   // For a stop: the waiting jobs of this executor that can do without it end unrun.
   void DropRoutine(Executor* reply_to);

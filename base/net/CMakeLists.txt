@@ -6,7 +6,7 @@ if(CATAMARAN_CONDA)
 endif()
 catamaran_library(
   NAME catamaran_net
-  SOURCES accept.cc channel.cc dial.cc event_loop.cc foreign_tls.cc frame_stream.cc peer_certificate.cc resolver.cc
-          socket.cc tls.cc tunnel.cc
+  SOURCES accept.cc channel.cc dial.cc event_loop.cc foreign_tls.cc frame_stream.cc handshakes.cc peer_certificate.cc
+          resolver.cc socket.cc tls.cc tunnel.cc
   DEPS catamaran_host_openssl
   EXCEPTIONS)

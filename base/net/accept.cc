@@ -80,6 +80,20 @@ void PeekFirstByte(EventLoop& loop, Descriptor connection, MonotonicTime deadlin
                              });
 }
 
+void AwaitInput(EventLoop& loop, Descriptor connection, MonotonicTime deadline,
+                absl::AnyInvocable<void(Descriptor)> done) {
+  const auto socket = std::make_shared<Socket>(Watch(loop, std::move(connection)));
+  const TimerId timer = loop.PostAt(deadline, [socket] {
+    asio::error_code ignored;
+    socket->cancel(ignored);
+  });
+  socket->async_wait(Socket::wait_read, [&loop, socket, timer,
+                                         done = std::move(done)](const asio::error_code&) mutable {
+    loop.Cancel(timer);
+    done(Unwatch(*socket));
+  });
+}
+
 std::string PeerAddressOf(const Descriptor& socket) {
   asio::ip::tcp::endpoint peer;
   auto size = static_cast<socklen_t>(peer.capacity());

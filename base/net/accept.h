@@ -28,6 +28,9 @@ class Accepting {
 // closes the connection and destroys `arrived` without calling it.
 void PeekFirstByte(EventLoop& loop, Descriptor connection, MonotonicTime deadline,
                    absl::AnyInvocable<void(Descriptor, char)> arrived);
+// Like that, but calls `done` in any case: also when the connection has ended, and at `deadline`.
+void AwaitInput(EventLoop& loop, Descriptor connection, MonotonicTime deadline,
+                absl::AnyInvocable<void(Descriptor)> done);
 
 int LocalPortOf(const Descriptor& socket);
 // As gRPC writes it: "ipv4:127.0.0.1:53412" or "ipv6:[::1]:53412".

@@ -214,8 +214,35 @@ absl::Status CheckOwnPorts(const BrokerConfig& config) {
   return absl::OkStatus();
 }
 
+// What was "auto" stays so in --print-config, with its number in the note.
+void ApplySizing(const Machine& machine, LoadedConfig* loaded) {
+  BrokerConfig& config = loaded->config;
+  const BrokerConfig asked = config;
+  const Sizing& sizing = config.sizing = SizeFor(machine, asked);
+  config.cores = sizing.cores;
+  config.memory_bytes = sizing.memory_bytes;
+  config.shards = sizing.shards;
+  config.io_threads = sizing.io_threads;
+  config.inflight_bytes = sizing.inflight_bytes;
+  config.connection_inflight_bytes = sizing.connection_inflight_bytes;
+  config.tier_cache_bytes = sizing.tier_cache_bytes;
+  for (LoadedConfig::Value& value : loaded->values) {
+    const ConfigKey* key = FindKey(value.key);
+    if (key == nullptr || key->number == nullptr || asked.*key->number == config.*key->number)
+      continue;
+    const int64_t number = config.*key->number;
+    value.note = Cat(key->type == KeyType::kBytes ? FormatBytes(number / kMiB * kMiB) : Cat(number),
+                     " here");
+  }
+}
+
 absl::Status CheckTogether(const BrokerConfig& config) {
   auto refuse = [](std::string_view what) { return MakeError(Reason::kInvalidConfig, what); };
+  if (config.inflight_bytes < config.request_bytes) {
+    return refuse(Cat("'limits.inflight_bytes' is lower than 'limits.request_bytes' (",
+                      FormatBytes(config.request_bytes),
+                      "), so the largest requests would always be rejected. Raise the first."));
+  }
   if (config.connection_inflight_bytes < config.request_bytes) {
     return refuse(
         "'limits.connection_inflight_bytes' is lower than 'limits.request_bytes', so the largest "
@@ -277,6 +304,7 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
   }
   const auto password = sources.environment.find(std::string(kAdminPasswordVariable));
   if (password != sources.environment.end()) loaded.config.admin_password = password->second;
+  ApplySizing(sources.machine, &loaded);
   CATAMARAN_RETURN_IF_ERROR(CheckTogether(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckNamedListeners(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckOwnPorts(loaded.config));

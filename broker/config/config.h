@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "broker/config/sizing.h"
 #include "broker/runtime/host_port.h"
 
 namespace catamaran::broker {
@@ -30,6 +31,7 @@ struct BrokerConfig {
   std::string cluster_seeds;
   int64_t cluster_session_timeout_ms = 0;
   int64_t cluster_leader_rebalance_interval_ms = 0;  // 0: never
+  int64_t cluster_rebalance_bytes_per_second = 0;    // 0: only by command
   // quorum
   int64_t quorum_voters = 0;  // 0: as many as founders, at least 3
   int64_t quorum_dead_after_ms = 0;
@@ -113,6 +115,7 @@ struct BrokerConfig {
   std::string log_level;
   std::string log_format;
   // limits
+  int64_t memory_bytes = 0;
   int64_t request_bytes = 0;
   int64_t connection_inflight_bytes = 0;
   int64_t inflight_bytes = 0;
@@ -126,13 +129,14 @@ struct BrokerConfig {
   int64_t metadata_watches = 0;
   int64_t decompressed_bytes = 0;
   // threads
-  int64_t shards = 0;  // 0: one per core
+  int64_t cores = 0;
+  int64_t shards = 0;
   int64_t io_threads = 0;
   // durability
   std::string sync_strategy;
   // storage
   int64_t free_bytes_reserve = 0;
-  int64_t scrub_bytes_per_second = 0;
+  int64_t scrub_bytes_per_second = 0;  // can be kAutomatic
   int64_t old_reads_percent = 0;
   // tier
   std::string tier_url;  // empty: no bucket
@@ -161,6 +165,9 @@ struct BrokerConfig {
   bool reflection = false;
   // topic
   std::map<std::string, std::string> topic_defaults;
+
+  // LoadConfig() also gives its numbers to the keys above that were "auto".
+  Sizing sizing;
 };
 
 enum class KeyType : uint8_t { kString, kInteger, kBytes, kMilliseconds, kBool, kEnum, kAddress };
@@ -199,6 +206,7 @@ struct ConfigSources {
   std::string file_text;
   std::map<std::string, std::string> environment;  // all variables; other programs' are ignored
   std::vector<std::pair<std::string, std::string>> flags;  // "section.name", value
+  Machine machine = {};
 };
 inline constexpr size_t kConfigFileBytesMax = 1 << 20;
 

@@ -73,12 +73,14 @@ std::optional<int64_t> ParseWithUnit(std::string_view text, KeyType type) {
 }
 
 absl::StatusOr<ParsedValue> ParseNumberValue(const ConfigKey& key, std::string_view text) {
+  if (text == kAuto && key.default_value == kAuto) return ParsedValue{.number = kAutomatic};
   std::optional<int64_t> number = ParseWithUnit(text, key.type);
   std::string range = Cat(key.min, " to ", key.max);
   if (key.type == KeyType::kBytes) range = Cat(FormatBytes(key.min), " to ", FormatBytes(key.max));
   if (key.type == KeyType::kMilliseconds) {
     range = Cat(FormatMilliseconds(key.min), " to ", FormatMilliseconds(key.max));
   }
+  if (key.default_value == kAuto) range += ", or auto";
   if (!number) {
     return Invalid(key, text, Cat("use ", TypeName(key.type), " from ", range, "."));
   }
@@ -250,12 +252,14 @@ std::string QuoteToml(std::string_view text) {
 }
 
 std::string AsToml(const ConfigKey& key, const BrokerConfig& config) {
+  if (key.number != nullptr && config.*key.number == kAutomatic) return QuoteToml(kAuto);
   if (key.number != nullptr) return Cat(config.*key.number);
   if (key.flag != nullptr) return config.*key.flag ? "true" : "false";
   return QuoteToml(config.*key.text);
 }
 
 std::string AsNote(const ConfigKey& key, const BrokerConfig& config) {
+  if (key.number != nullptr && config.*key.number == kAutomatic) return "";
   if (key.type == KeyType::kBytes) return FormatBytes(config.*key.number);
   if (key.type == KeyType::kMilliseconds) return FormatMilliseconds(config.*key.number);
   return "";

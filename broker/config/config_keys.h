@@ -15,6 +15,9 @@ inline constexpr int64_t kKiB = 1 << 10;
 inline constexpr int64_t kMiB = 1 << 20;
 inline constexpr int64_t kGiB = 1 << 30;
 
+// The default of a number that depends on the machine or the data.
+inline constexpr std::string_view kAuto = "auto";
+
 inline constexpr std::string_view kTopicSection = "topic";
 inline constexpr std::string_view kListenersSection = "listeners";
 inline constexpr std::string_view kAdminPasswordVariable = "CATAMARAN_ADMIN_PASSWORD";

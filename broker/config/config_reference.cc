@@ -23,11 +23,12 @@ std::string EscapeCell(std::string_view text) {
 }
 
 std::string Range(const ConfigKey& key) {
+  const char* const or_auto = key.default_value == kAuto ? ", or auto" : "";
   switch (key.type) {
     case KeyType::kInteger:
-      return Cat(key.min, " to ", key.max);
+      return Cat(key.min, " to ", key.max, or_auto);
     case KeyType::kBytes:
-      return Cat("bytes, ", FormatBytes(key.min), " to ", FormatBytes(key.max));
+      return Cat("bytes, ", FormatBytes(key.min), " to ", FormatBytes(key.max), or_auto);
     case KeyType::kMilliseconds:
       return Cat("milliseconds, ", FormatMilliseconds(key.min), " to ",
                  FormatMilliseconds(key.max));
@@ -131,7 +132,8 @@ std::string SampleConfig() {
   for (const ConfigKey& key : ConfigKeys()) {
     if (key.section != section) out += Cat("\n[", key.section, "]\n");
     section = key.section;
-    const bool is_plain = key.type == KeyType::kInteger || key.type == KeyType::kBool;
+    const bool is_plain =
+        (key.type == KeyType::kInteger || key.type == KeyType::kBool) && key.default_value != kAuto;
     out += Comment(key.meaning) + Comment(Cat("Values: ", Range(key)));
     if (FullName(key) == "listen.kafka") {
       out += "kafka = \"127.0.0.1:9092\"\n";

@@ -55,6 +55,12 @@ constexpr ConfigKey kKeys[] = {
            "How often leadership moves back to the preferred leaders, which are the first replicas "
            "of the partitions. 0: never.",
            &Config::cluster_leader_rebalance_interval_ms),
+    Number(
+        "cluster", "rebalance_bytes_per_second", kBytes, "0", 0, 1024 * kGiB,
+        "Above 0, the cluster moves partitions by itself when its data is spread unevenly, as "
+        "after a broker was added. Each broker then sends the copies for all moves at this speed, "
+        "unless moves.bytes_per_second is set. Use the same value on all brokers.",
+        &Config::cluster_rebalance_bytes_per_second),
     Number("quorum", "voters", kInteger, "0", 0, 7,
            "Number of voters in the metadata quorum: 1, 3, 5 or 7. The controller makes brokers "
            "voters as they join. 0: keeps the current number, rounded up to an odd number of at "
@@ -266,18 +272,26 @@ constexpr ConfigKey kKeys[] = {
          "Lowest severity that is logged.", &Config::log_level),
     Text("log", "format", kEnum, "text", "text|json",
          "Format of the log, which has one line per event on standard error.", &Config::log_format),
+    Number(
+        "limits", "memory_bytes", kBytes, "auto", 128 * kMiB, 65'536 * kGiB,
+        "The memory that the broker sizes its caches and limits for. auto: that of its container "
+        "or machine.",
+        &Config::memory_bytes),
     Number("limits", "request_bytes", kBytes, "16MiB", 9 * kMiB, 64 * kMiB,
            "Maximum size of a gRPC message, sent or received. It must be higher than the largest "
            "batch (8 MiB).",
            &Config::request_bytes),
-    Number("limits", "connection_inflight_bytes", kBytes, "64MiB", kMiB, 4 * kGiB,
+    Number("limits", "connection_inflight_bytes", kBytes, "auto", kMiB, 4 * kGiB,
            "Limit for the bytes of one connection: requests in progress, and records that were "
-           "sent but not yet received. Above it, requests are rejected (OVERLOADED) or wait.",
+           "sent but not yet received. Above it, requests are rejected (OVERLOADED) or wait. auto: "
+           "64 MiB, or less with under 4 GiB of memory, but at least limits.request_bytes.",
            &Config::connection_inflight_bytes),
-    Number("limits", "inflight_bytes", kBytes, "256MiB", kMiB, 64 * kGiB,
+    Number("limits", "inflight_bytes", kBytes, "auto", kMiB, 64 * kGiB,
            "The same limit for all connections together. When writes have filled it, reads have a "
            "quarter more, and other requests an eighth. It also limits, separately, the records "
-           "that were read from the logs but not yet sent, and Kafka requests that haven't begun.",
+           "that were read from the logs but not yet sent, and Kafka requests that haven't begun. "
+           "auto: a sixteenth of the memory, from limits.request_bytes to 256 MiB. With over "
+           "8 cores, it can be up to 32 MiB for each.",
            &Config::inflight_bytes),
     Number("limits", "connections", kInteger, "10000", 1, 1'000'000,
            "Maximum number of connections that have a request or stream in progress.",
@@ -302,11 +316,17 @@ constexpr ConfigKey kKeys[] = {
     Number("limits", "decompressed_bytes", kBytes, "64MiB", kMiB, kGiB,
            "Maximum size of a batch after decompression. Larger batches are rejected.",
            &Config::decompressed_bytes),
+    Number(
+        "threads", "cores", kInteger, "auto", 1, 64,
+        "The processor cores that the broker sizes its threads for. auto: those that it can use, "
+        "but at most one for each 256 MiB of memory.",
+        &Config::cores),
     Number("threads", "shards", kInteger, "0", 0, 64,
-           "Number of threads that manage partitions. 0: one per processor core, at most 64.",
+           "Number of threads that manage partitions. 0: one for each of threads.cores.",
            &Config::shards),
-    Number("threads", "io", kInteger, "2", 1, 64,
-           "Number of threads for each of: small writes, large writes, syncs and reads from disk.",
+    Number("threads", "io", kInteger, "auto", 1, 64,
+           "Number of threads for each of: small writes, large writes, syncs and reads from disk. "
+           "Reads of old data have twice as many. auto: one for four cores, from 2 to 16.",
            &Config::io_threads),
     Text("durability", "sync_strategy", kEnum, "adaptive", "fdatasync|syncfs|adaptive",
          "How a group of writes is synced to disk. fdatasync: one call per file. syncfs: one call "
@@ -318,13 +338,14 @@ constexpr ConfigKey kKeys[] = {
            "are rejected (STORAGE_FULL), while reads, deletion and metadata changes still work. 0: "
            "writes are rejected only when the disk is full.",
            &Config::free_bytes_reserve),
-    Number("storage", "scrub_bytes_per_second", kBytes, "16MiB", 0, 1024 * kGiB,
+    Number("storage", "scrub_bytes_per_second", kBytes, "auto", 0, 1024 * kGiB,
            "Speed at which stored records are verified once a day, in bytes per second. 0: they "
-           "aren't verified.",
+           "aren't verified. auto: 16 MiB, or enough for all records in 12 hours.",
            &Config::scrub_bytes_per_second),
     Number("storage", "old_reads_percent", kInteger, "20", 1, 100,
-           "Part of the time in which old records are read while producers write, in percent. A "
-           "higher value makes a replay faster, and the slowest writes slower. 100: no limit.",
+           "Part of the time in which old records are read while that slows writes down, in "
+           "percent. A higher value makes a replay faster, and the slowest writes slower. 100: no "
+           "limit.",
            &Config::old_reads_percent),
     Number("groups", "offsets_retention_ms", kMilliseconds, "168h", 60'000, 315'360'000'000,
            "A consumer group without members is deleted, with its committed offsets, if it has "
@@ -384,8 +405,10 @@ constexpr ConfigKey kKeys[] = {
     Number("tier", "upload_after_ms", kMilliseconds, "15min", 1'000, 86'400'000,
            "Fewer records are uploaded when they have waited for this long.",
            &Config::tier_upload_after_ms),
-    Number("tier", "cache_bytes", kBytes, "256MiB", 32 * kMiB, 1024 * kGiB,
-           "Memory for records that consumers read from the bucket.", &Config::tier_cache_bytes),
+    Number("tier", "cache_bytes", kBytes, "auto", 32 * kMiB, 1024 * kGiB,
+           "Memory for records that consumers read from the bucket. auto: an eighth of the memory, "
+           "at most 256 MiB.",
+           &Config::tier_cache_bytes),
     Text("mirror", "sources", kString, "", "",
          "Folder with a file NAME.toml for each cluster that this broker can read. Empty: none.",
          &Config::mirror_sources),

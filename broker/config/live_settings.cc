@@ -24,6 +24,7 @@ const metadata::ConfigDefinition& DefinitionOf(const std::string& name) {
 // Besides the defaults of topics. With different values, a cluster behaves differently depending on
 // which broker is asked, or is the controller.
 constexpr const char* kSharedKeys[] = {"cluster.leader_rebalance_interval_ms",
+                                       "cluster.rebalance_bytes_per_second",
                                        "cluster.session_timeout_ms",
                                        "groups.offsets_retention_ms",
                                        "kafka.auto_create_topics",

@@ -40,6 +40,6 @@ CoordinatorOptions<GroupCoordinator> ToCoordinatorOptions(GroupCoordinatorsOptio
 absl::Status CoordinatorMoves(const char* why) { return CoordinatorChanges(kGroupSubject, why); }
 
 GroupCoordinators::GroupCoordinators(GroupCoordinatorsOptions options)
-    : TopicCoordinators(ToCoordinatorOptions(std::move(options))) {}
+    : TopicCoordinators(ToCoordinatorOptions(options), options.more_loops) {}
 
 }  // namespace catamaran::broker

@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "broker/coordinator/group/commands.h"
@@ -27,6 +28,7 @@ absl::Status CoordinatorMoves(const char* why);
 
 struct GroupCoordinatorsOptions {
   Executor* executor = nullptr;
+  std::vector<Executor*> more_loops = {};
   Clock* clock = nullptr;
   metadata::MetadataService* metadata = nullptr;
   TopicCatalog* catalog = nullptr;

@@ -1,241 +1,96 @@
 // All coordinators of an internal topic on this broker: one for each partition that this broker
-// leads.
+// leads. The partitions are divided among one or more loops (loop_coordinators.h).
 #pragma once
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "broker/coordinator/coordinator_finder.h"
-#include "broker/coordinator/partition_coordinator.h"
+#include "broker/coordinator/loop_coordinators.h"
 
 namespace catamaran::broker {
 
-// Owned by shared_ptr: its posted tasks hold it. Methods marked "any thread" post to the executor.
+// Thread-safe. Owned by shared_ptr: its posted tasks hold it.
 template <CoordinatorCore Core>
 class TopicCoordinators : public std::enable_shared_from_this<TopicCoordinators<Core>> {
  public:
   using Command = typename Core::Command;
   using Place = CoordinatorFinder::Place;
 
-  explicit TopicCoordinators(CoordinatorOptions<Core> options)
-      : options_(std::make_shared<const CoordinatorOptions<Core>>(std::move(options))),
-        finder_(std::make_shared<CoordinatorFinder>(options_->executor, options_->clock,
-                                                    options_->metadata, options_->topic)) {}
+  // The first loop is `options.executor`.
+  explicit TopicCoordinators(CoordinatorOptions<Core> options,
+                             const std::vector<Executor*>& more_loops = {})
+      : finder_(std::make_shared<CoordinatorFinder>(options.executor, options.clock,
+                                                    options.metadata, options.topic)) {
+    const size_t count = 1 + more_loops.size();
+    loops_.push_back(
+        std::make_shared<Loop>(options, 0, count, [finder = finder_] { finder->ServeWaiters(); }));
+    for (Executor* executor : more_loops) {
+      options.executor = executor;
+      loops_.push_back(std::make_shared<Loop>(options, loops_.size(), count, nullptr));
+    }
+  }
 
-  // Call it once, on any thread. Follows the metadata until Stop(), or until this object is
-  // destroyed.
-  void Start();
-  // Any thread. Rejects all waiting and later requests (SHUTTING_DOWN), then calls `done` on the
-  // executor.
-  void Stop(absl::AnyInvocable<void()> done);
+  // Call it once. Follows the metadata until Stop(), or until this object is destroyed.
+  void Start() {
+    // The first one last: it tells callers of a new topic, whose commands the others must know.
+    for (size_t i = loops_.size(); i-- > 0;) loops_[i]->Start();
+  }
+  // Rejects all waiting and later requests (SHUTTING_DOWN), then calls `done` on the first loop.
+  void Stop(absl::AnyInvocable<void()> done) { StopUpTo(loops_.size() - 1, std::move(done)); }
 
-  // Any thread: see CoordinatorFinder.
+  // See CoordinatorFinder.
   absl::StatusOr<Place> Find(std::string_view key) const { return finder_->Find(key); }
   void Locate(const std::string& key, bool create, MonotonicTime deadline,
               CoordinatorFinder::Found found) {
     finder_->Locate(key, create, deadline, std::move(found));
   }
 
-  // Any thread. The answer comes on the executor. kLeaderUnknown: this broker doesn't lead the
-  // key's partition, or can't read it now.
-  void Submit(std::string key, Command command);
+  // The answer comes on the loop of the key's partition. kLeaderUnknown: this broker doesn't lead
+  // that partition, or can't read it now.
+  void Submit(const std::string& key, Command command) {
+    const absl::StatusOr<Place> place = Find(key);
+    SubmitAt(place.ok() ? place->partition : PartitionIndex(-1), std::move(command));
+  }
   // The same for a command that names its partition.
-  void SubmitAt(PartitionIndex partition, Command command);
-  // Any thread. Calls `visit` on the executor for the core of each partition that is served here,
-  // then `done`. `all` is false if this broker is still loading one.
-  void Visit(std::function<void(const Core&)> visit, absl::AnyInvocable<void(bool all)> done);
+  void SubmitAt(PartitionIndex partition, Command command) {
+    const auto index = static_cast<size_t>(std::max(partition.value(), 0));
+    loops_[index % loops_.size()]->Submit(partition, std::move(command));
+  }
+  // Calls `visit` for the core of each partition that is served here, on one loop after the other.
+  // Then calls `done` on the first loop. `all` is false if this broker is still loading one.
+  void Visit(std::function<void(const Core&)> visit, absl::AnyInvocable<void(bool all)> done) {
+    VisitUpTo(loops_.size() - 1, true, std::move(visit), std::move(done));
+  }
 
  private:
-  using Coordinator = PartitionCoordinator<Core>;
-  using CoordinatorRef = std::shared_ptr<Coordinator>;
+  using Loop = LoopCoordinators<Core>;
 
-  absl::Status HasMoved() const {
-    return CoordinatorChanges(options_->topic.subject, "this broker is no longer the coordinator");
+  void StopUpTo(size_t last, absl::AnyInvocable<void()> done) {
+    loops_[last]->Stop([self = this->shared_from_this(), last, done = std::move(done)]() mutable {
+      if (last > 0) return self->StopUpTo(last - 1, std::move(done));
+      self->finder_->Stop();
+      done();
+    });
   }
-  void OnImage(const metadata::ImageRef& image, const metadata::MetadataDelta& delta);
-  void Lead(const metadata::TopicState& topic, PartitionIndex index, LeaderEpoch epoch);
-  void Close(const CoordinatorRef& coordinator, const absl::Status& reason);
-  void Pass(PartitionIndex partition, Command command);
-  void TickWithin(Duration interval);
-  void OnTick();
+  void VisitUpTo(size_t last, bool all, std::function<void(const Core&)> visit,
+                 absl::AnyInvocable<void(bool all)> done) {
+    loops_[last]->Visit(visit, [self = this->shared_from_this(), last, all, visit,
+                                done = std::move(done)](bool all_here) mutable {
+      if (last == 0) return done(all && all_here);
+      self->VisitUpTo(last - 1, all && all_here, std::move(visit), std::move(done));
+    });
+  }
 
-  const std::shared_ptr<const CoordinatorOptions<Core>> options_;
-  const std::shared_ptr<CoordinatorFinder> finder_;
-  // The executor's.
-  std::map<PartitionIndex, CoordinatorRef> coordinators_;
-  // Partitions in which a closed coordinator left a write that might still be appended.
-  std::set<TopicPartitionId> lost_writes_;
-  bool stopping_ = false;
-  // One timer for all, so that many partitions don't wake up the executor more often than one.
-  TimerId timer_ = kNoTimer;
-  MonotonicTime tick_at_ = kNever;
+  const std::shared_ptr<CoordinatorFinder> finder_;  // on the first loop
+  std::vector<std::shared_ptr<Loop>> loops_;         // constant after the constructor
 };
-
-// ---- leadership ----
-
-// The metadata service keeps its subscribers for as long as it lives, so the subscription must not
-// own this object.
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::Start() {
-  options_->metadata->Subscribe(
-      options_->executor,
-      [weak = this->weak_from_this()](const metadata::ImageRef& image,
-                                      const std::shared_ptr<const metadata::MetadataDelta>& delta) {
-        const auto self = weak.lock();
-        if (self != nullptr && !self->stopping_) self->OnImage(image, *delta);
-      });
-}
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::Stop(absl::AnyInvocable<void()> done) {
-  options_->executor->Post([self = this->shared_from_this(), done = std::move(done)]() mutable {
-    self->stopping_ = true;
-    for (const auto& [index, coordinator] : std::exchange(self->coordinators_, {})) {
-      self->Close(coordinator, CoordinatorStops());
-    }
-    self->finder_->Stop();
-    if (self->timer_ != kNoTimer) self->options_->executor->Cancel(self->timer_);
-    done();
-  });
-}
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::OnImage(const metadata::ImageRef& image,
-                                      const metadata::MetadataDelta& delta) {
-  const BrokerId self = options_->catalog->self();
-  for (auto it = coordinators_.begin(); it != coordinators_.end();) {
-    const CoordinatorRef coordinator = it->second;
-    const metadata::PartitionState* state = image->FindPartition(coordinator->partition());
-    const bool leads =
-        state != nullptr && state->leader == self && state->leader_epoch == coordinator->epoch();
-    it = leads ? std::next(it) : coordinators_.erase(it);
-    if (!leads) Close(coordinator, HasMoved());
-  }
-  if (const metadata::TopicRef topic = image->FindTopic(options_->topic.name)) {
-    for (size_t i = 0; i < topic->partitions.size(); ++i) {
-      const metadata::PartitionState& state = topic->partitions[i];
-      const PartitionIndex index(static_cast<int32_t>(i));
-      if (state.leader == self) Lead(*topic, index, state.leader_epoch);
-    }
-  }
-  // A topic whose version is older has only new leaders, which no core decides on. Settings of
-  // groups are in the image, too.
-  const bool topics_changed =
-      !delta.topics_removed.empty() || delta.configs != nullptr ||
-      std::any_of(delta.topics_updated.begin(), delta.topics_updated.end(),
-                  [&](const metadata::TopicRef& topic) { return topic->version > delta.from; });
-  if (topics_changed) {
-    for (const auto& [index, coordinator] : coordinators_) {
-      coordinator->OnTopicsChanged(delta.topics_removed);
-    }
-  }
-  finder_->ServeWaiters();
-}
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::Lead(const metadata::TopicState& topic, PartitionIndex index,
-                                   LeaderEpoch epoch) {
-  if (coordinators_.contains(index)) return;
-  absl::StatusOr<CatalogTopicRef> known = options_->catalog->FindById(topic.id);
-  if (!known.ok()) return;  // It was deleted meanwhile: the next image shows that.
-  CoordinatorLog::Options log;
-  log.executor = options_->executor;
-  log.clock = options_->clock;
-  log.replicas = options_->replicas;
-  log.subject = options_->topic.subject;
-  log.topic = *std::move(known);
-  log.partition = index;
-  log.epoch = epoch;
-  log.has_lost_write = lost_writes_.erase({topic.id, index}) > 0;
-  // Coordinators must not own this object, which owns them.
-  auto coordinator = std::make_shared<Coordinator>(
-      options_, std::move(log), [weak = this->weak_from_this()](Duration interval) {
-        if (const auto self = weak.lock()) self->TickWithin(interval);
-      });
-  coordinators_[index] = coordinator;
-  coordinator->Start();
-}
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::Close(const CoordinatorRef& coordinator, const absl::Status& reason) {
-  if (coordinator->has_lost_write()) lost_writes_.insert(coordinator->partition());
-  coordinator->Close(reason);
-}
-
-// ---- serving ----
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::Submit(std::string key, Command command) {
-  options_->executor->Post([self = this->shared_from_this(), key = std::move(key),
-                            command = std::move(command)]() mutable {
-    const absl::StatusOr<Place> place = self->Find(key);
-    self->Pass(place.ok() ? place->partition : PartitionIndex(-1), std::move(command));
-  });
-}
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::SubmitAt(PartitionIndex partition, Command command) {
-  options_->executor->Post(
-      [self = this->shared_from_this(), partition, command = std::move(command)]() mutable {
-        self->Pass(partition, std::move(command));
-      });
-}
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::Pass(PartitionIndex partition, Command command) {
-  if (stopping_) return Core::Reject(std::move(command), CoordinatorStops());
-  const auto it = coordinators_.find(partition);
-  if (it == coordinators_.end()) {
-    return Core::Reject(
-        std::move(command),
-        CoordinatorChanges(options_->topic.subject, "this broker isn't the coordinator"));
-  }
-  const CoordinatorRef coordinator = it->second;
-  coordinator->Submit(std::move(command));
-}
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::Visit(std::function<void(const Core&)> visit,
-                                    absl::AnyInvocable<void(bool all)> done) {
-  options_->executor->Post([self = this->shared_from_this(), visit = std::move(visit),
-                            done = std::move(done)]() mutable {
-    bool all = true;
-    for (const auto& [index, coordinator] : self->coordinators_) {
-      const Core* core = coordinator->serving_core();
-      all = all && core != nullptr;
-      if (core != nullptr) visit(*core);
-    }
-    done(all);
-  });
-}
-
-// ---- time ----
-
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::TickWithin(Duration interval) {
-  const MonotonicTime when = options_->clock->Now() + interval;
-  if (stopping_ || tick_at_ <= when) return;
-  if (timer_ != kNoTimer) options_->executor->Cancel(timer_);
-  tick_at_ = when;
-  timer_ = options_->executor->PostAt(when, [self = this->shared_from_this()] { self->OnTick(); });
-}
-
-// Each coordinator then calls TickWithin again, once its core has got the tick.
-template <CoordinatorCore Core>
-void TopicCoordinators<Core>::OnTick() {
-  timer_ = kNoTimer;
-  tick_at_ = kNever;
-  if (stopping_) return;
-  for (const auto& [index, coordinator] : coordinators_) coordinator->Tick();
-}
 
 }  // namespace catamaran::broker

@@ -1,5 +1,6 @@
 #include "broker/disks/disk_watch.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -119,12 +120,14 @@ void DiskWatch::Stop() {
 }
 
 DiskReport DiskWatch::Look(Executor* executor) {
+  const Duration read = options_.fs->LongestRunningRead();
   const MonotonicTime now = options_.clock->Now();
   DiskReport report;
   Duration latency{0};
   bool is_news = false;
   {
     MutexLock lock(&state_->mu);
+    if (state_->started) state_->pace.OnRunningRead(read, now);
     report = state_->pace.Look(now);
     latency = state_->pace.LatencyAt(now);
     const bool is_slow = report.pace == DiskPace::kSlow;
@@ -133,8 +136,9 @@ DiskReport DiskWatch::Look(Executor* executor) {
   state_->MaybeProbe(pool_.get(), executor);
   if (is_news && options_.tell) {
     options_.tell(report.pace == DiskPace::kSlow
-                      ? absl::StrCat("The disk of this broker is slow: a sync takes ",
-                                     InWords(latency),
+                      ? absl::StrCat("The disk of this broker is slow: a ",
+                                     read > latency ? "read" : "sync", " takes ",
+                                     InWords(std::max(read, latency)),
                                      ". Look at the disk and at the kernel's log.")
                       : "The disk of this broker is quick again.");
   }
@@ -148,9 +152,10 @@ DiskReport DiskWatch::Report() const {
 }
 
 Duration DiskWatch::Latency() const {
+  const Duration read = options_.fs->LongestRunningRead();
   const MonotonicTime now = options_.clock->Now();
   MutexLock lock(&state_->mu);
-  return state_->pace.LatencyAt(now);
+  return std::max(state_->pace.LatencyAt(now), read);
 }
 
 }  // namespace catamaran::broker

@@ -46,7 +46,7 @@ class DiskWatch {
 
   // As of the last call of Look().
   metadata::DiskReport Report() const;
-  Duration Latency() const;
+  Duration Latency() const;  // of a sync, or of a read that takes longer
 
  private:
   class TimedPool;

@@ -22,6 +22,32 @@ void SyncPace::End(uint64_t sync, MonotonicTime now) {
   const Duration took = ended.ended - ended.begun;
   latency_ = (latency_ + took) / 2;
   if (took > limits_.busy) long_.push_back(ended);
+  latest_.push_back(took);
+  if (latest_.size() > kSyncsOfMedian) latest_.pop_front();
+}
+
+void SyncPace::OnRunningRead(Duration so_far, MonotonicTime now) {
+  if (so_far > limits_.hung_read) long_.push_back({now - so_far, now});
+}
+
+// 0: there were too few syncs.
+Duration SyncPace::Median() const {
+  if (2 * latest_.size() < kSyncsOfMedian) return Duration(0);
+  std::vector<Duration> times(latest_.begin(), latest_.end());
+  std::sort(times.begin(), times.end());
+  return std::max<Duration>(times[times.size() / 2], std::chrono::microseconds(1));
+}
+
+void SyncPace::LookAtDrag(MonotonicTime now) {
+  const Duration median = Median();
+  const bool is_long = median >= limits_.drag;
+  contradicted_since_ = is_long == drags_ ? kNever : std::min(contradicted_since_, now);
+  if (is_long != drags_ &&
+      now - contradicted_since_ >= (is_long ? limits_.dragging : limits_.recovery)) {
+    drags_ = is_long;
+    contradicted_since_ = kNever;
+  }
+  if (is_long || !drags_) usual_ = median;
 }
 
 // The part of the last `window` in which a slow sync was running: one that took longer, or is
@@ -53,11 +79,15 @@ DiskReport SyncPace::Look(MonotonicTime now) {
     const bool is_busy = 8 * Covered(limits_.busy, limits_.window, now) >= limits_.window;
     pace_ = is_busy ? DiskPace::kBusy : DiskPace::kQuick;
   }
+  LookAtDrag(now);
   return ReportAt(now);
 }
 
 DiskReport SyncPace::ReportAt(MonotonicTime now) const {
-  return {pace_, pace_ == DiskPace::kSlow ? now - slow_since_ : Duration(0)};
+  return {.pace = pace_,
+          .slow_for = pace_ == DiskPace::kSlow ? now - slow_since_ : Duration(0),
+          .usual_sync = usual_,
+          .drags = drags_};
 }
 
 Duration SyncPace::LatencyAt(MonotonicTime now) const {
@@ -67,7 +97,7 @@ Duration SyncPace::LatencyAt(MonotonicTime now) const {
 }
 
 bool SyncPace::IsSuspect(MonotonicTime now) const {
-  return Covered(limits_.slow, limits_.recovery, now) > Duration(0);
+  return usual_ >= limits_.drag || Covered(limits_.slow, limits_.recovery, now) > Duration(0);
 }
 
 }  // namespace catamaran::broker

@@ -1,5 +1,5 @@
 // Measures how quickly a disk syncs. A core without threads, clock or files: README.md has its
-// rules, D1 to D3.
+// rules, D1 to D3, D9 and D10.
 //
 // Owner: a DiskWatch.
 #pragma once
@@ -24,15 +24,26 @@ struct SyncPaceLimits {
   Duration window = std::chrono::seconds(8);
   // A slow disk is quick again if slow syncs were running for less than a tenth of this time.
   Duration recovery = std::chrono::seconds(20);
+  // The disk drags if its usual sync has taken this long for `dragging`, until it has been shorter
+  // for `recovery`.
+  Duration drag = std::chrono::milliseconds(100);
+  Duration dragging = std::chrono::seconds(10);
+  // A read that takes longer than this counts as a slow sync.
+  Duration hung_read = std::chrono::seconds(2);
 };
 
 class SyncPace {
  public:
+  static constexpr size_t kSyncsOfMedian = 15;
+
   explicit SyncPace(SyncPaceLimits limits) : limits_(limits) {}
 
   // Call them when a sync is requested and when it has ended. Several can run at a time.
   uint64_t Begin(MonotonicTime now);
   void End(uint64_t sync, MonotonicTime now);
+
+  // The oldest running read has taken so long. Call it before each Look().
+  void OnRunningRead(Duration so_far, MonotonicTime now);
 
   // Updates and returns the disk's state. Call it at least once a second: only this call makes a
   // disk slow, or quick again.
@@ -41,7 +52,7 @@ class SyncPace {
   metadata::DiskReport ReportAt(MonotonicTime now) const;
   // The current duration of a sync: the mean of the last few, or a running one that takes longer.
   Duration LatencyAt(MonotonicTime now) const;
-  // True after a slow sync: only further syncs can show whether the disk is still slow.
+  // True after slow or dragging syncs: only further syncs can show whether the disk is still slow.
   bool IsSuspect(MonotonicTime now) const;
 
  private:
@@ -50,6 +61,8 @@ class SyncPace {
     MonotonicTime ended;
   };
   Duration Covered(Duration longer_than, Duration window, MonotonicTime now) const;
+  Duration Median() const;
+  void LookAtDrag(MonotonicTime now);
 
   const SyncPaceLimits limits_;
   uint64_t last_sync_ = 0;
@@ -58,6 +71,11 @@ class SyncPace {
   Duration latency_{0};
   metadata::DiskPace pace_ = metadata::DiskPace::kQuick;
   MonotonicTime slow_since_;  // if kSlow
+
+  std::deque<Duration> latest_;  // the times of the last kSyncsOfMedian syncs
+  Duration usual_{0};            // their median. While the disk drags, the last one that was long
+  bool drags_ = false;
+  MonotonicTime contradicted_since_ = kNever;  // the median has said otherwise than `drags_`
 };
 
 }  // namespace catamaran::broker

@@ -68,6 +68,34 @@ absl::Status Admission::CheckSize(const RequestSize& size) const {
 
 // ---- limits ----
 
+Admission::Stripe& Admission::StripeOf(const std::string& key) const {
+  return stripes_.Of(std::hash<std::string>()(key));
+}
+
+std::optional<int64_t> Admission::BytesOfConnection(const std::string& key) const {
+  Stripe& stripe = StripeOf(key);
+  MutexLock lock(&stripe.mu);
+  const auto it = stripe.connections.find(key);
+  return it == stripe.connections.end() ? std::nullopt : std::optional(it->second.bytes);
+}
+
+// The other half of each limit has room for so many calls that pass this check together.
+bool Admission::IsFarFromLimits(const Sender& peer, int64_t bytes) const {
+  constexpr int64_t kThreadsAtOnce = 128;
+  const auto is_far = [](int64_t used, int64_t more, int64_t max) {
+    return used <= max / 2 && more <= max / 2 / kThreadsAtOnce;
+  };
+  const auto is_own_far = [&](const Ledger& own, int64_t more) {
+    return peer.owner.empty() || is_far(own.Used(peer.owner), more, own.budget());
+  };
+  return waiting_ == 0 && is_far(bytes_, bytes, options_.inflight_bytes_max) &&
+         is_far(calls_, 1, calls_max_) && is_far(connections_, 1, connections_max_) &&
+         is_far(BytesOfConnection(peer.key).value_or(0), bytes,
+                options_.connection_inflight_bytes_max) &&
+         is_own_far(*own_bytes_, bytes) && is_own_far(*own_calls_, 1) &&
+         is_own_far(*own_connections_, 1);
+}
+
 // One request always fits, or a limit below the message size would always refuse it.
 Admission::Lack Admission::LackOfBytes(const Sender& peer, int64_t bytes, Work work) const {
   const auto fits = [bytes](int64_t held, int64_t max) { return held == 0 || held + bytes <= max; };
@@ -75,8 +103,7 @@ Admission::Lack Admission::LackOfBytes(const Sender& peer, int64_t bytes, Work w
   const bool in_reserve = work != Work::kWriting && fits(bytes_of_[static_cast<size_t>(work)],
                                                          options_.inflight_bytes_max / part);
   if (in_reserve && work == Work::kControl) return Lack::kNone;
-  const auto it = connections_.find(peer.key);
-  if (it != connections_.end() && !fits(it->second.bytes, options_.connection_inflight_bytes_max)) {
+  if (!fits(BytesOfConnection(peer.key).value_or(0), options_.connection_inflight_bytes_max)) {
     return Lack::kConnectionBytes;
   }
   if (!fits(own_bytes_->Used(peer.owner), own_bytes_->budget())) return Lack::kOwnBytes;
@@ -94,11 +121,11 @@ Admission::Lack Admission::LackOfCalls(const Sender& peer, Work work) const {
     return own.Used(peer.owner) >= with_reserve(own.budget());
   };
   if (is_used_up(*own_calls_)) return Lack::kOwnCalls;
-  if (is_used_up(*own_connections_) && !connections_.contains(peer.key))
-    return Lack::kOwnConnections;
+  const bool is_new = !BytesOfConnection(peer.key).has_value();
+  if (is_new && is_used_up(*own_connections_)) return Lack::kOwnConnections;
   if (calls_ >= with_reserve(calls_max_)) return Lack::kCalls;
-  const bool is_full = std::ssize(connections_) >= with_reserve(connections_max_);
-  return is_full && !connections_.contains(peer.key) ? Lack::kConnections : Lack::kNone;
+  return is_new && connections_ >= with_reserve(connections_max_) ? Lack::kConnections
+                                                                  : Lack::kNone;
 }
 
 // Of work that takes its turn. Any room is enough, so that small requests don't overtake a large
@@ -139,6 +166,8 @@ absl::StatusOr<Admission::Ticket> Admission::AdmitCall(const Sender& peer, const
                                                        Work work, Needs needs) {
   if (needs == Needs::kMetadata) CATAMARAN_RETURN_IF_ERROR(CheckOpen());
   CATAMARAN_RETURN_IF_ERROR(CheckSize(size));
+  if (IsFarFromLimits(peer, size.counted()))
+    return TakeTicket(peer, size.counted(), work, /*stream=*/false);
   absl::Status refusal;
   {
     MutexLock lock(&mu_);
@@ -162,20 +191,17 @@ absl::StatusOr<Admission::Ticket> Admission::AdmitStream(const Sender& peer) {
 }
 
 StreamCredit Admission::Account(const Sender& peer, int64_t bytes, Work work) {
-  MutexLock lock(&mu_);
-  return TakeCredit(peer, bytes, work, 0);
+  return TakeCredit(peer, bytes, work, nullptr);
 }
 
 absl::StatusOr<StreamCredit> Admission::AdmitAnswer(const Sender& peer, int64_t bytes, Work work,
                                                     const std::weak_ptr<Untaken>& answer) {
+  if (IsFarFromLimits(peer, bytes)) return TakeCredit(peer, bytes, work, &answer);
   absl::Status refusal;
   {
     MutexLock lock(&mu_);
     const Lack lack = LackOfBytes(peer, bytes, work);
-    if (lack == Lack::kNone) {
-      untaken_.emplace(++last_answer_, Answer{clock_->Now(), peer, answer});
-      return TakeCredit(peer, bytes, work, last_answer_);
-    }
+    if (lack == Lack::kNone) return TakeCredit(peer, bytes, work, &answer);
     refusal = IsOwn(lack) ? Refusal(lack, peer)
               : lack == Lack::kBytes
                   ? Overloaded("bytes of answers that clients haven't received",
@@ -189,12 +215,13 @@ absl::StatusOr<StreamCredit> Admission::AdmitAnswer(const Sender& peer, int64_t 
 
 void Admission::MakeRoom(const Sender& peer, int64_t bytes, Work work) {
   const MonotonicTime now = clock_->Now();
+  const Lack lack = LackOfBytes(peer, bytes, work);
+  if (lack == Lack::kNone) return;  // another limit was met
   std::vector<std::shared_ptr<Untaken>> stuck;
-  {
-    MutexLock lock(&mu_);
-    const Lack lack = LackOfBytes(peer, bytes, work);
-    if (lack == Lack::kNone) return;  // another limit was met
-    for (const auto& [key, answer] : untaken_) {
+  for (Stripe& stripe : stripes_) {
+    if (lack == Lack::kConnectionBytes && &stripe != &StripeOf(peer.key)) continue;
+    MutexLock lock(&stripe.mu);
+    for (const auto& [key, answer] : stripe.untaken) {
       if (now - answer.sent < kAnswerTakenWithin) break;
       if (lack == Lack::kConnectionBytes && answer.peer.key != peer.key) continue;
       if (IsOwn(lack) && answer.peer.owner != peer.owner) continue;
@@ -209,11 +236,15 @@ void Admission::MakeRoom(const Sender& peer, int64_t bytes, Work work) {
 bool Admission::MustWait(const Sender& peer, std::optional<int64_t> bytes, Work work,
                          const std::weak_ptr<Waiter>& waiter) {
   std::deque<Waiting>& queue = queues_[static_cast<size_t>(work)];
+  ++waiting_;
   const Lack lack = LackOf(peer, bytes, work);
   // A stream's message needs no call, which is what the queue might be waiting for.
-  if (lack == Lack::kNone && (queue.empty() || !bytes.has_value())) return false;
+  if (lack == Lack::kNone && (queue.empty() || !bytes.has_value())) {
+    --waiting_;
+    return false;
+  }
   if (lack == Lack::kConnectionBytes) {
-    connections_.at(peer.key).waiting.push_back({++waiters_, peer, bytes, work, waiter});
+    over_connection_[peer.key].push_back({++waiters_, peer, bytes, work, waiter});
   } else if (IsOwn(lack)) {
     over_budget_[peer.owner].push_back({++waiters_, peer, bytes, work, waiter});
   } else {
@@ -227,6 +258,7 @@ absl::StatusOr<Admission::Ticket> Admission::AdmitInTurn(const Sender& peer, int
                                                          Work work,
                                                          const std::weak_ptr<Waiter>& waiter) {
   CATAMARAN_RETURN_IF_ERROR(CheckOpen());
+  if (IsFarFromLimits(peer, bytes)) return TakeTicket(peer, bytes, work, /*stream=*/false);
   {
     MutexLock lock(&mu_);
     if (!MustWait(peer, bytes, work, waiter)) return TakeTicket(peer, bytes, work, false);
@@ -236,6 +268,7 @@ absl::StatusOr<Admission::Ticket> Admission::AdmitInTurn(const Sender& peer, int
 }
 
 bool Admission::MayRead(const Sender& peer, const std::weak_ptr<Waiter>& waiter) {
+  if (IsFarFromLimits(peer, 0)) return true;
   MutexLock lock(&mu_);
   return !MustWait(peer, std::nullopt, Work::kWriting, waiter);
 }
@@ -248,7 +281,7 @@ std::deque<Admission::Waiting>* Admission::NextQueue() {
       Waiting& first = queue.front();
       const Lack lack = LackOf(first.peer, first.bytes, first.work);
       if (lack == Lack::kConnectionBytes) {
-        connections_.at(first.peer.key).waiting.push_back(std::move(first));
+        over_connection_[first.peer.key].push_back(std::move(first));
         continue;
       }
       if (IsOwn(lack)) {
@@ -274,6 +307,7 @@ Admission::Turns Admission::NextTurns() {
           next.bytes ? TakeTicket(next.peer, *next.bytes, next.work, false) : Ticket());
     }
     queue->pop_front();
+    --waiting_;
   }
   return turns;
 }
@@ -284,33 +318,35 @@ void Admission::Tell(Turns turns) {
 
 // ---- accounts ----
 
-Admission::Connection& Admission::ConnectionOf(const Sender& peer) {
-  const auto [it, is_new] = connections_.try_emplace(peer.key);
-  if (is_new) own_connections_->Add(it->second.owner = peer.owner, 1);
-  return it->second;
-}
-
-void Admission::AddBytes(Connection& connection, int64_t bytes, Work work) {
-  connection.bytes += bytes;
-  own_bytes_->Add(connection.owner, bytes);
-  bytes_ += bytes;
-  bytes_of_[static_cast<size_t>(work)] += bytes;
-  if (bytes != 0) counters_->Change(Gauge::kInflightBytes, bytes);
+std::string Admission::Change(const std::string& key, const std::string& owner,
+                              const Held& change) {
+  Stripe& stripe = StripeOf(key);
+  MutexLock lock(&stripe.mu);
+  const auto [it, is_new] = stripe.connections.try_emplace(key, Connection{owner});
+  Connection& connection = it->second;
+  connection.bytes += change.bytes;
+  connection.calls += change.calls;
+  connection.credits += change.credits;
+  const bool is_over = connection.calls == 0 && connection.credits == 0;
+  const auto add = [&connection](std::atomic<int64_t>& sum, Ledger& own, int64_t amount) {
+    if (amount == 0) return;
+    sum += amount;
+    own.Add(connection.owner, amount);
+  };
+  add(connections_, *own_connections_, int64_t{is_new} - int64_t{is_over});
+  add(calls_, *own_calls_, change.calls);
+  add(streams_, *own_streams_, change.streams);
+  add(bytes_, *own_bytes_, change.bytes);
+  bytes_of_[static_cast<size_t>(change.work)] += change.bytes;
+  if (change.bytes != 0) counters_->Change(Gauge::kInflightBytes, change.bytes);
+  if (change.calls != 0) counters_->Change(Gauge::kInflight, change.calls);
+  if (change.streams != 0) counters_->Change(Gauge::kOpenStreams, change.streams);
+  return is_over ? std::move(stripe.connections.extract(it).mapped().owner) : connection.owner;
 }
 
 Admission::Ticket Admission::TakeTicket(const Sender& peer, int64_t bytes, Work work, bool stream) {
-  Connection& connection = ConnectionOf(peer);
-  AddBytes(connection, bytes, work);
-  ++connection.calls;
-  own_calls_->Add(peer.owner, 1);
-  ++calls_;
-  counters_->Change(Gauge::kInflight, 1);
-  if (stream) {
-    ++streams_;
-    own_streams_->Add(peer.owner, 1);
-    counters_->Change(Gauge::kOpenStreams, 1);
-    counters_->Add(Counter::kConnections);
-  }
+  Change(peer.key, peer.owner, {bytes, work, /*calls=*/1, /*streams=*/stream ? 1 : 0});
+  if (stream) counters_->Add(Counter::kConnections);
   Ticket ticket;
   ticket.admission_ = shared_from_this();
   ticket.peer_ = peer.key;
@@ -321,55 +357,50 @@ Admission::Ticket Admission::TakeTicket(const Sender& peer, int64_t bytes, Work 
 }
 
 void Admission::Release(const Ticket& ticket) {
-  Turns turns;
-  {
-    MutexLock lock(&mu_);
-    Connection& connection = connections_.at(ticket.peer_);
-    AddBytes(connection, -ticket.bytes_, ticket.work_);
-    own_calls_->Add(connection.owner, -1);
-    own_streams_->Add(connection.owner, ticket.stream_ ? -1 : 0);
-    --connection.calls;
-    streams_ -= ticket.stream_ ? 1 : 0;
-    --calls_;
-    turns = OnFreed(ticket.peer_, connection);
+  Free(ticket.peer_,
+       {-ticket.bytes_, ticket.work_, /*calls=*/-1, /*streams=*/ticket.stream_ ? -1 : 0});
+}
+
+StreamCredit Admission::TakeCredit(const Sender& peer, int64_t bytes, Work work,
+                                   const std::weak_ptr<Untaken>* answer) {
+  Change(peer.key, peer.owner, {.bytes = bytes, .work = work, .credits = 1});
+  Stripe* const stripe = &StripeOf(peer.key);
+  uint64_t number = 0;
+  if (answer != nullptr) {
+    MutexLock lock(&stripe->mu);
+    number = ++stripe->last_answer;
+    stripe->untaken.emplace(number, Answer{clock_->Now(), peer, *answer});
   }
-  counters_->Change(Gauge::kInflight, -1);
-  if (ticket.stream_) counters_->Change(Gauge::kOpenStreams, -1);
-  Tell(std::move(turns));
+  return StreamCredit(
+      this, [self = shared_from_this(), stripe, key = peer.key, bytes, work, number](const void*) {
+        if (number != 0) {
+          MutexLock lock(&stripe->mu);
+          stripe->untaken.erase(number);
+        }
+        self->Free(key, {.bytes = -bytes, .work = work, .credits = -1});
+      });
 }
 
-StreamCredit Admission::TakeCredit(const Sender& peer, int64_t bytes, Work work, uint64_t answer) {
-  Connection& connection = ConnectionOf(peer);
-  AddBytes(connection, bytes, work);
-  ++connection.credits;
-  return StreamCredit(this, [self = shared_from_this(), key = peer.key, bytes, work, answer](
-                                const void*) { self->ReleaseCredit(key, bytes, work, answer); });
-}
-
-void Admission::ReleaseCredit(const std::string& peer, int64_t bytes, Work work, uint64_t answer) {
+void Admission::Free(const std::string& key, const Held& change) {
+  const std::string owner = Change(key, "", change);
+  if (waiting_ == 0) return;
   Turns turns;
   {
     MutexLock lock(&mu_);
-    untaken_.erase(answer);
-    Connection& connection = connections_.at(peer);
-    AddBytes(connection, -bytes, work);
-    --connection.credits;
-    turns = OnFreed(peer, connection);
+    turns = OnFreed(key, owner);
   }
   Tell(std::move(turns));
 }
 
-Admission::Turns Admission::OnFreed(const std::string& peer, Connection& connection) {
-  if (connection.bytes < options_.connection_inflight_bytes_max) {
-    for (Waiting& waiting : std::exchange(connection.waiting, {})) {
+Admission::Turns Admission::OnFreed(const std::string& key, const std::string& owner) {
+  if (over_connection_.contains(key) &&
+      BytesOfConnection(key).value_or(0) < options_.connection_inflight_bytes_max) {
+    auto entry = over_connection_.extract(key);
+    for (Waiting& waiting : entry.mapped()) {
       queues_[static_cast<size_t>(waiting.work)].push_back(std::move(waiting));
     }
   }
-  const auto own = over_budget_.find(connection.owner);
-  if (connection.calls == 0 && connection.credits == 0) {
-    own_connections_->Add(connection.owner, -1);
-    connections_.erase(peer);
-  }
+  const auto own = over_budget_.find(owner);
   Turns turns = NextTurns();
   if (own == over_budget_.end()) return turns;
   // One at a time, since each can use up the room again.

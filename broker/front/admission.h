@@ -23,6 +23,7 @@
 #include "base/budget.h"
 #include "base/clock.h"
 #include "base/mutex.h"
+#include "base/stripes.h"
 #include "broker/methods/call.h"
 #include "broker/methods/methods.h"
 #include "broker/metrics/metrics.h"
@@ -87,6 +88,9 @@ enum class CallLimit : uint8_t { kCalls, kStreams, kConnections };
 
 // Thread-safe. All fronts of a broker share one Admission, and so does every call that it has
 // admitted.
+//
+// Far from all limits, and while nobody waits, a small request takes only the lock of its
+// connection's stripe. Near a limit, mu_ makes each check one step with its accounting.
 class Admission : public std::enable_shared_from_this<Admission> {
  public:
   Admission(const AdmissionOptions& options, Counters* counters, Clock* clock)
@@ -197,7 +201,26 @@ class Admission : public std::enable_shared_from_this<Admission> {
     int64_t calls = 0;  // streams too
     int64_t bytes = 0;
     int64_t credits = 0;
-    std::vector<Waiting> waiting;  // for this connection's own limit
+  };
+  struct Answer {
+    MonotonicTime sent;
+    Sender peer;
+    std::weak_ptr<Untaken> call;
+  };
+  // The connections whose keys have one hash.
+  struct Stripe {
+    Mutex mu;  // taken after mu_
+    std::map<std::string, Connection> connections ABSL_GUARDED_BY(mu);
+    std::map<uint64_t, Answer> untaken ABSL_GUARDED_BY(mu);  // by age
+    uint64_t last_answer ABSL_GUARDED_BY(mu) = 0;
+  };
+  // What a ticket or a credit adds to the accounts. Its release adds the opposite.
+  struct Held {
+    int64_t bytes = 0;
+    Work work = Work::kControl;
+    int64_t calls = 0;
+    int64_t streams = 0;
+    int64_t credits = 0;
   };
   // The limit that is reached.
   enum class Lack : uint8_t {
@@ -214,37 +237,33 @@ class Admission : public std::enable_shared_from_this<Admission> {
   using Turns = std::vector<std::pair<std::shared_ptr<Waiter>, Ticket>>;
 
   absl::Status CheckOpen() const;
-  Lack LackOfBytes(const Sender& peer, int64_t bytes, Work work) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Lack LackOfCalls(const Sender& peer, Work work) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Lack LackOf(const Sender& peer, std::optional<int64_t> bytes, Work work) const
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  Stripe& StripeOf(const std::string& key) const;
+  // nullopt: it has no ticket and no credit.
+  std::optional<int64_t> BytesOfConnection(const std::string& key) const;
+  // Whether a call of so many bytes fits, whatever the other threads admit at the same time.
+  bool IsFarFromLimits(const Sender& peer, int64_t bytes) const;
+  Lack LackOfBytes(const Sender& peer, int64_t bytes, Work work) const;
+  Lack LackOfCalls(const Sender& peer, Work work) const;
+  Lack LackOf(const Sender& peer, std::optional<int64_t> bytes, Work work) const;
   absl::Status Refusal(Lack lack, const Sender& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Queues `waiter` and returns true, unless the work can begin now.
   bool MustWait(const Sender& peer, std::optional<int64_t> bytes, Work work,
                 const std::weak_ptr<Waiter>& waiter) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Connection& ConnectionOf(const Sender& peer) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  void AddBytes(Connection& connection, int64_t bytes, Work work)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  Ticket TakeTicket(const Sender& peer, int64_t bytes, Work work, bool stream)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  // `answer`: its key in untaken_; 0: none.
-  StreamCredit TakeCredit(const Sender& peer, int64_t bytes, Work work, uint64_t answer)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Returns the connection's owner. `owner` is for a new connection.
+  std::string Change(const std::string& key, const std::string& owner, const Held& change);
+  Ticket TakeTicket(const Sender& peer, int64_t bytes, Work work, bool stream);
+  // `answer`: null unless the bytes are one.
+  StreamCredit TakeCredit(const Sender& peer, int64_t bytes, Work work,
+                          const std::weak_ptr<Untaken>* answer);
   void Release(const Ticket& ticket);
-  void ReleaseCredit(const std::string& peer, int64_t bytes, Work work, uint64_t answer);
-  // Called after the connection has released a ticket or a credit.
-  Turns OnFreed(const std::string& peer, Connection& connection) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  // Adds a negative change, and lets those go on who have waited for that.
+  void Free(const std::string& key, const Held& change);
+  Turns OnFreed(const std::string& key, const std::string& owner)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::deque<Waiting>* NextQueue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Turns NextTurns() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   static void Tell(Turns turns);
   absl::Status Overloaded(const char* what, int64_t limit);
-
-  struct Answer {
-    MonotonicTime sent;
-    Sender peer;
-    std::weak_ptr<Untaken> call;
-  };
 
   const AdmissionOptions options_;
   Counters* const counters_;
@@ -256,23 +275,30 @@ class Admission : public std::enable_shared_from_this<Admission> {
   const LedgerRef own_connections_ =
       options_.budgets->Open(BudgetKind::kBusyConnections, options_.connections_max);
   std::atomic<State> state_;
+  std::atomic<int32_t> calls_max_;
+  std::atomic<int32_t> streams_max_;
+  std::atomic<int32_t> connections_max_;
+
+  mutable Stripes<Stripe> stripes_;
+  // The sums of all stripes.
   std::atomic<int64_t> calls_{0};  // streams too
+  std::atomic<int64_t> streams_{0};
+  std::atomic<int64_t> connections_{0};
+  std::atomic<int64_t> bytes_{0};
+  std::array<std::atomic<int64_t>, kWorks> bytes_of_ = {};  // parts of bytes_
+  // A waiter counts here before it looks at the accounts, and a release looks here after it has
+  // changed them. So one of the two sees the other.
+  std::atomic<int64_t> waiting_{0};
+
   Mutex mu_;
-  int32_t calls_max_ ABSL_GUARDED_BY(mu_);
-  int32_t streams_max_ ABSL_GUARDED_BY(mu_);
-  int32_t connections_max_ ABSL_GUARDED_BY(mu_);
-  std::map<std::string, Connection> connections_ ABSL_GUARDED_BY(mu_);
-  int64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
-  int64_t streams_ ABSL_GUARDED_BY(mu_) = 0;
-  std::array<int64_t, kWorks> bytes_of_ ABSL_GUARDED_BY(mu_) = {};  // parts of bytes_
   // Invariant: the first waiter of each queue lacks something that a release gives back.
   std::array<std::deque<Waiting>, kWorks> queues_ ABSL_GUARDED_BY(mu_);
   // The waiters that need room in their owner's budgets, by owner, so that they delay no other
   // owner. No queue is empty.
   std::map<std::string, std::deque<Waiting>> over_budget_ ABSL_GUARDED_BY(mu_);
-  uint64_t waiters_ ABSL_GUARDED_BY(mu_) = 0;                // the number queued so far
-  std::map<uint64_t, Answer> untaken_ ABSL_GUARDED_BY(mu_);  // by age
-  uint64_t last_answer_ ABSL_GUARDED_BY(mu_) = 0;
+  // The waiters for their connection's own limit, by its key.
+  std::map<std::string, std::vector<Waiting>> over_connection_ ABSL_GUARDED_BY(mu_);
+  uint64_t waiters_ ABSL_GUARDED_BY(mu_) = 0;  // the number queued so far
 };
 
 }  // namespace catamaran::broker

@@ -22,12 +22,13 @@ struct SourceDialer {
                                          ConnectionEvents events) const {
     EventLoop& loop = EventLoop::Of(executor);
     const PeerTransportOptions options = {
-        .message_bytes_max = bytes_max,
-        .send_bytes_max = bytes_max,
-        .connect_timeout = mirror::kGreetingTimeMax + std::chrono::milliseconds(100),
-        .close_linger = Duration(0)};
-    return ConnectByTcp(loop, loop, options, "the source",
-                        std::bind_front(&SourceDialer::Open, *this, &loop, to), std::move(events));
+        .message_bytes_max = bytes_max, .send_bytes_max = bytes_max, .close_linger = Duration(0)};
+    const MonotonicTime deadline =
+        loop.Now() + mirror::kGreetingTimeMax + std::chrono::milliseconds(100);
+    const auto open = [*this, &loop, to, deadline](const auto& /*wanted*/, Secured done) {
+      Open(&loop, to, deadline, std::move(done));
+    };
+    return ConnectByTcp(loop, loop, options, "the source", deadline, open, std::move(events));
   }
 
   void Open(EventLoop* loop, const HostPort& to, MonotonicTime deadline, Secured done) const {

@@ -110,6 +110,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                .shards = shards,
                .is_cut_off = std::move(options.is_cut_off),
                .version = options.version,
+               .sizing = options.sizing,
                .topic_defaults = options.topic_defaults,
                .own_config = options.own_config,
                .tallies = &tallies_,
@@ -122,6 +123,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                .own_trouble = options.own_trouble},
       groups_(std::make_shared<GroupCoordinators>(
           GroupCoordinatorsOptions{.executor = GroupExecutor(options, shards),
+                                   .more_loops = options.more_group_loops,
                                    .clock = seams.clock,
                                    .metadata = seams.metadata,
                                    .catalog = catalog_.get(),
@@ -132,6 +134,7 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
                                    .clocks = clocks_})),
       transaction_manager_(TransactionManager::Create({.context = &context_,
                                                        .executor = GroupExecutor(options, shards),
+                                                       .more_loops = options.more_group_loops,
                                                        .groups = groups_,
                                                        .warn = seams.warn,
                                                        .clocks = clocks_,
@@ -193,7 +196,7 @@ void BrokerNode::Stop(absl::AnyInvocable<void(bool clean)> done) {
   group_metrics_->Stop();
   queue_watch_->Stop();
   transaction_watch_->Stop();
-  transaction_manager_->Stop([] {});  // on the same executor as the groups, so it ends before them
+  transaction_manager_->Stop([] {});  // on the same loops as the groups, so it ends before them
   queue_manager_->Stop([this, done = std::move(done)]() mutable {  // its locks need a coordinator
     groups_->Stop([this, then = std::move(done)]() mutable {
       mirrors_->Stop([this, last = std::move(then)]() mutable { replicas_.Stop(std::move(last)); });

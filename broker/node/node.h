@@ -42,6 +42,7 @@ struct NodeOptions {
   uint64_t seed = 0;  // for all random choices
   // Runs the coordinators, which can take tens of milliseconds at a time. Null: a shard does.
   Executor* group_executor = nullptr;
+  std::vector<Executor*> more_group_loops;  // they share the coordinators with it
   GroupOptions groups;
   TransactionOptions transactions;
   // For calls that other brokers must answer. Null: they are rejected. Must outlive the node's
@@ -50,6 +51,7 @@ struct NodeOptions {
   ClockLimits clocks;
   bool first_start = false;  // the data directory was empty
   std::string version;
+  std::string sizing;
   // As in ServiceContext. They must outlive the node's calls.
   const Authorizer* authorizer = AllowEverything();
   SecurityServices security;

@@ -178,12 +178,25 @@ std::vector<SampledGauge> MakeProcessGauges(const GaugeSources& sources) {
        "1 while writes are rejected because free disk space is down to storage.free_bytes_reserve",
        [node = sources.node] { return node->replicas().storage_full() ? 1.0 : 0.0; },
        {}});
-  gauges.push_back({"disk_slow",
-                    "1 while this broker's disk is slow: syncs of more than 0.5 s hold up writes",
-                    [disk = sources.disk] {
-                      return disk->Report().pace == metadata::DiskPace::kSlow ? 1.0 : 0.0;
+  gauges.push_back({"scrub_oldest_check_age_seconds",
+                    "No stored record has gone longer without being verified. It's usually below "
+                    "two days. 0 if the daily check is off",
+                    [node = sources.node] {
+                      return static_cast<double>(ToMillis(node->replicas().OldestCheckAge()) /
+                                                 1000);
                     },
                     {}});
+  gauges.push_back(
+      {"disk_slow",
+       "1 while this broker's disk is slow: its syncs hold up writes, or its reads hang",
+       [disk = sources.disk, node = sources.node] {
+         const auto image = node->context().metadata->image();
+         const auto own = image->brokers().find(node->context().self);
+         const bool is_marked = own != image->brokers().end() && own->second.slow_disk;
+         const metadata::DiskReport report = disk->Report();
+         return report.pace == metadata::DiskPace::kSlow || (is_marked && report.drags) ? 1.0 : 0.0;
+       },
+       {}});
   gauges.push_back(
       {"disk_sync_seconds",
        "How long a sync of this broker's disk takes at present",

@@ -6,34 +6,39 @@
 #include <string>
 #include <utility>
 
+#include "base/net/loop_pool.h"
 #include "base/net/tunnel.h"
 #include "broker/peer/dial_peer.h"
 #include "broker/peer/opening.h"
 
 namespace catamaran::broker {
 
-// Thread-safe. It has one thread, and the tunnels end with it.
+// Thread-safe. Its threads take the tunnels in turn, and the tunnels end with it.
 class CallTunnels {
  public:
-  explicit CallTunnels(PeerTls tls) : tls_(std::move(tls)) {}
+  explicit CallTunnels(PeerTls tls, int threads = 1)
+      : tls_(std::move(tls)), loops_("call-tunnels", threads) {}
 
   // To the port for replication at `address`.
   absl::StatusOr<Tunnel> To(const std::string& address) {
-    return OpenTunnel(loop_, [this, endpoint = Cat(address, "/", kCallsChannel)](Secured done) {
-      DialPeer(loop_, tls_, endpoint, loop_.Now() + kConnectTimeout, std::move(done));
-    });
+    EventLoop& loop = loops_.Next();
+    return OpenTunnel(
+        loop, [this, &loop, endpoint = Cat(address, "/", kCallsChannel)](Secured done) {
+          DialPeer(loop, tls_, endpoint, loop.Now() + kConnectTimeout, std::move(done));
+        });
   }
   // For PeerTransportOptions::on_calls.
   absl::StatusOr<Tunnel> From(Channel channel) {
-    return OpenTunnel(
-        loop_, [channel = std::move(channel)](Secured done) mutable { done(std::move(channel)); });
+    return OpenTunnel(loops_.Next(), [channel = std::move(channel)](Secured done) mutable {
+      done(std::move(channel));
+    });
   }
 
  private:
   static constexpr Duration kConnectTimeout = std::chrono::seconds(3);
 
   const PeerTls tls_;
-  EventLoop loop_{"call-tunnels", SystemClock()};  // last: its tasks use `tls_`
+  LoopPool loops_;  // last: its tasks use `tls_`
 };
 
 }  // namespace catamaran::broker

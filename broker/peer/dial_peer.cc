@@ -53,6 +53,7 @@ class PeerDialing : public std::enable_shared_from_this<PeerDialing> {
       return done_(absl::UnavailableError("the other side speaks another version"));
     }
     if (!lacks_tls) return done_(std::move(channel));
+    deadline_ = loop_.Now() + timeout_;  // it waits for its turn at the other side, too
     ConnectTls(loop_, std::move(channel).TakeDescriptor(), tls_.source->Current(), tls_.name,
                deadline_, [self = shared_from_this()](absl::StatusOr<Channel> secured) {
                  secured.ok() ? self->Ask(*std::move(secured)) : self->Refused(secured.status());
@@ -85,7 +86,8 @@ class PeerDialing : public std::enable_shared_from_this<PeerDialing> {
   EventLoop& loop_;
   const PeerTls& tls_;
   const PeerEndpoint to_;
-  const MonotonicTime deadline_;
+  MonotonicTime deadline_;
+  const Duration timeout_ = deadline_ - loop_.Now();
   Secured done_;
 };
 

@@ -18,8 +18,9 @@ struct PeerEndpoint {
 absl::StatusOr<PeerEndpoint> ParsePeerEndpoint(std::string_view text);
 
 // Connects, exchanges the openings, and starts TLS as `tls` says. Call it on `loop`, which does the
-// handshake and must end before `tls`. `done` runs there, at `deadline` at the latest. The next
-// bytes of its channel are messages, or gRPC's for kCallsChannel.
+// handshake and must end before `tls`. `done` runs there. The other side must answer by
+// `deadline`, and the handshake then has as much time again. The next bytes of the channel are
+// messages, or gRPC's for kCallsChannel.
 void DialPeer(EventLoop& loop, const PeerTls& tls, std::string_view endpoint,
               MonotonicTime deadline, Secured done);
 

@@ -17,7 +17,7 @@ struct PeerPort::Listening {
 };
 
 // A connection until it's known what it wants, and with TLS who it is. Owned by the step that it
-// waits for. All steps share one deadline.
+// waits for. The steps before its turn for a handshake share one deadline, and so do the others.
 class PeerPort::Stranger : public std::enable_shared_from_this<Stranger> {
  public:
   Stranger(PeerPort* port, std::string address)
@@ -63,11 +63,26 @@ class PeerPort::Stranger : public std::enable_shared_from_this<Stranger> {
 
   void StartTls(Channel channel) {
     WriteOpening(channel, {"", kOpeningWithTls});
-    AcceptTls(port_->loop_, std::move(channel).TakeDescriptor(), options_.tls.source->Current(),
-              deadline_, [self = shared_from_this()](absl::StatusOr<Channel> secured) {
-                if (!secured.ok()) return self->Report(std::string(secured.status().message()));
-                self->AwaitOpening(*std::move(secured));
-              });
+    AwaitInput(
+        port_->loop_, std::move(channel).TakeDescriptor(), deadline_,
+        [self = shared_from_this()](Descriptor unread) { self->AwaitTurn(std::move(unread)); });
+  }
+
+  void AwaitTurn(Descriptor unread) {
+    if (port_->loop_.Now() >= deadline_)
+      return Report("the TLS handshake failed: no answer in time");
+    auto accept = [self = shared_from_this()](EventLoop& loop, Descriptor socket,
+                                              MonotonicTime deadline, Secured done) {
+      self->deadline_ = deadline;
+      AcceptTls(loop, std::move(socket), self->options_.tls.source->Current(), deadline,
+                std::move(done));
+    };
+    port_->handshakes_.Incoming(std::move(unread), options_.connect_timeout, std::move(accept),
+                                [self = shared_from_this()](absl::StatusOr<Channel> secured) {
+                                  if (!secured.ok())
+                                    return self->Report(std::string(secured.status().message()));
+                                  self->AwaitOpening(*std::move(secured));
+                                });
   }
 
   void HandOver(const std::string& name, Channel channel) {
@@ -122,12 +137,12 @@ class PeerPort::Stranger : public std::enable_shared_from_this<Stranger> {
   const PeerTransportOptions& options_;
   const std::string address_;
   const std::shared_ptr<void> place_ = port_->strangers_;
-  const MonotonicTime deadline_ = port_->loop_.Now() + options_.connect_timeout;
+  MonotonicTime deadline_ = port_->loop_.Now() + options_.connect_timeout;
 };
 
-PeerPort::PeerPort(EventLoop& loop, const PeerTransportOptions& options,
+PeerPort::PeerPort(EventLoop& loop, Handshakes& handshakes, const PeerTransportOptions& options,
                    std::vector<Descriptor> sockets)
-    : loop_(loop), options_(options) {
+    : loop_(loop), handshakes_(handshakes), options_(options) {
   for (Descriptor& socket : sockets) {
     accepting_.emplace_back(loop, std::move(socket),
                             [this](Descriptor accepted) { OnAccepted(std::move(accepted)); });

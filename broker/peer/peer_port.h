@@ -10,6 +10,7 @@
 
 #include "base/net/accept.h"
 #include "base/net/event_loop.h"
+#include "base/net/handshakes.h"
 #include "broker/peer/peer_transport.h"
 
 namespace catamaran::broker {
@@ -17,7 +18,8 @@ namespace catamaran::broker {
 // Use it on `loop`. Destroy it after Close(), when the loop has stopped.
 class PeerPort {
  public:
-  PeerPort(EventLoop& loop, const PeerTransportOptions& options, std::vector<Descriptor> sockets);
+  PeerPort(EventLoop& loop, Handshakes& handshakes, const PeerTransportOptions& options,
+           std::vector<Descriptor> sockets);
 
   // False: the channel has a listener already.
   bool AddListener(const std::string& channel, EventLoop* executor, Acceptor acceptor);
@@ -37,6 +39,7 @@ class PeerPort {
   absl::StatusOr<std::shared_ptr<Listening>> Admit(const std::string& channel) const;
 
   EventLoop& loop_;
+  Handshakes& handshakes_;
   const PeerTransportOptions& options_;
   std::list<Accepting> accepting_;
   std::map<std::string, std::shared_ptr<Listening>> channels_;

@@ -15,10 +15,16 @@
 namespace catamaran::broker {
 namespace {
 
+// A dial has its own time limit, from its turn on. This one is for waiting behind thousands.
+constexpr Duration kOpeningTimeMax = std::chrono::minutes(5);
+
 class PeerTransport final : public Transport {
  public:
   explicit PeerTransport(const PeerTransportOptions& options) : options_(options) {}
-  ~PeerTransport() override { CATAMARAN_CHECK(open_.empty(), "a listener outlives its transport"); }
+  ~PeerTransport() override {
+    CATAMARAN_CHECK(open_.empty(), "a listener outlives its transport");
+    loop_.Call([this] { handshakes_.Stop(); });
+  }
 
   absl::StatusOr<std::unique_ptr<Listener>> Listen(const std::string& endpoint, Executor* executor,
                                                    Acceptor acceptor) override {
@@ -38,11 +44,15 @@ class PeerTransport final : public Transport {
 
   std::unique_ptr<Connection> Connect(const std::string& endpoint, Executor* executor,
                                       ConnectionEvents events) override {
-    const auto open = [this, endpoint](MonotonicTime deadline, Secured done) {
-      DialPeer(loop_, options_.tls, endpoint, deadline, std::move(done));
+    const auto open = [this, endpoint](std::weak_ptr<const void> wanted, Secured done) {
+      const auto dial = [this, endpoint](EventLoop& loop, MonotonicTime deadline, Secured dialed) {
+        DialPeer(loop, options_.tls, endpoint, deadline, std::move(dialed));
+      };
+      handshakes_.Outgoing(endpoint.substr(0, endpoint.find('/')), std::move(wanted),
+                           options_.connect_timeout, dial, std::move(done));
     };
-    return ConnectByTcp(EventLoop::Of(executor), loop_, options_, endpoint, open,
-                        std::move(events));
+    return ConnectByTcp(EventLoop::Of(executor), loop_, options_, endpoint,
+                        loop_.Now() + kOpeningTimeMax, open, std::move(events));
   }
 
  private:
@@ -69,7 +79,7 @@ class PeerTransport final : public Transport {
     auto sockets = ListenOnEach(address->host, address->port, "the port for other brokers");
     if (!sockets.ok()) return nullptr;
     address->port = LocalPortOf(sockets->front());
-    ports_.emplace_back(loop_, options_, *std::move(sockets));
+    ports_.emplace_back(loop_, handshakes_, options_, *std::move(sockets));
     return open_[JoinHostPort(*address)] = &ports_.back();
   }
 
@@ -85,6 +95,7 @@ class PeerTransport final : public Transport {
   // The loop's.
   std::list<PeerPort> ports_;  // closed ones, too: their connections can live on
   std::map<std::string, PeerPort*> open_;
+  Handshakes handshakes_{&loop_, "peer-tls", options_.handshake_threads};
   EventLoop loop_{"peer-accept", SystemClock()};  // last: its tasks use the other members
 };
 

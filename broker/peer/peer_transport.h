@@ -29,8 +29,9 @@ struct PeerTransportOptions {
   // Accepted connections of one listener at a time; more are refused. Also the connections of a
   // port that haven't said yet what they want, or are in their TLS handshake.
   int32_t connections_max = 1'000;
-  // Both sides give a connection up that isn't open after this. It is above the time that a lost
-  // SYN takes to be sent again.
+  // Both sides give a connection up if the other one takes longer than this for the opening, or for
+  // the TLS handshake. Waiting for its own turn (base/net/handshakes.h) doesn't count. It is above
+  // the time that a lost SYN takes to be sent again.
   Duration connect_timeout = std::chrono::seconds(5);
   // After Close, what was sent before has so long to be taken by the other side.
   Duration close_linger = std::chrono::seconds(30);
@@ -40,9 +41,11 @@ struct PeerTransportOptions {
   // The same for gRPC inside of TLS, from a broker that has proved itself.
   std::function<void(Channel)> on_calls;
   PeerTls tls;
+  int handshake_threads = 1;
 };
 
-// Has one thread, which opens connections, with their handshakes, and hands them to their loops.
+// Has one thread, which opens connections and hands them to their loops. With several
+// `handshake_threads`, so many others do the handshakes for it.
 // Listen() and the destructor of a listener wait for it, briefly. A port is open while it has a
 // listener; port 0 takes a free one. absl::AlreadyExistsError also if another process has the port.
 //

@@ -28,6 +28,13 @@ struct ShardLinks::Link {
     return ready && (other == nullptr ? !is_express : other->ready);
   }
 
+  // Its silence counts from then on. A link says nothing until its express is open, too.
+  bool is_opening() const {
+    const LinkRef other = twin.lock();
+    return connection->is_opening() ||
+           (other != nullptr && other->connection != nullptr && other->connection->is_opening());
+  }
+
   void Flush() {
     if (connection == nullptr) return;
     if (const size_t bytes = outbox.size(); bytes > 0) {
@@ -198,7 +205,10 @@ void ShardLinks::OnBeat() {
   const MonotonicTime now = options_.clock->Now();
   for (const LinkRef& link : std::vector<LinkRef>(links_)) {
     if (link->connection == nullptr) continue;  // it has ended with its twin
-    if (link->heard < now - options_.silence_max) {
+    if (link->is_opening()) link->heard = now;
+    // The other half of a follower's link can be waiting for its turn.
+    const int patience = link->peer.is_follower && !link->beats() ? 3 : 1;
+    if (link->heard < now - patience * options_.silence_max) {
       if (link->ready) {
         options_.warn(Cat("the connection to broker ", link->peer.broker.value(),
                           " fell silent and was closed. Check that broker and the network."));

@@ -59,9 +59,8 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
         if (const auto self = weak.lock()) self->OnDialed(std::move(channel));
       });
     };
-    dialing.Post([open = std::move(open), deadline, dialed = std::move(dialed)]() mutable {
-      open(deadline, std::move(dialed));
-    });
+    dialing.Post([open = std::move(open), wanted = std::weak_ptr(wanted_),
+                  dialed = std::move(dialed)]() mutable { open(wanted, std::move(dialed)); });
   }
   void Accept(Channel channel) {
     const uint8_t version = channel.encrypted() ? kOpeningWithTls : kOpeningVersion;
@@ -103,7 +102,9 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
     closed_ = true;
     events_ = nullptr;
     if (open_) CloseStream(linger_);
+    wanted_ = nullptr;  // a dial that still waits for its turn fails, as if the network had
   }
+  bool is_opening() const { return !open_ && !closed_; }
 
  private:
   void OnDialed(absl::StatusOr<Channel> channel) {
@@ -167,6 +168,7 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
 
   // While it's opening.
   TimerId timeout_ = kNoTimer;
+  std::shared_ptr<const void> wanted_ = std::make_shared<char>();
   std::vector<std::vector<Buffer>> waiting_;
   size_t waiting_bytes_ = 0;
 };
@@ -179,6 +181,7 @@ class TcpConnection final : public Connection {
   ~TcpConnection() override { side_->Close(); }
   absl::Status Send(Buffer message) override { return side_->Send({std::move(message)}); }
   absl::Status SendParts(const std::vector<Buffer>& parts) override { return side_->Send(parts); }
+  bool is_opening() const override { return side_->is_opening(); }
   void Close() override { side_->Close(); }
 
  private:
@@ -190,11 +193,11 @@ class TcpConnection final : public Connection {
 
 std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, EventLoop& dialing,
                                          const PeerTransportOptions& options,
-                                         const std::string& peer, OpenChannel open,
-                                         ConnectionEvents events) {
+                                         const std::string& peer, MonotonicTime deadline,
+                                         OpenChannel open, ConnectionEvents events) {
   auto side = std::make_shared<TcpSide>(loop, options, peer);
   side->SetEvents(std::move(events));
-  side->Connect(dialing, std::move(open), loop.Now() + options.connect_timeout);
+  side->Connect(dialing, std::move(open), deadline);
   return std::make_unique<TcpConnection>(std::move(side), nullptr);
 }
 

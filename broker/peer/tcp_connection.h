@@ -10,13 +10,15 @@
 
 namespace catamaran::broker {
 
-using OpenChannel = absl::AnyInvocable<void(MonotonicTime deadline, Secured done)>;
+// Once `wanted` has expired, it needn't call `done`.
+using OpenChannel = absl::AnyInvocable<void(std::weak_ptr<const void> wanted, Secured done)>;
 
-// `open` runs on `dialing`. `peer` names the other side in errors.
+// `open` runs on `dialing`. The connection fails if it isn't open at `deadline`. `peer` names the
+// other side in errors.
 std::unique_ptr<Connection> ConnectByTcp(EventLoop& loop, EventLoop& dialing,
                                          const PeerTransportOptions& options,
-                                         const std::string& peer, OpenChannel open,
-                                         ConnectionEvents events);
+                                         const std::string& peer, MonotonicTime deadline,
+                                         OpenChannel open, ConnectionEvents events);
 
 // Answers the opening that was read from `socket`, and gives the connection to `acceptor`. The
 // connection keeps `place` until it's destroyed.

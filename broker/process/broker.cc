@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "broker/observe/quorum_state.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "broker/service/admin/size_survey.h"
 #include "broker/service/streams/stream.h"
 #include "metadata/controller/partition_moves.h"
 
@@ -50,7 +51,7 @@ Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
       metadata_{random_.Fork(), MetadataOptions(std::move(options.metadata))},
       registration_(&metadata_, seams_.steps, seams_.clock, seams_.log),
       quorum_watch_(WatchOptions()),
-      hub_(std::make_unique<ReplicationHub>(HubOptions())),
+      hub_(std::make_unique<ReplicationHub>(HubOptions(options.copies_in_flight_max))),
       quorum_service_(
           options.node.authorizer, seams_.metadata, seams_.clock, metadata_.node(),
           [this](BrokerId broker) { return AddressOf(broker); },
@@ -93,9 +94,18 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
       const FreeSpace space = node_->replicas().free_space();
       report.is_filling =
           space.free_bytes < space.total_bytes / 100 * metadata::kFreePercentForTrash;
+      report.log_bytes = seams_.counters->Get(Gauge::kLogBytes);
       return report;
     };
   }
+  options.measure = [this](auto done) { SurveySizes(node_->context(), std::move(done)); };
+  options.on_rebalance = [this](size_t partitions) {
+    const std::string what = Cat(partitions, " partitions get other brokers or leaders");
+    seams_.log(LogLevel::kInfo, "rebalance_begun", Cat("The data is spread unevenly: ", what, "."),
+               {});
+    if (Audit* const audit = node_->context().security.audit)
+      audit->Record(BrokerItself(), {"rebalance", "cluster", "", what});
+  };
   options.is_time_confirmed = [this](TimestampMs time) {
     return node_->context().clock_watch->MayAge(seams_.clock->Now(), time);
   };
@@ -110,8 +120,9 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
   return options;
 }
 
-ReplicationHubOptions Broker::HubOptions() {
+ReplicationHubOptions Broker::HubOptions(int64_t copies_in_flight_max) {
   ReplicationHubOptions options;
+  options.copies_in_flight_max = copies_in_flight_max;
   options.shards = seams_.shards;
   options.clock = seams_.clock;
   options.transport = seams_.replication_transport;
@@ -140,6 +151,7 @@ std::unique_ptr<BrokerNode> Broker::MakeNode(NodeOptions options) {
   node.on_start_moved = seams_.on_start_moved;
   options.self = self();
   options.group_executor = seams_.groups;
+  options.more_group_loops = seams_.more_groups;
   options.remote_calls = seams_.remote_calls;
   options.bucket = seams_.bucket;
   options.sources = seams_.sources;

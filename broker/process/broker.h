@@ -59,8 +59,9 @@ struct BrokerSeams {
   // if another executor hangs, and the front can block it.
   Executor* steps = nullptr;
   Executor* metadata = nullptr;
-  std::vector<Executor*> shards;  // at least one
-  Executor* groups = nullptr;     // null: a shard
+  std::vector<Executor*> shards;       // at least one
+  Executor* groups = nullptr;          // null: a shard
+  std::vector<Executor*> more_groups;  // they share the coordinators with `groups`
   Transport* quorum_transport = nullptr;
   Transport* replication_transport = nullptr;
   RemoteCalls* remote_calls = nullptr;
@@ -93,6 +94,7 @@ struct BrokerOptions {
   NodeOptions node;
   metadata::MetadataServiceOptions metadata;
   std::string replication_endpoint;  // to listen on
+  int64_t copies_in_flight_max = ReplicationHubOptions().copies_in_flight_max;
   // Completes the registration with addresses, rack and so on, on `steps`, after the front listens.
   // `replication`: the endpoint with the port that the system chose.
   std::function<void(const std::string& replication, metadata::RegisterBrokerCommand*)> describe;
@@ -138,7 +140,7 @@ class Broker {
 
  private:
   metadata::MetadataServiceOptions MetadataOptions(metadata::MetadataServiceOptions options);
-  ReplicationHubOptions HubOptions();
+  ReplicationHubOptions HubOptions(int64_t copies_in_flight_max);
   std::unique_ptr<BrokerNode> MakeNode(NodeOptions options);
   bool IsCutOff() const;
   QuorumWatchOptions WatchOptions();

@@ -44,7 +44,7 @@ absl::Status KafkaFront::Listen(const BrokerConfig* config, Broker* broker,
           static_cast<size_t>(std::max(config->kafka_request_bytes, config->request_bytes))};
   std::vector<Executor*> shards;
   for (const auto& shard : node.replicas().shards()) shards.push_back(shard->executor());
-  server_.emplace(std::move(parts), shards, std::move(ports));
+  server_.emplace(std::move(parts), shards, std::move(ports), config->sizing.handshake_threads);
   for (const auto& [address, advertised] : addresses) {
     Log(LogLevel::kInfo, "kafka_listening", "Listening for Kafka clients.",
         {{"address", address}, {"advertised", advertised}});

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <thread>
 #include <utility>
 #include <vector>
 
@@ -55,6 +54,7 @@
 #include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
 #include "broker/service/admin/loss_findings.h"
+#include "broker/service/admin/size_survey.h"
 #include "broker/service/admin/tier_findings.h"
 #include "broker/service/admin/work_findings.h"
 #include "broker/tier/tier.h"
@@ -66,21 +66,15 @@
 namespace catamaran::broker {
 namespace {
 
-constexpr int kShardsMax = 64;
 // Time limit for sending the last responses. The stopping node has already answered the calls.
 constexpr Duration kRpcGrace = std::chrono::milliseconds(500);
 // If an event loop hangs for this long, the broker gives up its partition leadership.
 constexpr Duration kServingAgeMax = std::chrono::seconds(10);
-// The same if one sync of the disk takes this long. A busy disk can need many seconds.
+// The same if one sync or read of the disk takes this long. A busy disk can need many seconds.
 constexpr Duration kSyncAgeMax = std::chrono::seconds(30);
 
 Duration RpcGrace(MonotonicTime deadline) {
   return std::clamp<Duration>(deadline - SystemClock().Now(), Duration(0), kRpcGrace);
-}
-
-int64_t ShardCount(const BrokerConfig& config) {
-  if (config.shards != 0) return config.shards;
-  return std::clamp<int64_t>(std::thread::hardware_concurrency(), 1, kShardsMax);
 }
 
 // Makes the real seams for a Broker, and is its front. Threads: the owner's thread starts and stops
@@ -152,7 +146,7 @@ class BrokerProcessImpl final : public BrokerProcess, private Front {
   std::unique_ptr<storage::SyncService> sync_;
   std::unique_ptr<Executor> steps_executor_;
   std::unique_ptr<Executor> metadata_executor_;
-  std::unique_ptr<Executor> group_executor_;
+  std::vector<std::unique_ptr<Executor>> group_loops_;
   std::vector<std::unique_ptr<Executor>> shards_;
   std::unique_ptr<Transport> quorum_transport_;
   std::unique_ptr<CallTunnels> call_tunnels_;  // null without TLS between brokers
@@ -183,7 +177,7 @@ BrokerProcessImpl::~BrokerProcessImpl() {
   metadata_executor_.reset();
   grpc_.Destroy();
   shards_.clear();
-  group_executor_.reset();
+  group_loops_.clear();
   steps_executor_.reset();
   broker_.reset();
 }
@@ -223,13 +217,13 @@ void BrokerProcessImpl::MakeDisk() {
   for (IoLane lane : {IoLane::kWrite, IoLane::kSync, IoLane::kRead}) {
     pool.threads[static_cast<size_t>(lane)] = threads;
   }
+  pool.threads[static_cast<size_t>(IoLane::kOldRead)] = config_.sizing.old_read_threads;
   // No sync waits while the journal retires a file.
   ++pool.threads[static_cast<size_t>(IoLane::kSync)];
   pool.threads[static_cast<size_t>(IoLane::kBackground)] +=
       storage::DiskScheduler::JobsMax(IoLane::kBackground, threads);
   // The schema registry can hold one for seconds.
-  pool.threads[static_cast<size_t>(IoLane::kCompute)] =
-      std::max(static_cast<int>(ShardCount(config_)), 2);
+  pool.threads[static_cast<size_t>(IoLane::kCompute)] = std::max(config_.sizing.shards, 2);
   pool_ = MakeIoThreadPool(pool);
   disk_watch_ = MakeDiskWatch(pool_.get(), disk_.get());
   round_meter_ = std::make_unique<RoundMeter>(disk_watch_->pool(), &SystemClock(), &counters_);
@@ -251,13 +245,13 @@ std::vector<Executor*> BrokerProcessImpl::MakeExecutors() {
     return executor;
   };
   metadata_executor_ = make("metadata");
-  const int64_t count = ShardCount(config_);
   std::vector<Executor*> shards;
-  for (int64_t i = 0; i < count; ++i) {
+  for (int i = 0; i < config_.sizing.shards; ++i) {
     shards_.push_back(make(Cat("shard-", i)));
     shards.push_back(shards_.back().get());
   }
-  group_executor_ = make("groups");
+  for (int i = 0; i < config_.sizing.group_loops; ++i)
+    group_loops_.push_back(make(i == 0 ? "groups" : Cat("groups-", i)));
   return shards;
 }
 
@@ -274,10 +268,13 @@ metadata::MetadataServiceOptions BrokerProcessImpl::MakeMetadataOptions() {
   options.sessions.timeout = std::chrono::milliseconds(config_.cluster_session_timeout_ms);
   options.leader_rebalance_interval =
       std::chrono::milliseconds(config_.cluster_leader_rebalance_interval_ms);
-  // Also false if a sync hangs or has failed: then nothing can be stored until a restart.
+  options.rebalances = config_.cluster_rebalance_bytes_per_second > 0;
+  // Also false if a read or sync hangs, or a sync has failed: then nothing can be stored until a
+  // restart.
   options.serving = [this] {
     const bool stores =
-        counters_.Get(Counter::kLogSyncErrors) == 0 && round_meter_->Running() <= kSyncAgeMax;
+        counters_.Get(Counter::kLogSyncErrors) == 0 &&
+        std::max(round_meter_->Running(), disk_->LongestRunningRead()) <= kSyncAgeMax;
     const bool alone = broker_->metadata().image()->brokers().size() < 2;
     return (stores || alone) && heartbeats_.Oldest().age <= kServingAgeMax;
   };
@@ -300,6 +297,7 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
   AddPermissionsFinding(security_.options().permissions, image->security()->acls->size(), self,
                         &trouble);
   AddOptionalFinding(security_.OptionalKeys(), self, &trouble);
+  AddImbalanceFindings(broker_->metadata().imbalance(), *image, self, &trouble);
   AddBudgetFinding(BudgetUses(), self, &trouble);
   return trouble;
 }
@@ -324,7 +322,9 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
   seams.shards = MakeExecutors();
   seams.steps = steps_executor_.get();
   seams.metadata = metadata_executor_.get();
-  seams.groups = group_executor_.get();
+  seams.groups = group_loops_.front().get();
+  for (size_t i = 1; i < group_loops_.size(); ++i)
+    seams.more_groups.push_back(group_loops_[i].get());
   seams.quorum_transport = quorum_transport_.get();
   seams.replication_transport = replication_transport_.get();
   seams.remote_calls = remote_calls_.get();
@@ -362,11 +362,12 @@ void BrokerProcessImpl::MakeLinks() {
     forwarded_server_->Serve(std::move(connection));
   };
   PeerTransportOptions replication = {.on_grpc = serve, .tls = tls};
+  if (tls.mode != TlsMode::kOff) replication.handshake_threads = config_.sizing.handshake_threads;
   RemoteChannelsOptions remote;
   remote.address_of = [this](BrokerId broker) { return broker_->CallsAddressOf(broker); };
   remote.inflight_bytes_max = config_.inflight_bytes;
   if (tls.mode != TlsMode::kOff) {
-    call_tunnels_ = std::make_unique<CallTunnels>(tls);
+    call_tunnels_ = std::make_unique<CallTunnels>(tls, config_.sizing.tunnel_loops);
     remote.tunnel_to = [this](const std::string& address) { return call_tunnels_->To(address); };
     replication.on_calls = [this, serve](Channel channel) {
       absl::StatusOr<Tunnel> tunnel = call_tunnels_->From(std::move(channel));
@@ -395,6 +396,7 @@ absl::Status BrokerProcessImpl::MakeBroker() {
   options.node.authorizer = security_.authorizer();
   options.node.security = security_.security();
   options.node.groups.budgets = options.node.transactions.budgets = security_.budgets();
+  options.copies_in_flight_max = config_.sizing.copies_in_flight_bytes;
   options.node.version = VersionText();
   options.node.own_trouble = [this] { return OwnTrouble(); };
   options.node.own_config = LiveValuesOf(config_);

@@ -25,7 +25,12 @@ NodeOptions MakeNodeOptions(const BrokerConfig& config) {
   NodeOptions options;
   options.topic_defaults = config.topic_defaults;
   options.replicas.free_bytes_min = static_cast<uint64_t>(config.free_bytes_reserve);
-  options.replicas.scrub.bytes_per_second = config.scrub_bytes_per_second;
+  options.replicas.scrub.grows_with_size = config.scrub_bytes_per_second == kAutomatic;
+  if (!options.replicas.scrub.grows_with_size)
+    options.replicas.scrub.bytes_per_second = config.scrub_bytes_per_second;
+  options.replicas.tail_cache_bytes = config.sizing.tail_cache_bytes;
+  options.replicas.move_bytes_per_second = config.cluster_rebalance_bytes_per_second;
+  options.sizing = SizingInWords(config.sizing);
   options.replicas.old_reads.percent = config.old_reads_percent;
   options.limits.request_bytes_max = static_cast<size_t>(config.request_bytes);
   options.limits.stream_window_bytes =
@@ -101,7 +106,11 @@ StorageTrouble TroubleOf(BrokerNode& node, const Counters& counters, const DiskW
   if (LacksOpenFiles(SystemClock().Now())) trouble.out_of_files.insert(self);
   const BrokerClock clock = OwnClock(node.context());
   if (clock.report.verdict.state == ClockState::kContradicted) trouble.clocks[self] = clock;
-  if (disk.Report().pace == metadata::DiskPace::kSlow) trouble.slow_disks[self] = disk.Latency();
+  const metadata::ImageRef image = node.context().metadata->image();
+  const bool is_marked = image->brokers().contains(self) && image->brokers().at(self).slow_disk;
+  const metadata::DiskReport report = disk.Report();
+  if (report.pace == metadata::DiskPace::kSlow || (is_marked && report.drags))
+    trouble.slow_disks[self] = disk.Latency();
   return trouble;
 }
 

@@ -2,9 +2,10 @@
 
 #include <pthread.h>
 
-#include <algorithm>
+#include <atomic>
 #include <thread>
 
+#include "base/arenas.h"
 #include "base/net/event_loop.h"
 #include "base/versions/grpc.h"
 #include "grpc/grpc.h"
@@ -14,7 +15,7 @@
 namespace catamaran::broker {
 namespace {
 
-constexpr unsigned kPollersMax = 16;
+std::atomic<int> poller_count{1};
 
 // Before main(), since any use of gRPC fixes its choice of threads.
 [[maybe_unused]] const bool kUsesPollers = (versions::KeepGrpcOnPollingThreads(), true);
@@ -39,6 +40,7 @@ void RunCallbackOnAThreadOfGrpc(void* tag, int success) {
 
 [[noreturn]] void RunCallbacks(grpc_completion_queue* queue) {
   pthread_setname_np(pthread_self(), kGrpcPollerName);
+  JoinNextArena();
   for (;;) {
     const grpc_event event =
         grpc_completion_queue_next(queue, gpr_inf_future(GPR_CLOCK_MONOTONIC), nullptr);
@@ -49,14 +51,15 @@ void RunCallbackOnAThreadOfGrpc(void* tag, int success) {
 grpc::CompletionQueue* CallbackQueue() {
   static grpc::CompletionQueue* const queue = [] {
     auto* const made = new grpc::CompletionQueue();
-    const unsigned count = std::clamp(std::thread::hardware_concurrency() / 2, 1u, kPollersMax);
-    for (unsigned i = 0; i < count; ++i) std::thread(RunCallbacks, made->cq()).detach();
+    for (int i = 0; i < poller_count; ++i) std::thread(RunCallbacks, made->cq()).detach();
     return made;
   }();
   return queue;
 }
 
 }  // namespace
+
+void SetGrpcPollers(int count) { poller_count = count; }
 
 void StartGrpcPollers() { CallbackQueue(); }
 

@@ -10,8 +10,9 @@ namespace catamaran::broker {
 
 inline constexpr char kGrpcPollerName[] = "grpc-poller";
 
-// Starts one thread for every two processors, 1 to 16, unless they run already. They and gRPC stay
-// until the process ends. Thread-safe.
+// How many there will be. Without this call before the first use of gRPC, there is one.
+void SetGrpcPollers(int count);
+// Starts them, unless they run already. They and gRPC stay until the process ends. Thread-safe.
 void StartGrpcPollers();
 
 // Identifies one kind of callback of one call, such as that of a stream's writes.

@@ -90,6 +90,7 @@ struct ServiceContext {
 
   // For administration.
   std::string version;  // of this program
+  std::string sizing;   // its machine and its sizes, for people
   metadata::TopicDefaults topic_defaults;
   // What isn't default in this broker's configuration, by the names of dynamic_config.h.
   metadata::ConfigValues own_config;

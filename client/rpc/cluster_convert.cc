@@ -152,6 +152,7 @@ ClusterDescription FromProto(const v1::GetClusterInfoResponse& response) {
   description.version = response.version();
   description.request_bytes_max = response.limits().request_bytes_max();
   description.grpc_version = response.grpc_version();
+  description.sizing = response.sizing();
   description.batch_bytes_max = response.limits().batch_bytes_max();
   description.feature_level = response.feature_level();
   return description;

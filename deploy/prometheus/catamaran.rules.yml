@@ -153,6 +153,15 @@ groups:
           summary: 'Broker {{ $labels.instance }} has committed data that the cluster lacks'
           description: 'The broker has set the data aside. Read it out, then confirm the loss.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarancommitteddatamissing
+      - alert: CatamaranScrubOverdue
+        expr: catamaran_scrub_oldest_check_age_seconds > 7 * 86400
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Broker {{ $labels.instance }} hasn''t verified all its records for {{ $value | humanizeDuration }}'
+          description: 'The daily check falls behind, so damaged records can stay unnoticed and unrepaired.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamaranscruboverdue
       - alert: CatamaranDiskSlow
         expr: catamaran_disk_sync_seconds and catamaran_disk_slow == 1
         for: 1m

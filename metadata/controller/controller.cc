@@ -212,9 +212,8 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   topic->set_internal(command.internal);
   if (directory != command.name) topic->set_directory(directory);
   AddPartitions(decision.topic, 0,
-                command.assignments.empty()
-                    ? PlaceNew(image, limits.removed_from_quorum, factor, count, random.Next())
-                    : command.assignments,
+                command.assignments.empty() ? PlaceNew(image, limits, factor, count, random.Next())
+                                            : command.assignments,
                 image, &decision.records);
   std::map<std::string, std::string> configs = command.configs;
   if (NeedsMinInSync(configs, static_cast<size_t>(factor), image, limits)) {
@@ -265,9 +264,8 @@ absl::StatusOr<Decision> Decide(const CreatePartitionsCommand& command, const Me
         CheckAssignment(command.assignments, image, present, static_cast<size_t>(factor)));
   }
   AddPartitions(topic->id, present,
-                command.assignments.empty()
-                    ? PlaceNew(image, limits.removed_from_quorum, factor, added, random.Next())
-                    : command.assignments,
+                command.assignments.empty() ? PlaceNew(image, limits, factor, added, random.Next())
+                                            : command.assignments,
                 image, &decision.records);
   return decision;
 }

@@ -11,7 +11,7 @@
 #include "metadata/controller/controller_decide.h"
 #include "metadata/controller/partition_moves.h"
 #include "metadata/controller/placement.h"
-#include "metadata/controller/rebalance.h"
+#include "metadata/controller/replica_book.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/topic_places.h"
 
@@ -156,16 +156,17 @@ void SendTo(const BrokerList& target, const TopicState& topic, size_t partition,
 void GrowInternalTopics(const MetadataImage& image, const ControllerLimits& limits, int32_t& room,
                         std::vector<Record>* records) {
   const auto factor = static_cast<size_t>(InternalFactor(UsableBrokers(image).size(), limits));
-  ReplicaBook book(image);
+  ReplicaBook book(image, {});
   for (const auto& [name, topic] : image.topics()) {
     if (!topic->internal) continue;
+    TopicShares shares = SharesOf(*topic);
     for (size_t i = 0; i < topic->partitions.size() && room > 0; ++i) {
       const PartitionState& now = topic->partitions[i];
       if (now.move || now.leader == kNoBroker || now.replicas.size() >= factor) continue;
       BrokerList wanted = now.replicas;
       while (wanted.size() < factor) wanted.push_back(kNoBroker);  // a replica without a broker yet
-      const std::optional<BrokerList> target =
-          book.Replace(wanted, [](BrokerId id) { return id == kNoBroker; });
+      const std::optional<BrokerList> target = book.Replace(
+          wanted, [](BrokerId id) { return id == kNoBroker; }, {}, &shares);
       if (!target) continue;
       SendTo(*target, *topic, i, image, limits, room, records);
     }
@@ -266,20 +267,35 @@ absl::Status CheckCanLeave(BrokerId broker, const MetadataImage& image) {
 // concurrent copies allows it.
 class Evacuation {
  public:
-  Evacuation(const MetadataImage& image, const std::vector<BrokerId>& dead)
-      : image_(image), dead_(dead), book_(image) {}
+  Evacuation(const MetadataImage& image, const std::vector<BrokerId>& dead,
+             const ClusterSizes& sizes)
+      : image_(image), dead_(dead), sizes_(sizes), book_(image, sizes) {}
 
-  bool IsNeeded() const {
-    return std::any_of(image_.brokers().begin(), image_.brokers().end(),
+  static bool IsNeeded(const MetadataImage& image) {
+    return std::any_of(image.brokers().begin(), image.brokers().end(),
                        [](const auto& entry) { return entry.second.decommissioning; });
   }
+  // The largest partitions go first, so that the small ones can level what those leave.
   void Plan(const ControllerLimits& limits, int32_t& room, std::vector<Record>* records) {
+    struct Affected {
+      const TopicState* topic;
+      size_t index;
+      ReplicaBook::Partition size;
+    };
+    std::vector<Affected> affected;
     for (const TopicRef& topic : image_.stored_topics()) {
-      for (size_t i = 0; i < topic->partitions.size() && room > 0; ++i) {
-        const std::optional<BrokerList> target = TargetOf(topic->partitions[i], topic->internal);
-        if (!target) continue;
-        SendTo(*target, *topic, i, image_, limits, room, records);
+      for (size_t i = 0; i < topic->partitions.size(); ++i) {
+        if (HasLeaving(topic->partitions[i]))
+          affected.push_back({topic.get(), i, BookEntryOf(*topic, i, sizes_)});
       }
+    }
+    std::stable_sort(affected.begin(), affected.end(), [](const Affected& a, const Affected& b) {
+      return a.size.bytes / kSmallPartitionBytesMax > b.size.bytes / kSmallPartitionBytesMax;
+    });
+    for (const auto& [topic, index, size] : affected) {
+      if (room == 0) return;
+      const std::optional<BrokerList> target = TargetOf(*topic, index, size);
+      if (target) SendTo(*target, *topic, index, image_, limits, room, records);
     }
   }
 
@@ -292,14 +308,18 @@ class Evacuation {
     return std::find(dead_.begin(), dead_.end(), id) != dead_.end();
   }
 
-  // nullopt: no change.
-  std::optional<BrokerList> TargetOf(const PartitionState& state, bool may_shrink) {
+  bool HasLeaving(const PartitionState& state) const {
     const BrokerList& settled = SettledReplicas(state);
     const auto leaves = [this](BrokerId id) { return Leaves(id); };
-    if (std::none_of(settled.begin(), settled.end(), leaves) &&
-        std::none_of(state.replicas.begin(), state.replicas.end(), leaves)) {
-      return std::nullopt;
-    }
+    return std::any_of(settled.begin(), settled.end(), leaves) ||
+           std::any_of(state.replicas.begin(), state.replicas.end(), leaves);
+  }
+
+  // nullopt: no change.
+  std::optional<BrokerList> TargetOf(const TopicState& topic, size_t index,
+                                     const ReplicaBook::Partition& size) {
+    const PartitionState& state = topic.partitions[index];
+    const BrokerList& settled = SettledReplicas(state);
     const BrokerList& planned = FinalReplicas(state);
     // Also replaces a broker that died while the partition was being copied to it.
     const auto is_lost = [&](BrokerId id) {
@@ -307,21 +327,25 @@ class Evacuation {
              (IsDead(id) && !Holds(settled, id) && !Holds(state.in_sync_replicas, id));
     };
     if (std::none_of(planned.begin(), planned.end(), is_lost)) return std::nullopt;
-    std::optional<BrokerList> target = book_.Replace(planned, is_lost);
+    if (!shares_.contains(topic.id)) shares_[topic.id] = SharesOf(topic);
+    TopicShares* const shares = &shares_[topic.id];
+    std::optional<BrokerList> target = book_.Replace(planned, is_lost, size, shares);
     // Removes one replica at a time: for the others there might be enough brokers.
     BrokerList fewer = planned;
-    while (!target && may_shrink && CountStaying(image_) < fewer.size()) {
+    while (!target && topic.internal && CountStaying(image_) < fewer.size()) {
       const auto lost = std::find_if(fewer.begin(), fewer.end(), is_lost);
       fewer.erase(lost, lost + 1);
       if (fewer.empty()) return std::nullopt;
-      target = book_.Replace(fewer, is_lost);
+      target = book_.Replace(fewer, is_lost, size, shares);
     }
     return target;
   }
 
   const MetadataImage& image_;
   const std::vector<BrokerId>& dead_;
+  const ClusterSizes& sizes_;
   ReplicaBook book_;
+  std::map<TopicId, TopicShares> shares_;  // of the topics that it has met
 };
 
 }  // namespace
@@ -438,10 +462,12 @@ absl::StatusOr<Decision> Decide(const AdvanceMovesCommand& command, const Metada
         &decision.records);
   }
   // Moves that have just started are considered when their records are in the image.
-  Evacuation evacuation(image, command.dead);
   if (begun) return decision;
-  if (evacuation.IsNeeded()) {
-    evacuation.Plan(limits, room, &decision.records);
+  if (Evacuation::IsNeeded(image)) {
+    if (room == 0 || (limits.sizes == nullptr && limits.awaits_sizes)) return decision;
+    const ClusterSizes unknown;
+    Evacuation(image, command.dead, limits.sizes != nullptr ? *limits.sizes : unknown)
+        .Plan(limits, room, &decision.records);
   } else if (InternalTopicsNeedCare(image, limits)) {
     GrowInternalTopics(image, limits, room, &decision.records);
   }

@@ -1,7 +1,9 @@
 #include "metadata/controller/placement.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -10,6 +12,7 @@
 #include "base/random.h"
 #include "base/text.h"
 #include "metadata/controller/placement_quotas.h"
+#include "metadata/controller/replica_book.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -200,6 +203,41 @@ class Picker {
   int64_t extras_reserved_ = 0;  // for racks that must get one
 };
 
+// A broker's bytes count as so many more replicas of the cluster's mean size.
+void AddBytes(const std::map<BrokerId, int64_t>& log_bytes, std::vector<BrokerLoad>* brokers) {
+  int64_t bytes = 0;
+  int64_t replicas = 0;
+  for (const BrokerLoad& broker : *brokers) {
+    if (!log_bytes.contains(broker.id)) return;
+    bytes += log_bytes.at(broker.id);
+    replicas += broker.replicas;
+  }
+  const int64_t mean = bytes / std::max<int64_t>(replicas, 1);
+  if (mean <= kSmallPartitionBytesMax) return;
+  for (BrokerLoad& broker : *brokers) broker.replicas += log_bytes.at(broker.id) / mean;
+}
+
+// The racks that a partition with so many replicas can be in.
+size_t RacksFor(size_t factor, const std::vector<BrokerLoad>& brokers) {
+  std::set<std::string> named;
+  size_t racks = 0;
+  for (const BrokerLoad& broker : brokers) {
+    if (broker.rack.empty() || named.insert(broker.rack).second) ++racks;
+  }
+  return std::min(racks, factor);
+}
+
+void LeaveOutFilling(const std::vector<BrokerId>& filling, size_t factor,
+                     std::vector<BrokerLoad>* brokers) {
+  const auto is_filling = [&filling](const BrokerLoad& broker) {
+    return std::find(filling.begin(), filling.end(), broker.id) != filling.end();
+  };
+  std::vector<BrokerLoad> kept;
+  std::remove_copy_if(brokers->begin(), brokers->end(), std::back_inserter(kept), is_filling);
+  if (kept.size() >= factor && RacksFor(factor, kept) == RacksFor(factor, *brokers))
+    *brokers = std::move(kept);
+}
+
 absl::Status BadPartition(size_t partition, std::string_view what, std::string_view advice,
                           ErrorMetadata metadata) {
   metadata.insert(metadata.begin(), {"partition", Cat(partition)});
@@ -283,10 +321,13 @@ bool MayBeBack(BrokerId id, const BrokerInfo& broker, const std::vector<BrokerId
   return !broker.decommissioning && std::find(gone.begin(), gone.end(), id) == gone.end();
 }
 
-std::vector<ReplicaList> PlaceNew(const MetadataImage& image, const std::vector<BrokerId>& gone,
+std::vector<ReplicaList> PlaceNew(const MetadataImage& image, const ControllerLimits& limits,
                                   int32_t factor, int32_t count, uint64_t seed) {
-  const std::vector<BrokerLoad> usable = CountLoads(image);
+  const std::vector<BrokerId>& gone = limits.removed_from_quorum;
   const auto wanted = static_cast<size_t>(factor);
+  std::vector<BrokerLoad> usable = CountLoads(image);
+  AddBytes(limits.log_bytes, &usable);
+  LeaveOutFilling(limits.filling, wanted, &usable);
   const size_t present = std::min(wanted, usable.size());
   std::vector<ReplicaList> placed =
       PlaceReplicas(usable, static_cast<int32_t>(present), count, seed);

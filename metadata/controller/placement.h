@@ -8,11 +8,11 @@
 //   2. They are distributed over as many racks as possible, and evenly as long as the racks have
 //      brokers left: no rack has two replicas more than another that has a broker left. A broker
 //      without a rack counts as its own rack.
-//   3. Brokers get similar numbers of replicas, including those that they already have. The least
-//      loaded brokers are filled first, but none gets more than kShareOfNewMax times an even share
-//      of one command, unless the racks leave no choice. Otherwise a broker that has just joined
-//      would get a whole topic.
-//   4. Preferred leaders are distributed in the same way.
+//   3. Brokers get the same number of the new replicas, as far as the racks allow, since the
+//      partitions of a topic usually share its load and its growth. The rest goes to the least
+//      loaded brokers.
+//   4. Brokers get similar numbers of preferred leaders, including those that they already have.
+//      But none gets more than kShareOfNewMax times an even share of the new ones.
 //   5. The followers of one leader's partitions are distributed over all other brokers (as far as
 //      rule 2 allows), and so are the second replicas in the lists. So the partitions of a failed
 //      broker fail over to many others.
@@ -29,6 +29,7 @@
 
 #include "absl/status/status.h"
 #include "base/ids.h"
+#include "metadata/image/commands.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::metadata {
@@ -36,7 +37,7 @@ namespace catamaran::metadata {
 // The maximum default for topics without a replication factor.
 inline constexpr int32_t kDefaultReplicationFactorMax = 3;
 
-// See rule 3; an even share is the number that each broker would get if all had the same number
+// See rule 4; an even share is the number that each broker would get if all had the same number
 // before.
 inline constexpr int64_t kShareOfNewMax = 2;
 
@@ -47,7 +48,7 @@ using ReplicaList = std::vector<BrokerId>;
 struct BrokerLoad {
   BrokerId id = kNoBroker;
   std::string rack;      // empty: none
-  int64_t replicas = 0;  // of all topics
+  int64_t replicas = 0;  // of all topics. Rule 3 only compares them
   int64_t leaders = 0;   // those of which it is the preferred leader
 };
 
@@ -67,10 +68,11 @@ std::vector<ReplicaList> PlaceReplicas(const std::vector<BrokerLoad>& brokers, i
 // and isn't in `gone` (ControllerLimits).
 bool MayBeBack(BrokerId id, const BrokerInfo& broker, const std::vector<BrokerId>& gone);
 
-// Like PlaceReplicas, for the current cluster. If fewer than `factor` brokers are usable, the
-// remaining replicas are placed on brokers that might come back, and get in sync then. Requires one
-// usable broker, and `factor` brokers that are usable or might come back.
-std::vector<ReplicaList> PlaceNew(const MetadataImage& image, const std::vector<BrokerId>& gone,
+// Like PlaceReplicas, for the current cluster. A broker's load also counts its bytes. A disk that
+// is filling up gets nothing while the others are enough, in as many racks. If fewer than `factor`
+// brokers are usable, the remaining replicas are placed on brokers that might come back, and get in
+// sync then. Requires one usable broker, and `factor` brokers that are usable or might come back.
+std::vector<ReplicaList> PlaceNew(const MetadataImage& image, const ControllerLimits& limits,
                                   int32_t factor, int32_t count, uint64_t seed);
 
 // Validates a user's replica lists for new partitions, beginning with partition `first`. There must

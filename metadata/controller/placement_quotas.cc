@@ -13,7 +13,8 @@ namespace {
 struct Vessel {
   int64_t load = 0;
   int64_t cap = 0;
-  int64_t At(int64_t level) const { return std::clamp<int64_t>(level - load, 0, cap); }
+  int64_t least = 0;  // it takes so much at any level
+  int64_t At(int64_t level) const { return std::clamp<int64_t>(level - load, least, cap); }
 };
 
 // The vessels of a rack. Together they take at least `low` and at most `high`.
@@ -106,14 +107,20 @@ std::vector<Rack> MakeRacks(const std::vector<PlacementBroker>& brokers, int64_t
   return racks;
 }
 
+// Vessels that share `amount` evenly. Only the remainder goes by their loads.
+void MakeEven(int64_t amount, std::vector<Vessel>* vessels) {
+  const int64_t least = amount / std::ssize(*vessels);
+  const int64_t most = least + (amount % std::ssize(*vessels) > 0 ? 1 : 0);
+  for (Vessel& vessel : *vessels) vessel = {vessel.load, most, least};
+}
+
 // Rule 3.
 std::vector<int64_t> ShareReplicas(const std::vector<PlacementBroker>& brokers,
                                    const std::vector<Rack>& racks, int64_t amount, int64_t count,
-                                   int64_t cap, Random& random) {
+                                   Random& random) {
   std::vector<Vessel> vessels;
-  for (const PlacementBroker& broker : brokers) {
-    vessels.push_back({broker.replicas, std::min(cap, count)});
-  }
+  for (const PlacementBroker& broker : brokers) vessels.push_back({broker.replicas});
+  MakeEven(amount, &vessels);
   auto at = [&](size_t rack, int64_t level) { return RackAt(racks[rack], vessels, level); };
   int64_t low = vessels[0].load;
   int64_t high = low;
@@ -122,24 +129,22 @@ std::vector<int64_t> ShareReplicas(const std::vector<PlacementBroker>& brokers,
     high = std::max(high, vessel.load);
   }
   high += amount;
-  int64_t at_most = 0;
-  for (size_t rack = 0; rack < racks.size(); ++rack) at_most += at(rack, high);
-  if (at_most < amount) {  // the rack limits exclude brokers that the cap would allow
-    for (Vessel& vessel : vessels) vessel.cap = count;
+  const auto sum_at = [&](int64_t level) {
+    int64_t sum = 0;
+    for (size_t rack = 0; rack < racks.size(); ++rack) sum += at(rack, level);
+    return sum;
+  };
+  // The racks allow no even shares. Then the loads must not make them more uneven.
+  if (sum_at(low) > amount || sum_at(high) < amount) {
+    for (Vessel& vessel : vessels) vessel = {.load = low, .cap = count};
   }
   const std::vector<int64_t> by_rack = Pour(racks.size(), at, low, high, amount, random);
 
   std::vector<int64_t> shares(brokers.size());
   for (size_t r = 0; r < racks.size(); ++r) {
     std::vector<Vessel> inside;
-    int64_t room = 0;
-    for (size_t broker : racks[r].brokers) {
-      inside.push_back(vessels[broker]);
-      room += inside.back().cap;
-    }
-    if (room < by_rack[r]) {
-      for (Vessel& vessel : inside) vessel.cap = count;
-    }
+    for (size_t broker : racks[r].brokers) inside.push_back({brokers[broker].replicas});
+    MakeEven(by_rack[r], &inside);
     const std::vector<int64_t> poured = PourInto(inside, by_rack[r], random);
     for (size_t i = 0; i < inside.size(); ++i) shares[racks[r].brokers[i]] = poured[i];
   }
@@ -171,8 +176,7 @@ PlacementQuotas ComputeQuotas(const std::vector<PlacementBroker>& brokers, int64
   const int64_t amount = factor * count;
   PlacementQuotas quotas;
   const std::vector<Rack> racks = MakeRacks(brokers, factor, count, quotas);
-  quotas.replicas = ShareReplicas(brokers, racks, amount, count,
-                                  share_of_new_max * ((amount + n - 1) / n), random);
+  quotas.replicas = ShareReplicas(brokers, racks, amount, count, random);
   quotas.leaders = ShareLeaders(brokers, quotas.replicas, count,
                                 share_of_new_max * ((count + n - 1) / n), random);
   return quotas;

@@ -1,13 +1,19 @@
-// Computes a more even distribution of replicas and preferred leaders. Pure: equal images give
+// Computes a more even distribution of replicas and preferred leaders. Pure: equal arguments give
 // equal plans.
 //
-// The rules, most important first. Each of them changes as little as possible:
+// The rules, most important first. Each of them changes as little as possible, and breaks no
+// earlier one:
 //
 // clang-format off
-//   1. The replicas of a partition are distributed over racks: no rack has two more than another
+//   1. No copy fills a disk (ReplicaBook::HasRoom).
+//   2. The replicas of a partition are distributed over racks: no rack has two more than another
 //      that has a broker left for it. A broker without a rack counts as its own rack.
-//   2. No broker has two replicas more than another.
-//   3. No broker is the preferred leader of two partitions more than another broker with replicas
+//   3. No broker has two replicas of one topic more than another, since the partitions of a topic
+//      usually share its load and its growth.
+//   4. No broker has kLevelPercent of the mean more bytes than another, if moving a partition or
+//      exchanging two of a topic gains enough for what it copies.
+//   5. No broker has two replicas more than another, as far as small partitions can level that.
+//   6. No broker is the preferred leader of two partitions more than another broker with replicas
 //      of them. This moves no data.
 // clang-format on
 //
@@ -17,44 +23,16 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
+#include "metadata/controller/cluster_sizes.h"
 #include "metadata/image/image.h"
 
 namespace catamaran::metadata {
 
-// Counts the replicas and preferred leaders of each broker. A value with one owner.
-class ReplicaBook {
- public:
-  struct Broker {
-    std::string rack;  // never empty: a broker without a rack gets its own
-    bool usable = false;
-    int64_t replicas = 0;
-    int64_t leaders = 0;  // of them, those whose preferred leader is this broker
-  };
-
-  explicit ReplicaBook(const MetadataImage& image);
-
-  // Returns `replicas` with other brokers in place of those for which `leaves` is true, and counts
-  // the change. nullopt: there are too few brokers.
-  std::optional<BrokerList> Replace(const BrokerList& replicas,
-                                    const std::function<bool(BrokerId)>& leaves);
-  // Counts a change of a partition's replicas.
-  void Note(const BrokerList& before, const BrokerList& after);
-
-  const std::map<BrokerId, Broker>& brokers() const { return brokers_; }
-  const std::string& RackOf(BrokerId broker) const { return brokers_.at(broker).rack; }
-
- private:
-  void Count(const BrokerList& replicas, int64_t change);
-
-  std::map<BrokerId, Broker> brokers_;
-};
+inline constexpr int64_t kLevelPercent = 3;
 
 struct PlannedMove {
   TopicPartitionId partition;
@@ -67,6 +45,7 @@ struct PlannedMove {
 
 // At most `copies_max` partitions get new replicas. Current moves aren't changed. Sorted by topic
 // and partition.
-std::vector<PlannedMove> PlanRebalance(const MetadataImage& image, size_t copies_max);
+std::vector<PlannedMove> PlanRebalance(const MetadataImage& image, size_t copies_max,
+                                       const ClusterSizes& sizes = {});
 
 }  // namespace catamaran::metadata

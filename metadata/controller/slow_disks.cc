@@ -1,6 +1,7 @@
 #include "metadata/controller/slow_disks.h"
 
 #include <algorithm>
+#include <vector>
 
 #include "metadata/image/topic_config.h"
 
@@ -10,6 +11,30 @@ namespace {
 DiskReport ReportOf(BrokerId broker, const std::map<BrokerId, DiskReport>& reports) {
   const auto it = reports.find(broker);
   return it == reports.end() ? DiskReport() : it->second;
+}
+
+// D9. The usual sync of the others is their median, if at least half of them know theirs. If many
+// drag, they are busy, and the others are idle.
+bool DragsBehindOthers(BrokerId id, const std::map<BrokerId, DiskReport>& reports,
+                       const std::map<BrokerId, BrokerInfo>& brokers) {
+  constexpr int kTimesToCome = 8;
+  constexpr int kTimesToStay = 4;
+  const DiskReport own = ReportOf(id, reports);
+  if (!own.drags) return false;
+  size_t others = 0;
+  size_t dragging = 1;
+  std::vector<Duration> known;
+  for (const auto& [other, broker] : brokers) {
+    if (other == id || broker.fenced) continue;
+    ++others;
+    const DiskReport report = ReportOf(other, reports);
+    if (report.drags) ++dragging;
+    if (report.usual_sync > Duration(0)) known.push_back(report.usual_sync);
+  }
+  if (known.empty() || 2 * known.size() < others || 2 * dragging > others) return false;
+  std::sort(known.begin(), known.end());
+  const int times = brokers.at(id).slow_disk ? kTimesToStay : kTimesToCome;
+  return own.usual_sync >= times * known[known.size() / 2];
 }
 
 // The in-sync replicas whose broker has this mark.
@@ -44,6 +69,7 @@ std::set<BrokerId> FindSlowDisks(const std::map<BrokerId, DiskReport>& reports,
       if (broker.slow_disk) found.insert(id);  // no new information
       continue;
     }
+    if (DragsBehindOthers(id, reports, brokers)) found.insert(id);
     if (report.pace != DiskPace::kSlow) continue;
     const size_t others = serving - 1;
     const bool stays = broker.slow_disk && 2 * (slow - 1) <= others;

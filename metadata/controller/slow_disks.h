@@ -1,5 +1,5 @@
 // Disks that are slow or full without failing: which brokers have one, and what that means for
-// partitions. Pure. broker/disks/README.md has the rules, D1 to D8, and why they are so.
+// partitions. Pure. broker/disks/README.md has the rules, D1 to D10, and why they are so.
 #pragma once
 
 #include <chrono>

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -353,6 +354,8 @@ inline constexpr size_t kBrokerEndpointsWithListenersMax = 32;
 inline constexpr size_t kMovesMax = 10'000;  // in progress or waiting, and in one command
 inline constexpr size_t kReplicasPerPartitionMax = 100;
 
+struct ClusterSizes;  // metadata/controller/cluster_sizes.h
+
 // Limits from the configuration of one broker (limits.partitions, topic.*). Settings of the cluster
 // override them (WithClusterLimits).
 struct ControllerLimits {
@@ -368,8 +371,12 @@ struct ControllerLimits {
   int32_t first_feature_level = kFeatureLevelMax;  // of a new cluster; lower only in tests
   std::vector<BrokerId> members = {};              // of the quorum; only for ReportSettingsCommand
   std::vector<BrokerId> filling = {};              // the trash must yield on their disks
-  TimestampMs now{0};                              // by the controller's clock
-  bool is_now_confirmed = false;                   // things can be deleted by their age
+  std::map<BrokerId, int64_t> log_bytes = {};      // of the brokers that send heartbeats
+  // For a decommissioning. Null: not known. Then nothing moves for it while it `awaits_sizes`.
+  std::shared_ptr<const ClusterSizes> sizes = nullptr;
+  bool awaits_sizes = false;
+  TimestampMs now{0};             // by the controller's clock
+  bool is_now_confirmed = false;  // things can be deleted by their age
 };
 
 // kInvalidTopicName unless the name has 1 to 249 characters of [a-zA-Z0-9._-], isn't "." or "..",

@@ -86,7 +86,7 @@ constexpr DynamicSetting kSettings[] = {
       "rejected. 0: writes are rejected only when the disk is full."},
      true},
     {{kOldReadsPercentName, kInt, "20", 1, 100, "", true,
-      "Part of the time in which a broker reads old records while producers write, in percent. A "
+      "Part of the time in which a broker reads old records while that slows writes, in percent. A "
       "higher value makes a replay faster, and the slowest writes slower. 100: no limit."},
      true},
     {{kTrashRetentionName, kLong, "86400000", 0, 30 * kDayMs, "", true,

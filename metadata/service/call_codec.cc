@@ -537,33 +537,6 @@ absl::StatusOr<DecodedCall> DecodeCall(const MetadataCall& call) {
   return DecodedCall{*std::move(command), std::move(options)};
 }
 
-Buffer EncodeHeartbeat(const BrokerHeartbeat& heartbeat) {
-  MetadataMessage message;
-  auto* out = message.mutable_heartbeat();
-  out->set_broker_id(heartbeat.broker.value());
-  out->set_broker_epoch(heartbeat.epoch);
-  out->set_revision(heartbeat.revision.value());
-  out->set_disk_pace(static_cast<internal::v1::DiskPace>(heartbeat.disk.pace));
-  out->set_disk_slow_ms(heartbeat.disk.slow_for / std::chrono::milliseconds(1));
-  out->set_disk_is_filling(heartbeat.disk.is_filling);
-  if (const auto full_for = heartbeat.disk.full_for) {
-    out->set_disk_full_ms(*full_for / std::chrono::milliseconds(1));
-  }
-  return Buffer::FromString(message.SerializeAsString());
-}
-
-BrokerHeartbeat DecodeHeartbeat(const internal::v1::BrokerHeartbeat& in) {
-  BrokerHeartbeat heartbeat{BrokerId(in.broker_id()), in.broker_epoch(),
-                            MetadataRevision(in.revision())};
-  if (internal::v1::DiskPace_IsValid(in.disk_pace())) {
-    heartbeat.disk.pace = static_cast<DiskPace>(in.disk_pace());
-  }
-  heartbeat.disk.slow_for = std::chrono::milliseconds(in.disk_slow_ms());
-  if (in.has_disk_full_ms()) heartbeat.disk.full_for = std::chrono::milliseconds(in.disk_full_ms());
-  heartbeat.disk.is_filling = in.disk_is_filling();
-  return heartbeat;
-}
-
 Buffer EncodeReply(uint64_t id, MetadataRevision revision, const absl::StatusOr<Answer>& answer) {
   MetadataMessage message;
   MetadataReply* reply = message.mutable_reply();

@@ -21,10 +21,12 @@ void MetadataService::Start(absl::AnyInvocable<void(absl::Status)> caught_up) {
   });
 }
 
-ImageRef MetadataService::image() const {
+Imbalance MetadataService::imbalance() const {
   MutexLock lock(&core_->mu);
-  return core_->image;
+  return core_->imbalance;
 }
+
+ImageRef MetadataService::image() const { return core_->image.Get(); }
 
 void MetadataService::Submit(Command command, CommandOptions options, Reply reply) {
   size_t before = core_->pending_count.fetch_add(1, std::memory_order_relaxed);

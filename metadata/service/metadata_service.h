@@ -23,6 +23,7 @@
 #include "absl/status/statusor.h"
 #include "base/executor.h"
 #include "base/random.h"
+#include "metadata/controller/imbalance.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/image.h"
 #include "metadata/service/watch_hub.h"
@@ -103,6 +104,8 @@ class MetadataService {
   // The revision at which this node's image wasn't what the controller's was (M1 in
   // docs/invariants.md): one of the two is damaged. nullopt: never seen.
   std::optional<MetadataRevision> state_differs() const;
+  // Empty unless this node is the controller.
+  Imbalance imbalance() const;
 
   // On the executor only; null after DestroyNode.
   raft::RaftNode* node();

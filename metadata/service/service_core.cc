@@ -125,9 +125,12 @@ void MetadataService::Impl::OnLeadership(const raft::Leadership& leadership) {
   leadership_ = leadership;
   leading_ = false;
   sessions_.End();
+  limits_.sizes = nullptr;
+  balance_ = {.is_busy = balance_.is_busy};
   {
     MutexLock lock(&mu);
     shown_leadership = leadership;
+    imbalance = {};
   }
   if (leadership.leads) {
     reign_ = reigns_.Next() | 1;
@@ -183,11 +186,11 @@ void MetadataService::Impl::MaybeLead() {
 
 void MetadataService::Impl::OnImage(const ImageBuilder::Built& built) {
   if (options_.on_image) options_.on_image(built.image);
-  {
+  if (built.state_differs) {
     MutexLock lock(&mu);
-    image = built.image;
-    if (built.state_differs) differs_at = built.image->revision();
+    differs_at = built.image->revision();
   }
+  image.Set(built.image);
   sessions_.OnImage(*built.image, Now());
   for (const Subscriber& subscriber : subscribers_) {
     subscriber.executor->Post(

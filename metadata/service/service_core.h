@@ -13,9 +13,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/latest.h"
 #include "base/mutex.h"
 #include "catamaran/internal/v1/metadata_calls.pb.h"
 #include "metadata/controller/controller.h"
+#include "metadata/controller/rebalance.h"
 #include "metadata/service/broker_sessions.h"
 #include "metadata/service/member_calls.h"
 #include "metadata/service/metadata_service.h"
@@ -61,11 +63,12 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   std::atomic<int64_t> refused_count{0};
   std::atomic<int64_t> failed_count{0};
   std::atomic<bool> stopping{false};
+  Latest<MetadataImage> image{std::make_shared<const MetadataImage>()};  // committed
   mutable Mutex mu;
-  ImageRef image ABSL_GUARDED_BY(mu) = std::make_shared<const MetadataImage>();  // committed
   absl::Status health ABSL_GUARDED_BY(mu);
   raft::Leadership shown_leadership ABSL_GUARDED_BY(mu);
   std::optional<MetadataRevision> differs_at ABSL_GUARDED_BY(mu);
+  Imbalance imbalance ABSL_GUARDED_BY(mu);
 
  private:
   // A command that was decided, and whose records are being proposed.
@@ -127,6 +130,15 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   // ---- service_trash.cc ----
   void UpdateTimeAndDisks();
   void MaybeTendTrash();
+
+  // ---- service_balance.cc ----
+  using SizesRef = std::shared_ptr<const ClusterSizes>;
+  void LookAtBalance();
+  void Measure(void (Impl::*then)(SizesRef));
+  void OnSizesForLeaving(SizesRef sizes);
+  void MaybeLevel(bool is_skewed);
+  void PlanLeveling(SizesRef sizes);
+  void BeginLeveling(const std::vector<PlannedMove>& plan);
 
   // ---- service_moves.cc ----
   void AdvanceReassignments();
@@ -213,6 +225,17 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   size_t purged_for_room_ = 0;   // for each filling disk, in the last round; 0: none is filling
   MetadataRevision hashed_{0};   // the last one that was published
   MonotonicTime hashed_at_;
+  struct Balance {
+    MonotonicTime look_at;
+    MonotonicTime measure_at;
+    bool is_busy = false;  // it measures or plans
+    int64_t stranded = 0;
+    std::vector<BrokerId> brokers;     // when all were last running
+    MonotonicTime calm_from = kNever;  // since then they have run, and nothing has moved
+    MonotonicTime pauses_until;
+    bool has_more = false;  // the last plan was cut at its limit
+  };
+  Balance balance_;
 
   std::vector<Subscriber> subscribers_;
   absl::AnyInvocable<void()> stop_done_;

@@ -43,6 +43,14 @@ struct MetadataServiceOptions {
   // How often the controller looks for partitions that their preferred leader could lead, and has
   // them led by it, unless the cluster has set it. 0: never.
   Duration leader_rebalance_interval = std::chrono::minutes(1);
+  // Asked on the executor. Calls its argument once, on any thread. Empty: moves are planned without
+  // sizes, and none by themselves.
+  std::function<void(absl::AnyInvocable<void(std::shared_ptr<const ClusterSizes>)>)> measure;
+  // Whether the controller levels a skew by itself, once nothing has changed for `rebalance_after`.
+  bool rebalances = false;
+  Duration rebalance_after = std::chrono::seconds(30);
+  // Called on the executor when it has begun that, with the number of partitions. Can be empty.
+  std::function<void(size_t)> on_rebalance;
   // After so many records, or so much time with any, the controller publishes its state's hash.
   int64_t state_hash_records = 10'000;
   Duration state_hash_interval = std::chrono::minutes(5);

@@ -42,6 +42,7 @@ void MetadataService::Impl::OnSessionTick() {
   FenceEnded();
   LookAtDisks();
   MaybeRebalance();
+  LookAtBalance();
   AdvanceReassignments();
   MaybeTendTrash();
   MaybePublishHash();
@@ -51,6 +52,9 @@ void MetadataService::Impl::Beat() {
   if (!own_session_ || node_ == nullptr) return;
   DiskReport disk = options_.disk ? options_.disk() : DiskReport();
   disk.is_filling &= machine_.image()->feature_level() >= kFeatureLevelOfTrash;
+  if (machine_.image()->feature_level() < kFeatureLevelOfSizes) {
+    disk = {disk.pace, disk.slow_for, disk.full_for, disk.is_filling};
+  }
   if (options_.serving && !options_.serving()) return;
   // A node whose disk hangs stores nothing, so other brokers should lead.
   if (node_->storage_stalled() && machine_.image()->brokers().size() > 1) return;

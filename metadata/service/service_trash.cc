@@ -17,8 +17,11 @@ constexpr Duration kRoomAfterPurge = std::chrono::seconds(5);
 void MetadataService::Impl::UpdateTimeAndDisks() {
   limits_.now = options_.quorum.clock->WallNow();
   limits_.is_now_confirmed = !options_.is_time_confirmed || options_.is_time_confirmed(limits_.now);
+  limits_.awaits_sizes = options_.measure != nullptr;
   limits_.filling.clear();
+  limits_.log_bytes.clear();
   for (const auto& [broker, report] : sessions_.DiskReports()) {
+    limits_.log_bytes[broker] = report.log_bytes;
     if (report.is_filling) limits_.filling.push_back(broker);
   }
 }

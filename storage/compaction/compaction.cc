@@ -169,6 +169,7 @@ void Compaction::NoteWriter(const BatchHeader& header) {
 
 void Compaction::EndReading(Offset covered) {
   covered_ = covered;
+  map_->EndPuts();
   walk_.reset();
   next_ = group_;
   phase_ = covered_ > plan_.dirty_from || plan_.only_tombstones ? Phase::kWriting : Phase::kDone;

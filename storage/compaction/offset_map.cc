@@ -4,12 +4,13 @@
 #include <atomic>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 namespace catamaran::storage {
 namespace {
 
 // For all maps in this process.
-std::atomic<size_t> bytes_taken{0};
+std::atomic<size_t> slots_taken{0};
 std::atomic<size_t> map_bytes_max{kOffsetMapBytesDefault};
 
 uint64_t LoadLittleEndian(const char* at) {
@@ -70,33 +71,49 @@ KeyHash HashKey(const HashSecret& secret, std::string_view key) {
 void SetOffsetMapBytesMax(size_t bytes) { map_bytes_max = bytes; }
 
 std::unique_ptr<OffsetMap> OffsetMap::Make(size_t keys) {
-  const size_t bytes_max = map_bytes_max;
-  const size_t slots_max = bytes_max / sizeof(Slot);
-  const size_t slots = std::min(slots_max, std::min(keys, slots_max) / 3 * 4 + 4);
-  const size_t bytes = slots * sizeof(Slot);
-  if (bytes_taken.fetch_add(bytes) + bytes > 2 * bytes_max) {
-    bytes_taken.fetch_sub(bytes);
-    return nullptr;
-  }
+  // With fewer keys than that part of the maximum, a run would rewrite a large log for little gain.
+  constexpr size_t kSmallestPart = 4;
+  const size_t slots_max = map_bytes_max / sizeof(Slot);
+  const size_t wanted = std::min(slots_max, std::min(keys, slots_max) / 3 * 4 + 4);
+  size_t taken = slots_taken;
+  size_t slots = 0;
+  do {
+    slots = std::min(wanted, (2 * slots_max - std::min(taken, 2 * slots_max)) / 2);
+    if (slots < std::min(wanted, std::max<size_t>(slots_max / kSmallestPart, 4))) return nullptr;
+  } while (!slots_taken.compare_exchange_weak(taken, taken + slots));
   return std::unique_ptr<OffsetMap>(new OffsetMap(slots));
 }
 
-OffsetMap::~OffsetMap() { bytes_taken.fetch_sub(slot_count_ * sizeof(Slot)); }
+OffsetMap::~OffsetMap() { slots_taken -= slots_max_; }
+
+void OffsetMap::EndPuts() {
+  slots_taken -= std::exchange(slots_max_, slots_.size()) - slots_.size();
+}
 
 size_t OffsetMap::Locate(const KeyHash& key) const {
   __extension__ using Wide = unsigned __int128;
-  size_t at = static_cast<size_t>((static_cast<Wide>(key.low) * slot_count_) >> 64);
+  size_t at = static_cast<size_t>((static_cast<Wide>(key.low) * slots_.size()) >> 64);
   while (slots_[at].offset >= Offset(0) && slots_[at].key != key) {
-    if (++at == slot_count_) at = 0;
+    if (++at == slots_.size()) at = 0;
   }
   return at;
 }
 
+// Each size is four times the one before, so the last step needs only a quarter more memory.
+void OffsetMap::Grow() {
+  constexpr size_t kSlotsMin = 1'024;
+  size_t count = slots_max_;
+  while (count / 4 > std::max(slots_.size(), kSlotsMin)) count /= 4;
+  for (const Slot& slot : std::exchange(slots_, std::vector<Slot>(count))) {
+    if (slot.offset >= Offset(0)) slots_[Locate(slot.key)] = slot;
+  }
+}
+
 bool OffsetMap::Put(const KeyHash& key, Offset offset) {
-  if (slots_.empty()) slots_.resize(slot_count_);
+  if (size_ >= slots_.size() / 4 * 3 && slots_.size() < slots_max_) Grow();
   Slot& slot = slots_[Locate(key)];
   if (slot.offset < Offset(0)) {
-    if (size_ >= slot_count_ / 4 * 3) return false;
+    if (size_ >= slots_.size() / 4 * 3) return false;
     ++size_;
     slot.key = key;
   }

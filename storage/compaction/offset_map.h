@@ -12,9 +12,9 @@
 
 namespace catamaran::storage {
 
-// Limit of one map: 24 bytes per key, with a quarter of the slots free, so 2 million keys. A run
-// that finds more keys ends there, and the next one continues. The limit of all maps together is
-// twice as much.
+// Limit of one map: 24 bytes per key, with a quarter of the slots free, so 2 million keys unless
+// the broker's memory decides otherwise. A run that finds more keys ends there, and the next one
+// continues. The limit of all maps together is twice as much.
 inline constexpr size_t kOffsetMapBytesDefault = 64u << 20;
 void SetOffsetMapBytesMax(size_t bytes);
 
@@ -35,8 +35,8 @@ KeyHash HashKey(const HashSecret& secret, std::string_view key);
 // Owned by one thread at a time.
 class OffsetMap {
  public:
-  // Creates a map for `keys` keys, or for the maximum of one map. Null: the process's other maps
-  // use up the limit.
+  // Creates a map for `keys` keys, or for as many as fit into half of what the process's other maps
+  // have left. So large runs leave room for small ones. Null: that is too little to be worth a run.
   static std::unique_ptr<OffsetMap> Make(size_t keys);
   ~OffsetMap();
   OffsetMap(const OffsetMap&) = delete;
@@ -47,19 +47,23 @@ class OffsetMap {
   // A negative offset if the key isn't there.
   Offset Find(const KeyHash& key) const;
   size_t size() const { return size_; }
+  size_t memory_bytes() const { return slots_.size() * sizeof(Slot); }
+  // No Put() follows, so other maps can have what this one hasn't used.
+  void EndPuts();
 
  private:
   struct Slot {
     KeyHash key;
     Offset offset{-1};  // negative: free
   };
-  explicit OffsetMap(size_t slots) : slot_count_(slots) {}
+  explicit OffsetMap(size_t slots) : slots_max_(slots) {}
+  void Grow();
   // The slot that has the key, or the free one where it belongs.
   size_t Locate(const KeyHash& key) const;
 
-  const size_t slot_count_;
+  size_t slots_max_;         // counts toward the limit of all maps
   size_t size_ = 0;          // Invariant: a quarter of the slots is free
-  std::vector<Slot> slots_;  // allocated by the first Put, which doesn't run on the shard's thread
+  std::vector<Slot> slots_;  // grows with the keys in Put(), which doesn't run on a shard
 };
 
 }  // namespace catamaran::storage

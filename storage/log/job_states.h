@@ -117,11 +117,14 @@ struct ReadJob::State {
   bool use_aborted_file = false;
   Offset log_start{0};
 
-  // Sets `begin` and `length`.
+  IndexEntry indexed;  // the index's entry for `from`. `begin` is that, or an earlier read's end
+
+  // Sets `indexed`, `begin` and `length`.
   void Begin(const SparseIndex& index);
   // From the cursor's batch on.
   ReadResult Collect(SegmentCursor& cursor) const;
   absl::StatusOr<ReadResult> ReadSegment();
+  absl::StatusOr<ReadResult> ReadFrom(const IndexEntry& place) const;
   std::optional<ReadResult> ReadStray(Offset base) const;
 };
 

@@ -10,6 +10,7 @@
 
 namespace catamaran::storage {
 
+class CachePool;
 class RecoveryBudget;
 
 // Settings that can change while the log is open (the topic's settings, with Kafka's names).
@@ -44,6 +45,8 @@ struct LogConfig {
   bool seals = false;
   uint32_t salt = 0;                                          // of the data directory (salt.h)
   std::shared_ptr<RecoveryBudget> recovery_budget = nullptr;  // of all logs of the broker, or none
+  // For the latest batches; null: TailPool(). It doesn't change while the log is open.
+  std::shared_ptr<CachePool> tail_cache = nullptr;
 };
 
 struct LogIdentity {

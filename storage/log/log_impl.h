@@ -30,7 +30,7 @@ inline constexpr uint64_t kRecoveryBytesMax = 64u << 20;
 // It also moves when a log has had no append for a while, and has at least so much after it.
 inline constexpr int64_t kIdleCheckpointAfterMs = 30'000;
 inline constexpr uint64_t kIdleCheckpointBytesMin = 1u << 20;
-// Maximum part of TailPool for one log.
+// Maximum part of the tail cache for one log.
 inline constexpr size_t kTailCacheBytesPerLogMax = 4u << 20;
 // How often a log removes expired producers.
 inline constexpr int64_t kProducerExpiryCheckMs = 600'000;
@@ -39,7 +39,7 @@ inline constexpr int64_t kProducerExpiryCheckMs = 600'000;
 inline constexpr int64_t kCopiedProducerMinMs = 600'000;
 
 // Recent batches of a log, so that consumers that keep up don't read from disk. Contiguous. Owned
-// by the shard, and stored in TailPool, which can drop it at any time.
+// by the shard, and stored in a CachePool, which can drop it at any time.
 struct TailCache {
   struct Entry {
     Offset base{0};
@@ -80,7 +80,8 @@ struct PartitionLog::Impl {
         config(log_config),
         state(std::move(log_state)),
         budget(log_config.recovery_budget),
-        tail(TailPool()) {}
+        tail_pool(log_config.tail_cache),
+        tail(tail_pool != nullptr ? *tail_pool : TailPool()) {}
 
   FileSystem& fs;
   const LogIdentity identity;
@@ -105,8 +106,9 @@ struct PartitionLog::Impl {
   uint64_t unchecked_bytes = 0;                   // appended since the recovery point last moved
   std::shared_ptr<Mutex> maintenance_running;     // null before the first job
   TimestampMs last_append{0};
-  RecoveryBudget::Share budget;  // has `unchecked_bytes` as of the last maintenance
-  Offset moving_start_to{0};     // the last log start that a job was to store
+  RecoveryBudget::Share budget;                // has `unchecked_bytes` as of the last maintenance
+  Offset moving_start_to{0};                   // the last log start that a job was to store
+  const std::shared_ptr<CachePool> tail_pool;  // outlives `tail`
   CacheSlot tail;
   UnsyncedAppends unsynced;
   // The current run, also between its steps. Null: none.

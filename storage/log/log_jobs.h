@@ -31,9 +31,10 @@ enum class DiskLine : uint8_t {
   kHurried,  // by DiskScheduler::Hurry()
   kDeletion,
   kRoutine,
+  kCompaction,
   kSweep
 };
-inline constexpr size_t kDiskLines = 8;
+inline constexpr size_t kDiskLines = 9;
 
 // One write, self-contained. Runs on any thread.
 class WriteJob {

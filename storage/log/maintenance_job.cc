@@ -29,10 +29,11 @@ DiskLine MaintenanceJob::line() const {
       return DiskLine::kDeletion;
     case State::Kind::kCheckpoint:
     case State::Kind::kScrub:
-    case State::Kind::kCompact:
-    case State::Kind::kSwap:
     case State::Kind::kForgetCut:
       return DiskLine::kRoutine;
+    case State::Kind::kCompact:
+    case State::Kind::kSwap:
+      return DiskLine::kCompaction;
     default:
       return DiskLine::kAwaited;
   }
@@ -40,7 +41,8 @@ DiskLine MaintenanceJob::line() const {
 
 bool MaintenanceJob::is_droppable() const {
   if (state_->kind == State::Kind::kForgetCut) return false;  // the next start would see the sign
-  return line() == DiskLine::kRoutine || state_->kind == State::Kind::kMoveLogStart;
+  return line() == DiskLine::kRoutine || line() == DiskLine::kCompaction ||
+         state_->kind == State::Kind::kMoveLogStart;
 }
 
 void MaintenanceJob::Drop() {

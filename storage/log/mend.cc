@@ -160,6 +160,7 @@ absl::Status ScrubWork::Mend() {
   CATAMARAN_RETURN_IF_ERROR(write(files.log, place.position, bytes));
   if (!entries.empty())
     CATAMARAN_RETURN_IF_ERROR(write(files.bind, place.ordinal * kBindEntryBytes, entries));
+  files.read_places.Clear();  // behind damage, they have guessed the numbers of their batches
   // The index might have been rebuilt from a part of the segment.
   const auto stored = use_segment_index ? LoadSegmentIndex(segment).value_or(nullptr) : nullptr;
   SparseIndex index = stored == nullptr ? SparseIndex() : *stored;

@@ -224,12 +224,13 @@ LogPart PartitionLog::PartFrom(Offset from, int64_t dated_bytes) const {
 // ---- the job ----
 
 void ReadJob::State::Begin(const SparseIndex& index) {
-  begin = index.FloorOffset(from, segment.Begin());
+  indexed = index.FloorOffset(from, segment.Begin());
+  begin = segment.files->read_places.Floor(from, indexed);
   const uint64_t gap = begin.offset < from ? static_cast<uint64_t>(segment.index_interval) : 0;
   length = std::max<uint64_t>(max_bytes, kBatchHeaderBytes) + gap;
   // Part of a batch is useless, so a long read ends where a batch begins according to the index.
   const uint64_t end = begin.position + length;
-  const uint64_t whole = index.FloorPosition(end);
+  const uint64_t whole = index.FloorPosition(end, segment.index_interval);
   const bool is_long = length >= kLongReadIntervals * static_cast<uint64_t>(segment.index_interval);
   if (is_long && end < segment.bytes && whole > begin.position) length = whole - begin.position;
 }
@@ -255,10 +256,24 @@ absl::StatusOr<ReadResult> ReadJob::State::ReadSegment() {
     CATAMARAN_ASSIGN_OR_RETURN(const auto index, LoadSegmentIndex(segment));
     Begin(*index);
   }
-  SegmentCursor cursor(segment, begin, length);
+  absl::StatusOr<ReadResult> read = ReadFrom(begin);
+  if (read.ok() || begin == indexed) return read;
+  segment.files->read_places.Clear();  // only the index says what is damaged
+  return ReadFrom(indexed);
+}
+
+absl::StatusOr<ReadResult> ReadJob::State::ReadFrom(const IndexEntry& place) const {
+  SegmentCursor cursor(segment, place, length);
   CATAMARAN_ASSIGN_OR_RETURN(const SegmentCursor::Step step, cursor.SeekTo(from));
   if (step != SegmentCursor::Step::kBatch) return cursor.DamageError();
-  return Collect(cursor);
+  ReadPlaces& places = segment.files->read_places;
+  const bool has_searched = cursor.place().position > place.position;
+  if (has_searched) places.Add(cursor.place(), /*was_missing=*/true);
+  ReadResult read = Collect(cursor);
+  // The cursor is at the last batch that was taken, or at the first one that wasn't.
+  const bool is_behind = cursor.place().offset == read.next_offset;
+  places.Add(is_behind ? cursor.place() : cursor.next_place(), /*was_missing=*/false);
+  return read;
 }
 
 // Batches with the log's own epochs, from a segment that the log doesn't know.

@@ -1,6 +1,7 @@
 #include "storage/log/recovery.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -181,13 +182,13 @@ bool Loader::IsUntouchedSince(const LogCheckpoint& checkpoint) const {
 absl::Status Loader::RemoveDeletedSegments(const LogCheckpoint& checkpoint) {
   if (checkpoint.segments.empty()) return absl::OkStatus();
   const CheckpointSegment& last = checkpoint.segments.back();
+  std::set<SegmentName> listed;
+  for (const CheckpointSegment& row : checkpoint.segments) {
+    if (row.end > state_.log_start) listed.insert(row.name());
+  }
   std::vector<SegmentName> kept;
   for (const SegmentName& name : names_) {
-    bool deleted = name.base <= last.base && name != last.name();
-    for (const CheckpointSegment& row : checkpoint.segments) {
-      if (row.name() == name && row.end > state_.log_start) deleted = false;
-    }
-    if (deleted) {
+    if (name.base <= last.base && name != last.name() && !listed.contains(name)) {
       CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(name));
     } else {
       kept.push_back(name);

@@ -131,12 +131,12 @@ void ScrubWork::WriteEntries() {
 // ---- PartitionLog -------------------------------------------------------------------------------
 
 std::optional<std::pair<Offset, Offset>> PartitionLog::NextSealed(Offset from, Offset limit) const {
-  for (const Segment& segment : impl_->state.segments) {
-    if (segment.end <= std::max(from, impl_->state.log_start)) continue;
-    if (!segment.finished || segment.end > limit) return std::nullopt;
-    return std::pair(std::max(segment.base, impl_->state.log_start), segment.end);
-  }
-  return std::nullopt;
+  const LogState& state = impl_->state;
+  from = std::max(from, state.log_start);
+  const auto next = std::partition_point(state.segments.begin(), state.segments.end(),
+                                         [from](const Segment& each) { return each.end <= from; });
+  if (next == state.segments.end() || !next->finished || next->end > limit) return std::nullopt;
+  return std::pair(std::max(next->base, state.log_start), next->end);
 }
 
 std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,

@@ -14,6 +14,7 @@
 #include "storage/segment/aborted_index.h"
 #include "storage/segment/cache_pool.h"
 #include "storage/segment/deleted_segment.h"
+#include "storage/segment/read_places.h"
 #include "storage/segment/sparse_index.h"
 
 namespace catamaran::storage {
@@ -132,6 +133,7 @@ struct SegmentFiles {
   PooledFile bind;
   CacheSlot index;    // of a finished segment: shared_ptr<const SparseIndex>, loaded when needed
   CacheSlot aborted;  // the same for its AbortedIndex
+  ReadPlaces read_places;
   // The batch that the scrub has verified last. Only maintenance jobs use it. An index that was
   // rebuilt from a damaged file ends early.
   IndexEntry scrubbed;

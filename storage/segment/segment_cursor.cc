@@ -13,8 +13,6 @@ namespace catamaran::storage {
 namespace {
 
 constexpr int64_t kOffsetsPerSegmentMax = int64_t{1} << 40;
-// The largest index interval. The batch with an offset begins so close to the index's entry for it.
-constexpr uint64_t kSeekReachBytes = 1 << 20;
 
 uint64_t DeclaredSize(const char* batch) {
   return uint64_t{LoadBigEndian<uint32_t>(batch + sizeof(int64_t))} + kBatchLengthPrefixBytes;
@@ -59,7 +57,7 @@ absl::StatusOr<SegmentCursor::Step> SegmentCursor::SeekTo(Offset offset) {
   while (true) {
     CATAMARAN_ASSIGN_OR_RETURN(Step step, Next());
     if (step == Step::kDamage && place_.offset < offset) {
-      CATAMARAN_ASSIGN_OR_RETURN(step, Next(kSeekReachBytes));
+      CATAMARAN_ASSIGN_OR_RETURN(step, Next(kIndexGapBytesMax));
       if (step != Step::kBatch || place_.offset > offset) {
         if (step == Step::kBatch) passed_ = place_;
         place_ = damage_;

@@ -11,6 +11,11 @@ namespace {
 constexpr size_t kOffsetEntryBytes = 24;  // offset i64, position u64, ordinal u64
 constexpr size_t kTimeEntryBytes = 16;    // timestamp i64, offset i64
 
+// So many of the latest entries stay as they were added, for readers just behind the tail cache.
+constexpr size_t kDenseEntries = 256;
+// The others divide the segment into about so many parts, unless these get too large.
+constexpr uint64_t kCoarseParts = 512;
+
 }  // namespace
 
 void SparseIndex::MaybeAdd(const IndexEntry& entry, int64_t interval) {
@@ -21,6 +26,22 @@ void SparseIndex::MaybeAdd(const IndexEntry& entry, int64_t interval) {
   if (entries_.size() < 2) return;
   TimestampMs& time = entries_.back().max_timestamp_before;
   time = std::max(time, entries_[entries_.size() - 2].max_timestamp_before);
+  if (entries_.size() % kDenseEntries == 0) Thin();
+}
+
+// Drops each older entry whose neighbors are close enough to each other.
+void SparseIndex::Thin() {
+  if (entries_.size() < kCoarseParts + 2 * kDenseEntries) return;
+  const uint64_t gap_max = std::min(2 * entries_.back().position / kCoarseParts, kIndexGapBytesMax);
+  std::vector<IndexEntry> kept;
+  for (size_t i = 0; i < entries_.size(); ++i) {
+    const uint64_t before = kept.empty() ? 0 : kept.back().position;
+    const bool is_recent = i + kDenseEntries >= entries_.size();
+    if (is_recent || entries_[i + 1].position - before > gap_max) kept.push_back(entries_[i]);
+  }
+  kept.shrink_to_fit();
+  kept.reserve((kept.size() / kDenseEntries + 1) * kDenseEntries);  // until the next time
+  entries_ = std::move(kept);
 }
 
 IndexEntry SparseIndex::FloorOffset(Offset offset, const IndexEntry& segment_begin) const {
@@ -29,10 +50,15 @@ IndexEntry SparseIndex::FloorOffset(Offset offset, const IndexEntry& segment_beg
   return next == entries_.begin() ? segment_begin : *std::prev(next);
 }
 
-uint64_t SparseIndex::FloorPosition(uint64_t position) const {
+uint64_t SparseIndex::FloorPosition(uint64_t position, int64_t interval) const {
   auto next = std::upper_bound(entries_.begin(), entries_.end(), position,
                                [](uint64_t p, const IndexEntry& e) { return p < e.position; });
-  return next == entries_.begin() ? 0 : std::prev(next)->position;
+  const IndexEntry floor = next == entries_.begin() ? IndexEntry() : *std::prev(next);
+  const uint64_t beyond = position - floor.position;
+  if (next == entries_.end() || beyond <= static_cast<uint64_t>(interval)) return floor.position;
+  const uint64_t batches = std::max<uint64_t>(next->ordinal - floor.ordinal, 1);
+  const uint64_t each = std::max<uint64_t>((next->position - floor.position) / batches, 1);
+  return position - beyond % each;
 }
 
 IndexEntry SparseIndex::FloorTimestamp(TimestampMs timestamp,
@@ -92,6 +118,7 @@ absl::StatusOr<SparseIndex> SparseIndex::Decode(std::string_view offsets, std::s
     index.entries_.push_back(entry);
     previous = entry;
   }
+  index.Thin();  // 0.4.0 wrote one for each interval
   return index;
 }
 

@@ -1,6 +1,7 @@
 // Finds the place in a segment's file from which to search for an offset or timestamp. It has one
-// entry per index interval. It is only a hint that the reader checks, and can always be rebuilt
-// from the log (S5 in docs/invariants.md).
+// entry per index interval among the latest, and fewer before those: about 1,300 for a segment of
+// 1 GiB. It is only a hint that the reader checks, and can always be rebuilt from the log (S5 in
+// docs/invariants.md).
 #pragma once
 
 #include <cstdint>
@@ -21,16 +22,21 @@ struct IndexEntry {
   bool operator==(const IndexEntry&) const = default;
 };
 
-// Invariant: offsets, positions and ordinals rise strictly; max_timestamp_before never falls. The
-// beginning of the segment needs no entry.
+// The largest index interval.
+inline constexpr uint64_t kIndexGapBytesMax = 1 << 20;
+
+// Invariants: offsets, positions and ordinals rise strictly; max_timestamp_before never falls. An
+// intact batch begins at most kIndexGapBytesMax behind its entry. The beginning of the segment
+// needs no entry.
 class SparseIndex {
  public:
   // Adds an entry for a batch unless the last one is less than `interval` bytes before it.
   void MaybeAdd(const IndexEntry& entry, int64_t interval);
   // The last entry at or before `offset`; `segment_begin` when there is none.
   IndexEntry FloorOffset(Offset offset, const IndexEntry& segment_begin) const;
-  // The position of the last entry at or before `position`; 0 when there is none.
-  uint64_t FloorPosition(uint64_t position) const;
+  // Where the last batch at or before `position` begins. That is a guess if no entry is within
+  // `interval` bytes: the batches between two entries are taken to have one size.
+  uint64_t FloorPosition(uint64_t position, int64_t interval) const;
   // The last entry before which every batch is older than `timestamp`.
   IndexEntry FloorTimestamp(TimestampMs timestamp, const IndexEntry& segment_begin) const;
   // Removes entries at or after `position`.
@@ -52,6 +58,8 @@ class SparseIndex {
                                             Offset base, uint64_t segment_bytes);
 
  private:
+  void Thin();
+
   std::vector<IndexEntry> entries_;
 };
 

@@ -2,6 +2,7 @@
 catamaran_test(
   NAME base_threads_test
   SOURCES executor_contract_test.cc file_system_contract_test.cc shared_status_test.cc transport_contract_test.cc
+          stripes_test.cc
   FOLDERS net
   DEPS catamaran_net catamaran_sim
   LABELS threads)

@@ -76,6 +76,7 @@ class SimBroker {
     options.self = kSelf;
     options.limits = limits;
     options.seed = 7;
+    options.replicas.scrub = scrub;
     options.authorizer = authorizer_in_use;
     options.security.audit = audit;
     options.is_cut_off = [this] { return cut_off; };
@@ -205,6 +206,7 @@ class SimBroker {
   Audit* audit = nullptr;
   std::function<void(const metadata::ImageRef&)> on_image;
   ApiLimits limits;
+  ScrubPace scrub;
   metadata::ControllerLimits controller_limits;
   std::map<std::string, std::string> endpoints;  // of its registration
   std::vector<std::string> warnings;

@@ -78,6 +78,15 @@ if(NOT CATAMARAN_SANITIZE)  # the address sanitizer allows no preloaded library
               --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand> ${suite})
   endforeach()
 endif()
+set(production_suites LargeMachine AddedBroker)
+if(NOT CATAMARAN_SANITIZE)  # the address sanitizer allows no preloaded library
+  list(APPEND production_suites HungReads)
+endif()
+foreach(suite ${production_suites})
+  catamaran_check(NAME cluster_production_test.${suite} LABELS cluster TIMEOUT 300
+    COMMAND env STUCK_IO=$<TARGET_FILE:stuck_io> python3 tests/cluster/production_test.py
+            --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand> ${suite})
+endforeach()
 # Debian's Python has gRPC.
 foreach(suite Calls Kills)
   catamaran_check(NAME cluster_queue_workers_test.${suite} LABELS cluster TIMEOUT 400

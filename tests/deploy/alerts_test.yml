@@ -212,6 +212,22 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranCommittedDataMissing", alertstate="firing", severity="critical", instance="a:7401", job="catamaran"}'
             value: 1
+  - name: CatamaranScrubOverdue
+    interval: 1m
+    input_series:
+      - series: 'catamaran_scrub_oldest_check_age_seconds{instance="a:7401", job="catamaran"}'
+        values: 691200x120
+      - series: 'catamaran_scrub_oldest_check_age_seconds{instance="b:7401", job="catamaran"}'
+        values: 518400x120
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranScrubOverdue", alertstate="firing"}
+        eval_time: 30m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranScrubOverdue", alertstate="firing"}
+        eval_time: 90m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranScrubOverdue", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
   - name: CatamaranDiskSlow
     interval: 1m
     input_series:

@@ -39,9 +39,11 @@ class ConsumeWorld {
     for (int id = 1; id <= kConsumeBrokers; ++id) {
       SimIoOptions& io = plan_.broker_node.io;
       io = {};  // a slow disk couldn't keep up with the producer
-      constexpr auto kReads = static_cast<size_t>(IoLane::kRead);
       if (hangs && id == 1) {
-        io.delay_min[kReads] = io.delay_max[kReads] = seconds(30);
+        for (const IoLane lane : {IoLane::kRead, IoLane::kOldRead}) {
+          io.delay_min[static_cast<size_t>(lane)] = seconds(30);
+          io.delay_max[static_cast<size_t>(lane)] = seconds(30);
+        }
         io.spike_probability = 0;
       }
       brokers_.push_back(std::make_unique<SimBroker>(&world, &network_, plan_, id));

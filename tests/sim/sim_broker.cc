@@ -41,6 +41,7 @@ struct SimBroker::Life {
   std::unique_ptr<Executor> steps;
   std::unique_ptr<Executor> meta;
   std::unique_ptr<Executor> groups;
+  std::unique_ptr<Executor> more_groups;  // null with one shard
   std::vector<std::unique_ptr<Executor>> shards;
   std::unique_ptr<IoPool> pool;
   std::unique_ptr<broker::DiskWatch> disk;
@@ -140,6 +141,7 @@ void SimBroker::MakeMachine() {
   for (int i = 0; i < shards; ++i) {
     life.shards.push_back(node_.MakeExecutor(absl::StrCat("shard", i)));
   }
+  if (shards > 1) life.more_groups = node_.MakeExecutor("groups1");
   life.pool = node_.MakeIoPool();
   broker::DiskWatchOptions disk;
   disk.clock = &node_.clock();
@@ -216,6 +218,7 @@ broker::BrokerSeams SimBroker::Seams() {
   seams.steps = life.steps.get();
   seams.metadata = life.meta.get();
   seams.groups = life.groups.get();
+  if (life.more_groups != nullptr) seams.more_groups = {life.more_groups.get()};
   for (const auto& shard : life.shards) seams.shards.push_back(shard.get());
   seams.quorum_transport = life.transport.get();
   seams.replication_transport = life.transport.get();

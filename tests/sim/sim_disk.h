@@ -192,6 +192,7 @@ struct SimDisk {
   SimDiskFaults faults ABSL_GUARDED_BY(mu);
   std::vector<Armed> armed ABSL_GUARDED_BY(mu);
   uint64_t operation_count ABSL_GUARDED_BY(mu) = 0;
+  uint64_t bytes_read ABSL_GUARDED_BY(mu) = 0;
   uint64_t crash_after ABSL_GUARDED_BY(mu) = 0;
   bool crashed ABSL_GUARDED_BY(mu) = false;
   uint64_t generation ABSL_GUARDED_BY(mu) = 0;  // rises at each restart; handles die with theirs

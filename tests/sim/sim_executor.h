@@ -115,10 +115,10 @@ class SimClock : public Clock {
 struct SimIoOptions {
   Duration delay_min[kIoLanes] = {std::chrono::microseconds(5), std::chrono::microseconds(100),
                                   std::chrono::microseconds(5), std::chrono::microseconds(5),
-                                  std::chrono::microseconds(5)};
+                                  std::chrono::microseconds(5), std::chrono::microseconds(5)};
   Duration delay_max[kIoLanes] = {std::chrono::microseconds(200), std::chrono::milliseconds(2),
                                   std::chrono::microseconds(500), std::chrono::milliseconds(1),
-                                  std::chrono::microseconds(500)};
+                                  std::chrono::microseconds(500), std::chrono::microseconds(500)};
   double spike_probability = 0.001;
   Duration spike = std::chrono::milliseconds(200);
 };

@@ -72,7 +72,9 @@ class SimFileSystem::SimFile : public File {
         !BadSectorsIn(position, position + length).empty()) {
       return InjectedError("a read", path_);
     }
-    return node_->data.live().Read(position, into, length);
+    const size_t read = node_->data.live().Read(position, into, length);
+    disk_->bytes_read += read;
+    return read;
   }
 
   absl::Status SyncData() override {
@@ -376,6 +378,11 @@ bool SimFileSystem::BreakSector(const std::string& path, uint64_t position) {
 void SimFileSystem::SetCrashAfter(uint64_t operations) {
   MutexLock lock(&disk_->mu);
   disk_->crash_after = operations;
+}
+
+uint64_t SimFileSystem::bytes_read() const {
+  MutexLock lock(&disk_->mu);
+  return disk_->bytes_read;
 }
 
 uint64_t SimFileSystem::operation_count() const {

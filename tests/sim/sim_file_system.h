@@ -97,6 +97,12 @@ class SimFileSystem final : public FileSystem {
   // a part of it, which would have to read the rest. A write of all its bytes heals it.
   bool BreakSector(const std::string& path, uint64_t position);
 
+  // --- Reads -----------------------------------------------------------------------------------
+  uint64_t bytes_read() const;  // since construction
+  // A job takes no virtual time, so a test says how long a read has hung.
+  Duration LongestRunningRead() const override { return hung_read; }
+  Duration hung_read{0};
+
   // --- Crashes ---------------------------------------------------------------------------------
   // The `operations`-th mutating operation from now (1 is the next one) is cut in its middle and
   // the machine is down from then on. 0 takes the order back.

@@ -181,12 +181,12 @@ TEST_F(DiskSchedulerTest, NewLogsOpenInSmallBatchesWithoutASyncOfAll) {
   EXPECT_EQ(opened, 400);
 }
 
-TEST_F(DiskSchedulerTest, MoreThreadsServeAllButTheRoutine) {
+TEST_F(DiskSchedulerTest, MoreThreadsServeEachLine) {
   Use(SyncStrategy::kFdatasync, 16);
   Checkpoint(20, &shard_);
-  EXPECT_EQ(pool_.held.size(), 1u);
+  EXPECT_EQ(pool_.held.size(), 8u);
   Delete(20);
-  EXPECT_EQ(pool_.held.size(), 1u + 8);
+  EXPECT_EQ(pool_.held.size(), 8u + 8);
   EXPECT_EQ(pool_.RunAll(), 40);
 }
 

@@ -15,12 +15,13 @@ from collections.abc import Iterator
 
 import tidy
 
+# A shard and its parts. No other header includes them.
+SHARD = [f"broker/replica/driver/{name}.h"
+         for name in ("replica_shard", "shard_replica", "controller_reports", "saved_marks", "waiting_reads")]
 # A heavy header, as a pattern, and the folders or headers that can reach it.
 HEAVY = {
-    r"broker/replica/core/replica_core\.h": ["broker/replica/driver/replica_shard.h"],
-    r"storage/log/(partition_log|log_jobs)\.h": [
-        "storage", "broker/replica/core", "broker/replica/driver/replica_shard.h"
-    ],
+    r"broker/replica/core/replica_core\.h": SHARD,
+    r"storage/log/(partition_log|log_jobs)\.h": ["storage", "broker/replica/core", *SHARD],
     r"broker/front/api/handlers\.h": [  # it has all generated messages
         *(f"broker/front/{name}" for name in ("api", "console", "grpc", "http_api", "registry", "web")), "broker/node",
         "broker/observe/process_gauges.h", "broker/process"

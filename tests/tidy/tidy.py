@@ -14,6 +14,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 
 # Who may include whom (ARCHITECTURE.md). A file belongs to its longest matching folder; a folder may always
 # include itself. "proto" stands for every generated header.
@@ -216,6 +217,7 @@ HEADER_LINES_WARN = 300
 HEADER_LINES_MAX = 400
 SOURCE_LINES_MAX = 600
 SOURCE_LINES_HARD_MAX = 700  # No exception beyond this.
+CLASS_FIELDS_MAX = 40
 
 # Spelled in halves, so that this file doesn't find itself.
 UNFINISHED_WORDS = ["TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK"]
@@ -243,6 +245,9 @@ EXCEPTIONS = [
     ExceptionRow("plain-values", "broker/service/consume/consume_fetch.cc", "it calls other brokers"),
     ExceptionRow("plain-values", "broker/service/consume/encoded_records.cc", "it copies each record only once"),
     ExceptionRow("plain-values", "broker/service/transactions/transact.cc", "its answer is stored as a message"),
+    ExceptionRow("class-fields", "broker/node/node.h", "it only owns a broker's parts, and ties them together"),
+    ExceptionRow("class-fields", "metadata/service/service_core.h", "it is older than the rule"),
+    ExceptionRow("class-fields", "raft/driver/raft_node_impl.h", "it is older than the rule"),
     ExceptionRow("no-clock", "base/clock.cc", "it is the clock that everything else uses"),
     ExceptionRow("no-std-mutex", "base/mutex.h", "it is the mutex that everything else uses"),
     ExceptionRow("no-std-thread", "base/http/curl_client.cc", "its thread waits in libcurl"),
@@ -347,9 +352,21 @@ def check_includes(root, path, text):
             yield Finding(path, line, "include-arrow", f"{own or 'the root'} may not include {target} ({name})")
 
 
+def check_fields(path: str, code: str) -> Iterator[Finding]:
+    """A field is a name that ends with an underscore, at the end of a declaration in the class's own braces."""
+    for match in re.finditer(r"^( *)class ([\w:]+)[^;{]*\{\n(.*?)^\1\};", code, re.MULTILINE | re.DOTALL):
+        indent, name, body = match.groups()
+        field = rf"^{indent}  \w[^;={{\n]*[ *&]\w+_(?: [A-Z_]+\(.*\))?(?:;| =|\{{)"
+        fields = len(re.findall(field, body, re.MULTILINE))
+        if fields > CLASS_FIELDS_MAX:
+            yield Finding(path, line_of(code, match.start()), "class-fields",
+                          f"{name} has {fields} fields, at most {CLASS_FIELDS_MAX}: split it by its jobs")
+
+
 def check_cxx(root, path, text):
     yield from check_includes(root, path, text)
     code = code_only(text)
+    yield from check_fields(path, code)
     for rule, pattern, advice in BANNED:
         for match in re.finditer(pattern, code):
             yield Finding(path, line_of(code, match.start()), rule, f"{match.group().strip()}: {advice}")

@@ -69,6 +69,7 @@ VIOLATIONS = [
     ("header-length", "storage/a.h", HEADER + "\n" * tidy.HEADER_LINES_MAX),
     ("source-length", "storage/a.cc", "\n" * (tidy.SOURCE_LINES_MAX + 1)),
     ("source-length-hard", "storage/a.cc", "\n" * (tidy.SOURCE_LINES_HARD_MAX + 1)),
+    ("class-fields", "storage/a.cc", "class A {\n" + "  int count_ = 0;\n" * (tidy.CLASS_FIELDS_MAX + 1) + "};\n"),
     ("line-length", "storage/a.cc", "// " + "x" * tidy.LINE_COLUMNS_MAX + "\n"),
     ("trailing-space", "docs/a.md", "text \n"),
     ("final-newline", "docs/a.md", "text"),

@@ -12,7 +12,8 @@
 
 namespace catamaran::broker::kafka {
 
-Server::Server(SessionParts parts, const std::vector<Executor*>& shards, std::vector<Port> ports)
+Server::Server(SessionParts parts, const std::vector<Executor*>& shards, std::vector<Port> ports,
+               int handshake_threads)
     : security_services_(parts.context->service->security), ports_(std::move(ports)) {
   const AdmissionOptions& limits = parts.admission->options();
   parts.held_bytes_max = static_cast<size_t>(limits.inflight_bytes_max) / shards.size();
@@ -27,7 +28,8 @@ Server::Server(SessionParts parts, const std::vector<Executor*>& shards, std::ve
   const auto has_tls = [](const Port& port) { return port.options.tls != TlsMode::kOff; };
   if (std::any_of(ports_.begin(), ports_.end(), has_tls)) {
     CATAMARAN_CHECK(security_services_.tls != nullptr, "a listener with TLS has a certificate");
-    handshakes_.emplace("kafka-tls", *parts.clock);
+    greeter_.emplace("kafka-tls", *parts.clock);
+    handshakes_.emplace(&*greeter_, "kafka-tls", handshake_threads);
   }
   loops_.front()->Call([&] {
     for (Port& port : ports_) {
@@ -42,6 +44,8 @@ Server::Server(SessionParts parts, const std::vector<Executor*>& shards, std::ve
 
 void Server::Stop() {
   loops_.front()->Call([this] { accepting_.clear(); });
+  if (greeter_.has_value()) greeter_->Call([this] { handshakes_->Stop(); });
+  greeter_.reset();
   handshakes_.reset();
   for (size_t i = 0; i < loops_.size(); ++i) loops_[i]->Call([&] { homes_[i]->Stop(); });
 }
@@ -66,7 +70,7 @@ void Server::OnAccepted(const ListenerOptions& listener, Descriptor socket) {
   }
   const size_t shard = accepted_++ % homes_.size();
   if (listener.tls == TlsMode::kOff) return Enter(shard, std::move(socket), std::move(connection));
-  handshakes_->Post([this, shard, socket = std::move(socket), connection]() mutable {
+  greeter_->Post([this, shard, socket = std::move(socket), connection]() mutable {
     PeekFirstByte(*EventLoop::Current(), std::move(socket),
                   connection.accepted_at + connection.login_timeout,
                   [this, shard, connection](Descriptor peeked, char first) {
@@ -89,10 +93,18 @@ void Server::OnFirstByte(size_t shard, Descriptor socket, char first, NewConnect
   const bool has_sasl =
       listener.login != LoginMode::kOff &&
       listener.mechanisms.size() > listener.mechanisms.count(Mechanism::kCertificate);
-  AcceptTls(
-      *EventLoop::Current(), std::move(socket), security_services_.tls->Current(),
-      connection.accepted_at + connection.login_timeout,
-      [this, shard, connection](absl::StatusOr<Channel> channel) mutable {
+  // The time for its login begins with its turn.
+  const auto turn = std::make_shared<MonotonicTime>();
+  handshakes_->Incoming(
+      std::move(socket), connection.login_timeout,
+      [this, turn, has_sasl](EventLoop& loop, Descriptor peeked, MonotonicTime deadline,
+                             Secured done) {
+        *turn = loop.Now();
+        AcceptTls(loop, std::move(peeked), security_services_.tls->Current(), deadline,
+                  std::move(done), has_sasl);
+      },
+      [this, shard, turn, connection](absl::StatusOr<Channel> channel) mutable {
+        connection.accepted_at = *turn;
         if (channel.ok()) return Enter(shard, *std::move(channel), std::move(connection));
         homes_.front()->parts().counters->Add(Counter::kTlsFailures);
         AuditIfCertificateRefused(security_services_.audit, connection.arrival.address,
@@ -100,8 +112,7 @@ void Server::OnFirstByte(size_t shard, Descriptor socket, char first, NewConnect
         Report(connection.arrival.address,
                Cat("Check both sides' certificates and authorities, since ",
                    channel.status().message(), "."));
-      },
-      has_sasl);
+      });
 }
 
 void Server::Report(std::string address, std::string why) {

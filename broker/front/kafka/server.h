@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/net/accept.h"
+#include "base/net/handshakes.h"
 #include "broker/front/kafka/login.h"
 #include "broker/front/kafka/session_home.h"
 #include "broker/security/security_services.h"
@@ -25,7 +26,8 @@ struct Port {
 class Server {
  public:
   // `shards` must be EventLoops. Sets the fields of `parts` that are about shards.
-  Server(SessionParts parts, const std::vector<Executor*>& shards, std::vector<Port> ports);
+  Server(SessionParts parts, const std::vector<Executor*>& shards, std::vector<Port> ports,
+         int handshake_threads = 1);
 
   // Closes the ports and all connections, and waits for that. Call it before the shards end, from
   // another thread.
@@ -33,7 +35,7 @@ class Server {
 
  private:
   void OnAccepted(const ListenerOptions& listener, Descriptor socket);
-  // These two run on `handshakes_`.
+  // These two run on `greeter_`.
   void OnFirstByte(size_t shard, Descriptor socket, char first, NewConnection connection);
   void Report(std::string address, std::string why);
   void Enter(size_t shard, Channel channel, NewConnection connection);
@@ -48,7 +50,9 @@ class Server {
   std::list<Accepting> accepting_;
   size_t accepted_ = 0;
 
-  std::optional<EventLoop> handshakes_;  // if a listener has TLS
+  // If a listener has TLS. `greeter_` has its connections until they are secured.
+  std::optional<Handshakes> handshakes_;
+  std::optional<EventLoop> greeter_;
 };
 
 }  // namespace catamaran::broker::kafka

@@ -43,11 +43,10 @@ class Session::Request final : public Turn, public std::enable_shared_from_this<
       session.Mute(pause);
     });
   }
-  bool Reserve(size_t bytes) override {
+  bool Reserve(size_t bytes) override { return ReserveAs(work(), bytes); }
+  bool ReserveAs(Work answer_work, size_t bytes) {
     const std::shared_ptr<Session> session = session_.lock();
     if (bytes <= kUnsentBytesMax || session == nullptr) return true;
-    // The answer to a write frees more memory than it takes.
-    const Work answer_work = is_produce() ? Work::kControl : work();
     credit =
         home_->parts()
             .admission
@@ -263,7 +262,9 @@ void Session::SendAnswer(Request& request) {
   std::vector<Buffer> parts = *std::move(request.answer);
   size_t bytes = 0;
   for (const Buffer& part : parts) bytes += part.size();
-  if (request.credit == nullptr && !request.Reserve(bytes)) {
+  // Handlers reserve the memory for records. Any other answer can use the control reserve, since it
+  // must get through when records have filled the rest: also that of a fetch which gets none.
+  if (request.credit == nullptr && !request.ReserveAs(Work::kControl, bytes)) {
     return Disconnect("Its answer doesn't fit into limits.inflight_bytes at the moment.");
   }
   // Ends when the answer has left.

@@ -14,8 +14,12 @@ namespace catamaran::broker {
 // Thread-safe: shared between shards.
 class CopyThrottle {
  public:
-  // 0: no limit. A new rate cancels the delay that was accumulated at the old rate.
+  // `own_rate` holds while the cluster sets none. 0: no limit.
+  explicit CopyThrottle(int64_t own_rate = 0) : own_rate_(own_rate), rate_(own_rate) {}
+
+  // 0: the own one. A new rate cancels the delay that was accumulated at the old rate.
   void SetRate(int64_t bytes_per_second) {
+    if (bytes_per_second == 0) bytes_per_second = own_rate_;
     const int64_t before = rate_.exchange(bytes_per_second, std::memory_order_relaxed);
     if (before != bytes_per_second) free_at_.store(0, std::memory_order_relaxed);
   }
@@ -40,7 +44,8 @@ class CopyThrottle {
   }
 
  private:
-  std::atomic<int64_t> rate_{0};     // bytes a second
+  const int64_t own_rate_;
+  std::atomic<int64_t> rate_;        // bytes a second
   std::atomic<int64_t> free_at_{0};  // nanoseconds of the monotonic clock
 };
 

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "broker/replica/core/commands.h"
+#include "broker/replica/core/move_window.h"
 #include "broker/replica/core/replica_limits.h"
 
 namespace catamaran::broker {
@@ -31,6 +32,7 @@ struct Copying {
   Duration round_trip = Duration::max();
   std::shared_ptr<ReadBudget> budget;
   int64_t catch_up_window = kCatchUpWindowBytes;         // for `in_flight`, while it isn't in sync
+  MoveWindow move_window;                                // in its place, if that is more
   int64_t behind = std::numeric_limits<int64_t>::max();  // unsent records at the last send
   Offset begin{0};                                       // where the session began
   // The values last sent to the follower, and when.

@@ -14,10 +14,11 @@ namespace {
 
 // The bytes that can be in flight to a follower that isn't in sync.
 int64_t CatchUpWindow(const Copying& copying) {
-  if (copying.round_trip == Duration::max()) return copying.catch_up_window;
+  const int64_t window = std::max(copying.catch_up_window, copying.move_window.bytes());
+  if (copying.round_trip == Duration::max()) return window;
   const double seconds = std::chrono::duration<double>(copying.round_trip).count();
   const auto distance = static_cast<int64_t>(seconds * kCatchUpBytesPerSecond);
-  return std::min(std::max(copying.catch_up_window, distance), kCopyWindowBytes);
+  return std::min(std::max(window, distance), kCopyWindowBytes);
 }
 
 }  // namespace
@@ -165,6 +166,8 @@ bool Leader::OnPosition(BrokerId from, const FollowerPosition& position) {
     copying->in_flight -= first.bytes;
     copying->sent.erase(copying->sent.begin());
   }
+  copying->move_window.OnStored(replica_.config.sync ? position.synced_end : position.written_end,
+                                replica_.now.mono);
   in_sync_.Acknowledge(from, position.session, position.written_end, position.synced_end,
                        position.log_start, log_.end(), replica_.config.sync, replica_.now.mono);
   ReconsiderInSync();
@@ -276,15 +279,17 @@ bool Leader::CopyOnce(Copying* copying) {
   const bool hurries = in_sync < replica_.config.min_insync_replicas ||
                        metadata::Holds(replica_.partition.in_sync_replicas, copying->to);
   const int64_t window = hurries ? kCopyWindowBytes : CatchUpWindow(*copying);
-  const int64_t message =
-      std::min(hurries ? kCopyWindowBytes : copying->catch_up_window, kCopyMessageBytes);
-  if (copying->in_flight > 0 && copying->in_flight + message > window) return false;
-  if (IsThrottled(copying->to)) {
-    const MonotonicTime free_at = replica_.config.throttle->FreeAt();
-    if (free_at > replica_.now.mono) {
-      replica_.WakeBy(free_at);
-      return false;
-    }
+  const int64_t piece = std::max(copying->catch_up_window, copying->move_window.message_bytes());
+  const int64_t message = hurries ? kCopyMessageBytes : std::min(piece, kCopyMessageBytes);
+  const bool moves = IsThrottled(copying->to);
+  if (const MonotonicTime free_at = moves ? replica_.config.throttle->FreeAt() : MonotonicTime();
+      free_at > replica_.now.mono) {
+    replica_.WakeBy(free_at);
+    return false;
+  }
+  if (copying->in_flight > 0 && copying->in_flight + message > window) {
+    if (moves) copying->move_window.OnFull();
+    return false;
   }
   const int64_t reserved = copying->budget->Take(message);
   if (reserved == 0) {
@@ -304,8 +309,8 @@ bool Leader::CopyOnce(Copying* copying) {
   }
   copying->reading = true;
   ++replica_.reads_in_flight;
-  replica_.Out().copy_reads.push_back(
-      {*std::move(job), copying->to, copying->session, reserved, copying->budget, copying->next});
+  replica_.Out().copy_reads.push_back({*std::move(job), copying->to, copying->session, reserved,
+                                       copying->budget, copying->next, hurries});
   return false;
 }
 
@@ -330,6 +335,7 @@ void Leader::SendCopies(Copying* copying, storage::ReadResult result, int64_t re
   copying->budget->GiveBack(reserved - bytes);
   if (IsThrottled(copying->to)) {
     replica_.config.throttle->Charge(bytes, replica_.now.mono);
+    copying->move_window.OnSent(result.next_offset, replica_.now.mono);
   }
   copying->in_flight += bytes;
   copying->next = result.next_offset;

@@ -7,6 +7,16 @@
 #include "broker/replica/core/role.h"
 
 namespace catamaran::broker {
+namespace {
+
+// A step reads 8 MiB. So compaction reads 80 MiB/s, which leaves the disk to the appends, or eight
+// times what is appended if that is more. A run at the default ratio reads three times that.
+constexpr Duration kCompactionStepInterval = std::chrono::milliseconds(100);
+constexpr uint64_t kWrittenBytesPerStep = 1 << 20;
+// A burst of appends hurries only so many steps.
+constexpr uint64_t kWrittenBytesMax = 64 * kWrittenBytesPerStep;
+
+}  // namespace
 
 // A machine can start with a clock that is years off and set it a moment later. Returns false if
 // the clock was set but the log can't be told yet: the write in flight has old timestamps.
@@ -69,7 +79,7 @@ void Maintainer::OnTick() {
 bool Maintainer::Advance() {
   MaybeMoveLogStart();
   // The timer starts the next step, so that other jobs get a turn in between.
-  if (replica_.log->compacting() && MayCompact()) replica_.WakeBy(compact_again_);
+  if (replica_.log->compacting() && MayCompact()) replica_.WakeBy(NextCompactionStep());
   return std::exchange(round_due_, false) && !replica_.maintaining();
 }
 
@@ -93,16 +103,24 @@ bool Maintainer::MayCompact() const {
   return !replica_.maintaining() && replica_.knows_partition() && !replica_.log->lacks_producers();
 }
 
-// Runs one step, at 80 MiB/s at most, so that appends come first. Each replica compacts its own
-// log. Tombstones that a follower has yet to copy stay.
+MonotonicTime Maintainer::NextCompactionStep() const {
+  if (written_since_step_ >= kWrittenBytesPerStep)
+    return std::max(compact_from_, replica_.now.mono);
+  return std::max(compact_from_, compact_again_);
+}
+
+// Runs one step. Each replica compacts its own log. Tombstones that a follower has yet to copy
+// stay.
 void Maintainer::MaybeCompact() {
-  if (!MayCompact() || replica_.now.mono < compact_again_) return;
+  if (!MayCompact() || replica_.now.mono < NextCompactionStep()) return;
   const Leader* leader = AsLeader(role_);
   const Offset copied = leader != nullptr ? leader->SentToAll() : replica_.high_watermark;
   std::optional<storage::MaintenanceJob> job = replica_.log->TakeCompaction(
       replica_.now.wall, {replica_.high_watermark, replica_.last_stable(), copied});
   if (!job.has_value()) return;
-  compact_again_ = replica_.now.mono + std::chrono::milliseconds(100);
+  compact_again_ = replica_.now.mono + kCompactionStepInterval;
+  written_since_step_ = std::clamp(written_since_step_, kWrittenBytesPerStep, kWrittenBytesMax) -
+                        kWrittenBytesPerStep;
   replica_.StartJob(JobKind::kRoutine, *std::move(job));
 }
 

@@ -20,7 +20,9 @@ class Maintainer {
   void TakeTurn(bool scrubbing);
   void OnMaintenanceDone(JobKind kind, const absl::Status& status);
   void OnTick();
-  void DelayCompaction(MonotonicTime until) { compact_again_ = std::max(compact_again_, until); }
+  void DelayCompaction(MonotonicTime until) { compact_from_ = std::max(compact_from_, until); }
+  // Appends bring the next step of compaction forward, so that it keeps up with them.
+  void OnWritten(uint64_t bytes) { written_since_step_ += bytes; }
   // Moves the log start as far as the role allows. Returns true if a round of maintenance is due
   // ahead of its time.
   bool Advance();
@@ -32,18 +34,21 @@ class Maintainer {
   void MaybeMoveLogStart();
   void MoveLogStart(Offset start);
   bool MayCompact() const;
+  MonotonicTime NextCompactionStep() const;
   void MaybeCompact();
 
   ReplicaState& replica_;
   Role& role_;
   Times looked_at_clock_;
-  MonotonicTime compact_again_;
-  Offset deleting_to_{0};         // the log start that the job in flight sets; 0: none
-  bool made_room_ = false;        // in the last round
-  int busy_turns_ = 0;            // in a row, with another job than compaction
-  bool deletion_failed_ = false;  // the next round tries again
-  bool turned_away_ = false;      // a scrub job blocked the last round
-  bool round_due_ = false;        // at the end of this event
+  MonotonicTime compact_from_;
+  MonotonicTime compact_again_;      // without appends
+  uint64_t written_since_step_ = 0;  // bytes that compaction has yet to make up for
+  Offset deleting_to_{0};            // the log start that the job in flight sets; 0: none
+  bool made_room_ = false;           // in the last round
+  int busy_turns_ = 0;               // in a row, with another job than compaction
+  bool deletion_failed_ = false;     // the next round tries again
+  bool turned_away_ = false;         // a scrub job blocked the last round
+  bool round_due_ = false;           // at the end of this event
 };
 
 }  // namespace catamaran::broker

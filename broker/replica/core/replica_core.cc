@@ -263,6 +263,8 @@ void ReplicaCore::DelayCompaction(MonotonicTime until) {
   parts_->maintainer.DelayCompaction(until);
 }
 bool ReplicaCore::Scrub(const Times& now) { return parts_->At(now)->scrubber.Step(); }
+Offset ReplicaCore::scrubbed_to() const { return parts_->scrubber.scrubbed_to(); }
+void ReplicaCore::ContinueScrubAt(Offset offset) { parts_->scrubber.ContinueAt(offset); }
 
 void ReplicaCore::Tick(const Times& now) {
   if (now.mono >= next_deadline()) parts_->At(now)->Tick();

@@ -113,6 +113,9 @@ class ReplicaCore {
   // Verifies about kScrubStepBytes more of the sealed segments and repairs damage. Returns false
   // when all are verified; the next call starts over.
   bool Scrub(const Times& now);
+  // How far the current round has come. After a restart, it can continue there.
+  Offset scrubbed_to() const;
+  void ContinueScrubAt(Offset offset);
   void SetConfig(const ReplicaConfig& config, const Times& now);
   // Applies the current metadata, whose epochs never decrease. While this replica isn't the leader,
   // it refers requests to `leader_address`.

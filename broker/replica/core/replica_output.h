@@ -57,6 +57,7 @@ struct ReplicaOutput {
     int64_t reserved = 0;                // of `budget`
     std::shared_ptr<ReadBudget> budget;  // the follower's
     Offset from{0};
+    bool hurries = false;  // producers wait for it
   };
   std::vector<CopyRead> copy_reads;
   // Other reads: run `read` on the read lane, then OnReadTaskDone, which runs `then`; a close

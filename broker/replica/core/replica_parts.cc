@@ -218,6 +218,7 @@ void ReplicaParts::OnWriteDone(storage::WriteJob job) {
   const Offset end_before = replica.log->end();
   const bool expects_readers = !copies || replica.config.followers_serve_readers;
   replica.log->SetHighWatermark(replica.high_watermark);  // it forgets stable transactions
+  maintainer.OnWritten(job.bytes());
   const absl::Status status = replica.log->FinishWrite(std::move(job), expects_readers);
   if (kind == WriteKind::kProduces) produced_records += replica.log->end() - end_before;
   if (Leader* leads = AsLeader(role)) leads->OnWriteDone(status);

@@ -28,14 +28,16 @@ void Scrubber::AddReadTask(absl::AnyInvocable<void()> read,
 
 bool Scrubber::Step() {
   if (!replica_.serving() || !replica_.knows_partition() || !log().health().ok()) return false;
+  if (!round_end_.has_value()) round_end_ = replica_.high_watermark;
   if (scrub_ == nullptr && !BeginComparing()) {
     auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
     const Offset rest = std::max(scrubbed_to_, log().log_start());
     if (!sealed.has_value() && rest < replica_.high_watermark && !std::exchange(met_end_, true)) {
       sealed.emplace(rest, replica_.high_watermark);
     }
-    if (!sealed.has_value()) {
+    if (!sealed.has_value() || rest >= *round_end_) {
       met_end_ = false;
+      round_end_.reset();
       // A full round passed the known damage and left nothing damaged.
       const bool is_clean = !std::exchange(met_damage_, false) && scrubbed_to_ >= damaged_before_;
       if (is_clean) damaged_before_ = Offset(0);

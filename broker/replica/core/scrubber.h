@@ -22,6 +22,11 @@ class Scrubber {
 
   // ---- verifying ----
   bool Step();  // see ReplicaCore::Scrub()
+  Offset scrubbed_to() const { return scrubbed_to_; }
+  // A round that leaves out a part must not declare known damage gone.
+  void ContinueAt(Offset offset) {
+    if (scrub_ == nullptr && damaged_before_ == Offset(0)) scrubbed_to_ = offset;
+  }
   void MaybeVerifyForMove();
   void OnMoveChanged();
   // Whether the whole log was found intact since then. Otherwise it's being verified now.
@@ -133,6 +138,7 @@ class Scrubber {
   Role& role_;
   std::unique_ptr<Scrubbing> scrub_;     // null: nothing is being verified
   Offset scrubbed_to_{0};                // in this round
+  std::optional<Offset> round_end_;      // or a round would never catch up with a quick writer
   std::map<Offset, LogDigest> digests_;  // the leader's, by their end. They don't overlap
   std::vector<LostPlace> lost_;          // the latest that couldn't be repaired
   Offset damaged_before_{0};             // unrepaired damage is somewhere below it; 0: none known

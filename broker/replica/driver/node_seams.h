@@ -64,6 +64,7 @@ struct ScrubPace {
   int64_t bytes_per_second = 16 << 20;  // 0: never
   // From the start of a round to the start of the next. The first one starts sooner.
   Duration round_min = std::chrono::hours(24);
+  bool grows_with_size = false;  // it's faster if a round would take over half of `round_min`
 };
 inline constexpr int kFirstScrubPart = 24;  // the first round starts after this part of `round_min`
 

@@ -10,10 +10,6 @@
 namespace catamaran::broker {
 namespace {
 
-// The turn of an old read that no longer waits.
-constexpr MonotonicTime kHurried{};
-// Minimum size that a running read counts for, since it always returns a whole batch.
-constexpr int64_t kReadCreditMin = 1 << 20;
 // A write on the shard's own thread is counted as slow from here on.
 constexpr Duration kShardBlockedMin = std::chrono::milliseconds(10);
 
@@ -34,7 +30,7 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
     if (out.write.has_value()) StartWrite(replica, *std::move(out.write));
     if (out.sync.has_value()) StartSync(replica, *std::move(out.sync));
     if (out.maintenance.has_value()) StartMaintenance(replica, *std::move(out.maintenance));
-    for (ReplicaCore::Output::Read& read : out.reads) StartRead(replica, std::move(read));
+    for (ReplicaCore::Output::Read& read : out.reads) reads_.Add(replica, std::move(read));
     for (ReplicaCore::Output::Lookup& lookup : out.lookups) StartLookup(replica, std::move(lookup));
     for (ReplicaCore::Output::CopyRead& read : out.copy_reads)
       StartCopyRead(replica, std::move(read));
@@ -47,7 +43,7 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
     if (!out.messages.empty() && seams_.peers != nullptr) {
       seams_.peers->Send(slot_.index, replica->key, std::move(out.messages));
     }
-    if (out.proposal.has_value()) StartProposal(replica, *std::move(out.proposal));
+    if (out.proposal.has_value()) reports_.Propose(replica, *std::move(out.proposal));
     if (out.cuts_below_high_watermark > 0) {
       seams_.counters->Add(Counter::kLogCutsBelowHighWatermark, out.cuts_below_high_watermark);
       Warn(absl::StrCat(replica->core.identity().directory,
@@ -72,13 +68,13 @@ void ReplicaShard::Drain(const ReplicaRef& replica) {
     for (auto& answer : out.answers) answer();
     if (out.open) StartOpen(replica);
     if (out.closed) {
-      MaybeMark(replica);  // before a stop can end
+      marks_.Note(replica);  // before a stop can end
       OnClosed(replica);
     }
   }
   MaybeHurry(*replica);
-  MaybeMark(replica);
-  if (replica->core.might_have_report()) MaybeReport(replica);
+  marks_.Note(replica);
+  if (replica->core.might_have_report()) reports_.MaybeReport(replica);
   if (replica->opening_at_start) CountOpenedAtStart(replica);
   CountLevels(*replica);
   Arm(replica);
@@ -143,7 +139,7 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
     running->job.Run();
     running->took = clock->Now() - start;
   };
-  auto done = [weak = weak_from_this(), replica, running]() {
+  auto done = [weak = weak_from_this(), replica, running, asked = seams_.clock->Now()]() {
     const auto self = weak.lock();
     if (self == nullptr) return;
     Counters* const counters = self->seams_.counters;
@@ -160,23 +156,8 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
       self->Warn(absl::StrCat("a write to ", replica->core.identity().directory,
                               " failed: ", std::string(running->job.status().message())));
     }
-    const Times now = self->Now();
-    const auto bytes = static_cast<int64_t>(running->job.bytes());
-    // A reader's own commits must not slow it down.
-    if (!replica->is_internal) self->old_reads_->OnWrite(now.mono, bytes);
-    if (MonotonicTime& turn = replica->old_turn; turn != kNever && turn != kHurried) {
-      turn = OldReadPace::TurnAfterGrowth(turn, bytes);
-      if (turn <= now.mono) {
-        turn = kHurried;
-        // One that waits only for the read window keeps its place.
-        const auto is_early = [&](const WaitingRead& read) {
-          return read.replica == replica && read.from > now.mono;
-        };
-        const auto& waiting = self->waiting_reads_;
-        if (std::any_of(waiting.begin(), waiting.end(), is_early)) self->HurryOldReads(replica);
-      }
-    }
-    replica->core.OnWriteDone(std::move(running->job), now);
+    self->reads_.OnWritten(replica, static_cast<int64_t>(running->job.bytes()), asked);
+    replica->core.OnWriteDone(std::move(running->job), self->Now());
     self->Drain(replica);
   };
   if (running->job.is_quick()) {
@@ -193,7 +174,9 @@ void ReplicaShard::StartSync(const ReplicaRef& replica, storage::SyncTarget targ
   std::vector<storage::JournalEntry> entries = std::move(target.entries);
   seams_.sync->Sync(
       std::move(files), std::move(entries), executor_,
-      [self = shared_from_this(), replica, target = std::move(target)](const absl::Status& status) {
+      [self = shared_from_this(), replica, target = std::move(target),
+       asked = seams_.clock->Now()](const absl::Status& status) {
+        self->reads_.OnSynced(*replica, asked);
         if (!status.ok()) {
           self->Warn(absl::StrCat("a sync of ", replica->core.identity().directory,
                                   " failed: ", std::string(status.message()),
@@ -204,120 +187,6 @@ void ReplicaShard::StartSync(const ReplicaRef& replica, storage::SyncTarget targ
         }
         replica->core.OnSyncDone(target, status, self->Now());
         self->Drain(replica);
-      });
-}
-
-// Groups and transactions wait while their coordinator reads its log.
-bool ReplicaShard::IsOld(const Replica& replica, const storage::ReadJob& job) const {
-  return !replica.is_internal && old_reads_->IsOld(job.bytes_behind());
-}
-
-void ReplicaShard::StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read) {
-  const MonotonicTime now = seams_.clock->Now();
-  MonotonicTime from = now;
-  // A queue's deliveries wait for its looks at single batches.
-  if (IsOld(*replica, read.job) && read.command.bytes_max > 1) {
-    replica->old_turn = std::min(replica->old_turn, old_reads_->NextTurn(now));
-    from = std::max(replica->old_turn, now);
-  }
-  if (from > now) seams_.counters->Add(Counter::kFetchDelayed);
-  const auto place = std::partition_point(waiting_reads_.begin(), waiting_reads_.end(),
-                                          [from](const auto& each) { return each.from <= from; });
-  waiting_reads_.insert(place, {replica, std::move(read), from});
-  StartWaitingReads();
-}
-
-// A new follower begins to copy only when its reads have ended, and acknowledgments wait for that.
-void ReplicaShard::HurryOldReads(const ReplicaRef& replica) {
-  if (replica->old_turn != kNever) replica->old_turn = kHurried;
-  const auto others = std::stable_partition(
-      waiting_reads_.begin(), waiting_reads_.end(),
-      [&replica](const WaitingRead& read) { return read.replica == replica; });
-  for (auto it = waiting_reads_.begin(); it != others; ++it) it->from = kHurried;
-  StartWaitingReads();
-}
-
-// Another thread might free a buffer without a notification, so the timer checks again as long as
-// reads are waiting.
-void ReplicaShard::StartWaitingReads() {
-  while (!waiting_reads_.empty()) {
-    WaitingRead& next = waiting_reads_.front();
-    if (next.from > seams_.clock->Now()) return ArmTimer(next.from);
-    const int64_t bytes =
-        std::max(static_cast<int64_t>(next.read.command.bytes_max), kReadCreditMin);
-    if (!read_window_.Fits(bytes)) {
-      ArmTimer(seams_.clock->Now() + kDeadlineResolution);
-      return;
-    }
-    WaitingRead read = std::move(next);
-    waiting_reads_.pop_front();
-    MonotonicTime& turn = read.replica->old_turn;
-    if (turn <= read.from && IsOld(*read.replica, read.read.job)) turn = kNever;
-    SubmitRead(read.replica, std::move(read.read), read_window_.Take(bytes));
-  }
-}
-
-// A reader that already has enough can occupy part of the read window, so it must not wait for more
-// of it.
-void ReplicaShard::CancelWaitingReads(const ReplicaRef& replica, uint64_t token) {
-  for (auto it = waiting_reads_.begin(); it != waiting_reads_.end();) {
-    if (it->replica != replica || it->read.command.token != token) {
-      ++it;
-      continue;
-    }
-    ReplicaCore::Output::Read read = std::move(it->read);
-    it = waiting_reads_.erase(it);
-    storage::ReadResult nothing;
-    nothing.next_offset = read.command.offset;
-    replica->core.OnReadDone(std::move(read), std::move(nothing), Now());
-  }
-}
-
-// Closing waits for reads that have started. It must not wait for others, which need space in the
-// read window.
-void ReplicaShard::RefuseWaitingReads(const ReplicaRef& replica, const absl::Status& reason) {
-  auto refused = std::stable_partition(
-      waiting_reads_.begin(), waiting_reads_.end(),
-      [&replica](const WaitingRead& read) { return read.replica != replica; });
-  for (auto it = refused; it != waiting_reads_.end(); ++it) {
-    replica->core.OnReadDone(std::move(it->read), reason, Now());
-  }
-  waiting_reads_.erase(refused, waiting_reads_.end());
-}
-
-void ReplicaShard::SubmitRead(const ReplicaRef& replica, ReplicaCore::Output::Read read,
-                              ReadWindow::Credit credit) {
-  struct Running {
-    ReplicaCore::Output::Read read;
-    ReadWindow::Credit credit;
-    absl::StatusOr<storage::ReadResult> result = absl::CancelledError();
-    Duration took{};
-  };
-  auto running = std::make_shared<Running>(Running{std::move(read), std::move(credit)});
-  seams_.counters->Add(Counter::kFetchFromDisk);
-  seams_.pool->Submit(
-      IoLane::kRead,
-      [running, clock = seams_.clock]() {
-        MonotonicTime start = clock->Now();
-        running->result = running->read.job.Run();
-        running->took = clock->Now() - start;
-      },
-      executor_,
-      [self = shared_from_this(), replica, running]() {
-        self->seams_.counters->Observe(Histogram::kFetchDisk, running->took);
-        if (running->result.ok() && self->IsOld(*replica, running->read.job)) {
-          self->old_reads_->OnRead(self->seams_.clock->Now(), running->took,
-                                   static_cast<int64_t>(running->result->bytes));
-        }
-        running->credit = nullptr;
-        if (running->result.ok()) self->read_window_.Hold(&*running->result);
-        if (!running->result.ok()) {
-          self->Warn(absl::StrCat("a read of ", replica->core.identity().directory,
-                                  " failed: ", std::string(running->result.status().message())));
-        }
-        replica->core.OnReadDone(std::move(running->read), std::move(running->result), self->Now());
-        self->Drain(replica);
-        self->StartWaitingReads();
       });
 }
 
@@ -342,8 +211,12 @@ void ReplicaShard::StartCopyRead(const ReplicaRef& replica, ReplicaCore::Output:
     absl::StatusOr<storage::ReadResult> result = absl::CancelledError();
   };
   auto running = std::make_shared<Running>(Running{std::move(read)});
+  // Producers wait for the copies to in-sync followers, which must not wait behind a move's.
+  const bool is_old =
+      !running->read.hurries && running->read.job.bytes_behind() >= OldReadOptions().behind_bytes;
   seams_.pool->Submit(
-      IoLane::kRead, [running]() { running->result = running->read.job.Run(); }, executor_,
+      is_old ? IoLane::kOldRead : IoLane::kRead,
+      [running]() { running->result = running->read.job.Run(); }, executor_,
       [self = shared_from_this(), replica, running]() {
         replica->core.OnCopyRead(std::move(running->read), std::move(running->result), self->Now());
         self->Drain(replica);

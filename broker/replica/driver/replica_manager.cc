@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/join.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "broker/replica/driver/scrub_rounds.h"
 
 namespace catamaran::broker {
 
@@ -66,20 +67,29 @@ ReplicaManager::ReplicaManager(std::vector<Executor*> shards, NodeSeams seams,
       old_reads_(std::make_shared<OldReadPace>(options.old_reads)) {
   CATAMARAN_CHECK(!shards.empty(), "a node needs a shard");
   const auto count = static_cast<uint32_t>(shards.size());
-  ScrubPace scrub = options.scrub;
-  scrub.bytes_per_second /= static_cast<int64_t>(count);
-  const auto disk =
-      std::make_shared<storage::DiskScheduler>(*seams_.pool, *seams_.sync, options.io_threads);
-  const auto throttle = std::make_shared<CopyThrottle>();
+  const ShardCommons commons{
+      .seams = seams_,
+      .catalog = std::move(catalog),
+      .space = space_,
+      .losses = losses_,
+      .marks = marks_,
+      .disk =
+          std::make_shared<storage::DiskScheduler>(*seams_.pool, *seams_.sync, options.io_threads),
+      .throttle = std::make_shared<CopyThrottle>(options.move_bytes_per_second),
+      .old_reads = old_reads_,
+      .read_bytes_max = options.read_bytes_max / count,
+      .tail_cache_bytes = static_cast<size_t>(options.tail_cache_bytes / count),
+      .replica_lag_max = options.replica_lag_max};
   for (uint32_t i = 0; i < count; ++i) {
-    shards_.push_back(std::make_shared<ReplicaShard>(
-        shards[i], seams_, catalog, ShardSlot{i, count}, space_, losses_, marks_, disk, throttle,
-        old_reads_, options.read_bytes_max / static_cast<int64_t>(count), options.replica_lag_max,
-        scrub));
+    shards_.push_back(std::make_shared<ReplicaShard>(shards[i], ShardSlot{i, count}, commons));
   }
+  scrub_ = std::make_shared<ScrubRounds>(seams_, options.scrub, shards_);
 }
 
+Duration ReplicaManager::OldestCheckAge() const { return scrub_->OldestCheckAge(); }
+
 ReplicaManager::~ReplicaManager() {
+  scrub_->Stop();
   if (space_watch_ != nullptr) space_watch_->stopped = true;
 }
 
@@ -94,11 +104,15 @@ void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   space_watch_->Check();
 
   auto listed = std::make_shared<absl::StatusOr<std::vector<FileInfo>>>(absl::CancelledError());
-  auto on_listed = [listed, shards = shards_, ready = std::move(ready)]() mutable {
-    if (!listed->ok()) {
-      ready(listed->status());
-      return;
-    }
+  auto scrubbed = std::make_shared<std::optional<ScrubPlace>>();
+  auto on_listed = [listed, scrubbed, scrub = scrub_, shards = shards_,
+                    all_open = std::move(ready)]() mutable {
+    if (!listed->ok()) return all_open(listed->status());
+    // A round would pass over logs that are still opening.
+    auto then = [scrubbed, scrub, done = std::move(all_open)](absl::Status status) mutable {
+      scrub->Start(*scrubbed);
+      done(std::move(status));
+    };
     auto directories = std::make_shared<std::vector<std::string>>();
     for (const FileInfo& file : **listed) {
       if (file.is_directory) directories->push_back(file.name);
@@ -108,7 +122,7 @@ void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {
       std::atomic<size_t> shards;
       absl::AnyInvocable<void(absl::Status)> ready;
     };
-    auto waiting = std::shared_ptr<Waiting>(new Waiting{{shards.size()}, std::move(ready)});
+    auto waiting = std::shared_ptr<Waiting>(new Waiting{{shards.size()}, std::move(then)});
     for (const auto& shard : shards) {
       shard->Start(directories, [waiting]() {
         if (waiting->shards.fetch_sub(1) == 1) waiting->ready(absl::OkStatus());
@@ -117,7 +131,10 @@ void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   };
   seams_.pool->Submit(
       IoLane::kRead,
-      [listed, fs = seams_.fs, marks = marks_]() {
+      [listed, scrubbed, fs = seams_.fs, marks = marks_]() {
+        constexpr uint64_t kScrubFileBytesMax = 1'024;
+        *scrubbed =
+            DecodeScrubPlace(ReadWholeFile(*fs, kScrubFile, kScrubFileBytesMax).value_or(""));
         marks->Load(*fs);
         *listed = fs->List("");
       },
@@ -126,6 +143,7 @@ void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {
 
 void ReplicaManager::Stop(absl::AnyInvocable<void(bool clean)> done) {
   if (space_watch_ != nullptr) space_watch_->stopped = true;
+  scrub_->Stop();
   struct Waiting {
     std::atomic<size_t> shards;
     absl::AnyInvocable<void(bool clean)> done;

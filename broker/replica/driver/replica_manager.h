@@ -23,6 +23,7 @@ namespace catamaran::broker {
 
 class Losses;
 class ReplicaShard;
+class ScrubRounds;
 
 struct ReplicaManagerOptions {
   // Produce requests are rejected (STORAGE_FULL) while the data directory's file system has less
@@ -36,8 +37,12 @@ struct ReplicaManagerOptions {
   // (replica.lag.time.max.ms).
   Duration replica_lag_max = std::chrono::seconds(10);
   int io_threads = 2;  // threads.io
-  ScrubPace scrub;     // for all shards together
+  ScrubPace scrub;
+  // For the latest batches. Each shard has an equal part. 0: all use storage::TailPool().
+  int64_t tail_cache_bytes = 0;
   OldReadOptions old_reads;
+  // Of the copies for moves, unless the cluster has a limit. 0: none.
+  int64_t move_bytes_per_second = 0;
 };
 
 // Thread-safe.
@@ -91,6 +96,8 @@ class ReplicaManager {
   void SetFreeBytesMin(uint64_t bytes) { space_->SetReserve(bytes); }
   void SetOldReadsPercent(int64_t percent) { old_reads_->SetPercent(percent); }
   const OldReadPace& old_reads() const { return *old_reads_; }
+  // See ScrubRounds.
+  Duration OldestCheckAge() const;
   // Measured within the last `free_space_interval`; zeros before Start().
   FreeSpace free_space() const { return space_->space(); }
   // The time until produce requests will be rejected for that reason, at the current rate. nullopt:
@@ -118,6 +125,7 @@ class ReplicaManager {
   const std::shared_ptr<SpaceForecast> forecast_ = std::make_shared<SpaceForecast>();
   std::vector<std::shared_ptr<ReplicaShard>> shards_;
   std::shared_ptr<SpaceWatch> space_watch_;
+  std::shared_ptr<ScrubRounds> scrub_;
   std::atomic<uint64_t> next_token_{1};
 };
 

@@ -10,6 +10,7 @@
 #include "base/periodic.h"
 #include "broker/clocks/clock_watch.h"
 #include "metadata/image/transactions_topic.h"
+#include "storage/segment/cache_pool.h"
 
 namespace catamaran::broker {
 namespace {
@@ -33,27 +34,21 @@ bool HasPartition(const absl::StatusOr<CatalogTopicRef>& topic, PartitionIndex i
 
 }  // namespace
 
-ReplicaShard::ReplicaShard(Executor* executor, NodeSeams seams,
-                           std::shared_ptr<TopicCatalog> catalog, ShardSlot slot,
-                           std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
-                           std::shared_ptr<storage::CommittedMarks> marks,
-                           std::shared_ptr<storage::DiskScheduler> disk,
-                           std::shared_ptr<CopyThrottle> throttle,
-                           std::shared_ptr<OldReadPace> old_reads, int64_t read_bytes_max,
-                           Duration replica_lag_max, ScrubPace scrub)
+ReplicaShard::ReplicaShard(Executor* executor, ShardSlot slot, const ShardCommons& commons)
     : executor_(executor),
-      seams_(std::move(seams)),
-      catalog_(std::move(catalog)),
+      seams_(commons.seams),
+      catalog_(commons.catalog),
       slot_(slot),
-      space_(std::move(space)),
-      losses_(std::move(losses)),
-      marks_(std::move(marks)),
-      disk_(std::move(disk)),
-      throttle_(std::move(throttle)),
-      old_reads_(std::move(old_reads)),
-      replica_lag_max_(replica_lag_max),
-      scrub_(scrub),
-      read_window_(read_bytes_max) {}
+      space_(commons.space),
+      losses_(commons.losses),
+      disk_(commons.disk),
+      throttle_(commons.throttle),
+      tail_cache_(commons.tail_cache_bytes == 0
+                      ? nullptr
+                      : std::make_shared<storage::CachePool>(commons.tail_cache_bytes)),
+      replica_lag_max_(commons.replica_lag_max),
+      reads_(this, commons.old_reads, commons.read_bytes_max),
+      marks_(this, commons.marks) {}
 
 Times ReplicaShard::Now() const {
   Times now = {.mono = seams_.clock->Now(), .wall = seams_.clock->WallNow()};
@@ -148,7 +143,7 @@ void ReplicaShard::CancelReads(TopicPartitionId partition, uint64_t token) {
     auto it = self->replicas_.find(partition);
     if (it == self->replicas_.end()) return;
     ReplicaRef replica = it->second;
-    self->CancelWaitingReads(replica, token);
+    self->reads_.Cancel(replica, token);
     replica->core.CancelReads(token);
     if (replica->cold_requests > 0) self->seams_.tier->CancelReads(token);
     self->Drain(replica);
@@ -260,7 +255,7 @@ ReplicaShard::ReplicaRef ReplicaShard::Create(const CatalogTopic& topic, Partiti
   by_id_.emplace(id, replica);
   maintenance_.Add(replica);
   replica->core.DelayCompaction(compaction_from_);
-  replica->core.Remember(marks_->Find(id));
+  replica->core.Remember(marks_.Find(id));
   replica->core.SetPartition(state, catalog_->AddressOf(state.leader), Now());
   return replica;
 }
@@ -288,6 +283,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic, PartitionIndex p
   config.log.seals = image->feature_level() >= kFeatureLevelOfSeals;
   config.log.salt = seams_.salt;
   config.log.recovery_budget = seams_.recovery_budget;
+  config.log.tail_cache = tail_cache_;
   config.followers_serve_readers =
       std::any_of(state.replicas.begin(), state.replicas.end(), [&image](BrokerId id) {
         const auto broker = image->brokers().find(id);
@@ -336,7 +332,6 @@ void ReplicaShard::Start(std::shared_ptr<const std::vector<std::string>> directo
           if (auto shard = weak.lock()) shard->ApplyDelta(image, *delta);
         });
     self->ScheduleMaintenance(1);
-    self->ScheduleScrub(self->scrub_.round_min / kFirstScrubPart);
   });
 }
 
@@ -386,7 +381,7 @@ void ReplicaShard::CloseReplica(ReplicaRef replica, bool remove, const absl::Sta
     closing.next = nullptr;
     replica->core.OnOpened(reason, Now());
   }
-  RefuseWaitingReads(replica, reason);
+  reads_.Refuse(replica, reason);
   Drain(replica);
 }
 
@@ -449,7 +444,7 @@ void ReplicaShard::OnDeadlines() {
     replica->core.Tick(now);
     Drain(replica);
   }
-  StartWaitingReads();
+  reads_.StartDue();
 }
 
 void ReplicaShard::ScheduleMaintenance(int steps) {
@@ -486,8 +481,7 @@ void ReplicaShard::Stop(absl::AnyInvocable<void(bool clean)> done) {
     self->stopping_ = true;
     self->stopped_ = std::move(done);
     self->ready_ = nullptr;
-    // The pool can be gone when it fires. MaybeFinishStopping() saves the last marks.
-    self->executor_->Cancel(std::exchange(self->marks_timer_, kNoTimer));
+    self->marks_.CancelTimer();  // MaybeFinishStopping() saves the last ones
     std::vector<ReplicaRef> all;
     for (const auto& [id, replica] : self->replicas_) all.push_back(replica);
     for (const ReplicaRef& replica : all) {
@@ -500,8 +494,7 @@ void ReplicaShard::Stop(absl::AnyInvocable<void(bool clean)> done) {
 
 void ReplicaShard::MaybeFinishStopping() {
   if (!stopping_ || !closing_.empty() || stopped_ == nullptr) return;
-  if (!saves_marks_ && (marks_failed_ || has_unsynced_marks_ || !marking_.empty())) SaveMarks();
-  if (!saves_marks_) std::exchange(stopped_, nullptr)(!closed_uncleanly_);
+  if (marks_.Finish()) std::exchange(stopped_, nullptr)(!closed_uncleanly_);
 }
 
 void ReplicaShard::ForEachReplica(const std::function<void(const ReplicaCore&)>& visit) const {

@@ -1,9 +1,8 @@
 // Drives the replicas that one shard owns: carries out the decisions of their cores, using the
-// seams.
+// seams. Its parts keep what waits for the disk or the controller.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -20,13 +19,15 @@
 #include "base/ids.h"
 #include "broker/peer/peer_sink.h"
 #include "broker/replica/core/replica_core.h"
+#include "broker/replica/driver/controller_reports.h"
 #include "broker/replica/driver/losses.h"
 #include "broker/replica/driver/maintenance_rounds.h"
 #include "broker/replica/driver/node_seams.h"
-#include "broker/replica/driver/old_read_pace.h"
-#include "broker/replica/driver/read_window.h"
+#include "broker/replica/driver/saved_marks.h"
+#include "broker/replica/driver/shard_replica.h"
 #include "broker/replica/driver/space_budget.h"
 #include "broker/replica/driver/topic_catalog.h"
+#include "broker/replica/driver/waiting_reads.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/image.h"
 #include "storage/committed_marks.h"
@@ -48,16 +49,26 @@ absl::Status MoveAside(FileSystem& fs, const std::string& directory);
 // Deadlines are checked no more often than this.
 inline constexpr Duration kDeadlineResolution = std::chrono::milliseconds(1);
 
+// What the shards of a broker have in common, and each one's part of its limits.
+struct ShardCommons {
+  NodeSeams seams;
+  std::shared_ptr<TopicCatalog> catalog;
+  std::shared_ptr<SpaceBudget> space;
+  std::shared_ptr<Losses> losses;
+  std::shared_ptr<storage::CommittedMarks> marks;
+  std::shared_ptr<storage::DiskScheduler> disk;
+  std::shared_ptr<CopyThrottle> throttle;
+  std::shared_ptr<OldReadPace> old_reads;
+  int64_t read_bytes_max = 0;
+  size_t tail_cache_bytes = 0;  // 0: the shard uses storage::TailPool()
+  Duration replica_lag_max{0};
+};
+
 // Owned by shared_ptr: submitted tasks have a reference. Methods marked "any thread" post to the
 // executor; all others run on it.
 class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<ReplicaShard> {
  public:
-  ReplicaShard(Executor* executor, NodeSeams seams, std::shared_ptr<TopicCatalog> catalog,
-               ShardSlot slot, std::shared_ptr<SpaceBudget> space, std::shared_ptr<Losses> losses,
-               std::shared_ptr<storage::CommittedMarks> marks,
-               std::shared_ptr<storage::DiskScheduler> disk, std::shared_ptr<CopyThrottle> throttle,
-               std::shared_ptr<OldReadPace> old_reads, int64_t read_bytes_max,
-               Duration replica_lag_max, ScrubPace scrub);
+  ReplicaShard(Executor* executor, ShardSlot slot, const ShardCommons& commons);
 
   // Any thread.
   void Produce(TopicPartitionId partition, ProduceCommand command);
@@ -74,6 +85,10 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // executor when all of them are open or have failed to open.
   void Start(std::shared_ptr<const std::vector<std::string>> directories,
              absl::AnyInvocable<void()> ready);
+  // One step of the daily scrub, which begins at `from` if that is set. `reply` gets how far the
+  // replica has come, or nullopt if it has nothing more to verify. It isn't called during a stop.
+  void Scrub(TopicPartitionId partition, std::optional<Offset> from,
+             absl::AnyInvocable<void(std::optional<Offset>)> reply);
   // No replica starts a step of compaction before then. It can be kNever.
   void DelayCompaction(MonotonicTime until);
   // Rejects new requests, ends the running ones, closes all logs, then calls `done` on the
@@ -93,47 +108,23 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // Any thread. How long the oldest records of this shard have waited for compaction.
   int64_t compaction_lag_ms() const { return compaction_lag_ms_; }
 
- private:
-  struct Replica;
-  using ReplicaRef = std::shared_ptr<Replica>;
-  // Replicas with equal deadlines keep the order in which they were added.
-  using Deadlines = std::multimap<MonotonicTime, ReplicaRef>;
-  struct Replica {
-    Replica(BrokerId self, storage::LogIdentity identity, ReplicaConfig config,
-            uint64_t first_session)
-        : core(self, std::move(identity), config, first_session) {}
-    ReplicaCore core;
-    std::optional<size_t> turn;       // in maintenance_; none once it is closing
-    uint32_t key = 0;                 // ShardKey()
-    bool is_internal = false;         // its topic is
-    MonotonicTime old_turn = kNever;  // of its old reads; it stays if they are cancelled
-    MonotonicTime wake_at = kNever;   // its key in deadlines_; kNever: it isn't there
-    Deadlines::iterator deadline;     // its entry there
-    bool opening_at_start = false;    // counted in opening_at_start_
-    bool discard_local_log = false;   // its directory is damaged and is deleted first
-    bool sets_aside = false;          // instead of deleting it
-    bool is_rival = false;            // see storage::MarkAsRival()
-    bool given_up = false;            // a new replica replaces it and copies everything again
-    bool awaits_report = false;       // it's in reporting_
-    bool awaits_mark = false;         // it's in marking_
-    std::pair<Offset, Offset> marked{0, 0};  // core.committed_offsets() when it was last there
-    std::optional<storage::DiskScheduler::Ticket> job;  // until it has ended or was hurried
-    size_t cold_requests = 0;                           // that the tier has
-    size_t deletions = 0;                               // of records, without an answer yet
-    Offset logged_start{0};                             // LogStartMove() has reported up to here
-    MonotonicTime starts_routine_until;
-    // The replica's current part of the gauges.
-    int64_t parked_reads = 0;
-    bool open = false;
-    bool failed = false;                   // until a restart, or until it is deleted or recreated
-    std::optional<Unreadable> unreadable;  // as in losses_
-    int64_t log_bytes = 0;
-    int64_t lag_records = 0;  // of its followers
-    int64_t cleanable_bytes = 0;
-    int64_t dirty_bytes = 0;
-  };
-
+  // On the executor: for its parts.
+  const NodeSeams& seams() const { return seams_; }
+  BrokerId self() const { return catalog_->self(); }
+  const std::map<TopicPartitionId, ShardReplicaRef>& replicas() const { return replicas_; }
+  bool stopping() const { return stopping_; }
   Times Now() const;
+  // Carries out the core's decisions until there are no more.
+  void Drain(const ShardReplicaRef& replica);
+  // Deadlines and waiting reads are looked at by then.
+  void ArmTimer(MonotonicTime when);
+  void Warn(const std::string& text) const;
+  void MaybeFinishStopping();
+
+ private:
+  using Replica = ShardReplica;
+  using ReplicaRef = ShardReplicaRef;
+
   // For a batch that finds no other space.
   bool TakeReserve(TopicPartitionId partition, std::string_view batch);
   void ProduceHere(TopicPartitionId partition, ProduceCommand command);
@@ -166,8 +157,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   // Counts what needs an iteration over segments and followers. Called only in maintenance rounds.
   void CountSizes(Replica& replica);
 
-  // Carries out the core's decisions until there are no more.
-  void Drain(const ReplicaRef& replica);
+  // These carry out a core's decisions.
   void StartOpen(const ReplicaRef& replica);
   void NoteTailAside(const storage::PartitionLog& log);
   void OnOpened(const ReplicaRef& replica, storage::OpenJob job, const Times& as_of);
@@ -176,44 +166,19 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   void StartMaintenance(const ReplicaRef& replica, storage::MaintenanceJob job);
   void MaybeHurry(Replica& replica);
   void OnMaintenanceDone(const ReplicaRef& replica, storage::MaintenanceJob job);
-  bool IsOld(const Replica& replica, const storage::ReadJob& job) const;
-  void StartRead(const ReplicaRef& replica, ReplicaCore::Output::Read read);
-  void StartWaitingReads();
-  void HurryOldReads(const ReplicaRef& replica);
-  void CancelWaitingReads(const ReplicaRef& replica, uint64_t token);
-  void RefuseWaitingReads(const ReplicaRef& replica, const absl::Status& reason);
-  void SubmitRead(const ReplicaRef& replica, ReplicaCore::Output::Read read,
-                  ReadWindow::Credit credit);
   void StartLookup(const ReplicaRef& replica, ReplicaCore::Output::Lookup lookup);
   void AskTier(const ReplicaRef& replica, ReplicaCore::Output& out);
   void StartReadTask(const ReplicaRef& replica, ReplicaCore::Output::ReadTask task);
   void CountScrub(const ReplicaCore& core, const ReplicaCore::Output& output) const;
   void StartCopyRead(const ReplicaRef& replica, ReplicaCore::Output::CopyRead read);
-  void StartProposal(const ReplicaRef& replica, InSyncProposal proposal);
-  void StartWaitingProposals();
-  // Any thread.
-  void AnswerProposal(const ReplicaRef& replica, const InSyncProposal& proposal,
-                      const absl::Status& status);
-  void MaybeReport(const ReplicaRef& replica);
-  void SendReports();
-  void OnBrokersChanged(const metadata::MetadataImage& image);
-  void RepeatReports();
-  void MaybeMark(const ReplicaRef& replica);
-  void ScheduleMarks();
-  void SaveMarks();
   void OnClosed(const ReplicaRef& replica);
   void EndClosing(const std::string& directory);
-  void Warn(const std::string& text) const;
 
   void Arm(const ReplicaRef& replica);
-  void ArmTimer(MonotonicTime when);
   void OnDeadlines();
   void ScheduleMaintenance(int steps);
-  void ScheduleScrub(Duration after);
-  void OnScrubStep();
   void OnMaintenanceStep();
   void Maintain(const ReplicaRef& replica, const Times& now);
-  void MaybeFinishStopping();
 
   Executor* const executor_;
   const NodeSeams seams_;
@@ -221,13 +186,15 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
   const ShardSlot slot_;
   const std::shared_ptr<SpaceBudget> space_;
   const std::shared_ptr<Losses> losses_;
-  const std::shared_ptr<storage::CommittedMarks> marks_;
   // Its waiting tasks must not own this shard.
   const std::shared_ptr<storage::DiskScheduler> disk_;
   const std::shared_ptr<CopyThrottle> throttle_;
-  const std::shared_ptr<OldReadPace> old_reads_;
+  const std::shared_ptr<storage::CachePool> tail_cache_;  // can be null
   const Duration replica_lag_max_;
-  const ScrubPace scrub_;
+
+  WaitingReads reads_;
+  SavedMarks marks_;
+  ControllerReports reports_{this};
 
   // The current and future replicas. Ordered, so that the simulation is deterministic.
   std::map<TopicPartitionId, ReplicaRef> replicas_;
@@ -244,34 +211,13 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
     std::optional<storage::DiskScheduler::Ticket> sweep = std::nullopt;
   };
   std::map<std::string, Closing> closing_;
-  struct WaitingRead {
-    ReplicaRef replica;
-    ReplicaCore::Output::Read read;
-    MonotonicTime from;  // it doesn't begin earlier
-  };
   // Topics as of the last delta that was applied here.
   std::map<TopicId, metadata::TopicRef> applied_;
   uint64_t cores_made_ = 0;
-  std::deque<std::pair<ReplicaRef, InSyncProposal>> waiting_proposals_;
-  size_t proposals_in_flight_ = 0;
-  std::deque<ReplicaRef> reporting_;      // might have a report for the controller
-  bool sends_reports_ = false;            // a task or command for them is running
-  MonotonicTime has_waited_at_ = kNever;  // see ReplicaCore::TakeReport()
-  std::vector<ReplicaRef> marking_;       // know of newly committed records
-  TimerId marks_timer_ = kNoTimer;
-  bool saves_marks_ = false;   // a job is running
-  bool marks_failed_ = false;  // the next job writes all of them
-  bool has_unsynced_marks_ = false;
-  MonotonicTime save_marks_again_;
-  MonotonicTime sync_marks_again_;
-  ReadWindow read_window_;
-  std::deque<WaitingRead> waiting_reads_;  // for their time, and space in the window; by `from`
-  Deadlines deadlines_;
+  ReplicaDeadlines deadlines_;
   MonotonicTime timer_at_ = kNever;
   TimerId timer_ = kNoTimer;
   MaintenanceRounds<Replica> maintenance_;  // has those of replicas_
-  TopicPartitionId scrub_after_;            // the last verified one
-  std::optional<MonotonicTime> scrub_round_begun_;
   // The lag of the last round, and the current round's so far.
   std::atomic<int64_t> compaction_lag_ms_{0};
   int64_t compaction_lag_next_ms_ = 0;

@@ -1,21 +1,11 @@
-// ReplicaShard: messages of other brokers' replicas, and changes of the in-sync set.
-#include <algorithm>
+// ReplicaShard: messages of other brokers' replicas.
 #include <utility>
 #include <variant>
 
-#include "base/error.h"
-#include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::broker {
 namespace {
-
-// Maximum number of in-sync changes that a shard sends to the controller at the same time. Others
-// wait.
-constexpr size_t kProposalsInFlightMax = 100;
-// While a follower is fenced, as during its start, all its partitions repeat their proposals. They
-// also do that as soon as it serves, so the pause can grow with their number.
-constexpr size_t kRepeatedProposalsPerMs = 10;
 
 int64_t SizeOf(const CopiedBatches& copies) {
   size_t bytes = 0;
@@ -23,54 +13,7 @@ int64_t SizeOf(const CopiedBatches& copies) {
   return static_cast<int64_t>(bytes);
 }
 
-// The brokers that the controller accepts as in-sync replicas. It would reject a whole set because
-// of one other broker, such as one that has just started and is copying but is still fenced.
-// `draining`: includes draining brokers.
-std::vector<InSyncProposal::Member> WhoMayBeInSync(const InSyncProposal& proposal,
-                                                   const metadata::MetadataImage& image,
-                                                   bool draining) {
-  std::vector<InSyncProposal::Member> members = proposal.members;
-  std::erase_if(members, [&](const auto& member) {
-    const auto it = image.brokers().find(member.broker);
-    return member.broker_epoch != 0 &&
-           (it == image.brokers().end() || it->second.fenced || (it->second.draining && !draining));
-  });
-  return members;
-}
-
-// Adds a follower with a full or slow disk to the in-sync set only if there are too few others.
-// Otherwise, the controller would remove it again.
-void LeaveOutSlowDisks(const ReplicaConfig& config, const metadata::MetadataImage& image,
-                       std::vector<InSyncProposal::Member>* members) {
-  for (const bool also_slow : {false, config.sync}) {
-    const auto hinders = [&](const InSyncProposal::Member& member) {
-      const auto it = image.brokers().find(member.broker);
-      return it != image.brokers().end() &&
-             (it->second.full_disk || (also_slow && it->second.slow_disk));
-    };
-    const auto others =
-        std::ssize(*members) - std::count_if(members->begin(), members->end(), hinders);
-    if (others < config.min_insync_replicas) return;
-    std::erase_if(*members,
-                  [&](const auto& member) { return member.broker_epoch != 0 && hinders(member); });
-  }
-}
-
-absl::Status FollowerCannotJoin(size_t pause_ms) {
-  return MakeError(Reason::kNotEnoughReplicas, "A follower that caught up is fenced, slow or full.",
-                   {{"retry_delay_ms", Cat(pause_ms)}});
-}
-
-bool Changes(const std::vector<InSyncProposal::Member>& members, const InSync& in_sync) {
-  const metadata::BrokerList& now = in_sync.committed().in_sync_replicas;
-  return members.size() != now.size() || !in_sync.unresolved().empty() ||
-         std::any_of(members.begin(), members.end(),
-                     [&now](const auto& member) { return !metadata::Holds(now, member.broker); });
-}
-
 }  // namespace
-
-// ---- messages ----
 
 void ReplicaShard::OnPeerMessages(PeerOrigin from, std::vector<PeerMessage> messages) {
   executor_->Post([self = shared_from_this(), from = std::move(from),
@@ -191,80 +134,6 @@ void ReplicaShard::OnPeerLost(PeerOrigin peer) {
       replica->core.OnPeerLost(peer.broker, !peer.is_follower, self->Now());
       self->Drain(replica);
     }
-  });
-}
-
-// ---- the in-sync set ----
-
-void ReplicaShard::StartProposal(const ReplicaRef& replica, InSyncProposal proposal) {
-  waiting_proposals_.push_back({replica, std::move(proposal)});
-  StartWaitingProposals();
-}
-
-void ReplicaShard::StartWaitingProposals() {
-  // The metadata service might stop before they are sent.
-  if (stopping_) waiting_proposals_.clear();
-  while (!waiting_proposals_.empty() && proposals_in_flight_ < kProposalsInFlightMax) {
-    const ReplicaRef replica = std::move(waiting_proposals_.front().first);
-    const InSyncProposal proposal = std::move(waiting_proposals_.front().second);
-    waiting_proposals_.pop_front();
-    const metadata::ImageRef image = catalog_->service()->image();
-    // A controller of an earlier version rejects a set that adds a draining broker. Omit that
-    // broker, so that the others don't have to wait for it.
-    std::vector<InSyncProposal::Member> members = WhoMayBeInSync(proposal, *image, false);
-    LeaveOutSlowDisks(replica->core.config(), *image, &members);
-    bool changes = !proposal.lost.empty() || Changes(members, replica->core.in_sync());
-    if (!changes) {
-      members = WhoMayBeInSync(proposal, *image, true);
-      LeaveOutSlowDisks(replica->core.config(), *image, &members);
-      changes = Changes(members, replica->core.in_sync());
-    }
-    if (members.size() != proposal.members.size() && !changes) {
-      executor_->Post([self = shared_from_this(), replica, proposal, image] {
-        // The core might have missed meanwhile that the follower serves.
-        const bool is_current = self->catalog_->service()->image() == image;
-        const size_t pause_ms = is_current ? self->replicas_.size() / kRepeatedProposalsPerMs : 0;
-        replica->core.OnProposalAnswered(proposal, FollowerCannotJoin(pause_ms), self->Now());
-        self->Drain(replica);
-      });
-      continue;
-    }
-    const auto epoch_of = [&image](BrokerId broker) {
-      const auto it = image->brokers().find(broker);
-      return it == image->brokers().end() ? 0 : it->second.epoch;
-    };
-    metadata::AlterPartitionCommand command;
-    command.broker = catalog_->self();
-    command.epoch = epoch_of(command.broker);
-    command.partition = replica->core.identity().partition;
-    command.leader_epoch = proposal.leader_epoch;
-    command.partition_epoch = proposal.partition_epoch;
-    for (const InSyncProposal::Member& member : members) {
-      const int64_t epoch =
-          member.broker_epoch == 0 ? epoch_of(member.broker) : member.broker_epoch;
-      command.in_sync.push_back({member.broker, epoch});
-    }
-    command.lost = proposal.lost;
-    ++proposals_in_flight_;
-    seams_.metadata->Submit(std::move(command), {},
-                            [self = shared_from_this(), replica,
-                             proposal](const absl::StatusOr<metadata::Answer>& answer) {
-                              self->AnswerProposal(replica, proposal, answer.status());
-                              self->executor_->Post([self] {
-                                --self->proposals_in_flight_;
-                                self->StartWaitingProposals();
-                              });
-                            });
-  }
-}
-
-// In a task of its own, since the caller might be carrying out the output of this replica, or of
-// another one.
-void ReplicaShard::AnswerProposal(const ReplicaRef& replica, const InSyncProposal& proposal,
-                                  const absl::Status& status) {
-  executor_->Post([self = shared_from_this(), replica, proposal, status] {
-    replica->core.OnProposalAnswered(proposal, status, self->Now());
-    self->Drain(replica);
   });
 }
 

@@ -1,45 +1,23 @@
-// ReplicaShard: verifies its replicas' sealed segments, one after another, at a steady pace.
-#include <algorithm>
+// ReplicaShard: takes the steps of the daily scrub (scrub_rounds.h), and reports what they find.
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::broker {
-namespace {
 
-// Maximum number of replicas without anything to verify that one step skips.
-constexpr int kReplicasPerScrubStep = 100;
-
-}  // namespace
-
-void ReplicaShard::ScheduleScrub(Duration after) {
-  if (scrub_.bytes_per_second <= 0) return;
-  executor_->PostAt(seams_.clock->Now() + after, [weak = weak_from_this()] {
-    if (auto self = weak.lock()) self->OnScrubStep();
+void ReplicaShard::Scrub(TopicPartitionId partition, std::optional<Offset> from,
+                         absl::AnyInvocable<void(std::optional<Offset>)> reply) {
+  executor_->Post([self = shared_from_this(), partition, from, reply = std::move(reply)]() mutable {
+    if (self->stopping_) return;
+    const auto it = self->by_id_.find(partition);
+    if (it == self->by_id_.end()) return reply(std::nullopt);
+    const ReplicaRef replica = it->second;
+    if (from.has_value()) replica->core.ContinueScrubAt(*from);
+    const bool has_more = replica->core.Scrub(self->Now());
+    self->Drain(replica);
+    reply(has_more ? std::optional(replica->core.scrubbed_to()) : std::nullopt);
   });
-}
-
-void ReplicaShard::OnScrubStep() {
-  if (stopping_) return;
-  const Times now = Now();
-  const Duration pause = std::chrono::nanoseconds(
-      static_cast<int64_t>(1e9 * kScrubStepBytes / static_cast<double>(scrub_.bytes_per_second)));
-  if (!scrub_round_begun_.has_value()) scrub_round_begun_ = now.mono;
-  for (int i = 0; i < kReplicasPerScrubStep; ++i) {
-    const auto next = replicas_.upper_bound(scrub_after_);
-    if (next == replicas_.end()) {
-      scrub_after_ = TopicPartitionId();
-      const MonotonicTime begun = *std::exchange(scrub_round_begun_, std::nullopt);
-      return ScheduleScrub(std::max<Duration>(pause, begun + scrub_.round_min - now.mono));
-    }
-    const auto [partition, replica] = *next;
-    const bool more = replica->core.Scrub(now);
-    Drain(replica);
-    if (more) break;
-    scrub_after_ = partition;
-  }
-  ScheduleScrub(pause);
 }
 
 void ReplicaShard::CountScrub(const ReplicaCore& core, const ReplicaCore::Output& output) const {

@@ -54,7 +54,7 @@ void ReplicaShard::ApplyDelta(const metadata::ImageRef& image,
       Arm(replica);
     }
   }
-  if (!delta.brokers_updated.empty()) OnBrokersChanged(*image);
+  if (!delta.brokers_updated.empty()) reports_.OnBrokersChanged(*image);
   if (!started_) {
     started_ = true;
     SweepDirectories(image);
@@ -95,7 +95,7 @@ void ReplicaShard::ApplyTopic(const CatalogTopic& topic) {
       Update(replica, topic);
       CloseReplica(replica, /*remove=*/true, catalog_->CheckLeader(topic, index));
     } else if (it != replicas_.end()) {
-      HurryOldReads(it->second);
+      reads_.Hurry(it->second);
       Update(it->second, topic);
     } else if (slot_.Owns(ShardKey(now.directory(), index))) {
       MaybeOpen(topic, index);
@@ -118,7 +118,7 @@ void ReplicaShard::MaybeOpen(const CatalogTopic& topic, PartitionIndex index) {
   const bool there = directories_ != nullptr &&
                      std::binary_search(directories_->begin(), directories_->end(), directory);
   const bool was_there =
-      !state.log_ends.empty() || marks_->Find({topic.topic->id, index}).end != LogMark();
+      !state.log_ends.empty() || marks_.Find({topic.topic->id, index}).end != LogMark();
   if (!there && !was_there && state.replicas.size() < 2) return;
   CloseFormer(topic, {topic.topic->id, index});
   const ReplicaRef replica = Create(topic, index);

@@ -1,6 +1,7 @@
 #include "broker/replica/driver/topic_catalog.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
@@ -105,6 +106,19 @@ ValidationOptions ToValidationOptions(const metadata::TopicConfig& config, Times
 }
 
 CatalogTopicRef TopicCatalog::Cached(const metadata::ImageRef& image,
+                                     const metadata::TopicRef& topic) {
+  Recent& recent = recent_.OfThisThread();
+  MutexLock lock(&recent.mu);
+  if (std::exchange(recent.image, image.get()) != image.get()) recent.topics.clear();
+  CatalogTopicRef& known = recent.topics[topic->id];
+  // A later image can have the address of an earlier one.
+  if (known == nullptr || known->topic != topic || known->configs != image->shared_configs()) {
+    known = Shared(image, topic);
+  }
+  return known;
+}
+
+CatalogTopicRef TopicCatalog::Shared(const metadata::ImageRef& image,
                                      const metadata::TopicRef& topic) {
   const auto& configs = image->shared_configs();
   {

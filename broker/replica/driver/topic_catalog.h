@@ -8,10 +8,12 @@
 #include <string>
 #include <string_view>
 
+#include "absl/container/flat_hash_map.h"
 #include "absl/status/statusor.h"
 #include "base/batch/batch.h"
 #include "base/ids.h"
 #include "base/mutex.h"
+#include "base/stripes.h"
 #include "broker/replica/core/commands.h"
 #include "metadata/image/image.h"
 #include "metadata/image/topic_config.h"
@@ -72,11 +74,20 @@ class TopicCatalog {
   metadata::MetadataService* service() const { return service_; }
 
  private:
+  // What a few threads have looked up in one image.
+  struct Recent {
+    Mutex mu;                                                            // taken before mu_
+    const metadata::MetadataImage* image ABSL_GUARDED_BY(mu) = nullptr;  // only compared
+    absl::flat_hash_map<TopicId, CatalogTopicRef> topics ABSL_GUARDED_BY(mu);
+  };
+
   CatalogTopicRef Cached(const metadata::ImageRef& image, const metadata::TopicRef& topic);
+  CatalogTopicRef Shared(const metadata::ImageRef& image, const metadata::TopicRef& topic);
 
   metadata::MetadataService* const service_;
   const BrokerId self_;
   const metadata::TopicDefaults defaults_;
+  Stripes<Recent> recent_;  // so that a request takes no lock that all threads share
   Mutex mu_;
   // Invariant: an entry is used only while its topic and settings are the same objects as the
   // image's. Deleted topics are removed when the cache is twice as large as the image.

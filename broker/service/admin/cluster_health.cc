@@ -460,6 +460,12 @@ void Assessor::AssessAddresses() {
 
 void Assessor::AssessLosses() {
   for (const auto& [kind, of_brokers] : inputs_.storage.losses) {
+    if (kind == HealthKind::kDataSkewed || kind == HealthKind::kNoRoomForMoves) {
+      // The controller tells these, and they aren't about itself.
+      findings_.push_back(of_brokers.begin()->second);
+      findings_.back().kind = kind;
+      continue;
+    }
     std::string message;
     std::set<BrokerId> brokers;
     int64_t count = 0;

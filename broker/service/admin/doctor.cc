@@ -54,7 +54,12 @@ Results JudgeBrokers(const DoctorInputs& inputs) {
     if (broker.fenced) {
       results.push_back(Failed(subject, "fenced: it is down, unreachable or still starting",
                                Cat("Start ", subject, ", or wait until it has started.")));
-    } else if (broker.draining || broker.decommissioning) {
+    } else if (broker.decommissioning) {
+      results.push_back(Warned(
+          subject, "decommissioning: its replicas move to other brokers",
+          Cat("Keep ", subject, " running until it is removed, or end that with catamaran broker ",
+              "decommission ", id.value(), " --cancel.")));
+    } else if (broker.draining) {
       results.push_back(
           Warned(subject, "draining: its partition leadership moves to other brokers",
                  Cat("Stop ", subject,

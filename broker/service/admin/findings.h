@@ -58,6 +58,8 @@ enum class HealthKind : uint8_t {
   kMirrorBehind,
   kMirrorDiffers,
   kSettingsDiffer,
+  kDataSkewed,
+  kNoRoomForMoves,
 };
 // Such findings leave the cluster's status as it is, since rolling restarts wait for that.
 constexpr bool LeavesStatus(HealthKind kind) {

@@ -21,7 +21,8 @@ void NoteTrouble(BrokerId broker, const HealthFinding& finding, StorageTrouble* 
     trouble->outdated.insert(finding.brokers.begin(), finding.brokers.end());
   if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing ||
       kind == HealthKind::kCertificateExpiring || kind == HealthKind::kPermissionsNotEnforced ||
-      (kind >= HealthKind::kDeadLettersStuck && kind <= HealthKind::kMirrorDiffers)) {
+      (kind >= HealthKind::kDeadLettersStuck && kind <= HealthKind::kMirrorDiffers) ||
+      kind == HealthKind::kDataSkewed || kind == HealthKind::kNoRoomForMoves) {
     trouble->losses[kind][broker] = finding;
   }
   if (finding.clocks.contains(broker)) trouble->clocks[broker] = finding.clocks.at(broker);

@@ -6,6 +6,7 @@
 #include "broker/service/admin/quorum.h"
 #include "catamaran/v1/broker_service.pb.h"
 #include "catamaran/v1/cluster_service.pb.h"
+#include "catamaran/v1/partition_service.pb.h"
 #include "catamaran/v1/quorum.pb.h"
 
 namespace catamaran::broker {
@@ -90,6 +91,35 @@ void AskForTime(const Router& router, BrokerId broker, MonotonicTime deadline,
       broker, Method::kDescribeClock, BrokerItself(), v1::DescribeClockRequest(), deadline,
       [reply = std::move(reply)](const auto& response) mutable {
         response.ok() ? reply(TimestampMs(response->clock().time_ms())) : reply(response.status());
+      });
+}
+
+void AskForSizes(const ServiceContext& context, BrokerId broker, bool of_trash,
+                 MonotonicTime deadline, Reply<BrokerSizes> reply) {
+  if (broker == context.self) {
+    const FreeSpace space = context.replicas->free_space();
+    auto measured = [space, reply = std::move(reply)](absl::StatusOr<ReplicaSizes> own) mutable {
+      if (!own.ok()) return reply(own.status());
+      reply(BrokerSizes{*std::move(own), static_cast<int64_t>(space.total_bytes),
+                        static_cast<int64_t>(space.free_bytes)});
+    };
+    return MeasureReplicas(context, BrokerItself(), std::move(measured), of_trash);
+  }
+  v1::ListReplicaSizesRequest request;
+  request.set_deleted(of_trash);
+  context.router.Call<v1::ListReplicaSizesResponse>(
+      broker, Method::kListReplicaSizes, BrokerItself(), request, deadline,
+      [reply = std::move(reply)](const auto& response) mutable {
+        if (!response.ok()) return reply(response.status());
+        BrokerSizes sizes{{}, response->disk_total_bytes(), response->disk_free_bytes()};
+        for (const v1::ReplicaSize& each : response->replicas()) {
+          sizes.replicas.push_back(
+              {.topic = each.topic(),
+               .partition = PartitionIndex(each.partition()),
+               .bytes = each.size_bytes(),
+               .topic_id = TopicId{Uuid::FromBytes(each.topic_id()).value_or(Uuid())}});
+        }
+        reply(std::move(sizes));
       });
 }
 

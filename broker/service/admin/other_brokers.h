@@ -5,6 +5,7 @@
 
 #include "broker/routing/router.h"
 #include "broker/service/admin/findings.h"
+#include "broker/service/admin/partitions.h"
 
 namespace catamaran::v1 {
 class GetClusterHealthResponse;
@@ -25,6 +26,9 @@ void AskForQuorum(const Router& router, BrokerId leader, const Caller& caller,
                   MonotonicTime deadline, Reply<QuorumView> reply);
 void AskForTime(const Router& router, BrokerId broker, MonotonicTime deadline,
                 Reply<TimestampMs> reply);
+// This one can also ask this broker.
+void AskForSizes(const ServiceContext& context, BrokerId broker, bool of_trash,
+                 MonotonicTime deadline, Reply<BrokerSizes> reply);
 
 // Leaves out the examples of partitions, which every broker finds in its own metadata.
 std::vector<HealthFinding> FindingsFromProto(const v1::GetClusterHealthResponse& health);

@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/error.h"
 #include "base/join.h"
+#include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/service/access.h"
+#include "broker/service/admin/size_survey.h"
 
 namespace catamaran::broker {
 
@@ -13,15 +16,26 @@ void PlanMoves(const ServiceContext& context, const Caller& caller, size_t copie
                Reply<std::vector<metadata::PlannedMove>> reply) {
   const absl::StatusOr<metadata::ImageRef> image = ImageFor(context, caller, Operation::kDescribe);
   if (!image.ok()) return reply(image.status());
-  size_t room = metadata::kMovesMax - std::min((*image)->moving().size(), metadata::kMovesMax);
-  if (copies_max > 0) room = std::min(room, copies_max);
-  // Many partitions take a while.
-  context.RunOnPool([&context, caller, image, room, reply = std::move(reply)]() mutable {
-    std::vector<metadata::PlannedMove> moves = metadata::PlanRebalance(**image, room);
-    std::erase_if(moves, [&](const metadata::PlannedMove& move) {
-      return !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(move.topic));
+  SurveySizes(context, [&context, caller, copies_max, reply = std::move(reply)](
+                           std::shared_ptr<const metadata::ClusterSizes> sizes) mutable {
+    if (!sizes->silent.empty()) {
+      return reply(MakeError(
+          Reason::kLeaderUnknown,
+          Cat("Broker ", sizes->silent.begin()->value(),
+              " didn't tell the sizes of its replicas, so nothing was planned. Retry when "
+              "'catamaran cluster health' shows that it runs, or is fenced.")));
+    }
+    // Many partitions take a while.
+    context.RunOnPool([&context, caller, copies_max, sizes, then = std::move(reply)]() mutable {
+      const metadata::ImageRef now = context.metadata->image();
+      size_t room = metadata::kMovesMax - std::min(now->moving().size(), metadata::kMovesMax);
+      if (copies_max > 0) room = std::min(room, copies_max);
+      std::vector<metadata::PlannedMove> moves = metadata::PlanRebalance(*now, room, *sizes);
+      std::erase_if(moves, [&](const metadata::PlannedMove& move) {
+        return !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(move.topic));
+      });
+      then(std::move(moves));
     });
-    reply(std::move(moves));
   });
 }
 

@@ -10,7 +10,8 @@
 
 namespace catamaran::broker {
 
-// `copies_max`: 0 for as many as the controller accepts.
+// `copies_max`: 0 for as many as the controller accepts. kLeaderUnknown: a running broker hasn't
+// told the sizes of its replicas.
 void PlanMoves(const ServiceContext& context, const Caller& caller, size_t copies_max,
                Reply<std::vector<metadata::PlannedMove>> reply);
 
@@ -26,5 +27,12 @@ struct ReplicaSize {
 using ReplicaSizes = std::vector<ReplicaSize>;
 void MeasureReplicas(const ServiceContext& context, const Caller& caller, Reply<ReplicaSizes> reply,
                      bool of_trash = false);
+
+// What one broker tells of its disk.
+struct BrokerSizes {
+  ReplicaSizes replicas;    // without their views
+  int64_t total_bytes = 0;  // 0: not known
+  int64_t free_bytes = 0;
+};
 
 }  // namespace catamaran::broker

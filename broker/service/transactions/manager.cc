@@ -15,16 +15,16 @@ BrokerId LeaderIn(const metadata::MetadataImage& image, const TopicPartitionId& 
 
 constexpr Duration kTimeoutWarningInterval = std::chrono::minutes(1);
 
-// Counts the ended transactions of all coordinators, which share one executor.
+// Counts the ended transactions of all coordinators, from any of their loops.
 std::function<void(const TransactionCoordinator::Output&)> CountingEnds(
     const TransactionManagerOptions& options) {
   return [context = options.context, warn = options.warn,
-          quiet_until =
-              std::make_shared<MonotonicTime>()](const TransactionCoordinator::Output& output) {
+          quiet_until = std::make_shared<std::atomic<MonotonicTime>>()](
+             const TransactionCoordinator::Output& output) {
     context->counters->Add(Counter::kTransactionsCommitted, output.committed);
     context->counters->Add(Counter::kTransactionsAborted, output.aborted);
     context->counters->Add(Counter::kTransactionsTimedOut, output.timed_out);
-    if (output.timed_out == 0 || !warn || context->clock->Now() < *quiet_until) return;
+    if (output.timed_out == 0 || !warn || context->clock->Now() < quiet_until->load()) return;
     *quiet_until = context->clock->Now() + kTimeoutWarningInterval;
     warn(
         "A transaction was aborted because its timeout has passed. This is logged at most once a "
@@ -51,8 +51,8 @@ std::shared_ptr<TransactionManager> TransactionManager::Create(TransactionManage
     const auto self = weak.lock();
     if (self != nullptr && !self->stopped_) self->Deliver(id, order);
   };
-  manager->coordinators_ =
-      std::make_shared<TransactionCoordinators>(CoordinatorOptions<TransactionCoordinator>{
+  manager->coordinators_ = std::make_shared<TransactionCoordinators>(
+      CoordinatorOptions<TransactionCoordinator>{
           .executor = options.executor,
           .clock = context->clock,
           .metadata = context->metadata,
@@ -63,7 +63,8 @@ std::shared_ptr<TransactionManager> TransactionManager::Create(TransactionManage
           .make_core = [limits = options.limits,
                         seams] { return std::make_unique<TransactionCoordinator>(limits, seams); },
           .on_output = CountingEnds(options),
-          .warn = options.warn});
+          .warn = options.warn},
+      options.more_loops);
   return manager;
 }
 

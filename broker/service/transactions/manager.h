@@ -50,7 +50,8 @@ struct Inquiries {
 
 struct TransactionManagerOptions {
   const ServiceContext* context = nullptr;  // must outlive the manager's calls
-  Executor* executor = nullptr;             // runs the coordinators
+  Executor* executor = nullptr;             // runs the coordinators,
+  std::vector<Executor*> more_loops = {};   // together with these
   std::shared_ptr<GroupCoordinators> groups;
   std::function<void(const std::string&)> warn;  // thread-safe; can be empty
   std::shared_ptr<const ClockWatch> clocks;

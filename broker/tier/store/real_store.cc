@@ -59,7 +59,7 @@ absl::StatusOr<std::unique_ptr<RealStore>> RealStore::Open(const StoreSettings& 
   std::unique_ptr<RealStore> real(new RealStore());
   real->http_ = std::move(http);
   real->executor_ = MakeThreadExecutor("bucket", SystemClock());
-  real->pool_ = MakeIoThreadPool({.threads = {1, 1, 2, 1, 2}, .bulk_niceness = 10});
+  real->pool_ = MakeIoThreadPool({.threads = {1, 1, 2, 1, 2, 1}, .bulk_niceness = 10});
   real->store_ =
       std::make_unique<ObjectStore>(settings.url, real->MakeBackend(settings, address, session),
                                     &SystemClock(), real->executor_.get(), random);

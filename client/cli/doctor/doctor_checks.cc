@@ -207,6 +207,22 @@ Findings JudgeGrpcVersions(const DoctorFacts& facts) {
   return {Ok("", Cat(Join(found, ", "), has_holes ? "; 1.51 has known holes (SECURITY.md)" : ""))};
 }
 
+// Brokers on equal machines share a line.
+Findings JudgeMachines(const DoctorFacts& facts) {
+  if (!facts.cluster.has_value()) return {};
+  std::map<std::string, std::vector<std::string>> by_sizing;
+  for (const BrokerFacts& broker : facts.cluster->brokers) {
+    if (!broker.answer.cluster.has_value() || broker.answer.cluster->sizing.empty()) continue;
+    by_sizing[broker.answer.cluster->sizing].push_back(Number(broker.id.value()));
+  }
+  Findings findings;
+  for (const auto& [sizing, brokers] : by_sizing) {
+    findings.push_back(
+        Ok(Cat(brokers.size() == 1 ? "broker " : "brokers ", Names(brokers)), sizing));
+  }
+  return findings;
+}
+
 // ---- permissions ----
 
 // The command line refuses such ACLs, but the API and Kafka's clients can store them.
@@ -362,6 +378,7 @@ const std::vector<Check>& DoctorChecks() {
       {"identity", JudgeIdentity},
       {"version", JudgeVersions},
       {"grpc-version", JudgeGrpcVersions},
+      {"machine", JudgeMachines},
       {"broker-state", nullptr},
       {"quorum-leader", JudgeLeader},
       {"quorum-voters", nullptr},

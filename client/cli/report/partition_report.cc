@@ -106,7 +106,7 @@ std::string DescribeMoves(const std::vector<PlannedMove>& moves) {
   if (copied == 0) return Cat(Plural(others, "partition"), ", nothing to copy");
   std::string text = Cat(Plural(copied, "partition"), ", ", whole ? "" : "at least ",
                          FormatBytes(static_cast<double>(bytes)), " to copy");
-  if (others > 0) text += Cat(", and ", FormatCount(others), " that need no copying");
+  if (others > 0) text += Cat(", and ", FormatCount(others), " without copying");
   return text;
 }
 

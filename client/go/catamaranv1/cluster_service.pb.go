@@ -296,6 +296,10 @@ const (
 	// The brokers' configurations differ in settings that they must agree on. A rolling restart with
 	// a changed setting causes this for a while, so it leaves the cluster's status as it is.
 	HealthFindingKind_HEALTH_FINDING_KIND_SETTINGS_DIFFER HealthFindingKind = 41
+	// Some brokers store much more than others, and a rebalance might level them.
+	HealthFindingKind_HEALTH_FINDING_KIND_DATA_SKEWED HealthFindingKind = 42
+	// A broker is being decommissioned, but no other disk has room for some of its partitions.
+	HealthFindingKind_HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES HealthFindingKind = 43
 )
 
 // Enum value maps for HealthFindingKind.
@@ -343,6 +347,8 @@ var (
 		39: "HEALTH_FINDING_KIND_MIRROR_BEHIND",
 		40: "HEALTH_FINDING_KIND_MIRROR_DIFFERS",
 		41: "HEALTH_FINDING_KIND_SETTINGS_DIFFER",
+		42: "HEALTH_FINDING_KIND_DATA_SKEWED",
+		43: "HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -387,6 +393,8 @@ var (
 		"HEALTH_FINDING_KIND_MIRROR_BEHIND":               39,
 		"HEALTH_FINDING_KIND_MIRROR_DIFFERS":              40,
 		"HEALTH_FINDING_KIND_SETTINGS_DIFFER":             41,
+		"HEALTH_FINDING_KIND_DATA_SKEWED":                 42,
+		"HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES":           43,
 	}
 )
 
@@ -853,7 +861,10 @@ type GetClusterInfoResponse struct {
 	// The cluster's feature level (see FinalizeUpgrade).
 	FeatureLevel int32 `protobuf:"varint,10,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	// Version of the gRPC library in the answering broker, such as "1.51.1". Empty before 0.5.0.
-	GrpcVersion   string `protobuf:"bytes,11,opt,name=grpc_version,json=grpcVersion,proto3" json:"grpc_version,omitempty"`
+	GrpcVersion string `protobuf:"bytes,11,opt,name=grpc_version,json=grpcVersion,proto3" json:"grpc_version,omitempty"`
+	// For people: the cores and memory of the answering broker, and the sizes that it derives from
+	// them. Empty before 0.5.0, and for callers who can't describe the cluster.
+	Sizing        string `protobuf:"bytes,12,opt,name=sizing,proto3" json:"sizing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -961,6 +972,13 @@ func (x *GetClusterInfoResponse) GetFeatureLevel() int32 {
 func (x *GetClusterInfoResponse) GetGrpcVersion() string {
 	if x != nil {
 		return x.GrpcVersion
+	}
+	return ""
+}
+
+func (x *GetClusterInfoResponse) GetSizing() string {
+	if x != nil {
+		return x.Sizing
 	}
 	return ""
 }
@@ -2657,7 +2675,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x0eBrokerListener\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"\x17\n" +
-	"\x15GetClusterInfoRequest\"\x9f\x03\n" +
+	"\x15GetClusterInfoRequest\"\xb7\x03\n" +
 	"\x16GetClusterInfoResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +
@@ -2672,7 +2690,8 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x06limits\x18\t \x01(\v2\x14.catamaran.v1.LimitsR\x06limits\x12#\n" +
 	"\rfeature_level\x18\n" +
 	" \x01(\x05R\ffeatureLevel\x12!\n" +
-	"\fgrpc_version\x18\v \x01(\tR\vgrpcVersion\"\\\n" +
+	"\fgrpc_version\x18\v \x01(\tR\vgrpcVersion\x12\x16\n" +
+	"\x06sizing\x18\f \x01(\tR\x06sizing\"\\\n" +
 	"\x06Limits\x12*\n" +
 	"\x11request_bytes_max\x18\x01 \x01(\x03R\x0frequestBytesMax\x12&\n" +
 	"\x0fbatch_bytes_max\x18\x02 \x01(\x03R\rbatchBytesMax\"h\n" +
@@ -2812,7 +2831,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\x8e\x0e\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xde\x0e\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2856,7 +2875,9 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\"HEALTH_FINDING_KIND_MIRROR_STOPPED\x10&\x12%\n" +
 	"!HEALTH_FINDING_KIND_MIRROR_BEHIND\x10'\x12&\n" +
 	"\"HEALTH_FINDING_KIND_MIRROR_DIFFERS\x10(\x12'\n" +
-	"#HEALTH_FINDING_KIND_SETTINGS_DIFFER\x10)*\xa3\x01\n" +
+	"#HEALTH_FINDING_KIND_SETTINGS_DIFFER\x10)\x12#\n" +
+	"\x1fHEALTH_FINDING_KIND_DATA_SKEWED\x10*\x12)\n" +
+	"%HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES\x10+*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -355,7 +355,11 @@ type ListReplicaSizesResponse struct {
 	// The broker that answers.
 	BrokerId int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
 	// Replicas that aren't empty, sorted by topic and partition.
-	Replicas      []*ReplicaSize `protobuf:"bytes,2,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	Replicas []*ReplicaSize `protobuf:"bytes,2,rep,name=replicas,proto3" json:"replicas,omitempty"`
+	// Size of the file system with the broker's data, in bytes. 0 before 0.5.0.
+	DiskTotalBytes int64 `protobuf:"varint,3,opt,name=disk_total_bytes,json=diskTotalBytes,proto3" json:"disk_total_bytes,omitempty"`
+	// Free space on that file system, in bytes.
+	DiskFreeBytes int64 `protobuf:"varint,4,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -402,6 +406,20 @@ func (x *ListReplicaSizesResponse) GetReplicas() []*ReplicaSize {
 		return x.Replicas
 	}
 	return nil
+}
+
+func (x *ListReplicaSizesResponse) GetDiskTotalBytes() int64 {
+	if x != nil {
+		return x.DiskTotalBytes
+	}
+	return 0
+}
+
+func (x *ListReplicaSizesResponse) GetDiskFreeBytes() int64 {
+	if x != nil {
+		return x.DiskFreeBytes
+	}
+	return 0
 }
 
 // A replica's size.
@@ -499,10 +517,12 @@ const file_catamaran_v1_partition_service_proto_rawDesc = "" +
 	"\x15PlanRebalanceResponse\x12C\n" +
 	"\vassignments\x18\x01 \x03(\v2!.catamaran.v1.PartitionAssignmentR\vassignments\"3\n" +
 	"\x17ListReplicaSizesRequest\x12\x18\n" +
-	"\adeleted\x18\x01 \x01(\bR\adeleted\"n\n" +
+	"\adeleted\x18\x01 \x01(\bR\adeleted\"\xc0\x01\n" +
 	"\x18ListReplicaSizesResponse\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x125\n" +
-	"\breplicas\x18\x02 \x03(\v2\x19.catamaran.v1.ReplicaSizeR\breplicas\"{\n" +
+	"\breplicas\x18\x02 \x03(\v2\x19.catamaran.v1.ReplicaSizeR\breplicas\x12(\n" +
+	"\x10disk_total_bytes\x18\x03 \x01(\x03R\x0ediskTotalBytes\x12&\n" +
+	"\x0fdisk_free_bytes\x18\x04 \x01(\x03R\rdiskFreeBytes\"{\n" +
 	"\vReplicaSize\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1d\n" +

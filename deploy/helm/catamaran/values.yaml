@@ -24,6 +24,8 @@ image:
   pullSecrets: []  # names
 
 # docs/operate/sizing.md explains the sizes. No limit of processor time: a throttled broker misses its heartbeats.
+# A broker sizes its caches by limits.memory. It sizes its threads by the node's cores, but for at most one core for
+# each 256Mi of that limit. Requests don't count. config.threads.cores sets another number.
 resources:
   requests:
     cpu: 500m
@@ -147,6 +149,10 @@ prometheusRule:
 # Sections of broker.toml (docs/configuration.md). They take precedence over what the chart derives from the above.
 # The chart refuses a setting that its version of the broker doesn't have. For a newer image, use extraEnv.
 config:
+  # With this, added brokers get their share of the data automatically. Each broker sends the copies for all moves at
+  # this speed at most (docs/operate/brokers.md#rebalance-automatically).
+  # cluster:
+  #   rebalance_bytes_per_second: 50MiB
   log:
     format: json
   startup:

@@ -21,16 +21,16 @@ using std::chrono::seconds;
 constexpr Duration kMonth = hours(24 * 30);
 constexpr Duration kYear = hours(24 * 365);
 
-class Machine {
+class ClockedHost {
  public:
-  Machine(sim::World* world, int id, std::map<int, std::unique_ptr<Machine>>* all)
+  ClockedHost(sim::World* world, int id, std::map<int, std::unique_ptr<ClockedHost>>* all)
       : id_(id),
         all_(*all),
         disk_(static_cast<uint64_t>(id)),
         node_(*world, "n" + std::to_string(id)) {
     Run(/*first_start=*/true);
   }
-  ~Machine() { Die(); }
+  ~ClockedHost() { Die(); }
 
   void Restart(Duration wrong_by) {
     Die();
@@ -76,7 +76,7 @@ class Machine {
       return others;
     };
     options.ask = [this](BrokerId broker, MonotonicTime, ClockWatchOptions::Answer answer) {
-      Machine& other = *all_.at(broker.value());
+      ClockedHost& other = *all_.at(broker.value());
       if (other.is_old || !other.node_.alive() || cut_off_from.contains(broker.value())) {
         return answer(absl::UnavailableError("no answer"));
       }
@@ -88,7 +88,7 @@ class Machine {
   }
 
   const int id_;
-  std::map<int, std::unique_ptr<Machine>>& all_;
+  std::map<int, std::unique_ptr<ClockedHost>>& all_;
   sim::SimFileSystem disk_;
   sim::SimNode node_;
   Duration wrong_by_{0};
@@ -103,7 +103,7 @@ class ClockWatchTest : public testing::Test {
   // All have run for a while, so that each has kept a time that it believes.
   void StartCluster(int machines) {
     for (int id = 1; id <= machines; ++id) {
-      machines_[id] = std::make_unique<Machine>(&world_, id, &machines_);
+      machines_[id] = std::make_unique<ClockedHost>(&world_, id, &machines_);
     }
     world_.RunFor(minutes(11));
   }
@@ -115,10 +115,10 @@ class ClockWatchTest : public testing::Test {
     }
     return aging;
   }
-  Machine& operator[](int id) { return *machines_.at(id); }
+  ClockedHost& operator[](int id) { return *machines_.at(id); }
 
   sim::World world_{7};
-  std::map<int, std::unique_ptr<Machine>> machines_;
+  std::map<int, std::unique_ptr<ClockedHost>> machines_;
 };
 using Ids = std::set<int>;
 
@@ -225,7 +225,7 @@ TEST_F(ClockWatchTest, AMinorityOfWrongClocksNeverDeletes) {
   Random random(11);
   for (int step = 0; step < 3'000; ++step) {
     const int id = static_cast<int>(random.Between(1, 5));
-    Machine& machine = (*this)[id];
+    ClockedHost& machine = (*this)[id];
     const Duration wrong_by =
         id <= 2 ? random.OneIn(3) ? Duration(0) : seconds(random.Between(-40'000'000, 40'000'000))
                 : Duration(0);

@@ -96,5 +96,20 @@ TEST_F(DiskWatchTest, WhereNoProbeCanBeWrittenTheDiskCountsAsQuickAfterAWhile) {
   EXPECT_EQ(watch_->Report().pace, DiskPace::kQuick);
 }
 
+TEST_F(DiskWatchTest, AReadThatHangsMakesTheDiskSlow) {
+  watch_->Start();
+  const auto hang_for = [this](Duration time) {
+    for (disk_.hung_read = {}; disk_.hung_read < time; disk_.hung_read += milliseconds(200))
+      RunFor(milliseconds(200));
+    disk_.hung_read = {};
+  };
+  for (int i = 0; i < 10; ++i) hang_for(seconds(2));
+  EXPECT_THAT(news_, ElementsAre());
+  hang_for(seconds(5));
+  EXPECT_THAT(news_, ElementsAre(HasSubstr("a read takes 4 s")));
+  RunFor(seconds(25));
+  EXPECT_EQ(watch_->Report().pace, DiskPace::kQuick);
+}
+
 }  // namespace
 }  // namespace catamaran::broker

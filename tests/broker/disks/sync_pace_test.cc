@@ -107,5 +107,18 @@ TEST_F(SyncPaceTest, ASyncThatIsUnderWayCounts) {
   EXPECT_EQ(pace_.Look(now_).slow_for, seconds(60));
 }
 
+TEST_F(SyncPaceTest, SteadySyncsOfFourTenthsOfASecondDragUntilTheyWereQuickForLong) {
+  SyncFor(seconds(12), milliseconds(400), Duration(0));
+  EXPECT_FALSE(pace_.Look(now_).drags);
+  SyncFor(seconds(2), milliseconds(400), Duration(0));
+  EXPECT_TRUE(pace_.Look(now_).drags);
+  SyncFor(seconds(19), milliseconds(10), milliseconds(250));
+  EXPECT_TRUE(pace_.IsSuspect(now_));
+  EXPECT_EQ(pace_.Look(now_).usual_sync, milliseconds(400));
+  SyncFor(seconds(4), milliseconds(10), milliseconds(250));
+  EXPECT_FALSE(pace_.Look(now_).drags || pace_.IsSuspect(now_));
+  EXPECT_EQ(pace_.Look(now_).usual_sync, milliseconds(10));
+}
+
 }  // namespace
 }  // namespace catamaran::broker

@@ -115,17 +115,35 @@ TEST_F(NodeOldReadsTest, TheLogDoesNotOutgrowAWaitingReader) {
   ASSERT_TRUE(AwaitAnswers());
 }
 
-TEST_F(NodeOldReadsTest, ATurnThatHasComeBetweenTwoWritesIsNotMissed) {
-  WriteAndRead();
-  ASSERT_EQ(StartReads(0), kReaders);
-  const int64_t begun = broker_.counters().Get(Counter::kFetchFromDisk);
-  const MonotonicTime turn = broker_.node_host.clock().Now() + kOldReadWaitMax / 2;
-  ASSERT_TRUE(broker_.Produce("history", std::string(256 << 10, 'x')).ok());
-  broker_.world.RunFor(turn - broker_.node_host.clock().Now());
-  ASSERT_EQ(broker_.counters().Get(Counter::kFetchFromDisk), begun);
-  ASSERT_TRUE(broker_.Produce("history", "x").ok());
-  EXPECT_EQ(broker_.counters().Get(Counter::kFetchFromDisk), begun + kReaders);
-  ASSERT_TRUE(AwaitAnswers());
+// Each write is larger than four reads, and the pace alone would allow two reads a second.
+TEST_F(NodeOldReadsTest, ManyReadersWithSmallReadsGainOnTheWriter) {
+  constexpr int kWrites = 10;
+  const std::string value(30'000, 'x');
+  ASSERT_TRUE(broker_.DeleteTopic("history", true).ok() && broker_.CreateTopic("history").ok());
+  for (int i = 0; i < 700; ++i) ASSERT_TRUE(broker_.Produce("history", value).ok());
+  ASSERT_TRUE(broker_.Stop());
+  broker_.Kill();
+  ASSERT_TRUE(broker_.Start().ok());
+  broker_.node().replicas().SetOldReadsPercent(1);
+  std::vector<Offset> places(kReaders, Offset(0));
+  const std::function<void(size_t)> read_on = [&](size_t reader) {
+    ReadCommand command{.offset = places[reader], .bytes_max = 32 << 10};
+    command.reply = [&, reader](const absl::Status& status, const ReadOutcome& outcome) {
+      if (!status.ok()) return;
+      places[reader] = outcome.data.next_offset;
+      read_on(reader);
+    };
+    shard().Read(history(), std::move(command));
+  };
+  ASSERT_TRUE(broker_.Produce("live", "x").ok());
+  for (size_t reader = 0; reader < kReaders; ++reader) read_on(reader);
+  for (int i = 0; i < kWrites; ++i) {
+    ASSERT_TRUE(broker_.Produce("history", std::string(5 * value.size(), 'x')).ok());
+    broker_.world.RunFor(std::chrono::milliseconds(50));
+  }
+  EXPECT_GT(broker_.counters().Get(Counter::kFetchDelayed), 0);
+  for (const Offset place : places) EXPECT_GE(place, Offset(kWrites * 5 * 3 / 2));
+  ASSERT_TRUE(broker_.Stop());
 }
 
 TEST_F(NodeOldReadsTest, AStopRefusesTheWaitingOnes) {

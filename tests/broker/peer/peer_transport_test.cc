@@ -288,5 +288,22 @@ TEST_F(PeerTransportTest, BulkDataDoesNotDelayAnotherConnection) {
   EXPECT_LT(times[times.size() * 99 / 100], kP99Max);
 }
 
+TEST_F(PeerTransportTest, HundredsOpenInTurnsBesideAnAddressThatIsSilent) {
+  constexpr int kCount = 100;
+  options_.connect_timeout = std::chrono::hours(1);
+  options_.handshake_threads = 3;
+  Start();
+  const std::string silent = FreeEndpoint();
+  const int fd = ListenAndIgnore(silent);
+  bool is_opening = false;
+  for (int i = 0; i < kCount; ++i) {
+    Connect(silent, [&](PeerSide& side) { is_opening = side.connection->is_opening(); });
+    Connect(endpoint_);
+  }
+  EXPECT_TRUE(accepted_.WaitFor(kCount));
+  EXPECT_TRUE(is_opening);
+  close(fd);
+}
+
 }  // namespace
 }  // namespace catamaran::broker

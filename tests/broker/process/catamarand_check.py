@@ -125,6 +125,12 @@ class CatamarandTest(unittest.TestCase):
         self.assertEqual(broker.stop(), 0)
         self.assertRegex(broker.log(), "warning .*open_files_limit_low: .* is 1200. .* 200 replicas")
 
+    def test_limits_beyond_the_memory_are_logged(self):
+        broker = self.start("--limits.inflight_bytes=64GiB", "--tier.cache_bytes=1024GiB",
+                            "--limits.memory_bytes=65536GiB")
+        self.assertEqual(broker.stop(), 0)
+        self.assertRegex(broker.log(), r"warning .*memory_too_small: .* can take \d+ MiB")
+
     def test_signals_that_come_together_are_one_wish(self):
         broker = self.start()
         # As timeout(1) does: to the process, and at once again to its group.

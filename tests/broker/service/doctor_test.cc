@@ -83,6 +83,12 @@ TEST_F(DoctorTest, FencedAndDrainingBrokers) {
                                                  HasSubstr("broker 3: warning: draining")));
 }
 
+TEST_F(DoctorTest, ABrokerThatIsBeingDecommissionedIsNotTakenForADrainingOne) {
+  Brokers(4);
+  Run(metadata::DecommissionBrokerCommand{BrokerId(4)});
+  EXPECT_THAT(Found("broker-state"), ElementsAre(HasSubstr("broker 4: warning: decommissioning")));
+}
+
 TEST_F(DoctorTest, NoLeader) {
   Brokers(3);
   quorum_ = absl::UnavailableError("There is no leader.");

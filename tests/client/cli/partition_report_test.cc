@@ -57,7 +57,7 @@ TEST(PartitionReport, ShowsAPlan) {
   EXPECT_THAT(AddedBy(copies.assignment), ElementsAre(BrokerId(3)));
   const std::vector<PlannedMove> plan = {copies, Move(one, turned, 0)};
   EXPECT_THAT(DescribeMoves(plan), HasSubstr("1 partition, 1"));
-  EXPECT_THAT(DescribeMoves(plan), HasSubstr("to copy, and 1 that need no copying"));
+  EXPECT_THAT(DescribeMoves(plan), HasSubstr("to copy, and 1 without copying"));
   EXPECT_THAT(DescribeMoves({Move(one, two, std::nullopt)}), HasSubstr("at least"));
   EXPECT_THAT(DescribeMoves({plan[1]}), HasSubstr("nothing to copy"));
   const Report would = MoveReport(MoveOutcome::kWould, plan);

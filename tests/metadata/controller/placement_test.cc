@@ -110,29 +110,27 @@ void CheckLists(const Cluster& cluster, const Placed& placed) {
   }
 }
 
-// Nothing can be moved from one broker to another that would level them, without breaking an
-// earlier rule or the limit of what one gets.
+// No broker has two of the new replicas more than another, unless the racks force that. Within a
+// rack, the less loaded ones have the rest.
 void CheckReplicasAreLevel(const Cluster& cluster, Placed& placed) {
   const std::map<std::string, RackRule> racks = RackRules(cluster);
   std::map<std::string, int64_t> taken;
   for (const BrokerLoad& broker : cluster.brokers) {
     taken[RackOf(broker)] += placed.replicas[broker.id];
   }
-  const int64_t share = kShareOfNewMax * EvenShare(cluster.factor * cluster.count, cluster);
   for (const BrokerLoad& high : cluster.brokers) {
-    if (placed.replicas[high.id] == 0) continue;
     for (const BrokerLoad& low : cluster.brokers) {
-      const int64_t difference =
-          (high.replicas + placed.replicas[high.id]) - (low.replicas + placed.replicas[low.id]);
+      const int64_t difference = placed.replicas[high.id] - placed.replicas[low.id];
+      if (difference == 1 && RackOf(high) == RackOf(low)) {
+        EXPECT_LE(high.replicas, low.replicas) << "rule 3: broker " << high.id.value();
+      }
       if (difference < 2) continue;
-      const int64_t held = placed.replicas[low.id];
-      const bool filled = held == cluster.count || held >= share;
       const std::string from = RackOf(high);
       const std::string to = RackOf(low);
       const bool racks_forbid = from != to && (taken[from] == racks.at(from).low * cluster.count ||
                                                taken[to] == racks.at(to).high * cluster.count);
-      EXPECT_TRUE(filled || racks_forbid) << "rule 3: broker " << high.id.value() << " is "
-                                          << difference << " above " << low.id.value();
+      EXPECT_TRUE(racks_forbid) << "rule 3: broker " << high.id.value() << " is " << difference
+                                << " above " << low.id.value();
     }
   }
 }
@@ -242,10 +240,10 @@ TEST(PlacementProperty, ABrokerThatJoinedIsntFlooded) {
   for (size_t i = 0; i < 3; ++i) cluster.brokers[i].replicas = 10'000;
   for (size_t i = 0; i < 3; ++i) cluster.brokers[i].leaders = 3'333;
   Placed placed(cluster, 1);
-  EXPECT_EQ(placed.replicas[BrokerId(3)], 100);
+  EXPECT_EQ(placed.replicas[BrokerId(3)], 75);
   EXPECT_EQ(placed.leaders[BrokerId(3)], 50);
   cluster.factor = 1;
-  EXPECT_EQ(Placed(cluster, 2).replicas[BrokerId(3)], 50);
+  EXPECT_EQ(Placed(cluster, 2).replicas[BrokerId(3)], 25);
   // Small topics level it in time: each is its own command.
   cluster.count = 1;
   EXPECT_EQ(Placed(cluster, 3).leaders[BrokerId(3)], 1);

@@ -219,5 +219,28 @@ TEST_F(SlowDisksTest, ARestartEndsTheMark) {
   EXPECT_FALSE(machine_.image()->brokers().at(BrokerId(2)).slow_disk);
 }
 
+TEST_F(SlowDisksTest, ADiskThatDragsIsSlowOnlyBesideQuickerOnes) {
+  Brokers(3);
+  reports_[BrokerId(2)] = {.pace = DiskPace::kBusy, .usual_sync = milliseconds(400), .drags = true};
+  const auto others_take = [this](int64_t ms) {
+    reports_[BrokerId(1)].usual_sync = reports_[BrokerId(3)].usual_sync = milliseconds(ms);
+  };
+  EXPECT_THAT(Find(), ElementsAre()) << "the others don't know theirs";
+  others_take(60);
+  EXPECT_THAT(Find(), ElementsAre());
+  others_take(50);
+  Mark();
+  others_take(100);
+  EXPECT_THAT(Find(), ElementsAre(2));
+  others_take(110);
+  EXPECT_THAT(Find(), ElementsAre());
+  others_take(1);
+  reports_[BrokerId(3)].drags = true;
+  EXPECT_THAT(Find(), ElementsAre()) << "most brokers are busy, and one is idle";
+  reports_[BrokerId(3)].drags = false;
+  reports_[BrokerId(2)].drags = false;
+  EXPECT_THAT(Find(), ElementsAre());
+}
+
 }  // namespace
 }  // namespace catamaran::metadata

@@ -16,6 +16,18 @@ TEST(OffsetMapTest, HashesAsSipHashDoes) {
             (KeyHash{0x44af996bd8c187da, 0x45fc229b11597634}));
 }
 
+TEST(OffsetMapTest, TakesMemoryForItsKeysAndGivesBackTheRestOfItsShare) {
+  std::vector<std::unique_ptr<OffsetMap>> maps;
+  for (int run = 0; run < 10; ++run) {
+    OffsetMap& map = *maps.emplace_back(OffsetMap::Make(100'000'000));
+    const auto key = [](int i) { return HashKey({}, std::to_string(i)); };
+    for (int i = 0; i < 10'000; ++i) ASSERT_TRUE(map.Put(key(i % 5'000), Offset(i)));
+    for (int i = 0; i < 5'000; ++i) ASSERT_EQ(map.Find(key(i)), Offset(5'000 + i));
+    EXPECT_LE(map.memory_bytes(), 1u << 20);
+    map.EndPuts();
+  }
+}
+
 TEST(OffsetMapTest, IsBounded) {
   SetOffsetMapBytesMax(24 * 100);
   auto map = OffsetMap::Make(1'000'000);
@@ -27,8 +39,10 @@ TEST(OffsetMapTest, IsBounded) {
   EXPECT_EQ(map->Find({0, 1}), Offset(500));
   EXPECT_LT(map->Find({0, 2}), Offset(0));
   auto second = OffsetMap::Make(1'000'000);
-  EXPECT_NE(second, nullptr);
+  auto third = OffsetMap::Make(1'000'000);
+  EXPECT_TRUE(second != nullptr && third != nullptr);
   EXPECT_EQ(OffsetMap::Make(1'000'000), nullptr) << "all together are bounded, too";
+  EXPECT_NE(OffsetMap::Make(6), nullptr) << "but large runs leave room for small ones";
   second.reset();
   EXPECT_NE(OffsetMap::Make(1'000'000), nullptr);
   SetOffsetMapBytesMax(kOffsetMapBytesDefault);

@@ -104,6 +104,8 @@ void ClusterApi::GetClusterInfo(const CallContext& call, v1::GetClusterInfoReque
   response.set_revision(image->revision().value());
   response.set_version(context_->version);
   response.set_grpc_version(versions::GrpcVersion());
+  if (context_->authorizer->May(call.caller, Operation::kDescribe, kTheCluster))
+    response.set_sizing(context_->sizing);
   response.mutable_limits()->set_request_bytes_max(
       static_cast<int64_t>(context_->limits.request_bytes_max));
   response.mutable_limits()->set_batch_bytes_max(metadata::kMaxMessageBytesLimit);

@@ -60,9 +60,12 @@ void PartitionApi::PlanRebalance(const CallContext& call, v1::PlanRebalanceReque
 
 void PartitionApi::ListReplicaSizes(const CallContext& call, v1::ListReplicaSizesRequest request,
                                     Reply<v1::ListReplicaSizesResponse> reply) {
-  const auto fill = [self = context_->self, of_trash = request.deleted()](
-                        const ReplicaSizes& sizes, v1::ListReplicaSizesResponse* response) {
+  const auto fill = [self = context_->self, space = context_->replicas->free_space(),
+                     of_trash = request.deleted()](const ReplicaSizes& sizes,
+                                                   v1::ListReplicaSizesResponse* response) {
     response->set_broker_id(self.value());
+    response->set_disk_total_bytes(static_cast<int64_t>(space.total_bytes));
+    response->set_disk_free_bytes(static_cast<int64_t>(space.free_bytes));
     for (const ReplicaSize& replica : sizes) {
       if (replica.bytes == 0) continue;
       v1::ReplicaSize* out = response->add_replicas();

@@ -46,9 +46,10 @@ class BrokerDecommission : public AdminCommand {
             Cat("Broker ", broker_.value(), " stays in the cluster: its removal was canceled."));
       }
       if (Pause(deadline, LeavingProgress(*now))) continue;
-      return NotFinished("BROKER_NOT_REMOVED", *wait_, ". " + LeavingProgress(*now),
-                         "The removal continues in the background. 'catamaran partition describe "
-                         "--moving' shows its progress.");
+      return NotFinished(
+          "BROKER_NOT_REMOVED", *wait_, ". " + LeavingProgress(*now),
+          "The removal continues in the background. 'catamaran partition describe "
+          "--moving' shows its progress, and 'catamaran cluster health' what holds it up.");
     }
   }
 

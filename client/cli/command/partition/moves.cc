@@ -114,16 +114,29 @@ Outcome MoveCommand::Carry(const std::vector<PlannedMove>& moves, bool replaces)
   return Show(MoveReport(MoveOutcome::kArrived, moves));
 }
 
-Outcome MoveCommand::Cancel(const PartitionFilter& wanted) {
+absl::StatusOr<std::vector<PlannedMove>> MoveCommand::Running(const PartitionFilter& wanted) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto topics, admin_->ListTopics(/*include_internal=*/true));
   std::vector<PlannedMove> moves;
-  std::vector<PartitionAssignment> assignments;
   for (const auto& [topic, partition, bytes] : Place(topics, {}, wanted)) {
     if (!Moves(partition)) continue;
     const client::TopicPartition name{topic, partition.partition};
-    assignments.push_back({name, {}});
     moves.push_back({{name, partition.target_replicas, std::nullopt, partition.replicas}});
   }
+  return moves;
+}
+
+absl::Status MoveCommand::AwaitEarlierMoves() {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto moves,
+                             Running([](const auto&, const auto&) { return true; }));
+  if (moves.empty()) return absl::OkStatus();
+  console_->Note(Cat("Still being moved: ", Plural(std::ssize(moves), "partition"), "."));
+  return wait_.has_value() && !dry_run_ ? AwaitArrival(moves) : absl::OkStatus();
+}
+
+Outcome MoveCommand::Cancel(const PartitionFilter& wanted) {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto moves, Running(wanted));
+  std::vector<PartitionAssignment> assignments;
+  for (const PlannedMove& move : moves) assignments.push_back({move.assignment.partition, {}});
   if (!moves.empty())
     CATAMARAN_RETURN_IF_ERROR(admin_->ReassignPartitions(assignments, dry_run_).status());
   return Show(MoveReport(dry_run_ ? MoveOutcome::kWouldCancel : MoveOutcome::kCancelled, moves));

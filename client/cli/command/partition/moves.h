@@ -27,12 +27,15 @@ class MoveCommand : public AdminCommand {
       std::vector<client::PartitionAssignment> assignments);
   // Starts the moves and shows the result. `replaces`: also replaces moves that are in progress.
   Outcome Carry(const std::vector<PlannedMove>& moves, bool replaces);
+  // Says how many partitions are being moved, and waits for them with --wait.
+  absl::Status AwaitEarlierMoves();
   // Cancels the moves of all partitions that `wanted` accepts.
   Outcome Cancel(const PartitionFilter& wanted);
 
   bool cancel_ = false;
 
  private:
+  absl::StatusOr<std::vector<PlannedMove>> Running(const PartitionFilter& wanted);
   // Polls until none of the partitions is being moved.
   absl::Status AwaitArrival(const std::vector<PlannedMove>& moves);
 

@@ -5,8 +5,8 @@ namespace catamaran::cli {
 class PartitionRebalance : public MoveCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Distribute replicas and leaders evenly over brokers and racks, with few moves. Shows the "
-        "moves and asks for confirmation",
+        "Spread each topic, the bytes and the leaders evenly over brokers and racks, with few "
+        "moves. Leaves 15 % of each disk free. Shows the moves and asks for confirmation",
         "  catamaran partition rebalance --dry-run\n"
         "  catamaran partition rebalance --max 10 --yes --wait\n"
         "  catamaran partition rebalance --cancel");
@@ -21,11 +21,24 @@ class PartitionRebalance : public MoveCommand {
     if (cancel_) return Cancel([](const auto&, const auto&) { return true; });
     CATAMARAN_ASSIGN_OR_RETURN(auto plan, admin_->PlanRebalance(copies_max_));
     CATAMARAN_ASSIGN_OR_RETURN(const auto moves, Measure(std::move(plan)));
+    NoteBrokersLeftOut();
+    if (moves.empty()) CATAMARAN_RETURN_IF_ERROR(AwaitEarlierMoves());
     if (!moves.empty() && asks()) {
       console_->Note(MoveReport(MoveOutcome::kWould, moves).table);
       CATAMARAN_RETURN_IF_ERROR(Confirm(Cat("Move ", DescribeMoves(moves), "?")));
     }
     return Carry(moves, /*replaces=*/false);
+  }
+
+  void NoteBrokersLeftOut() {
+    const auto cluster = admin_->DescribeCluster();
+    if (!cluster.ok()) return;
+    for (const client::BrokerDescription& broker : cluster->brokers) {
+      if (broker.state == client::BrokerState::kRunning || broker.decommissioning) continue;
+      const bool is_fenced = broker.state == client::BrokerState::kFenced;
+      console_->Note(Cat("Broker ", broker.broker_id.value(), " gets no replicas, since it is ",
+                         is_fenced ? "fenced." : "draining."));
+    }
   }
 
   static constexpr int32_t kMovesMax = 10'000;

@@ -1697,6 +1697,8 @@ HEALTH_FINDING_KIND_MIRROR_STOPPED: int
 HEALTH_FINDING_KIND_MIRROR_BEHIND: int
 HEALTH_FINDING_KIND_MIRROR_DIFFERS: int
 HEALTH_FINDING_KIND_SETTINGS_DIFFER: int
+HEALTH_FINDING_KIND_DATA_SKEWED: int
+HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -1770,6 +1772,7 @@ class GetClusterInfoResponse(Message):
     def limits(self) -> Limits: ...
     feature_level: int
     grpc_version: str
+    sizing: str
     def __init__(
         self,
         *,
@@ -1784,6 +1787,7 @@ class GetClusterInfoResponse(Message):
         limits: Limits | None = ...,
         feature_level: int | None = ...,
         grpc_version: str | None = ...,
+        sizing: str | None = ...,
     ) -> None: ...
 
 class Limits(Message):
@@ -3326,11 +3330,15 @@ class ListReplicaSizesResponse(Message):
     broker_id: int
     @property
     def replicas(self) -> RepeatedCompositeFieldContainer[ReplicaSize]: ...
+    disk_total_bytes: int
+    disk_free_bytes: int
     def __init__(
         self,
         *,
         broker_id: int | None = ...,
         replicas: Iterable[ReplicaSize] | None = ...,
+        disk_total_bytes: int | None = ...,
+        disk_free_bytes: int | None = ...,
     ) -> None: ...
 
 class ReplicaSize(Message):

@@ -11,9 +11,13 @@ class OldReadPaceTest : public testing::Test {
  protected:
   static constexpr int64_t kRead = 2'000'000;
 
-  OldReadPaceTest() { pace_.OnWrite(now_, 1); }
+  OldReadPaceTest() {
+    pace_.OnWrite(now_, 1);
+    pace_.OnSuffering(now_);
+  }
   // It takes 10 ms, with its sending. Returns how long the next one waits.
   int64_t Read() {
+    pace_.OnReadBegun();
     pace_.OnRead(now_, milliseconds(9), kRead);
     return WaitMs();
   }
@@ -57,6 +61,25 @@ TEST_F(OldReadPaceTest, EarlierWritesAllowOnlyAShortBurst) {
   int at_once = 0;
   while (Read() == 0) ++at_once;
   EXPECT_EQ(at_once, kOldReadCreditMax / kRead + 1);
+}
+
+TEST_F(OldReadPaceTest, NothingWaitsForWritesThatDoNotSuffer) {
+  now_ = now_ + kSufferingLasts;
+  pace_.OnWrite(now_, 1);
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(Read(), 0);
+  pace_.OnSuffering(now_);
+  EXPECT_GT(Read(), 0);
+}
+
+TEST(WriteStrainTest, OnlyWorkThatIsSlowerBesideReadsSuffers) {
+  WriteStrain strain;
+  EXPECT_TRUE(strain.Add(milliseconds(4), false)) << "the usual time isn't known yet";
+  for (int i = 0; i < 100; ++i) strain.Add(milliseconds(4), false);
+  for (int i = 0; i < 100; ++i) EXPECT_FALSE(strain.Add(milliseconds(3 + i % 3), true));
+  EXPECT_TRUE(strain.Add(milliseconds(12), true));
+  // The disk gets slower for another reason.
+  for (int i = 0; i < 200; ++i) EXPECT_FALSE(strain.Add(milliseconds(12), false));
+  for (int i = 0; i < 100; ++i) EXPECT_FALSE(strain.Add(milliseconds(12), true));
 }
 
 }  // namespace

@@ -136,6 +136,17 @@ TEST_F(KafkaRecordsTest, AFetchWithoutMemoryGetsItsRecordsLater) {
   EXPECT_GT(Fetch({}).records->parts.at(0).size(), 40'000u);
 }
 
+TEST_F(KafkaRecordsTest, AFetchOfManyPartitionsWithoutMemoryKeepsItsConnection) {
+  Connect(/*inflight_bytes_max=*/100'000);
+  Produce(Batch(std::vector<int64_t>(5'000, 1)));
+  const StreamCredit other = client_->admission->Account("other", 90'000, Work::kReading);
+  std::vector<FetchRequest::Partition> asked;
+  for (int32_t index = 0; index < 1'000; ++index) asked.push_back({.partition = index});
+  const FetchResponse answer = Ask(FetchRequest{.topics = {{"", topic_id_, asked}}});
+  EXPECT_EQ(answer.responses.at(0).partitions.size(), 1'000u);
+  EXPECT_EQ(client_->warning, "");
+}
+
 TEST_F(KafkaRecordsTest, WithoutAcksTheLastRequestIsStoredThoughTheClientHasLeft) {
   for (int i = 0; i < 100; ++i) Send(Producing(Batch({1}), 0, 0));
   client_->session->OnClosed("");
