@@ -108,9 +108,11 @@ void ReplicaManager::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   auto on_listed = [listed, scrubbed, scrub = scrub_, shards = shards_,
                     all_open = std::move(ready)]() mutable {
     if (!listed->ok()) return all_open(listed->status());
-    // A round would pass over logs that are still opening.
-    auto then = [scrubbed, scrub, done = std::move(all_open)](absl::Status status) mutable {
-      scrub->Start(*scrubbed);
+    // A round would pass over logs that are still opening. The shards keep this task until then,
+    // so it must not keep them.
+    auto then = [scrubbed, weak = std::weak_ptr(scrub),
+                 done = std::move(all_open)](absl::Status status) mutable {
+      if (const auto rounds = weak.lock()) rounds->Start(*scrubbed);
       done(std::move(status));
     };
     auto directories = std::make_shared<std::vector<std::string>>();
