@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
+#include "storage/segment/bind_reader.h"
 #include "storage/segment/binding.h"
 #include "storage/segment/remains.h"
 #include "storage/segment/stored_batches.h"
@@ -116,6 +117,40 @@ void KeepMatching(Filling& filling, const LogKey& key, SegmentFiles& files, cons
   filling.batches.resize(kept);
 }
 
+// Which of two files is another log's. It's the bind file if that refutes a batch of the hole which
+// another replica has, too: the first one of its `run`.
+absl::StatusOr<bool> HasForeignBinds(const LogHole& hole, SegmentFiles& files,
+                                     const TopicPartitionId& partition, std::string_view run) {
+  const auto sent = ParseBatchHeader(run);
+  if (!hole.has_foreign_file || !hole.ordinal.has_value() || !sent.ok()) return false;
+  FileWindow log(files.log, hole.position + hole.bytes);
+  uint64_t position = hole.position;
+  uint64_t ordinal = *hole.ordinal;
+  for (;; ++ordinal) {
+    const auto header = ParseBatchHeader(log.At(position, kBatchHeaderBytes).value_or(""));
+    if (!header.ok()) return false;
+    if (header->base_offset >= sent->base_offset) break;
+    position += header->size_bytes();
+  }
+  const std::string_view batch = run.substr(0, sent->size_bytes());
+  if (log.At(position, sent->size_bytes()).value_or("") != batch) return false;
+  CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, BindReader(files.bind).At(ordinal));
+  return IsEntryOfAnother(entry, partition, *sent);
+}
+
+absl::Status EraseBinds(const LogHole& hole, PooledFile& file) {
+  BindReader binds(file);
+  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t count, binds.Count());
+  uint64_t end = *hole.ordinal;
+  for (; end < count; ++end) {
+    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, binds.At(end));
+    if (entry.base_offset >= hole.to) break;
+  }
+  const std::string blank((end - *hole.ordinal) * kBindEntryBytes, '\0');
+  CATAMARAN_RETURN_IF_ERROR(file.WriteAt(*hole.ordinal * kBindEntryBytes, blank));
+  return file.SyncData();
+}
+
 bool StartsLog(const LogHole& hole, Offset log_start) {
   return hole.from == log_start && hole.position == 0 && hole.ends_segment;
 }
@@ -177,6 +212,14 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
 absl::Status MaintenanceJob::State::RunFillHole() {
   Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start), hole_epochs);
   std::shared_ptr<SegmentFiles> files = to_sync.front();
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const bool has_foreign_binds,
+      HasForeignBinds(hole, *files, identity.partition, batches.empty() ? "" : batches[0].view()));
+  if (has_foreign_binds) {  // they have refuted the batches, and given the hole wrong epochs
+    CATAMARAN_RETURN_IF_ERROR(EraseBinds(hole, files->bind));
+    hole.from = hole.to;  // the reload finds what is still missing
+    return absl::OkStatus();
+  }
   if (must_be_proven && !EndsBound(batches, hole, identity.partition)) {
     KeepMatching(filling, key, *files, hole);
   }

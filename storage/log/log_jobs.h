@@ -139,6 +139,8 @@ struct LogHole {
   Offset bound_before{0};     // bind entries name the epochs of its batches that begin before it
   bool is_named = false;      // the log's history names the epochs of all its batches
   std::vector<uint32_t> bindings = {};  // otherwise: those of its bind entries, sorted
+  // Its segment or its bind file is another log's. Only another replica can show which.
+  bool has_foreign_file = false;
 };
 inline constexpr size_t kLogHolesMax = 1'000;
 

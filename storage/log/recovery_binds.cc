@@ -6,6 +6,23 @@
 #include "storage/log/loader.h"
 
 namespace catamaran::storage {
+namespace {
+
+// The hole begins with a whole batch, and has the entry of another one of the same epoch. No leader
+// writes both.
+bool HasForeignFile(const LogHole& hole, PooledFile& file, const BindEntry& entry,
+                    const TopicPartitionId& partition) {
+  FileWindow log(file, hole.position + hole.bytes);
+  const auto header = ParseBatchHeader(log.At(hole.position, kBatchHeaderBytes).value_or(""));
+  if (!header.ok() || header->leader_epoch != entry.leader_epoch ||
+      !IsEntryOfAnother(entry, partition, *header)) {
+    return false;
+  }
+  const std::string_view batch = log.At(hole.position, header->size_bytes()).value_or("");
+  return batch.size() == header->size_bytes() && BatchCrcMatches(batch);
+}
+
+}  // namespace
 
 absl::StatusOr<Loader::SegmentBinds> Loader::ReadBinds(const Segment& segment) {
   SegmentBinds binds{.from_ordinal = segment.batches, .are_needed = !state_.key.seals()};
@@ -23,6 +40,9 @@ absl::StatusOr<Loader::SegmentBinds> Loader::ReadBinds(const Segment& segment) {
 // The hole keeps the entries that it has, so that the later ones stay in their places.
 void Loader::BindHole(LogHole& hole, SegmentBinds& binds) {
   const size_t first = state_.segments.back().batches - binds.from_ordinal;
+  hole.has_foreign_file = !hole.is_named && first < binds.old.size() &&
+                          HasForeignFile(hole, state_.segments.back().files->log, binds.old[first],
+                                         identity_.partition);
   size_t last = first;
   for (size_t i = first; i < binds.old.size() && binds.old[i].base_offset < hole.to; ++i) last = i;
   for (size_t i = first; i <= last; ++i) {

@@ -1,7 +1,6 @@
 #include "storage/log/recovery_scan.h"
 
 #include <algorithm>
-#include <bit>
 #include <span>
 #include <utility>
 
@@ -11,13 +10,6 @@
 
 namespace catamaran::storage {
 namespace {
-
-// Whether a write of this batch's entry over zeros has ended before or within its binding.
-bool IsTornEntryOf(const BindEntry& entry, const TopicPartitionId& partition,
-                   const BatchHeader& header) {
-  const uint64_t difference = entry.binding ^ MakeBindEntry(partition, header, Offset(0)).binding;
-  return difference >> (std::countr_zero(entry.binding) / 8 * 8) == 0;
-}
 
 // Adds the stretches of one segment to a scan.
 class SegmentScan {

@@ -13,6 +13,12 @@ bool Binds(const BindEntry& entry, const TopicPartitionId& partition, const Batc
   return std::popcount(entry.binding ^ binding) <= 1;
 }
 
+bool IsTornEntryOf(const BindEntry& entry, const TopicPartitionId& partition,
+                   const BatchHeader& header) {
+  const uint64_t difference = entry.binding ^ MakeBindEntry(partition, header, Offset(0)).binding;
+  return difference >> (std::countr_zero(entry.binding) / 8 * 8) == 0;
+}
+
 absl::StatusOr<BindEntry> BindReader::At(uint64_t ordinal) {
   const uint64_t skipped = ordinal % kEntriesPerRead * kBindEntryBytes;
   CATAMARAN_ASSIGN_OR_RETURN(

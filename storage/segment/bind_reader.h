@@ -14,6 +14,9 @@ namespace catamaran::storage {
 // times.
 bool Binds(const BindEntry& entry, const TopicPartitionId& partition, const BatchHeader& header,
            LeaderEpoch epoch);
+// Whether a write of this batch's entry over zeros has ended before or within its binding.
+bool IsTornEntryOf(const BindEntry& entry, const TopicPartitionId& partition,
+                   const BatchHeader& header);
 // Such an entry never reached the disk, or was zeroed. It says nothing about its batch.
 inline bool IsBlank(const BindEntry& entry) {
   return entry.binding == 0 && entry.leader_epoch == LeaderEpoch(0);
@@ -22,6 +25,13 @@ inline bool IsBlank(const BindEntry& entry) {
 inline bool IsEntryFor(Offset offset, const BindEntry& entry) {
   return !IsBlank(entry) && entry.base_offset == offset && entry.synced_end >= Offset(0) &&
          entry.synced_end <= offset;
+}
+
+// Whether it's the whole entry of a different batch at this one's offset.
+inline bool IsEntryOfAnother(const BindEntry& entry, const TopicPartitionId& partition,
+                             const BatchHeader& header) {
+  return IsEntryFor(header.base_offset, entry) && !IsTornEntryOf(entry, partition, header) &&
+         !Binds(entry, partition, header, header.leader_epoch);
 }
 
 // Blocking. One owner; the file must outlive it. Errors are those of FileWindow.

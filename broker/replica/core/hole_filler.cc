@@ -82,15 +82,16 @@ bool HoleFiller::Advance() {
 BatchRequest HoleFiller::RequestFor(const storage::LogHole& hole) const {
   using Need = BatchRequest::Need;
   const storage::PartitionLog& log = *replica_.log;
+  const Offset from = std::max(hole.from, log.log_start());
   const auto end_of = [&](LeaderEpoch epoch) {
     const Offset next = log.EndOfEpoch(epoch).start_offset;
-    return LogMark{epoch, next > hole.from ? std::min(next, hole.to) : hole.to};
+    return LogMark{epoch, next > from ? std::min(next, hole.to) : hole.to};
   };
   if (hole.is_named && hole.from >= log.log_start()) {
     return {.from = hole.from, .mark = end_of(log.EpochAt(hole.from)), .need = Need::kAnyForm};
   }
   // No replica has deleted batches. The later ones might not fit then, but still tell their epochs.
-  BatchRequest request{.from = std::max(hole.from, log.log_start()), .mark = hole.next};
+  BatchRequest request{.from = from, .mark = hole.next};
   request.need = replica_.leading() ? Need::kCommitted : Need::kAnyForm;
   if (filling_->refused.has_value()) {
     request.mark = end_of(filling_->guesses.back().epoch);
