@@ -41,6 +41,7 @@ class Scripts {
          Hurt(0, ".log: zeros, batch", 2), Hurt(1, ".log: cut, last byte", -1),
          Hurt(2, ".log: cut, last byte", -1), kStartAll});
     AddForeignFilesOfOtherSizes();
+    AddForeignBindFiles();
     return std::move(stories_);
   }
 
@@ -115,13 +116,6 @@ class Scripts {
          Hurt(0, ".log: cut, last byte", -1), Hurt(1, ".log: cut, last byte", -1),
          Hurt(2, ".log: zeros, two batches", 1), Hurt(0, "high-watermarks: missing"),
          Hurt(1, "high-watermarks: missing"), Hurt(2, "high-watermarks: missing"), kStartAll});
-    // Both candidates have a former topic's bind file, in which epoch 1 begins earlier. Only the
-    // former leader can show that their batches are right, also if the first of them is deleted.
-    for (const int percent : {0, 40, 70}) {
-      Add({kWrite, kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill),
-           Hurt(1, ".bind: foreign file"), Hurt(2, ".bind: foreign file"),
-           step::DeleteRecords{0, percent}, kWrite, Kill(kBroker1 | kBroker2), kStartAll});
-    }
     // The journal puts the later batches back into a former topic's segment.
     Setting small = With(&Setting::uses_journal);
     small.batches_per_segment = 4;
@@ -187,6 +181,16 @@ class Scripts {
                  {kWrite, kUntilCheckpoint, step::DeleteRecords{0, 80}, Kill(kBroker1),
                   StopAhead(kBroker0 | kBroker2), Hurt(0, ".bind: foreign file"), kStartAll});
     Add(steps);
+  }
+
+  // Both candidates have a former topic's bind file, in which epoch 1 begins earlier. Only the
+  // former leader can show that their batches are right, also if the first of them is deleted.
+  void AddForeignBindFiles() {
+    for (const int percent : {0, 40, 70}) {
+      Add({kWrite, kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill),
+           Hurt(1, ".bind: foreign file"), Hurt(2, ".bind: foreign file"),
+           step::DeleteRecords{0, percent}, kWrite, Kill(kBroker1 | kBroker2), kStartAll});
+    }
   }
 
   Setting setting_;
