@@ -117,25 +117,34 @@ void KeepMatching(Filling& filling, const LogKey& key, SegmentFiles& files, cons
   filling.batches.resize(kept);
 }
 
-// Which of two files is another log's. It's the bind file if that refutes a batch of the hole which
-// another replica has, too: the first one of its `run`.
+// Whether only the hole's bind file is another log's: another replica's `run` is in the hole, too,
+// and the entries refute it. If they have the offsets and epochs of the hole's batches, both files
+// can be those of a log that began like this one, and the entries do no harm.
 absl::StatusOr<bool> HasForeignBinds(const LogHole& hole, SegmentFiles& files,
                                      const TopicPartitionId& partition, std::string_view run) {
   const auto sent = ParseBatchHeader(run);
   if (!hole.has_foreign_file || !hole.ordinal.has_value() || !sent.ok()) return false;
-  FileWindow log(files.log, hole.position + hole.bytes);
-  uint64_t position = hole.position;
-  uint64_t ordinal = *hole.ordinal;
-  for (;; ++ordinal) {
+  const uint64_t end = hole.position + hole.bytes;
+  FileWindow log(files.log, end);
+  BindReader binds(files.bind);
+  bool refutes_run = false;
+  bool are_a_pair = true;
+  for (uint64_t position = hole.position, ordinal = *hole.ordinal; position < end; ++ordinal) {
     const auto header = ParseBatchHeader(log.At(position, kBatchHeaderBytes).value_or(""));
-    if (!header.ok()) return false;
-    if (header->base_offset >= sent->base_offset) break;
+    if (!header.ok()) break;
+    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, binds.At(ordinal));
+    if (IsBlank(entry)) break;
+    if (Binds(entry, partition, *header, entry.leader_epoch)) return false;
+    are_a_pair &=
+        entry.base_offset == header->base_offset && entry.leader_epoch == header->leader_epoch;
+    if (header->base_offset == sent->base_offset) {
+      const std::string_view within = run.substr(0, end - position);
+      refutes_run = !IsTornEntryOf(entry, partition, *header) &&
+                    log.At(position, within.size()).value_or("") == within;
+    }
     position += header->size_bytes();
   }
-  const std::string_view batch = run.substr(0, sent->size_bytes());
-  if (log.At(position, sent->size_bytes()).value_or("") != batch) return false;
-  CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, BindReader(files.bind).At(ordinal));
-  return IsEntryOfAnother(entry, partition, *sent);
+  return refutes_run && !are_a_pair;
 }
 
 absl::Status EraseBinds(const LogHole& hole, PooledFile& file) {

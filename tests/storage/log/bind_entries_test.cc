@@ -108,6 +108,34 @@ TEST(BindEntriesTest, AWrongOneDoesNotReopenAFilledHole) {
   }
 }
 
+TEST(BindEntriesTest, AnotherLogsFilesDoNotPassBecauseTheyBeginAlike) {
+  EqualBatches log(/*seed=*/1, 3);
+  const std::string first = log.h.ReadBatches(Offset(0)).value().front();
+  EqualBatches other(/*seed=*/2, 1);
+  ASSERT_TRUE(other.h.Append({.fill = 'x'}).ok());
+  const std::vector<std::string> theirs = other.h.ReadBatches(Offset(0)).value();
+  ASSERT_EQ(theirs[0], first);
+  std::string entries;
+  for (const std::string& batch : theirs) {
+    const BatchHeader header = ParseBatchHeader(batch).value();
+    AppendBindEntry(MakeBindEntry(TestPartition(4), header, Offset(0)), &entries);
+  }
+  ASSERT_TRUE(log.disk.Damage(log.log_path, 0, theirs[0] + theirs[1]));
+  ASSERT_TRUE(log.disk.Damage(log.bind_path, 0, entries));
+  log.h.Drop();
+  LogHarness replica{log.fs, {.opens_damaged = true, .keeps_behind_gaps = true}};
+  ASSERT_EQ(replica.Open(), absl::OkStatus());
+  ASSERT_TRUE(replica.log().holes().at(0).has_foreign_file);
+
+  MaintenanceJob job = replica.log().FillHole(0, {Buffer::Copy(first)}).value();
+  job.Run();
+  ASSERT_EQ(replica.log().FinishMaintenance(std::move(job)), absl::OkStatus());
+  replica.Drop();
+  ASSERT_EQ(replica.Open(), absl::OkStatus());
+  ASSERT_EQ(replica.log().holes().size(), 1u) << "the other log's batch has passed";
+  EXPECT_EQ(replica.log().holes()[0].from, Offset(1));
+}
+
 // The epoch 2 becomes 3, either in the first batch or in its entry.
 TEST(BindEntriesTest, OneWithAWrongBitInItsBindingStillTellsWhichEpochIsDamaged) {
   for (const bool is_in_batch : {true, false}) {

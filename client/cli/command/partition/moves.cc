@@ -78,7 +78,8 @@ absl::StatusOr<std::vector<PlannedMove>> MoveCommand::Measure(
   return moves;
 }
 
-absl::Status MoveCommand::AwaitArrival(const std::vector<PlannedMove>& moves) {
+absl::StatusOr<std::vector<TopicDescription>> MoveCommand::AwaitEnd(
+    const std::vector<PlannedMove>& moves) {
   std::set<client::TopicPartition> names;
   for (const PlannedMove& move : moves) names.insert(move.assignment.partition);
   const MonotonicTime deadline = DeadlineIn(wait_);
@@ -88,10 +89,7 @@ absl::Status MoveCommand::AwaitArrival(const std::vector<PlannedMove>& moves) {
     const auto moving = Place(topics, sizes, [&](const auto& topic, const auto& partition) {
       return Moves(partition) && names.contains({topic, partition.partition});
     });
-    if (moving.empty()) {
-      for (const PlannedMove& move : moves) CATAMARAN_RETURN_IF_ERROR(CheckArrived(topics, move));
-      return absl::OkStatus();
-    }
+    if (moving.empty()) return topics;
     const std::string progress = MoveProgress(moving, names.size());
     if (Pause(deadline, progress)) continue;
     return NotFinished("MOVE_NOT_DONE", *wait_, Cat(": ", progress, "."),
@@ -110,7 +108,8 @@ Outcome MoveCommand::Carry(const std::vector<PlannedMove>& moves, bool replaces)
     CATAMARAN_RETURN_IF_ERROR(admin_->ReassignPartitions(assignments, dry_run_).status());
   if (dry_run_) return Show(MoveReport(MoveOutcome::kWould, moves));
   if (!wait_.has_value() || moves.empty()) return Show(MoveReport(MoveOutcome::kBegun, moves));
-  CATAMARAN_RETURN_IF_ERROR(AwaitArrival(moves));
+  CATAMARAN_ASSIGN_OR_RETURN(const auto topics, AwaitEnd(moves));
+  for (const PlannedMove& move : moves) CATAMARAN_RETURN_IF_ERROR(CheckArrived(topics, move));
   return Show(MoveReport(MoveOutcome::kArrived, moves));
 }
 
@@ -125,12 +124,14 @@ absl::StatusOr<std::vector<PlannedMove>> MoveCommand::Running(const PartitionFil
   return moves;
 }
 
-absl::Status MoveCommand::AwaitEarlierMoves() {
+absl::StatusOr<bool> MoveCommand::AwaitEarlierMoves() {
   CATAMARAN_ASSIGN_OR_RETURN(const auto moves,
                              Running([](const auto&, const auto&) { return true; }));
-  if (moves.empty()) return absl::OkStatus();
+  if (moves.empty()) return false;
   console_->Note(Cat("Still being moved: ", Plural(std::ssize(moves), "partition"), "."));
-  return wait_.has_value() && !dry_run_ ? AwaitArrival(moves) : absl::OkStatus();
+  if (!wait_.has_value() || dry_run_) return false;
+  CATAMARAN_RETURN_IF_ERROR(AwaitEnd(moves).status());
+  return true;
 }
 
 Outcome MoveCommand::Cancel(const PartitionFilter& wanted) {

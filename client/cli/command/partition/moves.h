@@ -27,8 +27,8 @@ class MoveCommand : public AdminCommand {
       std::vector<client::PartitionAssignment> assignments);
   // Starts the moves and shows the result. `replaces`: also replaces moves that are in progress.
   Outcome Carry(const std::vector<PlannedMove>& moves, bool replaces);
-  // Says how many partitions are being moved, and waits for them with --wait.
-  absl::Status AwaitEarlierMoves();
+  // Says how many partitions are being moved, and waits for them with --wait. True: it has waited.
+  absl::StatusOr<bool> AwaitEarlierMoves();
   // Cancels the moves of all partitions that `wanted` accepts.
   Outcome Cancel(const PartitionFilter& wanted);
 
@@ -36,8 +36,9 @@ class MoveCommand : public AdminCommand {
 
  private:
   absl::StatusOr<std::vector<PlannedMove>> Running(const PartitionFilter& wanted);
-  // Polls until none of the partitions is being moved.
-  absl::Status AwaitArrival(const std::vector<PlannedMove>& moves);
+  // Polls until none of the partitions is being moved, and returns the topics of that moment.
+  absl::StatusOr<std::vector<client::TopicDescription>> AwaitEnd(
+      const std::vector<PlannedMove>& moves);
 
   std::optional<Duration> wait_;
 };

@@ -20,9 +20,14 @@ class PartitionRebalance : public MoveCommand {
   Outcome Run() override {
     if (cancel_) return Cancel([](const auto&, const auto&) { return true; });
     CATAMARAN_ASSIGN_OR_RETURN(auto plan, admin_->PlanRebalance(copies_max_));
+    if (plan.empty()) {  // it leaves out the partitions that are moving
+      CATAMARAN_ASSIGN_OR_RETURN(const bool has_waited, AwaitEarlierMoves());
+      if (has_waited) {
+        CATAMARAN_ASSIGN_OR_RETURN(plan, admin_->PlanRebalance(copies_max_));
+      }
+    }
     CATAMARAN_ASSIGN_OR_RETURN(const auto moves, Measure(std::move(plan)));
     NoteBrokersLeftOut();
-    if (moves.empty()) CATAMARAN_RETURN_IF_ERROR(AwaitEarlierMoves());
     if (!moves.empty() && asks()) {
       console_->Note(MoveReport(MoveOutcome::kWould, moves).table);
       CATAMARAN_RETURN_IF_ERROR(Confirm(Cat("Move ", DescribeMoves(moves), "?")));
@@ -34,8 +39,8 @@ class PartitionRebalance : public MoveCommand {
     const auto cluster = admin_->DescribeCluster();
     if (!cluster.ok()) return;
     for (const client::BrokerDescription& broker : cluster->brokers) {
-      if (broker.state == client::BrokerState::kRunning || broker.decommissioning) continue;
       const bool is_fenced = broker.state == client::BrokerState::kFenced;
+      if (broker.decommissioning || (!is_fenced && !broker.draining)) continue;
       console_->Note(Cat("Broker ", broker.broker_id.value(), " gets no replicas, since it is ",
                          is_fenced ? "fenced." : "draining."));
     }
