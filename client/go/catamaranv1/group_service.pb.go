@@ -1831,7 +1831,10 @@ type ConsumeRequest_Open struct {
 	OffsetReset OffsetReset `protobuf:"varint,6,opt,name=offset_reset,json=offsetReset,proto3,enum=catamaran.v1.OffsetReset" json:"offset_reset,omitempty"`
 	// Default: read committed.
 	IsolationLevel IsolationLevel `protobuf:"varint,7,opt,name=isolation_level,json=isolationLevel,proto3,enum=catamaran.v1.IsolationLevel" json:"isolation_level,omitempty"`
-	// The initial credit. 0: 1,000 records and 4 MiB.
+	// The credit. A limit that is 0 follows the client: it's what was acknowledged in the last
+	// second, from 1,000 to 1,000,000 records, and from 4 to 32 MiB. It stops to follow when a
+	// Credit message raises it. With automatic_acknowledge, and at older brokers, it stays at the
+	// lower end.
 	Credit *ConsumeRequest_Credit `protobuf:"bytes,8,opt,name=credit,proto3" json:"credit,omitempty"`
 	// Records count as processed as soon as they are sent (at-most-once delivery). The client
 	// doesn't acknowledge them.
@@ -1858,8 +1861,11 @@ type ConsumeRequest_Open struct {
 	// as when the client's process is killed, the member must resume within this many milliseconds.
 	// 1,000 up to the session timeout. 0: the session timeout. Older brokers ignore this field.
 	ResumeTimeoutMs int32 `protobuf:"varint,15,opt,name=resume_timeout_ms,json=resumeTimeoutMs,proto3" json:"resume_timeout_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The client decodes stored batches with these codecs, so the broker can send Records.batches,
+	// which is faster. Older brokers ignore this field.
+	BatchCodecs   []Compression `protobuf:"varint,16,rep,packed,name=batch_codecs,json=batchCodecs,proto3,enum=catamaran.v1.Compression" json:"batch_codecs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeRequest_Open) Reset() {
@@ -1997,6 +2003,13 @@ func (x *ConsumeRequest_Open) GetResumeTimeoutMs() int32 {
 	return 0
 }
 
+func (x *ConsumeRequest_Open) GetBatchCodecs() []Compression {
+	if x != nil {
+		return x.BatchCodecs
+	}
+	return nil
+}
+
 // Shows that the client runs.
 type ConsumeRequest_Alive struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -2040,7 +2053,7 @@ type ConsumeRequest_Credit struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Number of records. At most 1,000,000 can be outstanding.
 	Records int32 `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
-	// Bytes of keys, values and headers. At most 64 MiB can be outstanding.
+	// Bytes of keys, values and headers, or of Records.batches. At most 64 MiB can be outstanding.
 	Bytes         int64 `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2510,13 +2523,19 @@ type ConsumeResponse_Records struct {
 	TopicId []byte `protobuf:"bytes,3,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
 	// The partition.
 	Partition int32 `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
-	// At least one.
+	// At least one, unless `batches` is set.
 	Records []*StoredRecord `protobuf:"bytes,5,rep,name=records,proto3" json:"records,omitempty"`
 	// The high watermark: clients can read the records below this offset. Its distance from the
 	// last record is the lag.
 	HighWatermark int64 `protobuf:"varint,6,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
 	// The generation of the last Seek before these records were read. 0 without one.
-	Generation    int64 `protobuf:"varint,7,opt,name=generation,proto3" json:"generation,omitempty"`
+	Generation int64 `protobuf:"varint,7,opt,name=generation,proto3" json:"generation,omitempty"`
+	// Only with Open.batch_codecs, and instead of `records`: whole record batches, one after
+	// another (docs/formats.md). Each has at least one record, and all their records are for the
+	// client: there are no markers, aborted records or records before its position. The broker
+	// still sends `records` for another codec, for the rest of a batch, and for a batch with more
+	// records than the whole credit.
+	Batches       []byte `protobuf:"bytes,8,opt,name=batches,proto3" json:"batches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2598,6 +2617,13 @@ func (x *ConsumeResponse_Records) GetGeneration() int64 {
 		return x.Generation
 	}
 	return 0
+}
+
+func (x *ConsumeResponse_Records) GetBatches() []byte {
+	if x != nil {
+		return x.Batches
+	}
+	return nil
 }
 
 // The broker sends no more records of this partition until a Seek, for example to an offset after
@@ -3321,7 +3347,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x03 \x03(\x05R\n" +
-	"partitions\"\x86\f\n" +
+	"partitions\"\xc4\f\n" +
 	"\x0eConsumeRequest\x127\n" +
 	"\x04open\x18\x01 \x01(\v2!.catamaran.v1.ConsumeRequest.OpenH\x00R\x04open\x12=\n" +
 	"\x06credit\x18\x02 \x01(\v2#.catamaran.v1.ConsumeRequest.CreditH\x00R\x06credit\x12L\n" +
@@ -3329,7 +3355,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x06commit\x18\x04 \x01(\v2#.catamaran.v1.ConsumeRequest.CommitH\x00R\x06commit\x127\n" +
 	"\x04seek\x18\x05 \x01(\v2!.catamaran.v1.ConsumeRequest.SeekH\x00R\x04seek\x12:\n" +
 	"\x05pause\x18\x06 \x01(\v2\".catamaran.v1.ConsumeRequest.PauseH\x00R\x05pause\x12:\n" +
-	"\x05alive\x18\a \x01(\v2\".catamaran.v1.ConsumeRequest.AliveH\x00R\x05alive\x1a\xfe\x04\n" +
+	"\x05alive\x18\a \x01(\v2\".catamaran.v1.ConsumeRequest.AliveH\x00R\x05alive\x1a\xbc\x05\n" +
 	"\x04Open\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12#\n" +
@@ -3348,7 +3374,8 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\tresumable\x18\f \x01(\bR\tresumable\x12!\n" +
 	"\fresume_token\x18\r \x01(\fR\vresumeToken\x12;\n" +
 	"\tprocessed\x18\x0e \x03(\v2\x1d.catamaran.v1.PartitionOffsetR\tprocessed\x12*\n" +
-	"\x11resume_timeout_ms\x18\x0f \x01(\x05R\x0fresumeTimeoutMs\x1a\a\n" +
+	"\x11resume_timeout_ms\x18\x0f \x01(\x05R\x0fresumeTimeoutMs\x12<\n" +
+	"\fbatch_codecs\x18\x10 \x03(\x0e2\x19.catamaran.v1.CompressionR\vbatchCodecs\x1a\a\n" +
 	"\x05Alive\x1a8\n" +
 	"\x06Credit\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x05R\arecords\x12\x14\n" +
@@ -3370,7 +3397,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"partitions\x18\x01 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\n" +
 	"partitions\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resumeB\x06\n" +
-	"\x04kind\"\xac\r\n" +
+	"\x04kind\"\xc6\r\n" +
 	"\x0fConsumeResponse\x12J\n" +
 	"\n" +
 	"assignment\x18\x01 \x01(\v2(.catamaran.v1.ConsumeResponse.AssignmentH\x00R\n" +
@@ -3396,7 +3423,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\arevoked\x18\x03 \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\arevoked\x12!\n" +
 	"\fresume_token\x18\x04 \x01(\fR\vresumeToken\x12\x18\n" +
 	"\aresumed\x18\x05 \x01(\bR\aresumed\x12!\n" +
-	"\fmember_epoch\x18\x06 \x01(\x05R\vmemberEpoch\x1a\xf4\x01\n" +
+	"\fmember_epoch\x18\x06 \x01(\x05R\vmemberEpoch\x1a\x8e\x02\n" +
 	"\aRecords\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12\x14\n" +
@@ -3407,7 +3434,8 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x0ehigh_watermark\x18\x06 \x01(\x03R\rhighWatermark\x12\x1e\n" +
 	"\n" +
 	"generation\x18\a \x01(\x03R\n" +
-	"generation\x1a\x9b\x01\n" +
+	"generation\x12\x18\n" +
+	"\abatches\x18\b \x01(\fR\abatches\x1a\x9b\x01\n" +
 	"\aStopped\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x1c\n" +
@@ -3647,8 +3675,9 @@ var file_catamaran_v1_group_service_proto_goTypes = []any{
 	(*DescribeGroupResponse_Position)(nil),     // 42: catamaran.v1.DescribeGroupResponse.Position
 	(*Error)(nil),                              // 43: catamaran.v1.Error
 	(IsolationLevel)(0),                        // 44: catamaran.v1.IsolationLevel
-	(*StoredRecord)(nil),                       // 45: catamaran.v1.StoredRecord
-	(*OpenTransaction)(nil),                    // 46: catamaran.v1.OpenTransaction
+	(Compression)(0),                           // 45: catamaran.v1.Compression
+	(*StoredRecord)(nil),                       // 46: catamaran.v1.StoredRecord
+	(*OpenTransaction)(nil),                    // 47: catamaran.v1.OpenTransaction
 }
 var file_catamaran_v1_group_service_proto_depIdxs = []int32{
 	24, // 0: catamaran.v1.ConsumeRequest.open:type_name -> catamaran.v1.ConsumeRequest.Open
@@ -3687,44 +3716,45 @@ var file_catamaran_v1_group_service_proto_depIdxs = []int32{
 	44, // 33: catamaran.v1.ConsumeRequest.Open.isolation_level:type_name -> catamaran.v1.IsolationLevel
 	26, // 34: catamaran.v1.ConsumeRequest.Open.credit:type_name -> catamaran.v1.ConsumeRequest.Credit
 	6,  // 35: catamaran.v1.ConsumeRequest.Open.processed:type_name -> catamaran.v1.PartitionOffset
-	6,  // 36: catamaran.v1.ConsumeRequest.Commit.offsets:type_name -> catamaran.v1.PartitionOffset
-	6,  // 37: catamaran.v1.ConsumeRequest.Seek.offsets:type_name -> catamaran.v1.PartitionOffset
-	3,  // 38: catamaran.v1.ConsumeRequest.Pause.partitions:type_name -> catamaran.v1.TopicPartitions
-	3,  // 39: catamaran.v1.ConsumeResponse.Assignment.partitions:type_name -> catamaran.v1.TopicPartitions
-	3,  // 40: catamaran.v1.ConsumeResponse.Assignment.revoked:type_name -> catamaran.v1.TopicPartitions
-	45, // 41: catamaran.v1.ConsumeResponse.Records.records:type_name -> catamaran.v1.StoredRecord
-	43, // 42: catamaran.v1.ConsumeResponse.Stopped.error:type_name -> catamaran.v1.Error
-	2,  // 43: catamaran.v1.ConsumeResponse.Gap.cause:type_name -> catamaran.v1.ConsumeResponse.Gap.Cause
-	7,  // 44: catamaran.v1.ConsumeResponse.Committed.results:type_name -> catamaran.v1.PartitionOffsetResult
-	3,  // 45: catamaran.v1.GroupHeartbeatRequest.Partitions.topics:type_name -> catamaran.v1.TopicPartitions
-	1,  // 46: catamaran.v1.ListGroupsResponse.Summary.state:type_name -> catamaran.v1.GroupState
-	3,  // 47: catamaran.v1.DescribeGroupResponse.Member.owned:type_name -> catamaran.v1.TopicPartitions
-	3,  // 48: catamaran.v1.DescribeGroupResponse.Member.target:type_name -> catamaran.v1.TopicPartitions
-	6,  // 49: catamaran.v1.DescribeGroupResponse.Position.committed:type_name -> catamaran.v1.PartitionOffset
-	46, // 50: catamaran.v1.DescribeGroupResponse.Position.open_transaction:type_name -> catamaran.v1.OpenTransaction
-	4,  // 51: catamaran.v1.GroupService.Consume:input_type -> catamaran.v1.ConsumeRequest
-	8,  // 52: catamaran.v1.GroupService.GroupHeartbeat:input_type -> catamaran.v1.GroupHeartbeatRequest
-	10, // 53: catamaran.v1.GroupService.GroupSession:input_type -> catamaran.v1.GroupSessionRequest
-	12, // 54: catamaran.v1.GroupService.CommitOffsets:input_type -> catamaran.v1.CommitOffsetsRequest
-	14, // 55: catamaran.v1.GroupService.FetchOffsets:input_type -> catamaran.v1.FetchOffsetsRequest
-	16, // 56: catamaran.v1.GroupService.AlterOffsets:input_type -> catamaran.v1.AlterOffsetsRequest
-	18, // 57: catamaran.v1.GroupService.ListGroups:input_type -> catamaran.v1.ListGroupsRequest
-	20, // 58: catamaran.v1.GroupService.DescribeGroup:input_type -> catamaran.v1.DescribeGroupRequest
-	22, // 59: catamaran.v1.GroupService.DeleteGroup:input_type -> catamaran.v1.DeleteGroupRequest
-	5,  // 60: catamaran.v1.GroupService.Consume:output_type -> catamaran.v1.ConsumeResponse
-	9,  // 61: catamaran.v1.GroupService.GroupHeartbeat:output_type -> catamaran.v1.GroupHeartbeatResponse
-	11, // 62: catamaran.v1.GroupService.GroupSession:output_type -> catamaran.v1.GroupSessionResponse
-	13, // 63: catamaran.v1.GroupService.CommitOffsets:output_type -> catamaran.v1.CommitOffsetsResponse
-	15, // 64: catamaran.v1.GroupService.FetchOffsets:output_type -> catamaran.v1.FetchOffsetsResponse
-	17, // 65: catamaran.v1.GroupService.AlterOffsets:output_type -> catamaran.v1.AlterOffsetsResponse
-	19, // 66: catamaran.v1.GroupService.ListGroups:output_type -> catamaran.v1.ListGroupsResponse
-	21, // 67: catamaran.v1.GroupService.DescribeGroup:output_type -> catamaran.v1.DescribeGroupResponse
-	23, // 68: catamaran.v1.GroupService.DeleteGroup:output_type -> catamaran.v1.DeleteGroupResponse
-	60, // [60:69] is the sub-list for method output_type
-	51, // [51:60] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	45, // 36: catamaran.v1.ConsumeRequest.Open.batch_codecs:type_name -> catamaran.v1.Compression
+	6,  // 37: catamaran.v1.ConsumeRequest.Commit.offsets:type_name -> catamaran.v1.PartitionOffset
+	6,  // 38: catamaran.v1.ConsumeRequest.Seek.offsets:type_name -> catamaran.v1.PartitionOffset
+	3,  // 39: catamaran.v1.ConsumeRequest.Pause.partitions:type_name -> catamaran.v1.TopicPartitions
+	3,  // 40: catamaran.v1.ConsumeResponse.Assignment.partitions:type_name -> catamaran.v1.TopicPartitions
+	3,  // 41: catamaran.v1.ConsumeResponse.Assignment.revoked:type_name -> catamaran.v1.TopicPartitions
+	46, // 42: catamaran.v1.ConsumeResponse.Records.records:type_name -> catamaran.v1.StoredRecord
+	43, // 43: catamaran.v1.ConsumeResponse.Stopped.error:type_name -> catamaran.v1.Error
+	2,  // 44: catamaran.v1.ConsumeResponse.Gap.cause:type_name -> catamaran.v1.ConsumeResponse.Gap.Cause
+	7,  // 45: catamaran.v1.ConsumeResponse.Committed.results:type_name -> catamaran.v1.PartitionOffsetResult
+	3,  // 46: catamaran.v1.GroupHeartbeatRequest.Partitions.topics:type_name -> catamaran.v1.TopicPartitions
+	1,  // 47: catamaran.v1.ListGroupsResponse.Summary.state:type_name -> catamaran.v1.GroupState
+	3,  // 48: catamaran.v1.DescribeGroupResponse.Member.owned:type_name -> catamaran.v1.TopicPartitions
+	3,  // 49: catamaran.v1.DescribeGroupResponse.Member.target:type_name -> catamaran.v1.TopicPartitions
+	6,  // 50: catamaran.v1.DescribeGroupResponse.Position.committed:type_name -> catamaran.v1.PartitionOffset
+	47, // 51: catamaran.v1.DescribeGroupResponse.Position.open_transaction:type_name -> catamaran.v1.OpenTransaction
+	4,  // 52: catamaran.v1.GroupService.Consume:input_type -> catamaran.v1.ConsumeRequest
+	8,  // 53: catamaran.v1.GroupService.GroupHeartbeat:input_type -> catamaran.v1.GroupHeartbeatRequest
+	10, // 54: catamaran.v1.GroupService.GroupSession:input_type -> catamaran.v1.GroupSessionRequest
+	12, // 55: catamaran.v1.GroupService.CommitOffsets:input_type -> catamaran.v1.CommitOffsetsRequest
+	14, // 56: catamaran.v1.GroupService.FetchOffsets:input_type -> catamaran.v1.FetchOffsetsRequest
+	16, // 57: catamaran.v1.GroupService.AlterOffsets:input_type -> catamaran.v1.AlterOffsetsRequest
+	18, // 58: catamaran.v1.GroupService.ListGroups:input_type -> catamaran.v1.ListGroupsRequest
+	20, // 59: catamaran.v1.GroupService.DescribeGroup:input_type -> catamaran.v1.DescribeGroupRequest
+	22, // 60: catamaran.v1.GroupService.DeleteGroup:input_type -> catamaran.v1.DeleteGroupRequest
+	5,  // 61: catamaran.v1.GroupService.Consume:output_type -> catamaran.v1.ConsumeResponse
+	9,  // 62: catamaran.v1.GroupService.GroupHeartbeat:output_type -> catamaran.v1.GroupHeartbeatResponse
+	11, // 63: catamaran.v1.GroupService.GroupSession:output_type -> catamaran.v1.GroupSessionResponse
+	13, // 64: catamaran.v1.GroupService.CommitOffsets:output_type -> catamaran.v1.CommitOffsetsResponse
+	15, // 65: catamaran.v1.GroupService.FetchOffsets:output_type -> catamaran.v1.FetchOffsetsResponse
+	17, // 66: catamaran.v1.GroupService.AlterOffsets:output_type -> catamaran.v1.AlterOffsetsResponse
+	19, // 67: catamaran.v1.GroupService.ListGroups:output_type -> catamaran.v1.ListGroupsResponse
+	21, // 68: catamaran.v1.GroupService.DescribeGroup:output_type -> catamaran.v1.DescribeGroupResponse
+	23, // 69: catamaran.v1.GroupService.DeleteGroup:output_type -> catamaran.v1.DeleteGroupResponse
+	61, // [61:70] is the sub-list for method output_type
+	52, // [52:61] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_group_service_proto_init() }

@@ -406,7 +406,7 @@ type ProduceSessionResume struct {
 	TopicId []byte `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
 	// The number of partitions among which the broker chose for the last answered message.
 	PartitionCount int32 `protobuf:"varint,3,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
-	// The next expected message_id: the last answered one + 1.
+	// The next expected message_id: the highest answered one + 1.
 	NextMessageId int64 `protobuf:"varint,4,opt,name=next_message_id,json=nextMessageId,proto3" json:"next_message_id,omitempty"`
 	// The next sequence number of each partition that has got records.
 	NextSequences []*ProduceSessionResume_PartitionSequence `protobuf:"bytes,5,rep,name=next_sequences,json=nextSequences,proto3" json:"next_sequences,omitempty"`
@@ -479,7 +479,8 @@ func (x *ProduceSessionResume) GetNextSequences() []*ProduceSessionResume_Partit
 	return nil
 }
 
-// One answer for each message, in their order. The first answers `open`.
+// One answer for each message, in their order unless Open.unordered is set. The first answers
+// `open`.
 type ProduceSessionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// -1 for the answer to `open`, and -2 for a notice.
@@ -508,7 +509,13 @@ type ProduceSessionResponse struct {
 	//
 	//	*ProduceSessionResponse_Alive_
 	//	*ProduceSessionResponse_End_
-	Notice        isProduceSessionResponse_Notice `protobuf_oneof:"notice"`
+	Notice isProduceSessionResponse_Notice `protobuf_oneof:"notice"`
+	// The cluster of the broker that answers. Set in the answer to `open`, except by older brokers.
+	ClusterId string `protobuf:"bytes,10,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	// The id of that broker. Set together with cluster_id.
+	BrokerId int32 `protobuf:"varint,11,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	// With Open.report_layout: in the answer to `open`, and in the next response after each change.
+	Layout        *ProduceSessionResponse_Layout `protobuf:"bytes,12,opt,name=layout,proto3" json:"layout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -613,6 +620,27 @@ func (x *ProduceSessionResponse) GetEnd() *ProduceSessionResponse_End {
 		if x, ok := x.Notice.(*ProduceSessionResponse_End_); ok {
 			return x.End
 		}
+	}
+	return nil
+}
+
+func (x *ProduceSessionResponse) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *ProduceSessionResponse) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+func (x *ProduceSessionResponse) GetLayout() *ProduceSessionResponse_Layout {
+	if x != nil {
+		return x.Layout
 	}
 	return nil
 }
@@ -725,7 +753,17 @@ type ProduceSessionRequest_Open struct {
 	Resume *ProduceSessionResume `protobuf:"bytes,6,opt,name=resume,proto3" json:"resume,omitempty"`
 	// The broker also sends responses with `alive` and `end`, which answer no message. Older
 	// brokers ignore this field: their answer to `open` has no alive_interval_ms.
-	Notices       bool `protobuf:"varint,7,opt,name=notices,proto3" json:"notices,omitempty"`
+	Notices bool `protobuf:"varint,7,opt,name=notices,proto3" json:"notices,omitempty"`
+	// Only the answers for one partition keep their order, so a partition that waits for its
+	// replicas holds back no other. Needs `notices`, and every message must name its partition. On
+	// a resumed stream, number the messages without an answer anew, from the next_message_id in the
+	// answer to `open`. Older brokers ignore this field.
+	Unordered bool `protobuf:"varint,8,opt,name=unordered,proto3" json:"unordered,omitempty"`
+	// Responses have `layout`. Older brokers ignore this field.
+	ReportLayout bool `protobuf:"varint,9,opt,name=report_layout,json=reportLayout,proto3" json:"report_layout,omitempty"`
+	// If set, a broker of another cluster ends the stream with LEADER_UNKNOWN. Set it at an address
+	// that a broker has named. Older brokers ignore this field.
+	ClusterId     string `protobuf:"bytes,10,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -807,6 +845,27 @@ func (x *ProduceSessionRequest_Open) GetNotices() bool {
 		return x.Notices
 	}
 	return false
+}
+
+func (x *ProduceSessionRequest_Open) GetUnordered() bool {
+	if x != nil {
+		return x.Unordered
+	}
+	return false
+}
+
+func (x *ProduceSessionRequest_Open) GetReportLayout() bool {
+	if x != nil {
+		return x.ReportLayout
+	}
+	return false
+}
+
+func (x *ProduceSessionRequest_Open) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
 }
 
 // Records to store.
@@ -941,6 +1000,137 @@ func (x *ProduceSessionResume_PartitionSequence) GetNextSequence() int32 {
 	return 0
 }
 
+// Where the topic's records are stored fastest, and in how large messages. It's only advice: any
+// broker takes any message.
+type ProduceSessionResponse_Layout struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Of the metadata. Of two layouts from one cluster, the one with the higher revision is newer.
+	Revision int64 `protobuf:"varint,1,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The records of a message for one partition fit into a batch of the topic if they have at most
+	// this many bytes. Count keys, values and headers, and 32 bytes for each record and header.
+	BatchBytesMax int64 `protobuf:"varint,2,opt,name=batch_bytes_max,json=batchBytesMax,proto3" json:"batch_bytes_max,omitempty"`
+	// Sorted by id. A partition is missing if it has no leader, or if its leader lacks the listener
+	// that the client has called. Empty in a cluster of one broker.
+	Leaders       []*ProduceSessionResponse_Leader `protobuf:"bytes,3,rep,name=leaders,proto3" json:"leaders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProduceSessionResponse_Layout) Reset() {
+	*x = ProduceSessionResponse_Layout{}
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProduceSessionResponse_Layout) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProduceSessionResponse_Layout) ProtoMessage() {}
+
+func (x *ProduceSessionResponse_Layout) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProduceSessionResponse_Layout.ProtoReflect.Descriptor instead.
+func (*ProduceSessionResponse_Layout) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 0}
+}
+
+func (x *ProduceSessionResponse_Layout) GetRevision() int64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *ProduceSessionResponse_Layout) GetBatchBytesMax() int64 {
+	if x != nil {
+		return x.BatchBytesMax
+	}
+	return 0
+}
+
+func (x *ProduceSessionResponse_Layout) GetLeaders() []*ProduceSessionResponse_Leader {
+	if x != nil {
+		return x.Leaders
+	}
+	return nil
+}
+
+// A broker that leads partitions of the topic.
+type ProduceSessionResponse_Leader struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its id.
+	BrokerId int32 `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	// "host:port" of the listener that the client has called.
+	Address string `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	// In ascending order.
+	Partitions    []int32 `protobuf:"varint,3,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ProduceSessionResponse_Leader) Reset() {
+	*x = ProduceSessionResponse_Leader{}
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ProduceSessionResponse_Leader) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ProduceSessionResponse_Leader) ProtoMessage() {}
+
+func (x *ProduceSessionResponse_Leader) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ProduceSessionResponse_Leader.ProtoReflect.Descriptor instead.
+func (*ProduceSessionResponse_Leader) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 1}
+}
+
+func (x *ProduceSessionResponse_Leader) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+func (x *ProduceSessionResponse_Leader) GetAddress() string {
+	if x != nil {
+		return x.Address
+	}
+	return ""
+}
+
+func (x *ProduceSessionResponse_Leader) GetPartitions() []int32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
 // Shows that the broker runs.
 type ProduceSessionResponse_Alive struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -950,7 +1140,7 @@ type ProduceSessionResponse_Alive struct {
 
 func (x *ProduceSessionResponse_Alive) Reset() {
 	*x = ProduceSessionResponse_Alive{}
-	mi := &file_catamaran_v1_producer_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -962,7 +1152,7 @@ func (x *ProduceSessionResponse_Alive) String() string {
 func (*ProduceSessionResponse_Alive) ProtoMessage() {}
 
 func (x *ProduceSessionResponse_Alive) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_producer_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -975,7 +1165,7 @@ func (x *ProduceSessionResponse_Alive) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceSessionResponse_Alive.ProtoReflect.Descriptor instead.
 func (*ProduceSessionResponse_Alive) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 0}
+	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 2}
 }
 
 // What became of the messages without an answer. The stream's status says why it ends. If a
@@ -993,7 +1183,7 @@ type ProduceSessionResponse_End struct {
 
 func (x *ProduceSessionResponse_End) Reset() {
 	*x = ProduceSessionResponse_End{}
-	mi := &file_catamaran_v1_producer_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1005,7 +1195,7 @@ func (x *ProduceSessionResponse_End) String() string {
 func (*ProduceSessionResponse_End) ProtoMessage() {}
 
 func (x *ProduceSessionResponse_End) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_producer_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_producer_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1018,7 +1208,7 @@ func (x *ProduceSessionResponse_End) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProduceSessionResponse_End.ProtoReflect.Descriptor instead.
 func (*ProduceSessionResponse_End) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 1}
+	return file_catamaran_v1_producer_service_proto_rawDescGZIP(), []int{6, 3}
 }
 
 func (x *ProduceSessionResponse_End) GetMaybeStored() []int64 {
@@ -1068,10 +1258,10 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12%\n" +
 	"\x0erecord_indexes\x18\x02 \x03(\x05R\rrecordIndexes\x12/\n" +
 	"\areceipt\x18\x03 \x01(\v2\x15.catamaran.v1.ReceiptR\areceipt\x12)\n" +
-	"\x05error\x18\x04 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\x84\x05\n" +
+	"\x05error\x18\x04 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\xe6\x05\n" +
 	"\x15ProduceSessionRequest\x12>\n" +
 	"\x04open\x18\x01 \x01(\v2(.catamaran.v1.ProduceSessionRequest.OpenH\x00R\x04open\x12>\n" +
-	"\x04send\x18\x02 \x01(\v2(.catamaran.v1.ProduceSessionRequest.SendH\x00R\x04send\x1a\xb0\x02\n" +
+	"\x04send\x18\x02 \x01(\v2(.catamaran.v1.ProduceSessionRequest.SendH\x00R\x04send\x1a\x92\x03\n" +
 	"\x04Open\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12&\n" +
 	"\x04acks\x18\x02 \x01(\x0e2\x12.catamaran.v1.AcksR\x04acks\x128\n" +
@@ -1082,7 +1272,12 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"timeout_ms\x18\x04 \x01(\x05R\ttimeoutMs\x12;\n" +
 	"\vcompression\x18\x05 \x01(\x0e2\x19.catamaran.v1.CompressionR\vcompression\x12:\n" +
 	"\x06resume\x18\x06 \x01(\v2\".catamaran.v1.ProduceSessionResumeR\x06resume\x12\x18\n" +
-	"\anotices\x18\a \x01(\bR\anotices\x1a\xaf\x01\n" +
+	"\anotices\x18\a \x01(\bR\anotices\x12\x1c\n" +
+	"\tunordered\x18\b \x01(\bR\tunordered\x12#\n" +
+	"\rreport_layout\x18\t \x01(\bR\freportLayout\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\n" +
+	" \x01(\tR\tclusterId\x1a\xaf\x01\n" +
 	"\x04Send\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12!\n" +
@@ -1100,7 +1295,7 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\x0enext_sequences\x18\x05 \x03(\v24.catamaran.v1.ProduceSessionResume.PartitionSequenceR\rnextSequences\x1aV\n" +
 	"\x11PartitionSequence\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12#\n" +
-	"\rnext_sequence\x18\x02 \x01(\x05R\fnextSequence\"\xcd\x04\n" +
+	"\rnext_sequence\x18\x02 \x01(\x05R\fnextSequence\"\xc5\a\n" +
 	"\x16ProduceSessionResponse\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12G\n" +
@@ -1111,7 +1306,22 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\x11message_bytes_max\x18\x06 \x01(\x03R\x0fmessageBytesMax\x12*\n" +
 	"\x11alive_interval_ms\x18\a \x01(\x05R\x0faliveIntervalMs\x12B\n" +
 	"\x05alive\x18\b \x01(\v2*.catamaran.v1.ProduceSessionResponse.AliveH\x00R\x05alive\x12<\n" +
-	"\x03end\x18\t \x01(\v2(.catamaran.v1.ProduceSessionResponse.EndH\x00R\x03end\x1a\a\n" +
+	"\x03end\x18\t \x01(\v2(.catamaran.v1.ProduceSessionResponse.EndH\x00R\x03end\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\n" +
+	" \x01(\tR\tclusterId\x12\x1b\n" +
+	"\tbroker_id\x18\v \x01(\x05R\bbrokerId\x12C\n" +
+	"\x06layout\x18\f \x01(\v2+.catamaran.v1.ProduceSessionResponse.LayoutR\x06layout\x1a\x93\x01\n" +
+	"\x06Layout\x12\x1a\n" +
+	"\brevision\x18\x01 \x01(\x03R\brevision\x12&\n" +
+	"\x0fbatch_bytes_max\x18\x02 \x01(\x03R\rbatchBytesMax\x12E\n" +
+	"\aleaders\x18\x03 \x03(\v2+.catamaran.v1.ProduceSessionResponse.LeaderR\aleaders\x1a_\n" +
+	"\x06Leader\x12\x1b\n" +
+	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x18\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x03 \x03(\x05R\n" +
+	"partitions\x1a\a\n" +
 	"\x05Alive\x1aV\n" +
 	"\x03End\x12!\n" +
 	"\fmaybe_stored\x18\x01 \x03(\x03R\vmaybeStored\x12,\n" +
@@ -1135,7 +1345,7 @@ func file_catamaran_v1_producer_service_proto_rawDescGZIP() []byte {
 	return file_catamaran_v1_producer_service_proto_rawDescData
 }
 
-var file_catamaran_v1_producer_service_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_catamaran_v1_producer_service_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
 var file_catamaran_v1_producer_service_proto_goTypes = []any{
 	(*InitProducerIdRequest)(nil),                  // 0: catamaran.v1.InitProducerIdRequest
 	(*InitProducerIdResponse)(nil),                 // 1: catamaran.v1.InitProducerIdResponse
@@ -1148,51 +1358,55 @@ var file_catamaran_v1_producer_service_proto_goTypes = []any{
 	(*ProduceSessionRequest_Open)(nil),             // 8: catamaran.v1.ProduceSessionRequest.Open
 	(*ProduceSessionRequest_Send)(nil),             // 9: catamaran.v1.ProduceSessionRequest.Send
 	(*ProduceSessionResume_PartitionSequence)(nil), // 10: catamaran.v1.ProduceSessionResume.PartitionSequence
-	(*ProduceSessionResponse_Alive)(nil),           // 11: catamaran.v1.ProduceSessionResponse.Alive
-	(*ProduceSessionResponse_End)(nil),             // 12: catamaran.v1.ProduceSessionResponse.End
-	(*ProducerIdentity)(nil),                       // 13: catamaran.v1.ProducerIdentity
-	(*Record)(nil),                                 // 14: catamaran.v1.Record
-	(Acks)(0),                                      // 15: catamaran.v1.Acks
-	(Durability)(0),                                // 16: catamaran.v1.Durability
-	(Compression)(0),                               // 17: catamaran.v1.Compression
-	(*Receipt)(nil),                                // 18: catamaran.v1.Receipt
-	(*Error)(nil),                                  // 19: catamaran.v1.Error
+	(*ProduceSessionResponse_Layout)(nil),          // 11: catamaran.v1.ProduceSessionResponse.Layout
+	(*ProduceSessionResponse_Leader)(nil),          // 12: catamaran.v1.ProduceSessionResponse.Leader
+	(*ProduceSessionResponse_Alive)(nil),           // 13: catamaran.v1.ProduceSessionResponse.Alive
+	(*ProduceSessionResponse_End)(nil),             // 14: catamaran.v1.ProduceSessionResponse.End
+	(*ProducerIdentity)(nil),                       // 15: catamaran.v1.ProducerIdentity
+	(*Record)(nil),                                 // 16: catamaran.v1.Record
+	(Acks)(0),                                      // 17: catamaran.v1.Acks
+	(Durability)(0),                                // 18: catamaran.v1.Durability
+	(Compression)(0),                               // 19: catamaran.v1.Compression
+	(*Receipt)(nil),                                // 20: catamaran.v1.Receipt
+	(*Error)(nil),                                  // 21: catamaran.v1.Error
 }
 var file_catamaran_v1_producer_service_proto_depIdxs = []int32{
-	13, // 0: catamaran.v1.InitProducerIdRequest.current:type_name -> catamaran.v1.ProducerIdentity
-	13, // 1: catamaran.v1.InitProducerIdResponse.producer:type_name -> catamaran.v1.ProducerIdentity
-	14, // 2: catamaran.v1.ProduceRequest.records:type_name -> catamaran.v1.Record
-	15, // 3: catamaran.v1.ProduceRequest.acks:type_name -> catamaran.v1.Acks
-	16, // 4: catamaran.v1.ProduceRequest.durability:type_name -> catamaran.v1.Durability
-	17, // 5: catamaran.v1.ProduceRequest.compression:type_name -> catamaran.v1.Compression
-	13, // 6: catamaran.v1.ProduceRequest.producer:type_name -> catamaran.v1.ProducerIdentity
+	15, // 0: catamaran.v1.InitProducerIdRequest.current:type_name -> catamaran.v1.ProducerIdentity
+	15, // 1: catamaran.v1.InitProducerIdResponse.producer:type_name -> catamaran.v1.ProducerIdentity
+	16, // 2: catamaran.v1.ProduceRequest.records:type_name -> catamaran.v1.Record
+	17, // 3: catamaran.v1.ProduceRequest.acks:type_name -> catamaran.v1.Acks
+	18, // 4: catamaran.v1.ProduceRequest.durability:type_name -> catamaran.v1.Durability
+	19, // 5: catamaran.v1.ProduceRequest.compression:type_name -> catamaran.v1.Compression
+	15, // 6: catamaran.v1.ProduceRequest.producer:type_name -> catamaran.v1.ProducerIdentity
 	7,  // 7: catamaran.v1.ProduceResponse.results:type_name -> catamaran.v1.ProduceResponse.PartitionResult
 	8,  // 8: catamaran.v1.ProduceSessionRequest.open:type_name -> catamaran.v1.ProduceSessionRequest.Open
 	9,  // 9: catamaran.v1.ProduceSessionRequest.send:type_name -> catamaran.v1.ProduceSessionRequest.Send
-	13, // 10: catamaran.v1.ProduceSessionResume.producer:type_name -> catamaran.v1.ProducerIdentity
+	15, // 10: catamaran.v1.ProduceSessionResume.producer:type_name -> catamaran.v1.ProducerIdentity
 	10, // 11: catamaran.v1.ProduceSessionResume.next_sequences:type_name -> catamaran.v1.ProduceSessionResume.PartitionSequence
 	7,  // 12: catamaran.v1.ProduceSessionResponse.results:type_name -> catamaran.v1.ProduceResponse.PartitionResult
 	5,  // 13: catamaran.v1.ProduceSessionResponse.resume:type_name -> catamaran.v1.ProduceSessionResume
-	11, // 14: catamaran.v1.ProduceSessionResponse.alive:type_name -> catamaran.v1.ProduceSessionResponse.Alive
-	12, // 15: catamaran.v1.ProduceSessionResponse.end:type_name -> catamaran.v1.ProduceSessionResponse.End
-	18, // 16: catamaran.v1.ProduceResponse.PartitionResult.receipt:type_name -> catamaran.v1.Receipt
-	19, // 17: catamaran.v1.ProduceResponse.PartitionResult.error:type_name -> catamaran.v1.Error
-	15, // 18: catamaran.v1.ProduceSessionRequest.Open.acks:type_name -> catamaran.v1.Acks
-	16, // 19: catamaran.v1.ProduceSessionRequest.Open.durability:type_name -> catamaran.v1.Durability
-	17, // 20: catamaran.v1.ProduceSessionRequest.Open.compression:type_name -> catamaran.v1.Compression
-	5,  // 21: catamaran.v1.ProduceSessionRequest.Open.resume:type_name -> catamaran.v1.ProduceSessionResume
-	14, // 22: catamaran.v1.ProduceSessionRequest.Send.records:type_name -> catamaran.v1.Record
-	0,  // 23: catamaran.v1.ProducerService.InitProducerId:input_type -> catamaran.v1.InitProducerIdRequest
-	2,  // 24: catamaran.v1.ProducerService.Produce:input_type -> catamaran.v1.ProduceRequest
-	4,  // 25: catamaran.v1.ProducerService.ProduceSession:input_type -> catamaran.v1.ProduceSessionRequest
-	1,  // 26: catamaran.v1.ProducerService.InitProducerId:output_type -> catamaran.v1.InitProducerIdResponse
-	3,  // 27: catamaran.v1.ProducerService.Produce:output_type -> catamaran.v1.ProduceResponse
-	6,  // 28: catamaran.v1.ProducerService.ProduceSession:output_type -> catamaran.v1.ProduceSessionResponse
-	26, // [26:29] is the sub-list for method output_type
-	23, // [23:26] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	13, // 14: catamaran.v1.ProduceSessionResponse.alive:type_name -> catamaran.v1.ProduceSessionResponse.Alive
+	14, // 15: catamaran.v1.ProduceSessionResponse.end:type_name -> catamaran.v1.ProduceSessionResponse.End
+	11, // 16: catamaran.v1.ProduceSessionResponse.layout:type_name -> catamaran.v1.ProduceSessionResponse.Layout
+	20, // 17: catamaran.v1.ProduceResponse.PartitionResult.receipt:type_name -> catamaran.v1.Receipt
+	21, // 18: catamaran.v1.ProduceResponse.PartitionResult.error:type_name -> catamaran.v1.Error
+	17, // 19: catamaran.v1.ProduceSessionRequest.Open.acks:type_name -> catamaran.v1.Acks
+	18, // 20: catamaran.v1.ProduceSessionRequest.Open.durability:type_name -> catamaran.v1.Durability
+	19, // 21: catamaran.v1.ProduceSessionRequest.Open.compression:type_name -> catamaran.v1.Compression
+	5,  // 22: catamaran.v1.ProduceSessionRequest.Open.resume:type_name -> catamaran.v1.ProduceSessionResume
+	16, // 23: catamaran.v1.ProduceSessionRequest.Send.records:type_name -> catamaran.v1.Record
+	12, // 24: catamaran.v1.ProduceSessionResponse.Layout.leaders:type_name -> catamaran.v1.ProduceSessionResponse.Leader
+	0,  // 25: catamaran.v1.ProducerService.InitProducerId:input_type -> catamaran.v1.InitProducerIdRequest
+	2,  // 26: catamaran.v1.ProducerService.Produce:input_type -> catamaran.v1.ProduceRequest
+	4,  // 27: catamaran.v1.ProducerService.ProduceSession:input_type -> catamaran.v1.ProduceSessionRequest
+	1,  // 28: catamaran.v1.ProducerService.InitProducerId:output_type -> catamaran.v1.InitProducerIdResponse
+	3,  // 29: catamaran.v1.ProducerService.Produce:output_type -> catamaran.v1.ProduceResponse
+	6,  // 30: catamaran.v1.ProducerService.ProduceSession:output_type -> catamaran.v1.ProduceSessionResponse
+	28, // [28:31] is the sub-list for method output_type
+	25, // [25:28] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_producer_service_proto_init() }
@@ -1220,7 +1434,7 @@ func file_catamaran_v1_producer_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_producer_service_proto_rawDesc), len(file_catamaran_v1_producer_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   15,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -165,6 +165,8 @@ class ConsumeRequest(Message):
         @property
         def processed(self) -> RepeatedCompositeFieldContainer[PartitionOffset]: ...
         resume_timeout_ms: int
+        @property
+        def batch_codecs(self) -> RepeatedScalarFieldContainer[int]: ...
         def __init__(
             self,
             *,
@@ -183,6 +185,7 @@ class ConsumeRequest(Message):
             resume_token: bytes | None = ...,
             processed: Iterable[PartitionOffset] | None = ...,
             resume_timeout_ms: int | None = ...,
+            batch_codecs: Iterable[int] | None = ...,
         ) -> None: ...
 
     class Alive(Message): ...
@@ -308,6 +311,7 @@ class ConsumeResponse(Message):
         def records(self) -> RepeatedCompositeFieldContainer[StoredRecord]: ...
         high_watermark: int
         generation: int
+        batches: bytes
         def __init__(
             self,
             *,
@@ -318,6 +322,7 @@ class ConsumeResponse(Message):
             records: Iterable[StoredRecord] | None = ...,
             high_watermark: int | None = ...,
             generation: int | None = ...,
+            batches: bytes | None = ...,
         ) -> None: ...
 
     class Stopped(Message):
@@ -3445,6 +3450,9 @@ class ProduceSessionRequest(Message):
         @property
         def resume(self) -> ProduceSessionResume: ...
         notices: bool
+        unordered: bool
+        report_layout: bool
+        cluster_id: str
         def __init__(
             self,
             *,
@@ -3455,6 +3463,9 @@ class ProduceSessionRequest(Message):
             compression: int | None = ...,
             resume: ProduceSessionResume | None = ...,
             notices: bool | None = ...,
+            unordered: bool | None = ...,
+            report_layout: bool | None = ...,
+            cluster_id: str | None = ...,
         ) -> None: ...
 
     class Send(Message):
@@ -3512,6 +3523,32 @@ class ProduceSessionResume(Message):
     ) -> None: ...
 
 class ProduceSessionResponse(Message):
+    class Layout(Message):
+        revision: int
+        batch_bytes_max: int
+        @property
+        def leaders(self) -> RepeatedCompositeFieldContainer[ProduceSessionResponse.Leader]: ...
+        def __init__(
+            self,
+            *,
+            revision: int | None = ...,
+            batch_bytes_max: int | None = ...,
+            leaders: Iterable[ProduceSessionResponse.Leader] | None = ...,
+        ) -> None: ...
+
+    class Leader(Message):
+        broker_id: int
+        address: str
+        @property
+        def partitions(self) -> RepeatedScalarFieldContainer[int]: ...
+        def __init__(
+            self,
+            *,
+            broker_id: int | None = ...,
+            address: str | None = ...,
+            partitions: Iterable[int] | None = ...,
+        ) -> None: ...
+
     class Alive(Message): ...
 
     class End(Message):
@@ -3538,6 +3575,10 @@ class ProduceSessionResponse(Message):
     def alive(self) -> ProduceSessionResponse.Alive: ...
     @property
     def end(self) -> ProduceSessionResponse.End: ...
+    cluster_id: str
+    broker_id: int
+    @property
+    def layout(self) -> ProduceSessionResponse.Layout: ...
     def __init__(
         self,
         *,
@@ -3550,6 +3591,9 @@ class ProduceSessionResponse(Message):
         alive_interval_ms: int | None = ...,
         alive: ProduceSessionResponse.Alive | None = ...,
         end: ProduceSessionResponse.End | None = ...,
+        cluster_id: str | None = ...,
+        broker_id: int | None = ...,
+        layout: ProduceSessionResponse.Layout | None = ...,
     ) -> None: ...
 
 class Delivery(Message):
