@@ -17,13 +17,14 @@ from driver import Json
 # a busy machine.
 SMALL = ["--threads.shards=2", "--threads.io=1"]
 LOOPBACK = "127.0.0.1"
+REMEMBERED_BYTES = 1 << 20  # of the last requests that passed a proxy
 
 
 class Proxy:
-    """Forwards connections to a broker. Its address is the one that the broker tells its clients."""
+    """Forwards connections to a broker. A case can change the broker, for the connections that follow."""
 
     def __init__(self, broker: brokers.Broker, host: str) -> None:
-        self._broker = broker
+        self.broker = broker
         self.loses_answers = False
         self.loses_after = b""  # answers are lost from the first request that has these bytes
         self.refuses = False  # new connections end at once
@@ -32,10 +33,28 @@ class Proxy:
         self.answer_bytes = 0
         self._lock = threading.Lock()
         self._open: set[socket.socket] = set()
-        self._listener = socket.create_server((LOOPBACK, 0))
-        self.address = f"{host}:{self._listener.getsockname()[1]}"
-        broker.flags.append(f"--advertised.client={self.address}")
-        threading.Thread(target=self._accept, daemon=True).start()
+        self._requests = bytearray()
+        self._flows = threading.Event()
+        self._port = int(broker.reserve_address().split(":")[1])
+        self._listener: socket.socket | None = None
+        self.address = f"{host}:{self._port}"
+        self.restore()
+
+    def has_carried(self, text: str) -> bool:
+        """Whether one of the last requests has the text."""
+        with self._lock:
+            return text.encode() in self._requests
+
+    def stall(self) -> None:
+        """Connections are accepted and stay open, but their bytes wait until restore()."""
+        self._flows.clear()
+
+    def restore(self) -> None:
+        """Undoes stall() and close()."""
+        self._flows.set()
+        if self._listener is None:
+            self._listener = socket.create_server((LOOPBACK, self._port))
+            threading.Thread(target=self._accept, args=(self._listener,), daemon=True).start()
 
     def break_connections(self) -> None:
         """Ends all connections, and forwards answers again."""
@@ -46,14 +65,18 @@ class Proxy:
             self.loses_answers = False
 
     def close(self) -> None:
-        self._listener.shutdown(socket.SHUT_RDWR)
-        self._listener.close()
+        """Ends all connections, and the kernel refuses new ones."""
+        if self._listener is not None:
+            self._listener.shutdown(socket.SHUT_RDWR)
+            self._listener.close()
+            self._listener = None
         self.break_connections()
+        self._flows.set()
 
-    def _accept(self) -> None:
+    def _accept(self, listener: socket.socket) -> None:
         while True:
             try:
-                client, _ = self._listener.accept()
+                client, _ = listener.accept()
             except OSError:
                 return
             if self.refuses:
@@ -61,7 +84,7 @@ class Proxy:
                 client.close()
                 continue
             try:
-                broker = self._broker.connect("client")
+                broker = self.broker.connect("client")
                 broker.settimeout(None)
             except OSError:  # the broker is down: the client sees a connection that ends at once
                 client.close()
@@ -80,8 +103,11 @@ class Proxy:
                         self.answer_bytes += len(data)
                     else:
                         self.request_bytes += len(data)
+                        self._requests += data
+                        del self._requests[:-REMEMBERED_BYTES]
                         if self.loses_after and self.loses_after in data:
                             self.loses_answers, self.loses_after = True, b""
+                self._flows.wait()
                 if not (answers and self.loses_answers):
                     sink.sendall(data)
         for side in (source, sink):
@@ -93,12 +119,13 @@ class Proxy:
 
 
 class Cluster(brokers.Cluster):
-    def __init__(self, build: pathlib.Path, size: int, host: str) -> None:
+    def __init__(self, build: pathlib.Path, size: int, host: str, *flags: str) -> None:
         """`host`: the name of the loopback address that the brokers tell their clients."""
         brokers.use_build(build)
-        super().__init__(size, *SMALL, kafka=True)
-        self.proxies = {broker: self.enter_context(contextlib.closing(Proxy(broker, host)))
-                        for broker in self.brokers}
+        super().__init__(size, *SMALL, *flags, kafka=True)
+        self.proxies = {broker: self.add_proxy(broker, host) for broker in self.brokers}
+        for broker, proxy in self.proxies.items():
+            broker.flags.append(f"--advertised.client={proxy.address}")
         self._frozen: set[brokers.Broker] = set()
         self.callback(self.thaw)
 
@@ -110,6 +137,10 @@ class Cluster(brokers.Cluster):
     def addresses(self) -> str:
         """For the command line, which passes no proxy unless it reads or writes records."""
         return ",".join(broker.client for broker in self._answering())
+
+    def add_proxy(self, broker: brokers.Broker, host: str = LOOPBACK) -> Proxy:
+        """An address that no broker tells its clients, like a forwarded port."""
+        return self.enter_context(contextlib.closing(Proxy(broker, host)))
 
     def lose_answers(self) -> None:
         for proxy in self.proxies.values():
@@ -135,7 +166,7 @@ class Cluster(brokers.Cluster):
         return brokers.run(self.addresses, "cluster", "health").returncode == 0
 
     def leaders(self, topic: str) -> list[brokers.Broker]:
-        """By partition."""
+        """By partition. This waits for the leaders' proxies."""
         partitions = self.ask("topic", "describe", topic)["topics"][0]["partitions"]
         return [self.brokers[entry["leader"] - 1] for entry in partitions]
 
@@ -166,6 +197,12 @@ class Cluster(brokers.Cluster):
         pattern = rf'catamaran_partition_log_end_offset{{[^}}]*topic="{re.escape(topic)}"[^}}]*}} (\d+)'
         texts = [broker.get("/metrics/detail")[1] for broker in self._answering()]
         return max(sum(int(end) for end in re.findall(pattern, text)) for text in texts)
+
+    def high_watermark(self, leader: brokers.Broker, topic: str, partition: int) -> int:
+        """How many records all in-sync replicas have. This passes no proxy."""
+        name = f'catamaran_partition_high_watermark{{topic="{topic}",partition="{partition}"}} '
+        lines = leader.get("/metrics/detail")[1].splitlines()
+        return next((int(line.removeprefix(name)) for line in lines if line.startswith(name)), 0)
 
     def _answering(self) -> list[brokers.Broker]:
         return [broker for broker in self.brokers if broker.up and broker not in self._frozen]

@@ -31,14 +31,17 @@ class Day:
     brokers: int
     quick: bool
     host: str
+    flags: tuple[str, ...]  # of the brokers
+    cuts_off_leaders: bool  # a library that must reach the leaders skips the case
 
 
 DAYS: list[Day] = []
 
 
-def case(brokers: int, quick: bool = False, host: str = LOOPBACK) -> Callable[[Play], Play]:
+def case(brokers: int, quick: bool = False, host: str = LOOPBACK, flags: tuple[str, ...] = (),
+         cuts_off_leaders: bool = False) -> Callable[[Play], Play]:
     def add(play: Play) -> Play:
-        DAYS.append(Day(play, brokers, quick, host))
+        DAYS.append(Day(play, brokers, quick, host, flags, cuts_off_leaders))
         return play
 
     return add

@@ -46,6 +46,11 @@ def check_log(acknowledged: list[Json], stored: list[Json]) -> None:
         raise CaseFailed(f"stored twice, or never sent: {shorten(list(log.values()))}")
 
 
+def needs_leaders(command: str) -> bool:
+    """Whether the driver is that of the C++ library, which has no broker forward its records."""
+    return "conformance_cpp_driver" in command
+
+
 class Driver:
     """One process: one command, one answer."""
 
@@ -108,6 +113,7 @@ class Library(contextlib.ExitStack):
 
     def __init__(self, command: str, errors: typing.IO[bytes] | None = None) -> None:
         super().__init__()
+        self.needs_leaders = needs_leaders(command)
         self._command = command
         self._errors = errors
 

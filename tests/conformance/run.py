@@ -23,17 +23,20 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 import administration  # noqa: F401 (it adds its cases to DAYS)
 import brokers
 import exactly_once  # noqa: F401 (it adds its cases to DAYS)
+import leaders  # noqa: F401 (it adds its cases to DAYS)
 import namespaces
 import queues  # noqa: F401 (it adds its cases to DAYS)
+import readers  # noqa: F401 (it adds its cases to DAYS)
 import workers  # noqa: F401 (it adds its cases to DAYS)
 from closed_cluster import ClosedCluster
 from cluster import LOOPBACK, Cluster
 from day import DAYS
-from driver import Json, Library
+from driver import Json, Library, needs_leaders
 from script import Script
 
 HERE = pathlib.Path(__file__).resolve().parent
-FILES_OF_CASES = ("administration.py", "day.py", "exactly_once.py", "queues.py", "workers.py")
+FILES_OF_CASES = ("administration.py", "day.py", "exactly_once.py", "leaders.py", "queues.py", "readers.py",
+                  "workers.py")
 TOLD_BYTES_MAX = 4000  # of what the drivers of a failed case wrote to their standard error
 
 
@@ -46,6 +49,8 @@ class Case:
     quick: bool
     closed: bool = False
     host: str = LOOPBACK
+    flags: tuple[str, ...] = ()
+    cuts_off_leaders: bool = False
 
 
 def all_cases() -> list[Case]:
@@ -55,7 +60,7 @@ def all_cases() -> list[Case]:
         Script(case, cluster, library).play()
 
     days = [Case(day.play.__name__, " ".join(str(day.play.__doc__).split()), day.play, day.brokers, day.quick,
-                 host=day.host) for day in DAYS]
+                 host=day.host, flags=day.flags, cuts_off_leaders=day.cuts_off_leaders) for day in DAYS]
     scripts = [Case(case["name"], case["promise"], functools.partial(play_script, case), case.get("brokers", 1),
                     case.get("quick", True), case.get("closed", False))
                for case in json.loads((HERE / "cases.json").read_text())]
@@ -85,7 +90,7 @@ def play_isolated(case: Case, build: pathlib.Path, command: str) -> bool:
     with tempfile.NamedTemporaryFile("w") as hosts:
         print(LOOPBACK, "localhost", socket.gethostname(), case.host, file=hosts, flush=True)
         subprocess.run(["mount", "--bind", hosts.name, "/etc/hosts"], check=True)
-        return play(case, command, lambda: Cluster(build, case.brokers, case.host))
+        return play(case, command, lambda: Cluster(build, case.brokers, case.host, *case.flags))
 
 
 def play_all(cases: list[Case], build: pathlib.Path, command: str, jobs: int) -> int:
@@ -93,7 +98,7 @@ def play_all(cases: list[Case], build: pathlib.Path, command: str, jobs: int) ->
 
     def play_open(case: Case) -> int:
         if case.host == LOOPBACK:
-            return play(case, command, lambda: Cluster(build, case.brokers, case.host))
+            return play(case, command, lambda: Cluster(build, case.brokers, case.host, *case.flags))
         again = [sys.executable, __file__, f"--build={build}", f"--driver={command}", f"--isolated={case.name}"]
         return subprocess.run(brokers.tied(again), check=False).returncode == 0
 
@@ -141,6 +146,9 @@ def main() -> int:
         parser.error("--driver is missing")
     if arguments.jobs < 1:
         parser.error("--jobs must be at least 1")
+    for case in [case for case in chosen if case.cuts_off_leaders and needs_leaders(arguments.driver)]:
+        print(f"{'skip':6} {case.name:20} this library must reach the leaders")
+        chosen.remove(case)
     passed = play_all(chosen, arguments.build.resolve(), arguments.driver, arguments.jobs)
     print(f"{passed} of {len(chosen)} cases passed")
     return 0 if passed == len(chosen) else 1
