@@ -46,6 +46,7 @@ nav:
       - Go: client/go/README.md
       - Java: client/java/README.md
       - Node: client/node/README.md
+      - gRPC in any language: docs/develop/grpc.md
       - HTTP and curl: docs/develop/http.md
       - Consumer groups: docs/develop/consuming.md
       - Queues: docs/develop/queues.md

@@ -45,6 +45,7 @@ readonly STAGES=(
   "packages:Debian and client packages, installed and used with real brokers; deploy/{k8s,helm} on a real API server"
   "kafka:Kafka's clients in four languages, its tools, Connect, Streams, Flink and MirrorMaker, with real brokers"
   "recipes:the recipes with Quix Streams, DuckDB and PostgreSQL, while they and brokers are killed"
+  "rust:the examples in Rust on generated stubs: rustfmt, clippy, and runs with real brokers that fail"
   "buckets:the client for object stores, and tiered topics under its failures, with MinIO and SeaweedFS"
   "upgrade:builds the latest release from git, and upgrades a cluster from it under load"
   "kubernetes:the image, the chart and the manifests in the pods of a real node, under load"
@@ -332,6 +333,11 @@ stage_recipes() {
     python3 "$file" || status=1
   done
   return "$status"
+}
+
+stage_rust() {
+  build release catamarand catamaran
+  CARGO_BUILD_JOBS=$jobs tests/client/examples/rust.sh build/release
 }
 
 say_duration() {

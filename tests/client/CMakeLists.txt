@@ -5,6 +5,11 @@ catamaran_check(
           python3 tests/client/examples/transactions_test.py
           --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>
   TIMEOUT 300)
+catamaran_check(
+  NAME examples_stubs_test
+  COMMAND python3 tests/client/examples/stubs_test.py
+          --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>
+  TIMEOUT 300)
 
 catamaran_library(
   NAME catamaran_client_fakes

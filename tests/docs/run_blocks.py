@@ -21,7 +21,7 @@ must resolve links (cd -P); blocks that run tests/run.sh or deploy/quickstart.sh
 runs the latter as a stage of its own.
 
 `.venv/bin/python` stands for the environment into which a reader installs client/python. It has that library's
-source, and the packages of `tests/tools/fetch.sh python`.
+source, and the packages of `tests/tools/fetch.sh python`. `grpcurl` is that of `tests/tools/fetch.sh grpcurl`.
 
 The blocks run in namespaces of their own: all ports are free, and there is no network but loopback.
 """
@@ -266,12 +266,13 @@ def main():
     parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release", help="build tree of the programs")
     parser.add_argument("files", nargs="+", type=pathlib.Path)
     options = parser.parse_args()
-    if any(".venv/bin/python" in file.read_text() for file in options.files):
-        subprocess.run([ROOT / "tests/tools/fetch.sh", "python"], check=True)  # while there is a network
+    for sign, tool in ((".venv/bin/python", "python"), ("$ grpcurl ", "grpcurl")):
+        if any(sign in file.read_text() for file in options.files):
+            subprocess.run([ROOT / "tests/tools/fetch.sh", tool], check=True)  # while there is a network
     namespaces.isolate()
     build = options.bin.resolve()
     path = os.pathsep.join([str(build / folder) for folder in ("broker", "client/cli", "client/examples")]
-                           + [str(build), os.environ["PATH"]])
+                           + [str(build), str(ROOT / "build/tools"), os.environ["PATH"]])
     failures, count = [], 0
     for file in options.files:
         ran, failed = run_file(file.resolve(), path)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Fetches the tools that Debian 12 lacks into build/tools (README.md). Ends quickly if nothing has changed.
 #
-#   tests/tools/fetch.sh python|go|kustomize|node|typescript ...
+#   tests/tools/fetch.sh python|go|grpcurl|kustomize|node|typescript ...
 set -euo pipefail
 cd -P "$(dirname "${BASH_SOURCE[0]}")"
 # shellcheck source=tests/tools/step.sh
@@ -10,6 +10,7 @@ root=$(cd ../.. && pwd)
 readonly root out=$root/build/tools
 # What tests/kafka/drivers/go/go.mod needs. An older Go only fetches the release that go.sum names.
 readonly GO_MINOR_MIN=26
+readonly GRPCURL=github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3
 readonly KUSTOMIZE=sigs.k8s.io/kustomize/kustomize/v5@v5.5.0
 
 need() {
@@ -38,7 +39,10 @@ make_go() {
   rm -r "$work"
 }
 
-make_kustomize() { GOBIN=$out CGO_ENABLED=0 "$out/go/bin/go" install -gcflags=all="-N -l" "$KUSTOMIZE"; }
+# Without optimization, which would only prolong the build.
+go_install() { GOBIN=$out CGO_ENABLED=0 "$out/go/bin/go" install -gcflags=all="-N -l" "$1"; }
+make_grpcurl() { go_install "$GRPCURL"; }
+make_kustomize() { go_install "$KUSTOMIZE"; }
 
 make_node() {
   need npm
@@ -59,6 +63,10 @@ for tool in "${@:-}"; do
   case $tool in
     python) step venv requirements.txt ;;
     go) step go go.sum ;;
+    grpcurl)
+      step go go.sum
+      step grpcurl <(echo "$GRPCURL")
+      ;;
     kustomize)
       step go go.sum
       step kustomize <(echo "$KUSTOMIZE")
@@ -66,7 +74,7 @@ for tool in "${@:-}"; do
     node) step node "$root"/client/node/package*.json ;;
     typescript) step typescript package*.json ;;
     *)
-      echo "usage: tests/tools/fetch.sh python|go|kustomize|node|typescript ..." >&2
+      echo "usage: tests/tools/fetch.sh python|go|grpcurl|kustomize|node|typescript ..." >&2
       exit 2
       ;;
   esac

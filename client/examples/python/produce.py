@@ -1,0 +1,51 @@
+#!/usr/bin/env python3
+"""Stores each line of its input as a record, exactly once, also while brokers fail.
+
+  PYTHONPATH=stubs python3 produce.py ADDRESS[,ADDRESS...] TOPIC <FILE
+
+docs/develop/grpc.md shows how to generate the stubs.
+"""
+
+import collections
+import itertools
+import sys
+
+from stream import Stream
+
+from catamaran.v1.producer_service_pb2 import ProduceSessionRequest as Request
+from catamaran.v1.producer_service_pb2_grpc import ProducerServiceStub
+
+RECORDS_PER_MESSAGE = 100
+UNANSWERED_MESSAGES_MAX = 16
+
+
+def main(addresses: str, topic: str) -> None:
+    stream = Stream(addresses, lambda channel: ProducerServiceStub(channel).ProduceSession)
+    records = ({"value": line.removesuffix(b"\n")} for line in sys.stdin.buffer)
+    message_ids = itertools.count()
+    opening = Request.Open(topic=topic)
+    unanswered: collections.deque[Request] = collections.deque()
+    partition_count = stored = 0
+
+    # A new stream resumes the session, and repeats the unanswered messages as they were.
+    for response in stream.responses(lambda: [Request(open=opening), *unanswered]):
+        for result in response.results:
+            if result.HasField("error"):  # The stream's status doesn't report rejected records.
+                sys.exit(f"{result.error.reason}: {result.error.message}")
+            stored += len(result.record_indexes)
+        if response.message_id >= 0:
+            unanswered.popleft()
+        opening.resume.CopyFrom(response.resume)
+        partition_count = max(partition_count, response.partition_count)
+
+        while len(unanswered) < UNANSWERED_MESSAGES_MAX and (some := [*itertools.islice(records, RECORDS_PER_MESSAGE)]):
+            send = Request.Send(message_id=next(message_ids), records=some, partition_count=partition_count)
+            unanswered.append(Request(send=send))
+            stream.send(unanswered[-1])
+        if not unanswered:
+            stream.close()
+    print(f"Stored {stored} records.")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

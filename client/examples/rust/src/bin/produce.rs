@@ -1,0 +1,89 @@
+//! Stores each line of its input as a record, exactly once, also while brokers fail.
+
+use std::collections::VecDeque;
+use std::{env, io, iter};
+
+use anyhow::{Result, bail};
+use catamaran_examples::Stream;
+use catamaran_examples::v1::produce_session_request::{Kind, Open, Send};
+use catamaran_examples::v1::producer_service_client::ProducerServiceClient;
+use catamaran_examples::v1::{ProduceSessionRequest, Record};
+
+const RECORDS_PER_MESSAGE: usize = 100;
+const UNANSWERED_MESSAGES_MAX: usize = 16;
+
+fn request(kind: Kind) -> ProduceSessionRequest {
+    ProduceSessionRequest { kind: Some(kind) }
+}
+
+/// The records of the next message. Empty at the end of the input.
+fn read_records() -> io::Result<Vec<Record>> {
+    let record = |line: String| Record {
+        value: Some(line.into()),
+        ..Record::default()
+    };
+    let lines = io::stdin().lines().take(RECORDS_PER_MESSAGE);
+    lines.map(|line| line.map(record)).collect()
+}
+
+#[tokio::main]
+async fn main() -> Result<()> {
+    let [_, addresses, topic] = &env::args().collect::<Vec<_>>()[..] else {
+        bail!("usage: produce ADDRESS[,ADDRESS...] TOPIC <FILE");
+    };
+    let mut stream = Stream::new(addresses, async |channel, requests| {
+        let mut client = ProducerServiceClient::new(channel);
+        client.produce_session(requests).await
+    })?;
+    let mut open = Open {
+        topic: topic.clone(),
+        ..Open::default()
+    };
+    let mut unanswered = VecDeque::new();
+    let (mut message_id, mut partition_count, mut stored) = (0, 0, 0);
+    let mut has_input = true;
+
+    // A new stream resumes the session, and repeats the unanswered messages as they were.
+    while let Some(response) = stream
+        .next(|| {
+            let open = request(Kind::Open(open.clone()));
+            iter::once(open).chain(unanswered.clone()).collect()
+        })
+        .await?
+    {
+        for result in response.results {
+            // The stream's status doesn't report rejected records.
+            if let Some(error) = result.error {
+                bail!("{}: {}", error.reason, error.message);
+            }
+            stored += result.record_indexes.len();
+        }
+        if response.message_id >= 0 {
+            unanswered.pop_front();
+        }
+        open.resume = response.resume;
+        partition_count = partition_count.max(response.partition_count);
+
+        while has_input && unanswered.len() < UNANSWERED_MESSAGES_MAX {
+            let records = read_records()?;
+            has_input = records.len() == RECORDS_PER_MESSAGE;
+            if records.is_empty() {
+                break;
+            }
+            let message = request(Kind::Send(Send {
+                message_id,
+                partition: None,
+                records,
+                partition_count,
+            }));
+            message_id += 1;
+            unanswered.push_back(message.clone());
+            stream.send(message);
+        }
+        if unanswered.is_empty() {
+            stream.close();
+        }
+    }
+    println!("Stored {stored} records.");
+    Ok(())
+}
