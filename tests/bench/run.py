@@ -102,7 +102,7 @@ BENCHMARKS: dict[str, Script | Program] = {
     "schemas": Script("the check of records against schemas, and a registry with 50,000 schemas"),
     "tier": Script("tiered storage with MinIO: writers, readers of the bucket, a new replica, and 100,000 objects"),
     "mirror": Script("a mirror of Apache Kafka beside MirrorMaker 2: catching up, lag, verify and promotion", True),
-    "libraries": Script("the client libraries beside Kafka's clients: speed, and pauses in a failover", True),
+    "libraries": Script("the client libraries beside Kafka's clients: speed, idle groups, failover pauses", True),
     "overload": Script("whether overload stays with the producers that cause it", True),
     "batch": Program("checksums, encoding and compression of record batches", "bench/batch_bench {seconds}"),
     "storage": Program("the partition log beside bare system calls", "bench/storage_bench {data}"),

@@ -3,6 +3,7 @@
 
 import contextlib
 import io
+import importlib
 import os
 import runpy
 import subprocess
@@ -55,6 +56,29 @@ class TableTest(unittest.TestCase):
         self.assertEqual(printed("cost", "print_figures", {"a": 1500, "b": 12, "c": 1}, [{"a": 3000, "c": 0, "d": 2}]),
                          ["| a | 1,500 | 3,000 | 0.50 |", "| b | 12.0 |  |  |", "| c | 1.00 | 0.00 |  |",
                           "| d |  | 2.00 |  |"])
+
+
+class CalibrationTest(unittest.TestCase):
+    def lengths(self, records_per_second, records_max):
+        """The records of all runs of a figure with three rounds of 20 s, and those of the runs that count."""
+        with mock.patch.object(sys, "path", [str(run.HERE / "libraries"), *sys.path]):
+            speed = importlib.import_module("speed")
+        asked = []
+
+        def play(records):
+            asked.append(records)
+            return speed.Run(records, records, records / records_per_second, 0)
+
+        series = speed.Series(play, 2000, 20, lambda _: records_max)
+        for _ in range(3):
+            series.add_run()
+        return asked, [each.records for each in series.runs], series.is_shortened
+
+    def test_counts_only_runs_of_about_the_right_length(self) -> None:
+        self.assertEqual(self.lengths(100_000, 10**9), ([2000, 200_000, *[2_000_000] * 3], [2_000_000] * 3, False))
+
+    def test_keeps_the_bound_and_says_so(self) -> None:
+        self.assertEqual(self.lengths(100_000, 50_000), ([2000, *[50_000] * 3], [50_000] * 3, True))
 
 
 if __name__ == "__main__":

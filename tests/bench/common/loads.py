@@ -25,7 +25,7 @@ def as_line(words: Words, separator: str = " ") -> str:
 
 
 @contextlib.contextmanager
-def _asking(name: str, command: list[brokers.Word]) -> Iterator[Ask]:
+def asking(name: str, command: list[brokers.Word]) -> Iterator[Ask]:
     """One process answers all lines, so its JVM stays warm."""
     with subprocess.Popen(brokers.tied(command), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0,
                           env=brokers.environment()) as process:
@@ -47,7 +47,7 @@ def _asking(name: str, command: list[brokers.Word]) -> Iterator[Ask]:
 def java_with_kafka(source: pathlib.Path) -> contextlib.AbstractContextManager[Ask]:
     """Runs a source file that uses Kafka's clients."""
     systems.fetch_kafka()
-    return _asking(source.name, [systems.KAFKA, "run", source])
+    return asking(source.name, [systems.KAFKA, "run", source])
 
 
 def java_with_library(source: pathlib.Path, *words: str) -> contextlib.AbstractContextManager[Ask]:
@@ -56,7 +56,7 @@ def java_with_library(source: pathlib.Path, *words: str) -> contextlib.AbstractC
     machine.fetch("tests/conformance/make_driver.sh", "java")
     target = machine.ROOT / "client/java/target"
     classes = f"{target / 'classes'}:{(target / 'test.classpath').read_text()}"
-    return _asking(source.name, ["java", "-cp", classes, source, *words])
+    return asking(source.name, ["java", "-cp", classes, source, *words])
 
 
 def build_go(program: pathlib.Path, source: pathlib.Path) -> None:

@@ -96,9 +96,13 @@ def stored_bytes(directory: pathlib.Path) -> int:
     return total
 
 
+def memory_bytes() -> int:
+    return os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+
+
 def describe() -> str:
     processors = re.findall(r"^model name\s*: (.*)$", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE)
-    memory = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / (1 << 30)
+    memory = memory_bytes() / (1 << 30)
     system = platform.freedesktop_os_release().get("PRETTY_NAME", "Linux")
     return (f"{os.cpu_count()} cores ({processors[0] if processors else platform.machine()}), {memory:.0f} GiB of "
             f"memory, {system}, kernel {platform.release()}")

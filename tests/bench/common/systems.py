@@ -1,6 +1,7 @@
 """Clusters of Catamaran and of Apache Kafka on this machine. `with` starts three brokers, and deletes their data."""
 
 import abc
+import contextlib
 import json
 import pathlib
 import re
@@ -82,6 +83,14 @@ class Catamaran(System):
             self.cluster.run("config", "set", "cluster", "trash.retention.ms=0")
         self.pids = [broker.process.pid for broker in self.cluster.brokers]
         self.kafka_addresses = ",".join(broker.kafka for broker in self.cluster.brokers)
+
+    def advertised(self, broker: brokers.Broker, listener: str) -> str:
+        """Where clients reach the listener, such as "client" or "kafka"."""
+        return str(getattr(broker, listener))
+
+    def preparing(self) -> contextlib.AbstractContextManager[None]:
+        """Around work that isn't measured: a subclass lifts what slows the cluster down."""
+        return contextlib.nullcontext()
 
     def command(self, *words: object, client: str = "") -> list[str]:
         return [client or self.programs[1], "--brokers", self.cluster.addresses, "--quiet", *map(str, words)]
