@@ -4,6 +4,7 @@
 import base64
 import http.server
 import json
+import shutil
 import subprocess
 import threading
 import time
@@ -13,6 +14,7 @@ import urllib.parse
 from browser import Tab, brokers
 from browser_api import Api
 from browser_devtools import Chromium
+from browser_recipes import run_plain_grpc
 
 import certificates  # isort: skip (browser has made it importable)
 
@@ -74,6 +76,7 @@ class ClosedCluster(brokers.Cluster):
         tls = certificates.Authority(directory).issue("broker", names=certificates.LOCAL_NAMES)
         password = directory / "password"
         password.write_text(PASSWORD)
+        self.ca = tls.ca
         self.login = ["--tls-ca", tls.ca, "--user", "admin", "--password-file", password]
         super().__init__(3, *tls.flags(), "--tls.client=required", "--security.login=required",
                          "--security.permissions=enforce", f"--security.admin_password_file={password}",
@@ -110,6 +113,20 @@ class Logins(unittest.TestCase):
         tab.fill("User", user)
         tab.fill("Password", password)
         tab.click("Log in")
+
+    def test_plain_grpc_uses_tls_and_logs_in_as_the_user(self):
+        user = "<b>o'neil\"$(false)\\"
+        self.api.call("SecurityService/UpdateUser", name=user, password=PASSWORD)
+        self.api.call("SecurityService/CreateAcls", acls=[
+            {"principal": f"User:{user}", "resource": "ACL_RESOURCE_TOPIC", "name": "hello",
+             "pattern": "ACL_PATTERN_LITERAL", "operation": "ACL_OPERATION_WRITE"}])
+        self.addCleanup(self.api.call, "SecurityService/DeleteAcls", filters=[{"principal": f"User:{user}"}])
+        self.api.create_topic("hello")
+        shutil.copy(self.cluster.ca, self.cluster.directory / "ca.pem")
+        self.tab.open("connect")
+        self.log_in(self.tab, user)
+        run_plain_grpc(self.tab, self.cluster.directory, PASSWORD)
+        self.assertEqual([record["value"] for record in self.cluster.records("hello")], ["Hello, Catamaran"] * 2)
 
     def test_a_restricted_user_sees_only_what_is_allowed(self):
         admin = self.new_tab()

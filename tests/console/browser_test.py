@@ -14,6 +14,7 @@ import urllib.parse
 from browser import CONTROL, Tab, brokers
 from browser_api import Api
 from browser_devtools import FOREIGN_HOST, Chromium
+from browser_recipes import run_plain_grpc
 
 MARKUP = "<img src=x onerror=alert(1)>'\"$(exit 7)"
 KEY, VALUE = 2, 3  # columns of the records
@@ -58,6 +59,12 @@ class ConsoleTest(unittest.TestCase):
 
 
 class Records(ConsoleTest):
+    def test_shows_how_to_produce_with_plain_grpc(self):
+        self.api.create_topic("hello")
+        self.tab.open("connect")
+        run_plain_grpc(self.tab, self.cluster.directory)
+        self.assertEqual([record["value"] for record in self.cluster.records("hello")], ["Hello, Catamaran"] * 2)
+
     def test_produces_and_shows_each_kind_of_data(self):
         tab = self.tab
         self.api.create_topic("kinds", [{"key": None, "value": ""}, {"key": "null", "value_base64": "AP8="}])

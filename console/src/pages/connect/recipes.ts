@@ -1,4 +1,5 @@
-// Settings and first programs for each client. The READMEs in client/ and docs/develop/kafka.md are their sources.
+// Settings and first programs for each client. Their sources are the READMEs in client/, and kafka.md and grpc.md in
+// docs/develop.
 import type { Listener } from "../../api/session";
 import { flag, shell } from "../../lib/shell";
 
@@ -63,6 +64,36 @@ export function grpcRecipes({ listener, addresses, user }: Target): Recipes {
       "auto producer = catamaran::client::Producer::Create(options, {});",
       "if (!producer.ok()) return producer.status();",
       `return (*producer)->SendFuture({.topic = "hello", .value = "Hello, Catamaran"}).get().status();`,
+    ),
+    ...plainGrpcRecipes(addresses[0] ?? listener.address, isSecure, user),
+  };
+}
+
+/** Without a library, a client has one address, and makes the login's header itself. */
+function plainGrpcRecipes(address: string, isSecure: boolean, user: string): Recipes {
+  const hasLogin = user !== "";
+  const request = { topic: "hello", records: [{ value: btoa("Hello, Catamaran") }] };
+  const channel = isSecure ? `secure_channel(${quoted(address)}, credentials)` : `insecure_channel(${quoted(address)})`;
+  return {
+    grpcurl: lines(
+      hasLogin && `export LOGIN=$(${shell(["printf", "%s:%s", user])} "$PASSWORD" | base64 | tr -d '\\n')`,
+      "# Values are Base64. A rejected record has an error in the answer, and the exit code is still 0.",
+      shell([
+        ["grpcurl", isSecure ? ["-cacert", "ca.pem"] : "-plaintext"],
+        hasLogin && ["-expand-headers", "-H", `authorization: Basic \${LOGIN}`],
+        ["-d", JSON.stringify(request), address, "catamaran.v1.ProducerService/Produce"],
+      ]),
+    ),
+    "gRPC stubs": lines(
+      "# Python, with stubs that are generated from proto/catamaran/v1. Other languages make the same call.",
+      hasLogin && "import base64",
+      "import grpc\nfrom catamaran.v1 import producer_service_pb2, producer_service_pb2_grpc\n",
+      isSecure && `credentials = grpc.ssl_channel_credentials(open("ca.pem", "rb").read())`,
+      hasLogin && `login = "Basic " + base64.b64encode((${quoted(`${user}:`)} + password).encode()).decode()`,
+      `stub = producer_service_pb2_grpc.ProducerServiceStub(grpc.${channel})`,
+      `request = producer_service_pb2.ProduceRequest(topic="hello", records=[{"value": b"Hello, Catamaran"}])`,
+      `for result in stub.Produce(request${hasLogin ? `, metadata=[("authorization", login)]` : ""}).results:`,
+      `    print(result.error if result.HasField("error") else result.receipt)`,
     ),
   };
 }
