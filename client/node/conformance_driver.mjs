@@ -102,8 +102,12 @@ const commands = {
     return { results: await Promise.all(results.splice(0)) };
   },
 
-  async subscribe({ reader, group, topics, instance_id: instanceId, session_timeout_ms: sessionTimeoutMs }) {
-    readers[reader] = new Consumer(client.bootstrap, group, topics, { ...client.options, instanceId, sessionTimeoutMs });
+  async subscribe({
+    reader, group, topics, instance_id: instanceId, session_timeout_ms: sessionTimeoutMs,
+    poll_interval_max_ms: pollIntervalMaxMs,
+  }) {
+    const options = { ...client.options, instanceId, sessionTimeoutMs, pollIntervalMaxMs };
+    readers[reader] = new Consumer(client.bootstrap, group, topics, options);
   },
 
   async read({ reader, count, timeout_ms: timeoutMs, commit = true }) {

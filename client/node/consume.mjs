@@ -13,7 +13,8 @@ function onGap({ topic, partition, records, resumes_at: offset }) {
   console.error(`${topic}-${partition}: ${records} records can't be read any more; resumes at offset ${offset}`);
 }
 
-for await (const { value } of consume(address, group, topics, { signal: stop.signal, onGap })) {
+const options = { signal: stop.signal, onGap, pollIntervalMaxMs: 300_000 };
+for await (const { value } of consume(address, group, topics, options)) {
   // Once it's printed, the group needn't read it again.
   await new Promise((resolve) => { process.stdout.write(`${value}\n`, resolve); });
 }

@@ -107,8 +107,13 @@ export interface ProducerOptions extends ConnectionOptions {
   compression?: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
   /** How long a batch waits for more records while others are on their way. Default: 5. */
   lingerMs?: number;
-  /** The size at which a batch is full. Default: 256 KiB. */
+  /** The size at which a batch is full. Default: the topic's limit, at most 4 MiB; 256 KiB with brokers before 0.5. */
   batchBytes?: number;
+  /**
+   * Whether records go straight to their partition's leader, if its address can be reached. Otherwise one broker
+   * forwards them. Default: true.
+   */
+  writeToLeaders?: boolean;
   /** The size of all records without a result at which `send` fails with OVERLOADED. Default: 64 MiB. */
   bufferBytes?: number;
   /** The longest time from `send` to the record's result. Default: 120,000. */
@@ -142,10 +147,15 @@ export interface ConsumerOptions extends ConnectionOptions {
   instanceId?: string;
   /** The group excludes a member that doesn't reply for so long. Default: 45,000. */
   sessionTimeoutMs?: number;
-  /** How many records the broker sends ahead. Default: 2,000, and 1,000 for `consume`. */
+  /** How many records the broker sends ahead. Default: as many as were processed in the last second, from 1,000 to 1,000,000. */
   prefetchRecords?: number;
-  /** How many bytes the broker sends ahead. Default: 32 MiB, and 4 MiB for `consume`. */
+  /** How many bytes the broker sends ahead. Default: as many as were processed in the last second, from 4 to 32 MiB. */
   prefetchBytes?: number;
+  /**
+   * If the application doesn't ask for a record for so long, the member commits what was processed and leaves the
+   * group. The next request joins again. Waiting for a record doesn't count. From 1 s to 24 h. Default: no limit.
+   */
+  pollIntervalMaxMs?: number;
   /** Ends the loop after the current record, commits that record too, and leaves the group. */
   signal?: AbortSignal;
   /** It's awaited. If it throws, the gap comes again. Default: a warning, and console.error for `consume`. */
@@ -384,8 +394,9 @@ export function openWriter(bootstrap: Bootstrap, name: string, options?: WriterO
 export type Handler = (records: StoredRecord[]) => Iterable<Write> | void | Promise<Iterable<Write> | void>;
 
 /**
- * The handler gets about `prefetchRecords` and `prefetchBytes` (here 1 MiB) at most, and its output must fit into a
- * request. The `signal` ends the loop after the current transaction.
+ * The handler gets about `prefetchRecords` (here 2,000) and `prefetchBytes` (here 1 MiB) at most, and its output must fit
+ * into a request. `pollIntervalMaxMs` limits the handler together with its transaction. The `signal` ends the loop after
+ * the current transaction.
  */
 export interface ProcessOptions extends WriterOptions, Omit<ConsumerOptions, 'isolation' | 'onStopped'> {
   /** The name of the loop's writer, which no other process must use. Default: the group, a dot and random letters. */

@@ -1,17 +1,29 @@
-// Records that travel in one message of a ProduceSession.
+// Records of one partition that travel in one message of a ProduceSession.
+import { RecordEncoder } from './records.js';
 
-/** @typedef {{ size: number, keyHash: number | undefined }} Entry an encoded record */
+/**
+ * A record, as far as the cores know it.
+ * @typedef {object} Entry
+ * @property {number} number counts the records of the producer
+ * @property {number} size of its encoded form
+ * @property {number} weight what it counts towards the topic's limit for a batch
+ * @property {number | undefined} partition if the user has chosen one
+ * @property {number | undefined} keyHash
+ */
 
 /** @template {Entry} E */
 export class Batch {
   /** @type {E[]} */
   entries = [];
   bytes = 0;
-  /** @type {number | undefined} with which it was sent, in the current session */
+  weight = 0;
+  /** Each batch has its own buffers. So a batch that waits long doesn't keep those of other partitions in memory. */
+  encoder = new RecordEncoder();
+  /** Whether it takes no more records. */
+  isSealed = false;
+  /** @type {number | undefined} with which it was last sent, in the session that has it */
   id;
-  /** @type {number | undefined} among which the broker chooses. Fixed when it's first sent in a session */
-  partitionCount;
-  /** Whether an earlier attempt might have stored records of it. */
+  /** Whether an earlier attempt might have stored it. */
   mightBeStored = false;
   /** Like `mightBeStored`, but not if it only stood behind a message that an older broker has refused. */
   isInDoubt = false;
@@ -19,8 +31,8 @@ export class Batch {
   isSuspect = false;
 
   /**
-   * @param {number | undefined} partition undefined: the broker chooses
-   * @param {number} createdAt
+   * @param {number} partition
+   * @param {number} createdAt none of its records is older
    */
   constructor(partition, createdAt) {
     this.partition = partition;
@@ -31,40 +43,19 @@ export class Batch {
   add(entry) {
     this.entries.push(entry);
     this.bytes += entry.size;
+    this.weight += entry.weight;
   }
 
-  /**
-   * Returns a batch with some of the records.
-   * @param {E[]} entries
-   * @param {number | undefined} partition
-   */
-  part(entries, partition) {
-    /** @type {Batch<E>} */
-    const part = new Batch(partition, this.createdAt);
-    part.id = this.id;
-    part.partitionCount = this.partitionCount;
-    part.mightBeStored = this.mightBeStored;
-    part.isInDoubt = this.isInDoubt;
-    part.isSuspect = this.isSuspect;
-    for (const entry of entries) part.add(entry);
-    return part;
-  }
-
+  /** Splits a batch that surely wasn't stored. */
   halves() {
     const middle = this.entries.length >> 1;
-    return [this.entries.slice(0, middle), this.entries.slice(middle)].map((half) => this.part(half, this.partition));
-  }
-
-  /** Returns one batch for each partition that the broker has chosen. These can be sent with any id. */
-  byPartition() {
-    /** @type {Map<number, Batch<E>>} */
-    const parts = new Map();
-    for (const entry of this.entries) {
-      const partition = this.partition ?? (entry.keyHash ?? this.id ?? 0) % (this.partitionCount ?? 1);
-      const part = parts.get(partition) ?? this.part([], partition);
-      part.add(entry);
-      parts.set(partition, part);
-    }
-    return [...parts.values()];
+    return [this.entries.slice(0, middle), this.entries.slice(middle)].map((entries) => {
+      /** @type {Batch<E>} */
+      const half = new Batch(this.partition, this.createdAt);
+      half.isSealed = true;
+      half.isSuspect = this.isSuspect;
+      for (const entry of entries) half.add(entry);
+      return half;
+    });
   }
 }

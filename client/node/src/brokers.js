@@ -1,11 +1,12 @@
 // The brokers that a client knows, which one it uses, and calls with one request. Any broker serves every call.
 /** @import { Bootstrap, ConnectionOptions } from '../index.js' */
+/** @import { Address } from './address.js' */
 /** @import { Handlers } from './call.js' */
-/** @import { Address } from './connection.js' */
 /** @import { Failure } from './errors.js' */
 /** @import { Method, Responses } from './messages.js' */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { parseAddress } from './address.js';
 import { Call } from './call.js';
 import { invalid } from './checks.js';
 import { Connection } from './connection.js';
@@ -25,16 +26,6 @@ const LOGIN_MS_MAX = 10_000;
 const LOGIN_REASONS = new Set(['LOGIN_EXPIRED', 'UNAUTHENTICATED']);
 const ACCESS_REASONS = new Set([...LOGIN_REASONS, 'PERMISSION_DENIED', 'TLS_FAILED']);
 const THROTTLING_REASONS = new Set(['OVERLOADED', 'QUOTA_EXCEEDED']);
-
-/**
- * @param {string} text
- * @returns {Address | undefined}
- */
-function parseAddress(text) {
-  const [, ipv6, name, digits] = /^(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d{1,5})$/i.exec(text) ?? [];
-  const port = Number(digits);
-  return port > 0 && port < 65_536 ? { host: ipv6 ?? name, port, text } : undefined;
-}
 
 /** @param {Address[]} addresses */
 function shuffled(addresses) {
@@ -97,6 +88,8 @@ export class Brokers {
   #current;
   /** @type {Connection | undefined} to the current address */
   #connection;
+  /** @type {Map<string, Connection>} to the addresses that callers have named, such as those of leaders */
+  #named = new Map();
   /** @type {Set<string>} the addresses that have failed since a broker last answered */
   #unreached = new Set();
   /** @type {Set<{ cancel(why: string): void }>} */
@@ -130,18 +123,15 @@ export class Brokers {
   }
 
   /**
-   * Starts a call at the current broker.
+   * Starts a call, by default at the current broker.
    * @template {Method} M
    * @param {M} method
    * @param {Handlers<M>} handlers
-   * @param {number} [timeoutMs]
+   * @param {{ timeoutMs?: number, address?: Address }} options
    */
-  start(method, handlers, timeoutMs) {
-    if (!this.#connection || this.#connection.isRetired) {
-      this.#connection = new Connection(this.#current, this.#security, this.#clientId);
-    }
+  start(method, handlers, { timeoutMs, address }) {
     /** @type {Call<M>} */
-    const call = new Call(this.#connection, method, {
+    const call = new Call(address ? this.#connectTo(address) : this.#connect(), method, {
       ...handlers,
       onResponse: (response) => {
         this.#unreached.clear();
@@ -189,7 +179,7 @@ export class Brokers {
       const texts = metadata.brokers.map(({ address }) => address).filter(isNew);
       // The current broker can be among them, under another name. If it hangs, it mustn't be the next one.
       const isCurrent = (/** @type {Address} */ address) => Number(this.#connection?.leadsTo(address));
-      this.#learned = shuffled(texts.flatMap((text) => parseAddress(text) ?? []))
+      this.#learned = shuffled(texts.flatMap((text) => parseAddress(text, metadata.cluster_id) ?? []))
         .sort((a, b) => isCurrent(a) - isCurrent(b));
     });
   }
@@ -255,7 +245,23 @@ export class Brokers {
   close() {
     this.#closing.abort();
     for (const call of this.#calls) call.cancel("didn't answer before the client was closed.");
-    this.#connection?.retire();
+    for (const connection of [this.#connection, ...this.#named.values()]) connection?.retire();
+  }
+
+  #connect() {
+    if (!this.#connection || this.#connection.isRetired) {
+      this.#connection = new Connection(this.#current, this.#security, this.#clientId);
+    }
+    return this.#connection;
+  }
+
+  /** @param {Address} address */
+  #connectTo(address) {
+    for (const [key, { isRetired }] of this.#named) if (isRetired) this.#named.delete(key);
+    const key = `${address.clusterId} ${address.text}`;
+    const connection = this.#named.get(key) ?? new Connection(address, this.#security, this.#clientId);
+    this.#named.set(key, connection);
+    return connection;
   }
 
   /** The reported addresses might not be reachable from here. So they take turns with the given ones. */
@@ -297,7 +303,7 @@ export class Brokers {
           timers.forEach((timer) => clearTimeout(timer));
           resolve({ response, failure, call, isLate });
         },
-      }, answerMs);
+      }, { timeoutMs: answerMs });
     });
   }
 }

@@ -1,17 +1,18 @@
 // An HTTP/2 connection to one broker. It never keeps the process alive: its owner does that while a user waits.
 /** @import { Security } from '../index.js' */
+/** @import { Address } from './address.js' */
 import http2 from 'node:http2';
 import net from 'node:net';
 import tls from 'node:tls';
 import { ConnectionError, textOf } from './errors.js';
 import { login, readTlsFiles } from './security.js';
 
-const WINDOW_BYTES = 8 << 20;
+// Twice a consumer's largest credit, since HTTP/2 refills a window when half of it is used. So the credit is the limit.
+const WINDOW_BYTES = 128 << 20;
+const FRAME_BYTES_MAX = 1 << 20; // each frame is an event, and the default is 16 KiB
 const MEMORY_MEGABYTES_MAX = 4096; // out of reach: the windows and credits of the streams are the limits
 const IDLE_MS_MAX = 300_000;
 const CLOSED_BY_PEER = new Set([undefined, 'ECONNRESET', 'EPIPE']);
-
-/** @typedef {{ host: string, port: number, text: string }} Address */
 
 export class Connection {
   /** Whether new calls must use another connection. */
@@ -89,7 +90,7 @@ export class Connection {
         // Each call names its host itself: not every host name is valid in a URL.
         const session = this.#session = http2.connect(`${this.#security ? 'https' : 'http'}://broker`, {
           createConnection: () => socket,
-          settings: { initialWindowSize: WINDOW_BYTES },
+          settings: { initialWindowSize: WINDOW_BYTES, maxFrameSize: FRAME_BYTES_MAX },
           maxSessionMemory: MEMORY_MEGABYTES_MAX,
         });
         session.on('error', fail).on('close', fail).on('goaway', () => this.retire());

@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
 import { choice, integer, text } from './checks.js';
 import { CatamaranError, warner } from './errors.js';
+import { DecodeError } from './fetched.js';
 import { Link, OUTAGE_MS, TICK_MS } from './link.js';
 import { Member } from './member.js';
 import { encode } from './wire.js';
@@ -15,6 +16,8 @@ const METHOD = 'GroupService/Consume';
 const STARTS = { latest: 1, earliest: 2, error: 3 };
 const ISOLATIONS = { read_committed: 2, read_uncommitted: 1 };
 const SESSION_MS_MAX = 1_800_000;
+const POLL_INTERVAL_MS_MAX = 86_400_000;
+const UNCOMPRESSED = 1; // Compression.COMPRESSION_NONE
 const LEAVE_MS_MAX = 15_000;
 const COMMIT_INTERVAL_MS = 1_000; // while the records of one message are processed
 const BUSY_MS_MAX = 100; // then the event loop gets its turn, even if more records are buffered
@@ -81,11 +84,15 @@ export class Consumer {
   #wake;
   #turnAt = performance.now(); // when the event loop last had a turn
   #joinedAt = performance.now(); // when the member last had a stream
+  #pollIntervalMaxMs;
+  #busySince = performance.now(); // when the application last asked for a record or got one; Infinity while it waits
+  /** @type {Promise<void> | undefined} from when the member begins to leave for a hung application, until it rejoins */
+  #resigned;
   #commitAt = 0;
   #checkTopicsAt = performance.now() + NEW_TOPIC_MS;
   /** @type {Promise<void> | undefined} */
   #closed;
-  /** @type {(() => void) | undefined} ends the wait of `close` */
+  /** @type {(() => void) | undefined} set while the member leaves, and ends that wait */
   #onLeft;
   #isLeaving = false; // whether the current stream is half-closed
 
@@ -96,9 +103,10 @@ export class Consumer {
    * @param {ConsumerOptions & { [IN_LOOP]?: boolean }} options
    */
   constructor(bootstrap, group, topics, options = {}) {
-    const {
-      start = 'earliest', instanceId = '', sessionTimeoutMs = 45_000, prefetchRecords = 2_000, prefetchBytes = 32 << 20,
-    } = options;
+    const { start = 'earliest', instanceId = '', sessionTimeoutMs = 45_000 } = options;
+    const { prefetchRecords, prefetchBytes, pollIntervalMaxMs } = options;
+    this.#pollIntervalMaxMs = pollIntervalMaxMs === undefined ? Infinity
+      : integer('pollIntervalMaxMs', pollIntervalMaxMs, 1_000, POLL_INTERVAL_MS_MAX);
     this.#settings = {
       group: text('group', group),
       topics: [topics].flat().map((topic) => text('topic', topic)),
@@ -106,10 +114,11 @@ export class Consumer {
       offset_reset: choice('start', start, STARTS),
       isolation_level: choice('isolation', options.isolation ?? 'read_committed', ISOLATIONS),
       session_timeout_ms: integer('sessionTimeoutMs', sessionTimeoutMs, 1_000, SESSION_MS_MAX),
-      credit: {
-        records: integer('prefetchRecords', prefetchRecords, 1, 1_000_000),
-        bytes: integer('prefetchBytes', prefetchBytes, 1, 64 << 20),
+      credit: { // 0: the broker lets it follow the application
+        records: prefetchRecords === undefined ? 0 : integer('prefetchRecords', prefetchRecords, 1, 1_000_000),
+        bytes: prefetchBytes === undefined ? 0 : integer('prefetchBytes', prefetchBytes, 1, 64 << 20),
       },
+      batch_codecs: [UNCOMPRESSED], // the broker decodes the others
       report_gaps: true,
       resume_timeout_ms: options[IN_LOOP] && !instanceId ? LOOP_RESUME_TIMEOUT_MS : 0,
     };
@@ -125,7 +134,7 @@ export class Consumer {
     this.#member = new Member((request) => this.#link.stream?.write(encode(METHOD, request)), this.#warn, !!instanceId);
     /** @type {Link<typeof METHOD>} */
     const link = new Link(this.#brokers, METHOD, {
-      isWanted: () => !this.#member.error,
+      isWanted: () => !this.#member.error && !this.#member.isAway,
       open: () => ({ open: { ...this.#settings, ...this.#member.open() } }),
       onResponse: (response) => this.#onResponse(response),
       onEnd: (failure, isLoginHopeless) => this.#onEnd(failure, isLoginHopeless),
@@ -146,7 +155,7 @@ export class Consumer {
   /** @returns {AsyncGenerator<StoredRecord, void, void>} */
   async* [Symbol.asyncIterator]() {
     try {
-      for (let record; (record = await this.poll());) yield record;
+      for (let record; (record = this.#takeBuffered() ?? await this.poll());) yield record;
     } finally {
       await this.close();
     }
@@ -160,6 +169,29 @@ export class Consumer {
     return /** @type {Promise<StoredRecord | undefined>} */ (this.#next(false, timeoutMs));
   }
 
+  /** Does what `poll` would do if that needs no waiting, which saves the loop a promise for each record. */
+  #takeBuffered() {
+    const now = performance.now();
+    if (this.#isPolling || this.#closed || this.#resigned || this.#signal?.aborted) return undefined;
+    if (now - this.#turnAt > BUSY_MS_MAX) return undefined;
+    this.#busySince = now;
+    const taken = this.#take(false);
+    return taken?.record && toStoredRecord(taken.message.claim.name, taken.record);
+  }
+
+  /** @param {boolean} isForTransaction */
+  #take(isForTransaction) {
+    try {
+      return isForTransaction ? this.#member.takeBunch() : this.#member.take();
+    } catch (error) {
+      if (!(error instanceof DecodeError)) throw error;
+      this.#warn('decode', `records can't be decoded, so the broker decodes them from now on. Cause: ${error.message}.`);
+      this.#settings.batch_codecs = [];
+      this.#link.hangUp(); // the next stream resumes before them
+      return undefined;
+    }
+  }
+
   /**
    * @param {boolean} isForTransaction
    * @param {number} [timeoutMs]
@@ -171,12 +203,14 @@ export class Consumer {
     const deadline = timeoutMs === undefined ? Infinity : now + integer('timeoutMs', timeoutMs, 0);
     const member = this.#member;
     this.#isPolling = true;
+    this.#busySince = now;
     try {
       if (now - this.#turnAt > BUSY_MS_MAX && !this.#closed) await this.#giveTurn();
       for (;;) {
         if (member.error) throw member.error;
         if (this.#closed || this.#signal?.aborted) return void await this.close({ processed: true });
-        const { message, record, bunch } = (isForTransaction ? member.takeBunch() : member.take()) ?? {};
+        if (member.isAway) this.#rejoin();
+        const { message, record, bunch } = (this.#resigned ? undefined : this.#take(isForTransaction)) ?? {};
         if (bunch) return toInput(bunch);
         if (message?.records && record) return toStoredRecord(message.records, record);
         if (message) {
@@ -221,7 +255,7 @@ export class Consumer {
     if (this.#closed) return this.#closed;
     if (processed) this.#member.settle();
     this.#wake?.();
-    this.#closed = this.#leave();
+    this.#closed = (this.#resigned ?? this.#leave()).then(() => this.#stop());
     return this.#closed;
   }
 
@@ -245,12 +279,14 @@ export class Consumer {
   async #waitForNews(deadline) {
     /** @type {NodeJS.Timeout | undefined} */
     let timer;
+    this.#busySince = Infinity;
     const hasNews = await this.#hold(new Promise((resolve) => {
       this.#wake = () => resolve(true);
       if (deadline < Infinity) timer = setTimeout(resolve, Math.max(0, deadline - performance.now()), false);
     }));
     clearTimeout(timer);
     this.#wake = undefined;
+    this.#busySince = performance.now();
     return hasNews;
   }
 
@@ -290,16 +326,37 @@ export class Consumer {
     this.#link.tick();
     this.#member.expire(performance.now());
     this.#commitIfDue();
-    if (this.#closed) this.#maybeLeave();
+    this.#maybeLeave();
+    if (this.#closed || this.#resigned) return;
+    if (performance.now() - this.#busySince > this.#pollIntervalMaxMs) this.#resigned = this.#resign();
     else if (this.#member.isJoined && performance.now() > this.#checkTopicsAt) void this.#checkTopics();
   }
 
-  /** Warns once of topics that don't exist: the broker just assigns nothing. */
+  /** Gives the partitions of a hung application to other members. The record in its hands isn't committed. */
+  async #resign() {
+    this.#warn('hung', `the application hasn't asked for a record for ${this.#pollIntervalMaxMs} ms (pollIntervalMaxMs). `
+      + 'The member leaves the group until it does.');
+    await this.#leave();
+    this.#link.hangUp(); // if no broker has confirmed it
+    this.#member.onLeft();
+    this.#wake?.();
+  }
+
+  #rejoin() {
+    this.#warn('lost', 'the member lost its partitions while the application hung, and joins again.');
+    this.#resigned = undefined;
+    this.#joinedAt = performance.now();
+    this.#member.rejoin();
+    this.#link.wake();
+  }
+
+  /** Warns once of topics that don't exist or are hidden from the user: the broker just assigns nothing. */
   async #checkTopics() {
     this.#checkTopicsAt = Infinity;
     const assigned = new Set(this.#member.partitions.map(({ topic }) => topic));
     const unassigned = this.#settings.topics.filter((topic) => !assigned.has(topic));
     const metadata = unassigned.length > 0 ? await this.#brokers.askMetadata(unassigned) : undefined;
+    if (unassigned.length > 0 && !metadata) this.#checkTopicsAt = performance.now() + NEW_TOPIC_MS;
     for (const topic of metadata ? unassigned : []) {
       if (metadata?.topics.some(({ name }) => name === topic)) continue;
       this.#warn(`topic ${topic}`, `topic ${topic} doesn't exist, or the user has no right on it. Waiting for it.`);
@@ -309,7 +366,7 @@ export class Consumer {
   /** @param {ConsumeResponse} response */
   #onResponse(response) {
     this.#member.onResponse(response);
-    if (this.#closed) this.#maybeLeave();
+    this.#maybeLeave();
     this.#wake?.();
     return !response.alive;
   }
@@ -323,9 +380,9 @@ export class Consumer {
     if (member.isJoined) this.#joinedAt = performance.now();
     member.onEnd(failure);
     if (isLoginHopeless && failure instanceof CatamaranError) member.fail(failure);
-    if (this.#closed && (!member.canResume || (this.#isLeaving && !failure))) {
+    if (this.#onLeft && (!member.canResume || (this.#isLeaving && !failure))) {
       if (failure && this.#isLeaving) this.#warn('leave', `${NOT_LEFT} Cause: ${failure.message}`);
-      this.#onLeft?.();
+      this.#onLeft();
     }
     this.#isLeaving = false;
     if (member.error) {
@@ -346,14 +403,15 @@ export class Consumer {
         this.#maybeLeave();
       });
     }
-    this.#stop();
+    this.#onLeft = undefined;
   }
 
   /** A half-close makes the broker commit and leave. A resuming stream must first learn which partitions it has. */
   #maybeLeave() {
     const member = this.#member;
     const { stream } = this.#link;
-    if (!stream || this.#isLeaving || member.isCommitting || (!member.isJoined && member.partitions.length > 0)) return;
+    if (!this.#onLeft || !stream || this.#isLeaving || member.isCommitting) return;
+    if (!member.isJoined && member.partitions.length > 0) return;
     member.commitProgress(true);
     stream.halfClose();
     this.#isLeaving = true;

@@ -97,10 +97,8 @@ export async function produce(address, topic, records, options = {}) {
  */
 export async function* consume(address, group, topics, options = {}) {
   const { onGap = console.error, onStopped = console.error } = options;
-  const { prefetchRecords = 1_000, prefetchBytes = 4 << 20 } = options;
-  const settings = { ...options, onGap, onStopped, prefetchRecords, prefetchBytes };
   try {
-    yield* new Consumer(toBootstrap(address), group, topics, settings);
+    yield* new Consumer(toBootstrap(address), group, topics, { ...options, onGap, onStopped });
   } catch (error) {
     throw withStatus(error);
   }

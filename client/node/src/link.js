@@ -1,4 +1,5 @@
 // Keeps a stream open for a core: notices a silent broker, and opens the next stream at another one.
+/** @import { Address } from './address.js' */
 /** @import { Brokers } from './brokers.js' */
 /** @import { Call } from './call.js' */
 /** @import { Failure } from './errors.js' */
@@ -18,7 +19,8 @@ const STABLE_MS = 1_000; // the end of a stream that has lasted so long isn't a 
  * @template {Method} M
  * @typedef {object} Owner
  * @property {() => boolean} isWanted whether a stream should be opened
- * @property {() => object} open returns the first request of a stream
+ * @property {() => Address | undefined} [address] of the stream that begins now. Default: the current broker
+ * @property {(address: Address) => object} open returns the first request of a stream
  * @property {(response: Responses[M]) => boolean} onResponse returns whether it's more than a sign of life
  * @property {(failure: Failure | undefined, isLoginHopeless: boolean) => void} onEnd
  * @property {() => number} aliveIntervalMs what the broker has promised on this stream; 0: nothing
@@ -39,6 +41,7 @@ export class Link {
   #openMs = 0;
   #hasResponse = false;
   #hasProgress = false;
+  #isHungUp = false; // whether the owner has ended the current stream
   #isClosed = false;
 
   /**
@@ -61,13 +64,13 @@ export class Link {
   wake() {
     if (this.#call || this.#pause || this.#isClosed || !this.#owner.isWanted()) return;
     this.#silentMs = this.#openMs = 0;
-    this.#hasResponse = this.#hasProgress = false;
+    this.#hasResponse = this.#hasProgress = this.#isHungUp = false;
     const call = this.#brokers.start(this.#method, {
-      onStart: () => call.write(encode(this.#method, this.#owner.open())),
+      onStart: () => call.write(encode(this.#method, this.#owner.open(call.connection.address))),
       onBytes: () => { this.#silentMs = 0; },
       onResponse: (response) => this.#onResponse(response),
       onEnd: (failure) => this.#onEnd(call, failure),
-    });
+    }, { address: this.#owner.address?.() });
     this.#call = call;
   }
 
@@ -95,6 +98,12 @@ export class Link {
     this.#call?.cancel("didn't answer in time.");
   }
 
+  /** Ends the stream without blaming its broker. */
+  hangUp() {
+    this.#isHungUp = true;
+    this.cancel();
+  }
+
   /** The owner gets no more calls. */
   close() {
     this.#isClosed = true;
@@ -118,7 +127,7 @@ export class Link {
   #onEnd(call, status) {
     this.#call = undefined;
     if (this.#isClosed) return;
-    const isOrderly = !status && this.#hasProgress;
+    const isOrderly = this.#isHungUp || (!status && this.#hasProgress);
     if (isOrderly || this.#openMs >= STABLE_MS) this.#backoff = new Backoff();
     const failure = isOrderly ? undefined
       : this.#brokers.onFailure(call.connection, status ?? new ConnectionError('The broker ended the stream.'));

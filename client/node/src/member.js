@@ -13,11 +13,13 @@
 // | the stream ends                | dropped          | kept                | waits               |
 // | the next stream has resumed    | (none)           | kept                | is sent again       |
 // | the next stream is a new join  | (none)           | forgotten           | FENCED_MEMBER_EPOCH |
+// | the member has left the group  | dropped          | forgotten           | FENCED_MEMBER_EPOCH |
 // | a final error                  | dropped          | forgotten           | that error          |
 /** @import { Failure } from './errors.js' */
 /** @import { Assignment, Committed, ConsumeRequest, ConsumeResponse, Gap } from './messages.js' */
 /** @import { PartitionName, PartitionOffset, Records, Stopped, WireRecord } from './messages.js' */
 import { CatamaranError, fromMessage, isFinal, reasonOf } from './errors.js';
+import { Fifo } from './fifo.js';
 
 const OFFSETS_MAX = 10_000; // in one request
 const BUNCH_MESSAGES_MAX = 1_000; // a transaction commits the offsets of at most so many partitions
@@ -33,6 +35,7 @@ const JOIN_AGAIN_REASONS = new Set(['FENCED_MEMBER_EPOCH', 'UNKNOWN_MEMBER']);
  * @property {boolean} isSought whether `processed` comes from a seek, after which nothing was processed
  * @property {boolean} [isRewound] whether a gap has moved it to before the committed offset, since the last transaction
  * @property {number} generation of the last seek on this stream
+ * @property {number} buffered how many of its messages aren't acknowledged yet
  * @property {boolean} isLost whether its progress can't be committed any more
  *
  * @typedef {{ offset: number, leader_epoch: number }} Position
@@ -48,7 +51,7 @@ const keyOf = ({ topic, partition }) => `${topic}/${partition}`;
 
 /** @type {(name: PartitionName) => Claim} */
 const newClaim = ({ topic, topic_id, partition }) => (
-  { name: { topic, topic_id, partition }, isSought: false, generation: 0, isLost: false });
+  { name: { topic, topic_id, partition }, isSought: false, generation: 0, buffered: 0, isLost: false });
 
 /** @type {(topics: Assignment['partitions']) => PartitionName[]} */
 const namesOf = (topics) => topics.flatMap(({ topic, topic_id, partitions }) => (
@@ -75,13 +78,15 @@ function processedCount(records, processed) {
 }
 
 /** @type {(message: Message) => WireRecord[]} */
-const unprocessed = ({ claim, records }) => records?.records.slice(processedCount(records.records, claim.processed)) ?? [];
+const unprocessed = ({ claim, records }) => records?.read().slice(processedCount(records.read(), claim.processed)) ?? [];
 
 export class Member {
   /** 0 on a stream of an older broker, which can't resume a membership and doesn't number its answers to commits. */
   aliveIntervalMs = 0;
   /** Whether the current stream has had its first assignment. Until then, it takes only `open` and `alive`. */
   isJoined = false;
+  /** Whether it has left the group, and opens no stream until `rejoin`. */
+  isAway = false;
   /** @type {CatamaranError | undefined} once set, the member never opens a stream again */
   error;
   #send;
@@ -91,8 +96,8 @@ export class Member {
   #token;
   /** @type {Map<string, Claim>} */
   #claims = new Map();
-  /** @type {Message[]} of the current stream, and not acknowledged yet */
-  #messages = [];
+  /** @type {Fifo<Message>} of the current stream, and not acknowledged yet */
+  #messages = new Fifo();
   /** @type {{ message: Message, record: WireRecord } | undefined} what the user is processing */
   #hand;
   /** @type {Bunch | undefined} what the user is processing in a transaction */
@@ -144,13 +149,13 @@ export class Member {
    */
   take() {
     this.settle();
-    for (let message; (message = this.#messages[0]);) {
+    for (let message; (message = this.#messages.first);) {
       const { claim, records } = message;
       // A handler couldn't seek in a partition that has left.
       if (message.gap || (message.stopped && this.#has(claim))) return { message };
       if (records && records.generation >= claim.generation) {
-        message.next ||= processedCount(records.records, claim.processed);
-        const record = records.records[message.next++];
+        message.next ||= processedCount(records.read(), claim.processed);
+        const record = records.read()[message.next++];
         if (record) return this.#hand = { message, record };
       }
       this.#acknowledge();
@@ -165,7 +170,7 @@ export class Member {
     const { claim } = message;
     this.#hand = undefined;
     this.#advance(claim, { offset: record.offset + 1, leader_epoch: record.leader_epoch }, false);
-    if (message !== this.#messages[0] || message.next !== message.records?.records.length) return;
+    if (message !== this.#messages.first || message.next !== message.records?.read().length) return;
     claim.told = claim.processed;
     this.#acknowledge();
   }
@@ -175,11 +180,11 @@ export class Member {
    * @returns {{ message?: Message, record?: undefined, bunch?: Bunch } | undefined}
    */
   takeBunch() {
-    for (let first; (first = this.#messages[0]); this.#acknowledge()) {
+    for (let first; (first = this.#messages.first); this.#acknowledge()) {
       if (first.gap || (first.stopped && this.#has(first.claim))) return { message: first };
       if (unprocessed(first).length === 0) continue;
       const { after } = first;
-      const messages = this.#messages.slice(0, BUNCH_MESSAGES_MAX);
+      const messages = this.#messages.peek(BUNCH_MESSAGES_MAX);
       const end = messages.findIndex((message) => !message.records || message.after !== after);
       const parts = messages.slice(0, end < 0 ? undefined : end)
         .map((message) => ({ claim: message.claim, records: unprocessed(message) }));
@@ -200,7 +205,7 @@ export class Member {
 
   /** @param {Message} message a notice that the user has taken note of */
   pass(message) {
-    if (message !== this.#messages[0]) return; // its stream has ended, and it comes again
+    if (message !== this.#messages.first) return; // its stream has ended, and it comes again
     const { claim, gap } = message;
     const at = claim.processed?.offset ?? -1;
     this.#acknowledge();
@@ -237,6 +242,7 @@ export class Member {
     const waiter = { deadline, upTo: this.#steps, claim: this.#lastClaim, done };
     this.#waiters.add(waiter);
     if (this.isJoined) this.#sendCommit(waiter);
+    else if (this.isAway) this.#fence(waiter);
   }
 
   /**
@@ -271,6 +277,7 @@ export class Member {
     const name = records ?? gap ?? stopped;
     if (name) {
       const claim = this.#claims.get(keyOf(name)) ?? { ...newClaim(name), isLost: true };
+      claim.buffered++;
       this.#messages.push({ claim, next: 0, after: this.#assignment, records, gap, stopped });
     } else if (alive) {
       this.aliveIntervalMs = alive.interval_ms;
@@ -291,15 +298,29 @@ export class Member {
     const inUse = [this.#lastClaim, this.#hand?.message.claim, ...[...this.#waiters].map(({ claim }) => claim)];
     for (const claim of inUse) if (claim) claim.isLost ||= !this.#has(claim);
     for (const claim of this.#claims.values()) {
-      claim.generation = 0;
+      claim.generation = claim.buffered = 0;
       claim.told = undefined;
     }
     this.isJoined = false;
-    this.#messages = [];
+    this.#messages = new Fifo();
     this.#commits.clear();
     // An older broker joins again by itself, unless another process has replaced the member.
     const joinsAgain = JOIN_AGAIN_REASONS.has(reasonOf(failure)) && (this.aliveIntervalMs > 0 || !this.#isStatic);
     if (isFinal(failure) && !joinsAgain) this.fail(failure);
+  }
+
+  /** The member has left the group, between two streams. */
+  onLeft() {
+    for (const claim of this.#claims.values()) claim.isLost = true;
+    this.#claims.clear();
+    this.#token = undefined;
+    this.isAway = true;
+    for (const waiter of this.#waiters) this.#fence(waiter);
+  }
+
+  /** The next stream joins as a new member. */
+  rejoin() {
+    this.isAway = false;
   }
 
   /** @param {CatamaranError} error ends the member, between two streams */
@@ -320,9 +341,8 @@ export class Member {
       return [key, claim?.name.topic_id.equals(name.topic_id) ? claim : newClaim(name)];
     }));
     // The broker waits for the acknowledgments of what it has sent, and takes commits of that partition until then.
-    const finishing = new Set(this.#messages.map(({ claim }) => claim));
     for (const claim of before.values()) {
-      if (this.#has(claim) || finishing.has(claim)) continue;
+      if (this.#has(claim) || claim.buffered > 0) continue;
       claim.isLost ||= isFirst || claim.told !== claim.processed || claim === this.#hand?.message.claim;
     }
     if (!isFirst) return;
@@ -369,7 +389,8 @@ export class Member {
   }
 
   #acknowledge() {
-    const { records, gap } = this.#messages.shift() ?? {};
+    const { claim, records, gap } = /** @type {Message} */ (this.#messages.shift());
+    claim.buffered--;
     const id = (records ?? gap)?.message_id;
     if (id) this.#send({ acknowledge: { message_id: id } });
   }
@@ -386,7 +407,7 @@ export class Member {
     if (waiter?.claim?.isLost) return this.#fence(waiter);
     const namesAll = waiter && this.aliveIntervalMs === 0; // an older broker doesn't know `acknowledged`
     const claims = new Set(this.#claims.values());
-    if (this.#messages.length > 0) claims.add(this.#messages[0].claim); // it might be revoked
+    if (this.#messages.first) claims.add(this.#messages.first.claim); // it might be revoked
     const positions = positionsOf([...claims].filter((claim) => namesAll || claim.told !== claim.processed));
     if (positions.size === 0 && (namesAll || !waiter)) return waiter && this.#finish(waiter, undefined);
     this.#commits.set(++this.#lastId, { positions, waiter });

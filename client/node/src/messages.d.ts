@@ -18,13 +18,24 @@ export interface PartitionResult {
 export interface ProduceSessionResponse {
   message_id: number;
   results: PartitionResult[];
-  /** Not converted, so that a producer id keeps all of its 64 bits. */
-  resume: { partition_count: number } | null;
+  /** Still encoded. */
+  resume: Uint8Array | undefined;
+  /** In the answer to `open`: the fields of `resume`. */
+  opened?: { topic_id: string; partition_count: number; next_message_id: number };
   window_bytes: number;
   partition_count: number;
   message_bytes_max: number;
   alive_interval_ms: number;
-  end?: { maybe_stored: number[] };
+  end?: { maybe_stored: number[]; use_another_broker: boolean };
+  cluster_id: string;
+  broker_id: number;
+  layout: Layout | null;
+}
+
+export interface Layout {
+  revision: number;
+  batch_bytes_max: number;
+  leaders: { broker_id: number; address: string; partitions: number[] }[];
 }
 
 export interface PartitionName {
@@ -72,7 +83,8 @@ export interface WireRecord {
 
 export interface Records extends PartitionName {
   message_id: number;
-  records: WireRecord[];
+  /** Decodes the records at its first call. Throws a DecodeError. */
+  read(): WireRecord[];
   generation: number;
 }
 
@@ -172,7 +184,7 @@ export interface QueuePartition {
 
 /** The response of each method. */
 export interface Responses {
-  'ClusterService/GetMetadata': { brokers: { address: string }[]; topics: Topic[] };
+  'ClusterService/GetMetadata': { cluster_id: string; brokers: { address: string }[]; topics: Topic[] };
   'GroupService/Consume': ConsumeResponse;
   'ProducerService/Produce': { results: PartitionResult[] };
   'ProducerService/ProduceSession': ProduceSessionResponse;

@@ -34,7 +34,7 @@ function onStopped({ topic, partition, offset, error }) {
  */
 export async function processRecords(bootstrap, group, topics, handler, options = {}) {
   if (typeof handler !== 'function') throw invalid('handler', handler, 'a function');
-  const { signal, prefetchBytes = 1 << 20 } = options;
+  const { signal, prefetchRecords = 2_000, prefetchBytes = 1 << 20 } = options; // they bound a transaction
   const warn = warner(options.onWarning);
   let { sessionTimeoutMs } = options;
   for (let pauseMs = PAUSE_MS_MIN; !signal?.aborted; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
@@ -45,8 +45,9 @@ export async function processRecords(bootstrap, group, topics, handler, options 
     let isInHandler = false;
     try {
       writer = await openWriter(bootstrap, options.writer ?? randomName(group), options);
-      consumer = new Consumer(bootstrap, group, topics,
-        { ...options, prefetchBytes, sessionTimeoutMs, onStopped, isolation: 'read_committed', [IN_LOOP]: true });
+      consumer = new Consumer(bootstrap, group, topics, {
+        ...options, prefetchRecords, prefetchBytes, sessionTimeoutMs, onStopped, isolation: 'read_committed', [IN_LOOP]: true,
+      });
       const bunches = bunchesOf(consumer);
       for (let bunch; (bunch = await bunches.next());) {
         isInHandler = true;

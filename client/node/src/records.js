@@ -10,8 +10,17 @@ const VALUE = 2 << 3 | 2;
 const HEADER = 3 << 3 | 2;
 const TIMESTAMP = 4 << 3 | 0;
 
-const SLAB_BYTES_MIN = 4 << 10;
+const SLAB_BYTES_MIN = 512;
 const SLAB_BYTES_MAX = 256 << 10;
+const OVERHEAD_BYTES = 32; // of a record and of a header, as Layout.batch_bytes_max counts them
+const PARTS_MAX = 64; // of a message: more are copied into one
+
+export const NO_SLAB = Buffer.alloc(0);
+/** @type {NonNullable<ProducerRecord['headers']>} */
+const NO_HEADERS = [];
+const keyBytes = Buffer.allocUnsafeSlow(4 << 10); // where a short key is hashed
+
+/** @typedef {{ slab: Buffer, start: number, size: number }} Encoded where the bytes of a record are */
 
 /** @param {number} number */
 function varintSize(number) {
@@ -37,13 +46,12 @@ const pairSize = (key, value) => (
 /**
  * The hash by which brokers choose a key's partition: murmur2 without its sign, as in Kafka.
  * @param {Buffer} bytes
- * @param {number} start
  * @param {number} end
  */
-function hashOf(bytes, start, end) {
+function hashOf(bytes, end) {
   const mix = (/** @type {number} */ number) => Math.imul(number, 0x5bd1e995);
-  let hash = 0x9747b28c ^ (end - start);
-  let at = start;
+  let hash = 0x9747b28c ^ end;
+  let at = 0;
   for (; at + 4 <= end; at += 4) {
     const word = mix(bytes.readInt32LE(at));
     hash = mix(hash) ^ mix(word ^ word >>> 24);
@@ -53,28 +61,50 @@ function hashOf(bytes, start, end) {
   return (hash ^ hash >>> 15) & 0x7fffffff;
 }
 
-/** Writes one record behind the other into large buffers. */
+/** @param {Data | undefined} key */
+export function hashOfKey(key) {
+  if (key == null) return undefined;
+  // A character has at most 3 bytes for each of its units.
+  if (typeof key === 'string' && 3 * key.length <= keyBytes.length) return hashOf(keyBytes, keyBytes.write(key));
+  const bytes = Buffer.isBuffer(key) ? key : Buffer.from(key);
+  return hashOf(bytes, bytes.length);
+}
+
+/**
+ * Returns the record's fields and sizes, as in batch.js. Throws if a field isn't valid.
+ * @param {ProducerRecord} record
+ */
+export function measure({ key, value, headers = NO_HEADERS, timestamp }) {
+  const time = timestamp == null ? undefined : integer('timestamp', +timestamp, 0, Number.MAX_SAFE_INTEGER);
+  let length = pairSize(key, value) + (time === undefined ? 0 : 1 + varintSize(time));
+  let overhead = OVERHEAD_BYTES;
+  for (const [name, data] of headers) {
+    length += fieldSize(pairSize(text("a header's name", name), data));
+    overhead += OVERHEAD_BYTES;
+  }
+  return { key, value, headers, time, length, size: fieldSize(length), weight: length + overhead };
+}
+
+/** Writes one record behind the other into buffers, each twice as large as the last. */
 export class RecordEncoder {
-  #slab = Buffer.alloc(0);
+  #slab = NO_SLAB;
   #used = 0;
 
   /**
-   * Returns a copy, so the user can reuse the record's buffers at once. Throws if a field isn't valid.
-   * @param {ProducerRecord} record
+   * Makes a copy, so the user can reuse the record's buffers at once.
+   * @param {ReturnType<typeof measure>} record
+   * @param {Encoded} encoded learns where the copy is
    */
-  encode({ key, value, headers = [], timestamp }) {
-    const time = timestamp == null ? undefined : integer('timestamp', +timestamp, 0, Number.MAX_SAFE_INTEGER);
-    let length = pairSize(key, value) + (time === undefined ? 0 : 1 + varintSize(time));
-    for (const [name, data] of headers) length += fieldSize(pairSize(text("a header's name", name), data));
-    if (this.#used + fieldSize(length) > this.#slab.length) {
+  write({ key, value, headers, time, length, size }, encoded) {
+    if (this.#used + size > this.#slab.length) {
       const usual = Math.min(Math.max(2 * this.#slab.length, SLAB_BYTES_MIN), SLAB_BYTES_MAX);
-      this.#slab = Buffer.allocUnsafeSlow(Math.max(usual, fieldSize(length)));
+      this.#slab = Buffer.allocUnsafe(Math.max(usual, size));
       this.#used = 0;
     }
-    const start = this.#used;
+    encoded.slab = this.#slab;
+    encoded.start = this.#used;
     this.#writeNumber(SEND_RECORD, length);
     this.#writeData(KEY, key);
-    const keyHash = key == null ? undefined : hashOf(this.#slab, this.#used - lengthOf(key), this.#used);
     this.#writeData(VALUE, value);
     for (const [name, data] of headers) {
       this.#writeNumber(HEADER, pairSize(name, data));
@@ -82,7 +112,6 @@ export class RecordEncoder {
       this.#writeData(VALUE, data);
     }
     if (time !== undefined) this.#writeNumber(TIMESTAMP, time);
-    return { slab: this.#slab, start, size: this.#used - start, keyHash };
   }
 
   /**
@@ -111,17 +140,17 @@ export class RecordEncoder {
 }
 
 /**
- * Returns the bytes of encoded records in few parts, without a copy.
- * @param {{ slab: Buffer, start: number, size: number }[]} records
+ * Returns the bytes of encoded records in few parts. That needs a copy only if they were written for other batches.
+ * @param {Encoded[]} records
  */
 export function join(records) {
   const parts = [];
-  let from = 0;
-  for (const [index, { slab, start, size }] of records.entries()) {
+  for (let from = 0, index = 0; index < records.length; index++) {
+    const { slab, start, size } = records[index];
     const next = records[index + 1];
     if (next?.slab === slab && next.start === start + size) continue;
     parts.push(slab.subarray(records[from].start, start + size));
     from = index + 1;
   }
-  return parts;
+  return parts.length > PARTS_MAX ? [Buffer.concat(parts)] : parts;
 }

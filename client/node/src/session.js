@@ -1,35 +1,35 @@
-// The records of one topic, and the state of their ProduceSession. A core: no sockets, timers or clock.
+// The state of one ProduceSession, and the batches that it has. A core: no sockets, timers or clock. A Route owns it.
 //
 // Nothing is stored twice: a record that might have been stored is sent again only in the same session, where the
-// broker recognizes it by its sequence. If the session is lost, such records fail with OUTCOME_UNKNOWN, and the others
-// continue in a new session.
+// broker recognizes it by its sequence. If the session is lost, such records fail with OUTCOME_UNKNOWN. Between two
+// streams, the session releases the other records, which can continue in any session.
 //
 // The sequences of a record in doubt never go to another record: it might be stored already, or later by a frozen
-// broker that wakes up. A refusal shifts the sequences behind it, so it loses the session while a record is in doubt.
-// Nor does it end the doubt, since the broker validates a batch before it recognizes a duplicate.
+// broker that wakes up. A refusal shifts the sequences behind it, so it loses the session while a record of its
+// partition is in doubt. Nor does it end the doubt, since the broker validates a batch before it recognizes a duplicate.
 //
-// The order holds: messages are sent in the order of their records, and the broker stores none after a gap.
+// The order holds: a partition's messages are sent in the order of their records, and the broker stores none after a
+// gap. Only the answers for one partition keep their order.
 //
-// | event                                      | records in doubt | other records                    |
-// | ------------------------------------------ | ---------------- | -------------------------------- |
-// | the stream ends                            | sent again       | sent again                       |
-// | a refusal, and nothing is in doubt         | (none)           | fail; for RECORD_REASONS, halved |
-// | a refusal, and something is in doubt       | OUTCOME_UNKNOWN  | continue in a new session        |
-// | LOST_SESSION_REASONS, or a refused resume  | OUTCOME_UNKNOWN  | continue in a new session        |
-// | a delivery timeout, and something in doubt | OUTCOME_UNKNOWN  | continue in a new session        |
-// | a new session is refused                   | (none)           | the broker's reason              |
+// | event                                       | records in doubt | other records                    |
+// | ------------------------------------------- | ---------------- | -------------------------------- |
+// | the stream ends                             | sent again       | released                         |
+// | a refusal, and no doubt in its partition    | sent again       | fail; for RECORD_REASONS, halved |
+// | a refusal, and doubt in its partition       | OUTCOME_UNKNOWN  | as above                         |
+// | LOST_SESSION_REASONS, or a refused resume   | OUTCOME_UNKNOWN  | released                         |
+// | `abandon`, such as after a delivery timeout | OUTCOME_UNKNOWN  | released                         |
 /** @import { Place } from '../index.js' */
-/** @import { Entry } from './batch.js' */
+/** @import { Batch, Entry } from './batch.js' */
 /** @import { Failure } from './errors.js' */
 /** @import { ProduceSessionResponse } from './messages.js' */
-import { Batch } from './batch.js';
 import { CatamaranError, fromMessage, isFinal, outcomeUnknown } from './errors.js';
 
-const OPEN_ID = -1;
+export const OPEN_ID = -1;
 const UNANSWERED_MAX = 1_000; // the broker reads no more messages than that
+// One partition gets at most so many of them, and half of the window. If it stalls, the others still have room.
+const PARTITION_UNANSWERED_MAX = 100;
 const MESSAGE_OVERHEAD_BYTES = 64; // of a message, beside its records
 const UNKNOWN_TOPIC_MS = 1_000; // a topic that was just created might not be known to every broker yet
-const OPEN_BATCH_MS_MAX = 1_000; // the records of a batch time out together
 
 // Of one record: the other records of its batch are sent without it.
 const RECORD_REASONS = new Set(['RECORD_TOO_LARGE', 'REQUEST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP']);
@@ -38,237 +38,214 @@ const MESSAGE_REASONS = new Set([...RECORD_REASONS, 'INVALID_ARGUMENT', 'UNKNOWN
 // The broker doesn't know the session's producer id or its last records any more.
 const LOST_SESSION_REASONS = new Set(['OUT_OF_ORDER_SEQUENCE', 'PRODUCER_FENCED', 'UNKNOWN_PRODUCER']);
 
-/** @typedef {{ batchBytes: number, lingerMs: number, deliveryTimeoutMs: number }} Limits */
-
 /** @template {Entry} E */
 export class Session {
   aliveIntervalMs = 0;
+  /** @type {Uint8Array | undefined} what the next stream opens with */
+  resume;
+  /** @type {string | undefined} set together with `resume` */
+  topicId;
+  /** @type {Failure | undefined} since the last answer */
+  lastFailure;
   #topic;
-  #limits;
   #settle;
+  #isLost = false;
+  #unknownSince = Infinity;
 
-  // The records, from the oldest to the newest.
+  // The batches. Those of one partition are listed from the oldest to the newest.
   /** @type {Batch<E>[]} refused, and to be sent again when the stream has ended */
   #retries = [];
   /** @type {Batch<E>[]} on this stream, without an answer */
   #sent = [];
   /** @type {Batch<E>[]} */
   #waiting = [];
-  /** @type {Map<number | undefined, Batch<E>>} still take records. Invariant: only undefined, or only partitions */
-  #filling = new Map();
-
-  // The session.
-  /** @type {ProduceSessionResponse['resume']} */
-  #resume = null;
-  #answeredIds = 0;
-  #partitionCount = 0;
-  #isLost = false;
-  /** @type {Failure | undefined} since the last answer */
-  #lastFailure;
-  #unknownSince = Infinity;
 
   // The stream.
   /** @type {'opening' | 'open' | 'ending'} */
   #stage = 'opening';
+  #nextId = 0;
   #sentBytes = 0;
+  /** @type {Map<number, { messages: number, bytes: number }>} what each partition has in `#sent`, if anything */
+  #loads = new Map();
   #windowBytes = 0;
   #messageBytesMax = Infinity;
   /** @type {Set<number> | undefined} from the broker's last notice */
   #maybeStored;
-  #hasRefused = false;
+  /** @type {Set<number>} the partitions whose messages it has refused, or might have */
+  #refused = new Set();
 
   /**
    * @param {string} topic
-   * @param {Limits} limits
-   * @param {(entry: E, result: Place | CatamaranError) => void} settle runs exactly once for each record
+   * @param {(entry: E, result: Place | CatamaranError) => void} settle runs once for each record that isn't released
    */
-  constructor(topic, limits, settle) {
+  constructor(topic, settle) {
     this.#topic = topic;
-    this.#limits = limits;
     this.#settle = settle;
   }
 
   get hasRecords() {
-    return this.#retries.length + this.#sent.length + this.#waiting.length + this.#filling.size > 0;
+    return this.#retries.length + this.#sent.length + this.#waiting.length > 0;
   }
 
-  /** What the next stream opens with. */
-  get resume() {
-    return this.#resume;
+  /** Whether it has a stream whose `open` is answered. */
+  get hasOpened() {
+    return this.#stage !== 'opening';
   }
 
-  /** When the oldest batch that still takes records has waited long enough for more. */
-  get lingersUntil() {
-    const [oldest] = this.#filling.values();
-    return oldest ? oldest.createdAt + this.#limits.lingerMs : Infinity;
+  /** @param {(batch: Batch<E>) => boolean} matches */
+  has(matches) {
+    return this.#retries.some(matches) || this.#sent.some(matches) || this.#waiting.some(matches);
   }
 
-  /**
-   * @param {E} entry
-   * @param {number | undefined} partition
-   * @param {number} now
-   */
-  add(entry, partition, now) {
-    let batch = this.#filling.get(partition);
-    if (!batch && (partition === undefined || this.#filling.has(undefined))) {
-      this.seal(); // else a later record could overtake an earlier one of its partition
-    } else if (batch && batch.bytes + entry.size > this.#limits.batchBytes) {
-      this.#sealOne(batch);
-      batch = undefined;
-    }
-    if (!batch) this.#filling.set(partition, batch = new Batch(partition, now));
-    batch.add(entry);
+  /** @param {number} partition */
+  holds(partition) {
+    const matches = (/** @type {Batch<E>} */ batch) => batch.partition === partition;
+    return this.#loads.has(partition) || this.#retries.some(matches) || this.#waiting.some(matches);
   }
 
-  /** Sends the records so far without waiting for more. */
-  seal() {
-    for (const batch of this.#filling.values()) this.#sealOne(batch);
+  /** @param {Batch<E>} batch a new one */
+  hasRoomFor(batch) {
+    if (this.#waiting.length > 0 || !this.#canSend(batch)) return false;
+    const load = this.#loads.get(batch.partition);
+    return !load || (load.messages < PARTITION_UNANSWERED_MAX && load.bytes + batch.bytes <= this.#windowBytes / 2);
   }
 
-  /**
-   * Returns the next message for the stream, if there is one now.
-   * @param {number} now
-   */
-  take(now) {
-    while (this.#stage === 'open' && this.#sent.length < UNANSWERED_MAX && !this.#sent.at(-1)?.isSuspect) {
-      const isIdle = this.#sent.length === 0;
-      if (this.#waiting.length === 0 && (isIdle || this.lingersUntil <= now)) this.seal();
-      const [batch] = this.#waiting;
-      if (!batch || (!isIdle && this.#sentBytes + batch.bytes > this.#windowBytes)) break;
+  /** @param {Batch<E>} batch for which it has room */
+  add(batch) {
+    this.#waiting.push(batch);
+  }
+
+  /** Returns the next message for the stream, if there is one now. */
+  take() {
+    for (let batch; (batch = this.#waiting[0]) && this.#canSend(batch);) {
       this.#waiting.shift();
-      const id = this.#answeredIds + this.#sent.length;
-      if (batch.mightBeStored && batch.partition === undefined && batch.id !== id) {
-        this.#waiting = batch.byPartition().concat(this.#waiting);
-      } else if (batch.partitionCount === undefined && batch.bytes + MESSAGE_OVERHEAD_BYTES > this.#messageBytesMax) {
+      if (batch.id === undefined && batch.bytes + MESSAGE_OVERHEAD_BYTES > this.#messageBytesMax) {
         const text = `The record has ${batch.bytes} bytes, and the broker reads at most ${this.#messageBytesMax}.`;
         this.#waiting.unshift(...this.#refuse(batch, new CatamaranError('REQUEST_TOO_LARGE', text)));
-      } else {
-        batch.id = id;
-        batch.partitionCount ??= this.#partitionCount;
-        this.#sent.push(batch);
-        this.#sentBytes += batch.bytes;
-        return batch;
+        continue;
       }
+      batch.id = this.#nextId++;
+      this.#sent.push(batch);
+      this.#count(batch, 1);
+      return batch;
     }
     return undefined;
   }
 
-  /** @param {ProduceSessionResponse} response */
+  /** @param {ProduceSessionResponse} response throws if no broker would send it */
   onResponse(response) {
-    const { message_id: id, resume, end } = response;
-    if (id >= 0 && id !== this.#sent[0]?.id) throw new Error(`the broker has answered message ${id} out of turn`);
-    this.#resume = resume ?? this.#resume;
-    // An older broker has the count only in `resume`.
-    this.#partitionCount = Math.max(this.#partitionCount, response.partition_count, resume?.partition_count ?? 0);
-    if (id === OPEN_ID) {
+    const { message_id: id, opened, end } = response;
+    if (id >= 0) {
+      this.#onAnswer(response);
+    } else if (opened) {
       this.#stage = 'open';
       this.#unknownSince = Infinity;
+      this.topicId = opened.topic_id;
+      this.#nextId = opened.next_message_id;
       this.#windowBytes = response.window_bytes;
       this.#messageBytesMax = response.message_bytes_max || Infinity;
       this.aliveIntervalMs = response.alive_interval_ms;
     } else if (end) {
       this.#stage = 'ending';
       this.#maybeStored = new Set(end.maybe_stored);
-    } else if (id >= 0) {
-      this.#onAnswer(response);
     }
+    this.resume = response.resume ?? this.resume;
   }
 
   /**
-   * The stream has ended, or couldn't be opened.
+   * The stream has ended, or couldn't be opened. Returns the error if the brokers refuse a new session.
    * @param {Failure | undefined} failure
    * @param {number} now
    */
   onEnd(failure, now) {
-    const hadOpened = this.#stage !== 'opening';
-    this.#lastFailure = failure ?? this.#lastFailure;
+    const hadOpened = this.hasOpened;
+    this.lastFailure = failure ?? this.lastFailure;
     // An older broker refuses some messages only with a status, which doesn't say which one.
     if (isFinal(failure) && MESSAGE_REASONS.has(failure.reason) && this.#stage === 'open') {
-      this.#hasRefused = true;
-      for (const batch of this.#sent) batch.isSuspect = true;
+      for (const batch of this.#sent) {
+        batch.isSuspect = true;
+        this.#refused.add(batch.partition);
+      }
       if (this.#sent.length === 1) this.#retries = this.#refuse(this.#sent.splice(0)[0], failure);
     }
     this.#endStream();
-    if (this.#isLost) this.#abandon();
-    if (hadOpened || !isFinal(failure)) return;
+    if (this.#isLost) this.abandon();
+    if (hadOpened || !isFinal(failure)) return undefined;
     if (failure.reason === 'UNKNOWN_TOPIC') {
       this.#unknownSince = Math.min(this.#unknownSince, now);
-      if (now - this.#unknownSince < UNKNOWN_TOPIC_MS) return;
+      if (now - this.#unknownSince < UNKNOWN_TOPIC_MS) return undefined;
     }
-    if (this.#resume) this.#abandon();
-    else this.failAll(failure);
-  }
-
-  /**
-   * Fails the records whose delivery timeout has passed. If it returns true, the owner must cancel the stream.
-   * @param {number} now
-   */
-  expire(now) {
-    const { lingerMs, deliveryTimeoutMs } = this.#limits;
-    if (this.lingersUntil - lingerMs + Math.min(OPEN_BATCH_MS_MAX, deliveryTimeoutMs) <= now) this.seal();
-    const isLate = (/** @type {Batch<E>} */ batch) => batch.createdAt + deliveryTimeoutMs <= now;
-    const isOver = this.#sent.some(isLate) || this.#retries.some(isLate)
-      || (this.#waiting.some(isLate) && [...this.#sent, ...this.#waiting].some(({ mightBeStored }) => mightBeStored));
-    if (isOver) {
-      this.#endStream();
-      this.#abandon();
-    }
-    const late = this.#waiting.filter(isLate);
-    if (late.length === 0) return isOver;
-    this.#waiting = this.#waiting.filter((batch) => !isLate(batch));
-    const last = this.#lastFailure;
-    const text = `No broker accepted records for ${this.#topic} within ${deliveryTimeoutMs} ms.`;
-    const error = last instanceof CatamaranError && last.outcome === 'rejected' ? last
-      : new CatamaranError('DEADLINE_EXCEEDED', last ? `${text} Last error: ${last.message}` : text);
-    for (const batch of late) this.#fail(batch, error);
-    return isOver;
-  }
-
-  /**
-   * Ends the session and its stream.
-   * @param {CatamaranError} error for the records that surely weren't stored
-   */
-  failAll(error) {
-    this.seal();
-    this.#endStream();
-    this.#abandon();
-    for (const batch of this.#waiting.splice(0)) this.#fail(batch, error);
-    this.#lastFailure = undefined;
+    if (this.resume) return void this.abandon();
+    this.lastFailure = undefined;
     this.#unknownSince = Infinity;
+    return failure;
+  }
+
+  /** Gives up the session. If it has a stream, the owner must cancel that. */
+  abandon() {
+    this.#endStream();
+    const what = `The records for ${this.#topic} might have been stored. Read the topic before you send them again.`;
+    const error = outcomeUnknown(what, this.lastFailure);
+    for (const batch of this.#waiting) if (batch.mightBeStored) this.#fail(batch, error);
+    this.#waiting = this.#waiting.filter((batch) => !batch.mightBeStored);
+    this.resume = this.topicId = undefined;
+    this.#isLost = false;
+  }
+
+  /** Removes and returns the batches that any session can send, between two streams. */
+  release() {
+    // A batch before one that might be stored must keep its sequences.
+    const lastKept = new Map(this.#waiting.flatMap(({ partition, mightBeStored }, i) => (mightBeStored ? [[partition, i]] : [])));
+    /** @type {(batch: Batch<E>, index: number) => boolean} */
+    const isKept = ({ partition }, index) => index <= (lastKept.get(partition) ?? -1);
+    const released = this.#waiting.filter((batch, index) => !isKept(batch, index));
+    this.#waiting = this.#waiting.filter(isKept);
+    for (const batch of released) batch.id = undefined;
+    return released;
   }
 
   /** @param {Batch<E>} batch */
-  #sealOne(batch) {
-    this.#filling.delete(batch.partition);
-    this.#waiting.push(batch);
+  #canSend({ bytes }) {
+    if (this.#stage !== 'open' || this.#sent.length >= UNANSWERED_MAX || this.#sent.at(-1)?.isSuspect) return false;
+    return this.#sent.length === 0 || this.#sentBytes + bytes <= this.#windowBytes;
+  }
+
+  /**
+   * @param {Batch<E>} batch
+   * @param {1 | -1} sign whether it was sent or answered
+   */
+  #count({ partition, bytes }, sign) {
+    const load = this.#loads.get(partition) ?? { messages: 0, bytes: 0 };
+    load.messages += sign;
+    load.bytes += sign * bytes;
+    this.#sentBytes += sign * bytes;
+    if (load.messages > 0) this.#loads.set(partition, load);
+    else this.#loads.delete(partition);
   }
 
   /** @param {ProduceSessionResponse} response */
-  #onAnswer({ results }) {
-    const [batch] = this.#sent;
-    if (results.reduce((sum, result) => sum + result.record_indexes.length, 0) !== batch.entries.length) {
+  #onAnswer({ message_id: id, results: [result] }) {
+    const batch = this.#sent.find((sent) => sent.id === id);
+    const firstOfPartition = () => this.#sent.find(({ partition }) => partition === batch?.partition);
+    if (!batch || batch !== firstOfPartition()) throw new Error(`the broker has answered message ${id} out of turn`);
+    if (result?.record_indexes.length !== batch.entries.length) {
       this.#isLost = true;
-      throw new Error(`the broker's answer to message ${batch.id} doesn't have a result for each record`);
+      throw new Error(`the broker's answer to message ${id} doesn't have a result for each record`);
     }
-    this.#sent.shift();
-    this.#sentBytes -= batch.bytes;
-    this.#answeredIds++;
-    this.#lastFailure = undefined;
-    for (const { partition, record_indexes: indexes, receipt, error } of results) {
-      if (error) {
-        const part = batch.part(indexes.map((index) => batch.entries[index]), partition < 0 ? undefined : partition);
-        const next = this.#sent[0] ?? this.#waiting[0];
-        part.isSuspect = true;
-        if (next) next.isSuspect = true;
-        this.#retries.push(...this.#refuse(part, this.#lastFailure = fromMessage(error)));
-        this.#hasRefused = true;
-        this.#stage = 'ending'; // the broker ends the stream after this answer
-        continue;
-      }
-      const base = receipt?.base_offset ?? -1;
-      const step = base < 0 ? 0 : 1;
-      indexes.forEach((index, i) => this.#settle(batch.entries[index], { partition, offset: base + i * step }));
+    this.#sent.splice(this.#sent.indexOf(batch), 1);
+    this.#count(batch, -1);
+    const { partition, entries } = batch;
+    if (result.error) {
+      (firstOfPartition() ?? batch).isSuspect = batch.isSuspect = true;
+      this.#retries.push(...this.#refuse(batch, this.lastFailure = fromMessage(result.error)));
+      this.#refused.add(partition);
+      this.#stage = 'ending'; // the broker ends the stream after this answer
+      return;
     }
+    this.lastFailure = undefined;
+    const base = result.receipt?.base_offset ?? -1;
+    const step = base < 0 ? 0 : 1;
+    for (let i = 0; i < entries.length; i++) this.#settle(entries[i], { partition, offset: base + i * step });
   }
 
   /**
@@ -289,34 +266,21 @@ export class Session {
 
   #endStream() {
     // An older broker doesn't say what it has stored behind a refused message. But it has finished with all of them.
-    const isSettled = this.#hasRefused && this.aliveIntervalMs === 0;
+    const isSettled = this.#refused.size > 0 && this.aliveIntervalMs === 0;
     for (const batch of this.#sent) {
       if (this.#maybeStored?.has(batch.id ?? -1) === false) continue;
       batch.mightBeStored = true;
       batch.isInDoubt ||= !isSettled;
     }
     this.#waiting = this.#retries.concat(this.#sent, this.#waiting);
-    this.#isLost ||= this.#hasRefused && this.#waiting.some(({ isInDoubt }) => isInDoubt);
+    this.#isLost ||= this.#waiting.some(({ partition, isInDoubt }) => isInDoubt && this.#refused.has(partition));
     this.#retries = [];
     this.#sent = [];
     this.#sentBytes = 0;
+    this.#loads.clear();
     this.#maybeStored = undefined;
-    this.#hasRefused = false;
+    this.#refused.clear();
     this.#stage = 'opening';
-  }
-
-  /** Gives up the session, between two streams. */
-  #abandon() {
-    const what = `The records for ${this.#topic} might have been stored. Read the topic before you send them again.`;
-    const error = outcomeUnknown(what, this.#lastFailure);
-    for (const batch of this.#waiting) {
-      if (batch.mightBeStored) this.#fail(batch, error);
-      batch.id = batch.partitionCount = undefined;
-    }
-    this.#waiting = this.#waiting.filter((batch) => !batch.mightBeStored);
-    this.#resume = null;
-    this.#answeredIds = this.#partitionCount = 0;
-    this.#isLost = false;
   }
 
   /**

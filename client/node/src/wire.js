@@ -1,9 +1,10 @@
 // Encodes requests and decodes responses, with the files in proto/.
-/** @import { Method, Responses } from './messages.js' */
+/** @import { Method, Responses, WireRecord } from './messages.js' */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import protobuf from 'protobufjs';
 import { CatamaranError } from './errors.js';
+import { readRecords } from './fetched.js';
 
 export const root = new protobuf.Root();
 /** @type {(origin: string, file: string) => string} */
@@ -17,6 +18,20 @@ protobuf.parse(`syntax = "proto3";
   message ErrorInfo { string reason = 1; map<string, string> metadata = 3; }
   message RetryInfo { Duration delay = 1; }
   message Duration { int64 seconds = 1; int32 nanos = 2; }`, root);
+
+/** @type {(typeName: string, name: string) => void} makes a field keep its message encoded */
+function keepEncoded(typeName, name) {
+  const type = root.lookupType(`catamaran.v1.${typeName}`);
+  const field = type.fields[name];
+  type.remove(field).add(new protobuf.Field(name, field.id, 'bytes'));
+}
+// Each answer has a `resume` with an entry for each partition, and only the last one is used.
+keepEncoded('ProduceSessionRequest.Open', 'resume');
+keepEncoded('ProduceSessionResponse', 'resume');
+// fetched.js decodes the records. The other fields are decoded without them.
+const RecordsHead = root.lookupType('catamaran.v1.ConsumeResponse.Records');
+RecordsHead.remove(RecordsHead.fields.records).remove(RecordsHead.fields.batches);
+keepEncoded('ConsumeResponse', 'records');
 
 const CONVERSION = { longs: Number, enums: String, defaults: true };
 const Send = root.lookupType('catamaran.v1.ProduceSessionRequest.Send');
@@ -38,15 +53,25 @@ const typeOf = (method, kind) => typeNamed(`catamaran.v1.${method.split('/')[1]}
 /** @type {(type: protobuf.Type, bytes: Uint8Array) => Record<string, any>} */
 const decodeAs = (type, bytes) => type.toObject(type.decode(bytes), CONVERSION);
 
-/** @param {number | { toNumber(): number }} long is a number if the application has configured protobufjs so */
-const toNumber = (long) => (typeof long === 'number' ? long : long.toNumber());
-
 /**
  * Returns the parts of a request.
  * @param {Method} method
  * @param {object} request
  */
 export const encode = (method, request) => [typeOf(method, 'Request').encode(request).finish()];
+
+/** @param {Buffer} resume */
+function openedOf(resume) {
+  const { topic_id: id, partition_count, next_message_id } = decodeAs(typeNamed('ProduceSessionResume'), resume);
+  return { topic_id: id.toString('hex'), partition_count, next_message_id };
+}
+
+/** @param {Buffer} bytes of a Records message. Its records are decoded at their first use, which can throw */
+function recordsOf(bytes) {
+  /** @type {WireRecord[] | undefined} */
+  let records;
+  return Object.assign(decodeAs(RecordsHead, bytes), { read: () => records ??= readRecords(bytes) });
+}
 
 /**
  * @template {Method} M
@@ -58,22 +83,20 @@ export function decode(method, bytes) {
   const type = typeOf(method, 'Response');
   /** @type {protobuf.Message & Record<string, any>} */
   const message = type.decode(bytes);
-  // Records are converted in place: a copy of each would cost as much as decoding it.
-  const records = message.records?.records?.splice(0);
   /** @type {any} */
   const response = type.toObject(message, CONVERSION);
-  if (message.resume) response.resume = message.resume;
-  if (records) response.records.records = records;
-  for (const record of records ?? []) {
-    record.offset = toNumber(record.offset);
-    record.timestamp_ms = toNumber(record.timestamp_ms);
+  if (method === 'GroupService/Consume') {
+    response.records = Object.hasOwn(message, 'records') ? recordsOf(message.records) : undefined;
+  } else if (method === 'ProducerService/ProduceSession') {
+    response.resume = Object.hasOwn(message, 'resume') ? message.resume : undefined;
+    if (response.resume && response.message_id < 0) response.opened = openedOf(response.resume);
   }
   return response;
 }
 
 /**
  * Returns the parts of a ProduceSessionRequest with a Send. The parts of a protobuf message can simply be joined.
- * @param {{ message_id?: number, partition?: number, partition_count?: number }} fields
+ * @param {{ message_id?: number, partition?: number }} fields
  * @param {Uint8Array[]} records from records.js
  */
 export function encodeSend(fields, records) {

@@ -25,7 +25,7 @@ function startLink(test, address, aliveIntervalMs = 1_000) {
   let onResponse = () => {};
   const link = new Link(brokers, 'GroupService/Consume', {
     isWanted: () => true,
-    open: () => ({ open: {} }),
+    open: ({ clusterId }) => ({ open: { group: clusterId } }),
     onResponse({ alive }) {
       onResponse();
       return !alive;
@@ -76,14 +76,14 @@ describe('a stream', { timeout: 120_000 }, () => {
     assert.equal(outwait(), 30);
   });
 
-  it('moves to a broker that the first one has reported', async (test) => {
+  it('moves to a broker that the first one has reported, and knows which cluster must be there', async (test) => {
     const [first, second] = [await FakeBroker.start(test), await FakeBroker.start(test)];
     first.addresses = [first.address, '', second.address];
     const { brokers, hear } = startLink(test, first.address);
     await hear(await first.accept(), { alive: {} });
     while (brokers.round === 1) await brokers.askMetadata([]);
     first.kill();
-    assert.ok((await (await second.accept()).read()).open);
+    assert.equal((await (await second.accept()).read()).open.group, 'ours');
   });
 });
 

@@ -122,12 +122,61 @@ describe('a consumer', { timeout: 120_000 }, () => {
     next.fail('PERMISSION_DENIED');
   });
 
+  it('leaves the credit to the broker, unless the application sets it', async (test) => {
+    for (const [options, expected] of [[{}, [0, 0]], [{ prefetchRecords: 5 }, [5, 0]], [{ prefetchBytes: 9 }, [0, 9]]]) {
+      const { stream } = await start(test, options);
+      assert.deepEqual([stream.open.credit.records, Number(stream.open.credit.bytes)], expected);
+      stream.fail('PERMISSION_DENIED');
+    }
+  });
+
+  it("resumes without stored batches if it can't decode one", async (test) => {
+    const { broker, consumer, stream } = await start(test);
+    stream.records(1, 0);
+    stream.write({ records: { message_id: 2, topic: 't', batches: Buffer.alloc(70) } });
+    await consumer.poll();
+    const record = consumer.poll();
+    const next = await broker.acceptMember(true);
+    assert.deepEqual([stream.open.batch_codecs, next.open.batch_codecs, offsetsOf(next.open.processed)], [[1], undefined, [1]]);
+    next.records(1, 1);
+    assert.equal((await record)?.offset, 1);
+    next.fail('PERMISSION_DENIED');
+  });
+
+  it('leaves the group while the application hangs, but not while it waits', async (test) => {
+    const advance = stopClock(test);
+    const ticks = test.mock.method(globalThis, 'setInterval');
+    const warnings = /** @type {string[]} */ ([]);
+    const { broker, consumer, stream } = await start(test, { pollIntervalMaxMs: 1_000, onWarning: (text) => warnings.push(text) });
+    const pass = (milliseconds) => {
+      advance(milliseconds);
+      /** @type {any} */ (ticks.mock.calls.at(-1)).arguments[0]();
+    };
+    const first = consumer.poll();
+    pass(1_001);
+    stream.records(1, 0, 1, 2);
+    await first;
+    pass(1_000);
+    assert.deepEqual([(await consumer.poll())?.offset, warnings], [1, []]);
+    pass(1_001);
+    const record = consumer.poll();
+    assert.deepEqual(await leave(stream), [1]);
+    const next = await broker.acceptMember();
+    next.records(1, 1);
+    assert.deepEqual([next.open.resume_token, (await record)?.offset], [undefined, 1]);
+    assert.match(warnings.join(), /hasn't asked for a record for 1000 ms.*lost its partitions/);
+    next.fail('PERMISSION_DENIED');
+    for (const pollIntervalMaxMs of [999, 86_400_001]) {
+      assert.throws(() => new Consumer(broker.address, 'g', 't', { pollIntervalMaxMs }), TypeError);
+    }
+  });
+
   it('warns of a topic that does not exist', async (test) => {
     const broker = await FakeBroker.start(test);
     const warning = new Promise((onWarning) => { new Consumer(broker.address, 'g', ['t', 'missing'], { onWarning }); });
     const stream = await broker.acceptMember();
     stopClock(test)(2_000);
-    assert.match(await warning, /topic missing doesn't exist/);
+    assert.match(await warning, /topic missing doesn't exist, or the user has no right on it/);
     stream.fail('PERMISSION_DENIED');
   });
 

@@ -61,7 +61,7 @@ export class FakeBroker {
       Transact: unary, GetWriter: unary, ListTransactions: unary, DescribeTransaction: unary, AbortTransaction: unary,
     });
     server.addService(services['catamaran.v1.ClusterService'], {
-      GetMetadata: (_, answer) => answer(null, { brokers: broker.addresses.map((address) => ({ address })) }),
+      GetMetadata: (_, answer) => answer(null, { cluster_id: 'ours', brokers: broker.addresses.map((address) => ({ address })) }),
     });
     const port = await promisify(server.bindAsync).call(server, '127.0.0.1:0', grpc.ServerCredentials.createInsecure());
     broker.address = `127.0.0.1:${port}`;
@@ -69,11 +69,11 @@ export class FakeBroker {
     return broker;
   }
 
-  /** Waits for a ProduceSession, and answers its `open`. */
-  async acceptProducer(resume = {}) {
+  /** Waits for a ProduceSession, and answers its `open` with `resume` and further fields. */
+  async acceptProducer(resume = {}, fields = {}) {
     const stream = await this.accept();
     stream.open = (await stream.read()).open;
-    stream.write({ message_id: -1, resume, window_bytes: 1 << 20, partition_count: 1, alive_interval_ms: 60_000 });
+    stream.write({ message_id: -1, resume, window_bytes: 1 << 20, partition_count: 1, alive_interval_ms: 60_000, ...fields });
     stream.store = ({ send }, offset) => stream.write({
       message_id: send.message_id ?? 0,
       results: [{ record_indexes: [...send.records.keys()], receipt: { base_offset: offset } }],

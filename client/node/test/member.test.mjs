@@ -14,7 +14,7 @@ const assignment = (partitions, revoked = [], resumed = false) => (
   { assignment: { partitions: [{ ...TOPIC, partitions }], revoked: [{ ...TOPIC, partitions: revoked }], resumed } });
 const records = (id, partition, offsets, { generation = 0, epoch = 0 } = {}) => ({
   records: {
-    ...TOPIC, message_id: id, partition, generation, records: offsets.map((offset) => ({ offset, leader_epoch: epoch })),
+    ...TOPIC, message_id: id, partition, generation, read: () => offsets.map((offset) => ({ offset, leader_epoch: epoch })),
   },
 });
 
@@ -218,6 +218,19 @@ it('fails a commit once after the membership was lost', () => {
   commit();
   commit();
   assert.deepEqual(results, ['FENCED_MEMBER_EPOCH', undefined]);
+});
+
+it('forgets its membership when it has left, and fails the commit of the record in its hands at once', () => {
+  const { member, results, hear, commit } = joined();
+  hear(records(1, 0, [0, 1]));
+  member.take();
+  member.onEnd(undefined);
+  member.onLeft();
+  commit();
+  commit();
+  member.rejoin();
+  assert.deepEqual([results, member.partitions], [['FENCED_MEMBER_EPOCH', undefined], []]);
+  assert.deepEqual(member.open(), { resumable: true, resume_token: undefined, processed: [] });
 });
 
 it("matches an answer by its id, warns of the broker's own failures, and ends a commit in time", () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { produce, Producer } from '../index.js';
-import { RecordEncoder } from '../src/records.js';
+import { hashOfKey } from '../src/records.js';
 import { FakeBroker, refusal, runProgram, stopClock } from './fake_broker.mjs';
 
 const GRPC_BYTES_MAX = 4 << 20;
@@ -32,8 +32,9 @@ describe('a producer', { timeout: 120_000 }, () => {
   });
 
   it('knows the partitions that brokers choose for keys', () => {
-    const hashes = ['21', 'Käse', 'foobar', 'abc', ''].map((key) => new RecordEncoder().encode({ key }).keyHash);
+    const hashes = ['21', 'Käse', 'foobar', 'abc', ''].map(hashOfKey);
     assert.deepEqual(hashes.map((hash) => Number(hash) % 7), [3, 2, 0, 4, 2]);
+    for (const key of ['€'.repeat(1_365), '€'.repeat(1_366)]) assert.equal(hashOfKey(key), hashOfKey(new TextEncoder().encode(key)));
   });
 
   it('pipelines, and sends again after a resume with all 64 bits of its id', async (test) => {
@@ -43,11 +44,33 @@ describe('a producer', { timeout: 120_000 }, () => {
     const messages = [await first.read(), await first.read()];
     first.store(messages[0], 0);
     first.fail('SHUTTING_DOWN');
-    const second = await broker.acceptProducer();
+    const second = await broker.acceptProducer({ next_message_id: 1 });
     assert.equal(second.open.resume.producer.producer_id, '9007199254740993');
     assert.deepEqual(await second.read(), messages[1]);
     second.store(messages[1], 1);
     assert.deepEqual(await places, [{ partition: 0, offset: 0 }, { partition: 0, offset: 1 }]);
+  });
+
+  it('writes to a leader once that has shown its ids, and resumes elsewhere when it fails', async (test) => {
+    const { broker, producer } = await start(test);
+    const leader = await FakeBroker.start(test);
+    const layout = { revision: 1, leaders: [{ broker_id: 2, address: leader.address, partitions: [0] }] };
+    let place = producer.send('t', {});
+    const shared = await broker.acceptProducer({}, { cluster_id: 'ours', broker_id: 1, layout });
+    const direct = await leader.acceptProducer({ producer: { producer_id: '7' } }, { cluster_id: 'ours', broker_id: 2 });
+    assert.deepEqual([shared.open, direct.open].map((open) => [open.unordered, open.report_layout, open.cluster_id]),
+      [[true, true, undefined], [true, true, 'ours']]);
+    const atLeader = direct.read();
+    for (let message; (message = await Promise.race([shared.read(), atLeader.then(() => undefined)]));) {
+      shared.store(message, 0);
+      await place;
+      place = producer.send('t', {});
+    }
+    leader.kill();
+    const detour = await broker.acceptProducer();
+    assert.deepEqual([detour.open.resume.producer.producer_id, await detour.read()], ['7', await atLeader]);
+    detour.store(await atLeader, 5);
+    assert.deepEqual(await place, { partition: 0, offset: 5 });
   });
 
   it('bounds its buffer, and flushes only what was sent before', async (test) => {
@@ -128,6 +151,7 @@ describe('a producer', { timeout: 120_000 }, () => {
     for (const record of wrong) assert.throws(() => producer.send('t', record), TypeError);
     for (const address of ['', 'host', 'host:0', 'http://host:1']) assert.throws(() => new Producer(address), TypeError);
     assert.throws(() => new Producer('host:1', { deliveryTimeoutMs: Infinity }), TypeError);
+    assert.throws(() => new Producer('host:1', /** @type {any} */ ({ writeToLeaders: 'no' })), TypeError);
     await new Producer(['my_broker_1:7400', '[::1]:7400']).close();
   });
 

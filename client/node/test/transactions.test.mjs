@@ -131,7 +131,7 @@ describe('the bunches of a member', () => {
       assignment: { member_epoch: epoch, partitions: [{ ...name, partitions: [0] }], revoked: [], resumed, resume_token: Buffer.of(1) },
     });
     const arrive = (id, ...offsets) => member.onResponse(
-      { records: { ...name, message_id: id, generation: 0, records: offsets.map((offset) => ({ offset, leader_epoch: 0 })) } });
+      { records: { ...name, message_id: id, generation: 0, read: () => offsets.map((offset) => ({ offset, leader_epoch: 0 })) } });
     const take = () => {
       const { after, parts } = member.takeBunch().bunch;
       return [after.member_epoch, parts.flatMap(({ records }) => records.map(({ offset }) => offset))];

@@ -3,8 +3,11 @@ import { randomBytes, randomUUID } from 'node:crypto';
 import { createRequire } from 'node:module';
 import { Consumer, Producer } from '../../../../client/node/index.js';
 
-// kafkajs doesn't batch by itself, and its idempotent producer has one request in flight.
-const KAFKA_BATCH_BYTES = 512 << 10;
+// kafkajs doesn't batch by itself, and its idempotent producer has one request in flight for each broker. It spreads the
+// records of a `send` over all partitions. A second `send` prepares its requests while those of the first are away.
+const KAFKA_PARTITION_BYTES = 256 << 10;
+const KAFKA_SEND_BYTES_MAX = 4 << 20;
+const KAFKA_SENDS = 2;
 
 const [client, action, address, topic, ...numbers] = process.argv.slice(2);
 const [count, bytes] = numbers.map(Number);
@@ -13,6 +16,14 @@ const group = `bench-${randomUUID()}`;
 function connectKafka() {
   const { Kafka, logLevel } = createRequire(new URL('../../../../build/kafka/node/', import.meta.url))('kafkajs');
   return new Kafka({ brokers: address.split(','), logLevel: logLevel.ERROR });
+}
+
+async function partitionCount(kafka) {
+  const admin = kafka.admin();
+  await admin.connect();
+  const { topics: [{ partitions }] } = await admin.fetchTopicMetadata({ topics: [topic] });
+  await admin.disconnect();
+  return partitions.length;
 }
 
 /** Returns a function that takes each value, and returns the milliseconds since the first one after the last. */
@@ -29,14 +40,14 @@ function stopwatch() {
 // Each returns its milliseconds.
 const programs = {
   async 'catamaran write'(value) {
-    const producer = new Producer(address);
-    const results = [];
+    // Each failure causes a warning, so the promises needn't be kept.
+    const producer = new Producer(address, { onWarning(text) { throw new Error(text); } });
     const began = performance.now();
     for (let i = 0; i < count; i++) {
       await producer.ready();
-      results.push(producer.send(topic, { value }));
+      producer.send(topic, { value });
     }
-    await Promise.all(results);
+    await producer.flush();
     const elapsed = performance.now() - began;
     await producer.close();
     return elapsed;
@@ -51,13 +62,20 @@ const programs = {
   },
 
   async 'kafka write'(value) {
-    const producer = connectKafka().producer({ idempotent: true, maxInFlightRequests: 1 });
-    const perBatch = Math.ceil(KAFKA_BATCH_BYTES / (bytes + 16));
+    const kafka = connectKafka();
+    const sendBytes = Math.min(await partitionCount(kafka) * KAFKA_PARTITION_BYTES, KAFKA_SEND_BYTES_MAX);
+    const perSend = Math.ceil(sendBytes / (bytes + 16));
+    const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
     await producer.connect();
+    let left = count;
     const began = performance.now();
-    for (let left = count; left > 0; left -= perBatch) {
-      await producer.send({ topic, acks: -1, messages: Array.from({ length: Math.min(left, perBatch) }, () => ({ value })) });
-    }
+    await Promise.all(Array.from({ length: KAFKA_SENDS }, async () => {
+      while (left > 0) {
+        const messages = Array.from({ length: Math.min(left, perSend) }, () => ({ value }));
+        left -= messages.length;
+        await producer.send({ topic, acks: -1, messages });
+      }
+    }));
     const elapsed = performance.now() - began;
     await producer.disconnect();
     return elapsed;
