@@ -301,6 +301,12 @@ def other_cluster(cluster: Cluster, library: Library) -> str:
     advertised = list(cluster.proxies.values())
     with brokers.Cluster(1, *SMALL) as other:
         other.run("topic", "create", TOPIC, "--partitions=3")
+
+        def is_untouched() -> bool:
+            if strays := other.records(TOPIC):
+                raise CaseFailed(f"the other cluster has stored {shorten(strays)}")
+            return True
+
         sender = begin(cluster, library, given)
         if library.needs_leaders:
             sender.write()
@@ -316,9 +322,11 @@ def other_cluster(cluster: Cluster, library: Library) -> str:
         for _ in range(TRIES):
             for proxy in advertised:
                 proxy.answer_bytes = 0
-            wait_for("a call to the other cluster", lambda: any(proxy.answer_bytes for proxy in advertised))
+            wait_for("a call to the other cluster",
+                     lambda: is_untouched() and any(proxy.answer_bytes for proxy in advertised))
             sender.send()
-        wait_for("attempts at the given address", lambda: given.refused >= TRIES or library.needs_leaders)
+        wait_for("attempts at the given address",
+                 lambda: is_untouched() and (given.refused >= TRIES or library.needs_leaders))
         given.refuses = False
         if not library.needs_leaders:
             sender.write()
@@ -326,6 +334,5 @@ def other_cluster(cluster: Cluster, library: Library) -> str:
         for broker, proxy in cluster.proxies.items():
             proxy.broker = broker
         cluster.break_connections()
-        if strays := other.records(TOPIC):
-            raise CaseFailed(f"the other cluster has stored {shorten(strays)}")
+        is_untouched()
         return sender.finish()
