@@ -2,7 +2,9 @@ package catamaran
 
 import (
 	"bytes"
+	"math/rand/v2"
 	"testing"
+	"time"
 
 	"google.golang.org/grpc/mem"
 	"google.golang.org/protobuf/proto"
@@ -30,5 +32,39 @@ func TestReusedBuffersChangeNoMessage(t *testing.T) {
 		if !proto.Equal(sent[i], received[i]) {
 			t.Errorf("message %d has changed", i)
 		}
+	}
+}
+
+func TestABatchIsEncodedLikeGeneratedMessages(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	for range 100 {
+		b := &batch{partition: random.Int32N(300) - 10, messageID: random.Int64N(2) << 40}
+		want := &v1.ProduceSessionRequest_Send{MessageId: b.messageID, Partition: &b.partition, PartitionCount: 200}
+		for _, r := range randomRecords(random) {
+			record := Record{Topic: "t", Key: r.Key, Value: r.Value, Headers: r.Headers}
+			record.Timestamp = []time.Time{{}, time.UnixMilli(0), time.UnixMilli(-1), r.Timestamp}[random.IntN(4)]
+			b.records, want.Records = append(b.records, newPending(&record)), append(want.Records, must(record.toProto()))
+		}
+		var got v1.ProduceSessionRequest
+		if err := proto.Unmarshal(*b.encode(200).wire, &got); err != nil || !proto.Equal(got.GetSend(), want) {
+			t.Fatalf("the message is %v with the error %v, not %v", &got, err, want)
+		}
+	}
+}
+
+func TestStoredBatchesStayInTheirMessage(t *testing.T) {
+	want := &v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Records_{Records: &v1.ConsumeResponse_Records{
+		MessageId: 7, Topic: "t", Generation: 3, Batches: []byte("batches"),
+	}}}
+	want.GetRecords().ProtoReflect().SetUnknown([]byte{15 << 3, 1}) // A field of a newer broker.
+	wire, got := must(proto.Marshal(want)), &v1.ConsumeResponse{}
+	if err := unmarshalInPlace(wire, got); err != nil || !proto.Equal(got, want) {
+		t.Fatalf("the message is %v, with the error %v", got, err)
+	}
+	if &got.GetRecords().Batches[0] != &wire[bytes.Index(wire, []byte("batches"))] {
+		t.Error("the batches are a copy")
+	}
+	if unmarshalInPlace(wire[:len(wire)-1], got) == nil {
+		t.Error("an incomplete message is accepted")
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
+	"google.golang.org/grpc/experimental"
 	"google.golang.org/grpc/keepalive"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
@@ -27,15 +28,22 @@ const (
 	learnRetryDelay = 10 * time.Second
 	// With gRPC's default of 32 KiB, a full batch takes eight system calls.
 	writeBufferBytes = batchBytesDefault
+	readBufferBytes  = 128 << 10
+	// Twice the highest credit, so that only the credit limits a consumer. gRPC's own window grows slowly, to 16 MiB.
+	windowBytes = 128 << 20
 )
 
-// The gRPC options that docs/develop/consuming.md requires,
-// and a write buffer that a connection has only while it writes.
+// The gRPC options that docs/develop/consuming.md requires, and those for speed. A connection has its write buffer only
+// while it writes.
 var dialOptions = []grpc.DialOption{
 	grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)),
 	grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 10 * time.Second}),
 	grpc.WithWriteBufferSize(writeBufferBytes),
 	grpc.WithSharedWriteBuffer(true),
+	grpc.WithReadBufferSize(readBufferBytes),
+	grpc.WithInitialWindowSize(windowBytes),
+	grpc.WithInitialConnWindowSize(windowBytes),
+	experimental.WithBufferPool(&wireBuffers),
 	grpc.WithNoProxy(),
 	grpc.WithDisableServiceConfig(),
 	grpc.WithConnectParams(grpc.ConnectParams{
@@ -60,6 +68,14 @@ type connections struct {
 	all       []*grpc.ClientConn // The given ones first.
 	byAddress map[string]*grpc.ClientConn
 	silent    map[*grpc.ClientConn]bool // The last attempt got no answer.
+	loans     map[string]*loan          // By address.
+}
+
+// loan is a connection to a leader, which the sessions of all topics share. It's closed with its last stream, so that gRPC
+// doesn't keep calling an address that can't be reached.
+type loan struct {
+	connection *grpc.ClientConn
+	borrowers  int
 }
 
 func connect(brokers []string, clientID string, security *Security) (*connections, error) {
@@ -73,7 +89,7 @@ func connect(brokers []string, clientID string, security *Security) (*connection
 	c := &connections{
 		firstResponseTimeout: firstResponseTimeout, options: slices.Concat(dialOptions, identity),
 		contacts: make(chan *grpc.ClientConn, 1), done: make(chan struct{}),
-		byAddress: map[string]*grpc.ClientConn{}, silent: map[*grpc.ClientConn]bool{},
+		byAddress: map[string]*grpc.ClientConn{}, silent: map[*grpc.ClientConn]bool{}, loans: map[string]*loan{},
 	}
 	for _, address := range brokers {
 		connection, err := c.open(address)
@@ -98,11 +114,44 @@ func (c *connections) open(address string) (*grpc.ClientConn, error) {
 	if connection := c.byAddress[address]; connection != nil {
 		return connection, nil
 	}
-	connection, err := grpc.NewClient("passthrough:///"+address, c.options...)
+	connection, err := c.dial(address)
 	if err == nil {
 		c.byAddress[address] = connection
 	}
 	return connection, err
+}
+
+func (c *connections) dial(address string) (*grpc.ClientConn, error) {
+	return grpc.NewClient("passthrough:///"+address, c.options...)
+}
+
+// borrow returns a connection that lasts until giveBack.
+func (c *connections) borrow(address string) (*grpc.ClientConn, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.loans[address] == nil {
+		connection, err := c.dial(address)
+		if err != nil {
+			return nil, err
+		}
+		c.loans[address] = &loan{connection: connection}
+	}
+	c.loans[address].borrowers++
+	return c.loans[address].connection, nil
+}
+
+func (c *connections) giveBack(address string) {
+	c.mu.Lock()
+	l := c.loans[address]
+	l.borrowers--
+	isLast := l.borrowers == 0
+	if isLast {
+		delete(c.loans, address)
+	}
+	c.mu.Unlock()
+	if isLast {
+		l.connection.Close() // It can wait for the network.
+	}
 }
 
 func (c *connections) close() {
@@ -142,6 +191,15 @@ func (c *connections) failed(connection *grpc.ClientConn, e *Error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.silent[connection] = e.Reason == ReasonOutcomeUnknown
+}
+
+// noteSilence notes that a borrowed connection has got no answer.
+func (c *connections) noteSilence(address string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if connection := c.byAddress[address]; connection != nil {
+		c.silent[connection] = true
+	}
 }
 
 // learn asks for the brokers of the cluster: after the first contact, after the first one that follows a failure, and

@@ -2,8 +2,10 @@ package catamaran
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
+	"sync"
 	"time"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
@@ -16,6 +18,7 @@ const (
 	// A topic that was just created might not be known to every broker yet.
 	topicCheckDelay    = 2 * time.Second
 	topicCheckInterval = time.Minute
+	prefetchRecordsMax = 1_000_000
 )
 
 // ConsumerOptions are the settings of a Consumer. Brokers, Group and Topics are required.
@@ -29,10 +32,16 @@ type ConsumerOptions struct {
 	SessionTimeout time.Duration // If the connection is broken for this long, other members get the partitions. 0: 45 s.
 	OnGap          func(Gap)     // Called by Next when records can't be read any more. Default: logs a warning.
 
-	// The broker sends ahead until it reaches one of these limits, and always one record. More is faster, but a rebalance
-	// waits until all is processed, which must take less than SessionTimeout.
-	PrefetchRecords int32 // At most 1,000,000. 0: 1,000.
-	PrefetchBytes   int64 // At most 64 MiB. 0: 4 MiB.
+	// If Next isn't called for this long, the consumer commits what was processed and leaves the group, so that other members
+	// get its partitions. The next call of Next reports them as lost, and joins again. The time in which Next waits for records
+	// doesn't count. From 1 s to 24 h. 0: no limit.
+	PollIntervalMax time.Duration
+
+	// The broker sends ahead until it reaches one of these limits, and always one record. A rebalance waits until all is
+	// processed, which must take less than SessionTimeout. 0: as much as was processed in the last second. Brokers up to
+	// version 0.4.0 stay at the lower end.
+	PrefetchRecords int32 // At most 1,000,000. 0: from 1,000 to 1,000,000.
+	PrefetchBytes   int64 // At most 64 MiB. 0: from 4 to 32 MiB.
 
 	// Next calls these when partitions move. OnAssigned runs before their first record, and can call Seek. OnRevoked runs
 	// after their last record and in Close, and can call Commit. OnLost runs instead if offsets can't be committed any more.
@@ -100,8 +109,11 @@ func (o *ConsumerOptions) prepare() (*connections, error) {
 	if o.Group == "" || len(o.Topics) == 0 {
 		return nil, invalid("group", "Group or Topics is empty. Set both.")
 	}
-	if o.PrefetchRecords < 0 || o.PrefetchRecords > 1_000_000 || o.PrefetchBytes < 0 || o.PrefetchBytes > 64<<20 {
+	if o.PrefetchRecords < 0 || o.PrefetchRecords > prefetchRecordsMax || o.PrefetchBytes < 0 || o.PrefetchBytes > 64<<20 {
 		return nil, invalid("prefetch", "PrefetchRecords or PrefetchBytes isn't valid. Use 0 to 1,000,000 records, and 0 to 64 MiB.")
+	}
+	if o.PollIntervalMax != 0 && (o.PollIntervalMax < pollIntervalMin || o.PollIntervalMax > pollIntervalLimit) {
+		return nil, invalid("poll_interval_max", fmt.Sprintf("%v isn't a valid PollIntervalMax. Use 1 s to 24 h, or 0 for no limit.", o.PollIntervalMax))
 	}
 	o.Topics = slices.Clone(o.Topics)
 	if o.OnGap == nil {
@@ -116,16 +128,25 @@ func startConsumer(connections *connections, m *member, checkDelay time.Duration
 		connections: connections, member: m, commitTimeout: callTimeout, closeTimeout: closeTimeout,
 		cancel: cancel, done: make(chan struct{}),
 	}
-	watched := make(chan struct{})
+	var watching sync.WaitGroup
+	watching.Add(2)
 	go func() {
-		defer close(watched)
+		defer watching.Done()
 		c.watchTopics(ctx, checkDelay)
 	}()
 	go func() {
+		defer watching.Done()
+		m.watchCaller(ctx)
+	}()
+	go func() {
 		defer close(c.done)
-		c.run(ctx)
+		for c.run(ctx).isAbsence {
+			if m.endMembership(); !m.awaitReturn(ctx) {
+				break
+			}
+		}
 		cancel()
-		<-watched
+		watching.Wait()
 	}()
 	return c
 }
@@ -149,10 +170,7 @@ func (c *Consumer) Next(ctx context.Context) (*StoredRecord, error) {
 		if c.report(ctx, c.member.takeRebalance()) {
 			continue
 		}
-		select {
-		case <-c.member.changed:
-		case <-ctx.Done():
-		}
+		c.member.awaitChange(ctx)
 	}
 }
 
@@ -266,20 +284,20 @@ func (c *Consumer) watchTopics(ctx context.Context, delay time.Duration) {
 	}
 }
 
-// run keeps a stream to one of the brokers.
-func (c *Consumer) run(ctx context.Context) {
+// run keeps a stream to one of the brokers for one membership, and returns how the last stream has ended.
+func (c *Consumer) run(ctx context.Context) streamEnd {
 	route, m := newRoute(c.connections), c.member
 	joinFailures, leaveFailures := 0, 0
 	for {
 		failure := exchange(ctx, route, m, m.sendable, v1.NewGroupServiceClient(route.current).Consume)
 		end, brokers := m.ended(failure), len(c.connections.list())
 		if end.over || ctx.Err() != nil {
-			return
+			return end
 		}
 		if end.leaving {
 			if leaveFailures++; leaveFailures > brokers {
 				slog.Warn("catamaran: the consumer can't leave its group", "group", m.options.Group, "cause", failure.Message)
-				return
+				return end
 			}
 		} else if end.joined {
 			joinFailures = 0
@@ -287,7 +305,7 @@ func (c *Consumer) run(ctx context.Context) {
 			slog.Warn("catamaran: the consumer can't join its group, and will retry", "group", m.options.Group, "cause", failure.Message)
 		}
 		if !route.failed(ctx, failure) {
-			return
+			return end
 		}
 	}
 }

@@ -3,6 +3,8 @@ module github.com/catamaran-log/catamaran/client/go
 go 1.23.0
 
 require (
+	github.com/klauspost/compress v1.18.4
+	github.com/pierrec/lz4/v4 v4.2.1
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20250707201910-8d1bb00bc6a7
 	google.golang.org/grpc v1.75.1
 	google.golang.org/protobuf v1.36.6

@@ -9,7 +9,7 @@ import (
 )
 
 var clientFrames = regexp.MustCompile(
-	`grpc\.\(\*ClientConn\)|transport\.NewHTTP2Client|client/go\.(\(\*(session|(Queue)?Consumer|connections)\)|exchange)`)
+	`grpc\.\(\*ClientConn\)|transport\.NewHTTP2Client|client/go\.(\(\*(session|member|(Queue)?Consumer|connections)\)|exchange)`)
 
 // clientGoroutines counts the goroutines of this package's clients and of their gRPC connections.
 func clientGoroutines() int {

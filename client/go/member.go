@@ -2,6 +2,7 @@ package catamaran
 
 import (
 	"context"
+	"log/slog"
 	"maps"
 	"slices"
 	"strconv"
@@ -22,7 +23,7 @@ const partialCommitInterval = time.Second
 type member struct {
 	options   *ConsumerOptions
 	transacts bool // Transactions commit its offsets, so its own commits can fail without harm.
-	now       func() time.Time
+	now       func() time.Duration
 	sendable  signal
 	changed   signal // There might be something for Next or Commit.
 
@@ -34,7 +35,13 @@ type member struct {
 	paused  map[topicPartition]bool
 	inHand  []step // What the caller got last, until it counts as processed.
 	failure error  // Why the member has ended, for all later calls.
-	leaving bool
+	leaving bool   // For Close.
+
+	decompressor *decompressor // Nil after a batch that couldn't be decoded: from then on, the brokers decode them.
+
+	presence    presence
+	steps       int  // Of PollIntervalMax, since the caller asked for records.
+	isWaitedFor bool // The caller waits inside the library, so no steps are counted.
 
 	version   int64
 	committed int64  // Progress up to this version is committed, or lost.
@@ -55,6 +62,7 @@ type claims map[topicPartition]*claim
 type claim struct {
 	topicPartition
 	topicID  string
+	isHeld   bool // It's in the member's `claims`.
 	revoked  bool
 	lost     bool // It has ended between two streams, so it's too late for a commit.
 	messages int  // With records, that arrived on this stream and aren't acknowledged.
@@ -69,8 +77,8 @@ type claim struct {
 	sought     *int64 // Its offset, until a message from there is taken.
 }
 
-func (c *claim) hasProcessed(record *v1.StoredRecord) bool {
-	return c.version > 0 && record.GetOffset() < c.offset && record.GetLeaderEpoch() <= c.leaderEpoch
+func (c *claim) hasProcessed(record *StoredRecord) bool {
+	return c.version > 0 && record.Offset < c.offset && record.LeaderEpoch <= c.leaderEpoch
 }
 
 // step is the progress that one record or gap makes.
@@ -85,8 +93,8 @@ type step struct {
 
 func newMember(options *ConsumerOptions) *member {
 	return &member{
-		options: options, now: time.Now, sendable: newSignal(), changed: newSignal(), claims: claims{},
-		paused: map[topicPartition]bool{},
+		options: options, now: clock, sendable: newSignal(), changed: newSignal(), claims: claims{},
+		paused: map[topicPartition]bool{}, decompressor: &decompressor{bytesMax: decompressedBytesMax},
 	}
 }
 
@@ -143,6 +151,7 @@ func (m *member) beginTake(ctx context.Context) error {
 		return m.failure
 	}
 	m.process()
+	m.noteRequest()
 	return ctx.Err()
 }
 
@@ -162,16 +171,44 @@ func (m *member) takeFirst() (*StoredRecord, *Gap, error) {
 	return nil, nil, stoppedError(first.message.GetStopped())
 }
 
-// takeRecord returns nil for a record that was processed before the membership was resumed.
-func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *StoredRecord {
-	if m.stream.returned == 0 {
-		m.stream.uncommittedSince = m.now()
+// peekRecord returns the next record of the first message. If its batch can't be decoded, it returns nil and ends the
+// stream. The next one resumes before that batch.
+func (m *member) peekRecord(message *v1.ConsumeResponse_Records, c *claim) *StoredRecord {
+	stream := &m.stream
+	var err error
+	switch {
+	case len(stream.decoded) > 0:
+	case len(message.Records) > 0:
+		stream.decoded = convert(message.Records, func(r *v1.StoredRecord) StoredRecord { return *storedRecord(c.topic, c.partition, r) })
+		message.Records = nil
+	default:
+		stream.decoded, message.Batches, err = decodeBatch(m.decompressor, c.topicPartition, message.Batches)
 	}
-	record := message.Records[m.stream.returned]
-	next := step{claim: c, offset: record.GetOffset() + 1, leaderEpoch: record.GetLeaderEpoch()}
-	if m.stream.returned++; m.stream.returned == len(message.Records) {
+	if err == nil {
+		return &stream.decoded[0]
+	}
+	slog.Warn("catamaran: a batch can't be decoded, so the consumer lets the brokers decode all batches",
+		"group", m.options.Group, "topic", c.topic, "partition", c.partition, "cause", err)
+	m.decompressor = nil
+	stream.discard()
+	stream.interrupt(newError("INTERNAL", "A batch can't be decoded: "+err.Error(), nil))
+	return nil
+}
+
+// takeRecord takes what peekRecord has returned. It returns nil for a record that was processed before the membership was
+// resumed.
+func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *StoredRecord {
+	stream := &m.stream
+	if stream.returned == 0 {
+		stream.uncommittedSince = m.now()
+	}
+	record := &stream.decoded[0]
+	stream.decoded = stream.decoded[1:]
+	stream.returned++
+	next := step{claim: c, offset: record.Offset + 1, leaderEpoch: record.LeaderEpoch}
+	if len(stream.decoded)+len(message.Batches) == 0 {
 		next.completes = message.GetMessageId()
-		m.stream.dropFirst()
+		stream.dropFirst()
 	}
 	next.isRepeated = c.hasProcessed(record)
 	if next.isRepeated && len(m.inHand) == 0 { // An acknowledgment also covers all earlier messages.
@@ -182,7 +219,7 @@ func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *Stor
 	if next.isRepeated {
 		return nil
 	}
-	return storedRecord(c.topic, c.partition, record)
+	return record
 }
 
 func (m *member) takeGap(gap *v1.ConsumeResponse_Gap, c *claim) *Gap {
@@ -222,7 +259,7 @@ func (m *member) process() {
 	for _, done := range m.inHand {
 		switch c := done.claim; {
 		case done.isRepeated:
-		case m.holds(c):
+		case c.isHeld:
 			m.version++
 			c.version, c.offset, c.leaderEpoch, c.acknowledged = m.version, done.offset, done.leaderEpoch, false
 		case !done.isGap:
@@ -231,7 +268,7 @@ func (m *member) process() {
 		m.acknowledge(done)
 	}
 	m.inHand = m.inHand[:0]
-	if m.stream.returned > 0 && m.now().Sub(m.stream.uncommittedSince) >= partialCommitInterval {
+	if m.stream.returned > 0 && m.now()-m.stream.uncommittedSince >= partialCommitInterval {
 		m.stream.uncommittedSince = m.now()
 		m.commit()
 	}
@@ -256,14 +293,13 @@ func (m *member) acknowledge(done step) {
 	}
 }
 
-func (m *member) holds(c *claim) bool { return m.claims[c.topicPartition] == c }
-
 // forget ends a claim. The broker commits acknowledged progress before another member gets the partition, unless it fails
 // first. So a commit must confirm that progress.
 func (m *member) forget(c *claim) {
-	if !m.holds(c) {
+	if !c.isHeld {
 		return
 	}
+	c.isHeld = false
 	delete(m.claims, c.topicPartition)
 	if c.version <= m.committed {
 		return
@@ -279,7 +315,7 @@ func (m *member) lose() {
 	if m.lost != nil {
 		return
 	}
-	if m.token == nil { // An older broker doesn't say what became of the offsets when a stream breaks.
+	if m.token == nil && m.presence == present { // An older broker doesn't say what became of the offsets when a stream breaks.
 		m.lost = newError(ReasonOutcomeUnknown,
 			"Some offsets might not have been committed. The group might read these records again.", nil)
 	} else {

@@ -27,7 +27,7 @@ func (m *member) seek(partition topicPartition, offset int64) error {
 		return invalid("partition", fmt.Sprintf("%s-%d isn't assigned to this member.", partition.topic, partition.partition))
 	case offset < 0:
 		return invalid("offset", fmt.Sprintf("%d isn't a valid offset. Use 0 or more.", offset))
-	case !m.holds(c):
+	case !c.isHeld:
 		return nil
 	}
 	for i := range m.inHand {
@@ -54,15 +54,19 @@ func (m *member) sendSeek(c *claim, offset int64, leaderEpoch int32) {
 	}}})
 }
 
-// skipFirst drops the rest of the first message if it's from before a seek, or if its partition is paused.
+// skipFirst drops the rest of the first message if it's from before a seek, if its partition is paused, or if it can't be
+// decoded.
 func (m *member) skipFirst(message *v1.ConsumeResponse_Records, c *claim) bool {
 	if message.GetGeneration() >= c.generation {
 		c.sought = nil
-		record := message.Records[m.stream.returned]
+		record := m.peekRecord(message, c)
+		if record == nil {
+			return true
+		}
 		if !m.paused[c.topicPartition] || c.hasProcessed(record) {
 			return false
 		}
-		m.sendSeek(c, record.GetOffset(), record.GetLeaderEpoch())
+		m.sendSeek(c, record.Offset, record.LeaderEpoch)
 	}
 	m.stream.dropFirst()
 	m.acknowledge(step{claim: c, offset: c.offset, completes: message.GetMessageId()})
@@ -115,7 +119,7 @@ func (m *member) pausedPartitions() map[string][]int32 {
 func (m *member) assignedPartitions() map[string][]int32 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.failure != nil {
+	if m.failure != nil || m.presence != present {
 		return byTopic(nil)
 	}
 	return byTopic(missingIn(m.assigned(), nil))
@@ -135,7 +139,7 @@ func (m *member) afterAssignment(isFirst bool) {
 			m.sendSeek(c, c.offset, -1)
 		}
 	}
-	if !m.options.hasRebalanceFuncs() {
+	if !m.options.hasRebalanceFuncs() || m.stream.discards {
 		return
 	}
 	assigned, queue := m.assigned(), m.stream.queue
@@ -160,7 +164,7 @@ type rebalance struct {
 func (m *member) takeRebalance() *rebalance {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.failure != nil {
+	if m.failure != nil || m.presence == absent {
 		return m.stepTo(nil)
 	}
 	if len(m.stream.queue) == 0 || m.stream.queue[0].message != nil {

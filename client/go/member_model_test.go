@@ -6,8 +6,11 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
@@ -17,6 +20,8 @@ import (
 //   - After a Commit without an error, all records that the caller has processed since the previous one are committed.
 //   - If streams only break, and the membership lasts, no record comes twice and no Commit fails.
 //   - The caller gets records only of partitions that aren't paused, and that the callbacks have reported as assigned.
+//   - Records come as messages and as stored batches, some of which are damaged. None is skipped.
+//   - A caller that hangs gets no records until the member has left and joined again.
 //
 // At the end, the member reads and commits all records, and leaves.
 func TestMemberAgainstAModel(t *testing.T) {
@@ -60,6 +65,7 @@ type memberWorld struct {
 	toCommit   offsets // By the caller, since the last Commit.
 	committing bool
 	over       bool
+	hasLeft    bool // Because the caller hangs.
 
 	committed offsets
 	epoch     byte                  // A token has it as its only byte.
@@ -74,6 +80,7 @@ type modelConsume struct {
 	requests   []*v1.ConsumeRequest
 	responses  []*v1.ConsumeResponse
 	halfClose  bool
+	interrupt  *Error // By the member.
 	next       offsets
 	handled    offsets
 	finishing  [modelPartitions]bool
@@ -89,9 +96,9 @@ func newMemberWorld(t *testing.T, seed uint64) *memberWorld {
 	if w.steers = seed%4 < 2; w.steers {
 		w.member.options.Topics, w.member.options.OnAssigned, w.member.options.OnRevoked = []string{"t"}, w.tell(true), w.tell(false)
 	}
-	var now time.Time
-	w.member.now = func() time.Time {
-		now = now.Add(time.Duration(w.random.IntN(400)) * time.Millisecond)
+	var now time.Duration
+	w.member.now = func() time.Duration {
+		now += time.Duration(w.random.IntN(400)) * time.Millisecond
 		return now
 	}
 	return w
@@ -125,12 +132,17 @@ func (w *memberWorld) step(withFaults bool) {
 	switch {
 	case n < 25:
 		w.call(n < 4)
+	case w.hasLeft:
+		w.hasLeft = !w.member.tryReturn()
 	case w.stream == nil:
-		w.stream = &modelConsume{open: w.member.open(nil).GetOpen()}
+		s := &modelConsume{}
+		w.stream, s.open = s, w.member.open(func(err error) { s.interrupt = err.(*Error) }).GetOpen()
 		w.respond(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Alive_{Alive: &v1.ConsumeResponse_Alive{IntervalMs: 1000}}})
 		if w.stream.open.ResumeToken == nil {
 			w.stream.responses[0].GetAlive().ResumeToken = []byte{0}
 		}
+	case w.stream.interrupt != nil && n < 60:
+		w.end(w.stream.interrupt)
 	case n < 40:
 		request, halfClose := w.member.next()
 		if w.stream.halfClose = halfClose; request != nil {
@@ -151,13 +163,21 @@ func (w *memberWorld) step(withFaults bool) {
 	case n == 97 && w.harsh && w.random.IntN(3) == 0:
 		w.epoch, w.owned = w.epoch+1, [modelPartitions]bool{}
 		w.end(newError(ReasonFencedMemberEpoch, "", nil))
+	case n == 97 && w.harsh && w.random.IntN(2) == 0:
+		for range pollSteps + 1 {
+			w.member.countStep()
+		}
 	case n > 97 && w.steers:
 		w.member.setPaused(map[string][]int32{"t": {partition}}, !w.member.paused[topicPartition{"t", partition}])
 	}
 }
 
 func (w *memberWorld) end(e *Error) {
-	w.stream, w.over = nil, w.member.ended(e).over
+	end := w.member.ended(e)
+	if w.stream, w.over, w.hasLeft = nil, end.over && !end.isAbsence, end.over && end.isAbsence; w.hasLeft {
+		w.member.endMembership()
+		w.epoch, w.owned = w.epoch+1, [modelPartitions]bool{}
+	}
 	w.check(!w.over || w.member.leaving, "the member has ended with %v", e)
 }
 
@@ -191,6 +211,7 @@ func (w *memberWorld) call(commit bool) {
 		w.check(err == nil, "Next has failed: %v", err)
 		if r := w.inHand; r != nil {
 			w.check(!w.member.paused[topicPartition{"t", r.Partition}], "partition %d is paused", r.Partition)
+			w.check(w.member.presence == present, "an absent member returns a record")
 			w.check(w.told[r.Partition] || !w.steers, "partition %d isn't reported as assigned", r.Partition)
 		} else {
 			(*Consumer)(nil).report(context.Background(), w.member.takeRebalance())
@@ -327,6 +348,22 @@ func (w *memberWorld) work(p int32) {
 			records.Records = append(records.Records, &v1.StoredRecord{Offset: s.next[p]})
 		}
 		s.sent = append(s.sent, records)
-		w.respond(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Records_{Records: records}})
+		w.respond(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Records_{Records: w.onWire(records)}})
 	}
+}
+
+// onWire returns a copy of the message, perhaps with stored batches in place of its records.
+func (w *memberWorld) onWire(records *v1.ConsumeResponse_Records) *v1.ConsumeResponse_Records {
+	message := proto.CloneOf(records)
+	if len(w.stream.open.BatchCodecs) == 0 || w.random.IntN(3) == 0 {
+		return message
+	}
+	for some := range slices.Chunk(message.Records, 2) {
+		stored := convert(some, func(r *v1.StoredRecord) StoredRecord { return *storedRecord("t", message.Partition, r) })
+		message.Batches = append(message.Batches, storedBatch(stored, 0, slices.Clone)...)
+	}
+	if message.Records = nil; w.random.IntN(40) == 0 {
+		message.Batches[len(message.Batches)-1]++
+	}
+	return message
 }

@@ -16,6 +16,7 @@ const offsetsMax = 10_000
 // memberStream is what a member knows about its current stream. It's zero between two streams.
 type memberStream struct {
 	isOpen    bool
+	interrupt func(error)
 	openedAt  int64         // The version that Open.processed covers.
 	interval  time.Duration // Of the broker's signs of life. 0 for an older broker, which starts with an assignment.
 	joined    bool          // The first assignment has arrived.
@@ -27,9 +28,11 @@ type memberStream struct {
 
 	assignment *v1.ConsumeResponse_Assignment // The last one.
 
-	queue            []arrival // Not completely returned yet. The credit of the stream limits it.
-	returned         int       // Records of the first one.
-	uncommittedSince time.Time // When the first of them was returned, or the last commit for them was started.
+	queue            []arrival      // Not completely returned yet. The credit of the stream limits it.
+	returned         int            // Records of the first one.
+	uncommittedSince time.Duration  // When the first of them was returned, or the last commit for them was started.
+	decoded          []StoredRecord // Its next records: those of one batch. They are removed from the message.
+	discards         bool           // The stream is about to end, and its queue stays empty.
 }
 
 // arrival is a message with records, a gap or a stopped partition. One without a message has the claims after an
@@ -42,18 +45,23 @@ type arrival struct {
 }
 
 func (s *memberStream) dropFirst() {
-	s.queue[0], s.queue, s.returned = arrival{}, s.queue[1:], 0
+	s.queue[0], s.queue, s.returned, s.decoded = arrival{}, s.queue[1:], 0, nil
 }
 
-func (m *member) open(func(error)) *v1.ConsumeRequest {
+func (s *memberStream) discard() { s.queue, s.returned, s.decoded, s.discards = nil, 0, nil, true }
+
+func (m *member) open(interrupt func(error)) *v1.ConsumeRequest {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.stream = memberStream{isOpen: true, openedAt: m.version}
+	m.stream = memberStream{isOpen: true, interrupt: interrupt, openedAt: m.version, discards: m.presence != present}
 	open := &v1.ConsumeRequest_Open{
 		Group: m.options.Group, Topics: m.options.Topics, InstanceId: m.options.InstanceID,
 		OffsetReset: v1.OffsetReset_OFFSET_RESET_EARLIEST, SessionTimeoutMs: toInt32(m.options.SessionTimeout.Milliseconds()),
 		ReportGaps: true, Resumable: true, ResumeToken: m.token,
 		Credit: &v1.ConsumeRequest_Credit{Records: m.options.PrefetchRecords, Bytes: m.options.PrefetchBytes},
+	}
+	if m.decompressor != nil {
+		open.BatchCodecs = batchCodecs
 	}
 	if m.transacts && m.options.InstanceID == "" {
 		open.ResumeTimeoutMs = loopResumeTimeoutMs
@@ -110,6 +118,8 @@ func (m *member) commit() {
 	m.advance()
 }
 
+func (m *member) isLeaving() bool { return m.leaving || m.presence != present }
+
 // advance sends the commit that is wanted as soon as it can. After the last commit, it leaves the group.
 func (m *member) advance() {
 	stream := &m.stream
@@ -129,7 +139,7 @@ func (m *member) advance() {
 		m.wanted = 0
 	}
 	// Without a token, there is no earlier membership that this stream must take over first.
-	if m.leaving && (stream.joined && m.wanted == 0 || !stream.joined && m.token == nil) {
+	if m.isLeaving() && (stream.joined && m.wanted == 0 || !stream.joined && m.token == nil) {
 		stream.halfClose = true
 		m.sendable.raise()
 	}
@@ -155,7 +165,10 @@ func (m *member) receive(response *v1.ConsumeResponse) (liveness, *Error) {
 		m.answered(kind.Committed)
 		progress = true
 	case *v1.ConsumeResponse_Records_:
-		if len(kind.Records.GetRecords()) > 0 {
+		if len(kind.Records.GetBatches()) > 0 && m.decompressor == nil && !m.stream.discards {
+			return liveness{}, errUnexpectedAnswer
+		}
+		if len(kind.Records.GetRecords())+len(kind.Records.GetBatches()) > 0 {
 			m.enqueue(response, topicPartition{kind.Records.GetTopic(), kind.Records.GetPartition()}).messages++
 		}
 		progress = true
@@ -173,7 +186,9 @@ func (m *member) enqueue(message *v1.ConsumeResponse, partition topicPartition) 
 	if c == nil {
 		c = &claim{topicPartition: partition}
 	}
-	m.stream.queue = append(m.stream.queue, arrival{message: message, claim: c, assignment: m.stream.assignment})
+	if !m.stream.discards {
+		m.stream.queue = append(m.stream.queue, arrival{message: message, claim: c, assignment: m.stream.assignment})
+	}
 	return c
 }
 
@@ -205,7 +220,7 @@ func (m *member) assign(assignment *v1.ConsumeResponse_Assignment) {
 	}
 	for partition, topicID := range assigned {
 		if m.claims[partition] == nil {
-			m.claims[partition] = &claim{topicPartition: partition, topicID: topicID}
+			m.claims[partition] = &claim{topicPartition: partition, topicID: topicID, isHeld: true}
 		}
 	}
 	m.afterAssignment(isFirst)
@@ -266,9 +281,10 @@ func (m *member) warn(e *Error) {
 
 // streamEnd says how a member continues after a stream.
 type streamEnd struct {
-	joined  bool // The stream had an assignment.
-	leaving bool // Another stream is only needed to commit and leave.
-	over    bool // The member must not open another stream.
+	joined    bool // The stream had an assignment.
+	leaving   bool // Another stream is only needed to commit and leave.
+	over      bool // The member must not open another stream.
+	isAbsence bool // Leaving is only for the time in which the caller hangs.
 }
 
 // ended drops the records of a stream that has ended.
@@ -295,6 +311,6 @@ func (m *member) ended(e *Error) streamEnd {
 	if final && m.failure == nil {
 		m.failure = e
 	}
-	left := m.leaving && (m.token == nil || stream.halfClose && e == errEnded)
-	return streamEnd{joined: stream.joined, leaving: m.leaving, over: final || left}
+	left := m.isLeaving() && (m.token == nil || stream.halfClose && e == errEnded)
+	return streamEnd{joined: stream.joined, leaving: m.isLeaving(), over: final || left, isAbsence: m.presence != present && m.failure == nil}
 }

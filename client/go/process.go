@@ -27,6 +27,8 @@ type Handler func(ctx context.Context, records []*StoredRecord) ([]Record, error
 // Process reads as a member of a consumer group, and commits each result of the handler in one transaction with the
 // offsets of its input. So the output for each record is stored exactly once.
 //
+// If one call of the handler takes longer than Consumer.PollIntervalMax, other members get the partitions meanwhile.
+//
 // If a transaction fails because of a rebalance or of brokers that don't answer, Process logs a warning and continues at
 // the committed offsets. It returns when ctx is done, with the error of ctx, and after any other error, also of the handler.
 func Process(ctx context.Context, options ProcessOptions, handler Handler) error {
@@ -91,7 +93,7 @@ func (p *processor) runMember(ctx context.Context) (restart bool, err error) {
 			return false, err
 		}
 		limited, cancel := context.WithTimeout(ctx, callTimeout)
-		_, err = writer.Transact(limited, transaction)
+		m.uncounted(func() { _, err = writer.Transact(limited, transaction) })
 		cancel()
 		if err != nil {
 			return isTemporary(err), err
@@ -104,10 +106,7 @@ func (p *processor) runMember(ctx context.Context) (restart bool, err error) {
 func (p *processor) next(ctx context.Context, m *member) (Transaction, error) {
 	b, err := m.takeBunch(ctx, p.options.RecordsMax)
 	for ; b == nil && err == nil; b, err = m.takeBunch(ctx, p.options.RecordsMax) {
-		select {
-		case <-m.changed:
-		case <-ctx.Done():
-		}
+		m.awaitChange(ctx)
 	}
 	if err != nil {
 		return Transaction{}, err

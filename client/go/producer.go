@@ -21,9 +21,12 @@ type ProducerOptions struct {
 	DeliveryTimeout time.Duration // The longest time from Send to the record's result. 0: 2 minutes.
 	BufferBytes     int64         // The limit for records without a result. Send waits when it is reached. 0: 32 MiB.
 
-	// A batch has at most this many bytes, or a single record. Larger ones are faster, up to the topic's
-	// max.message.bytes. At most 4 MiB. 0: 256 KiB.
+	// A batch has at most this many bytes, or a single record. At most 4 MiB. 0: as many as the topic's max.message.bytes
+	// allows, and 256 KiB with brokers up to version 0.4.0.
 	BatchBytes int64
+
+	// Send a topic's records through one broker, which forwards them. Default: straight to each leader that can be reached.
+	ThroughOneBroker bool
 
 	ClientID string    // The name of this client for the brokers' quotas. Empty: "catamaran-go".
 	Security *Security // TLS and the login. Nil: neither.
@@ -39,9 +42,9 @@ type Producer struct {
 	cancel      context.CancelFunc
 	running     sync.WaitGroup // The goroutines of the sessions.
 
-	mu       sync.Mutex
-	closed   bool
-	sessions map[string]*session // By topic.
+	mu      sync.Mutex
+	closed  bool
+	routers map[string]*router // By topic.
 }
 
 // Delivery is the result of a record, once there is one.
@@ -99,13 +102,13 @@ func NewProducer(options ProducerOptions) (*Producer, error) {
 		options.BufferBytes = bufferBytesDefault
 	}
 	if options.BatchBytes < 0 || options.BatchBytes > batchBytesLimit {
-		return nil, invalid("batch_bytes", "BatchBytes isn't valid. Use at most 4 MiB, or 0 for 256 KiB.")
+		return nil, invalid("batch_bytes", "BatchBytes isn't valid. Use at most 4 MiB, or 0 for the topic's limit.")
 	}
 	connections, err := connect(options.Brokers, options.ClientID, options.Security)
 	if err != nil {
 		return nil, err
 	}
-	p := &Producer{options: options, connections: connections, sessions: map[string]*session{}}
+	p := &Producer{options: options, connections: connections, routers: map[string]*router{}}
 	p.buffer = buffer{limit: options.BufferBytes, timeout: options.DeliveryTimeout, freed: make(chan struct{})}
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	return p, nil
@@ -115,39 +118,36 @@ func NewProducer(options ProducerOptions) (*Producer, error) {
 // the delivery timeout. The record's bytes must not be changed before the result is known. After an error, the record
 // wasn't accepted and isn't stored.
 func (p *Producer) Send(ctx context.Context, record Record) (*Delivery, error) {
-	message, err := record.toProto()
-	if err != nil {
+	if err := record.check(); err != nil {
 		return nil, err
 	}
-	size := int64(len(record.Key) + len(record.Value) + recordOverheadBytes)
-	for _, header := range record.Headers {
-		size += int64(len(header.Key) + len(header.Value) + recordOverheadBytes)
-	}
-	if err := p.buffer.take(ctx, p.ctx, size); err != nil {
+	sent := newPending(&record)
+	if err := p.buffer.take(ctx, p.ctx, sent.size); err != nil {
 		return nil, err
-	}
-	sent := &pending{delivery: &Delivery{partition: -1, offset: -1}, record: message, size: size}
-	if record.Partition != nil {
-		sent.named, sent.partition = true, *record.Partition
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
-		p.buffer.give(size)
+		p.buffer.give(sent.size)
 		return nil, ErrClosed
 	}
-	s := p.sessions[record.Topic]
-	if s == nil {
-		s = newSession(p, record.Topic)
-		p.sessions[record.Topic] = s
-		p.running.Add(1)
-		go func() {
-			defer p.running.Done()
-			s.run()
-		}()
+	r := p.routers[record.Topic]
+	if r == nil {
+		r = newRouter(p, record.Topic, p.start)
+		p.routers[record.Topic] = r
 	}
-	s.add(sent)
-	return sent.delivery, nil
+	delivery := sent.delivery
+	r.add(sent)
+	return delivery, nil
+}
+
+// start runs a session. Its caller is Send before Close, or another session, so Close waits for this one too.
+func (p *Producer) start(s *session) {
+	p.running.Add(1)
+	go func() {
+		defer p.running.Done()
+		s.run(p.ctx, p.connections)
+	}()
 }
 
 // Flush waits until all records that were sent before have a result. It returns an error only if ctx is done first: the
@@ -172,6 +172,9 @@ func (p *Producer) Close(ctx context.Context) error {
 	err := p.Flush(ctx)
 	p.cancel()
 	p.running.Wait()
+	for _, r := range p.routers { // Send adds none after `closed`.
+		r.abandon()
+	}
 	p.connections.close()
 	return err
 }
@@ -180,8 +183,8 @@ func (p *Producer) outstanding() []*Delivery {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	var all []*Delivery
-	for _, s := range p.sessions {
-		all = s.outstanding(all)
+	for _, r := range p.routers {
+		all = r.outstanding(all)
 	}
 	return all
 }

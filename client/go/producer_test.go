@@ -114,7 +114,7 @@ func TestBatchesShrinkToTheLimitOfTheTopic(t *testing.T) {
 func expireAll(producer *Producer) {
 	producer.mu.Lock()
 	defer producer.mu.Unlock()
-	producer.sessions["t"].expire(time.Now().Add(deliveryTimeoutDefault))
+	producer.routers["t"].expire(clock() + deliveryTimeoutDefault)
 }
 
 func TestRecordThatWasOnlyRefusedIsRejected(t *testing.T) {

@@ -26,7 +26,8 @@ type Header struct {
 // OnPartition returns a value for Record.Partition.
 func OnPartition(partition int32) *int32 { return &partition }
 
-// StoredRecord is a record that was read.
+// StoredRecord is a record that was read. It can share its memory with the records that have arrived with it. To keep a few
+// records of many for a long time, copy their keys and values.
 type StoredRecord struct {
 	Topic       string
 	Partition   int32
@@ -38,15 +39,24 @@ type StoredRecord struct {
 	Timestamp   time.Time
 }
 
-func (r *Record) toProto() (*v1.Record, error) {
+func (r *Record) check() error {
 	if r.Topic == "" {
-		return nil, invalid("topic", "Topic is empty. Set the topic of the record.")
+		return invalid("topic", "Topic is empty. Set the topic of the record.")
+	}
+	for _, header := range r.Headers {
+		if !utf8.ValidString(header.Key) {
+			return newError("INVALID_RECORD", "The key of a header isn't valid UTF-8.", nil)
+		}
+	}
+	return nil
+}
+
+func (r *Record) toProto() (*v1.Record, error) {
+	if err := r.check(); err != nil {
+		return nil, err
 	}
 	record := &v1.Record{Key: r.Key, Value: r.Value}
 	for _, header := range r.Headers {
-		if !utf8.ValidString(header.Key) {
-			return nil, newError("INVALID_RECORD", "The key of a header isn't valid UTF-8.", nil)
-		}
 		record.Headers = append(record.Headers, &v1.RecordHeader{Key: header.Key, Value: header.Value})
 	}
 	if !r.Timestamp.IsZero() {

@@ -248,26 +248,19 @@ func TestAProducerLeavesAHangingBroker(t *testing.T) {
 // The batch is stored, its answer is lost, and the topic's limit is lowered before the next attempt.
 func TestARefusalOfABatchInDoubtStartsANewSession(t *testing.T) {
 	w := newSessionWorld(t, 1)
-	defer w.session.abandon()
-	send := func() *Delivery {
-		p := &pending{delivery: &Delivery{}, record: &v1.Record{}, named: true}
-		w.session.add(p)
-		return p.delivery
+	send := func() *Delivery { return w.add(Record{Partition: OnPartition(0)}) }
+	attempt := func(refusal string) *modelStream {
+		stream := w.open(w.router.shared(), false)
+		w.read(stream)
+		w.write(stream)
+		w.answer(stream, refusal)
+		return stream
 	}
 	first, second := send(), send()
-	w.open(false)
-	w.read()
-	w.write()
-	w.answer("")
-	w.breakStream()
+	w.breakStream(attempt(""))
 	later := send()
-	w.open(false)
-	w.read()
-	w.write()
-	w.answer(ReasonRecordTooLarge)
-	for w.session.hasWork() {
-		w.step(false)
-	}
+	attempt(ReasonRecordTooLarge)
+	w.finish()
 	wantError(t, first, ReasonOutcomeUnknown, Unknown)
 	wantError(t, second, ReasonOutcomeUnknown, Unknown)
 	wantStored(t, []*Delivery{later}, 0, 2)

@@ -18,9 +18,10 @@ import (
 type route struct {
 	connections *connections
 	current     *grpc.ClientConn
-	failures    int // Since the last success.
-	unreached   int // Brokers in a row that couldn't be reached.
-	silences    int // Attempts that ran out of time since the last progress.
+	isPinned    bool // It goes only to the address of `borrowing`, which might not be a broker of this cluster.
+	failures    int  // Since the last success.
+	unreached   int  // Brokers in a row that couldn't be reached.
+	silences    int  // Attempts that ran out of time since the last progress.
 }
 
 func newRoute(c *connections) *route { return &route{connections: c, current: c.first()} }
@@ -28,7 +29,26 @@ func newRoute(c *connections) *route { return &route{connections: c, current: c.
 // reached notes that the broker has responded.
 func (r *route) reached() {
 	r.unreached = 0
-	r.connections.contacted(r.current)
+	if !r.isPinned {
+		r.connections.contacted(r.current)
+	}
+}
+
+// borrowing runs an attempt of a pinned route at this address.
+func (r *route) borrowing(address string, attempt func() *Error) *Error {
+	connection, err := r.connections.borrow(address)
+	if err != nil {
+		return invalid("address", err.Error())
+	}
+	defer r.connections.giveBack(address)
+	r.current = connection
+	return attempt()
+}
+
+// avoid makes the next attempt go to another broker than the one at this address, which has given no answer.
+func (r *route) avoid(address string) {
+	r.connections.noteSilence(address)
+	r.current = r.connections.first()
 }
 
 // patience returns how long the broker can be silent: the usual limit, doubled for each time that it wasn't enough.
@@ -93,7 +113,7 @@ func (r *route) failed(ctx context.Context, e *Error) bool {
 // broker asks for less load.
 func (r *route) moveOn(e *Error) time.Duration {
 	all := r.connections.list()
-	if e.Reason == ReasonLoginExpired { // That isn't the broker's fault.
+	if r.isPinned || e.Reason == ReasonLoginExpired { // A login isn't the broker's fault.
 		all = []*grpc.ClientConn{r.current}
 	} else {
 		r.connections.failed(r.current, e)

@@ -1,261 +1,186 @@
 package catamaran
 
 import (
-	"cmp"
-	"fmt"
-	"math/rand/v2"
+	"context"
+	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
-	"google.golang.org/protobuf/proto"
+	"google.golang.org/grpc"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
-const (
-	// See ProducerOptions.BatchBytes.
-	batchBytesDefault = 256 << 10
-	// Then records without a key go to the next partition.
-	keylessBytesMax = 16 << 10
-)
+// The shortest time between two warnings that no broker takes the records.
+const outageWarningInterval = time.Minute
 
-// session has the records for one topic that have no result yet. This file puts them into batches and gives them their
-// results. session_stream.go sends the batches.
+// session sends batches under one producer id, on one stream after another. This file has its goroutine and its batches,
+// session_stream.go the messages of a stream, and session_leader.go what only a leader's session does. Its router owns it,
+// and the router's mutex guards it.
 //
-// Each message of the stream has one batch: records for one partition. The broker numbers the records of each partition,
-// continuing from `resume`. By these sequence numbers, it recognizes a batch that is sent again. So a batch in doubt must
-// be sent again, unchanged and before anything new for its partition, even if its records have already failed because of
-// the delivery timeout. Batches for different partitions can be reordered.
+// Each message of a stream has one batch. The broker numbers the records of each partition, continuing from `resume`. By
+// these sequence numbers, it recognizes a batch that is sent again. So a batch in doubt must be sent again, unchanged and
+// before anything new for its partition, even if its records have already failed because of the delivery timeout. Batches
+// for different partitions can be reordered.
 type session struct {
-	producer *Producer
-	topic    string
+	router   *router
+	leader   *leader // Nil in the shared session.
 	sendable signal
 
-	mu         sync.Mutex
-	resume     *v1.ProduceSessionResume // From the last answer. Nil: the next stream starts a new session.
-	layout     layout                   // Zero while resume is nil.
-	stream     sessionStream
-	unplaced   []*pending       // Records that wait for the layout.
-	batches    []*batch         // Those that were sent on the stream come first, in the order of their message ids.
-	filling    map[int32]*batch // The last batch of a partition, while it can get more records.
-	count      int64            // Records that were accepted.
-	newestSent int64            // The highest number of a record that this session has sent.
-	batchBytes int64            // Lower than the option once the topic has refused a batch for its size.
-	lastError  *Error
-	unknownAt  time.Time // When the topic was first reported as unknown.
-	expiration *time.Timer
-
-	keyless      int32 // The partition for records without a key.
-	keylessBytes int64 // Bytes of records that it got since it was chosen.
+	resume          *v1.ProduceSessionResume // From the last answer. Nil: the next stream starts a new session.
+	messageBytesMax int64                    // From the last answer to `open`. 0: not known.
+	stream          sessionStream
+	batches         []*batch // Those that are sent on the stream come first, in the order of their message ids.
+	lastError       *Error
+	unknownAt       time.Duration // When the topic was first reported as unknown. 0: it wasn't.
 }
 
-// layout is what the brokers say about the shape of batches.
-type layout struct {
-	partitions      int32
-	messageBytesMax int64
-	batchBytesMax   int64
+// destination is where a stream goes.
+type destination struct {
+	leaderAddress string // Empty: any broker.
+	isLearned     bool   // A broker has named the address, so another cluster might have it by now.
 }
 
-// pending is a record without a result.
-type pending struct {
-	delivery  *Delivery
-	record    *v1.Record
-	number    int64 // In the order of Send.
-	size      int64 // More than it adds to a message, even as its only record.
-	deadline  time.Time
-	partition int32
-	named     bool // The caller has chosen the partition.
-	finished  bool
-}
-
-type batch struct {
-	partition int32
-	records   []*pending
-	size      int64
-	wasSent   bool // On any stream of the session.
-	inDoubt   bool // An earlier stream might have stored it, or still can. Then the partition's earlier ones are, too.
-}
-
-func newSession(p *Producer, topic string) *session {
-	return &session{
-		producer: p, topic: topic, sendable: newSignal(), filling: map[int32]*batch{},
-		batchBytes: cmp.Or(p.options.BatchBytes, batchBytesDefault),
-	}
-}
-
-func (s *session) add(p *pending) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	p.number = s.count
-	s.count++
-	p.deadline = time.Now().Add(s.producer.options.DeliveryTimeout)
-	if s.expiration == nil {
-		s.expireAfter(s.producer.options.DeliveryTimeout)
-	}
-	s.place(p)
-}
-
-// place puts a record into a batch.
-func (s *session) place(p *pending) {
-	if s.resume == nil {
-		s.unplaced = append(s.unplaced, p)
-		s.sendable.raise()
-		return
-	}
-	if p.size > s.layout.messageBytesMax {
-		s.finish(p, tooLarge(p.size, s.layout.messageBytesMax))
-		return
-	}
-	p.partition = s.choosePartition(p)
-	b := s.filling[p.partition]
-	if b == nil || b.size+p.size > min(s.layout.batchBytesMax, s.layout.messageBytesMax) {
-		b = &batch{partition: p.partition}
-		s.batches, s.filling[p.partition] = append(s.batches, b), b
-		s.sendable.raise()
-	}
-	b.records = append(b.records, p)
-	b.size += p.size
-}
-
-func (s *session) choosePartition(p *pending) int32 {
-	// In another partition, a record could come behind a later one that was already sent.
-	if p.named || p.number < s.newestSent {
-		return p.partition
-	}
-	if p.record.Key != nil {
-		return partitionOf(p.record.Key, int(s.layout.partitions))
-	}
-	if s.keylessBytes >= keylessBytesMax {
-		s.keyless, s.keylessBytes = (s.keyless+1)%s.layout.partitions, 0
-	}
-	s.keylessBytes += p.size
-	return s.keyless
-}
-
-// setLayout places all records again that were never sent.
-func (s *session) setLayout(l layout) {
-	if l == s.layout {
-		return
-	}
-	s.layout, s.keyless = l, rand.Int32N(l.partitions)
-	for _, p := range s.takeRecords(func(b *batch) bool { return !b.wasSent }) {
-		s.place(p)
-	}
-}
-
-// takeRecords removes the unplaced records and some batches, which must include those that are filling. Returns the
-// records without a result, in the order of Send.
-func (s *session) takeRecords(of func(*batch) bool) []*pending {
-	records := s.unplaced
-	for _, b := range s.batches {
-		if of(b) {
-			records = append(records, b.records...)
+// run sends the batches of the session until ctx is done.
+func (s *session) run(ctx context.Context, c *connections) {
+	anyBroker, toLeader := newRoute(c), &route{connections: c, isPinned: true}
+	var warnedAt time.Time
+	for {
+		address, ok := s.awaitWork(ctx)
+		if !ok {
+			return
+		}
+		s.aim(destination{leaderAddress: address, isLearned: address != "" || !slices.Contains(c.given, anyBroker.current)})
+		var failure *Error
+		route := anyBroker
+		if address == "" {
+			failure = s.exchange(ctx, route)
+		} else {
+			route = toLeader
+			failure = route.borrowing(address, func() *Error { return s.exchange(ctx, route) })
+		}
+		atOnce := s.ended(failure, clock())
+		if address != "" && failure.Reason == ReasonOutcomeUnknown {
+			anyBroker.avoid(address)
+		}
+		if atOnce || !route.failed(ctx, failure) {
+			continue
+		}
+		isOutage := route.failures > len(c.list()) && failure.Reason != ReasonUnknownTopic
+		if isOutage && s.hasWork() && time.Since(warnedAt) >= outageWarningInterval {
+			warnedAt = time.Now()
+			slog.Warn("catamaran: records can't be sent, and will be retried", "topic", s.router.topic, "cause", failure.Message)
 		}
 	}
-	s.unplaced, s.batches = nil, slices.DeleteFunc(s.batches, of)
-	clear(s.filling)
-	slices.SortFunc(records, func(a, b *pending) int { return cmp.Compare(a.number, b.number) })
-	return slices.DeleteFunc(records, isFinished)
 }
 
-// startOver gives up the session, between two streams. Records in doubt fail, and the others wait for a new session.
-func (s *session) startOver(e *Error) {
-	s.each(func(p *pending, inDoubt bool) {
-		if inDoubt {
-			s.fail(p, true, e)
+// awaitWork waits until the session needs a stream, and returns its destination's leaderAddress. False: ctx is done.
+func (s *session) awaitWork(ctx context.Context) (leaderAddress string, ok bool) {
+	for ctx.Err() == nil {
+		address, wait := s.plan(clock())
+		if wait == 0 {
+			return address, true
 		}
+		select {
+		case <-s.sendable:
+		case <-time.After(wait):
+		case <-ctx.Done():
+		}
+	}
+	return "", false
+}
+
+// plan returns where the next stream goes, or how long the session needs none unless `sendable` is raised.
+func (s *session) plan(now time.Duration) (leaderAddress string, wait time.Duration) {
+	s.router.mu.Lock()
+	defer s.router.mu.Unlock()
+	switch l := s.leader; {
+	case l != nil && l.trusted && !s.isEmpty():
+		return l.address, 0
+	case !s.isEmpty(): // For a leader's session, this is a detour.
+		return "", 0
+	case l != nil && !l.trusted && l.needed && l.address != "":
+		return l.address, max(l.retryAt-now, 0)
+	}
+	return "", forever
+}
+
+func (s *session) exchange(ctx context.Context, r *route) *Error {
+	type stream = grpc.BidiStreamingClient[encoded, v1.ProduceSessionResponse]
+	return exchange(ctx, r, s, s.sendable, func(ctx context.Context, options ...grpc.CallOption) (stream, error) {
+		plain, err := v1.NewProducerServiceClient(r.current).ProduceSession(ctx, options...)
+		return &grpc.GenericClientStream[encoded, v1.ProduceSessionResponse]{ClientStream: plain}, err
 	})
-	s.unplaced = s.takeRecords(func(*batch) bool { return true })
-	s.resume, s.layout, s.newestSent = nil, layout{}, 0
-}
-
-// failAll gives up the session and all its records.
-func (s *session) failAll(e *Error) {
-	s.startOver(e)
-	for _, p := range s.unplaced {
-		s.finish(p, e)
-	}
-	s.unplaced, s.lastError, s.unknownAt = nil, nil, time.Time{}
 }
 
 func (s *session) hasWork() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return len(s.unplaced)+len(s.batches) > 0
+	s.router.mu.Lock()
+	defer s.router.mu.Unlock()
+	return !s.isEmpty()
 }
 
-func (s *session) outstanding(all []*Delivery) []*Delivery {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.each(func(p *pending, _ bool) { all = append(all, p.delivery) })
-	return all
+func (s *session) isEmpty() bool { return len(s.batches)+len(s.unplaced()) == 0 }
+
+// unplaced returns the records that wait for this session's answer to `open`.
+func (s *session) unplaced() []*pending {
+	if s.leader != nil {
+		return nil
+	}
+	return s.router.unplaced
 }
 
-// each calls f for all records without a result, and says whether they might have been stored.
-func (s *session) each(f func(p *pending, inDoubt bool)) {
-	visit := func(records []*pending, inDoubt bool) {
+// each calls f for all records without a result, and says whether their batch is busy.
+func (s *session) each(f func(p *pending, isBusy bool)) {
+	visit := func(records []*pending, isBusy bool) {
 		for _, p := range records {
 			if !p.finished {
-				f(p, inDoubt)
+				f(p, isBusy)
 			}
 		}
 	}
-	for i, b := range s.batches {
-		visit(b.records, b.inDoubt || i < s.stream.sent)
+	for _, b := range s.batches {
+		visit(b.records, b.isBusy())
 	}
-	visit(s.unplaced, false)
+	visit(s.unplaced(), false)
 }
 
-func (s *session) expireAfter(delay time.Duration) {
-	s.expiration = time.AfterFunc(delay, func() { s.expire(time.Now()) })
-}
-
-// expire fails the records whose delivery timeout is over.
-func (s *session) expire(now time.Time) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	var next time.Time
-	timeout := s.timeoutError()
-	s.each(func(p *pending, inDoubt bool) {
-		if !p.deadline.After(now) {
-			if inDoubt { // It's sent again, but with its result the caller gets its bytes back.
-				p.record = proto.CloneOf(p.record)
+// startOver gives up the producer id, between two streams. Records in doubt fail, and the others wait for a new one.
+func (s *session) startOver(e *Error) {
+	r := s.router
+	s.batches = slices.DeleteFunc(s.batches, func(b *batch) bool {
+		if b.inDoubt {
+			r.newestSettled = max(r.newestSettled, b.newest())
+			for _, p := range b.records {
+				r.fail(p, true, e)
 			}
-			s.fail(p, inDoubt, timeout)
-		} else if next.IsZero() || p.deadline.Before(next) {
-			next = p.deadline
 		}
+		return b.inDoubt
 	})
+	s.resume = nil
+}
+
+// failAll gives up the producer id and all records.
+func (s *session) failAll(e *Error) {
+	s.startOver(e)
+	s.each(func(p *pending, _ bool) { s.router.finish(p, e) })
 	s.dropFinished()
-	s.stream.interruptOlderBroker(now, s.producer.options.DeliveryTimeout)
-	s.expiration = nil
-	if !next.IsZero() {
-		s.expireAfter(next.Sub(now))
-	}
+	s.lastError, s.unknownAt = nil, 0
 }
 
 // dropFinished removes records that have failed and were surely not stored.
 func (s *session) dropFinished() {
-	s.unplaced = slices.DeleteFunc(s.unplaced, isFinished)
-	for _, b := range s.batches[s.stream.sent:] {
-		if !b.inDoubt {
+	if s.leader == nil {
+		s.router.unplaced = slices.DeleteFunc(s.router.unplaced, isFinished)
+	}
+	s.batches = slices.DeleteFunc(s.batches, func(b *batch) bool {
+		if !b.isBusy() {
 			b.setRecords(slices.DeleteFunc(b.records, isFinished))
 		}
-		if len(b.records) == 0 && s.filling[b.partition] == b {
-			delete(s.filling, b.partition)
+		if len(b.records) == 0 {
+			s.router.seal(b)
 		}
-	}
-	s.batches = slices.DeleteFunc(s.batches, func(b *batch) bool { return len(b.records) == 0 })
-}
-
-func isFinished(p *pending) bool { return p.finished }
-
-func (b *batch) setRecords(records []*pending) {
-	b.records, b.size = records, 0
-	for _, p := range records {
-		b.size += p.size
-	}
+		return len(b.records) == 0
+	})
 }
 
 func (s *session) timeoutError() *Error {
@@ -267,41 +192,4 @@ func (s *session) timeoutError() *Error {
 		message += " Last error: " + s.lastError.Message
 	}
 	return newError(ReasonDeadlineExceeded, message, nil)
-}
-
-func tooLarge(size, limit int64) *Error {
-	return newError("REQUEST_TOO_LARGE",
-		fmt.Sprintf("A request with about %d bytes exceeds the broker's limit of %d bytes. Send smaller records.", size, limit),
-		map[string]string{"limit": fmt.Sprint(limit)})
-}
-
-// abandon fails all records when the producer is closed.
-func (s *session) abandon() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.failAll(newError(ReasonDeadlineExceeded, "The producer was closed before the record was stored.", nil))
-	if s.expiration != nil {
-		s.expiration.Stop()
-	}
-}
-
-func (s *session) fail(p *pending, inDoubt bool, e *Error) {
-	if inDoubt {
-		e = newError(ReasonOutcomeUnknown, fmt.Sprintf(
-			"The record for topic %s might have been stored. Read the topic before you send it again. Last error: %s",
-			s.topic, e.Message), map[string]string{"topic": s.topic})
-	}
-	s.finish(p, e)
-}
-
-func (s *session) finish(p *pending, e *Error) {
-	if p.finished {
-		return
-	}
-	p.finished = true
-	if e != nil {
-		p.delivery.err = e
-	}
-	p.delivery.complete()
-	s.producer.buffer.give(p.size)
 }

@@ -26,26 +26,26 @@ func (s *sessionStream) mustWait(first, next *batch) bool {
 }
 
 // guessEnd derives the end notice, and perhaps a refusal, from the error that ended the stream.
-func (s *sessionStream) guessEnd(e *Error, sent []*batch, resume *v1.ProduceSessionResume) {
+func (s *sessionStream) guessEnd(e *Error, sent []*batch) {
 	s.end = &v1.ProduceSessionResponse_End{}
 	if len(sent) == 0 || e.Reason == ReasonUnauthenticated || e.Reason == ReasonPermissionDenied {
 		return // The broker has answered all batches that it has stored.
 	}
-	if s.refusal == nil && e.isFinal() && e.Reason != ReasonTLSFailed {
-		s.refusal, s.refusedAt = e, resume
+	if !s.hasRefusal && e.isFinal() && e.Reason != ReasonTLSFailed {
+		sent[0].refusal, s.hasRefusal = e, true
 	}
-	for i, b := range sent {
+	for _, b := range sent {
 		// A partition accepts no gaps in the sequence numbers.
-		behindRefused := b.partition == sent[0].partition && (s.refusal != nil || refusesFirst[e.Reason])
+		behindRefused := b.partition == sent[0].partition && (s.hasRefusal || refusesFirst[e.Reason])
 		if !behindRefused {
-			s.end.MaybeStored = append(s.end.MaybeStored, resume.GetNextMessageId()+int64(i))
+			s.end.MaybeStored = append(s.end.MaybeStored, b.messageID)
 		}
 	}
 }
 
 // interruptOlderBroker ends a stream that might hang. It's called when records reach their delivery timeout.
-func (s *sessionStream) interruptOlderBroker(now time.Time, deliveryTimeout time.Duration) {
-	if s.isOlderBroker() && s.sent > 0 && now.Sub(s.heardAt) >= min(olderBrokerSilenceMax, deliveryTimeout) {
+func (s *sessionStream) interruptOlderBroker(now, deliveryTimeout time.Duration) {
+	if s.isOlderBroker() && s.sent > 0 && now-s.heardAt >= min(olderBrokerSilenceMax, deliveryTimeout) {
 		s.interrupt(errSilent)
 	}
 }

@@ -2,8 +2,6 @@ package catamaran
 
 import (
 	"cmp"
-	"log/slog"
-	"math"
 	"slices"
 	"time"
 
@@ -17,8 +15,6 @@ const (
 	unknownTopicTime = 2 * time.Second
 	// The longest time that a broker waits for the replicas before it ends the stream.
 	acknowledgmentTimeout = 30 * time.Second
-	// The shortest time between two warnings that no broker takes the records.
-	outageWarningInterval = time.Minute
 )
 
 // What the reason of an error says about a session.
@@ -35,115 +31,122 @@ var (
 
 // sessionStream is what a session knows about its current stream. It's zero between two streams.
 type sessionStream struct {
+	to         destination
 	interrupt  func(error)
-	opened     *v1.ProduceSessionResponse // The answer to `open`.
-	sent       int                        // Batches without an answer. The first has the id resume.next_message_id.
+	opened     *v1.ProduceSessionResponse // The answer to `open`, once it has been checked.
+	nextID     int64
+	sent       int // Batches with isSent.
 	sentBytes  int64
-	unanswered map[int32]int            // The same batches by partition.
-	heardAt    time.Time                // When the last response arrived.
-	refusal    *Error                   // The answer to the first batch. It's handled when the stream has ended.
-	refusedAt  *v1.ProduceSessionResume // Of that answer.
+	unanswered map[int32]int // The same batches by partition.
+	heardAt    time.Duration // When the last response arrived.
+	usedAt     time.Duration // When the last answer arrived.
+	hasRefusal bool          // So the broker ends the stream.
+	isUnneeded bool          // So the session ends the stream.
 	end        *v1.ProduceSessionResponse_End
 }
 
-// run sends the records of the session until the producer is closed.
-func (s *session) run() {
-	defer s.abandon()
-	ctx := s.producer.ctx
-	route := newRoute(s.producer.connections)
-	var warnedAt time.Time
-	for ctx.Err() == nil {
-		if !s.hasWork() {
-			select {
-			case <-s.sendable:
-			case <-ctx.Done():
-			}
-			continue
-		}
-		failure := exchange(ctx, route, s, s.sendable, v1.NewProducerServiceClient(route.current).ProduceSession)
-		if s.ended(failure, time.Now()) || !route.failed(ctx, failure) {
-			continue
-		}
-		isOutage := route.failures > len(route.connections.list()) && failure.Reason != ReasonUnknownTopic
-		if isOutage && s.hasWork() && time.Since(warnedAt) >= outageWarningInterval {
-			warnedAt = time.Now()
-			slog.Warn("catamaran: records can't be sent, and will be retried", "topic", s.topic, "cause", failure.Message)
-		}
+// aim begins a stream.
+func (s *session) aim(to destination) {
+	s.router.mu.Lock()
+	defer s.router.mu.Unlock()
+	s.stream = sessionStream{to: to, unanswered: map[int32]int{}}
+	if to.leaderAddress != "" {
+		s.leader.needed = false
 	}
 }
 
-func (s *session) open(interrupt func(error)) *v1.ProduceSessionRequest {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.stream = sessionStream{interrupt: interrupt, unanswered: map[int32]int{}}
-	timeout := min(s.producer.options.DeliveryTimeout, acknowledgmentTimeout)
-	return &v1.ProduceSessionRequest{Kind: &v1.ProduceSessionRequest_Open_{Open: &v1.ProduceSessionRequest_Open{
-		Topic: s.topic, TimeoutMs: int32(max(timeout.Milliseconds(), 1)), Resume: s.resume, Notices: true,
-	}}}
+func (s *session) open(interrupt func(error)) *encoded {
+	r := s.router
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s.stream.interrupt = interrupt
+	timeout := min(r.producer.options.DeliveryTimeout, acknowledgmentTimeout)
+	open := &v1.ProduceSessionRequest_Open{
+		Topic: r.topic, TimeoutMs: int32(max(timeout.Milliseconds(), 1)), Resume: s.resume,
+		Notices: true, Unordered: true, ReportLayout: true,
+	}
+	if s.stream.to.isLearned {
+		open.ClusterId = r.clusterID
+	}
+	return &encoded{generated: &v1.ProduceSessionRequest{Kind: &v1.ProduceSessionRequest_Open_{Open: open}}}
 }
 
-func (s *session) next() (*v1.ProduceSessionRequest, bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	stream := &s.stream
-	if stream.opened == nil || stream.refusal != nil || stream.end != nil {
+func (s *session) next() (*encoded, bool) {
+	r, stream := s.router, &s.stream
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if stream.opened == nil || stream.hasRefusal || stream.isUnneeded || stream.end != nil {
 		return nil, false
 	}
-	// While a batch of a partition has no answer, records gather until they fill the next one.
 	waiting := s.batches[stream.sent:]
-	at := slices.IndexFunc(waiting, func(b *batch) bool {
-		unanswered := stream.unanswered[b.partition]
-		return unanswered == 0 || unanswered < unansweredBatchesMax && s.filling[b.partition] != b
-	})
+	at := s.firstSendable(waiting)
 	if at < 0 {
 		return nil, false
 	}
 	b := waiting[at]
-	if stream.sent > 0 && (stream.sentBytes+b.size > stream.opened.GetWindowBytes() || stream.mustWait(s.batches[0], b)) {
-		return nil, false
-	}
 	copy(waiting[1:], waiting[:at])
 	waiting[0] = b
-	if s.filling[b.partition] == b {
-		delete(s.filling, b.partition)
-	}
-	// The batch names its partition, so a higher count than at its first attempt doesn't move its records.
-	send := &v1.ProduceSessionRequest_Send{
-		MessageId: s.resume.GetNextMessageId() + int64(stream.sent), Partition: &b.partition, PartitionCount: s.layout.partitions,
-		Records: convert(b.records, func(p *pending) *v1.Record { return p.record }),
-	}
-	b.wasSent, s.newestSent = true, max(s.newestSent, b.records[len(b.records)-1].number)
+	r.seal(b)
+	b.isSent, b.messageID = true, stream.nextID
+	stream.nextID++
 	stream.sent++
 	stream.sentBytes += b.size
 	stream.unanswered[b.partition]++
-	return &v1.ProduceSessionRequest{Kind: &v1.ProduceSessionRequest_Send_{Send: send}}, false
+	// The batch names its partition, so a higher count than at its first attempt doesn't move its records.
+	return b.encode(max(r.shape.partitions, s.resume.GetPartitionCount())), false
+}
+
+// firstSendable returns the index of the batch to send now, or -1.
+func (s *session) firstSendable(waiting []*batch) int {
+	r, stream := s.router, &s.stream
+	var crowded []int32 // Partitions whose next batch has no room in the window.
+	for i, b := range waiting {
+		unanswered := stream.unanswered[b.partition]
+		switch {
+		case r.held[b.partition] != nil && !b.inDoubt:
+		case unanswered >= unansweredBatchesMax || slices.Contains(crowded, b.partition):
+		case unanswered > 0 && r.filling[b.partition] == b: // Records gather until they fill the batch.
+		case stream.sent > 0 && stream.mustWait(s.batches[0], b):
+			return -1
+		case stream.sent == 0 || stream.sentBytes+b.size <= stream.opened.GetWindowBytes():
+			return i
+		case unanswered == 0: // If smaller batches could pass it, this one might never get room.
+			return -1
+		default: // The partition might be stalled, and must not hold back others.
+			crowded = append(crowded, b.partition)
+		}
+	}
+	return -1
 }
 
 func (s *session) receive(response *v1.ProduceSessionResponse) (liveness, *Error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	stream := &s.stream
-	stream.heardAt = time.Now()
+	return s.receiveAt(response, clock())
+}
+
+func (s *session) receiveAt(response *v1.ProduceSessionResponse, now time.Duration) (liveness, *Error) {
+	r, stream := s.router, &s.stream
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	stream.heardAt = now
 	var failure *Error
 	switch {
 	case stream.opened == nil:
-		failure = s.opened(response)
+		failure, stream.usedAt = s.opened(response), now
 	case response.GetMessageId() >= 0:
-		failure = s.answered(response)
+		failure, stream.usedAt = s.answered(response), now
 	case response.GetEnd() != nil:
 		stream.end = response.GetEnd()
 	}
 	if failure != nil {
 		return liveness{}, failure
 	}
-	s.setLayout(layout{
-		partitions:      max(s.layout.partitions, s.resume.GetPartitionCount(), response.GetPartitionCount()),
-		messageBytesMax: cmp.Or(stream.opened.GetMessageBytesMax(), math.MaxInt32),
-		batchBytesMax:   s.batchBytes,
-	})
+	r.learn(s, response)
 	s.sendable.raise()
 	interval := time.Duration(stream.opened.GetAliveIntervalMs()) * time.Millisecond
-	return liveness{interval: interval, progress: response.GetMessageId() >= 0}, nil
+	if stream.isUnneeded = stream.end == nil && s.isUnneeded(now); stream.isUnneeded {
+		failure = errUnneeded
+	}
+	return liveness{interval: interval, progress: response.GetMessageId() >= 0}, failure
 }
 
 var errUnexpectedAnswer = newError("INTERNAL", "The broker sent an answer that doesn't match the request.", nil)
@@ -152,71 +155,103 @@ func (s *session) opened(answer *v1.ProduceSessionResponse) *Error {
 	if answer.GetResume().GetPartitionCount() < 1 {
 		return errUnexpectedAnswer
 	}
+	if !s.admits(answer) {
+		return errOtherBroker
+	}
+	limit := answer.GetMessageBytesMax()
 	for _, b := range s.batches {
-		if limit := answer.GetMessageBytesMax(); b.wasSent && limit > 0 && b.size > limit {
+		if b.inDoubt && limit > 0 && b.size > limit {
 			return tooLarge(b.size, limit) // The batch can't be sent again, so the session can't be resumed.
 		}
 	}
-	s.resume, s.stream.opened, s.unknownAt = answer.GetResume(), answer, time.Time{}
+	s.resume, s.messageBytesMax, s.unknownAt = answer.GetResume(), limit, 0
+	s.stream.opened, s.stream.nextID = answer, s.resume.GetNextMessageId()
+	if s.leader == nil {
+		s.router.identify(answer)
+	} else if s.stream.to.leaderAddress != "" {
+		s.leader.trusted = true
+		s.router.reroute()
+	}
 	return nil
 }
 
+// answered handles the answer to the first batch of any partition. Those of an older broker have the order of the messages.
 func (s *session) answered(answer *v1.ProduceSessionResponse) *Error {
-	stream := &s.stream
-	if stream.sent == 0 || answer.GetMessageId() != s.resume.GetNextMessageId() || len(answer.GetResults()) != 1 ||
-		answer.GetResume() == nil {
+	r, stream := s.router, &s.stream
+	sent := s.batches[:stream.sent]
+	at := slices.IndexFunc(sent, func(b *batch) bool { return b.messageID == answer.GetMessageId() && b.refusal == nil })
+	if at < 0 || len(answer.GetResults()) != 1 || answer.GetResume() == nil {
 		return errUnexpectedAnswer
 	}
-	result := answer.GetResults()[0]
+	b, result := sent[at], answer.GetResults()[0]
 	if result.GetError() != nil {
-		stream.refusal, stream.refusedAt = errorFromProto(result.GetError()), answer.GetResume()
+		s.resume, b.refusal, stream.hasRefusal = answer.GetResume(), errorFromProto(result.GetError()), true
 		return nil
 	}
-	b := s.takeFirst()
+	if slices.ContainsFunc(sent[:at], func(earlier *batch) bool { return earlier.partition == b.partition }) {
+		return errUnexpectedAnswer
+	}
+	copy(sent[1:], sent[:at])
+	s.batches[0], s.batches = nil, s.batches[1:]
 	stream.sent--
 	stream.sentBytes -= b.size
 	stream.unanswered[b.partition]--
 	s.resume, s.lastError = answer.GetResume(), nil
-	for i, p := range b.records {
-		if p.finished {
-			continue
-		}
-		p.delivery.partition = b.partition
-		if base := result.GetReceipt().GetBaseOffset(); base >= 0 {
-			p.delivery.offset = base + int64(i)
-		}
-		s.finish(p, nil)
+	r.succeed(b, result.GetReceipt().GetBaseOffset())
+	if stream.to.leaderAddress != "" {
+		s.leader.pause = 0
+	}
+	if r.held[b.partition] != nil && stream.unanswered[b.partition] == 0 {
+		r.reroute()
 	}
 	return nil
 }
 
-func (s *session) takeFirst() *batch {
-	b := s.batches[0]
-	s.batches[0], s.batches = nil, s.batches[1:]
-	return b
+// ended handles the end of a stream. Returns true if the next stream needs no pause and no other broker.
+func (s *session) ended(e *Error, now time.Duration) bool {
+	r := s.router
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	stream := s.stream
+	s.stream = sessionStream{}
+	atOnce := s.conclude(&stream, e, now)
+	isAtLeader := stream.to.leaderAddress != ""
+	if isAtLeader {
+		s.judge(&stream, now)
+	}
+	if slices.ContainsFunc(s.batches, func(b *batch) bool { return !b.inDoubt && b.size > r.shape.messageBytesMax }) {
+		r.placeAgain() // The limit has fallen while the batch was busy.
+	}
+	r.reroute()
+	return atOnce || isAtLeader && !s.leader.trusted // Then it has its own pause.
 }
 
-// ended handles the end of a stream. Returns true if the broker works, so that the next stream can go there at once.
-func (s *session) ended(e *Error, now time.Time) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	stream := s.stream
-	s.stream, s.lastError = sessionStream{}, e
-	sent := s.batches[:stream.sent]
+// conclude decides what becomes of the batches after a stream, and returns like ended.
+func (s *session) conclude(stream *sessionStream, e *Error, now time.Duration) bool {
+	if stream.isUnneeded {
+		return true
+	}
+	if stream.opened == nil && stream.to.leaderAddress != "" { // Another program might have the address, so no record fails.
+		if e.isFinal() && !slices.ContainsFunc(s.batches, (*batch).isBusy) {
+			s.resume = nil
+		}
+		return true
+	}
+	s.lastError = e
+	sent := slices.Clone(s.batches[:stream.sent])
 	if stream.isOlderBroker() {
-		stream.guessEnd(e, sent, s.resume)
+		stream.guessEnd(e, sent)
 	}
 	inDoubt := map[int32]bool{} // A later batch of the partition is.
-	for i, b := range slices.Backward(sent) {
-		refused := i == 0 && stream.refusal != nil
-		maybeStored := stream.end == nil || slices.Contains(stream.end.GetMaybeStored(), s.resume.GetNextMessageId()+int64(i))
-		b.inDoubt = b.inDoubt || inDoubt[b.partition] || maybeStored && !refused
+	for _, b := range slices.Backward(sent) {
+		maybeStored := stream.end == nil || slices.Contains(stream.end.GetMaybeStored(), b.messageID)
+		b.isSent, b.inDoubt = false, b.inDoubt || inDoubt[b.partition] || maybeStored && b.refusal == nil
 		inDoubt[b.partition] = b.inDoubt
 	}
 	switch {
-	case stream.refusal != nil:
-		s.resume, s.lastError = stream.refusedAt, nil
-		s.refuse(stream.refusal)
+	case stream.hasRefusal:
+		s.lastError = nil
+		s.refuse(sent)
 		return true
 	case deniesAccess[e.Reason]:
 		s.failAll(e)
@@ -228,32 +263,43 @@ func (s *session) ended(e *Error, now time.Time) bool {
 	return false
 }
 
-// refuse handles the error that answered the first batch. A broker checks a batch before it looks for a duplicate, with the
-// current time and settings. So it can refuse a batch in doubt that is stored, and whose sequence numbers are in use.
-func (s *session) refuse(e *Error) {
-	b := s.batches[0]
-	if e.Reason == "RECORD_TOO_LARGE" && len(b.records) > 1 {
-		s.batchBytes = min(s.batchBytes, b.size/2)
-	}
-	if b.inDoubt || losesSession[e.Reason] {
-		s.startOver(e)
-	} else if half := len(b.records) / 2; half > 0 && refusesRecord[e.Reason] {
-		rest := &batch{partition: b.partition, wasSent: true}
-		rest.setRecords(b.records[half:])
-		b.setRecords(b.records[:half])
-		s.batches = slices.Insert(s.batches, 1, rest)
-	} else {
-		for _, p := range s.takeFirst().records {
-			s.finish(p, e)
+// refuse handles the errors that have answered these batches. A broker checks a batch before it looks for a duplicate, with
+// the current time and settings. So it can refuse a batch in doubt that is stored, and whose sequence numbers are in use.
+func (s *session) refuse(sent []*batch) {
+	r := s.router
+	var loss *Error
+	for _, b := range sent {
+		e := b.refusal
+		if b.refusal = nil; e == nil {
+			continue
 		}
+		if e.Reason == ReasonRecordTooLarge && len(b.records) > 1 {
+			r.refusedBytes = min(cmp.Or(r.refusedBytes, b.size), b.size)
+		}
+		if b.inDoubt || losesSession[e.Reason] {
+			loss = cmp.Or(loss, e)
+		} else if half := len(b.records) / 2; half > 0 && refusesRecord[e.Reason] {
+			rest := &batch{partition: b.partition}
+			rest.setRecords(b.records[half:])
+			b.setRecords(b.records[:half])
+			s.batches = slices.Insert(s.batches, slices.Index(s.batches, b)+1, rest)
+		} else {
+			for _, p := range b.records {
+				r.finish(p, e)
+			}
+			s.batches = slices.DeleteFunc(s.batches, func(other *batch) bool { return other == b })
+		}
+	}
+	if loss != nil {
+		s.startOver(loss)
 	}
 }
 
 // notOpened handles a final error as the answer to `open`, and returns like ended.
-func (s *session) notOpened(e *Error, now time.Time) bool {
+func (s *session) notOpened(e *Error, now time.Duration) bool {
 	if e.Reason == ReasonUnknownTopic {
 		s.unknownAt = cmp.Or(s.unknownAt, now)
-		if now.Sub(s.unknownAt) < unknownTopicTime {
+		if now-s.unknownAt < unknownTopicTime {
 			return false
 		}
 	}
@@ -265,8 +311,8 @@ func (s *session) notOpened(e *Error, now time.Time) bool {
 	return true
 }
 
-// postpone moves the batches of a partition to the end. Answers have the order of the messages, so a partition that can't
-// be written would block all others.
+// postpone moves the batches of a partition to the end. If one can't be written, the broker ends the stream, and an older
+// one answers no later message. So that partition would block all others.
 func (s *session) postpone(partition int32) {
 	isPostponed := func(b *batch) bool { return b.partition == partition }
 	postponed := slices.DeleteFunc(slices.Clone(s.batches), func(b *batch) bool { return !isPostponed(b) })

@@ -36,6 +36,7 @@ type command struct {
 	Topics            []string          `json:"topics"`
 	InstanceID        string            `json:"instance_id"`
 	SessionTimeoutMs  int64             `json:"session_timeout_ms"`
+	PollIntervalMaxMs int64             `json:"poll_interval_max_ms"`
 	Commit            *bool             `json:"commit"`
 	Count             int               `json:"count"`
 	TimeoutMs         int64             `json:"timeout_ms"`
@@ -217,6 +218,7 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 		reader, err := catamaran.NewConsumer(catamaran.ConsumerOptions{
 			Brokers: d.bootstrap, Security: d.security, Group: c.Group, Topics: c.Topics,
 			InstanceID: c.InstanceID, SessionTimeout: time.Duration(c.SessionTimeoutMs) * time.Millisecond,
+			PollIntervalMax: time.Duration(c.PollIntervalMaxMs) * time.Millisecond,
 		})
 		d.readers[c.Reader] = reader
 		return answer{}, err
