@@ -206,6 +206,8 @@ class Driver:
     ) -> Json:
         if session_timeout_ms is not None:
             options["session_timeout"] = session_timeout_ms / 1000
+        if "poll_interval_max_ms" in options:
+            options["poll_interval_max"] = options.pop("poll_interval_max_ms") / 1000
         options["security"] = self.security
         self.consumers[reader] = self.library.Consumer(self.bootstrap, topics, group=group, **options)
         return {}

@@ -7,7 +7,8 @@ from typing import Any
 import grpc
 from mock_broker import WAIT_SECONDS, MockBroker, Stream, fail
 
-from catamaran import CatamaranError, Consumer, Gap, PartitionConsumer, Record, _proto
+from catamaran import CatamaranError, Consumer, Gap, PartitionConsumer, Processor, Record, _proto
+from catamaran._patience import Patience
 
 Response = _proto.ConsumeResponse
 
@@ -53,6 +54,7 @@ class ConsumerTest(unittest.TestCase):
         self.assertEqual(("billing", ["cars"]), (self.settings.group, list(self.settings.topics)))
         self.assertEqual(_proto.OFFSET_RESET_EARLIEST, self.settings.offset_reset)
         self.assertEqual(_proto.ISOLATION_LEVEL_READ_COMMITTED, self.settings.isolation_level)
+        self.assertEqual((0, 0), (self.settings.credit.records, self.settings.credit.bytes), "it can grow")
         stream.send(records(1, range(5, 7)))
         stream.send(records(2, range(7, 10)))
         self.assertEqual(Record("cars", 0, 5, 0, None, b"5"), next(consumer))
@@ -123,7 +125,7 @@ class ConsumerTest(unittest.TestCase):
         with self.assertLogs("catamaran", "WARNING") as logs:
             self.assertIsNone(consumer.poll(4))
         self.assertEqual(1, len(logs.output), logs.output)
-        self.assertIn("topic bikes doesn't exist", logs.output[0])
+        self.assertIn("topic bikes doesn't exist, or the user has no right on it", logs.output[0])
         self.close(consumer, stream)
 
     def test_warns_if_it_has_no_topics(self) -> None:
@@ -167,6 +169,37 @@ class ConsumerTest(unittest.TestCase):
         self.assertRaises(CatamaranError, next, consumer)
         self.assertRaises(CatamaranError, next, consumer)
         consumer.close()
+
+    def test_leaves_while_the_application_hangs_but_not_while_it_waits(self) -> None:
+        lost: list[Any] = []
+        consumer, stream = self.open(poll_interval_max=1, on_lost=lambda _, partitions: lost.append(partitions))
+        self.assertIsNone(consumer.poll(1.6))
+        stream.send(records(1, range(3)))
+        with self.assertLogs("catamaran", "WARNING") as logs:
+            self.assertEqual([0, 1], [next(consumer).offset for _ in range(2)])
+            self.assertEqual(1, list(iter(stream.receive, None))[-1].commit.offsets[0].offset)
+            stream.finish()
+            self.assertEqual((None, [{"cars": [0]}]), (consumer.poll(0), lost))
+            stream = self.broker.next_stream()
+        self.assertIn("within poll_interval_max (1 s)", "".join(logs.output))
+        join(stream)
+        stream.send(records(1, range(1, 3)))
+        self.assertEqual(1, next(consumer).offset)
+        self.close(consumer, stream)
+
+    def test_the_limit_for_the_application_has_a_range(self) -> None:
+        for kind in (Consumer, Processor):
+            for limit in (0, 0.9, 86_401):
+                self.assertRaisesRegex(
+                    ValueError, "1 to 86400", kind, "a:1", "cars", group="g", poll_interval_max=limit
+                )
+
+    def test_patience_counts_only_time_without_activity_or_excuse(self) -> None:
+        patience = Patience(2)
+        self.assertEqual([False, False, True, False], [patience.tick(1, "first") for _ in range(4)])
+        with patience.excusing():
+            self.assertFalse(any(patience.tick(1, "second") for _ in range(4)))
+        self.assertEqual([False, True], [patience.tick(1, "second") for _ in range(2)])
 
     def test_poll_has_a_timeout(self) -> None:
         consumer, stream = self.open()

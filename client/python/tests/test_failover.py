@@ -86,7 +86,7 @@ class CauseTest(unittest.TestCase):
                 streams.get(timeout=WAIT_SECONDS).end(reason)
             streams.get(timeout=WAIT_SECONDS)
             sender = producer._senders["cars"]
-            sender._step(lambda: sender.session.expire(math.inf)[0])
+            sender._step(lambda: sender.router.expire(math.inf))
             return future.exception(WAIT_SECONDS)
 
     def test_is_the_connection_once_no_broker_can_be_reached(self) -> None:

@@ -173,17 +173,27 @@ class Run:
         self.held: Record | None = None  # the user is processing it
         self.positions: dict[int, tuple[int, int]] = {}  # by partition: the tenure, and the next offset to expect
         self.waiting: Commit | None = None
+        self.hangs = seed % 5 < 2
+        self.must_lose: set[int] = set()  # the next report
         self.begin()
 
     def begin(self) -> None:
         self.core.begin()
         self.stream = Stream(self.group, self.chance, self.core.requests.popleft())
 
-    def end(self, reason: str | None = None) -> None:
-        self.core.on_end(make_error(reason, "") if reason else None, has_failed=True)
+    def end(self, reason: str | None = None, has_failed: bool = True) -> None:
+        self.core.on_end(make_error(reason, "") if reason else None, has_failed)
         if self.chance.random() < 0.3:
             self.use()
+        while not self.core.needs_stream():
+            self.use()
         self.begin()
+
+    def hang(self) -> None:
+        """The user stands still, at its last record or in a commit."""
+        self.core.step_out()
+        assert next(self.core.records, None) is None
+        self.must_lose = set(self.told)
 
     def fence(self) -> None:
         self.group.exclude()
@@ -194,6 +204,8 @@ class Run:
             self.stream.on_request(self.core.requests.popleft())
         elif self.stream.responses:
             receive(self.core, self.stream.responses.popleft())
+        elif self.stream.has_left:
+            self.end(has_failed=False)
 
     def serve(self, *actions: str) -> None:
         action = self.chance.choice(actions)
@@ -232,8 +244,11 @@ class Run:
             self.held = next(self.core.records, None)
             if isinstance(news, Rebalance):
                 named = set(news.partitions["t"])
+                assert not self.must_lose or (news.kind, named) == ("lost", self.must_lose)
+                self.must_lose = set()
                 assert self.told.isdisjoint(named) if news.kind == "assigned" else self.told >= named
                 self.told ^= named
+        assert not self.must_lose
         if self.held is not None:
             assert ("t", self.held.partition) not in self.core.paused
             assert self.held.partition in self.told or not self.steers
@@ -263,6 +278,7 @@ class Run:
             self.toggle_pause: 4 if self.steers else 0,
             self.end: 2,
             self.fence: 0.3,
+            self.hang: 0.7 if self.hangs else 0,
         }
         for action in self.chance.choices(list(actions), list(actions.values()), k=600):
             action()
@@ -280,7 +296,10 @@ class Run:
     def close(self) -> None:
         """Commits what was processed in the current tenures, and leaves."""
         self.finish_record()
+        assigned = self.core.assignment().get("t", [])
         self.core.close(includes_last=True)
+        if self.core.is_over:
+            return
         if self.chance.random() < 0.5:
             self.core.on_end(None, has_failed=True)
             if self.core.is_over:
@@ -290,7 +309,7 @@ class Run:
         while not self.stream.has_left:
             tenures = dict(self.group.tenures)
             self.carry()
-        for partition in self.core.assignment().get("t", []):
+        for partition in assigned:
             tenure, offset = self.positions.get(partition, (0, 0))
             assert tenure != tenures.get(partition) or self.group.committed[partition] == offset
         self.core.on_end(None, has_failed=False)
@@ -337,6 +356,21 @@ class MembershipTest(unittest.TestCase):
                 if seed % 2:
                     run.read_the_rest()
                 run.close()
+
+    def test_a_user_that_hangs_commits_all_but_its_last_record_and_stays_out(self) -> None:
+        core = joined()
+        take(core, 1, range(3))
+        next(core.records)
+        core.step_out()
+        self.assertEqual(None, core.requests.pop(), "it leaves")
+        self.assertEqual([1], [one.offset for one in last_commit(core).offsets])
+        receive(core, Response(committed=Response.Committed(commit_id=last_commit(core).commit_id)))
+        core.on_end(None, has_failed=False)
+        error = core.commit(is_awaited=True).error
+        self.assertEqual(("FENCED_MEMBER_EPOCH", False), (error and error.reason, core.needs_stream()))
+        self.assertEqual((False, True), (core.advance(), core.needs_stream()))
+        opened = resume(core, resumed=False)
+        self.assertEqual((b"", []), (opened.resume_token, list(opened.processed)))
 
     def test_offsets_of_a_partition_that_left_are_forgotten(self) -> None:
         core = joined()

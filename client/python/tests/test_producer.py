@@ -5,6 +5,7 @@ import pickle
 import subprocess
 import sys
 import unittest
+from unittest import mock
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
 
@@ -69,6 +70,45 @@ class ProducerTest(unittest.TestCase):
             open_session(stream)
             acknowledge(stream, stream.receive(), 0)
             future.result(WAIT_SECONDS)
+
+    def test_writes_to_a_leader_only_after_its_answer_and_with_few_threads(self) -> None:
+        leader = MockBroker()
+        self.addCleanup(leader.close)
+
+        def greet(stream: Stream, broker_id: int) -> _proto.ProduceSessionRequest.Open:
+            opened = _proto.ProduceSessionResponse(message_id=-1, partition_count=1, window_bytes=1 << 20)
+            opened.cluster_id, opened.broker_id, opened.layout.batch_bytes_max = "ours", broker_id, 1000
+            opened.layout.leaders.add(broker_id=2, address=leader.address, partitions=[0])
+            settings: _proto.ProduceSessionRequest.Open = stream.receive().open
+            stream.send(opened)
+            return settings
+
+        with mock.patch("catamaran.producer.LEADER_STREAMS_MAX", 1), Producer(self.broker.address) as producer:
+            shared = {}
+            for topic in ("cars", "bikes"):
+                future = producer.send(topic, b"first")
+                shared[topic] = self.broker.next_stream()
+                settings = greet(shared[topic], broker_id=1)
+                self.assertEqual((True, True, ""), (settings.unordered, settings.report_layout, settings.cluster_id))
+                acknowledge(shared[topic], shared[topic].receive(), 0)
+                future.result(WAIT_SECONDS)
+            self.assertEqual(3, len(producer._threads()))
+
+            direct = leader.next_stream()
+            self.assertEqual("ours", greet(direct, broker_id=2).cluster_id)
+            route = producer._senders["cars"].router.routes()[1]
+            with producer._lock:
+                changed = producer._senders["cars"]._runners[route].changed
+                self.assertTrue(changed.wait_for(lambda: route.is_trusted, WAIT_SECONDS))
+            future = producer.send("cars", b"second")
+            request = direct.receive()
+            leader.close()
+            detour = self.broker.next_stream()
+            open_session(detour)
+            self.assertEqual(request, detour.receive())
+            acknowledge(detour, request, 1)
+            self.assertEqual(1, future.result(WAIT_SECONDS).offset)
+            self.assertIsNone(detour.receive(), "the detour ends")
 
     def test_errors_have_the_reason(self) -> None:
         with Producer(self.broker.address) as producer:

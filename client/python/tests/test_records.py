@@ -45,7 +45,7 @@ class WireTest(unittest.TestCase):
                 timestamp_ms = record.timestamp_ms if seed % 2 else None
                 batch.pieces += encode(record.key, record.value, record.headers, timestamp_ms)
                 expected.records.add(**{**to_fields(record), "timestamp_ms": timestamp_ms})
-            self.assertEqual(expected, batch.send, seed)
+            self.assertEqual(expected, _proto.ProduceSessionRequest.FromString(batch.request()).send, seed)
 
     def test_decodes_every_mix_of_absent_fields(self) -> None:
         for seed in range(500):

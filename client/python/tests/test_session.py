@@ -1,4 +1,4 @@
-"""The producer's core against a model of the broker's ProduceSession, with failures from seeds."""
+"""A session against a model of the ProduceSession of 0.2, with failures from seeds."""
 
 from __future__ import annotations
 
@@ -6,13 +6,17 @@ import random
 import unittest
 from typing import Any
 
-from catamaran import CatamaranError, OutcomeUnknownError, _proto
-from catamaran._batch import DeliveryFuture, RecordMetadata, size_of
-from catamaran._murmur2 import partition_of
-from catamaran._session import Limits, Results, Session
+from catamaran import CatamaranError, OutcomeUnknownError, RecordMetadata, _proto
+from catamaran._batch import Batch, encode, size_of
+from catamaran._delivery import DeliveryFuture, Results
+from catamaran._session import Limits, Session
 from catamaran.errors import make_error
 
 BAD = b"bad"
+
+
+def decode(batch: Batch) -> _proto.ProduceSessionRequest.Send:
+    return _proto.ProduceSessionRequest.FromString(batch.request()).send
 
 
 class Log:
@@ -57,31 +61,18 @@ class Stream:
     def send(self, send: Any) -> None:
         assert send.message_id == self.next_id, (send.message_id, self.next_id)
         self.next_id += 1
-        parts: dict[int, list[int]] = {}
-        for index, record in enumerate(send.records):
-            if send.HasField("partition"):
-                partition = send.partition
-            elif record.HasField("key"):
-                partition = partition_of(record.key, len(self.logs))
-            else:
-                partition = send.message_id % len(self.logs)
-            parts.setdefault(partition, []).append(index)
-        results = []
-        for partition, indexes in sorted(parts.items()):
-            sequence = self.sent.get(partition, 0)
-            self.sent[partition] = sequence + len(indexes)
-            values = [send.records[index].value for index in indexes]
-            offset = self.logs[partition].append(self.producer, sequence, values)
-            result = _proto.ProduceResponse.PartitionResult(partition=partition, record_indexes=indexes)
-            if isinstance(offset, str):
-                result.error.reason = offset
-            else:
-                result.receipt.base_offset = offset
-                self.stored[partition] = self.sent[partition]
-            results.append(result)
+        partition, sequence = send.partition, self.sent.get(send.partition, 0)
+        self.sent[partition] = sequence + len(send.records)
+        offset = self.logs[partition].append(self.producer, sequence, [record.value for record in send.records])
+        result = _proto.ProduceResponse.PartitionResult(partition=partition, record_indexes=range(len(send.records)))
+        if isinstance(offset, str):
+            result.error.reason = offset
+        else:
+            result.receipt.base_offset = offset
+            self.stored[partition] = self.sent[partition]
         if not self.has_ended:
-            self._answer(send.message_id, results)
-            self.has_ended = any(result.HasField("error") for result in results)
+            self._answer(send.message_id, [result])
+            self.has_ended = result.HasField("error")
 
     def _answer(self, message_id: int, results: list[Any]) -> None:
         self.state.next_message_id = message_id + 1 if message_id >= 0 else self.next_id
@@ -104,7 +95,7 @@ class Run:
         self.limits = Limits(batch_bytes=batch_bytes, linger=0, delivery_timeout=1e9)
         self.session = Session("t", self.limits)
         self.results: dict[DeliveryFuture, RecordMetadata | CatamaranError] = {}
-        self.sent: list[tuple[DeliveryFuture, bytes, int | None]] = []
+        self.sent: list[tuple[DeliveryFuture, bytes, int]] = []
         self.producers = 0
 
     def note(self, results: Results) -> None:
@@ -112,18 +103,18 @@ class Run:
             assert future not in self.results, "a second result"
             self.results[future] = result
 
-    def send(self, value: bytes, key: bytes | None = None, partition: int | None = None) -> None:
-        future, _ = self.session.add(0, key, value, (), partition, None, size_of(key, value, ()))
+    def send(self, value: bytes, partition: int = 0) -> None:
+        size, future = size_of(None, value, ()), DeliveryFuture()
+        batch = self.session.batch_with_room(partition, size, self.limits.batch_bytes or 0)
+        batch = batch or self.session.start_batch(partition, 0)
+        batch.add(encode(None, value, (), None), future, (len(self.sent), size, None, partition))
+        self.limits.buffered_bytes += size
         self.sent.append((future, value, partition))
 
     def send_some(self) -> None:
         for _ in range(self.random.randrange(20)):
             value = BAD if self.random.random() < 0.02 else b"%d" % len(self.sent)
-            kind = self.random.random()
-            if kind < 0.5:
-                self.send(value, key=b"k%d" % self.random.randrange(9))
-            else:
-                self.send(value, partition=self.random.randrange(len(self.logs)) if kind < 0.6 else None)
+            self.send(value, self.random.randrange(len(self.logs)))
 
     def stream(self, fails: bool) -> None:
         """A stream, until it breaks or nothing is left."""
@@ -138,7 +129,7 @@ class Run:
                 break
             request, _ = self.session.take(0)
             if request is not None:
-                stream.send(request.send)
+                stream.send(decode(request))
             elif seen == len(stream.answers):
                 break
         self.note(self.session.on_end(None, 0))
@@ -167,7 +158,7 @@ class SessionTest(unittest.TestCase):
                 continue
             assert isinstance(result, RecordMetadata), result
             self.assertEqual(value, run.logs[result.partition].values[result.offset])
-            self.assertIn(partition, (None, result.partition))
+            self.assertEqual(partition, result.partition)
             self.assertGreater(result.offset, last.get(result.partition, -1))
             last[result.partition] = result.offset
         stored = sum(len(log.values) for log in run.logs)
@@ -178,9 +169,8 @@ class SessionTest(unittest.TestCase):
         run.limits.delivery_timeout = 5
         run.send(b"a")
         run.note(run.session.on_end(None, 1))
-        self.assertEqual(([], False), run.session.expire(4.9))
-        results, ends = run.session.expire(5)
-        error = results[0][1]
+        self.assertEqual([], run.session.expire(4.9))
+        error, ends = run.session.expire(5)[0][1], run.session.is_abandoned
         assert isinstance(error, CatamaranError)
         self.assertEqual(("DEADLINE_EXCEEDED", "rejected", False), (error.reason, error.outcome, ends))
 
@@ -189,9 +179,8 @@ class SessionTest(unittest.TestCase):
         run.limits.delivery_timeout = 5
         run.send(b"a")
         self.open_and_take(run)
-        results, ends = run.session.expire(5)
-        self.assertIsInstance(results[0][1], OutcomeUnknownError)
-        self.assertTrue(ends)
+        self.assertIsInstance(run.session.expire(5)[0][1], OutcomeUnknownError)
+        self.assertTrue(run.session.is_abandoned)
         run.session.on_end(None, 5)
         self.assertFalse(run.session.has_records())
         self.assertIsNone(run.session.begin(5), "a new session")
@@ -202,7 +191,7 @@ class SessionTest(unittest.TestCase):
         run.send(b"a")
         self.open_and_take(run)
         run.note(run.session.on_end(make_error("NOT_ENOUGH_REPLICAS", "1 of 2"), 1))
-        error = run.session.expire(5)[0][0][1]
+        error = run.session.expire(5)[0][1]
         assert isinstance(error, CatamaranError)
         self.assertEqual(("NOT_ENOUGH_REPLICAS", "rejected"), (error.reason, error.outcome))
 
@@ -254,7 +243,7 @@ class SessionTest(unittest.TestCase):
         run.note(run.session.on_response(stream.answers[0], 0))
         request, _ = run.session.take(0)
         assert request is not None
-        stream.send(request.send)
+        stream.send(decode(request))
         return stream
 
 

@@ -5,18 +5,19 @@ The records are kept in the wire format of protobuf. That is several times faste
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterator, Sequence
+from itertools import repeat
 from typing import Optional
 
 from catamaran import _proto
-from catamaran._delivery import DeliveryFuture as DeliveryFuture
-from catamaran._delivery import RecordMetadata as RecordMetadata
-from catamaran._murmur2 import partition_of
+from catamaran._delivery import DeliveryFuture
 
-RECORD_OVERHEAD_BYTES = 64  # in the buffer, of a record without key and value, and of a header
+RECORD_OVERHEAD_BYTES = 64  # of a record without key and value, and of a header. Above the broker's 32
 _ENVELOPE_BYTES_MAX = 40  # of a message, without its records
 _CACHED_LENGTH_MAX = 1 << 14
 Headers = Sequence[tuple[str, Optional[bytes]]]
+# A record's number in the order of sending, its size, its key, and the partition that the user has named.
+Origin = tuple[int, int, Optional[bytes], Optional[int]]
 
 
 class _Prefixes(dict[int, bytes]):
@@ -43,7 +44,7 @@ _SEND = _Prefixes(_proto.ProduceSessionRequest.DESCRIPTOR.fields_by_name["send"]
 
 
 def size_of(key: bytes | None, value: bytes | None, headers: Headers) -> int:
-    """What a record takes in the buffer."""
+    """What a record takes in the buffer and in a batch."""
     size = RECORD_OVERHEAD_BYTES + (len(key) if key else 0) + (len(value) if value else 0)
     if headers:
         size += sum(RECORD_OVERHEAD_BYTES + len(name) + len(content or b"") for name, content in headers)
@@ -66,24 +67,25 @@ def encode(key: bytes | None, value: bytes | None, headers: Headers, timestamp_m
 
 
 class Batch:
-    """Records for one partition, or for those that their keys choose (`partition` is None)."""
+    """Records for one partition. While `partition` is None, it isn't chosen yet, and the batch can't be sent."""
 
     def __init__(self, partition: int | None, created: float, deadline: float) -> None:
         self.partition = partition
         self.created = created
         self.deadline = deadline
-        self.bytes = 0
+        self.bytes = 0  # Invariant: the sum of the sizes in `origins`
         self.futures: list[DeliveryFuture] = []
+        self.origins: list[Origin] = []
         self.pieces: list[bytes] = []  # two for each record
-        self.message_id: int | None = None  # with which it was sent, in the current session
-        self.partition_count = 0  # likewise
-        self.in_doubt = False  # an earlier attempt might have stored records of it
+        self.message_id: int | None = None  # with which it was last sent
+        self.in_doubt = False  # an earlier attempt might have stored it
         self._envelope()  # raises an error if the partition isn't a valid number
 
-    @property
-    def send(self) -> _proto.ProduceSessionRequest.Send:
-        """The message, decoded."""
-        return _proto.ProduceSessionRequest.FromString(self.request()).send
+    def add(self, pieces: tuple[bytes, bytes], future: DeliveryFuture, origin: Origin) -> None:
+        self.bytes += origin[1]
+        self.pieces += pieces
+        self.futures.append(future)
+        self.origins.append(origin)
 
     def request(self) -> bytes:
         envelope = self._envelope()
@@ -93,40 +95,21 @@ class Batch:
         return _ENVELOPE_BYTES_MAX + sum(map(len, self.pieces)) > message_bytes
 
     def _envelope(self) -> bytes:
-        return _proto.ProduceSessionRequest.Send(
-            message_id=self.message_id, partition=self.partition, partition_count=self.partition_count
-        ).SerializeToString()
+        send = _proto.ProduceSessionRequest.Send(message_id=self.message_id, partition=self.partition)
+        return send.SerializeToString()
 
-    def part(self, indexes: Iterable[int], partition: int | None) -> Batch:
-        """A new batch with some of the records."""
-        part = Batch(partition, self.created, self.deadline)
-        part.in_doubt, part.partition_count = self.in_doubt, self.partition_count
-        for index in indexes:
-            part.pieces += self.pieces[2 * index : 2 * index + 2]
-            part.futures.append(self.futures[index])
-        part.bytes = RECORD_OVERHEAD_BYTES * len(part.futures) + sum(map(len, part.pieces))
+    def records(self) -> Iterator[tuple[Origin, float, tuple[bytes, bytes], DeliveryFuture]]:
+        """What another batch needs of each record. These tuples sort in the order of sending."""
+        return zip(self.origins, repeat(self.created), zip(self.pieces[::2], self.pieces[1::2]), self.futures)
+
+    def halves(self) -> list[Batch]:
+        """The same records in two batches that aren't in doubt."""
+        middle = len(self.futures) // 2
+        return [self._part(0, middle), self._part(middle, len(self.futures))]
+
+    def _part(self, start: int, end: int) -> Batch:
+        part = Batch(self.partition, self.created, self.deadline)
+        part.futures, part.origins = self.futures[start:end], self.origins[start:end]
+        part.pieces = self.pieces[2 * start : 2 * end]
+        part.bytes = sum(size for _, size, _, _ in part.origins)
         return part
-
-    def halves(self, indexes: Sequence[int], partition: int | None) -> list[Batch]:
-        middle = len(indexes) // 2
-        return [self.part(indexes[:middle], partition), self.part(indexes[middle:], partition)]
-
-    def partitions(self) -> dict[int, list[int]]:
-        """The indexes of the records, by the partition that the broker chose when the batch was sent."""
-        if self.partition is not None:
-            return {self.partition: list(range(len(self.futures)))}
-        assert self.message_id is not None
-        count = self.partition_count
-        indexes: dict[int, list[int]] = {}
-        for index, record in enumerate(self.send.records):
-            partition = partition_of(record.key, count) if record.HasField("key") else self.message_id % count
-            indexes.setdefault(partition, []).append(index)
-        return indexes
-
-    def by_partition(self) -> list[Batch]:
-        """The same records as one batch for each partition: they can be sent with any id."""
-        return [self.part(indexes, partition) for partition, indexes in self.partitions().items()]
-
-    def depends_on_id(self) -> bool:
-        """Whether the partition of a record depends on the message's id."""
-        return self.partition is None and any(not record.HasField("key") for record in self.send.records)

@@ -131,7 +131,7 @@ def _is_about_the_request(error: CatamaranError) -> bool:
 
 
 class Brokers:
-    """One channel to each broker, used one at a time. Thread-safe.
+    """One channel to each broker. Calls go to the current broker, unless they name an address. Thread-safe.
 
     The given addresses are the start. The brokers report those of the others, which might not be reachable from here.
     After a failure, the address that failed longest ago is next. A given one follows a reported one that was
@@ -155,25 +155,29 @@ class Brokers:
         self._lock = threading.Lock()
         self._channels: dict[str, grpc.Channel] = {}
         self._current = self._given[0]
+        self.cluster_id = ""  # of the brokers that have reported the other addresses
         self.is_closed = False
         self.fork = ForkCheck()
 
     def count(self) -> int:
         return len(self._given) + len(self._learned)
 
-    def connect(self) -> Connection:
-        """To the current broker. It doesn't wait."""
+    def is_given(self, address: str) -> bool:
+        return address in self._given
+
+    def connect(self, address: str | None = None) -> Connection:
+        """To this address, by default to the current broker. It doesn't wait."""
         self.fork.check()
         self.learn()
-        return self._connect()
+        return self._connect(address)
 
-    def _connect(self) -> Connection:
+    def _connect(self, address: str | None = None) -> Connection:
         with self._lock:
             if self.is_closed:
                 raise RuntimeError("the client is closed")
             if self._credentials is not None and self._credentials.reload():
                 self._channels.clear()  # gRPC closes each one after its last call
-            address = self._current
+            address = address or self._current
             if address not in self._channels:
                 open_channel = grpc.insecure_channel if self._credentials is None else self._credentials.open
                 self._channels[address] = open_channel(address, self._options)
@@ -205,6 +209,7 @@ class Brokers:
         with self._lock:
             self._learn_at = time.monotonic() + LEARN_SECONDS
             self._unreached.clear()
+            self.cluster_id = metadata.cluster_id
             learned = {broker.address for broker in metadata.brokers if broker.address} - set(self._given)
             if learned != set(self._learned):
                 self._learned = random.sample(sorted(learned), len(learned))

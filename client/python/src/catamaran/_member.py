@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from catamaran import _proto
 from catamaran._brokers import Brokers
 from catamaran._membership import Membership
+from catamaran._patience import Patience
 from catamaran._signal import Signal
 from catamaran._stream import TICK_SECONDS, WARN_SECONDS, End, Streams, start_thread
 from catamaran.errors import logger, make_error
@@ -23,7 +24,8 @@ TOPIC_SECONDS = 2.0  # a topic that was just created might not be known to every
 class Member:
     """Thread-safe. `changed` is notified when the user might get records, an answer or an error."""
 
-    def __init__(self, brokers: Brokers, settings: _proto.ConsumeRequest.Open, tells: bool) -> None:
+    def __init__(self, brokers: Brokers, settings: _proto.ConsumeRequest.Open, tells: bool, patience: Patience) -> None:
+        self.patience = patience
         self.core = Membership(settings, tells)
         self.changed = Signal()
         self._brokers = brokers
@@ -31,6 +33,7 @@ class Member:
         self._lock = threading.Condition()
         self._streams = Streams(brokers, "GroupService/Consume")
         self._stopped = threading.Event()
+        self._is_parked = False  # the thread waits until the core needs a stream
         self._warned: dict[str, float] = {}  # when, by cause
         self._check_topics_at = time.monotonic() + TOPIC_SECONDS
         if not settings.topics:
@@ -46,7 +49,7 @@ class Member:
             try:
                 yield self.core
             finally:
-                if self.core.requests or self.core.is_closing:
+                if self.core.requests or self.core.is_closing or self._is_parked:
                     self._lock.notify_all()
 
     def close(self, includes_last: bool = False, timeout: float = LEAVE_SECONDS_MAX) -> None:
@@ -83,6 +86,9 @@ class Member:
 
     def _run_stream(self) -> End | None:
         with self._lock:
+            self._is_parked = True
+            self._lock.wait_for(lambda: self.core.is_over or self.core.needs_stream())
+            self._is_parked = False
             if self.core.is_over:
                 return None
             self.core.begin()
@@ -127,10 +133,28 @@ class Member:
             self._streams.tick(TICK_SECONDS)
             self._brokers.learn()
             self._check_topics()
+            self._check_user()
             if time.monotonic() >= report_at:
                 report_at = time.monotonic() + COMMIT_SECONDS
                 with self.locked() as core:
                     core.report(includes_last=False)
+
+    def _check_user(self) -> None:
+        """Leaves the group if the application hangs."""
+        if self.patience.limit is None:
+            return
+        with self.locked() as core:
+            hangs = self.patience.tick(TICK_SECONDS, core.activity()) and not core.is_closing and not core.is_over
+            if hangs:
+                core.step_out()
+        self.changed.notify()  # a call that waits for records asks again, which shows that its thread or task runs
+        if hangs:
+            logger.warning(
+                "Group %s: the application hasn't asked for records within poll_interval_max (%g s). "
+                "This member leaves the group, and joins again at the next request.",
+                self._settings.group,
+                self.patience.limit,
+            )
 
     def _warn(self, cause: str, text: str) -> None:
         """Logs a warning, unless there was one with this cause a short time ago."""
@@ -140,14 +164,14 @@ class Member:
             logger.warning("Group %s: %s", self._settings.group, text)
 
     def _check_topics(self) -> None:
-        """Warns of topics that don't exist: the broker just assigns nothing."""
+        """Warns of topics that don't exist or are hidden from the user: the broker just assigns nothing."""
         now = time.monotonic()
         if now < self._check_topics_at:
             return
         self._check_topics_at = now + TOPIC_SECONDS
         with self._lock:
             missing = set(self._settings.topics) - self.core.assignment().keys()
-        if not missing:
+        if not missing or self.core.is_absent:
             return
 
         def on_answer(metadata: _proto.GetMetadataResponse) -> None:

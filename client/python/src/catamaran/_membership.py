@@ -9,6 +9,7 @@ Invariants:
 3. Only a seek or a gap moves a committed offset backwards.
 4. While the membership lasts and a partition stays, the user gets each of its records once.
 5. With `tells`, the user gets a partition's records only between its "assigned" and its "revoked" or "lost".
+6. From `step_out` until the user asks for records again, no new membership begins, and no more records are processed.
 
 An acknowledgment covers all earlier messages. So records of a paused partition can't wait in the buffer: when it's
 their turn, a seek goes back to the first one, and they are dropped.
@@ -21,6 +22,7 @@ A user of transactions calls `take_bunch` instead of `advance`. Those records ar
 | the membership is resumed         |                  | kept                     | sent again               |
 | the membership isn't resumed      |                  | forgotten                | FENCED_MEMBER_EPOCH      |
 | a partition is revoked            | still returned   | forgotten                | go on                    |
+| the user hangs (`step_out`)       | dropped          | committed, and forgotten | new ones fail            |
 | an error that no retry can change | dropped          | forgotten                | fail, like all that come |
 """
 
@@ -147,6 +149,7 @@ class Membership:
         self.requests: deque[Request | None] = deque()  # of this stream. None: half-close it, which leaves the group
         self.error: CatamaranError | None = None  # it stays
         self.is_closing = False
+        self.is_absent = False  # the user hasn't asked for records since `step_out`
         self.is_over = False  # no more streams
         self.is_joined = False  # this stream has had an assignment
         self.paused: set[Name] = set()  # also partitions that aren't assigned
@@ -158,11 +161,14 @@ class Membership:
         self._has_stream = False
         self._assignment = Response.Assignment()  # the last one
         self.is_greeted = False  # this stream has had an `alive`
+        self._is_leaving = False  # since `close`, or from `step_out` until the membership has ended
         self._has_left = False  # this stream is half-closed
         self._claims: dict[tuple[str, int], _Claim] = {}  # of the assigned partitions
         # Within the credit. With `tells`, the claims after each assignment are among them, never two in a row.
         self._messages: deque[_Message | CatamaranError | dict[Name, _Claim]] = deque()
         self._hand: _Message | None = None  # whose records the user is getting
+        self._offered: Columns | None = None  # the source of `records`
+        self._asks = 0  # counts the user's requests for new `records`
         self._commits: dict[int, Commit] = {}  # without an answer, by id
         self._last_id = 0  # of commits and seeks
         self._progress = 0  # counts the changes of offsets
@@ -170,7 +176,14 @@ class Membership:
         self._confirmed = 0  # and at the last one that needs no retry
 
     def assignment(self) -> dict[str, list[int]]:
-        return by_topic(self._claims)
+        return {} if self._is_leaving else by_topic(self._claims)
+
+    def needs_stream(self) -> bool:
+        return self._is_leaving or not self.is_absent
+
+    def activity(self) -> tuple[int, int]:
+        """Changes whenever the user asks for a record."""
+        return self._asks, 0 if self._offered is None else self._offered.taken()
 
     # ---- the stream ----
 
@@ -196,7 +209,7 @@ class Membership:
             self._on_assignment(response.assignment)
         elif kind == "committed":
             self._on_committed(response.committed)
-        elif kind in ("records", "gap", "stopped") and not self.is_closing:
+        elif kind in ("records", "gap", "stopped") and not self._is_leaving:
             self._messages.append(self._to_message(kind, response, encoded))
 
     def _to_message(self, kind: str, response: Response, encoded: bytes) -> _Message | CatamaranError:
@@ -229,7 +242,7 @@ class Membership:
                 stays = name in before and name not in revoked and before[name].topic_id == one.topic_id
                 self._claims[name] = before[name] if stays else _Claim(one.topic, one.topic_id, partition)
         self._send_pause(self.paused & self._claims.keys(), resume=False)
-        if self._tells:
+        if self._tells and not self._is_leaving:
             if self._messages and isinstance(self._messages[-1], dict):
                 self._messages.pop()
             self._messages.append(self._claims)
@@ -239,7 +252,7 @@ class Membership:
             commits, self._commits = self._commits, {}
             for commit in commits.values():
                 self._send_commit(commit)
-            if self.is_closing:
+            if self._is_leaving:
                 self._leave()
 
     def _on_committed(self, committed: Response.Committed) -> None:
@@ -274,8 +287,8 @@ class Membership:
             self._forget(error)
         elif not self._token:
             self._forget(make_error("OUTCOME_UNKNOWN", "The connection broke before the offsets were committed."))
-        if self.is_closing and (is_fenced or not self._token or (self._has_left and not has_failed)):
-            self.is_over = True
+        if self._is_leaving and (is_fenced or not self._token or (self._has_left and not has_failed)):
+            self._on_left()
         self._has_stream = self.is_greeted = self.is_joined = self._has_left = False
 
     def _forget(self, error: CatamaranError) -> None:
@@ -297,10 +310,15 @@ class Membership:
 
         Returns whether there are new `records`, or something to report first. Raises the error of a stopped partition.
         """
+        self._asks += 1
+        if self.is_absent and not self.is_closing:
+            self.is_absent = False
+            if lost := self._told.step_to({}):
+                return lost
         if self.error is not None and (lost := self.give_up(includes_last=True)):
             return lost
         self._check()
-        if self.is_closing:
+        if self._is_leaving:
             return False
         self._settle()
         hand, self._hand = self._hand, None
@@ -342,14 +360,14 @@ class Membership:
                 return False
             else:
                 message.settled = content.taken()
-                self._hand, self.records = message, content.records
+                self._hand, self._offered, self.records = message, content, content.records
                 return True
         return False
 
     def _settle(self, includes_last: bool = True) -> None:
         """The records that the user got are processed, with or without the last one."""
         hand, includes_last = self._hand, includes_last and not self._keeps_last
-        if hand is None:
+        if hand is None or self._is_leaving:
             return
         claim, content = hand.claim, hand.content
         if isinstance(content, Gap):
@@ -379,7 +397,7 @@ class Membership:
         self._check()
         current = self._claims.get((topic, partition))
         claim = self._told.claims.get((topic, partition), current)  # the user might not know yet that it has left
-        if claim is None or self.is_closing:
+        if claim is None or self._is_leaving or self.is_absent:
             raise ValueError(f"{topic}-{partition} isn't assigned to this member")
         if not 0 <= offset < 1 << 63:
             raise ValueError(f"offset {offset} isn't valid: use 0 or more")
@@ -428,6 +446,7 @@ class Membership:
 
     def take_bunch(self) -> Bunch | Gap | None:
         """Like `advance`. The previous bunch must be confirmed, since acknowledging a later message would cover it."""
+        self._asks += 1
         self._check()
         self._settle()
         while bunch := self._gather():
@@ -472,8 +491,13 @@ class Membership:
         self._check()
         if self.is_closing:
             return Commit(is_awaited, self._progress, is_done=True)
-        self._settle()
         commit = Commit(is_awaited, self._progress)
+        if self.is_absent or self._is_leaving:
+            text = "This member has left its group after poll_interval_max. Its last records come again."
+            self._finish(commit, make_error("FENCED_MEMBER_EPOCH", text))
+            return commit
+        self._settle()
+        commit.progress = self._progress
         if not self._token and self._hand is not None:
             self._reported = self._confirmed = -1  # a broker of 0.2 gets the same requests as from a client of 0.2
         if not is_awaited or not self._token:
@@ -529,15 +553,35 @@ class Membership:
         return self._told.step_to({})
 
     def close(self, includes_last: bool) -> None:
-        """Commits and leaves the group: on this stream, or as soon as another one has resumed the membership."""
+        """Commits and leaves the group, permanently."""
+        self.is_closing = True
+        self._begin_leaving(includes_last)
+
+    def step_out(self) -> None:
+        """The user hangs, perhaps at its last record. Commits and leaves the group until it asks for records again."""
+        self.is_absent = True
+        self._told.lose_all_but({})
+        self._begin_leaving(includes_last=False)
+
+    def _begin_leaving(self, includes_last: bool) -> None:
+        """On this stream, or as soon as another one has resumed the membership."""
+        if self._is_leaving:
+            return
         self._settle(includes_last)
         self.records = _NO_RECORDS
         self._messages.clear()
-        self.is_closing = True
+        self._is_leaving = True
         if self.is_joined or (self._has_stream and not self._token):
             self._leave()
         elif not self._token:
+            self._on_left()
+
+    def _on_left(self) -> None:
+        if self.is_closing:
             self.is_over = True
+        else:
+            self._forget(make_error("OUTCOME_UNKNOWN", "The member left its group before the commit had an answer."))
+            self._token, self._is_leaving = b"", False
 
     def _leave(self) -> None:
         if self._uncovered():

@@ -1,7 +1,6 @@
-"""Which partition a key goes to, as in Kafka's default partitioner.
+"""Which partition a key goes to, as in Kafka's default partitioner."""
 
-Brokers choose the partitions. The producer needs this only in rare cases, to send records again in other messages.
-"""
+from struct import unpack_from
 
 _SEED = 0x9747B28C
 _MULTIPLIER = 0x5BD1E995
@@ -11,13 +10,11 @@ _MASK = 0xFFFFFFFF
 def murmur2(key: bytes) -> int:
     length = len(key)
     value = _SEED ^ length
-    whole = length & ~3
-    for index in range(0, whole, 4):
-        part = int.from_bytes(key[index : index + 4], "little") * _MULTIPLIER & _MASK
-        part = (part ^ part >> 24) * _MULTIPLIER & _MASK
-        value = value * _MULTIPLIER & _MASK ^ part
-    if length > whole:
-        value = (value ^ int.from_bytes(key[whole:], "little")) * _MULTIPLIER & _MASK
+    for part in unpack_from(f"<{length >> 2}I", key):
+        part = part * _MULTIPLIER & _MASK
+        value = (value * _MULTIPLIER ^ (part ^ part >> 24) * _MULTIPLIER) & _MASK
+    if length & 3:
+        value = (value ^ int.from_bytes(key[length & ~3 :], "little")) * _MULTIPLIER & _MASK
     value = (value ^ value >> 13) * _MULTIPLIER & _MASK
     return value ^ value >> 15
 

@@ -72,12 +72,18 @@ class Streams:
 
     def run(self, requests: Iterator[bytes], on_response: Callable[[bytes], None]) -> End:
         """Opens a stream and reads it to its end. `requests` must not end before that, except to half-close it."""
+        return self.run_at(None, lambda _: requests, on_response)
+
+    def run_at(
+        self, address: str | None, requests: Callable[[str], Iterator[bytes]], on_response: Callable[[bytes], None]
+    ) -> End:
+        """As `run`, at this address, or with None at the current broker. `requests` gets the stream's address."""
         started = time.monotonic()
         error, cause = None, ""
         self.silence.begin()
         try:
-            connection = self._brokers.connect()
-            call = self._call = self._brokers.stream(connection, self._method, requests)
+            connection = self._brokers.connect(address)
+            call = self._call = self._brokers.stream(connection, self._method, requests(connection.address))
         except (RuntimeError, ValueError):
             if self._brokers.is_closed:
                 return End(None, "the client is closed", 0)
@@ -108,7 +114,7 @@ class Streams:
             self.cancel()
 
     def cancel(self) -> None:
-        """Ends the stream, if there is one. The next one goes to another broker."""
+        """Ends the stream, if there is one. The next one goes to another broker, unless it has an address."""
         call = self._call
         if call is not None:
             call.cancel()

@@ -15,6 +15,7 @@ from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran._member import Member
 from catamaran._membership import Commit
+from catamaran._patience import Patience
 from catamaran._rebalances import Name, Rebalance, by_topic
 from catamaran.errors import make_error
 from catamaran.records import Gap, Record, to_isolation
@@ -48,10 +49,10 @@ class BaseConsumer:
         on_assigned: OnRebalance | None = None,
         on_revoked: OnRebalance | None = None,
         on_lost: OnRebalance | None = None,
-        # With too few bytes, the broker sends many small messages. So the records are the usual limit.
-        prefetch_records: int = 2_000,
-        prefetch_bytes: int = 32 << 20,
+        prefetch_records: int | None = None,
+        prefetch_bytes: int | None = None,
         session_timeout: float = 45.0,
+        poll_interval_max: float | None = None,
         security: Security | None = None,
         client_id: str = CLIENT_ID,
         options: Iterable[tuple[str, Any]] = (),
@@ -75,7 +76,8 @@ class BaseConsumer:
         self._on_gap = on_gap
         self._callbacks = {"assigned": on_assigned, "revoked": on_revoked, "lost": on_lost or on_revoked}
         tells = any(self._callbacks.values())
-        self._member = Member(Brokers(bootstrap, options, security, client_id), settings, tells)
+        patience = Patience(poll_interval_max)
+        self._member = Member(Brokers(bootstrap, options, security, client_id), settings, tells, patience)
         self._core = self._member.core
         # Leaves the group when the consumer is dropped or the program ends, so that others needn't wait.
         self._finalizer = weakref.finalize(self, self._member.close)
@@ -84,7 +86,7 @@ class BaseConsumer:
     def assignment(self) -> dict[str, list[int]]:
         """The partitions that are assigned to this member, by topic. While it reconnects: those that it had."""
         with self._member.locked() as core:
-            return {} if core.is_closing else core.assignment()
+            return core.assignment()
 
     def seek(self, topic: str, partition: int, offset: int) -> None:
         """Continues a partition at another offset. It must be assigned to this member."""
@@ -184,8 +186,11 @@ class Consumer(BaseConsumer):
         `on_assigned` runs before their first record, and can `seek`. `on_revoked` runs after their last record and
         in `close`, and can `commit`. `on_lost` runs instead if offsets can't be committed. Default: `on_revoked`.
     prefetch_records, prefetch_bytes: how much the broker sends before records are processed. Use few records if each
-        takes long: a revoked partition waits until those that were sent are processed.
+        takes long: a revoked partition waits until those that were sent are processed. Default: what was processed in
+        the last second, from 1,000 to 1,000,000 records and from 4 to 32 MiB. Older brokers stay at the lower end.
     session_timeout: after how many seconds without a connection the group excludes this member.
+    poll_interval_max: after so many seconds without a request for a record, from 1 to 86,400, this member leaves the
+        group. The next request calls `on_lost`, and joins again. Default: no limit.
     security: TLS and the login. Default: neither.
     client_id: the name of this client for the brokers' quotas.
     options: more gRPC channel options.

@@ -12,6 +12,7 @@ from typing import Any
 
 from catamaran._brokers import CLIENT_ID, RETRY_SECONDS_MAX, RETRY_SECONDS_MIN, Bootstrap, parse
 from catamaran._membership import Bunch
+from catamaran._patience import check_limit
 from catamaran._stream import TICK_SECONDS
 from catamaran.consumer import BaseConsumer
 from catamaran.errors import CatamaranError, logger
@@ -45,6 +46,10 @@ class _Reader(BaseConsumer):
         with self._member.locked() as core:
             core.confirm(bunch)
 
+    def storing(self) -> contextlib.AbstractContextManager[None]:
+        """The time of a transaction doesn't count for `poll_interval_max`."""
+        return self._member.patience.excusing()
+
     def close(self) -> None:
         self._close(is_processed=False)
 
@@ -65,6 +70,7 @@ class BaseProcessor:
         prefetch_records: int = 2_000,
         prefetch_bytes: int = 1 << 20,
         session_timeout: float = 45.0,
+        poll_interval_max: float | None = None,
         compression: str | None = None,
         timeout: float = 30.0,
         security: Security | None = None,
@@ -88,6 +94,7 @@ class BaseProcessor:
             prefetch_records=prefetch_records,
             prefetch_bytes=prefetch_bytes,
             session_timeout=session_timeout,
+            poll_interval_max=check_limit(poll_interval_max),
             **connection,
         )
         self._group = group
@@ -124,7 +131,7 @@ class BaseProcessor:
             Processed(*name, span.next_offset, span.first_offset, span.claim.topic_id, span.leader_epoch)
             for name, span in bunch.spans.items()
         ]
-        with self._restarting():
+        with self._restarting(), self._reader.storing():
             self._writer.transact(output, Progress(self._group, partitions, bunch.member_id, bunch.member_epoch))
             self._reader.confirm(bunch)
             self._pause = RETRY_SECONDS_MIN
@@ -159,6 +166,7 @@ class Processor(BaseProcessor):
     prefetch_records, prefetch_bytes: about the most that the handler gets at once. Its output must fit into a request.
     compression, timeout: as in `Writer`.
     session_timeout: as in `Consumer`. If its broker sees the connection close, a member without `instance_id` has 1 s.
+    poll_interval_max: as in `Consumer`, for one call of the handler. After a longer one, the loop starts over.
     The other arguments are those of `Consumer`.
     """
 

@@ -12,7 +12,7 @@ from types import TracebackType
 from typing import Any, Optional, Union
 
 from catamaran import _proto
-from catamaran._batch import Headers, size_of
+from catamaran._batch import Headers, encode, size_of
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran._delivery import DeliveryFuture, RecordMetadata
 from catamaran._sender import Sender
@@ -35,6 +35,8 @@ _COMPRESSIONS = {
 }
 REQUEST_SECONDS_MAX = 10.0  # then the broker gives up an attempt to store a batch
 CALLBACK_SECONDS_MAX = 1.0  # how long `close` waits for callbacks that still run
+# Of all topics together, since each stream takes two threads. The records for other leaders use the shared sessions.
+LEADER_STREAMS_MAX = 64
 
 
 def to_bytes(value: object, name: str) -> bytes | None:
@@ -68,9 +70,10 @@ class BaseProducer:
         acks: str = "all",
         compression: str | None = None,
         linger: float = 0.005,
-        batch_bytes: int = 256 << 10,
+        batch_bytes: int | None = None,
         buffer_bytes: int = 32 << 20,
         delivery_timeout: float = 120.0,
+        write_to_leaders: bool = True,
         security: Security | None = None,
         client_id: str = CLIENT_ID,
         options: Iterable[tuple[str, Any]] = (),
@@ -83,7 +86,7 @@ class BaseProducer:
         self._brokers = Brokers(bootstrap, options, security, client_id)
         self._acks = _ACKS[acks]
         self._buffer_bytes = buffer_bytes
-        self._limits = Limits(batch_bytes, linger, delivery_timeout)
+        self._limits = Limits(batch_bytes, linger, delivery_timeout, LEADER_STREAMS_MAX if write_to_leaders else 0)
         self._request_timeout = min(REQUEST_SECONDS_MAX, delivery_timeout / 4)
         self._lock = threading.Lock()
         self._completed = Signal()
@@ -103,6 +106,7 @@ class BaseProducer:
         if key is not None and key.__class__ is not bytes:
             key = to_bytes(key, "key")
         size = size_of(key, value, headers)
+        pieces = encode(key, value, headers, timestamp_ms)
         if self._fork.is_forked:
             self._fork.check()
         with self._lock:
@@ -112,7 +116,7 @@ class BaseProducer:
             if used + size > self._buffer_bytes and used:
                 return None
             sender = self._senders.get(topic) or self._start(topic)
-            future, is_news = sender.session.add(time.monotonic(), key, value, headers, partition, timestamp_ms, size)
+            future, is_news = sender.router.add(time.monotonic(), pieces, size, key, partition)
             if is_news:
                 sender.wake()
         return future
@@ -126,8 +130,8 @@ class BaseProducer:
         pending = []
         with self._lock:
             for sender in self._senders.values():
-                pending += sender.session.pending()
-                sender.session.seal()
+                pending += sender.router.pending()
+                sender.router.seal()
                 sender.wake()
 
         def attempt() -> bool | None:
@@ -144,6 +148,8 @@ class BaseProducer:
             compression=self._compression,
             timeout_ms=max(1, int(self._request_timeout * 1000)),
             notices=True,
+            unordered=True,
+            report_layout=True,
         )
         sender = self._senders[topic] = Sender(self._brokers, self._limits, settings, self._completed, self._lock)
         return sender
@@ -175,9 +181,14 @@ class BaseProducer:
             sender.close()
         self._brokers.close()
         deadline = time.monotonic() + CALLBACK_SECONDS_MAX
-        for sender in senders:
-            if sender.thread is not threading.current_thread():
-                sender.thread.join(max(0, deadline - time.monotonic()))
+        for thread in self._threads():
+            if thread is not threading.current_thread():
+                thread.join(max(0, deadline - time.monotonic()))
+
+    def _threads(self) -> list[threading.Thread]:
+        """Those that read answers, and run callbacks."""
+        with self._lock:
+            return [thread for sender in self._senders.values() for thread in sender.threads()]
 
 
 class Producer(BaseProducer):
@@ -187,9 +198,10 @@ class Producer(BaseProducer):
     acks: "all" (in-sync replicas) or "leader".
     compression: how brokers compress the records: None, "gzip", "snappy", "lz4" or "zstd".
     linger: how many seconds a batch waits for more records while others are on their way.
-    batch_bytes: the maximum size of a batch.
+    batch_bytes: the maximum size of a batch. Default: the topic's limit, at most 4 MiB. With older brokers: 256 KiB.
     buffer_bytes: the maximum size of all records without a result. `send` waits while the buffer is full.
     delivery_timeout: the longest time in seconds from `send` to the result of the record.
+    write_to_leaders: False sends all records of a topic through one broker, which forwards them.
     security: TLS and the login. Default: neither.
     client_id: the name of this client for the brokers' quotas.
     options: more gRPC channel options.
@@ -214,8 +226,7 @@ class Producer(BaseProducer):
         future = self._offer(topic, value, key, pairs, partition, timestamp_ms)
         if future is None:
             offer = partial(self._offer, topic, value, key, pairs, partition, timestamp_ms)
-            threads = [self._watch, *(sender.thread for sender in self._senders.copy().values())]
-            is_callback = threading.current_thread() in threads  # then no space can become free
+            is_callback = threading.current_thread() in [self._watch, *self._threads()]  # then no space can become free
             future = self._completed.wait(offer, 0 if is_callback else self._limits.delivery_timeout)
             if future is None:
                 raise self._overloaded()
