@@ -16,19 +16,26 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * The program of run.sh. With either client, it does its task several times, each time with a new client, and reports
- * the last time: the others let the JIT compiler work. The brokers' processor time covers all passes, and a topic gets
- * the records of each pass.
+ * The program of run.sh. With either client, it first does its task for a few seconds, so that the JIT compiler works.
+ * Then it measures the task with a new client. "all_records" has the records of both passes, as do the brokers'
+ * processor time and a topic that is written.
  */
 public final class Speed {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration SILENCE_MAX = Duration.ofMinutes(1);
-  // A pass of reading is short. In the second one, the compiler still takes half of the JVM's processor time.
-  private static final Map<String, Integer> PASSES = Map.of("write", 2, "read", 20);
+  private static final Duration WARM_UP_MAX = Duration.ofSeconds(3);
+  private static final Duration NO_LIMIT = Duration.ofDays(1);
+  private static final int RECORDS_PER_CLOCK_READ = 1_000;
+  // About as large as the batches of the other client. With its default of 16 KiB, kafka-clients is much slower.
+  private static final int KAFKA_BATCH_BYTES = 1_000_000;
 
   private interface Task {
-    /** Returns the measured nanoseconds. */
-    long run() throws Exception;
+    /** Ends after all records, or soon after the limit. Returns the measured nanoseconds. */
+    long run(Duration limit) throws Exception;
+  }
+
+  private interface Flush {
+    void run() throws InterruptedException;
   }
 
   private interface Poll<R> {
@@ -40,6 +47,7 @@ public final class Speed {
   private final int records;
   private final byte[] value;
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
+  private long allRecords;
 
   private Speed(String address, String topic, int records, int bytes) {
     this.address = address;
@@ -50,14 +58,17 @@ public final class Speed {
   }
 
   public static void main(String[] args) throws Exception {
-    Task task = args.length != 6 ? null
-        : new Speed(args[2], args[3], Integer.parseInt(args[4]), Integer.parseInt(args[5])).task(args[0], args[1]);
+    Speed speed = args.length != 6 ? null
+        : new Speed(args[2], args[3], Integer.parseInt(args[4]), Integer.parseInt(args[5]));
+    Task task = speed == null ? null : speed.task(args[0], args[1]);
     if (task == null) {
       System.err.println("usage: run.sh catamaran|kafka write|read ADDRESS TOPIC RECORDS BYTES");
       System.exit(2);
     }
-    for (int pass = 1; pass < PASSES.get(args[1]); pass++) task.run();
-    System.out.printf(Locale.ROOT, "{\"records\": %s, \"seconds\": %.6f}%n", args[4], task.run() / 1e9);
+    task.run(WARM_UP_MAX);
+    double seconds = task.run(NO_LIMIT) / 1e9;
+    System.out.printf(Locale.ROOT, "{\"records\": %d, \"seconds\": %.6f, \"all_records\": %d}%n",
+        speed.records, seconds, speed.allRecords);
   }
 
   private Task task(String client, String action) {
@@ -65,22 +76,18 @@ public final class Speed {
         "kafka write", this::writeWithKafka, "kafka read", this::readWithKafka).get(client + " " + action);
   }
 
-  private long write() throws InterruptedException {
+  private long write(Duration limit) throws InterruptedException {
     try (Producer producer = new Producer(address)) {
-      long start = System.nanoTime();
-      for (int i = 0; i < records; i++) producer.send(Record.of(topic, null, value)).whenComplete(this::onResult);
-      producer.flush();
-      return finishWrite(start);
+      return writeAll(
+          () -> producer.send(Record.of(topic, null, value)).whenComplete(this::onResult), producer::flush, limit);
     }
   }
 
-  private long writeWithKafka() {
-    Map<String, Object> settings = Map.of("bootstrap.servers", address, "acks", "all", "enable.idempotence", true);
+  private long writeWithKafka(Duration limit) throws InterruptedException {
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", address, "acks", "all", "enable.idempotence", true, "batch.size", KAFKA_BATCH_BYTES);
     try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
-      long start = System.nanoTime();
-      for (int i = 0; i < records; i++) producer.send(new ProducerRecord<>(topic, value), this::onResult);
-      producer.flush();
-      return finishWrite(start);
+      return writeAll(() -> producer.send(new ProducerRecord<>(topic, value), this::onResult), producer::flush, limit);
     }
   }
 
@@ -88,27 +95,37 @@ public final class Speed {
     if (error != null) failure.compareAndSet(null, error);
   }
 
-  private long finishWrite(long start) {
+  private long writeAll(Runnable send, Flush flush, Duration limit) throws InterruptedException {
+    long start = System.nanoTime();
+    for (int count = 0; !isDone(count, start, limit); count++) {
+      send.run();
+      allRecords++;
+    }
+    flush.run();
     if (failure.get() != null) throw new IllegalStateException("a record failed", failure.get());
     return System.nanoTime() - start;
   }
 
-  private long read() throws InterruptedException {
+  private boolean isDone(int count, long start, Duration limit) {
+    return count == records || count % RECORDS_PER_CLOCK_READ == 0 && System.nanoTime() - start > limit.toNanos();
+  }
+
+  private long read(Duration limit) throws InterruptedException {
     try (GroupConsumer consumer = new GroupConsumer(address, UUID.randomUUID().toString(), List.of(topic))) {
-      return readAll(() -> consumer.poll(POLL_TIMEOUT), record -> record.value());
+      return readAll(() -> consumer.poll(POLL_TIMEOUT), record -> record.value(), limit);
     }
   }
 
-  private long readWithKafka() throws InterruptedException {
+  private long readWithKafka(Duration limit) throws InterruptedException {
     Map<String, Object> settings =
         Map.of("bootstrap.servers", address, "group.id", UUID.randomUUID().toString(), "auto.offset.reset", "earliest");
     try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
       consumer.subscribe(List.of(topic));
-      return readAll(() -> consumer.poll(POLL_TIMEOUT), record -> record.value());
+      return readAll(() -> consumer.poll(POLL_TIMEOUT), record -> record.value(), limit);
     }
   }
 
-  private <R> long readAll(Poll<R> poll, Function<R, byte[]> valueOf) throws InterruptedException {
+  private <R> long readAll(Poll<R> poll, Function<R, byte[]> valueOf, Duration limit) throws InterruptedException {
     long start = 0;
     int count = 0;
     for (long lastRead = System.nanoTime(); System.nanoTime() - lastRead < SILENCE_MAX.toNanos();) {
@@ -116,7 +133,8 @@ public final class Speed {
       for (R record : poll.next()) {
         if (count == 0) start = System.nanoTime();
         if (valueOf.apply(record).length != value.length) throw new IllegalStateException("a value has another size");
-        if (++count == records) return System.nanoTime() - start;
+        allRecords++;
+        if (isDone(++count, start, limit)) return System.nanoTime() - start;
       }
       if (count > before) lastRead = System.nanoTime();
     }

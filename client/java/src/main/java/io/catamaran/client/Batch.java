@@ -1,5 +1,8 @@
 package io.catamaran.client;
 
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnsafeByteOperations;
+import io.catamaran.v1.ProduceSessionRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -8,16 +11,17 @@ import java.util.function.Supplier;
 final class Batch {
   static final long NOT_SENT = -1;
 
-  final int partition;
+  final Lane lane;
   final int partitionCount; // when the partition was chosen
   final List<PendingRecord> records = new ArrayList<>();
   int bytes;
+  long takenAt; // by its session, as System.nanoTime()
   long messageId = NOT_SENT; // on the current stream
   boolean isInDoubt; // an earlier stream might have stored it
   boolean isFixed; // it's in doubt, and a rejection of it loses the session
 
-  Batch(int partition, int partitionCount) {
-    this.partition = partition;
+  Batch(Lane lane, int partitionCount) {
+    this.lane = lane;
     this.partitionCount = partitionCount;
   }
 
@@ -27,9 +31,23 @@ final class Batch {
   }
 
   Batch slice(int from, int to) {
-    Batch part = new Batch(partition, partitionCount);
+    Batch part = new Batch(lane, partitionCount);
+    part.takenAt = takenAt;
     records.subList(from, to).forEach(part::add);
     return part;
+  }
+
+  /**
+   * Its message. The records are encoded already, and protobuf copies an unknown field as it is. So they take that
+   * way into {@code Send.records}, without a generated message for each one.
+   */
+  ProduceSessionRequest toRequest() {
+    UnknownFieldSet.Field.Builder encoded = UnknownFieldSet.Field.newBuilder();
+    for (PendingRecord record : records) encoded.addLengthDelimited(UnsafeByteOperations.unsafeWrap(record.wire));
+    return ProduceSessionRequest.newBuilder().setSend(ProduceSessionRequest.Send.newBuilder()
+        .setMessageId(messageId).setPartition(lane.partition).setPartitionCount(partitionCount)
+        .setUnknownFields(UnknownFieldSet.newBuilder()
+            .addField(ProduceSessionRequest.Send.RECORDS_FIELD_NUMBER, encoded.build()).build())).build();
   }
 
   boolean mightBeStored() {
@@ -44,19 +62,19 @@ final class Batch {
   /** {@code baseOffset} is negative if it isn't known. */
   void succeed(long baseOffset) {
     for (int i = 0; i < records.size(); i++) {
-      records.get(i).result.complete(new Delivery(partition, baseOffset < 0 ? -1 : baseOffset + i));
+      records.get(i).succeed(new Delivery(lane.partition, baseOffset < 0 ? -1 : baseOffset + i));
     }
   }
 
   void fail(CatamaranException error) {
-    for (PendingRecord record : records) record.result.completeExceptionally(error);
+    for (PendingRecord record : records) record.fail(error);
   }
 
   /** Fails the records whose time is over. A batch that might be stored keeps them, since it can't change. */
   void expire(long now, Supplier<CatamaranException> error) {
     int count = 0;
     for (; count < records.size() && records.get(count).isExpired(now); count++) {
-      if (!records.get(count).result.isDone()) records.get(count).result.completeExceptionally(error.get());
+      if (!records.get(count).isFinished()) records.get(count).fail(error.get());
       if (!mightBeStored()) bytes -= records.get(count).bytes;
     }
     if (!mightBeStored()) records.subList(0, count).clear();

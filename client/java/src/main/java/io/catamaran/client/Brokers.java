@@ -47,6 +47,7 @@ final class Brokers {
   private final List<String> given;
   private final Function<String, ManagedChannelBuilder<?>> channels;
   private List<String> all; // the given ones first
+  private String clusterId = ""; // of the cluster that has reported the others
   private final Set<String> failed = new HashSet<>(); // and haven't answered since then
   private final Set<String> unreached = new HashSet<>(); // since any broker last answered
   private final Map<String, Long> silentAt = new HashMap<>(); // of failed ones
@@ -74,7 +75,7 @@ final class Brokers {
     this.all = given;
   }
 
-  private static boolean isValid(String address) {
+  static boolean isValid(String address) {
     Matcher parts = ADDRESS.matcher(address);
     if (!parts.matches() || parts.group(2) != null && Integer.parseInt(parts.group(2)) > PORT_MAX) return false;
     try {
@@ -111,6 +112,11 @@ final class Brokers {
     silentAt.put(broker, System.nanoTime());
   }
 
+  /** The cluster that has reported this address. Empty for a given address, at which any cluster is right. */
+  synchronized String clusterIdAt(String broker) {
+    return given.contains(broker) ? "" : clusterId;
+  }
+
   synchronized int count() {
     return all.size();
   }
@@ -144,7 +150,7 @@ final class Brokers {
         .getMetadata(GetMetadataRequest.getDefaultInstance(), new StreamObserver<>() {
           @Override
           public void onNext(GetMetadataResponse answer) {
-            learn(answer.getBrokersList());
+            learn(answer);
           }
 
           @Override
@@ -155,8 +161,9 @@ final class Brokers {
         });
   }
 
-  private synchronized void learn(List<Broker> brokers) {
-    List<String> others = brokers.stream().map(Broker::getAddress)
+  private synchronized void learn(GetMetadataResponse cluster) {
+    clusterId = cluster.getClusterId();
+    List<String> others = cluster.getBrokersList().stream().map(Broker::getAddress)
         .filter(address -> isValid(address) && !given.contains(address))
         .collect(Collectors.toList());
     Collections.shuffle(others); // so that the clients of a failed broker spread over the others

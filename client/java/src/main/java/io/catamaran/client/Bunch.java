@@ -3,7 +3,6 @@ package io.catamaran.client;
 import com.google.protobuf.ByteString;
 import io.catamaran.v1.ConsumeResponse;
 import io.catamaran.v1.PartitionOffset;
-import io.catamaran.v1.StoredRecord;
 import io.catamaran.v1.TransactRequest;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -27,11 +26,11 @@ final class Bunch {
     return assignment == null || assignment == of && bytes < BYTES_MAX && partitions.size() < PARTITIONS_MAX;
   }
 
-  void addRecord(ConsumeResponse.Assignment of, ConsumeResponse.Records message, StoredRecord record) {
+  void addRecord(ConsumeResponse.Assignment of, ConsumeResponse.Records message, ConsumerRecord record) {
     assignment = of;
-    bytes += record.getSerializedSize();
-    next(message.getTopic(), message.getTopicId(), message.getPartition(), record.getOffset())
-        .setOffset(record.getOffset() + 1).setLeaderEpoch(record.getLeaderEpoch());
+    bytes += record.bytes();
+    next(message.getTopic(), message.getTopicId(), message.getPartition(), record.offset())
+        .setOffset(record.offset() + 1).setLeaderEpoch(record.leaderEpoch());
   }
 
   void addGap(ConsumeResponse.Assignment of, ConsumeResponse.Gap gap) {

@@ -20,6 +20,9 @@ final class Channels {
 
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
 
+  // Twice the largest credit of a consumer, since gRPC renews a window when half of it is used.
+  private static final int WINDOW_BYTES = 64 << 20;
+
   private final Metadata headers = new Metadata();
   private final Security security; // null: no TLS
   private volatile TlsChannelCredentials files; // the last usable content of the TLS files
@@ -44,7 +47,17 @@ final class Channels {
   ManagedChannelBuilder<?> to(String broker) {
     ManagedChannelBuilder<?> channel = Grpc.newChannelBuilder(HostResolver.targetOf(broker), credentials(broker));
     if (security != null && security.serverName != null) channel.overrideAuthority(security.serverName);
+    widenWindow(channel);
     return channel.intercept(MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
+  /** gRPC's own window is too small for a distant broker. The application chooses the transport, and so the class. */
+  private static void widenWindow(ManagedChannelBuilder<?> channel) {
+    try {
+      channel.getClass().getMethod("flowControlWindow", int.class).invoke(channel, WINDOW_BYTES);
+    } catch (ReflectiveOperationException e) {
+      LOG.log(System.Logger.Level.DEBUG, "The gRPC transport keeps its own flow-control window", e);
+    }
   }
 
   private ChannelCredentials credentials(String broker) {

@@ -9,6 +9,7 @@ import java.util.List;
 public final class ConsumerRecords extends AbstractList<ConsumerRecord> {
   final List<ConsumerRecord> records = new ArrayList<>();
   final List<Gap> gaps = new ArrayList<>();
+  long bytes; // of the records
 
   ConsumerRecords() {}
 

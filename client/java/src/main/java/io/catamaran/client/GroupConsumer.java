@@ -3,37 +3,43 @@ package io.catamaran.client;
 import io.catamaran.v1.ConsumeRequest;
 import io.catamaran.v1.ConsumeResponse;
 import io.catamaran.v1.GroupServiceGrpc;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
  * Reads topics as a member of a consumer group, at least once: {@link #poll} commits the offsets of the
  * records that the {@code poll} before returned. Only {@link #wakeup} can be called on another thread.
  *
- * <p>A background thread keeps the membership alive, and resumes it at another broker if its broker fails.
+ * <p>A background thread keeps the membership alive, and resumes it at another broker if its broker fails. With
+ * {@link GroupConsumerOptions#pollIntervalMax}, that thread leaves the group for an application that hangs.
  */
 public final class GroupConsumer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
 
   // Transactions fence a former member, so a killed process needn't keep its partitions for the session timeout.
   private static final int LOOP_RESUME_TIMEOUT_MS = 1_000;
-  private static final int CREDIT_RECORDS = 10_000;
-  private static final long CREDIT_BYTES = 16 << 20;
   private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(15);
 
   private final String group;
   private final Brokers brokers;
+  private final LongSupplier clock; // as System.nanoTime()
   private final Loop loop = new Loop("catamaran-consumer"); // its monitor guards everything below
   private final Link<ConsumeRequest, ConsumeResponse> link;
   private final Member member;
 
+  private boolean isFirstResponse = true; // of the stream
   private boolean isWoken;
+  private boolean isPolling;
+  private long polledAt; // when the last `poll` returned
+  private boolean isAbsent; // it leaves or has left the group until the next `poll`
   private boolean isClosed;
-  private int closingStreamsLeft; // so many more can fail while `close` tries to leave; 0: it's done
+  private int leavingStreamsLeft; // so many more can fail while it tries to leave; 0: it's done
 
   /** Joins the group. Addresses as {@code host:port}, separated by commas. */
   public GroupConsumer(String bootstrap, String group, Collection<String> topics) {
@@ -57,10 +63,11 @@ public final class GroupConsumer implements AutoCloseable {
         .setOffsetReset(options.offsetReset).setIsolationLevel(options.isolationLevel).setInstanceId(options.instanceId)
         .setSessionTimeoutMs((int) options.sessionTimeout.toMillis())
         .setResumeTimeoutMs(transacts && options.instanceId.isEmpty() ? LOOP_RESUME_TIMEOUT_MS : 0)
-        .setCredit(ConsumeRequest.Credit.newBuilder().setRecords(CREDIT_RECORDS).setBytes(CREDIT_BYTES))
-        .build();
+        .addAllBatchCodecs(Codecs.AVAILABLE)
+        .build(); // without a credit: the broker lets it follow what the application takes
     this.group = group;
     this.brokers = brokers;
+    this.clock = options.clock;
     this.link = new Link<>("Group " + group, brokers, loop,
         (channel, responses) -> GroupServiceGrpc.newStub(channel).consume(responses), new Events());
     this.member = new Member(settings, link::send, error -> {
@@ -69,12 +76,14 @@ public final class GroupConsumer implements AutoCloseable {
     if (topics.isEmpty()) warn("has no topics", "It will get no records.");
     synchronized (loop) {
       link.open(member.open());
+      polledAt = clock.getAsLong();
+      if (options.pollIntervalMax != null) watchApplication(options.pollIntervalMax);
     }
     new TopicCheck(loop, link, member, options.topicCheckDelayMs,
         topic -> warn("waits for topic " + topic, "It doesn't exist, or the user has no right on it.")).schedule();
   }
 
-  /** As {@link #poll(Duration, int)}, without a limit. */
+  /** As {@link #poll(Duration, int)}, with a few megabytes as the only limit. */
   public ConsumerRecords poll(Duration timeout) throws InterruptedException {
     return poll(timeout, Integer.MAX_VALUE);
   }
@@ -99,20 +108,60 @@ public final class GroupConsumer implements AutoCloseable {
   private ConsumerRecords poll(Duration timeout, int recordsMax, Bunch bunch) throws InterruptedException {
     long deadline = Loop.deadlineAfter(timeout);
     synchronized (loop) {
-      while (true) {
-        requireOpen();
-        member.markProcessed();
-        ConsumerRecords records = member.take(recordsMax, bunch);
-        if (records.hasContent()) return records;
-        member.markProcessed();
-        long wait = deadline - System.nanoTime();
-        if (isWoken || wait <= 0) {
-          isWoken = false;
-          return records;
+      isPolling = true;
+      try {
+        while (true) {
+          requireOpen();
+          if (isAbsent && leavingStreamsLeft == 0) joinAgain();
+          ConsumerRecords records = isAbsent ? new ConsumerRecords() : take(recordsMax, bunch);
+          if (records.hasContent()) return records;
+          long wait = deadline - System.nanoTime();
+          if (isWoken || wait <= 0) {
+            isWoken = false;
+            return records;
+          }
+          TimeUnit.NANOSECONDS.timedWait(loop, wait);
         }
-        TimeUnit.NANOSECONDS.timedWait(loop, wait);
+      } finally {
+        isPolling = false;
+        polledAt = clock.getAsLong();
       }
     }
+  }
+
+  private ConsumerRecords take(int recordsMax, Bunch bunch) {
+    member.markProcessed();
+    try {
+      ConsumerRecords records = member.take(recordsMax, bunch);
+      if (!records.hasContent()) member.markProcessed();
+      return records;
+    } catch (IOException e) {
+      warn("can't decode a batch, so the broker decodes its records from now on", e.getMessage());
+      link.cancel();
+      member.onEnd(new CatamaranException("CANCELLED", e.getMessage()));
+      openStream();
+      return new ConsumerRecords();
+    }
+  }
+
+  /** Leaves the group if the application hasn't asked for records within the limit. Repeats until the loop stops. */
+  private void watchApplication(Duration limit) {
+    long left = limit.toNanos() - (clock.getAsLong() - polledAt);
+    if (isPolling || isLeaving() || member.failure() != null) {
+      left = limit.toNanos();
+    } else if (left <= 0) {
+      warn("leaves the group", "The application hasn't called poll for " + limit.toMillis() + " ms (pollIntervalMax).");
+      isAbsent = true;
+      startLeaving();
+    }
+    loop.schedule(() -> watchApplication(limit), TimeUnit.NANOSECONDS.toMillis(left) + 1);
+  }
+
+  private void joinAgain() {
+    isAbsent = false;
+    if (member.failure() != null) return;
+    warn("has lost its partitions, and joins again", "The group reads the records after its committed offsets again.");
+    openStream();
   }
 
   /**
@@ -173,10 +222,9 @@ public final class GroupConsumer implements AutoCloseable {
     synchronized (loop) {
       if (isClosed) return;
       isClosed = true;
-      if (member.failure() == null && (link.isOpen() || member.canResume())) closingStreamsLeft = brokers.count() + 1;
-      leaveIfClosed();
+      startLeaving();
       try {
-        if (!loop.await(() -> closingStreamsLeft == 0, Loop.deadlineAfter(CLOSE_TIMEOUT))) {
+        if (!loop.await(() -> leavingStreamsLeft == 0, Loop.deadlineAfter(CLOSE_TIMEOUT))) {
           warnNotLeft("No broker answered.");
         }
       } catch (InterruptedException e) {
@@ -187,8 +235,33 @@ public final class GroupConsumer implements AutoCloseable {
     }
   }
 
-  private void leaveIfClosed() {
-    if (isClosed && link.isOpen() && member.canLeave()) link.halfClose();
+  private boolean isLeaving() {
+    return isClosed || isAbsent;
+  }
+
+  /** The broker commits what was processed, and ends the membership, when it gets a half-close. */
+  private void startLeaving() {
+    if (member.failure() == null && (link.isOpen() || member.canResume())) {
+      leavingStreamsLeft = brokers.count() + 1;
+      maybeHalfClose();
+    } else {
+      finishLeaving();
+    }
+  }
+
+  private void maybeHalfClose() {
+    if (isLeaving() && link.isOpen() && member.canLeave()) link.halfClose();
+  }
+
+  private void finishLeaving() {
+    leavingStreamsLeft = 0;
+    member.onLeft();
+  }
+
+  private void openStream() {
+    if (!link.canOpen()) return; // it has a stream, or opens one after its pause
+    isFirstResponse = true;
+    link.open(member.open());
   }
 
   private void requireOpen() {
@@ -204,8 +277,6 @@ public final class GroupConsumer implements AutoCloseable {
   }
 
   private final class Events implements Streams.Listener<ConsumeResponse> {
-    private boolean isFirstResponse = true;
-
     @Override
     public void onResponse(ConsumeResponse response) {
       // A broker of version 0.2 starts with an assignment, and the default interval of 0 applies.
@@ -213,26 +284,25 @@ public final class GroupConsumer implements AutoCloseable {
       isFirstResponse = false;
       if (response.hasRecords() || response.hasGap() || response.hasCommitted()) link.noteProgress();
       member.onResponse(response);
-      leaveIfClosed();
+      maybeHalfClose();
     }
 
     @Override
     public void onEnd(CatamaranException error, boolean isClean) {
-      isFirstResponse = true;
       member.onEnd(error);
-      if (!isClosed) {
+      if (!isLeaving()) {
         if (member.failure() == null) link.moveOn(error);
-      } else if (!isClean && !error.isFinal() && member.canResume() && --closingStreamsLeft > 0) {
+      } else if (!isClean && !error.isFinal() && member.canResume() && --leavingStreamsLeft > 0) {
         link.moveOn(error);
       } else {
-        closingStreamsLeft = 0;
+        finishLeaving();
         if (!isClean) warnNotLeft(error.getMessage());
       }
     }
 
     @Override
     public void onCanOpen() {
-      link.open(member.open());
+      if (!isLeaving() || leavingStreamsLeft > 0) openStream();
     }
   }
 }

@@ -3,16 +3,19 @@ package io.catamaran.client;
 import io.catamaran.v1.IsolationLevel;
 import io.catamaran.v1.OffsetReset;
 import java.time.Duration;
+import java.util.function.LongSupplier;
 
 /** Settings of a {@link GroupConsumer}. */
 public final class GroupConsumerOptions {
   OffsetReset offsetReset = OffsetReset.OFFSET_RESET_EARLIEST;
   IsolationLevel isolationLevel = IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED;
   Duration sessionTimeout = Duration.ZERO;
+  Duration pollIntervalMax; // null: no limit
   String instanceId = "";
   Security security;
   String clientId = Channels.CLIENT_ID_DEFAULT;
   long topicCheckDelayMs = 2_000; // a topic that was just created might not be known to every broker yet
+  LongSupplier clock = System::nanoTime; // for pollIntervalMax
 
   /** Where a new group starts. Default: at the first record. */
   public GroupConsumerOptions offsetReset(OffsetReset reset) {
@@ -35,6 +38,19 @@ public final class GroupConsumerOptions {
    */
   public GroupConsumerOptions sessionTimeout(Duration timeout) {
     sessionTimeout = timeout;
+    return this;
+  }
+
+  /**
+   * If the application doesn't call {@code poll} for this long, the consumer leaves the group, so that other members
+   * get its partitions: at once, or with an {@link #instanceId} after the session timeout. The next {@code poll} joins
+   * again. Time inside {@code poll} doesn't count. 1 second to 24 hours. Default: no limit.
+   */
+  public GroupConsumerOptions pollIntervalMax(Duration interval) {
+    if (interval.compareTo(Duration.ofSeconds(1)) < 0 || interval.compareTo(Duration.ofHours(24)) > 0) {
+      throw new IllegalArgumentException("pollIntervalMax must be from 1 second to 24 hours, not " + interval);
+    }
+    pollIntervalMax = interval;
     return this;
   }
 

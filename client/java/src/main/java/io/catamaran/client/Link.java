@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 
 /**
- * One stream at a time, to any broker. Ends a stream whose broker is silent, and chooses the broker and the time of
- * the next one. Call it with the monitor of its loop. It calls its listener on that loop.
+ * One stream at a time, to any broker or to one address. Ends a stream whose broker is silent, and chooses the broker
+ * and the time of the next one. Call it with the monitor of its loop. It calls its listener on that loop.
  */
 final class Link<Q, A> implements Streams<Q> {
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
@@ -29,7 +29,8 @@ final class Link<Q, A> implements Streams<Q> {
   private final Listener<A> listener;
 
   private Stream stream; // null: none
-  private String broker;
+  private String broker; // for `open`
+  private boolean isDirect; // the current or last stream is one of `openAt`
   private boolean isPausing;
   private int failures; // in a row
   private boolean hasWarned; // about these failures
@@ -63,7 +64,22 @@ final class Link<Q, A> implements Streams<Q> {
 
   @Override
   public void open(Q first) {
-    stream = new Stream();
+    start(broker, false, first);
+  }
+
+  @Override
+  public String expectedClusterId() {
+    return brokers.clusterIdAt(broker);
+  }
+
+  @Override
+  public void openAt(String address, Q first) {
+    start(address, true, first);
+  }
+
+  private void start(String address, boolean direct, Q first) {
+    isDirect = direct;
+    stream = new Stream(address);
     expectResponsesEvery(brokers.aliveIntervalMs);
     send(first);
   }
@@ -110,7 +126,7 @@ final class Link<Q, A> implements Streams<Q> {
       boolean isLoss = loss != null && error.reason().equals(CatamaranException.OUTCOME_UNKNOWN);
       LOG.log(System.Logger.Level.WARNING, "{0} reconnects: {1}", name, isLoss ? loss : error.getMessage());
     }
-    if (!hasExpired) broker = brokers.next(broker);
+    if (!hasExpired && !isDirect) broker = brokers.next(broker);
     isPausing = true;
     loop.schedule(() -> {
       isPausing = false;
@@ -126,13 +142,20 @@ final class Link<Q, A> implements Streams<Q> {
   /** One call on a connection of its own. */
   private final class Stream implements StreamObserver<A> {
     final long openedAt = System.nanoTime();
-    final ManagedChannel channel = brokers.connect(broker);
-    final StreamObserver<Q> requests = method.apply(channel, this);
+    final String address;
+    final ManagedChannel channel;
+    final StreamObserver<Q> requests;
     int intervalMs;
     int lastWatch; // the number of the only one that continues
     int silentSteps;
     boolean hasResponded;
     boolean isHalfClosed;
+
+    Stream(String address) {
+      this.address = address;
+      this.channel = brokers.connect(address);
+      this.requests = method.apply(channel, this);
+    }
 
     void watch(int number) {
       if (stream != this || number != lastWatch || intervalMs == 0) return;
@@ -140,13 +163,13 @@ final class Link<Q, A> implements Streams<Q> {
         loop.schedule(() -> watch(number), Math.max(1, intervalMs / STEPS_PER_INTERVAL));
         return;
       }
-      String message = "Broker " + broker + " sent nothing for " + (long) silentIntervalsMax * intervalMs + " ms.";
+      String message = "Broker " + address + " sent nothing for " + (long) silentIntervalsMax * intervalMs + " ms.";
       if (hasWorkedFor(LASTING_NANOS)) silentIntervalsMax = SILENT_INTERVALS_MIN;
       // The network might be too slow for this limit, or all brokers are.
       if (hasResponded || failures >= brokers.count()) {
         silentIntervalsMax = Math.min(2 * silentIntervalsMax, SILENT_INTERVALS_MAX);
       }
-      brokers.wasSilent(broker);
+      brokers.wasSilent(address);
       end(new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, message), false, message);
     }
 
@@ -156,6 +179,7 @@ final class Link<Q, A> implements Streams<Q> {
 
     private void end(CatamaranException error, boolean isClean, String how) {
       loss = how;
+      if (isDirect && address.equals(broker)) broker = brokers.next(broker); // a detour avoids this broker
       if (hasWorkedFor(STEADY_NANOS)) forgetFailures();
       cancel();
       listener.onEnd(error, isClean);
@@ -172,7 +196,7 @@ final class Link<Q, A> implements Streams<Q> {
       handle(() -> {
         silentSteps = 0;
         hasResponded = true;
-        brokers.answered(broker, channel);
+        if (!isDirect) brokers.answered(address, channel);
         listener.onResponse(response);
       });
     }
@@ -180,21 +204,22 @@ final class Link<Q, A> implements Streams<Q> {
     @Override
     public void onError(Throwable failure) {
       handle(() -> {
-        CatamaranException error = brokers.judge(broker, CatamaranException.from(failure));
+        CatamaranException error = CatamaranException.from(failure);
+        if (!isDirect) error = brokers.judge(address, error);
         end(error, false, CatamaranException.fromBroker(failure) == null ? describe(failure, error) : null);
       });
     }
 
     private String describe(Throwable failure, CatamaranException error) {
-      if (!hasResponded) return "Broker " + broker + " can't be reached. " + error.text();
-      return "The connection to broker " + broker + " broke. Cause: "
+      if (!hasResponded) return "Broker " + address + " can't be reached. " + error.text();
+      return "The connection to broker " + address + " broke. Cause: "
           + CatamaranException.describe(Status.fromThrowable(failure));
     }
 
     @Override
     public void onCompleted() {
       handle(() -> {
-        String message = "Broker " + broker + " ended the stream.";
+        String message = "Broker " + address + " ended the stream.";
         end(new CatamaranException(CatamaranException.OUTCOME_UNKNOWN, message), true, message);
       });
     }

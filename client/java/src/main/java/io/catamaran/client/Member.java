@@ -5,8 +5,8 @@ import io.catamaran.v1.ConsumeRequest;
 import io.catamaran.v1.ConsumeResponse;
 import io.catamaran.v1.PartitionOffset;
 import io.catamaran.v1.PartitionOffsetResult;
-import io.catamaran.v1.StoredRecord;
 import io.catamaran.v1.TopicPartitions;
+import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -18,7 +18,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * The logic of a group's member over a series of Consume streams, without threads, clock or sockets.
@@ -42,6 +41,12 @@ import java.util.function.Predicate;
  */
 final class Member {
   private static final int OFFSETS_MAX = 10_000; // in Open.processed
+  // One `take` begins no further message after so many records or bytes, however much is prefetched. It prefers to end
+  // with a message, since an acknowledgment then replaces a commit.
+  private static final int TAKE_RECORDS = 10_000;
+  private static final long TAKE_BYTES = 4 << 20;
+  // It decompresses no further batch of a message after so many bytes.
+  private static final long TAKE_BYTES_MAX = 16 << 20;
   private static final long NONE = -1;
   private static final Set<String> IS_FENCED = Set.of("FENCED_MEMBER_EPOCH", "UNKNOWN_MEMBER");
 
@@ -63,9 +68,9 @@ final class Member {
     }
 
     /** A record with a newer epoch has replaced the one that the user got, after an unclean election. */
-    boolean hasPassed(StoredRecord record) {
-      return position != null && record.getOffset() < position.getOffset()
-          && record.getLeaderEpoch() <= position.getLeaderEpoch();
+    boolean hasPassed(ConsumerRecord record) {
+      return position != null && record.offset() < position.getOffset()
+          && record.leaderEpoch() <= position.getLeaderEpoch();
     }
 
     boolean needsCommit() {
@@ -78,12 +83,14 @@ final class Member {
     final ConsumeResponse response;
     final Claim claim;
     final ConsumeResponse.Assignment assignment; // the last one before it
-    int taken; // so many of its records were returned or skipped
+    final RecordReader reader; // null: it has no records
+    ConsumerRecord last; // that was returned or skipped; null: none
 
     Message(ConsumeResponse response, Claim claim, ConsumeResponse.Assignment assignment) {
       this.response = response;
       this.claim = claim;
       this.assignment = assignment;
+      this.reader = response.hasRecords() ? new RecordReader(response.getRecords()) : null;
     }
   }
 
@@ -100,12 +107,12 @@ final class Member {
     long waitingId; // of the waiting commit; 0: it isn't sent
   }
 
-  private final ConsumeRequest.Open settings;
   private final Consumer<ConsumeRequest> send;
   private final Consumer<CatamaranException> onFailedCommit;
 
   private final Map<List<Object>, Claim> claims = new LinkedHashMap<>(); // the assignment, by name()
   private final Set<Claim> inHand = new LinkedHashSet<>(); // taken from since the last markProcessed
+  private ConsumeRequest.Open settings;
   private ByteString token = ByteString.EMPTY;
   private Stream stream = new Stream();
   private boolean hasLostRecords; // the membership has ended since the user got records, and no commit said so
@@ -164,6 +171,13 @@ final class Member {
       failure = error;
       waiting.completeExceptionally(error);
     }
+  }
+
+  /** The member has left the group, or has given up to. Its next stream joins as a new member. */
+  void onLeft() {
+    stream = new Stream();
+    token = ByteString.EMPTY;
+    forgetMembership();
   }
 
   /** The final error, or null. */
@@ -231,19 +245,21 @@ final class Member {
   /**
    * The next records and gaps. Call {@link #markProcessed} before each call, and after one that returned nothing: it
    * might have skipped records.
+   *
+   * @throws IOException if the next batch can't be decoded. End the stream: the next one asks for no batches.
    */
-  ConsumerRecords take(int recordsMax) {
+  ConsumerRecords take(int recordsMax) throws IOException {
     return take(recordsMax, null);
   }
 
   /** The same. With a bunch, it takes only what the bunch accepts, and adds that to the bunch. */
-  ConsumerRecords take(int recordsMax, Bunch bunch) {
+  ConsumerRecords take(int recordsMax, Bunch bunch) throws IOException {
     if (failure != null) throw failure;
     hasLostRecords = false;
     ConsumerRecords result = new ConsumerRecords();
-    Predicate<Message> hasRoom = next -> result.size() < recordsMax && (bunch == null || bunch.accepts(next.assignment));
-    while (!stream.inbox.isEmpty() && hasRoom.test(stream.inbox.peekFirst())) {
+    while (!stream.inbox.isEmpty() && result.size() < TAKE_RECORDS && result.bytes < TAKE_BYTES) {
       Message message = stream.inbox.peekFirst();
+      if (!hasRoom(message, recordsMax, bunch, result)) break;
       if (message.response.hasStopped()) {
         if (result.hasContent()) break;
         throw stopped(stream.inbox.removeFirst().response.getStopped());
@@ -252,11 +268,22 @@ final class Member {
       if (message.response.hasGap()) {
         if (bunch != null) bunch.addGap(message.assignment, message.response.getGap());
         takeGap(message.response.getGap(), message.claim, result);
-      } else {
-        takeRecords(message, hasRoom, bunch, result);
+        continue;
+      }
+      try {
+        takeRecords(message, recordsMax, bunch, result);
+      } catch (IOException e) {
+        if (result.hasContent()) break; // the next call fails at the same batch
+        settings = settings.toBuilder().clearBatchCodecs().build();
+        throw e;
       }
     }
     return result;
+  }
+
+  private static boolean hasRoom(Message message, int recordsMax, Bunch bunch, ConsumerRecords result) {
+    return result.size() < recordsMax && result.bytes < TAKE_BYTES_MAX
+        && (bunch == null || bunch.accepts(message.assignment));
   }
 
   private void takeGap(ConsumeResponse.Gap gap, Claim claim, ConsumerRecords result) {
@@ -268,18 +295,23 @@ final class Member {
     finishMessage(gap.getMessageId(), gap.getResumesAt());
   }
 
-  private void takeRecords(Message message, Predicate<Message> hasRoom, Bunch bunch, ConsumerRecords result) {
+  private void takeRecords(Message message, int recordsMax, Bunch bunch, ConsumerRecords result) throws IOException {
     ConsumeResponse.Records records = message.response.getRecords();
-    int count = records.getRecordsCount();
-    while (message.taken < count && message.claim.hasPassed(records.getRecords(message.taken))) message.taken++;
-    StoredRecord last = null;
-    while (message.taken < count && hasRoom.test(message)) {
-      last = records.getRecords(message.taken++);
-      result.records.add(new ConsumerRecord(records.getTopic(), records.getPartition(), last));
-      if (bunch != null) bunch.addRecord(message.assignment, records, last);
+    ConsumerRecord returned = null; // the last one
+    try {
+      while (message.reader.hasNext() && hasRoom(message, recordsMax, bunch, result)) {
+        ConsumerRecord record = message.reader.next();
+        message.last = record;
+        if (returned == null && message.claim.hasPassed(record)) continue;
+        returned = record;
+        result.records.add(record);
+        result.bytes += record.bytes();
+        if (bunch != null) bunch.addRecord(message.assignment, records, record);
+      }
+    } finally {
+      if (returned != null) message.claim.moveTo(returned.offset() + 1, returned.leaderEpoch());
     }
-    if (last != null) message.claim.moveTo(last.getOffset() + 1, last.getLeaderEpoch());
-    if (message.taken == count) finishMessage(records.getMessageId(), records.getRecords(count - 1).getOffset() + 1);
+    if (!message.reader.hasNext()) finishMessage(records.getMessageId(), message.last.offset() + 1);
   }
 
   private void finishMessage(long id, long end) {
@@ -369,7 +401,7 @@ final class Member {
   /** The broker keeps a revoked partition until its messages are acknowledged, and takes its offsets so long. */
   private Claim partlyProcessedRevoked() {
     Message head = stream.inbox.peekFirst();
-    if (head == null || head.taken == 0 || head.claim.isRefused) return null;
+    if (head == null || head.last == null || head.claim.isRefused) return null;
     return current(head.claim) == null && head.claim.needsCommit() ? head.claim : null;
   }
 

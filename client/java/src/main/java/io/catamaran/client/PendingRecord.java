@@ -1,25 +1,59 @@
 package io.catamaran.client;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntConsumer;
 
-/** A record without a result. */
+/** A record from {@code send} until its result. After {@code send}, only the producer's thread uses it. */
 final class PendingRecord {
-  // What a record needs beside its own bytes, about: in a batch and in memory.
-  private static final int OVERHEAD_BYTES = 64;
+  // What a record or a header needs in a batch, beside its own bytes (Layout.batch_bytes_max).
+  private static final int BATCH_OVERHEAD_BYTES = 32;
+  // What a record needs beyond that, about: in memory, or for a message of its own.
+  private static final int BUFFER_OVERHEAD_BYTES = 32;
 
   final Record record;
-  final int bytes;
+  final byte[] wire; // as a catamaran.v1.Record
+  final int bytes; // in a batch
   final long deadline; // as System.nanoTime()
   final CompletableFuture<Delivery> result = new CompletableFuture<>();
-  long number; // the order in which the session got its records
+  long number; // the order in which its topic got its records
 
-  PendingRecord(Record record, long deadline) {
+  private IntConsumer release; // null: it has its result
+
+  /** {@code release} gets {@link #bufferBytes} once, with the result. */
+  PendingRecord(Record record, long deadline, IntConsumer release) {
     this.record = record;
-    this.bytes = record.proto().getSerializedSize() + OVERHEAD_BYTES;
+    this.wire = record.toWire();
+    this.bytes = wire.length + BATCH_OVERHEAD_BYTES * (1 + record.headerCount());
     this.deadline = deadline;
+    this.release = release;
+  }
+
+  int bufferBytes() {
+    return bytes + BUFFER_OVERHEAD_BYTES;
   }
 
   boolean isExpired(long now) {
     return deadline - now <= 0;
+  }
+
+  /** Whether the producer has given it a result. The application can complete or cancel the future before that. */
+  boolean isFinished() {
+    return release == null;
+  }
+
+  /** Only the first result counts. */
+  void succeed(Delivery delivery) {
+    finish();
+    result.complete(delivery);
+  }
+
+  void fail(CatamaranException error) {
+    finish();
+    result.completeExceptionally(error);
+  }
+
+  private void finish() {
+    if (release != null) release.accept(bufferBytes());
+    release = null;
   }
 }

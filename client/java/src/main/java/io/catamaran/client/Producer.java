@@ -1,16 +1,15 @@
 package io.catamaran.client;
 
 import io.catamaran.v1.ProducerServiceGrpc;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntConsumer;
 
 /**
  * Stores records. Thread-safe.
@@ -25,16 +24,12 @@ public final class Producer implements AutoCloseable {
   private final ProducerOptions options;
   private final Brokers brokers;
   private final Loop loop = new Loop("catamaran-producer");
+  private final SendBuffer buffer;
+  private final IntConsumer release; // one object for all records
 
-  private final ConcurrentLinkedQueue<PendingRecord> incoming = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean isDraining = new AtomicBoolean();
-  private final Map<String, TopicSession> sessions = new HashMap<>(); // the loop's
-  private boolean isTicking; // the loop's
-  private final Set<CompletableFuture<Delivery>> unfinished = ConcurrentHashMap.newKeySet();
-
-  private final Object buffer = new Object();
-  private long bufferedBytes; // guarded by buffer
-  private boolean isClosed; // guarded by buffer
+  // Guarded by the loop's monitor.
+  private final Map<String, TopicRouter> routers = new HashMap<>(); // by topic
+  private boolean isTicking;
 
   /** Addresses of one or more brokers as {@code host:port}, separated by commas. */
   public Producer(String bootstrap) {
@@ -48,6 +43,8 @@ public final class Producer implements AutoCloseable {
   Producer(Brokers brokers, ProducerOptions options) {
     this.brokers = brokers;
     this.options = options;
+    this.buffer = new SendBuffer(options.bufferBytes, loop, this::drain);
+    this.release = buffer::release;
   }
 
   /**
@@ -55,31 +52,26 @@ public final class Producer implements AutoCloseable {
    * full, up to the delivery timeout.
    */
   public CompletableFuture<Delivery> send(Record record) {
-    PendingRecord pending =
-        new PendingRecord(record, System.nanoTime() + options.deliveryTimeout.toNanos());
-    String problem = enqueue(pending);
+    PendingRecord pending = new PendingRecord(record, System.nanoTime() + options.deliveryTimeout.toNanos(), release);
+    String problem = buffer.add(pending);
     if (problem != null) {
       pending.result.completeExceptionally(new CatamaranException("OVERLOADED",
           "The record wasn't sent: the producer's buffer is full, and " + problem + "."));
-      return pending.result;
     }
-    pending.result.whenComplete((delivery, error) -> {
-      unfinished.remove(pending.result);
-      synchronized (buffer) {
-        bufferedBytes -= pending.bytes;
-        // Not for each record: `send` would wake up as often.
-        if (bufferedBytes <= options.bufferBytes / 2) buffer.notifyAll();
-      }
-    });
-    if (isDraining.compareAndSet(false, true)) loop.execute(this::drain);
     return pending.result;
   }
 
   /** Waits until all records that were sent before have a result. */
   public void flush() throws InterruptedException {
     requireNoCallback();
+    List<PendingRecord> records = new ArrayList<>();
+    synchronized (loop) {
+      for (TopicRouter router : routers.values()) router.collect(records);
+      buffer.collect(records);
+    }
+    loop.execute(this::drain); // without the pause after a burst
     try {
-      CompletableFuture.allOf(unfinished.toArray(new CompletableFuture<?>[0])).get();
+      CompletableFuture.allOf(records.stream().map(record -> record.result).toArray(CompletableFuture<?>[]::new)).get();
     } catch (ExecutionException e) {
       // The result of that record has the error.
     }
@@ -89,11 +81,7 @@ public final class Producer implements AutoCloseable {
   @Override
   public void close() {
     requireNoCallback();
-    synchronized (buffer) {
-      if (isClosed) return;
-      isClosed = true;
-      buffer.notifyAll();
-    }
+    if (!buffer.close()) return;
     boolean interrupted = false;
     try {
       flush();
@@ -102,7 +90,7 @@ public final class Producer implements AutoCloseable {
     }
     loop.execute(() -> {
       drain();
-      sessions.values().forEach(TopicSession::close);
+      routers.values().forEach(TopicRouter::close);
       loop.stop();
     });
     try {
@@ -118,49 +106,31 @@ public final class Producer implements AutoCloseable {
   }
 
   private void drain() {
-    isDraining.set(false);
-    Set<TopicSession> changed = new HashSet<>();
-    for (PendingRecord record; (record = incoming.poll()) != null;) {
-      TopicSession session = sessions.computeIfAbsent(record.record.topic(), this::newSession);
-      session.add(record);
-      changed.add(session);
+    Set<TopicRouter> changed = new HashSet<>();
+    String topic = null;
+    TopicRouter router = null;
+    for (PendingRecord record : buffer.take()) {
+      if (!record.record.topic().equals(topic)) {
+        topic = record.record.topic();
+        router = routers.computeIfAbsent(topic, this::newRouter);
+        changed.add(router);
+      }
+      router.add(record);
     }
     if (!isTicking) loop.schedule(this::tick, TICK_MS);
     isTicking = true;
-    changed.forEach(TopicSession::pump);
+    changed.forEach(TopicRouter::pump);
   }
 
-  private TopicSession newSession(String topic) {
-    return new TopicSession(topic, options, System::nanoTime,
+  private TopicRouter newRouter(String topic) {
+    return new TopicRouter(topic, options, System::nanoTime,
         session -> new Link<>("The producer for topic " + topic, brokers, loop,
             (channel, responses) -> ProducerServiceGrpc.newStub(channel).produceSession(responses), session));
   }
 
   private void tick() {
-    isTicking = sessions.values().stream().anyMatch(TopicSession::hasRecords);
+    isTicking = routers.values().stream().anyMatch(TopicRouter::hasRecords);
     if (isTicking) loop.schedule(this::tick, TICK_MS);
-    sessions.values().forEach(TopicSession::tick);
-  }
-
-  /** Waits for room in the buffer, and adds the record. Returns why there is no room, or null. */
-  private String enqueue(PendingRecord record) {
-    synchronized (buffer) {
-      while (!isClosed && bufferedBytes > 0 && bufferedBytes + record.bytes > options.bufferBytes) {
-        long waitMs = TimeUnit.NANOSECONDS.toMillis(record.deadline - System.nanoTime());
-        if (waitMs <= 0) return "nothing was stored within the delivery timeout";
-        if (loop.isCurrentThread()) return "a callback can't wait for room";
-        try {
-          buffer.wait(waitMs);
-        } catch (InterruptedException e) {
-          Thread.currentThread().interrupt();
-          return "the thread was interrupted";
-        }
-      }
-      if (isClosed) throw new IllegalStateException("the producer is closed");
-      bufferedBytes += record.bytes;
-      unfinished.add(record.result); // with the lock, so that `close` finds the record
-      incoming.add(record);
-      return null;
-    }
+    routers.values().forEach(TopicRouter::tick);
   }
 }

@@ -10,6 +10,7 @@ public final class ProducerOptions {
   long bufferBytes = 32 << 20;
   Acks acks = Acks.ACKS_ALL;
   Compression compression = Compression.COMPRESSION_UNSPECIFIED;
+  boolean writesToLeaders = true;
   Security security;
   String clientId = Channels.CLIENT_ID_DEFAULT;
 
@@ -41,6 +42,15 @@ public final class ProducerOptions {
   /** How the broker compresses the records. Default: not at all. */
   public ProducerOptions compression(Compression compression) {
     this.compression = compression;
+    return this;
+  }
+
+  /**
+   * Whether records go straight to the partition leaders whose addresses can be reached. With false, one broker
+   * forwards all records of a topic, which is slower and needs fewer connections. Default: true.
+   */
+  public ProducerOptions writeToLeaders(boolean isOn) {
+    writesToLeaders = isOn;
     return this;
   }
 

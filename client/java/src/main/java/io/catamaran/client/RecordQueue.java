@@ -6,83 +6,139 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** The records of a topic that are in no batch yet, oldest first. Chooses their partitions and batches. */
+/**
+ * The records of a topic that no session holds. Chooses their partitions and batches, and says when a batch is due. A
+ * {@link TopicRouter} owns it, on the producer's thread.
+ *
+ * <p>Invariant: records get their partitions in the order in which they came, so each {@link Lane} has that order.
+ */
 final class RecordQueue {
-  private static final int BATCH_BYTES = 256 << 10; // a topic accepts batches of 1 MiB by default
-  private static final int ROUND_BYTES = 4 * BATCH_BYTES;
-
-  private final ArrayDeque<PendingRecord> records = new ArrayDeque<>();
-  private long bytes;
+  private final ArrayDeque<PendingRecord> unplaced = new ArrayDeque<>(); // without a partition, oldest first
+  private final Map<Integer, Lane> lanes = new HashMap<>(); // by partition; an empty one lasts until the next tick
+  private final ArrayDeque<Lane> turns = new ArrayDeque<>(); // the same lanes, in the order in which they can send
   private long nextNumber;
-  private int rounds; // chooses the partition of records without a key
+
+  // Records without a key fill one batch at a time. It gathers until the batch before it has its result.
+  private Lane keyless; // null: none is chosen
+  private int keylessPartition = -1; // the last choice
+  private PendingRecord lastKeyless; // null: none since the last tick
+  private PendingRecord awaited; // the last record of the batch before; null: none
 
   void add(PendingRecord record) {
     record.number = nextNumber++;
-    records.addLast(record);
-    bytes += record.bytes;
+    unplaced.addLast(record);
   }
 
-  /** Takes back records of batches, which are older than all in the queue. */
-  void putBack(List<PendingRecord> older) {
-    older.sort(Comparator.comparingLong((PendingRecord record) -> record.number).reversed());
-    for (PendingRecord record : older) {
-      records.addFirst(record);
-      bytes += record.bytes;
-    }
+  boolean hasUnplaced() {
+    return !unplaced.isEmpty();
   }
 
+  /** Whether no record waits here, and no session holds one. */
   boolean isEmpty() {
-    return records.isEmpty();
+    return unplaced.isEmpty() && turns.stream().allMatch(lane -> lane.size() == 0);
   }
 
-  boolean hasFullBatch() {
-    return bytes >= BATCH_BYTES;
-  }
-
-  /** Makes batches of the oldest records. Fails a record that doesn't fit into a message. */
-  List<Batch> takeRound(int partitionCount, long messageBytesMax) {
-    int keyless = Math.floorMod(rounds++, partitionCount);
-    long batchBytesMax = Math.min(BATCH_BYTES, messageBytesMax);
-    List<Batch> batches = new ArrayList<>();
-    Map<Integer, Batch> open = new HashMap<>();
-    for (long before = bytes; !records.isEmpty() && before - bytes < ROUND_BYTES;) {
-      PendingRecord record = removeFirst();
-      if (record.bytes > messageBytesMax) {
-        record.result.completeExceptionally(new CatamaranException("REQUEST_TOO_LARGE", "The record needs "
-            + record.bytes + " bytes, and the broker reads at most " + messageBytesMax + " (limits.request_bytes)."));
-        continue;
+  /** Puts the new records into batches. Fails a record that doesn't fit into a message. */
+  void place(int partitionCount, long batchBytesMax, long messageBytesMax) {
+    long bytesMax = Math.min(batchBytesMax, messageBytesMax);
+    for (PendingRecord record; (record = unplaced.pollFirst()) != null;) {
+      if (record.bufferBytes() > messageBytesMax) {
+        record.fail(new CatamaranException("REQUEST_TOO_LARGE", "The record needs " + record.bufferBytes()
+            + " bytes, and the broker reads at most " + messageBytesMax + " (limits.request_bytes)."));
+      } else {
+        chooseLane(record, partitionCount, bytesMax).add(record, partitionCount, bytesMax);
       }
-      int partition = record.record.partition();
-      if (partition == Record.CHOSEN_BY_KEY) {
-        partition = record.record.proto().hasKey()
-            ? Partitioner.partitionOf(record.record.proto().getKey(), partitionCount) : keyless;
-      }
-      Batch batch = open.get(partition);
-      if (batch == null || batch.bytes + record.bytes > batchBytesMax) {
-        batch = new Batch(partition, partitionCount);
-        open.put(partition, batch);
-        batches.add(batch);
-      }
-      batch.add(record);
     }
-    return batches;
   }
 
-  /** Fails the records whose time is over. */
-  void expire(long now, Supplier<CatamaranException> error) {
-    while (!records.isEmpty() && records.peekFirst().isExpired(now)) {
-      removeFirst().result.completeExceptionally(error.get());
+  private Lane chooseLane(PendingRecord pending, int partitionCount, long batchBytesMax) {
+    Record record = pending.record;
+    if (record.partition() != Record.CHOSEN_BY_KEY) return lane(record.partition());
+    if (record.hasKey()) return lane(Partitioner.partitionOf(record.key(), partitionCount));
+    if (keyless == null || !keyless.hasRoomFor(pending, batchBytesMax)) {
+      if (keyless != null) keyless.seal();
+      keylessPartition = leastBusyPartition(partitionCount);
+      keyless = lane(keylessPartition);
+      awaited = lastKeyless;
     }
+    lastKeyless = pending;
+    return keyless;
+  }
+
+  /** Partitions take turns, but one with fewer batches goes first. So a stalled one doesn't fill the buffer. */
+  private int leastBusyPartition(int partitionCount) {
+    int best = 0;
+    int fewest = Integer.MAX_VALUE;
+    for (int step = 1; step <= partitionCount && fewest > 0; step++) {
+      int partition = (keylessPartition + step) % partitionCount;
+      int batches = lanes.containsKey(partition) ? lanes.get(partition).size() : 0;
+      if (batches >= fewest) continue;
+      best = partition;
+      fewest = batches;
+    }
+    return best;
+  }
+
+  private Lane lane(int partition) {
+    Lane lane = lanes.get(partition);
+    if (lane == null) {
+      lane = new Lane(partition);
+      lanes.put(partition, lane);
+      turns.addLast(lane);
+    }
+    return lane;
+  }
+
+  /** Offers the lanes with a batch that is due in turn, until {@code take} has returned false for all of them. */
+  void offer(Predicate<Lane> take) {
+    for (int left = turns.size(); left > 0; left--) {
+      Lane lane = turns.removeFirst();
+      turns.addLast(lane);
+      if (isDue(lane) && take.test(lane)) left = turns.size() + 1;
+    }
+  }
+
+  /** Records gather while others of their partition are on their way. */
+  private boolean isDue(Lane lane) {
+    if (!lane.hasWaiting()) return false;
+    if (!lane.isGathering()) return true;
+    return lane.held() == 0 && (lane != keyless || awaited == null || awaited.isFinished());
+  }
+
+  /** Fails the records whose time is over. Records without a key stop waiting for a partition that might be stalled. */
+  void tick(long now, Supplier<CatamaranException> error) {
+    for (Lane lane : turns) lane.expire(now, error);
+    while (hasUnplaced() && unplaced.peekFirst().isExpired(now)) unplaced.removeFirst().fail(error.get());
+    turns.removeIf(lane -> lane.size() == 0 && lanes.remove(lane.partition, lane));
+    forgetKeyless();
+  }
+
+  private void forgetKeyless() {
+    keyless = null;
+    lastKeyless = awaited = null;
+  }
+
+  void collect(List<PendingRecord> records) {
+    for (Lane lane : turns) lane.collectWaiting(records);
+    records.addAll(unplaced);
+  }
+
+  /** Takes all waiting records out of their batches, so that they get their partitions again. */
+  void unplaceAll() {
+    List<PendingRecord> records = new ArrayList<>();
+    collect(records);
+    records.sort(Comparator.comparingLong(record -> record.number));
+    turns.forEach(Lane::clearWaiting);
+    forgetKeyless();
+    unplaced.clear();
+    unplaced.addAll(records);
   }
 
   void failAll(CatamaranException error) {
-    while (!records.isEmpty()) removeFirst().result.completeExceptionally(error);
-  }
-
-  private PendingRecord removeFirst() {
-    bytes -= records.peekFirst().bytes;
-    return records.removeFirst();
+    unplaceAll();
+    while (hasUnplaced()) unplaced.removeFirst().fail(error);
   }
 }

@@ -15,7 +15,14 @@ interface Streams<Q> {
 
   boolean canOpen();
 
+  /** Opens a stream to any broker. */
   void open(Q first);
+
+  /** The cluster that has named the address of the next {@link #open}. Empty if the application has given it. */
+  String expectedClusterId();
+
+  /** Opens a stream to this address. Nothing that it answers is taken for the word of the cluster. */
+  void openAt(String address, Q first);
 
   void send(Q request);
 

@@ -245,6 +245,9 @@ public final class ConformanceDriver {
     if (command.has("session_timeout_ms")) {
       options.sessionTimeout(Duration.ofMillis(command.get("session_timeout_ms").getAsLong()));
     }
+    if (command.has("poll_interval_max_ms")) {
+      options.pollIntervalMax(Duration.ofMillis(command.get("poll_interval_max_ms").getAsLong()));
+    }
     return options;
   }
 

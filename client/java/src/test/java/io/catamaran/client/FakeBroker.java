@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import com.google.protobuf.Any;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.rpc.ErrorInfo;
 import io.catamaran.v1.AbortTransactionRequest;
 import io.catamaran.v1.AbortTransactionResponse;
@@ -47,6 +48,7 @@ import java.util.concurrent.TimeUnit;
 final class FakeBroker implements AutoCloseable {
   /** An interval between signs of life that no test outlasts. */
   static final int NEVER_MS = 600_000;
+  static final String CLUSTER_ID = "ours";
 
   private static final long WAIT_SECONDS_MAX = 30;
 
@@ -100,8 +102,9 @@ final class FakeBroker implements AutoCloseable {
     }
 
     @Override
+    @SuppressWarnings("unchecked")
     public void onNext(Q request) {
-      requests.add(request);
+      requests.add(request instanceof ProduceSessionRequest ? (Q) asReceived((ProduceSessionRequest) request) : request);
     }
 
     @Override
@@ -173,7 +176,7 @@ final class FakeBroker implements AutoCloseable {
         .addService(new ClusterServiceGrpc.ClusterServiceImplBase() {
           @Override
           public void getMetadata(GetMetadataRequest request, StreamObserver<GetMetadataResponse> answers) {
-            GetMetadataResponse.Builder answer = GetMetadataResponse.newBuilder();
+            GetMetadataResponse.Builder answer = GetMetadataResponse.newBuilder().setClusterId(CLUSTER_ID);
             for (String other : others) answer.addBrokers(Broker.newBuilder().setAddress(other));
             for (String topic : request.getTopicsList()) {
               if (topics.contains(topic)) answer.addTopics(Topic.newBuilder().setName(topic));
@@ -183,6 +186,15 @@ final class FakeBroker implements AutoCloseable {
           }
         })
         .build().start();
+  }
+
+  /** Within one process, gRPC passes on the object. But the records of a request show only after it was parsed. */
+  static ProduceSessionRequest asReceived(ProduceSessionRequest request) {
+    try {
+      return ProduceSessionRequest.parseFrom(request.toByteString());
+    } catch (InvalidProtocolBufferException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private static <T> T add(BlockingQueue<T> queue, T call) {

@@ -22,6 +22,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -32,6 +34,8 @@ import org.junit.jupiter.api.Timeout;
 class GroupConsumerTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 
+  private final AtomicLong now = new AtomicLong(); // of a consumer with a poll interval
+  private final Semaphore clockReads = new Semaphore(0);
   private FakeBroker broker;
   private GroupConsumer consumer;
   private Call<ConsumeRequest, ConsumeResponse> member;
@@ -109,6 +113,91 @@ class GroupConsumerTest {
 
   private static String reasonOf(Future<Void> commit) {
     return ((CatamaranException) assertThrows(ExecutionException.class, commit::get).getCause()).reason();
+  }
+
+  /** Replaces the consumer with one whose application hangs as soon as {@code now} advances. */
+  private void limitPollInterval() throws InterruptedException {
+    consumer.close();
+    GroupConsumerOptions options = new GroupConsumerOptions();
+    options.pollIntervalMax = Duration.ofMillis(1);
+    options.clock = () -> {
+      clockReads.release();
+      return now.get();
+    };
+    consumer = new GroupConsumer(broker.brokers(), "billing", List.of("cars"), options);
+    accept();
+  }
+
+  @Test
+  void leavesTheGroupForAHungApplicationUntilItsNextPoll() throws Exception {
+    limitPollInterval();
+    joinAndRead();
+    member.answer(records(2, 6, "b"));
+    member.answer(records(3, 7, "c"));
+    assertEquals(6, consumer.poll(LONG, 1).get(0).offset());
+    assertEquals(1, member.next().getAcknowledge().getMessageId());
+    now.addAndGet(LONG.toNanos());
+    assertTrue(member.wasHalfClosed.get());
+    assertEquals(List.of(), member.unread());
+    assertEquals("FENCED_MEMBER_EPOCH", reasonOf(startCommit()));
+    assertTrue(broker.members.isEmpty());
+
+    assertTrue(consumer.poll(Duration.ZERO).isEmpty());
+    member = FakeBroker.take(broker.members);
+    assertTrue(member.next().getOpen().getResumeToken().isEmpty());
+    join(false);
+    member.answer(records(1, 6, "b"));
+    assertEquals(6, consumer.poll(LONG).get(0).offset());
+  }
+
+  @Test
+  void timeInsidePollDoesNotCount() throws Exception {
+    limitPollInterval();
+    joinAndRead();
+    FutureTask<ConsumerRecords> poll = new FutureTask<>(() -> consumer.poll(LONG));
+    new Thread(poll).start();
+    assertTrue(member.next().hasAcknowledge()); // so the poll has begun
+    now.addAndGet(LONG.toNanos());
+    awaitPollIntervalCheck();
+    member.answer(records(2, 6, "b"));
+    assertEquals(1, poll.get().size());
+    awaitPollIntervalCheck();
+    assertFalse(member.wasHalfClosed.isDone());
+  }
+
+  private void awaitPollIntervalCheck() throws InterruptedException {
+    clockReads.drainPermits();
+    clockReads.acquire(3); // the first one might have begun before, and the last one has only begun
+  }
+
+  @Test
+  void thePollIntervalIsFromASecondToADay() {
+    GroupConsumerOptions options = new GroupConsumerOptions();
+    options.pollIntervalMax(Duration.ofSeconds(1)).pollIntervalMax(Duration.ofDays(1));
+    assertThrows(IllegalArgumentException.class, () -> options.pollIntervalMax(Duration.ofMillis(999)));
+    assertThrows(IllegalArgumentException.class, () -> options.pollIntervalMax(Duration.ofDays(1).plusMillis(1)));
+  }
+
+  @Test
+  void resumesWithoutBatchesAfterOneThatItCannotDecode() throws Exception {
+    member.breakConnection();
+    member = FakeBroker.take(broker.members);
+    ConsumeRequest.Open open = member.next().getOpen();
+    assertEquals(5, open.getBatchCodecsCount());
+    assertFalse(open.hasCredit());
+    join(false);
+    ByteString batch = StoredBatches.of(records(1, 5, "a").getRecords().getRecordsList());
+    member.answer(ConsumeResponse.newBuilder().setRecords(ConsumeResponse.Records.newBuilder()
+        .setMessageId(1).setTopic("cars").setBatches(batch.concat(batch.substring(1)))).build());
+    assertEquals("a", consumer.poll(LONG).get(0).valueText());
+    assertTrue(consumer.poll(Duration.ZERO).isEmpty());
+    assertFalse(member.wasHalfClosed.get());
+    open = acceptResume();
+    assertEquals(0, open.getBatchCodecsCount());
+    assertEquals(6, open.getProcessed(0).getOffset());
+    join(true);
+    member.answer(records(1, 6, "b"));
+    assertEquals("b", consumer.poll(LONG).get(0).valueText());
   }
 
   @Test

@@ -3,11 +3,15 @@ package io.catamaran.client;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.catamaran.client.ModelBroker.Partition;
+import io.catamaran.v1.Compression;
 import io.catamaran.v1.ConsumeRequest;
 import io.catamaran.v1.ConsumeResponse;
 import io.catamaran.v1.StoredRecord;
+import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +38,7 @@ class MemberTest {
   }
 
   @Test
-  void returnsRecordsThatReplacedLostOnes() {
+  void returnsRecordsThatReplacedLostOnes() throws IOException {
     Member member = new Member(ConsumeRequest.Open.getDefaultInstance(), request -> {}, error -> {});
     int[][] offsetsAndEpochs = {{5, 1}, {5, 1}, {5, 2}};
     List<Integer> counts = new ArrayList<>();
@@ -45,6 +49,24 @@ class MemberTest {
       member.markProcessed();
     }
     assertEquals(List.of(1, 0, 1), counts);
+  }
+
+  @Test
+  void takesABoundedPartOfWhatIsPrefetched() throws IOException {
+    Member member = new Member(ConsumeRequest.Open.getDefaultInstance(), request -> {}, error -> {});
+    ConsumeResponse.Records.Builder many = ConsumeResponse.Records.newBuilder();
+    for (int partition = 0; partition < 3; partition++) {
+      many.clear().setPartition(partition).addAllRecords(Collections.nCopies(6_000, StoredRecord.getDefaultInstance()));
+      member.onResponse(ConsumeResponse.newBuilder().setRecords(many).build());
+    }
+    assertEquals(12_000, member.take(Integer.MAX_VALUE).size());
+    assertEquals(6_000, member.take(Integer.MAX_VALUE).size());
+
+    StoredRecord large = StoredRecord.newBuilder().setValue(ByteString.copyFrom(new byte[6 << 20])).build();
+    ByteString batch = ByteString.copyFrom(StoredBatches.of(List.of(large), StoredBatches.Form.SNAPPY_RAW, 0, 0));
+    many.clear().setPartition(3).setBatches(ByteString.copyFrom(Collections.nCopies(10, batch)));
+    member.onResponse(ConsumeResponse.newBuilder().setRecords(many).build());
+    assertEquals(3, member.take(Integer.MAX_VALUE).size());
   }
 
   /** A user, a member and a cluster, whose steps come in a random order. */
@@ -64,7 +86,8 @@ class MemberTest {
     History(int seed) {
       random = new Random(seed);
       broker = new ModelBroker(random, seed % 5 == 0);
-      member = new Member(ConsumeRequest.Open.getDefaultInstance(), request -> {
+      var settings = ConsumeRequest.Open.newBuilder().addBatchCodecs(Compression.COMPRESSION_NONE).build();
+      member = new Member(settings, request -> {
         assertTrue(isOpen, "sends without a stream");
         broker.requests.add(request);
       }, error -> {});
@@ -108,12 +131,19 @@ class MemberTest {
       } else if (dice < 97) {
         partition.logStart = Math.max(partition.logStart, partition.committed + random.nextInt(8));
       } else if (isOpen) {
-        boolean isFenced = random.nextInt(5) == 0;
-        isOpen = false;
-        broker.endStream(isFenced);
-        member.onEnd(new CatamaranException(isFenced ? "FENCED_MEMBER_EPOCH" : "SHUTTING_DOWN", ""));
+        endStream(random.nextInt(5) == 0);
       }
       checkCommit();
+    }
+
+    private void endStream(boolean isFenced) {
+      isOpen = false;
+      broker.endStream(isFenced);
+      member.onEnd(new CatamaranException(isFenced ? "FENCED_MEMBER_EPOCH" : "SHUTTING_DOWN", ""));
+      if (isFenced && random.nextBoolean()) { // as for an application that hangs
+        broker.partitions.forEach(partition -> partition.isHeld = false);
+        member.onLeft();
+      }
     }
 
     private void settle() {
@@ -147,7 +177,13 @@ class MemberTest {
 
     private void poll() {
       markProcessed();
-      inHand = member.take(1 + random.nextInt(12));
+      try {
+        inHand = member.take(1 + random.nextInt(12));
+      } catch (IOException e) {
+        inHand = new ConsumerRecords();
+        endStream(false);
+        return;
+      }
       for (ConsumerRecord record : inHand) {
         Long before = positions.put(
             List.of(record.partition(), (int) record.timestamp().toEpochMilli()), record.offset() + 1);

@@ -109,9 +109,19 @@ final class ModelBroker {
           .setCause(ConsumeResponse.Gap.Cause.CAUSE_DELETED).setResumesAt(partition.next);
     } else {
       response.getRecordsBuilder().setMessageId(++lastMessageId).setTopic("cars").setPartition(partition.index);
-      for (int count = 1 + random.nextInt(5); count > 0; count--) {
-        response.getRecordsBuilder()
-            .addRecords(StoredRecord.newBuilder().setOffset(partition.next++).setTimestampMs(partition.tenure));
+      ConsumeResponse.Records.Builder message = response.getRecordsBuilder();
+      boolean hasBatches = !isOld && open.getBatchCodecsCount() > 0 && random.nextBoolean();
+      for (int parts = 1 + random.nextInt(2); parts > 0; parts--) {
+        List<StoredRecord> records = new ArrayList<>();
+        for (int count = 1 + random.nextInt(3); count > 0; count--) {
+          records.add(StoredRecord.newBuilder().setOffset(partition.next++).setTimestampMs(partition.tenure).build());
+        }
+        if (hasBatches) {
+          ByteString batch = StoredBatches.of(records);
+          message.setBatches(message.getBatches().concat(random.nextInt(50) == 0 ? batch.substring(1) : batch));
+        } else {
+          message.addAllRecords(records);
+        }
       }
     }
     sent.add(new Sent(lastMessageId, partition));

@@ -1,88 +1,76 @@
 package io.catamaran.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.catamaran.client.ModelCluster.Append;
+import io.catamaran.client.ModelCluster.Peer;
+import io.catamaran.client.ModelCluster.Version;
 import io.catamaran.v1.ProduceResponse.PartitionResult;
 import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProduceSessionResume;
-import io.catamaran.v1.ProducerIdentity;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 
-/** A cluster as one producer sees it: the partitions of a topic, and one ProduceSession at a time. */
+/** The streams of one session to a {@link ModelCluster}, one at a time. */
 final class ModelSessions implements Streams<ProduceSessionRequest> {
-  static final int PARTITIONS = 3;
-  /** The start of a value that no partition accepts. */
-  static final String INVALID = "invalid";
-  /** The start of a value that is accepted at some times only, as with a timestamp near the topic's limit. */
-  static final String BORDERLINE = INVALID + " at times";
+  final List<String> dialed = new ArrayList<>(); // the address of each stream; null: any broker
+  final List<ProduceSessionRequest.Send> sends = new ArrayList<>(); // on all streams
 
-  /** A message with the sequence number that its stream gave it. */
-  private static final class Append {
-    final ProduceSessionRequest.Send send;
-    final ProducerIdentity producer;
-    final int sequence;
-
-    Append(ProduceSessionRequest.Send send, ProducerIdentity producer, int sequence) {
-      this.send = send;
-      this.producer = producer;
-      this.sequence = sequence;
-    }
-  }
-
-  final List<List<String>> logs = new ArrayList<>();
-  TopicSession session;
-
+  private final ModelCluster cluster;
   private final Random random;
-  private final boolean isOld; // of version 0.2
-  private final boolean leavesDoubts; // a stream can end before its messages have an outcome
-  // By partition and producer id: the epoch, and the offset of each sequence number.
-  private final Map<List<Long>, Integer> epochs = new HashMap<>();
-  private final Map<List<Long>, List<Integer>> offsets = new HashMap<>();
-  private final List<Append> late = new ArrayList<>(); // of streams that have ended
-  private long lastProducerId;
+  private final TopicSession session;
   private boolean isPausing;
 
   private ProduceSessionRequest.Open open; // null: no stream
-  private ProduceSessionResume.Builder resume; // null: `open` has no answer yet
-  private final int[] sequences = new int[PARTITIONS]; // for the next message
-  private final ArrayDeque<Append> unanswered = new ArrayDeque<>();
+  private String address; // null: any broker
+  private ProduceSessionResume.Builder resume; // null: the cluster hasn't answered `open`
+  private ModelCluster.Topic topic;
+  private long revision; // of the last layout on this stream
+  private long nextMessageId;
+  private final int[] sequences = new int[ModelCluster.PARTITIONS]; // for the next message
+  private final List<Append> unanswered = new ArrayList<>();
 
-  ModelSessions(Random random, boolean isOld, boolean leavesDoubts) {
-    this.random = random;
-    this.isOld = isOld;
-    this.leavesDoubts = leavesDoubts;
-    for (int i = 0; i < PARTITIONS; i++) logs.add(new ArrayList<>());
+  ModelSessions(ModelCluster cluster, TopicSession session) {
+    this.cluster = cluster;
+    this.random = cluster.random;
+    this.session = session;
+  }
+
+  boolean isOpen() {
+    return open != null;
   }
 
   // ---- what the cluster does ----
 
-  /** Ends a pause, or answers the next message. */
+  /** Ends a pause, or sends the next response. */
   void serve() {
     if (isPausing) {
       isPausing = false;
       session.onCanOpen();
     } else if (open != null && resume == null) {
-      answerOpen();
-    } else if (!unanswered.isEmpty()) {
-      answer(unanswered.removeFirst());
+      answerOpen(address == null ? Peer.LEADER : cluster.peerAt(address));
+    } else if (open != null && topic != cluster.topic()) {
+      endStream(false, "UNKNOWN_TOPIC");
+    } else if (open != null) {
+      answerOne();
     }
   }
 
   /** Ends the stream. If its broker isn't frozen, it names the messages that it might still store. */
   void endStream(boolean isFrozen, String reason) {
     if (open == null) return;
-    ProduceSessionResponse.Builder notice = ProduceSessionResponse.newBuilder().setMessageId(-2);
-    ProduceSessionResponse.End.Builder end = notice.getEndBuilder();
-    if (!isFrozen && !isOld && resume != null) {
-      unanswered.removeIf(append -> !leavesDoubts || random.nextBoolean());
-      for (Append append : unanswered) end.addMaybeStored(append.send.getMessageId());
+    if (!isFrozen && cluster.version != Version.V_0_2 && resume != null) {
+      ProduceSessionResponse.Builder notice = ProduceSessionResponse.newBuilder().setMessageId(-2);
+      notice.getEndBuilder().setUseAnotherBroker(reason.equals("SHUTTING_DOWN"));
+      unanswered.removeIf(append -> !cluster.leavesDoubts || random.nextBoolean());
+      for (Append append : unanswered) notice.getEndBuilder().addMaybeStored(append.send.getMessageId());
+      ProduceSessionRequest.Open ending = open;
       session.onResponse(notice.build());
+      if (open != ending) return; // the producer has canceled it
     }
     cancel();
     session.onEnd(new CatamaranException(reason, ""), false);
@@ -92,69 +80,72 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
     if (open != null && resume == null && open.hasResume()) endStream(true, "UNKNOWN_PRODUCER");
   }
 
-  /** One message of an earlier stream reaches its partition. Returns false if there is none. */
-  boolean appendLate() {
-    if (late.isEmpty()) return false;
-    append(late.remove(random.nextInt(late.size())));
-    return true;
+  private void answerOpen(Peer peer) {
+    if (peer == Peer.SILENCE) return;
+    if (peer == Peer.NOTHING || peer == Peer.OTHER_PROGRAM) {
+      endStream(true, peer == Peer.NOTHING ? "OUTCOME_UNKNOWN" : "PERMISSION_DENIED");
+      return;
+    }
+    topic = cluster.topic();
+    if (open.hasResume() && !open.getResume().getTopicId().equals(topic.id)) {
+      endStream(true, "VERSION_MISMATCH");
+      return;
+    }
+    ProduceSessionResume.Builder next = open.getResume().toBuilder().setTopicId(topic.id);
+    if (!open.hasResume()) next.setPartitionCount(topic.logs.size());
+    if (!open.hasResume()) next.getProducerBuilder().setProducerId(++cluster.lastProducerId);
+    for (int i = 0; i < sequences.length; i++) {
+      if (next.getNextSequencesCount() == i) next.addNextSequencesBuilder().setPartition(i);
+      sequences[i] = next.getNextSequences(i).getNextSequence();
+    }
+    nextMessageId = next.getNextMessageId();
+    revision = -1;
+    if (peer == Peer.LEADER) resume = next;
+    ProduceSessionResponse.Builder answer = response(-1).setResume(next)
+        .setAliveIntervalMs(cluster.version == Version.V_0_2 ? 0 : 1_000).setMessageBytesMax(cluster.messageBytesMax)
+        .setWindowBytes(cluster.windowBytes > 0 ? cluster.windowBytes : 200 + random.nextInt(2_000));
+    if (cluster.version == Version.CURRENT) {
+      int broker = address == null ? random.nextInt(ModelCluster.BROKERS) : ModelCluster.brokerAt(address);
+      answer.setClusterId(peer == Peer.OTHER_CLUSTER ? "theirs" : ModelCluster.ID)
+          .setBrokerId(peer == Peer.OTHER_BROKER ? broker + 1 : broker);
+    }
+    session.onResponse(answer.build());
   }
 
-  private void answerOpen() {
-    resume = open.getResume().toBuilder().setPartitionCount(PARTITIONS);
-    if (!open.hasResume()) resume.getProducerBuilder().setProducerId(++lastProducerId);
-    for (int i = 0; i < PARTITIONS; i++) {
-      if (resume.getNextSequencesCount() == i) resume.addNextSequencesBuilder().setPartition(i);
-      sequences[i] = resume.getNextSequences(i).getNextSequence();
+  private ProduceSessionResponse.Builder response(long messageId) {
+    ProduceSessionResponse.Builder response = ProduceSessionResponse.newBuilder().setMessageId(messageId);
+    if (cluster.version != Version.V_0_2) response.setPartitionCount(topic.logs.size());
+    if (cluster.version == Version.CURRENT && open.getReportLayout() && revision < cluster.revision) {
+      revision = cluster.revision;
+      response.setLayout(cluster.layout());
     }
-    session.onResponse(ProduceSessionResponse.newBuilder().setMessageId(-1).setResume(resume)
-        .setAliveIntervalMs(isOld ? 0 : 1_000).setMessageBytesMax(300).setWindowBytes(200 + random.nextInt(2_000))
-        .build());
+    return response;
+  }
+
+  /** Answers the first message of any partition, if the stream is unordered. Otherwise it shows that it runs. */
+  private void answerOne() {
+    boolean isUnordered = cluster.version == Version.CURRENT && open.getUnordered();
+    int partition = unanswered.isEmpty() ? -1
+        : unanswered.get(isUnordered ? random.nextInt(unanswered.size()) : 0).send.getPartition();
+    if (partition >= 0 && partition != cluster.stalledPartition) {
+      answer(unanswered.stream().filter(append -> append.send.getPartition() == partition).findFirst().get());
+    } else if (cluster.version != Version.V_0_2) {
+      session.onResponse(response(-2).setAlive(ProduceSessionResponse.Alive.getDefaultInstance()).build());
+    }
   }
 
   private void answer(Append append) {
-    PartitionResult result = append(append);
-    resume.setNextMessageId(append.send.getMessageId() + 1);
-    while (result.hasError() && isOld && !unanswered.isEmpty()) append(unanswered.removeFirst());
+    boolean isOld = cluster.version == Version.V_0_2;
+    unanswered.remove(append);
+    PartitionResult result = cluster.append(append);
+    resume.setNextMessageId(Math.max(resume.getNextMessageId(), append.send.getMessageId() + 1));
+    while (result.hasError() && isOld && !unanswered.isEmpty()) cluster.append(unanswered.remove(0));
     if (!result.hasError()) {
       resume.getNextSequencesBuilder(append.send.getPartition())
           .setNextSequence(append.sequence + append.send.getRecordsCount());
     }
-    session.onResponse(ProduceSessionResponse.newBuilder().setMessageId(append.send.getMessageId()).setResume(resume)
-        .addResults(result).build());
-    if (result.hasError() && !isOld) endStream(leavesDoubts && random.nextInt(4) == 0, "OUTCOME_UNKNOWN");
-  }
-
-  /** A real broker sends a producer's first batch alone. Here, the partition waits for sequence 0. */
-  private PartitionResult append(Append append) {
-    List<String> values = new ArrayList<>();
-    append.send.getRecordsList().forEach(record -> values.add(record.getValue().toStringUtf8()));
-    for (String value : values) {
-      if (value.startsWith(BORDERLINE) ? random.nextBoolean() : value.startsWith(INVALID)) {
-        return rejected("INVALID_TIMESTAMP");
-      }
-    }
-    List<Long> key = List.of((long) append.send.getPartition(), append.producer.getProducerId());
-    int epoch = append.producer.getProducerEpoch();
-    int known = epochs.getOrDefault(key, -1);
-    if (epoch < known) return rejected("PRODUCER_FENCED");
-    List<Integer> stored = epoch == known ? offsets.get(key) : new ArrayList<>();
-    if (append.sequence > stored.size()) return rejected("OUT_OF_ORDER_SEQUENCE");
-    if (append.sequence == stored.size()) {
-      List<String> log = logs.get(append.send.getPartition());
-      for (String value : values) {
-        stored.add(log.size());
-        log.add(value);
-      }
-      epochs.put(key, epoch);
-      offsets.put(key, stored);
-    }
-    PartitionResult.Builder result = PartitionResult.newBuilder();
-    result.getReceiptBuilder().setBaseOffset(stored.get(append.sequence));
-    return result.build();
-  }
-
-  private static PartitionResult rejected(String reason) {
-    return PartitionResult.newBuilder().setError(io.catamaran.v1.Error.newBuilder().setReason(reason)).build();
+    session.onResponse(response(append.send.getMessageId()).setResume(resume).addResults(result).build());
+    if (result.hasError() && !isOld) endStream(cluster.leavesDoubts && random.nextInt(4) == 0, "OUTCOME_UNKNOWN");
   }
 
   // ---- what the producer does ----
@@ -166,20 +157,40 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
 
   @Override
   public void open(ProduceSessionRequest first) {
+    assertTrue(canOpen());
     open = first.getOpen();
+    address = null;
+    dialed.add(null);
+  }
+
+  @Override
+  public String expectedClusterId() {
+    return "";
+  }
+
+  @Override
+  public void openAt(String at, ProduceSessionRequest first) {
+    assertTrue(canOpen());
+    assertEquals(ModelCluster.ID, first.getOpen().getClusterId());
+    open = first.getOpen();
+    address = at;
+    dialed.add(at);
   }
 
   @Override
   public void send(ProduceSessionRequest request) {
-    ProduceSessionRequest.Send send = request.getSend();
-    assertEquals(resume.getNextMessageId() + unanswered.size(), send.getMessageId());
-    unanswered.add(new Append(send, resume.getProducer(), sequences[send.getPartition()]));
+    assertNotNull(resume, "a record goes to an address that hasn't shown to be the leader");
+    ProduceSessionRequest.Send send = FakeBroker.asReceived(request).getSend();
+    assertEquals(nextMessageId++, send.getMessageId());
+    assertTrue(send.getPartition() < topic.logs.size() && send.getPartitionCount() <= topic.logs.size());
+    sends.add(send);
+    unanswered.add(new Append(topic, send, resume.getProducer(), sequences[send.getPartition()]));
     sequences[send.getPartition()] += send.getRecordsCount();
   }
 
   @Override
   public void cancel() {
-    late.addAll(unanswered);
+    cluster.late.addAll(unanswered);
     unanswered.clear();
     open = null;
     resume = null;

@@ -161,7 +161,7 @@ class ProcessorTest {
     }
 
     /** Takes a bunch as {@code poll} does, and compares what was sent by then, and the bunch's progress. */
-    private void assertNext(String requests, String progress) {
+    private void assertNext(String requests, String progress) throws Exception {
       member.markProcessed();
       Bunch bunch = new Bunch();
       assertEquals(progress, member.take(100, bunch).hasContent() ? describe(bunch.progress("g")) : "");
@@ -170,7 +170,7 @@ class ProcessorTest {
     }
 
     @Test
-    void haveTheEpochOfTheAssignmentBeforeTheirRecords() {
+    void haveTheEpochOfTheAssignmentBeforeTheirRecords() throws Exception {
       receive(assignment(1), records(1, 0, "a", 5, 6), records(2, 1, "b", 0), records(3, 0, "after a marker", 8),
           assignment(2), gap(4, 9, 20), records(5, 0, "c", 20), assignment(3));
       assertNext("", "m at 1, t-0 5..9, t-1 0..1");
@@ -179,7 +179,7 @@ class ProcessorTest {
     }
 
     @Test
-    void haveNoFirstOffsetAboveTheNextOne() {
+    void haveNoFirstOffsetAboveTheNextOne() throws Exception {
       receive(assignment(1), gap(1, 100, 90));
       Bunch bunch = new Bunch();
       member.take(100, bunch);
@@ -188,7 +188,7 @@ class ProcessorTest {
     }
 
     @Test
-    void haveABoundedSize() {
+    void haveABoundedSize() throws Exception {
       receive(assignment(1), records(1, 0, "x".repeat(1 << 19), 0, 1, 2));
       assertNext("", "m at 1, t-0 0..2");
       assertNext("commit 2", "m at 1, t-0 2..3");
@@ -197,7 +197,7 @@ class ProcessorTest {
     }
 
     @Test
-    void areNotCoveredByAResumeUntilTheyAreProcessed() {
+    void areNotCoveredByAResumeUntilTheyAreProcessed() throws Exception {
       receive(assignment(1), records(1, 0, "a", 5));
       assertNext("", "m at 1, t-0 5..6");
       member.onEnd(new CatamaranException("SHUTTING_DOWN", ""));

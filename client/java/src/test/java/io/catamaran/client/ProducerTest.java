@@ -18,9 +18,11 @@ import io.catamaran.v1.ProducerIdentity;
 import io.catamaran.v1.Receipt;
 import io.grpc.Status;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -320,6 +322,80 @@ class ProducerTest {
     assertInstanceOf(IllegalStateException.class, assertThrows(ExecutionException.class, closed::get).getCause());
     send("b");
     assertEquals(1, session.next().getSend().getMessageId());
+  }
+
+  @Test
+  void sendsEachFieldOfARecord() throws Exception {
+    producer.send(Record.of("cars", "", null).withTimestamp(Instant.EPOCH).withHeader("n", null));
+    io.catamaran.v1.Record.Builder expected = io.catamaran.v1.Record.newBuilder().setKey(ByteString.EMPTY);
+    expected.setTimestampMs(0).addHeadersBuilder().setKey("n");
+    assertEquals(List.of(expected.build()), accept(null).next().getSend().getRecordsList());
+    String longKey = "k".repeat(200);
+    assertEquals(longKey, Record.of("cars", longKey, "a").key().toStringUtf8());
+  }
+
+  @Test
+  void writesToALeaderAndNamesTheClusterAtEachAddressThatItHasLearned() throws Exception {
+    try (FakeBroker leader = new FakeBroker()) {
+      broker.others.add(leader.name);
+      ProduceSessionResponse.Builder opened = ProduceSessionResponse.newBuilder().setMessageId(-1).setResume(resume(0))
+          .setAliveIntervalMs(FakeBroker.NEVER_MS).setClusterId(FakeBroker.CLUSTER_ID);
+      opened.getLayoutBuilder().setBatchBytesMax(1_000)
+          .addLeadersBuilder().setBrokerId(2).setAddress(leader.name).addPartitions(0);
+      send("a");
+      var shared = FakeBroker.take(broker.sessions);
+      assertEquals("", shared.next().getOpen().getClusterId());
+      shared.answer(opened.setBrokerId(1).build());
+      shared.next();
+      var direct = FakeBroker.take(leader.sessions);
+      assertEquals(FakeBroker.CLUSTER_ID, direct.next().getOpen().getClusterId());
+      direct.answer(opened.setBrokerId(2).build());
+      shared.answer(stored(0, 0));
+      CompletableFuture<Delivery> result = send("b");
+      direct.next();
+
+      direct.breakConnection();
+      var detour = FakeBroker.take(broker.sessions);
+      assertEquals("", detour.next().getOpen().getClusterId());
+      detour.breakConnection();
+      detour = FakeBroker.take(leader.sessions); // as any broker
+      assertEquals(FakeBroker.CLUSTER_ID, detour.next().getOpen().getClusterId());
+      detour.answer(opened.build());
+      detour.next();
+      detour.answer(stored(0, 1));
+      assertEquals(1, result.get().offset());
+    }
+  }
+
+  @Test
+  void flushWaitsForRecordsThatAreSentOrGather() throws Exception {
+    send("a");
+    var session = accept(null);
+    session.next();
+    CompletableFuture<Delivery> gathering = send("b");
+    FutureTask<Boolean> flush = new FutureTask<>(() -> {
+      producer.flush();
+      return gathering.isDone();
+    });
+    Thread flusher = new Thread(flush);
+    flusher.start();
+    while (flusher.isAlive() && flusher.getState() != Thread.State.WAITING) Thread.yield();
+    session.answer(stored(0, 0));
+    session.next();
+    assertFalse(flush.isDone());
+    session.answer(stored(1, 1));
+    assertTrue(flush.get());
+  }
+
+  @Test
+  void aResultMakesRoomInAFullBuffer() throws Exception {
+    startWith(new ProducerOptions().bufferBytes(1));
+    send("a");
+    new Thread(() -> send("b")).start();
+    var session = accept(null);
+    session.next();
+    session.answer(stored(0, 0));
+    assertEquals("b", session.next().getSend().getRecords(0).getValue().toStringUtf8());
   }
 
   @Test
