@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"slices"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -24,14 +25,45 @@ type pending struct {
 	finished     bool
 }
 
-func newPending(record *Record) *pending {
-	p := &pending{
-		delivery: &Delivery{partition: -1, offset: -1}, key: record.Key, value: record.Value, headers: slices.Clone(record.Headers),
-		size: int64(len(record.Key) + len(record.Value) + recordOverheadBytes),
+// size returns what a record counts in the buffer and in a batch.
+func (r *Record) size() int64 {
+	size := int64(len(r.Key) + len(r.Value) + recordOverheadBytes)
+	for _, header := range r.Headers {
+		size += int64(len(header.Key) + len(header.Value) + recordOverheadBytes)
 	}
-	for _, header := range p.headers {
-		p.size += int64(len(header.Key) + len(header.Value) + recordOverheadBytes)
+	return size
+}
+
+// stock makes pending records. It reuses those of stored batches and allocates deliveries in groups, which saves the
+// garbage collector most of its work. A router owns it.
+type stock struct {
+	spare      []*pending // All zero.
+	deliveries []Delivery // Not used yet.
+}
+
+const deliveriesPerSlab = 32
+
+// spentBatches has stored batches, whose records are zero. The garbage collector frees those that stay unused.
+var spentBatches sync.Pool
+
+func (s *stock) newPending(record *Record) *pending {
+	if len(s.spare) == 0 {
+		if spent, ok := spentBatches.Get().(*batch); ok {
+			s.spare = spent.records
+		}
 	}
+	if len(s.deliveries) == 0 {
+		s.deliveries = make([]Delivery, deliveriesPerSlab)
+	}
+	var p *pending
+	if len(s.spare) > 0 {
+		p, s.spare = s.spare[0], s.spare[1:]
+	} else {
+		p = new(pending)
+	}
+	p.delivery, s.deliveries = &s.deliveries[0], s.deliveries[1:]
+	p.delivery.partition, p.delivery.offset = -1, -1
+	p.key, p.value, p.headers, p.size = record.Key, record.Value, slices.Clone(record.Headers), record.size()
 	if record.Partition != nil {
 		p.named, p.partition = true, *record.Partition
 	}
@@ -56,6 +88,7 @@ type batch struct {
 	partition int32
 	records   []*pending
 	size      int64
+	wireSize  int  // Of its records in a message.
 	inDoubt   bool // An earlier stream might have stored it, or still can. Then the partition's earlier ones are, too.
 
 	isSent    bool // On its session's current stream, and not confirmed as stored. The fields below belong to that stream.
@@ -69,10 +102,20 @@ func (b *batch) isBusy() bool { return b.isSent || b.inDoubt }
 func (b *batch) newest() int64 { return b.records[len(b.records)-1].number }
 
 func (b *batch) setRecords(records []*pending) {
-	b.records, b.size = records, 0
+	b.records, b.size, b.wireSize = records, 0, 0
 	for _, p := range records {
-		b.size += p.size
+		b.count(p)
 	}
+}
+
+func (b *batch) add(p *pending) {
+	b.records = append(b.records, p)
+	b.count(p)
+}
+
+func (b *batch) count(p *pending) {
+	b.size += p.size
+	b.wireSize += fieldSize(p.wireSize())
 }
 
 // The tags of protobuf's wire format, by the field numbers in producer_service.proto and records.proto.
@@ -92,10 +135,7 @@ const (
 
 // encode returns the batch as a ProduceSessionRequest, without the cost of a generated message for each record.
 func (b *batch) encode(partitionCount int32) *encoded {
-	size := numberSize(b.messageID) + numberSize(int64(b.partition)) + numberSize(int64(partitionCount))
-	for _, p := range b.records {
-		size += fieldSize(p.wireSize())
-	}
+	size := numberSize(b.messageID) + numberSize(int64(b.partition)) + b.wireSize + numberSize(int64(partitionCount))
 	buffer := wireBuffers.Get(fieldSize(size))
 	wire := appendNumber((*buffer)[:0], tagRequestSend, size)
 	wire = appendNumber(wire, tagSendMessageID, b.messageID)

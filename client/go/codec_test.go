@@ -43,7 +43,8 @@ func TestABatchIsEncodedLikeGeneratedMessages(t *testing.T) {
 		for _, r := range randomRecords(random) {
 			record := Record{Topic: "t", Key: r.Key, Value: r.Value, Headers: r.Headers}
 			record.Timestamp = []time.Time{{}, time.UnixMilli(0), time.UnixMilli(-1), r.Timestamp}[random.IntN(4)]
-			b.records, want.Records = append(b.records, newPending(&record)), append(want.Records, must(record.toProto()))
+			b.add(new(stock).newPending(&record))
+			want.Records = append(want.Records, must(record.toProto()))
 		}
 		var got v1.ProduceSessionRequest
 		if err := proto.Unmarshal(*b.encode(200).wire, &got); err != nil || !proto.Equal(got.GetSend(), want) {

@@ -32,6 +32,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"time"
 
 	_ "example.com/program/own"
 	catamaran "$MODULE"

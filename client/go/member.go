@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
@@ -23,7 +24,6 @@ const partialCommitInterval = time.Second
 type member struct {
 	options   *ConsumerOptions
 	transacts bool // Transactions commit its offsets, so its own commits can fail without harm.
-	now       func() time.Duration
 	sendable  signal
 	changed   signal // There might be something for Next or Commit.
 
@@ -38,6 +38,9 @@ type member struct {
 	leaving bool   // For Close.
 
 	decompressor *decompressor // Nil after a batch that couldn't be decoded: from then on, the brokers decode them.
+
+	partialTimer *time.Timer // Runs since the first record of a message was returned, or since the last commit for it.
+	isPartialDue atomic.Bool // It has fired.
 
 	presence    presence
 	steps       int  // Of PollIntervalMax, since the caller asked for records.
@@ -93,7 +96,7 @@ type step struct {
 
 func newMember(options *ConsumerOptions) *member {
 	return &member{
-		options: options, now: clock, sendable: newSignal(), changed: newSignal(), claims: claims{},
+		options: options, sendable: newSignal(), changed: newSignal(), claims: claims{},
 		paused: map[topicPartition]bool{}, decompressor: &decompressor{bytesMax: decompressedBytesMax},
 	}
 }
@@ -200,7 +203,7 @@ func (m *member) peekRecord(message *v1.ConsumeResponse_Records, c *claim) *Stor
 func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *StoredRecord {
 	stream := &m.stream
 	if stream.returned == 0 {
-		stream.uncommittedSince = m.now()
+		m.startPartialInterval()
 	}
 	record := &stream.decoded[0]
 	stream.decoded = stream.decoded[1:]
@@ -268,10 +271,19 @@ func (m *member) process() {
 		m.acknowledge(done)
 	}
 	m.inHand = m.inHand[:0]
-	if m.stream.returned > 0 && m.now()-m.stream.uncommittedSince >= partialCommitInterval {
-		m.stream.uncommittedSince = m.now()
+	if m.stream.returned > 0 && m.isPartialDue.Load() {
+		m.startPartialInterval()
 		m.commit()
 	}
+}
+
+// startPartialInterval uses a timer, so that no record costs a look at the clock.
+func (m *member) startPartialInterval() {
+	if m.partialTimer == nil {
+		m.partialTimer = time.AfterFunc(partialCommitInterval, func() { m.isPartialDue.Store(true) })
+	}
+	m.partialTimer.Reset(partialCommitInterval)
+	m.isPartialDue.Store(false)
 }
 
 // acknowledge does nothing unless the step completes a message.

@@ -8,7 +8,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -96,11 +95,6 @@ func newMemberWorld(t *testing.T, seed uint64) *memberWorld {
 	if w.steers = seed%4 < 2; w.steers {
 		w.member.options.Topics, w.member.options.OnAssigned, w.member.options.OnRevoked = []string{"t"}, w.tell(true), w.tell(false)
 	}
-	var now time.Duration
-	w.member.now = func() time.Duration {
-		now += time.Duration(w.random.IntN(400)) * time.Millisecond
-		return now
-	}
 	return w
 }
 
@@ -186,6 +180,7 @@ func (w *memberWorld) call(commit bool) {
 	if w.member.leaving {
 		return
 	}
+	w.member.isPartialDue.Store(w.random.IntN(5) == 0)
 	if r := w.inHand; r != nil {
 		w.check(r.Offset <= w.processed[r.Partition], "record %d-%d comes after a hole", r.Partition, r.Offset)
 		w.check(w.harsh || r.Offset == w.processed[r.Partition], "record %d-%d comes twice", r.Partition, r.Offset)

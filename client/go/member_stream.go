@@ -28,11 +28,10 @@ type memberStream struct {
 
 	assignment *v1.ConsumeResponse_Assignment // The last one.
 
-	queue            []arrival      // Not completely returned yet. The credit of the stream limits it.
-	returned         int            // Records of the first one.
-	uncommittedSince time.Duration  // When the first of them was returned, or the last commit for them was started.
-	decoded          []StoredRecord // Its next records: those of one batch. They are removed from the message.
-	discards         bool           // The stream is about to end, and its queue stays empty.
+	queue    []arrival      // Not completely returned yet. The credit of the stream limits it.
+	returned int            // Records of the first one.
+	decoded  []StoredRecord // Its next records: those of one batch. They are removed from the message.
+	discards bool           // The stream is about to end, and its queue stays empty.
 }
 
 // arrival is a message with records, a gap or a stopped partition. One without a message has the claims after an

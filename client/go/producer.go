@@ -121,14 +121,14 @@ func (p *Producer) Send(ctx context.Context, record Record) (*Delivery, error) {
 	if err := record.check(); err != nil {
 		return nil, err
 	}
-	sent := newPending(&record)
-	if err := p.buffer.take(ctx, p.ctx, sent.size); err != nil {
+	size := record.size()
+	if err := p.buffer.take(ctx, p.ctx, size); err != nil {
 		return nil, err
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed {
-		p.buffer.give(sent.size)
+		p.buffer.give(size)
 		return nil, ErrClosed
 	}
 	r := p.routers[record.Topic]
@@ -136,9 +136,7 @@ func (p *Producer) Send(ctx context.Context, record Record) (*Delivery, error) {
 		r = newRouter(p, record.Topic, p.start)
 		p.routers[record.Topic] = r
 	}
-	delivery := sent.delivery
-	r.add(sent)
-	return delivery, nil
+	return r.add(&record, clock()+min(p.options.DeliveryTimeout, forever/2)), nil
 }
 
 // start runs a session. Its caller is Send before Close, or another session, so Close waits for this one too.

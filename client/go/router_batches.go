@@ -25,6 +25,7 @@ type batching struct {
 	newestSettled int64            // The highest number of a record that is stored or might be, and has left its session.
 	refusedBytes  int64            // The smallest batch that the topic has refused for its size. 0: none.
 	expiration    *time.Timer
+	stock         stock
 
 	keyless      int32 // The partition for records without a key.
 	keylessBytes int64 // Bytes of records that it got since it was chosen.
@@ -37,15 +38,18 @@ type shape struct {
 	batchBytesMax   int64
 }
 
-func (r *router) add(p *pending) {
+// add accepts a record, which fails if it has no result at the deadline.
+func (r *router) add(record *Record, deadline time.Duration) *Delivery {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	p := r.stock.newPending(record)
 	r.count++
-	p.number, p.deadline = r.count, clock()+min(r.producer.options.DeliveryTimeout, forever/2)
+	p.number, p.deadline = r.count, deadline
 	if r.expiration == nil {
-		r.expireAfter(r.producer.options.DeliveryTimeout)
+		r.expireAfter(deadline - clock())
 	}
 	r.place(p, true)
+	return p.delivery
 }
 
 // place puts a record into a batch. Without `choose`, the record keeps its partition.
@@ -68,8 +72,7 @@ func (r *router) place(p *pending, choose bool) {
 		r.filling[p.partition] = b
 		r.enqueue(b)
 	}
-	b.records = append(b.records, p)
-	b.size += p.size
+	b.add(p)
 }
 
 func (r *router) choosePartition(p *pending) int32 {
@@ -204,20 +207,22 @@ func (r *router) finish(p *pending, e *Error) {
 	}
 }
 
-// succeed gives the records of a stored batch their results. baseOffset is -1 if the broker doesn't know it.
+// succeed gives the records of a stored batch their results, and gives the batch away. baseOffset is -1 if the broker doesn't
+// know it.
 func (r *router) succeed(b *batch, baseOffset int64) {
 	r.newestSettled = max(r.newestSettled, b.newest())
 	var freed int64
 	for i, p := range b.records {
-		if p.finished {
-			continue
+		if !p.finished {
+			p.delivery.partition = b.partition
+			if baseOffset >= 0 {
+				p.delivery.offset = baseOffset + int64(i)
+			}
+			p.delivery.complete()
+			freed += p.size
 		}
-		p.finished, p.delivery.partition = true, b.partition
-		if baseOffset >= 0 {
-			p.delivery.offset = baseOffset + int64(i)
-		}
-		p.delivery.complete()
-		freed += p.size
+		*p = pending{}
 	}
+	spentBatches.Put(b)
 	r.producer.buffer.give(freed)
 }

@@ -68,7 +68,6 @@ type sessionWorld struct {
 type modelRecord struct {
 	Record
 	delivery *Delivery
-	size     int64
 	copies   int
 	log      modelLog
 	storedBy int64 // The producer id.
@@ -224,11 +223,9 @@ func (w *sessionWorld) send() {
 func (w *sessionWorld) add(record Record) *Delivery {
 	number := int64(len(w.records))
 	record.Timestamp = time.UnixMilli(number)
-	p := newPending(&record)
-	w.records = append(w.records, &modelRecord{Record: record, delivery: p.delivery, size: p.size})
-	w.router.add(p)
-	p.deadline = modelDeadline(number)
-	return w.records[number].delivery
+	delivery := w.router.add(&record, modelDeadline(number))
+	w.records = append(w.records, &modelRecord{Record: record, delivery: delivery})
+	return delivery
 }
 
 // Later than any timer of the test fires.
@@ -431,7 +428,7 @@ func (w *sessionWorld) checkResults() {
 	var bytes int64
 	for number, r := range w.records {
 		d, storable := r.delivery, len(r.Value) > 1 && len(r.Value) < modelMessageBytesMax
-		bytes += r.size
+		bytes += r.size()
 		var e *Error
 		w.check(d.done.Load() != nil && r.copies <= 1, "record %d has no result, or %d copies", number, r.copies)
 		if !errors.As(d.err, &e) {

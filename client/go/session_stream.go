@@ -197,13 +197,13 @@ func (s *session) answered(answer *v1.ProduceSessionResponse) *Error {
 	stream.sentBytes -= b.size
 	stream.unanswered[b.partition]--
 	s.resume, s.lastError = answer.GetResume(), nil
-	r.succeed(b, result.GetReceipt().GetBaseOffset())
 	if stream.to.leaderAddress != "" {
 		s.leader.pause = 0
 	}
 	if r.held[b.partition] != nil && stream.unanswered[b.partition] == 0 {
 		r.reroute()
 	}
+	r.succeed(b, result.GetReceipt().GetBaseOffset())
 	return nil
 }
 

@@ -122,7 +122,16 @@ func (p *sectionParser) varlong() int64 {
 	return value
 }
 
+// varint is fastest for numbers of one or two bytes, which nearly all are.
 func (p *sectionParser) varint() int {
+	if rest := p.section[p.at:]; len(rest) >= 2 && rest[0]&rest[1] < 0x80 {
+		zigzag := int(rest[0])
+		if p.at++; zigzag >= 0x80 {
+			zigzag = zigzag&0x7f | int(rest[1])<<7
+			p.at++
+		}
+		return zigzag>>1 ^ -(zigzag & 1)
+	}
 	start := p.at
 	value := p.varlong()
 	if p.at-start > binary.MaxVarintLen32 || value < math.MinInt32 || value > math.MaxInt32 {
