@@ -105,7 +105,10 @@ export interface ProducerOptions extends ConnectionOptions {
   acks?: 'all' | 'leader';
   /** How the brokers compress the records. Default: none. */
   compression?: 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd';
-  /** How long a batch waits for more records while others are on their way. Default: 5. */
+  /**
+   * How long a batch waits for more records while others are on their way. It waits longer while five batches of its
+   * partition have no answer. Default: 5.
+   */
   lingerMs?: number;
   /** The size at which a batch is full. Default: the topic's limit, at most 4 MiB; 256 KiB with brokers before 0.5. */
   batchBytes?: number;

@@ -14,6 +14,8 @@ export const UNPLACED = -1;
 const BATCH_BYTES = 256 << 10; // if neither the user nor a broker names a limit
 const BATCH_WEIGHT_MAX = 4 << 20;
 const OPEN_BATCH_MS_MAX = 1_000; // the records of a batch time out together
+// A broker stores so many batches of a partition at a time. A further one would only wait there, so it keeps filling.
+const STORED_AT_ONCE_MAX = 5;
 
 /** @typedef {{ batchBytes: number | undefined, lingerMs: number, deliveryTimeoutMs: number }} Limits */
 
@@ -97,10 +99,12 @@ export class Backlog {
   /**
    * When the lane's first batch has waited long enough for more records.
    * @param {Lane<E>} lane
+   * @param {number} unanswered how many messages of its partition are on their way
    */
-  dueAt({ batches }) {
+  dueAt({ batches }, unanswered) {
     const [{ isSealed, createdAt }] = batches;
-    return isSealed || batches.length > 1 || createdAt <= this.#flushedAt ? createdAt : createdAt + this.#lingerMs;
+    if (isSealed || batches.length > 1 || createdAt <= this.#flushedAt) return createdAt;
+    return unanswered < STORED_AT_ONCE_MAX ? createdAt + this.#lingerMs : Infinity;
   }
 
   /**

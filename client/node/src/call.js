@@ -9,6 +9,7 @@ import { CatamaranError, ConnectionError, textOf } from './errors.js';
 import { decode, decodeStatus } from './wire.js';
 
 const PREFIX_BYTES = 5; // before each message: whether it's compressed, and its length
+const COPY_BYTES_MAX = 16 << 10; // a copy of so few bytes costs less than a write for each part
 const RESOURCE_EXHAUSTED = 8;
 const UNIMPLEMENTED = 12;
 // Only a proxy answers these with UNIMPLEMENTED, so another address can help.
@@ -57,10 +58,11 @@ export class Call {
   write(parts) {
     const stream = this.#stream;
     if (!stream?.writable) return; // the call is about to end
+    const length = parts.reduce((sum, part) => sum + part.length, 0);
     const prefix = Buffer.alloc(PREFIX_BYTES);
-    prefix.writeUInt32BE(parts.reduce((sum, part) => sum + part.length, 0), 1);
+    prefix.writeUInt32BE(length, 1);
     stream.cork();
-    for (const part of [prefix, ...parts]) stream.write(part);
+    for (const part of length > COPY_BYTES_MAX ? [prefix, ...parts] : [Buffer.concat([prefix, ...parts])]) stream.write(part);
     stream.uncork();
   }
 

@@ -107,7 +107,8 @@ export class Router {
       const route = this.#routeOf(partition);
       route.isNeeded = (this.#layout.get(partition) ?? route).isNeeded = true;
       if (!this.#canSend(lane, route)) continue;
-      const dueAt = Math.max(idle.has(route) ? now : this.#backlog.dueAt(lane), lane.rest?.until ?? now);
+      const filledAt = idle.has(route) ? now : this.#backlog.dueAt(lane, route.session.unanswered(partition));
+      const dueAt = Math.max(filledAt, lane.rest?.until ?? now);
       if (dueAt > now) {
         nextAt = Math.min(nextAt, dueAt);
         continue;

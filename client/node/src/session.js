@@ -103,6 +103,11 @@ export class Session {
     return this.#loads.has(partition) || this.#retries.some(matches) || this.#waiting.some(matches);
   }
 
+  /** @param {number} partition */
+  unanswered(partition) {
+    return this.#loads.get(partition)?.messages ?? 0;
+  }
+
   /** @param {Batch<E>} batch a new one */
   hasRoomFor(batch) {
     if (this.#waiting.length > 0 || !this.#canSend(batch)) return false;

@@ -34,7 +34,9 @@ describe('a producer', { timeout: 120_000 }, () => {
   it('knows the partitions that brokers choose for keys', () => {
     const hashes = ['21', 'Käse', 'foobar', 'abc', ''].map(hashOfKey);
     assert.deepEqual(hashes.map((hash) => Number(hash) % 7), [3, 2, 0, 4, 2]);
-    for (const key of ['€'.repeat(1_365), '€'.repeat(1_366)]) assert.equal(hashOfKey(key), hashOfKey(new TextEncoder().encode(key)));
+    for (const key of ['€'.repeat(1_365), '€'.repeat(1_366)]) {
+      assert.equal(hashOfKey(key), hashOfKey(new TextEncoder().encode(key)));
+    }
   });
 
   it('pipelines, and sends again after a resume with all 64 bits of its id', async (test) => {

@@ -236,6 +236,16 @@ it('moves a partition only after its messages in doubt have made a detour, and t
   assert.deepEqual([cluster.topic.logs[0], client.streams.size], [client.records, 1]);
 });
 
+it('fails no record in doubt for the error of a stranger that has taken a trusted address', () => {
+  const { cluster, client } = started();
+  const inDoubt = client.add({ partition: 0 });
+  client.run(0);
+  client.strangers.set('one:1', 'refusing');
+  cluster.end([...client.streams.values()][1], 1, new CatamaranError('OUTCOME_UNKNOWN', ''));
+  client.run();
+  assert.deepEqual([outcomes([inDoubt]), cluster.topic.logs[0]], [[0], client.records]);
+});
+
 it('follows a leader to its new address, and a partition to its new leader', () => {
   const { cluster, client } = started();
   for (const [address, change] of /** @type {const} */ ([
@@ -296,6 +306,17 @@ it('waits for more records only while others are on their way, and not after a f
   client.router.flush(client.now);
   client.send();
   assert.equal(second.via, ANY);
+});
+
+it('keeps filling a batch while five of its partition have no answer', () => {
+  const { client } = started({ writeToLeaders: false });
+  for (let i = 0; i < 7; i++) {
+    client.add({ partition: 0 });
+    client.run(0);
+  }
+  assert.deepEqual(client.records.slice(1).map(({ via }) => via), [...Array(5).fill(ANY), undefined, undefined]);
+  client.run();
+  assert.deepEqual(outcomes(client.records), Array(8).fill(0));
 });
 
 it('chooses among the partitions that the topic has now, also after a time without streams', () => {
