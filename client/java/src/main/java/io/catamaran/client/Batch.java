@@ -1,7 +1,5 @@
 package io.catamaran.client;
 
-import com.google.protobuf.UnknownFieldSet;
-import com.google.protobuf.UnsafeByteOperations;
 import io.catamaran.v1.ProduceSessionRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,6 +12,7 @@ final class Batch {
   final Lane lane;
   final int partitionCount; // when the partition was chosen
   final List<PendingRecord> records = new ArrayList<>();
+  private EncodedRecords encoded = new EncodedRecords(); // the same records
   int bytes;
   long takenAt; // by its session, as System.nanoTime()
   long messageId = NOT_SENT; // on the current stream
@@ -28,26 +27,42 @@ final class Batch {
   void add(PendingRecord record) {
     records.add(record);
     bytes += record.bytes;
+    encoded.add(record.record);
+    record.record = null;
   }
 
-  Batch slice(int from, int to) {
-    Batch part = new Batch(lane, partitionCount);
-    part.takenAt = takenAt;
-    records.subList(from, to).forEach(part::add);
-    return part;
+  /** Empties the batch. Returns its records, which can be added to a batch again. */
+  List<PendingRecord> unpack() {
+    List<PendingRecord> unpacked = new ArrayList<>(records);
+    List<io.catamaran.v1.Record> protos = encoded.decode();
+    for (int i = 0; i < unpacked.size(); i++) {
+      PendingRecord pending = unpacked.get(i);
+      pending.record = Record.from(pending.topic, pending.partition, protos.get(i));
+    }
+    clear();
+    return unpacked;
   }
 
-  /**
-   * Its message. The records are encoded already, and protobuf copies an unknown field as it is. So they take that
-   * way into {@code Send.records}, without a generated message for each one.
-   */
+  private void clear() {
+    records.clear();
+    encoded = new EncodedRecords();
+    bytes = 0;
+  }
+
+  /** Moves the second half of its records into a new batch. */
+  Batch split() {
+    Batch second = new Batch(lane, partitionCount);
+    second.takenAt = takenAt;
+    List<PendingRecord> all = unpack();
+    all.subList(0, all.size() / 2).forEach(this::add);
+    all.subList(all.size() / 2, all.size()).forEach(second::add);
+    isInDoubt = false; // it was only that after a rejection by a broker of version 0.2, which has stored none of it
+    return second;
+  }
+
   ProduceSessionRequest toRequest() {
-    UnknownFieldSet.Field.Builder encoded = UnknownFieldSet.Field.newBuilder();
-    for (PendingRecord record : records) encoded.addLengthDelimited(UnsafeByteOperations.unsafeWrap(record.wire));
-    return ProduceSessionRequest.newBuilder().setSend(ProduceSessionRequest.Send.newBuilder()
-        .setMessageId(messageId).setPartition(lane.partition).setPartitionCount(partitionCount)
-        .setUnknownFields(UnknownFieldSet.newBuilder()
-            .addField(ProduceSessionRequest.Send.RECORDS_FIELD_NUMBER, encoded.build()).build())).build();
+    return encoded.toRequest(ProduceSessionRequest.Send.newBuilder()
+        .setMessageId(messageId).setPartition(lane.partition).setPartitionCount(partitionCount).build());
   }
 
   boolean mightBeStored() {
@@ -75,8 +90,12 @@ final class Batch {
     int count = 0;
     for (; count < records.size() && records.get(count).isExpired(now); count++) {
       if (!records.get(count).isFinished()) records.get(count).fail(error.get());
-      if (!mightBeStored()) bytes -= records.get(count).bytes;
     }
-    if (!mightBeStored()) records.subList(0, count).clear();
+    if (count == 0 || mightBeStored()) return;
+    if (count == records.size()) {
+      clear();
+    } else {
+      unpack().stream().skip(count).forEach(this::add);
+    }
   }
 }

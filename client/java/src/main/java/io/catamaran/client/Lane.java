@@ -108,7 +108,9 @@ final class Lane {
     for (Batch batch : waiting) records.addAll(batch.records);
   }
 
-  void clearWaiting() {
+  /** Takes the waiting records out of their batches, and adds them to the list. */
+  void unpackWaiting(List<PendingRecord> records) {
+    for (Batch batch : waiting) records.addAll(batch.unpack());
     waiting.clear();
     seal();
   }

@@ -10,8 +10,9 @@ final class PendingRecord {
   // What a record needs beyond that, about: in memory, or for a message of its own.
   private static final int BUFFER_OVERHEAD_BYTES = 32;
 
-  final Record record;
-  final byte[] wire; // as a catamaran.v1.Record
+  final String topic;
+  final int partition; // as in Record
+  Record record; // null while a batch has its bytes
   final int bytes; // in a batch
   final long deadline; // as System.nanoTime()
   final CompletableFuture<Delivery> result = new CompletableFuture<>();
@@ -21,9 +22,10 @@ final class PendingRecord {
 
   /** {@code release} gets {@link #bufferBytes} once, with the result. */
   PendingRecord(Record record, long deadline, IntConsumer release) {
+    this.topic = record.topic();
+    this.partition = record.partition();
     this.record = record;
-    this.wire = record.toWire();
-    this.bytes = wire.length + BATCH_OVERHEAD_BYTES * (1 + record.headerCount());
+    this.bytes = record.encodedBytes() + BATCH_OVERHEAD_BYTES * (1 + record.headerCount());
     this.deadline = deadline;
     this.release = release;
   }

@@ -110,8 +110,8 @@ public final class Producer implements AutoCloseable {
     String topic = null;
     TopicRouter router = null;
     for (PendingRecord record : buffer.take()) {
-      if (!record.record.topic().equals(topic)) {
-        topic = record.record.topic();
+      if (!record.topic.equals(topic)) {
+        topic = record.topic;
         router = routers.computeIfAbsent(topic, this::newRouter);
         changed.add(router);
       }

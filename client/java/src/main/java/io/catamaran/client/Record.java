@@ -7,7 +7,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.Objects;
 
 /** A record to store. Immutable: each {@code with} method returns a changed copy. */
@@ -37,6 +36,12 @@ public final class Record {
   public static Record of(String topic, byte[] key, byte[] value) {
     return new Record(Objects.requireNonNull(topic, "topic"), CHOSEN_BY_KEY, encode(key, value),
         key == null ? NO_KEY : key.length, io.catamaran.v1.Record.getDefaultInstance());
+  }
+
+  static Record from(String topic, int partition, io.catamaran.v1.Record proto) {
+    byte[] key = proto.hasKey() ? proto.getKey().toByteArray() : null;
+    return new Record(topic, partition, encode(key, proto.hasValue() ? proto.getValue().toByteArray() : null),
+        key == null ? NO_KEY : key.length, proto.toBuilder().clearKey().clearValue().build());
   }
 
   private static byte[] encode(byte[] key, byte[] value) {
@@ -101,12 +106,14 @@ public final class Record {
     return rest.getHeadersCount();
   }
 
-  /** As an encoded catamaran.v1.Record. The caller must not change the array. */
-  byte[] toWire() {
-    if (rest.getSerializedSize() == 0) return keyAndValue;
-    byte[] wire = Arrays.copyOf(keyAndValue, keyAndValue.length + rest.getSerializedSize());
-    rest.toByteString().copyTo(wire, keyAndValue.length);
-    return wire;
+  /** Its size as a catamaran.v1.Record. */
+  int encodedBytes() {
+    return keyAndValue.length + rest.getSerializedSize();
+  }
+
+  void encodeTo(CodedOutputStream out) throws IOException {
+    out.writeRawBytes(keyAndValue);
+    if (rest.getSerializedSize() > 0) rest.writeTo(out);
   }
 
   io.catamaran.v1.Record proto() {

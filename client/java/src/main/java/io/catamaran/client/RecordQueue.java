@@ -128,10 +128,9 @@ final class RecordQueue {
 
   /** Takes all waiting records out of their batches, so that they get their partitions again. */
   void unplaceAll() {
-    List<PendingRecord> records = new ArrayList<>();
-    collect(records);
+    List<PendingRecord> records = new ArrayList<>(unplaced);
+    for (Lane lane : turns) lane.unpackWaiting(records);
     records.sort(Comparator.comparingLong(record -> record.number));
-    turns.forEach(Lane::clearWaiting);
     forgetKeyless();
     unplaced.clear();
     unplaced.addAll(records);

@@ -201,7 +201,6 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
 
   /** The broker has rejected this batch permanently. It's the first of its partition in {@code unsent}. */
   private void refuse(Batch batch, CatamaranException error) {
-    int count = batch.records.size();
     boolean isLost = LOSES_THE_SESSION.contains(error.reason());
     if (isLost || batch.isFixed || batch.isInDoubt && !isAboutContent(error)) {
       restart(isLost ? null : withHigherEpoch());
@@ -209,10 +208,10 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
       return;
     }
     unsent.remove(batch);
-    if (count > 1 && IS_ABOUT_A_RECORD.contains(error.reason())) {
+    if (batch.records.size() > 1 && IS_ABOUT_A_RECORD.contains(error.reason())) {
       batch.lane.noteSplit();
-      unsent.addFirst(batch.slice(count / 2, count));
-      unsent.addFirst(batch.slice(0, count / 2));
+      unsent.addFirst(batch.split());
+      unsent.addFirst(batch);
     } else {
       batch.lane.release();
       batch.fail(error);

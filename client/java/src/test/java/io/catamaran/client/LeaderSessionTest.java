@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.catamaran.client.ModelCluster.Peer;
 import io.catamaran.client.ModelCluster.Version;
 import io.catamaran.v1.ProduceSessionRequest;
@@ -138,6 +139,20 @@ class LeaderSessionTest {
     settle();
     store(0);
     assertEquals(0, leader(1).sends.get(0).getPartition());
+  }
+
+  @Test
+  void recordsThatWereNeverSentGetTheirPartitionsInARecreatedTopic() {
+    store(0);
+    String key = "foobar";
+    cluster.stalledPartition = Partitioner.partitionOf(ByteString.copyFromUtf8(key), ModelCluster.PARTITIONS);
+    send(cluster.stalledPartition);
+    CompletableFuture<Delivery> gathering = add(Record.of("cars", key, "b"));
+    router.pump();
+    cluster.recreateTopic(3);
+    cluster.stalledPartition = -1;
+    settle();
+    assertEquals(Partitioner.partitionOf(ByteString.copyFromUtf8(key), 3), gathering.getNow(null).partition());
   }
 
   @Test

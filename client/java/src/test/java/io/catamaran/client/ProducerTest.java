@@ -329,6 +329,7 @@ class ProducerTest {
     producer.send(Record.of("cars", "", null).withTimestamp(Instant.EPOCH).withHeader("n", null));
     io.catamaran.v1.Record.Builder expected = io.catamaran.v1.Record.newBuilder().setKey(ByteString.EMPTY);
     expected.setTimestampMs(0).addHeadersBuilder().setKey("n");
+    assertEquals(expected.build(), Record.from("cars", 0, expected.build()).proto());
     assertEquals(List.of(expected.build()), accept(null).next().getSend().getRecordsList());
     String longKey = "k".repeat(200);
     assertEquals(longKey, Record.of("cars", longKey, "a").key().toStringUtf8());

@@ -48,6 +48,7 @@ class TopicRouterTest {
     private final String invalid; // the start of such a value
     private final List<PendingRecord> records = new ArrayList<>();
     private final List<PendingRecord> failedEarly = new ArrayList<>();
+    private final Map<PendingRecord, String> values = new HashMap<>();
     private long bufferBytes;
     private long now;
 
@@ -139,6 +140,7 @@ class TopicRouterTest {
       });
       bufferBytes += pending.bufferBytes();
       records.add(pending);
+      values.put(pending, value);
       router.add(pending);
     }
 
@@ -165,8 +167,8 @@ class TopicRouterTest {
       }
     }
 
-    private static String valueOf(PendingRecord record) {
-      return record.record.proto().getValue().toStringUtf8();
+    private String valueOf(PendingRecord record) {
+      return values.get(record);
     }
 
     private static CatamaranException errorOf(PendingRecord record) {
