@@ -1,89 +1,81 @@
-"""Writes or reads records with our library or with confluent-kafka, and prints the time. speed.py starts it."""
+"""Writes or reads records with our library or with kafka-python, and prints the time. speed.py starts it.
 
+Both clients have their default settings, with acks=all and without duplicates.
+"""
+
+import collections
 import importlib
 import json
 import sys
 import time
 import uuid
+from collections.abc import Callable
 from typing import Any
 
 WAIT_SECONDS_MAX = 60.0  # for a record
-KAFKA_MESSAGES_PER_CALL = 1_000
+# Of records whose results aren't checked yet. kafka-python has no limit of its own. Ours is about as large.
+UNCHECKED_BYTES_MAX = 32 << 20
+RECORD_OVERHEAD_BYTES = 64
+
+
+def write(producer: Any, check: Callable[[Any], object], topic: str, records: int, size: int) -> float:
+    """`check` waits for the future of a record, and raises its error."""
+    value = b"x" * size
+    unchecked: collections.deque[Any] = collections.deque()
+    unchecked_max = UNCHECKED_BYTES_MAX // (size + RECORD_OVERHEAD_BYTES)
+    start = time.perf_counter()
+    for _ in range(records):
+        unchecked.append(producer.send(topic, value))
+        if len(unchecked) > unchecked_max:
+            check(unchecked.popleft())
+    producer.flush()
+    for future in unchecked:
+        check(future)
+    seconds = time.perf_counter() - start
+    producer.close()
+    return seconds
 
 
 def write_catamaran(catamaran: Any, address: str, topic: str, records: int, size: int) -> float:
-    value = b"x" * size
-    with catamaran.Producer(address) as producer:
-        start = time.perf_counter()
-        futures = [producer.send(topic, value) for _ in range(records)]
-        producer.flush()
-        for future in futures:
-            future.result()
-        return time.perf_counter() - start
+    return write(catamaran.Producer(address), lambda future: future.result(), topic, records, size)
 
 
 def write_kafka(kafka: Any, address: str, topic: str, records: int, size: int) -> float:
-    value = b"x" * size
-    producer = kafka.Producer({"bootstrap.servers": address, "acks": "all", "enable.idempotence": True})
-    stored = 0
+    producer = kafka.KafkaProducer(bootstrap_servers=address, acks="all", enable_idempotence=True)
+    return write(producer, lambda future: future.get(), topic, records, size)
 
-    def on_delivery(error: object, _message: object) -> None:
-        nonlocal stored
-        if error is not None:
-            sys.exit(f"A record failed: {error}")
-        stored += 1
 
-    start = time.perf_counter()
-    for _ in range(records):
-        while True:
-            try:
-                producer.produce(topic, value, on_delivery=on_delivery)
-                break
-            except BufferError:
-                producer.poll(1)
-        producer.poll(0)
-    producer.flush()
-    if stored != records:
-        sys.exit(f"Only {stored} records were stored.")
-    return time.perf_counter() - start
+def read(consumer: Any, poll: Callable[[], Any], records: int, size: int) -> float:
+    """`poll` returns the next records, or none after WAIT_SECONDS_MAX."""
+    start, total, left = 0.0, 0, records
+    while left > 0:
+        found = poll()
+        if not found:
+            sys.exit("The topic has too few records.")
+        start = start or time.perf_counter()
+        for record in found[:left]:
+            total += len(record.value)
+        left -= len(found)
+    seconds = time.perf_counter() - start
+    consumer.close()
+    if total != records * size:
+        sys.exit(f"The values have {total} bytes instead of {records * size}.")
+    return seconds
 
 
 def read_catamaran(catamaran: Any, address: str, topic: str, records: int, size: int) -> float:
-    with catamaran.Consumer(address, topic, group=f"bench-{uuid.uuid4()}") as consumer:
-        start, total = 0.0, 0
-        for _ in range(records):
-            record = consumer.poll(WAIT_SECONDS_MAX)
-            if record is None:
-                sys.exit("The topic has too few records.")
-            start = start or time.perf_counter()
-            total += len(record.value)
-        return seconds_since(start, total, records * size)
+    consumer = catamaran.Consumer(address, topic, group=f"bench-{uuid.uuid4()}")
+    return read(consumer, lambda: (record,) if (record := consumer.poll(WAIT_SECONDS_MAX)) else (), records, size)
 
 
 def read_kafka(kafka: Any, address: str, topic: str, records: int, size: int) -> float:
     group = f"bench-{uuid.uuid4()}"
-    consumer = kafka.Consumer({"bootstrap.servers": address, "group.id": group, "auto.offset.reset": "earliest"})
-    consumer.subscribe([topic])
-    start, total, left = 0.0, 0, records
-    while left:
-        messages = consumer.consume(min(left, KAFKA_MESSAGES_PER_CALL) if start else 1, WAIT_SECONDS_MAX)
-        if not messages:
-            sys.exit("The topic has too few records.")
-        start = start or time.perf_counter()
-        for message in messages:
-            if message.error():
-                sys.exit(f"Reading failed: {message.error()}")
-            total += len(message.value())
-        left -= len(messages)
-    seconds = seconds_since(start, total, records * size)
-    consumer.close()
-    return seconds
+    consumer = kafka.KafkaConsumer(topic, bootstrap_servers=address, group_id=group, auto_offset_reset="earliest")
 
+    def poll() -> list[Any]:
+        return [record for some in consumer.poll(WAIT_SECONDS_MAX * 1000).values() for record in some]
 
-def seconds_since(start: float, total_bytes: int, expected_bytes: int) -> float:
-    if total_bytes != expected_bytes:
-        sys.exit(f"The values have {total_bytes} bytes instead of {expected_bytes}.")
-    return time.perf_counter() - start
+    return read(consumer, poll, records, size)
 
 
 RUNS = {
@@ -98,8 +90,7 @@ def main(arguments: list[str]) -> None:
     if len(arguments) != 6 or (arguments[0], arguments[1]) not in RUNS:
         sys.exit("Usage: bench.py catamaran|kafka write|read ADDRESS TOPIC RECORDS BYTES")
     client, task, address, topic, records, size = arguments
-    library = importlib.import_module("confluent_kafka" if client == "kafka" else "catamaran")
-    seconds = RUNS[client, task](library, address, topic, int(records), int(size))
+    seconds = RUNS[client, task](importlib.import_module(client), address, topic, int(records), int(size))
     print(json.dumps({"records": int(records), "seconds": round(seconds, 4)}))
 
 
