@@ -8,6 +8,8 @@ import { Consumer, Producer } from '../../../../client/node/index.js';
 const KAFKA_PARTITION_BYTES = 256 << 10;
 const KAFKA_SEND_BYTES_MAX = 4 << 20;
 const KAFKA_SENDS = 2;
+// Its consumer has one fetch in flight for each broker, by default of 1 MiB for each partition.
+const KAFKA_FETCH = { maxBytesPerPartition: 4 << 20, maxBytes: 32 << 20 };
 
 const [client, action, address, topic, ...numbers] = process.argv.slice(2);
 const [count, bytes] = numbers.map(Number);
@@ -83,7 +85,7 @@ const programs = {
 
   async 'kafka read'() {
     const take = stopwatch();
-    const consumer = connectKafka().consumer({ groupId: group });
+    const consumer = connectKafka().consumer({ groupId: group, ...KAFKA_FETCH });
     await consumer.connect();
     await consumer.subscribe({ topic, fromBeginning: true });
     const elapsed = await new Promise((resolve, reject) => {
