@@ -113,7 +113,8 @@ func (o *ConsumerOptions) prepare() (*connections, error) {
 		return nil, invalid("prefetch", "PrefetchRecords or PrefetchBytes isn't valid. Use 0 to 1,000,000 records, and 0 to 64 MiB.")
 	}
 	if o.PollIntervalMax != 0 && (o.PollIntervalMax < pollIntervalMin || o.PollIntervalMax > pollIntervalLimit) {
-		return nil, invalid("poll_interval_max", fmt.Sprintf("%v isn't a valid PollIntervalMax. Use 1 s to 24 h, or 0 for no limit.", o.PollIntervalMax))
+		return nil, invalid("poll_interval_max",
+			fmt.Sprintf("%v isn't a valid PollIntervalMax. Use 1 s to 24 h, or 0 for no limit.", o.PollIntervalMax))
 	}
 	o.Topics = slices.Clone(o.Topics)
 	if o.OnGap == nil {

@@ -73,7 +73,8 @@ func (d *decompressor) decompress(codec uint16, section []byte) (_ []byte, err e
 		return d.readAll(d.lz4, len(section))
 	case codecZstd:
 		if d.zstd == nil {
-			if d.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(uint64(d.bytesMax))); err != nil {
+			d.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(uint64(d.bytesMax)))
+			if err != nil {
 				return nil, err
 			}
 		}

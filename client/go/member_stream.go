@@ -311,5 +311,6 @@ func (m *member) ended(e *Error) streamEnd {
 		m.failure = e
 	}
 	left := m.isLeaving() && (m.token == nil || stream.halfClose && e == errEnded)
-	return streamEnd{joined: stream.joined, leaving: m.isLeaving(), over: final || left, isAbsence: m.presence != present && m.failure == nil}
+	isAbsence := m.presence != present && m.failure == nil
+	return streamEnd{joined: stream.joined, leaving: m.isLeaving(), over: final || left, isAbsence: isAbsence}
 }

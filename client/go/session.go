@@ -60,7 +60,7 @@ func (s *session) run(ctx context.Context, c *connections) {
 			failure = route.borrowing(address, func() *Error { return s.exchange(ctx, route) })
 		}
 		atOnce := s.ended(failure, clock())
-		if address != "" && failure.Reason == ReasonOutcomeUnknown {
+		if address != "" && failure.Reason == ReasonOutcomeUnknown && failure != errEnded {
 			anyBroker.avoid(address)
 		}
 		if atOnce || !route.failed(ctx, failure) {
