@@ -70,10 +70,12 @@ class Stream:
             fail(self.context, *response)
 
 
-def fail(context: grpc.ServicerContext, code: grpc.StatusCode, reason: str | None, **metadata: str) -> None:
+def fail(
+    context: grpc.ServicerContext, code: grpc.StatusCode, reason: str | None, text: str = "", **metadata: str
+) -> None:
     if reason is not None:
         info = _proto.ErrorInfo(reason=reason, domain="catamaran", metadata=metadata)
-        status = _proto.Status(code=code.value[0], message=f"It is {reason}.")
+        status = _proto.Status(code=code.value[0], message=text or f"It is {reason}.")
         status.details.add(type_url="type.googleapis.com/google.rpc.ErrorInfo", value=info.SerializeToString())
         context.set_trailing_metadata((("grpc-status-details-bin", status.SerializeToString()),))
     context.abort(code, reason or "the connection broke")
@@ -82,7 +84,8 @@ def fail(context: grpc.ServicerContext, code: grpc.StatusCode, reason: str | Non
 class MockBroker:
     """`next_stream` returns the streams in the order in which clients open them. `on_call` answers other calls.
 
-    `addresses` are those that it reports for the cluster, and `topics` exist.
+    `addresses` are those that it reports for the cluster, and `topics` exist. It refuses calls that name another
+    cluster than `cluster_id`, if it has one. `named` has the cluster that each call has named.
     """
 
     codes = grpc.StatusCode
@@ -91,6 +94,8 @@ class MockBroker:
         self.closed = threading.Event()
         self.addresses: list[str] = []
         self.topics: list[str] = []
+        self.cluster_id = ""
+        self.named: list[object] = []
         self.on_call: Callable[[str, Any, grpc.ServicerContext], Any] = lambda *_: None
         self._opened: list[Stream] = []
         self._streams: queue.SimpleQueue[Stream] = queue.SimpleQueue()
@@ -126,14 +131,22 @@ class MockBroker:
         for stream in self._opened:
             stream.end()
 
+    def _check_cluster(self, context: grpc.ServicerContext) -> None:
+        named = dict(context.invocation_metadata()).get("catamaran-cluster-id")
+        self.named.append(named)
+        if self.cluster_id and named not in (None, self.cluster_id):
+            fail(context, grpc.StatusCode.UNAVAILABLE, "LEADER_UNKNOWN", "This is a broker of another cluster.")
+
     def _answer(self, name: str, request: Any, context: grpc.ServicerContext) -> Any:
+        self._check_cluster(context)
         if name != "ClusterService/GetMetadata":
             return self.on_call(name, request, context)
         brokers = [_proto.Broker(address=address) for address in self.addresses]
         topics = [_proto.Topic(name=topic) for topic in request.topics if topic in self.topics]
-        return _proto.GetMetadataResponse(brokers=brokers, topics=topics)
+        return _proto.GetMetadataResponse(cluster_id=self.cluster_id, brokers=brokers, topics=topics)
 
     def _serve(self, requests: Iterator[Any], context: grpc.ServicerContext) -> Iterator[Any]:
+        self._check_cluster(context)
         stream = Stream(requests, context)
         self._opened.append(stream)
         self.on_stream(stream)

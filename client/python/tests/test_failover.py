@@ -184,6 +184,34 @@ class FailoverTest(unittest.TestCase):
             acknowledge(stream, stream.receive(), 4)
             self.assertEqual(4, future.result(WAIT_SECONDS).offset)
 
+    def test_a_learned_address_of_another_cluster_is_like_one_that_is_down(self) -> None:
+        self.first.cluster_id, self.second.cluster_id = "ours", "theirs"
+        with Producer(self.first.address) as producer:
+            future = producer.send("cars", b"x")
+            stream = self.first.next_stream()
+            self.assertTrue(self.learned.wait(WAIT_SECONDS))
+            with mock.patch("catamaran._brokers.SHUN_SECONDS", math.inf):
+                stream.end(code=grpc.StatusCode.DEADLINE_EXCEEDED)
+                stream = self.first.next_stream()
+            open_session(stream)
+            acknowledge(stream, stream.receive(), 4)
+            self.assertEqual(4, future.result(WAIT_SECONDS).offset)
+        self.assertEqual(({None}, {"ours"}), (set(self.first.named), set(self.second.named)))
+
+    def test_calls_name_the_cluster_that_the_given_address_has_now(self) -> None:
+        brokers = Brokers(self.first.address, (), None, "test")
+        self.addCleanup(brokers.close)
+        self.second.on_call = lambda *_: _proto.GetTopicResponse()
+        for cluster_id in ("old", "recreated"):
+            self.first.cluster_id = self.second.cluster_id = cluster_id
+            self.learned.clear()
+            brokers._learn_at = 0
+            brokers.learn()
+            self.assertTrue(self.learned.wait(WAIT_SECONDS))
+            connection, request = brokers.connect(self.second.address), _proto.GetTopicRequest()
+            brokers.start(connection, "TopicService/GetTopic", request, _proto.GetTopicResponse, WAIT_SECONDS).result()
+        self.assertEqual(({None}, ["old", "recreated"]), (set(self.first.named), self.second.named))
+
     def hang(self, *_: object) -> None:
         self.first.closed.wait()
 

@@ -89,13 +89,14 @@ class ProducerTest(unittest.TestCase):
                 future = producer.send(topic, b"first")
                 shared[topic] = self.broker.next_stream()
                 settings = greet(shared[topic], broker_id=1)
-                self.assertEqual((True, True, ""), (settings.unordered, settings.report_layout, settings.cluster_id))
+                self.assertEqual((True, True), (settings.unordered, settings.report_layout))
                 acknowledge(shared[topic], shared[topic].receive(), 0)
                 future.result(WAIT_SECONDS)
             self.assertEqual(3, len(producer._threads()))
 
             direct = leader.next_stream()
-            self.assertEqual("ours", greet(direct, broker_id=2).cluster_id)
+            greet(direct, broker_id=2)
+            self.assertEqual(({None}, ["ours"]), (set(self.broker.named), leader.named))
             route = producer._senders["cars"].router.routes()[1]
             with producer._lock:
                 changed = producer._senders["cars"]._runners[route].changed

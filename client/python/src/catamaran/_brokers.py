@@ -58,6 +58,7 @@ _BUSY_REASONS = {"OVERLOADED", "QUOTA_EXCEEDED"}
 class Connection(NamedTuple):
     address: str
     channel: grpc.Channel
+    metadata: tuple[tuple[str, str], ...]  # of each call
 
 
 class Failure(NamedTuple):
@@ -130,12 +131,17 @@ def _is_about_the_request(error: CatamaranError) -> bool:
     return error.reason == "LOGIN_EXPIRED" or is_final(error)
 
 
+def _is_from_another_cluster(error: CatamaranError) -> bool:
+    """Only the text tells this refusal from a partition without a leader. Both lead to the next address."""
+    return error.reason == "LEADER_UNKNOWN" and "another cluster" in error.message
+
+
 class Brokers:
     """One channel to each broker. Calls go to the current broker, unless they name an address. Thread-safe.
 
     The given addresses are the start. The brokers report those of the others, which might not be reachable from here.
     After a failure, the address that failed longest ago is next. A given one follows a reported one that was
-    unreachable.
+    unreachable. A call to a reported address names the cluster, so that a broker of another one refuses it.
     """
 
     def __init__(
@@ -155,33 +161,31 @@ class Brokers:
         self._lock = threading.Lock()
         self._channels: dict[str, grpc.Channel] = {}
         self._current = self._given[0]
-        self.cluster_id = ""  # of the brokers that have reported the other addresses
+        self._cluster_id = ""  # of the brokers that have reported the other addresses
         self.is_closed = False
         self.fork = ForkCheck()
 
     def count(self) -> int:
         return len(self._given) + len(self._learned)
 
-    def is_given(self, address: str) -> bool:
-        return address in self._given
-
-    def connect(self, address: str | None = None) -> Connection:
-        """To this address, by default to the current broker. It doesn't wait."""
+    def connect(self, address: str | None = None, cluster_id: str = "") -> Connection:
+        """To an address that a broker of this cluster has named, by default to the current broker. It doesn't wait."""
         self.fork.check()
         self.learn()
-        return self._connect(address)
+        return self._connect(address, cluster_id)
 
-    def _connect(self, address: str | None = None) -> Connection:
+    def _connect(self, address: str | None = None, cluster_id: str = "") -> Connection:
         with self._lock:
             if self.is_closed:
                 raise RuntimeError("the client is closed")
             if self._credentials is not None and self._credentials.reload():
                 self._channels.clear()  # gRPC closes each one after its last call
-            address = address or self._current
+            address, cluster_id = address or self._current, cluster_id or self._cluster_id
             if address not in self._channels:
                 open_channel = grpc.insecure_channel if self._credentials is None else self._credentials.open
                 self._channels[address] = open_channel(address, self._options)
-            return Connection(address, self._channels[address])
+            expected = (("catamaran-cluster-id", cluster_id),) if cluster_id and address not in self._given else ()
+            return Connection(address, self._channels[address], self._metadata + expected)
 
     def learn(self) -> None:
         """Asks for the addresses of all brokers if it's time to, without waiting. Owners of long streams call this."""
@@ -209,7 +213,7 @@ class Brokers:
         with self._lock:
             self._learn_at = time.monotonic() + LEARN_SECONDS
             self._unreached.clear()
-            self.cluster_id = metadata.cluster_id
+            self._cluster_id = metadata.cluster_id or self._cluster_id
             learned = {broker.address for broker in metadata.brokers if broker.address} - set(self._given)
             if learned != set(self._learned):
                 self._learned = random.sample(sorted(learned), len(learned))
@@ -241,7 +245,7 @@ class Brokers:
                 if self._channels.get(address) is connection.channel:
                     del self._channels[address]  # a new channel connects at once, whatever gRPC's own backoff is
             if not (error and _is_about_the_request(error)):
-                self._leave(address, is_silent, is_unreached=error is None)
+                self._leave(address, is_silent, is_unreached=error is None or _is_from_another_cluster(error))
         return error, text
 
     def is_unreachable(self) -> bool:
@@ -360,12 +364,12 @@ class Brokers:
             request_serializer=type(request).SerializeToString,
             response_deserializer=response.FromString,
         )
-        return call.future(request, timeout=timeout, metadata=self._metadata)
+        return call.future(request, timeout=timeout, metadata=connection.metadata)
 
     def stream(self, connection: Connection, method: str, requests: Iterator[bytes]) -> Call:
         open_call: grpc.StreamStreamMultiCallable[bytes, bytes]
         open_call = connection.channel.stream_stream(f"/catamaran.v1.{method}")
-        return open_call(requests, metadata=self._metadata)
+        return open_call(requests, metadata=connection.metadata)
 
 
 class Call(Protocol):

@@ -128,13 +128,9 @@ class Sender:
     def _run_stream(self, runner: _Runner, settings: Open, address: str | None) -> float:
         """At `address`, or at any broker. Returns the pause before the next stream."""
         route = runner.route
-
-        def requests(chosen: str) -> Iterator[bytes]:
-            if address is not None or not self._brokers.is_given(chosen):
-                settings.cluster_id = self.router.cluster_id or self._brokers.cluster_id
-            return self._requests(runner, settings, runner.ended)
-
-        end = runner.streams.run_at(address, requests, partial(self._on_response, runner))
+        requests = self._requests(runner, settings, runner.ended)
+        cluster_id = "" if address is None else self.router.cluster_id
+        end = runner.streams.run(requests, partial(self._on_response, runner), address, cluster_id)
         logger.info("A session for %s at %s ended: %s", self._settings.topic, address or "any broker", end.cause)
         is_unreachable = self._brokers.is_unreachable()
 

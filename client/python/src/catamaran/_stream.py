@@ -70,20 +70,23 @@ class Streams:
         self._call: Call | None = None
         self._is_reading = False  # else the client is busy, for example with the callbacks of a user
 
-    def run(self, requests: Iterator[bytes], on_response: Callable[[bytes], None]) -> End:
-        """Opens a stream and reads it to its end. `requests` must not end before that, except to half-close it."""
-        return self.run_at(None, lambda _: requests, on_response)
-
-    def run_at(
-        self, address: str | None, requests: Callable[[str], Iterator[bytes]], on_response: Callable[[bytes], None]
+    def run(
+        self,
+        requests: Iterator[bytes],
+        on_response: Callable[[bytes], None],
+        address: str | None = None,
+        cluster_id: str = "",
     ) -> End:
-        """As `run`, at this address, or with None at the current broker. `requests` gets the stream's address."""
+        """Opens a stream and reads it to its end. `requests` must not end before that, except to half-close it.
+
+        `address` and `cluster_id` are as in `Brokers.connect`.
+        """
         started = time.monotonic()
         error, cause = None, ""
         self.silence.begin()
         try:
-            connection = self._brokers.connect(address)
-            call = self._call = self._brokers.stream(connection, self._method, requests(connection.address))
+            connection = self._brokers.connect(address, cluster_id)
+            call = self._call = self._brokers.stream(connection, self._method, requests)
         except (RuntimeError, ValueError):
             if self._brokers.is_closed:
                 return End(None, "the client is closed", 0)
