@@ -255,8 +255,9 @@ export class Brokers {
     return this.#connection;
   }
 
-  /** @param {Address} address */
-  #connectTo(address) {
+  /** @param {Address} named if the user has given it too, its calls name no cluster */
+  #connectTo(named) {
+    const address = this.#given.find(({ text }) => text === named.text) ?? named;
     for (const [key, { isRetired }] of this.#named) if (isRetired) this.#named.delete(key);
     const key = `${address.clusterId} ${address.text}`;
     const connection = this.#named.get(key) ?? new Connection(address, this.#security, this.#clientId);

@@ -47,6 +47,8 @@ export class Connection {
     const headers = {
       ':authority': this.#security?.serverName || this.address.text,
       'catamaran-client-id': this.#clientId,
+      // A learned address might lead to another cluster. Its broker then refuses the call with a retriable error.
+      ...(this.address.clusterId && { 'catamaran-cluster-id': this.address.clusterId }),
       ...await login(this.#security ?? {}),
     };
     return { session, headers };

@@ -20,7 +20,7 @@ const STABLE_MS = 1_000; // the end of a stream that has lasted so long isn't a 
  * @typedef {object} Owner
  * @property {() => boolean} isWanted whether a stream should be opened
  * @property {() => Address | undefined} [address] of the stream that begins now. Default: the current broker
- * @property {(address: Address) => object} open returns the first request of a stream
+ * @property {() => object} open returns the first request of a stream
  * @property {(response: Responses[M]) => boolean} onResponse returns whether it's more than a sign of life
  * @property {(failure: Failure | undefined, isLoginHopeless: boolean) => void} onEnd
  * @property {() => number} aliveIntervalMs what the broker has promised on this stream; 0: nothing
@@ -66,7 +66,7 @@ export class Link {
     this.#silentMs = this.#openMs = 0;
     this.#hasResponse = this.#hasProgress = this.#isHungUp = false;
     const call = this.#brokers.start(this.#method, {
-      onStart: () => call.write(encode(this.#method, this.#owner.open(call.connection.address))),
+      onStart: () => call.write(encode(this.#method, this.#owner.open())),
       onBytes: () => { this.#silentMs = 0; },
       onResponse: (response) => this.#onResponse(response),
       onEnd: (failure) => this.#onEnd(call, failure),

@@ -118,7 +118,7 @@ export class Sender {
     return new Link(brokers, METHOD, {
       isWanted: () => this.#router.routes.has(route) && route.wantsStream(performance.now()),
       address: () => route.begin(performance.now()),
-      open: ({ clusterId }) => ({ open: { ...settings, topic, resume: route.session.resume, cluster_id: clusterId } }),
+      open: () => ({ open: { ...settings, topic, resume: route.session.resume } }),
       onResponse: (response) => {
         this.#sendSoon();
         this.#router.onResponse(route, response);

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { describe, it } from 'node:test';
 import { Admin, CatamaranError } from '../index.js';
+import { parseAddress } from '../src/address.js';
 import { Backoff, Brokers } from '../src/brokers.js';
 import { ConnectionError } from '../src/errors.js';
 import { Link, TICK_MS } from '../src/link.js';
@@ -25,7 +26,7 @@ function startLink(test, address, aliveIntervalMs = 1_000) {
   let onResponse = () => {};
   const link = new Link(brokers, 'GroupService/Consume', {
     isWanted: () => true,
-    open: ({ clusterId }) => ({ open: { group: clusterId } }),
+    open: () => ({ open: {} }),
     onResponse({ alive }) {
       onResponse();
       return !alive;
@@ -76,14 +77,63 @@ describe('a stream', { timeout: 120_000 }, () => {
     assert.equal(outwait(), 30);
   });
 
-  it('moves to a broker that the first one has reported, and knows which cluster must be there', async (test) => {
+  it('moves to a broker that the first one has reported', async (test) => {
     const [first, second] = [await FakeBroker.start(test), await FakeBroker.start(test)];
     first.addresses = [first.address, '', second.address];
     const { brokers, hear } = startLink(test, first.address);
     await hear(await first.accept(), { alive: {} });
     while (brokers.round === 1) await brokers.askMetadata([]);
     first.kill();
-    assert.equal((await (await second.accept()).read()).open.group, 'ours');
+    assert.ok((await (await second.accept()).read()).open);
+  });
+});
+
+describe('the id of the cluster', { timeout: 120_000 }, () => {
+  /** Returns a link with a stream to the given broker, which has reported the other one. */
+  async function start(test) {
+    const [given, learned] = [await FakeBroker.start(test), await FakeBroker.start(test)];
+    given.addresses = [given.address, learned.address];
+    const link = startLink(test, given.address);
+    const stream = await given.accept();
+    await link.hear(stream, { alive: {} });
+    while (link.brokers.round === 1) await link.brokers.askMetadata([]);
+    return { ...link, given, learned, stream };
+  }
+
+  it('keeps a call and a stream away from another cluster at a learned address', async (test) => {
+    const { brokers, given, learned, stream } = await start(test);
+    learned.clusterId = 'other';
+    const listed = brokers.call('TopicService/ListTopics', {}, 60_000);
+    (await given.accept()).answer(refusal('SHUTTING_DOWN'));
+    (await given.accept()).answer(null, {});
+    await listed;
+    stream.fail('SHUTTING_DOWN');
+    await given.accept();
+    assert.deepEqual([learned.expected, new Set(given.expected)], [['ours', 'ours'], new Set([undefined])]);
+  });
+
+  it('is learned again from a new cluster at the given address', async (test) => {
+    const { brokers, hear, given, learned, stream } = await start(test);
+    given.clusterId = learned.clusterId = 'new';
+    given.addresses.push(given.address.replace('127.0.0.1', 'localhost'));
+    test.mock.method(Math, 'random', () => 0); // keeps the reported order
+    stream.fail('SHUTTING_DOWN');
+    const second = await given.accept();
+    await hear(second, { alive: {} });
+    while (brokers.round === 2) await brokers.askMetadata([]);
+    second.fail('SHUTTING_DOWN');
+    await learned.accept();
+    assert.deepEqual(learned.expected, ['ours', 'new']);
+  });
+
+  it("isn't sent to a leader whose address the user has given", async (test) => {
+    const broker = await FakeBroker.start(test);
+    const brokers = new Brokers(broker.address, {});
+    test.after(() => brokers.close());
+    brokers.start('ProducerService/ProduceSession', { onStart() {}, onResponse() {}, onEnd() {} },
+      { address: parseAddress(broker.address, 'ours') });
+    await broker.accept();
+    assert.deepEqual(broker.expected, [undefined]);
   });
 });
 

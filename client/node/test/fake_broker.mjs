@@ -35,6 +35,9 @@ export class FakeBroker {
   address = '';
   /** @type {string[]} what it reports as the cluster's brokers */
   addresses = [];
+  clusterId = 'ours';
+  /** @type {(string | undefined)[]} the cluster that each call has expected */
+  expected = [];
   #server = new grpc.Server();
   #arrivals = new EventEmitter();
   /** Waits for the next call. */
@@ -45,14 +48,22 @@ export class FakeBroker {
     const broker = new FakeBroker();
     const server = broker.#server;
     const arrive = (call) => broker.#arrivals.emit('call', call);
-    const stream = (call) => arrive({
+    /** Refuses the calls that expect another cluster. */
+    const checked = (serve) => (call, answer) => {
+      const [id] = call.metadata.get('catamaran-cluster-id');
+      broker.expected.push(id);
+      if (id === undefined || id === broker.clusterId) serve(call, answer);
+      else if (answer) answer(refusal('LEADER_UNKNOWN'));
+      else call.emit('error', refusal('LEADER_UNKNOWN'));
+    };
+    const stream = checked((call) => arrive({
       read: reader(call, 'data'),
       write: (...responses) => responses.forEach((response) => call.write(response)),
       fail: (reason, values) => call.emit('error', refusal(reason, values)),
       end: () => call.end(),
       halfClosed: new Promise((resolve) => { call.on('end', resolve); }),
-    });
-    const unary = ({ request }, answer) => arrive({ request, answer });
+    }));
+    const unary = checked(({ request }, answer) => arrive({ request, answer }));
     server.addService(services['catamaran.v1.ProducerService'], { ProduceSession: stream, Produce: unary });
     server.addService(services['catamaran.v1.GroupService'], { Consume: stream });
     server.addService(services['catamaran.v1.QueueService'], { Receive: stream, RedriveQueue: unary });
@@ -61,7 +72,8 @@ export class FakeBroker {
       Transact: unary, GetWriter: unary, ListTransactions: unary, DescribeTransaction: unary, AbortTransaction: unary,
     });
     server.addService(services['catamaran.v1.ClusterService'], {
-      GetMetadata: (_, answer) => answer(null, { cluster_id: 'ours', brokers: broker.addresses.map((address) => ({ address })) }),
+      GetMetadata: checked((_, answer) => answer(null,
+        { cluster_id: broker.clusterId, brokers: broker.addresses.map((address) => ({ address })) })),
     });
     const port = await promisify(server.bindAsync).call(server, '127.0.0.1:0', grpc.ServerCredentials.createInsecure());
     broker.address = `127.0.0.1:${port}`;

@@ -60,8 +60,8 @@ describe('a producer', { timeout: 120_000 }, () => {
     let place = producer.send('t', {});
     const shared = await broker.acceptProducer({}, { cluster_id: 'ours', broker_id: 1, layout });
     const direct = await leader.acceptProducer({ producer: { producer_id: '7' } }, { cluster_id: 'ours', broker_id: 2 });
-    assert.deepEqual([shared.open, direct.open].map((open) => [open.unordered, open.report_layout, open.cluster_id]),
-      [[true, true, undefined], [true, true, 'ours']]);
+    assert.deepEqual([shared.open, direct.open].map((open) => [open.unordered, open.report_layout]), [[true, true], [true, true]]);
+    assert.deepEqual([broker.expected[0], leader.expected], [undefined, ['ours']]);
     const atLeader = direct.read();
     for (let message; (message = await Promise.race([shared.read(), atLeader.then(() => undefined)]));) {
       shared.store(message, 0);
