@@ -5,11 +5,13 @@ import pickle
 import subprocess
 import sys
 import unittest
+from collections.abc import Callable
 from unittest import mock
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
 
 from catamaran import CatamaranError, OutcomeUnknownError, Producer, RecordMetadata, UnknownTopicError, _proto, _session
+from catamaran._stream import start_thread
 
 
 def open_session(stream: Stream) -> _proto.ProduceSessionRequest.Open:
@@ -110,6 +112,23 @@ class ProducerTest(unittest.TestCase):
             acknowledge(detour, request, 1)
             self.assertEqual(1, future.result(WAIT_SECONDS).offset)
             self.assertIsNone(detour.receive(), "the detour ends")
+
+    def test_ctrl_c_at_the_start_of_a_thread_gives_a_session_no_second_one(self) -> None:
+        orphans = []
+
+        def start_and_interrupt(name: str, target: Callable[[], None]) -> None:
+            orphans.append(start_thread(name, target))
+            raise KeyboardInterrupt
+
+        with Producer(self.broker.address, delivery_timeout=WAIT_SECONDS) as producer:
+            with mock.patch("catamaran._sender.start_thread", start_and_interrupt):
+                self.assertRaises(KeyboardInterrupt, producer.send, "cars", b"x")
+            self.assertRaises(TimeoutError, producer.flush, 0)
+            stream = self.broker.next_stream()
+            open_session(stream)
+            acknowledge(stream, stream.receive(), 0)
+            orphans[0].join(WAIT_SECONDS / 4)
+            self.assertFalse(orphans[0].is_alive())
 
     def test_errors_have_the_reason(self) -> None:
         with Producer(self.broker.address) as producer:

@@ -411,6 +411,42 @@ class RouterTest(unittest.TestCase):
             self.one.write(3)
         self.assertEqual(EAGER_MESSAGES_MAX, len(self.one.streams[self.first].inbox))
 
+    def test_records_without_a_key_avoid_a_stalled_partition(self) -> None:
+        self.cluster.batch_bytes_max = 1 << 20
+        self.cluster.elect(0, 1)
+        self.one.stalled.add(0)
+        for _ in range(8 * EAGER_MESSAGES_MAX):
+            self.one.send()
+            self.one.settle()
+        self.assertEqual(EAGER_MESSAGES_MAX, len(self.one.router.pending()))
+
+    def test_records_without_a_key_avoid_a_partition_that_waits_to_move(self) -> None:
+        self.one.stalled.add(0)
+        self.one.send(partition=0)
+        self.one.settle()
+        self.one.router._keyless = 3
+        self.one.send()
+        self.one.cut(self.first)
+        for _ in range(8):
+            self.one.send()
+            self.one.settle()
+        self.assertEqual(2, len(self.one.router.pending()))
+
+    def test_a_message_in_doubt_lets_no_later_one_exceed_the_limit_of_a_request(self) -> None:
+        self.one.stalled.add(0)
+        doubtful = self.one.send(partition=0)
+        self.one.settle()
+        self.one.streams[self.first].end("LEADER_UNKNOWN", in_doubt=1)
+        self.one.settle()
+        assert self.first.session.opened is not None
+        self.first.session.opened.message_bytes_max = 100
+        large, small = self.one.send(b"k" * 100, partition=0), self.one.send(partition=0)
+        self.one.settle()
+        self.one.stalled.clear()
+        self.one.settle()
+        results = [self.one.results[sent.future] for sent in (doubtful, large, small)]
+        self.assertEqual([None, "REQUEST_TOO_LARGE", None], [getattr(result, "reason", None) for result in results])
+
     def test_a_partition_that_has_ended_a_stream_lets_the_others_go_first(self) -> None:
         self.one.stalled.add(0)
         refused = self.one.send(partition=0)

@@ -40,6 +40,9 @@ class Lane:
         """Whether no record depends on the sequences of the session."""
         return not (self.sent or self.retries or self.has_doubt())
 
+    def is_stalled(self) -> bool:
+        return self.error is not None or len(self.sent) >= EAGER_MESSAGES_MAX
+
     def due_at(self, linger: float) -> float | None:
         """When the next batch can be sent. None: there is none, or it waits for an answer."""
         if self.waiting:

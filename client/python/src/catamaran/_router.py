@@ -75,9 +75,17 @@ class Router:
         batch = self._homes.get(partition, self.shared).session.batch_with_room(partition, size, self._batch_bytes)
         if batch is None:
             if is_free and key is None:
-                partition = self._keyless = (self._keyless + 1) % self._partition_count
+                partition = self._keyless = self._next_keyless()
             batch = self._find_batch(now, partition, size)
         batch.add(pieces, future, origin)
+
+    def _next_keyless(self) -> int:
+        """The next partition that isn't stalled, if there is one: a stalled one would collect all records."""
+        for step in range(1, self._partition_count + 1):
+            partition = (self._keyless + step) % self._partition_count
+            if not self._homes.get(partition, self.shared).session.is_stalled(partition):
+                return partition
+        return (self._keyless + 1) % self._partition_count
 
     def _find_batch(self, now: float, partition: int | None, size: int) -> Batch:
         home, leader = self._homes.get(partition, self.shared), self._leaders.get(partition)

@@ -115,6 +115,8 @@ class Sender:
         route = runner.route
         while True:
             with self._lock:
+                if runner.thread is not threading.current_thread():  # Ctrl-C has interrupted its start
+                    return
                 settings = None if self._closed else self.router.begin(route, time.monotonic())
                 if settings is None:
                     runner.thread = None

@@ -99,6 +99,11 @@ class Session:
     def has_records(self) -> bool:
         return bool(self._lanes)
 
+    def is_stalled(self, partition: int) -> bool:
+        """Whether a new record of this partition would have to wait for earlier ones."""
+        lane = self._lanes.get(partition)
+        return lane is not None and (partition in self._leaving or lane.is_stalled())
+
     def pending(self) -> list[DeliveryFuture]:
         futures = [future for future, _ in self._results]
         for batch in chain.from_iterable(self._lanes.values()):
@@ -111,6 +116,8 @@ class Session:
         """Moves a partition with its records. False if it's too early: then it sends no new message until `keep`."""
         lane = self._lanes.get(partition)
         if lane is not None and not lane.can_move():
+            if partition not in self._leaving:
+                lane.seal()  # so that records without a key go elsewhere
             self._leaving.add(partition)
             return False
         if lane is not None:
@@ -177,7 +184,7 @@ class Session:
         was_rejected = lane.error is not None and lane.error.outcome == REJECTED
         if is_late and was_rejected and not batch.in_doubt and not lane.sent:
             self._fail_first(lane, self._timeout_error(lane))
-        elif not bytes_max or not batch.is_larger_than(bytes_max) or lane.has_doubt():
+        elif not bytes_max or not batch.is_larger_than(bytes_max) or batch.in_doubt:
             return True
         elif len(batch.futures) > 1:
             lane.waiting.extendleft(reversed(lane.waiting.popleft().halves()))
@@ -336,7 +343,7 @@ class Session:
         """The first waiting batch, which isn't in doubt."""
         batch = lane.waiting.popleft()
         self._drop(batch, error)
-        if lane.has_doubt():
+        if any(later.in_doubt for later in lane.waiting):
             self._give_up()
         elif lane.is_empty():
             del self._lanes[batch.partition]
