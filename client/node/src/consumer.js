@@ -185,11 +185,18 @@ export class Consumer {
       return isForTransaction ? this.#member.takeBunch() : this.#member.take();
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error;
-      this.#warn('decode', `records can't be decoded, so the broker decodes them from now on. Cause: ${error.message}.`);
-      this.#settings.batch_codecs = [];
-      this.#link.hangUp(); // the next stream resumes before them
+      this.#onUndecodable(error);
       return undefined;
     }
+  }
+
+  /** @param {DecodeError} error ends the stream. The next one resumes before these records */
+  #onUndecodable({ message }) {
+    this.#warn('decode', `records can't be decoded, so the broker decodes them from now on. Cause: ${message}.`);
+    const hadBatches = this.#settings.batch_codecs.length > 0;
+    this.#settings.batch_codecs = [];
+    if (hadBatches) this.#link.hangUp();
+    else this.#link.cancel(`sent records that can't be decoded: ${message}.`); // so the attempts get pauses
   }
 
   /**

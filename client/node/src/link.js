@@ -93,9 +93,12 @@ export class Link {
     this.cancel();
   }
 
-  /** Continues at another broker. */
-  cancel() {
-    this.#call?.cancel("didn't answer in time.");
+  /**
+   * Continues at another broker.
+   * @param {string} why follows this broker's address in the failure
+   */
+  cancel(why = "didn't answer in time.") {
+    this.#call?.cancel(why);
   }
 
   /** Ends the stream without blaming its broker. */

@@ -143,6 +143,19 @@ describe('a consumer', { timeout: 120_000 }, () => {
     next.fail('PERMISSION_DENIED');
   });
 
+  it("continues at another broker if it still can't decode the records", async (test) => {
+    const brokers = [await FakeBroker.start(test), await FakeBroker.start(test)];
+    test.mock.method(Math, 'random', () => 0); // keeps the given order
+    const record = new Consumer(brokers.map(({ address }) => address), 'g', 't', { onWarning() {} }).poll();
+    for (const resumed of [false, true]) {
+      (await brokers[0].acceptMember(resumed)).write({ records: { message_id: 1, topic: 't', batches: Buffer.alloc(70) } });
+    }
+    const [index, next] = await Promise.race(brokers.map(async (broker, i) => [i, await broker.acceptMember(true)]));
+    next.records(1, 0);
+    assert.deepEqual([index, (await record)?.offset], [1, 0]);
+    next.fail('PERMISSION_DENIED');
+  });
+
   it('leaves the group while the application hangs, but not while it waits', async (test) => {
     const advance = stopClock(test);
     const ticks = test.mock.method(globalThis, 'setInterval');
