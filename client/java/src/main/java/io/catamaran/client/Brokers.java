@@ -6,6 +6,8 @@ import io.catamaran.v1.GetMetadataRequest;
 import io.catamaran.v1.GetMetadataResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import io.grpc.Metadata;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -31,6 +33,8 @@ import java.util.stream.Collectors;
 final class Brokers {
   private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+])(?::(\\d{1,5}))?");
   private static final int PORT_MAX = 65_535;
+  static final Metadata.Key<String> CLUSTER_ID =
+      Metadata.Key.of("catamaran-cluster-id", Metadata.ASCII_STRING_MARSHALLER);
 
   private static final int ALIVE_INTERVAL_MS = 1_000;
   private static final long AVOID_SILENT_NANOS = TimeUnit.SECONDS.toNanos(15);
@@ -47,7 +51,7 @@ final class Brokers {
   private final List<String> given;
   private final Function<String, ManagedChannelBuilder<?>> channels;
   private List<String> all; // the given ones first
-  private String clusterId = ""; // of the cluster that has reported the others
+  private volatile String clusterId = ""; // of the cluster that has reported the others
   private final Set<String> failed = new HashSet<>(); // and haven't answered since then
   private final Set<String> unreached = new HashSet<>(); // since any broker last answered
   private final Map<String, Long> silentAt = new HashMap<>(); // of failed ones
@@ -112,11 +116,6 @@ final class Brokers {
     silentAt.put(broker, System.nanoTime());
   }
 
-  /** The cluster that has reported this address. Empty for a given address, at which any cluster is right. */
-  synchronized String clusterIdAt(String broker) {
-    return given.contains(broker) ? "" : clusterId;
-  }
-
   synchronized int count() {
     return all.size();
   }
@@ -174,9 +173,19 @@ final class Brokers {
     learnAt = System.nanoTime() + LEARN_INTERVAL_NANOS;
   }
 
-  /** docs/develop/consuming.md says why these options are needed. */
   ManagedChannel connect(String broker) {
+    return connect(broker, clusterId);
+  }
+
+  /**
+   * An address that a cluster has named might lead to another one, which refuses calls with this id. At a given address,
+   * any cluster is right. docs/develop/consuming.md says why the channel's options are needed.
+   */
+  ManagedChannel connect(String broker, String namedBy) {
+    Metadata expected = new Metadata();
+    if (!given.contains(broker) && !namedBy.isEmpty()) expected.put(CLUSTER_ID, namedBy);
     return channels.apply(broker)
+        .intercept(MetadataUtils.newAttachHeadersInterceptor(expected))
         .maxInboundMessageSize(Integer.MAX_VALUE)
         .keepAliveTime(20, TimeUnit.SECONDS)
         .keepAliveTimeout(10, TimeUnit.SECONDS)

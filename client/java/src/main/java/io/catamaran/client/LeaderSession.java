@@ -54,7 +54,7 @@ final class LeaderSession extends TopicSession {
       super.connect();
     } else if (isTrusted() || router.clock.getAsLong() - retryAt >= 0) {
       dialed = address;
-      link.openAt(address, openRequest(router.clusterId()));
+      link.openAt(address, router.clusterId(), openRequest());
     }
   }
 

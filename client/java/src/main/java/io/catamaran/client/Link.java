@@ -64,22 +64,18 @@ final class Link<Q, A> implements Streams<Q> {
 
   @Override
   public void open(Q first) {
-    start(broker, false, first);
+    isDirect = false;
+    start(new Stream(broker, brokers.connect(broker)), first);
   }
 
   @Override
-  public String expectedClusterId() {
-    return brokers.clusterIdAt(broker);
+  public void openAt(String address, String clusterId, Q first) {
+    isDirect = true;
+    start(new Stream(address, brokers.connect(address, clusterId)), first);
   }
 
-  @Override
-  public void openAt(String address, Q first) {
-    start(address, true, first);
-  }
-
-  private void start(String address, boolean direct, Q first) {
-    isDirect = direct;
-    stream = new Stream(address);
+  private void start(Stream next, Q first) {
+    stream = next;
     expectResponsesEvery(brokers.aliveIntervalMs);
     send(first);
   }
@@ -151,9 +147,9 @@ final class Link<Q, A> implements Streams<Q> {
     boolean hasResponded;
     boolean isHalfClosed;
 
-    Stream(String address) {
+    Stream(String address, ManagedChannel channel) {
       this.address = address;
-      this.channel = brokers.connect(address);
+      this.channel = channel;
       this.requests = method.apply(channel, this);
     }
 

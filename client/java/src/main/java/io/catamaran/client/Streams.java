@@ -18,11 +18,8 @@ interface Streams<Q> {
   /** Opens a stream to any broker. */
   void open(Q first);
 
-  /** The cluster that has named the address of the next {@link #open}. Empty if the application has given it. */
-  String expectedClusterId();
-
-  /** Opens a stream to this address. Nothing that it answers is taken for the word of the cluster. */
-  void openAt(String address, Q first);
+  /** Opens a stream to an address that this cluster has named. The caller must check who answers there. */
+  void openAt(String address, String clusterId, Q first);
 
   void send(Q request);
 

@@ -68,11 +68,11 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
 
   /** Opens a stream, unless it has one or must pause. */
   void connect() {
-    if (link.canOpen()) link.open(openRequest(link.expectedClusterId()));
+    if (link.canOpen()) link.open(openRequest());
   }
 
-  final ProduceSessionRequest openRequest(String clusterId) {
-    ProduceSessionRequest.Open.Builder open = router.settings().setClusterId(clusterId);
+  final ProduceSessionRequest openRequest() {
+    ProduceSessionRequest.Open.Builder open = router.settings();
     if (resume != null) open.setResume(resume);
     return ProduceSessionRequest.newBuilder().setOpen(open).build();
   }

@@ -29,7 +29,11 @@ import io.catamaran.v1.Topic;
 import io.catamaran.v1.TransactRequest;
 import io.catamaran.v1.TransactResponse;
 import io.catamaran.v1.TransactionServiceGrpc;
+import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
@@ -38,9 +42,12 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
@@ -127,11 +134,20 @@ final class FakeBroker implements AutoCloseable {
   final BlockingQueue<ListTransactionsResponse> transactionPages = new LinkedBlockingQueue<>();
   final BlockingQueue<String> others = new LinkedBlockingQueue<>(); // brokers in the metadata
   final BlockingQueue<String> topics = new LinkedBlockingQueue<>(); // that exist
+  final Set<String> expectedClusters = ConcurrentHashMap.newKeySet(); // by all calls; empty text: any
   final String name = UUID.randomUUID().toString();
   private final Server server;
 
   FakeBroker() throws IOException {
     server = InProcessServerBuilder.forName(name).directExecutor()
+        .intercept(new ServerInterceptor() {
+          @Override
+          public <Q, A> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            expectedClusters.add(Objects.requireNonNullElse(headers.get(Brokers.CLUSTER_ID), ""));
+            return next.startCall(call, headers);
+          }
+        })
         .addService(new ProducerServiceGrpc.ProducerServiceImplBase() {
           @Override
           public StreamObserver<ProduceSessionRequest> produceSession(StreamObserver<ProduceSessionResponse> answers) {

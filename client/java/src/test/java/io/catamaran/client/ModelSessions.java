@@ -164,14 +164,9 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
   }
 
   @Override
-  public String expectedClusterId() {
-    return "";
-  }
-
-  @Override
-  public void openAt(String at, ProduceSessionRequest first) {
+  public void openAt(String at, String clusterId, ProduceSessionRequest first) {
     assertTrue(canOpen());
-    assertEquals(ModelCluster.ID, first.getOpen().getClusterId());
+    assertEquals(ModelCluster.ID, clusterId);
     open = first.getOpen();
     address = at;
     dialed.add(at);

@@ -20,6 +20,7 @@ import io.grpc.Status;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -345,11 +346,11 @@ class ProducerTest {
           .addLeadersBuilder().setBrokerId(2).setAddress(leader.name).addPartitions(0);
       send("a");
       var shared = FakeBroker.take(broker.sessions);
-      assertEquals("", shared.next().getOpen().getClusterId());
+      shared.next();
       shared.answer(opened.setBrokerId(1).build());
       shared.next();
       var direct = FakeBroker.take(leader.sessions);
-      assertEquals(FakeBroker.CLUSTER_ID, direct.next().getOpen().getClusterId());
+      direct.next();
       direct.answer(opened.setBrokerId(2).build());
       shared.answer(stored(0, 0));
       CompletableFuture<Delivery> result = send("b");
@@ -357,14 +358,16 @@ class ProducerTest {
 
       direct.breakConnection();
       var detour = FakeBroker.take(broker.sessions);
-      assertEquals("", detour.next().getOpen().getClusterId());
+      detour.next();
       detour.breakConnection();
       detour = FakeBroker.take(leader.sessions); // as any broker
-      assertEquals(FakeBroker.CLUSTER_ID, detour.next().getOpen().getClusterId());
+      detour.next();
       detour.answer(opened.build());
       detour.next();
       detour.answer(stored(0, 1));
       assertEquals(1, result.get().offset());
+      assertEquals(Set.of(""), broker.expectedClusters);
+      assertEquals(Set.of(FakeBroker.CLUSTER_ID), leader.expectedClusters);
     }
   }
 
