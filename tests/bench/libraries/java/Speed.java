@@ -84,8 +84,8 @@ public final class Speed {
   }
 
   private long writeWithKafka(Duration limit) throws InterruptedException {
-    Map<String, Object> settings =
-        Map.of("bootstrap.servers", address, "acks", "all", "enable.idempotence", true, "batch.size", KAFKA_BATCH_BYTES);
+    Map<String, Object> settings = Map.of(
+        "bootstrap.servers", address, "acks", "all", "enable.idempotence", true, "batch.size", KAFKA_BATCH_BYTES);
     try (var producer = new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
       return writeAll(() -> producer.send(new ProducerRecord<>(topic, value), this::onResult), producer::flush, limit);
     }

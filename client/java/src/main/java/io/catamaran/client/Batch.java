@@ -56,7 +56,7 @@ final class Batch {
     List<PendingRecord> all = unpack();
     all.subList(0, all.size() / 2).forEach(this::add);
     all.subList(all.size() / 2, all.size()).forEach(second::add);
-    isInDoubt = false; // it was only that after a rejection by a broker of version 0.2, which has stored none of it
+    isInDoubt = false; // only a broker of version 0.2 leads to the split of a batch in doubt, and has stored none of it
     return second;
   }
 

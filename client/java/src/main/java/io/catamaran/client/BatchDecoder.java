@@ -68,7 +68,8 @@ final class BatchDecoder {
     boolean hasAppendTime = (header.getShort(ATTRIBUTES_AT) & LOG_APPEND_TIME_BIT) != 0;
     long baseTimestamp = header.getLong(hasAppendTime ? MAX_TIMESTAMP_AT : BASE_TIMESTAMP_AT);
     int count = header.getInt(RECORD_COUNT_AT);
-    require(count > 0 && count <= Math.min(RECORDS_MAX, in.remaining() / RECORD_BYTES_MIN), "its record count is wrong");
+    int countMax = Math.min(RECORDS_MAX, in.remaining() / RECORD_BYTES_MIN);
+    require(count > 0 && count <= countMax, "its record count is wrong");
 
     List<ConsumerRecord> records = new ArrayList<>(count);
     for (int previousDelta = -1; records.size() < count;) {

@@ -178,8 +178,8 @@ final class Brokers {
   }
 
   /**
-   * An address that a cluster has named might lead to another one, which refuses calls with this id. At a given address,
-   * any cluster is right. docs/develop/consuming.md says why the channel's options are needed.
+   * An address that a cluster has named might lead to another one, which refuses calls with this id. At a given
+   * address, any cluster is right. docs/develop/consuming.md says why the channel's options are needed.
    */
   ManagedChannel connect(String broker, String namedBy) {
     Metadata expected = new Metadata();

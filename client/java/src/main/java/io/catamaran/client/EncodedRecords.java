@@ -26,7 +26,8 @@ final class EncodedRecords {
 
   void add(Record record) {
     int size = record.encodedBytes();
-    int needed = CodedOutputStream.computeTagSize(RECORDS_FIELD) + CodedOutputStream.computeUInt32SizeNoTag(size) + size;
+    int needed =
+        CodedOutputStream.computeTagSize(RECORDS_FIELD) + CodedOutputStream.computeUInt32SizeNoTag(size) + size;
     if (out.spaceLeft() < needed) {
       full = bytes();
       // Chunks begin small, and records of the same size fill them completely.

@@ -38,7 +38,8 @@ final class RecordReader {
       try {
         decoded = BatchDecoder.decode(message.getTopic(), message.getPartition(), batches).iterator();
       } catch (IOException e) {
-        throw new IOException("Partition " + message.getTopic() + "-" + message.getPartition() + ": " + e.getMessage(), e);
+        String partition = message.getTopic() + "-" + message.getPartition();
+        throw new IOException("Partition " + partition + ": " + e.getMessage(), e);
       }
     }
     return decoded.next();

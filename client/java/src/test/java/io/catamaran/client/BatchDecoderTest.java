@@ -81,7 +81,9 @@ class BatchDecoderTest {
       Random random = new Random(seed);
       byte[] batch = StoredBatches.of(randomRecords(random), formOf(seed), 0, 0);
       if (random.nextInt(4) == 0) batch = Arrays.copyOf(batch, batch.length + random.nextInt(14) - 7);
-      for (int i = random.nextInt(3); i >= 0; i--) batch[21 + random.nextInt(batch.length - 21)] = (byte) random.nextInt();
+      for (int i = random.nextInt(3); i >= 0; i--) {
+        batch[21 + random.nextInt(batch.length - 21)] = (byte) random.nextInt();
+      }
       ByteBuffer in = ByteBuffer.wrap(StoredBatches.seal(batch));
       try {
         assertEquals(in.getInt(57), decode(in).size(), "seed " + seed);

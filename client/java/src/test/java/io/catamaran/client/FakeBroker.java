@@ -111,7 +111,8 @@ final class FakeBroker implements AutoCloseable {
     @Override
     @SuppressWarnings("unchecked")
     public void onNext(Q request) {
-      requests.add(request instanceof ProduceSessionRequest ? (Q) asReceived((ProduceSessionRequest) request) : request);
+      boolean isEncoded = request instanceof ProduceSessionRequest;
+      requests.add(isEncoded ? (Q) asReceived((ProduceSessionRequest) request) : request);
     }
 
     @Override

@@ -118,7 +118,8 @@ class TopicRouterTest {
       if (dice < 4) {
         cluster.elect(random.nextInt(ModelCluster.PARTITIONS), random.nextInt(ModelCluster.BROKERS + 1) - 1);
       } else if (dice < 8) {
-        cluster.peers[broker] = random.nextBoolean() ? Peer.LEADER : Peer.values()[random.nextInt(Peer.values().length)];
+        Peer[] peers = Peer.values();
+        cluster.peers[broker] = random.nextBoolean() ? Peer.LEADER : peers[random.nextInt(peers.length)];
       } else if (dice < 9) {
         cluster.changeAddress(broker);
       } else if (dice < 10) {
