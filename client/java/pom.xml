@@ -137,6 +137,8 @@
               <goal>build-classpath</goal>
             </goals>
             <configuration>
+              <!-- Also if the command line sets includeScope for another goal. -->
+              <includeScope>test</includeScope>
               <outputFile>${project.build.directory}/test.classpath</outputFile>
             </configuration>
           </execution>
