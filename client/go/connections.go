@@ -57,18 +57,26 @@ var dialOptions = []grpc.DialOption{
 type connections struct {
 	firstResponseTimeout time.Duration
 
-	options  []grpc.DialOption
-	given    []*grpc.ClientConn
-	outdated atomic.Bool           // The brokers are learned after the next contact.
-	contacts chan *grpc.ClientConn // A connection with an answer, for learn.
-	cancel   context.CancelFunc
-	done     chan struct{} // Closed when learn has ended.
+	options        []grpc.DialOption
+	givenAddresses []string
+	given          []*grpc.ClientConn
+	outdated       atomic.Bool           // The brokers are learned after the next contact.
+	contacts       chan *grpc.ClientConn // A connection with an answer, for learn.
+	cancel         context.CancelFunc
+	done           chan struct{} // Closed when learn has ended.
 
-	mu        sync.Mutex
-	all       []*grpc.ClientConn // The given ones first.
-	byAddress map[string]*grpc.ClientConn
-	silent    map[*grpc.ClientConn]bool // The last attempt got no answer.
-	loans     map[string]*loan          // By address.
+	mu     sync.Mutex
+	all    []*grpc.ClientConn // The given ones first.
+	opened map[endpoint]*grpc.ClientConn
+	silent map[*grpc.ClientConn]bool // The last attempt got no answer.
+	loans  map[endpoint]*loan
+}
+
+// endpoint is an address, with the cluster that has named it. Each call there names that cluster, so that a broker of another
+// one refuses the call.
+type endpoint struct {
+	address   string
+	clusterID string // Empty: the user has given the address, so any cluster can answer.
 }
 
 // loan is a connection to a leader, which the sessions of all topics share. It's closed with its last stream, so that gRPC
@@ -87,12 +95,12 @@ func connect(brokers []string, clientID string, security *Security) (*connection
 		return nil, err
 	}
 	c := &connections{
-		firstResponseTimeout: firstResponseTimeout, options: slices.Concat(dialOptions, identity),
+		firstResponseTimeout: firstResponseTimeout, options: slices.Concat(dialOptions, identity), givenAddresses: slices.Clone(brokers),
 		contacts: make(chan *grpc.ClientConn, 1), done: make(chan struct{}),
-		byAddress: map[string]*grpc.ClientConn{}, silent: map[*grpc.ClientConn]bool{}, loans: map[string]*loan{},
+		opened: map[endpoint]*grpc.ClientConn{}, silent: map[*grpc.ClientConn]bool{}, loans: map[endpoint]*loan{},
 	}
 	for _, address := range brokers {
-		connection, err := c.open(address)
+		connection, err := c.open(endpoint{address: address})
 		if err != nil {
 			c.closeAll()
 			return nil, invalid("brokers", err.Error())
@@ -109,44 +117,56 @@ func connect(brokers []string, clientID string, security *Security) (*connection
 	return c, nil
 }
 
-// open returns the connection to an address. It stays open until the client is closed, even if the broker is removed.
-func (c *connections) open(address string) (*grpc.ClientConn, error) {
-	if connection := c.byAddress[address]; connection != nil {
+// namedBy returns the endpoint for an address in an answer of this cluster.
+func (c *connections) namedBy(clusterID, address string) endpoint {
+	if slices.Contains(c.givenAddresses, address) {
+		return endpoint{address: address}
+	}
+	return endpoint{address: address, clusterID: clusterID}
+}
+
+// open returns the connection to an endpoint. It stays open until the client is closed, even if the broker is removed.
+func (c *connections) open(to endpoint) (*grpc.ClientConn, error) {
+	if connection := c.opened[to]; connection != nil {
 		return connection, nil
 	}
-	connection, err := c.dial(address)
+	connection, err := c.dial(to)
 	if err == nil {
-		c.byAddress[address] = connection
+		c.opened[to] = connection
 	}
 	return connection, err
 }
 
-func (c *connections) dial(address string) (*grpc.ClientConn, error) {
-	return grpc.NewClient("passthrough:///"+address, c.options...)
+func (c *connections) dial(to endpoint) (*grpc.ClientConn, error) {
+	options := slices.Clone(c.options)
+	if to.clusterID != "" {
+		options = append(options, grpc.WithPerRPCCredentials(fixedMetadata{"catamaran-cluster-id": to.clusterID}))
+	}
+	return grpc.NewClient("passthrough:///"+to.address, options...)
 }
 
 // borrow returns a connection that lasts until giveBack.
-func (c *connections) borrow(address string) (*grpc.ClientConn, error) {
+func (c *connections) borrow(to endpoint) (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.loans[address] == nil {
-		connection, err := c.dial(address)
+	if c.loans[to] == nil {
+		connection, err := c.dial(to)
 		if err != nil {
 			return nil, err
 		}
-		c.loans[address] = &loan{connection: connection}
+		c.loans[to] = &loan{connection: connection}
 	}
-	c.loans[address].borrowers++
-	return c.loans[address].connection, nil
+	c.loans[to].borrowers++
+	return c.loans[to].connection, nil
 }
 
-func (c *connections) giveBack(address string) {
+func (c *connections) giveBack(to endpoint) {
 	c.mu.Lock()
-	l := c.loans[address]
+	l := c.loans[to]
 	l.borrowers--
 	isLast := l.borrowers == 0
 	if isLast {
-		delete(c.loans, address)
+		delete(c.loans, to)
 	}
 	c.mu.Unlock()
 	if isLast {
@@ -161,7 +181,7 @@ func (c *connections) close() {
 }
 
 func (c *connections) closeAll() {
-	for _, connection := range c.byAddress {
+	for _, connection := range c.opened {
 		connection.Close()
 	}
 }
@@ -194,10 +214,10 @@ func (c *connections) failed(connection *grpc.ClientConn, e *Error) {
 }
 
 // noteSilence notes that a borrowed connection has got no answer.
-func (c *connections) noteSilence(address string) {
+func (c *connections) noteSilence(at endpoint) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if connection := c.byAddress[address]; connection != nil {
+	if connection := c.opened[at]; connection != nil {
 		c.silent[connection] = true
 	}
 }
@@ -230,20 +250,21 @@ func (c *connections) learn(ctx context.Context) {
 			pause = learnRetryDelay
 			continue
 		}
-		c.use(answer.GetBrokers())
+		c.use(answer)
 	}
 }
 
 // use replaces the brokers that were learned before.
-func (c *connections) use(brokers []*v1.Broker) {
+func (c *connections) use(answer *v1.GetMetadataResponse) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var learned []*grpc.ClientConn
-	for _, broker := range brokers {
+	for _, broker := range answer.GetBrokers() {
 		if broker.GetAddress() == "" {
 			continue
 		}
-		if connection, err := c.open(broker.GetAddress()); err == nil && !slices.Contains(c.given, connection) {
+		connection, err := c.open(c.namedBy(answer.GetClusterId(), broker.GetAddress()))
+		if err == nil && !slices.Contains(c.given, connection) {
 			learned = append(learned, connection)
 		}
 	}

@@ -18,7 +18,7 @@ import (
 type route struct {
 	connections *connections
 	current     *grpc.ClientConn
-	isPinned    bool // It goes only to the address of `borrowing`, which might not be a broker of this cluster.
+	isPinned    bool // It goes only to the endpoint of `borrowing`, which might not be a broker of this cluster.
 	failures    int  // Since the last success.
 	unreached   int  // Brokers in a row that couldn't be reached.
 	silences    int  // Attempts that ran out of time since the last progress.
@@ -34,20 +34,20 @@ func (r *route) reached() {
 	}
 }
 
-// borrowing runs an attempt of a pinned route at this address.
-func (r *route) borrowing(address string, attempt func() *Error) *Error {
-	connection, err := r.connections.borrow(address)
+// borrowing runs an attempt of a pinned route at this endpoint.
+func (r *route) borrowing(to endpoint, attempt func() *Error) *Error {
+	connection, err := r.connections.borrow(to)
 	if err != nil {
 		return invalid("address", err.Error())
 	}
-	defer r.connections.giveBack(address)
+	defer r.connections.giveBack(to)
 	r.current = connection
 	return attempt()
 }
 
-// avoid makes the next attempt go to another broker than the one at this address, which has given no answer.
-func (r *route) avoid(address string) {
-	r.connections.noteSilence(address)
+// avoid makes the next attempt go to another broker than the one at this endpoint, which has given no answer.
+func (r *route) avoid(silent endpoint) {
+	r.connections.noteSilence(silent)
 	r.current = r.connections.first()
 }
 

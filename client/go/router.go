@@ -43,6 +43,12 @@ func newRouter(p *Producer, topic string, start func(*session)) *router {
 
 func (r *router) shared() *session { return r.sessions[0] }
 
+func (r *router) cluster() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.clusterID
+}
+
 func (r *router) addSession(l *leader) *session {
 	s := &session{router: r, leader: l, sendable: newSignal()}
 	r.sessions = append(r.sessions, s)

@@ -108,10 +108,9 @@ func TestALearnedAddressMustHaveTheSameCluster(t *testing.T) {
 	for _, isLearned := range []bool{true, false} {
 		shared.ended(errSilent, w.now)
 		shared.aim(destination{isLearned: isLearned})
-		named := shared.open(nil).generated.(*v1.ProduceSessionRequest).GetOpen().GetClusterId()
 		_, failure := shared.receive(&v1.ProduceSessionResponse{MessageId: -1, Resume: stream.resume, ClusterId: "other"})
-		if (named == "c") != isLearned || (failure != nil) != isLearned {
-			t.Errorf("learned: %v. The session names the cluster %q, and fails with %v", isLearned, named, failure)
+		if (failure != nil) != isLearned {
+			t.Errorf("learned: %v. The session fails with %v", isLearned, failure)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func identityOptions(clientID string, security *Security) ([]grpc.DialOption, er
 	if !visibleASCII.MatchString(clientID) || len(clientID) > 64 {
 		return nil, invalid("client_id", fmt.Sprintf("%q isn't a valid ClientID. Use up to 64 visible ASCII characters.", clientID))
 	}
-	options := []grpc.DialOption{grpc.WithPerRPCCredentials(clientIDSender(clientID))}
+	options := []grpc.DialOption{grpc.WithPerRPCCredentials(fixedMetadata{"catamaran-client-id": clientID})}
 	if security == nil {
 		return append(options, grpc.WithTransportCredentials(insecure.NewCredentials())), nil
 	}
@@ -163,11 +163,11 @@ func (l login) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]
 	return map[string]string{"authorization": "Bearer " + token}, nil
 }
 
-// clientIDSender adds the client id to each call.
-type clientIDSender string
+// fixedMetadata is added to each call of a connection.
+type fixedMetadata map[string]string
 
-func (clientIDSender) RequireTransportSecurity() bool { return false }
+func (fixedMetadata) RequireTransportSecurity() bool { return false }
 
-func (id clientIDSender) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
-	return map[string]string{"catamaran-client-id": string(id)}, nil
+func (m fixedMetadata) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
+	return m, nil
 }

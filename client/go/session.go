@@ -51,17 +51,18 @@ func (s *session) run(ctx context.Context, c *connections) {
 			return
 		}
 		s.aim(destination{leaderAddress: address, isLearned: address != "" || !slices.Contains(c.given, anyBroker.current)})
+		leaderEndpoint := c.namedBy(s.router.cluster(), address)
 		var failure *Error
 		route := anyBroker
 		if address == "" {
 			failure = s.exchange(ctx, route)
 		} else {
 			route = toLeader
-			failure = route.borrowing(address, func() *Error { return s.exchange(ctx, route) })
+			failure = route.borrowing(leaderEndpoint, func() *Error { return s.exchange(ctx, route) })
 		}
 		atOnce := s.ended(failure, clock())
 		if address != "" && failure.Reason == ReasonOutcomeUnknown && failure != errEnded {
-			anyBroker.avoid(address)
+			anyBroker.avoid(leaderEndpoint)
 		}
 		if atOnce || !route.failed(ctx, failure) {
 			continue

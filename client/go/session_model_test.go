@@ -241,7 +241,6 @@ func (w *sessionWorld) open(session *session, withFault bool) *modelStream {
 	}
 	session.aim(destination{leaderAddress: address, isLearned: address != ""})
 	open := session.open(nil).generated.(*v1.ProduceSessionRequest).GetOpen()
-	w.check(address == "" || open.ClusterId == "c", "a leader gets the cluster id %q", open.ClusterId)
 	resume, fault := open.GetResume(), w.random.IntN(5)
 	switch {
 	case withFault && address != "" && fault < 2: // What another program says fails no record.

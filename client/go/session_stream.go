@@ -65,9 +65,6 @@ func (s *session) open(interrupt func(error)) *encoded {
 		Topic: r.topic, TimeoutMs: int32(max(timeout.Milliseconds(), 1)), Resume: s.resume,
 		Notices: true, Unordered: true, ReportLayout: true,
 	}
-	if s.stream.to.isLearned {
-		open.ClusterId = r.clusterID
-	}
 	return &encoded{generated: &v1.ProduceSessionRequest{Kind: &v1.ProduceSessionRequest_Open_{Open: open}}}
 }
 

@@ -170,7 +170,7 @@ func TestTransactRepeatsTheSameRequest(t *testing.T) {
 func TestTransactLeavesABrokerThatHangs(t *testing.T) {
 	w, broker := newTestWriter(t)
 	hanging := newFakeTransactions(t)
-	w.connections.use([]*v1.Broker{{Address: serve(t, hanging.register)}})
+	w.connections.use(&v1.GetMetadataResponse{Brokers: []*v1.Broker{{Address: serve(t, hanging.register)}}})
 	w.connections.firstResponseTimeout = 100 * time.Millisecond
 	w.connections.failed(w.connections.given[0], errSilent) // So the call starts at the other one.
 	ctx := testContext(t)
