@@ -27,8 +27,9 @@ type batching struct {
 	expiration    *time.Timer
 	stock         stock
 
-	keyless      int32 // The partition for records without a key.
-	keylessBytes int64 // Bytes of records that it got since it was chosen.
+	keyless      int32   // The partition for records without a key.
+	keylessBytes int64   // Bytes of records that it got since it was chosen.
+	backlogs     []int64 // Only for nextKeyless, which reuses the memory: the bytes in the batches of each partition.
 }
 
 // shape is what the brokers say about batches.
@@ -80,10 +81,31 @@ func (r *router) choosePartition(p *pending) int32 {
 		return partitionOf(p.key, int(r.shape.partitions))
 	}
 	if r.keylessBytes >= keylessBytesMax {
-		r.keyless, r.keylessBytes = (r.keyless+1)%r.shape.partitions, 0
+		r.keyless, r.keylessBytes = r.nextKeyless(), 0
 	}
 	r.keylessBytes += p.size
 	return r.keyless
+}
+
+// nextKeyless returns the next partition in turn whose backlog isn't above the average. Otherwise, the records of a stalled
+// partition would fill the buffer, and Send would wait although the others work.
+func (r *router) nextKeyless() int32 {
+	count := r.shape.partitions
+	r.backlogs = append(r.backlogs[:0], make([]int64, count)...)
+	var total int64
+	for _, s := range r.sessions {
+		for _, b := range s.batches {
+			if b.partition >= 0 && b.partition < count { // The caller can name any number.
+				r.backlogs[b.partition] += b.size
+				total += b.size
+			}
+		}
+	}
+	next := (r.keyless + 1) % count
+	for r.backlogs[next] > total/int64(count) {
+		next = (next + 1) % count
+	}
+	return next
 }
 
 // reshape computes the shape. If it has changed, all records are placed again.

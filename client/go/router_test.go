@@ -114,3 +114,52 @@ func TestALearnedAddressMustHaveTheSameCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordsWithoutAKeyAvoidAStalledPartition(t *testing.T) {
+	w, shared := withLeader(t, ProducerOptions{})
+	w.router.shared().stream.opened.WindowBytes = 1 << 20
+	record := Record{Value: make([]byte, 500)}
+	for range 10 * keylessBytesMax / record.size() {
+		w.add(record)
+		w.write(shared)
+		shared.appends = slices.DeleteFunc(shared.appends, func(a modelAppend) bool { return a.producer.partition == 0 })
+		if w.answer(shared, ""); len(shared.responses) > 0 {
+			w.read(shared)
+		}
+	}
+	if waiting := int64(len(w.router.outstanding(nil))) * record.size(); waiting > keylessBytesMax+record.size() {
+		t.Errorf("%d bytes wait for the stalled partition", waiting)
+	}
+}
+
+func TestRecordsWithoutAKeySpreadEvenly(t *testing.T) {
+	for _, isAnswered := range []bool{true, false} {
+		w, shared := withLeader(t, ProducerOptions{})
+		for range 10 * keylessBytesMax / 512 {
+			if w.add(Record{Value: make([]byte, 512-recordOverheadBytes)}); isAnswered {
+				w.roundTrip(shared)
+			}
+		}
+		w.finish()
+		if stored := len(w.logs[modelLog{partition: 1}]); stored != 5*keylessBytesMax/512 {
+			t.Errorf("answered at once: %v. Partition 1 has %d of %d records", isAnswered, stored, len(w.records))
+		}
+	}
+}
+
+func TestABatchInDoubtLetsNoLaterOneExceedALowerLimit(t *testing.T) {
+	w, shared := withLeader(t, ProducerOptions{})
+	inDoubt := w.add(Record{Partition: OnPartition(0)})
+	w.write(shared)
+	w.breakStream(shared)
+	large := w.add(Record{Partition: OnPartition(0), Value: make([]byte, 300)})
+	small := w.add(Record{Partition: OnPartition(0)})
+	shared = w.open(w.router.shared(), false)
+	shared.responses[0].MessageBytesMax = 200
+	w.read(shared)
+	w.roundTrip(shared)
+	w.roundTrip(shared)
+	wantStored(t, []*Delivery{inDoubt, small}, 0, 1)
+	_, _, err := large.Wait(testContext(t))
+	wantFailure(t, err, "REQUEST_TOO_LARGE", "200")
+}

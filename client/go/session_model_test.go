@@ -306,7 +306,7 @@ func (w *sessionWorld) write(s *modelStream) {
 	w.check(topic != w.topic || send.PartitionCount >= max(s.count, s.heardCount), "the count %d is outdated", send.PartitionCount)
 	for _, record := range send.Records {
 		number := record.GetTimestampMs()
-		if number > w.newestSent && w.records[number].Partition == nil {
+		if number > w.newestSent && w.records[number].Partition == nil && record.Key != nil {
 			w.check(partitionOf(record.Key, int(send.PartitionCount)) == send.GetPartition(), "record %d has an old partition", number)
 		}
 		w.newestSent = max(w.newestSent, number)
