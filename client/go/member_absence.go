@@ -97,9 +97,12 @@ func (m *member) endMembership() {
 	m.changed.raise()
 }
 
-// awaitReturn waits until the member can join again. It returns false if ctx is done first.
+// awaitReturn waits until the member can join again. It returns false if the member is closed, or if ctx is done first.
 func (m *member) awaitReturn(ctx context.Context) bool {
 	for !m.tryReturn() {
+		if m.isClosed() { // Close might have seen the membership, and then waits for the end of the goroutine.
+			return false
+		}
 		select {
 		case <-m.sendable:
 		case <-ctx.Done():
@@ -107,6 +110,12 @@ func (m *member) awaitReturn(ctx context.Context) bool {
 		}
 	}
 	return true
+}
+
+func (m *member) isClosed() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.leaving
 }
 
 func (m *member) tryReturn() bool {

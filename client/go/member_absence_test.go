@@ -67,3 +67,13 @@ func TestPollIntervalMaxIsChecked(t *testing.T) {
 		wantFailure(t, err, "INVALID_ARGUMENT", "PollIntervalMax")
 	}
 }
+
+func TestCloseBetweenTheLastStreamAndTheEndOfTheMembershipDoesNotWait(t *testing.T) {
+	logInto(t, io.Discard)
+	m, ctx := newMember(&ConsumerOptions{PollIntervalMax: time.Hour}), testContext(t)
+	countSteps(m, pollSteps+1)
+	m.leave()
+	if m.endMembership(); m.awaitReturn(ctx) || ctx.Err() != nil {
+		t.Error("a closed member waits for its caller")
+	}
+}
