@@ -12,7 +12,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/connectivity"
-	"google.golang.org/grpc/experimental"
 	"google.golang.org/grpc/keepalive"
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
@@ -33,17 +32,15 @@ const (
 	windowBytes = 128 << 20
 )
 
-// The gRPC options that docs/develop/consuming.md requires, and those for speed. A connection has its write buffer only
-// while it writes.
+// The gRPC options that docs/develop/consuming.md requires, and those for speed. The application can choose a newer gRPC, so
+// speed is no reason for an option that is experimental or deprecated.
 var dialOptions = []grpc.DialOption{
 	grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.MaxCallSendMsgSize(math.MaxInt32)),
 	grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 20 * time.Second, Timeout: 10 * time.Second}),
 	grpc.WithWriteBufferSize(writeBufferBytes),
-	grpc.WithSharedWriteBuffer(true),
 	grpc.WithReadBufferSize(readBufferBytes),
 	grpc.WithInitialWindowSize(windowBytes),
 	grpc.WithInitialConnWindowSize(windowBytes),
-	experimental.WithBufferPool(&wireBuffers),
 	grpc.WithNoProxy(),
 	grpc.WithDisableServiceConfig(),
 	grpc.WithConnectParams(grpc.ConnectParams{
