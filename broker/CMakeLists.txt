@@ -129,8 +129,11 @@ catamaran_part(
   queue/service/routes.cc queue/service/settlements.cc queue/service/worker_list.cc service/access.cc service/append.cc
   service/consume/consume_fetch.cc service/consume/consume_member.cc service/consume/consume_outbox.cc
   service/consume/consume_readers.cc service/consume/consume_records.cc service/consume/consume_session.cc
+  service/consume/consume_credit.cc service/consume/leader_fetch.cc service/consume/ready_records.cc
+  service/consume/shared_fetches.cc
   service/consume/encoded_records.cc service/consume/resume_token.cc service/group_members.cc service/groups.cc
-  service/offsets.cc service/produce/encode.cc service/produce/leader_append.cc service/produce/produce.cc
+  service/offsets.cc service/produce/encode.cc service/produce/leader_append.cc service/produce/leader_pipes.cc
+  service/produce/produce.cc service/produce/topic_layout.cc
   service/produce/produce_core.cc service/produce/produce_session.cc service/produce/produce_terms.cc
   service/producer_ids.cc service/read.cc service/read_partition.cc service/record_walk.cc
   service/schemas/schema_rule.cc service/streams/hand_over.cc)
@@ -170,7 +173,8 @@ catamaran_part(
   front/api/batch/append_session.cc front/api/batch/batch_api.cc front/api/batch/fetch_answer.cc
   front/api/batch/fetch_session.cc front/api/consumer/fetch_api.cc front/api/data_convert.cc
   front/api/group/consume_answer.cc front/api/group/consume_api.cc front/api/listener_addresses.cc
-  front/api/message_sizes.cc front/api/peer/peer_api.cc front/api/producer/produce_api.cc front/api/queue/queue_api.cc
+  front/api/message_sizes.cc front/api/peer/peer_api.cc front/api/producer/produce_api.cc
+  front/api/producer/produce_message.cc front/api/queue/queue_api.cc
   front/api/waiting_read.cc)
 catamaran_part(
   catamaran_broker_node mirrors COLD

@@ -104,7 +104,8 @@ class GroupConsumer {
   // until the session times out. Afterwards, Poll returns nothing.
   void Close(Duration timeout = std::chrono::seconds(10));
 
-  // Topics of the subscription that don't exist. The group reads them as soon as they are created.
+  // Topics of the subscription that don't exist, or on which this client has no right: it can't
+  // tell which. The group reads them as soon as they are created or allowed.
   // Empty in about the first second (ClientOptions::unknown_topic_wait).
   std::vector<std::string> missing_topics() const;
 

@@ -1,5 +1,5 @@
 # Messages and stubs of the public API and of the google.rpc error model (catamaran_proto), and the messages that brokers
-# store and send to each other (catamaran_internal_proto).
+# store and send to each other, with the description of their health service (catamaran_internal_proto).
 set(PROTO_OUT ${CMAKE_CURRENT_BINARY_DIR})
 # protoc writes here, and only a file that differs is copied. So a changed comment compiles no user of the messages.
 set(PROTO_FRESH ${PROTO_OUT}/fresh)
@@ -77,6 +77,6 @@ if(NOT CATAMARAN_CLIENT_ONLY)
   catamaran_proto_library(catamaran_internal_proto
     COLD catamaran/internal/v1/caller catamaran/internal/v1/group_records catamaran/internal/v1/metadata_calls
          catamaran/internal/v1/metadata_records catamaran/internal/v1/queues catamaran/internal/v1/transactions
-         catamaran/internal/v1/mirrors
+         catamaran/internal/v1/mirrors grpc/health/v1/health
     DEPS catamaran_proto)
 endif()

@@ -193,6 +193,11 @@ void MetadataCore::OnAnswer(CorrelationId correlation, absl::StatusOr<MetadataAn
     AcceptBrokers(*answer, probe_.address, now);
   }
   if (correlation != in_flight_) return;
+  if (answer.ok() && !cluster_id_.empty() && answer->cluster_id != cluster_id_ &&
+      std::count(options_.bootstrap.begin(), options_.bootstrap.end(), asked_at_) == 0) {
+    answer = MakeError(Reason::kLeaderUnknown, absl::StrCat("The advertised address ", asked_at_,
+                                                            " leads to another cluster."));
+  }
   if (!answer.ok()) {
     Fail(answer.status(), now);
     return;

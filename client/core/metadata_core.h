@@ -3,10 +3,11 @@
 // owner.
 //
 // An answer replaces the copy only if its revision isn't older, so a broker that lags can't undo
-// updates. A different cluster id starts a new copy. Within a topic, the leader epoch of a
-// partition only increases, because an error (Redirect) might already have reported a newer leader
-// than any answer. If a topic stays unknown to the brokers for `unknown_topic_wait`, it is reported
-// as kUnknownTopic. If the client doesn't get in, the requested topics have that error.
+// updates. A different cluster id at a bootstrap address starts a new copy, and at a learned one is
+// a failure. Within a topic, the leader epoch of a partition only increases, because an error
+// (Redirect) might already have reported a newer leader than any answer. If a topic stays unknown
+// to the brokers for `unknown_topic_wait`, it is reported as kUnknownTopic. If the client doesn't
+// get in, the requested topics have that error.
 //
 // After an answer for all topics, the core watches the same broker for changes from that revision
 // on. If the watch breaks, it resumes on another broker from the last received revision, or starts

@@ -136,6 +136,7 @@ absl::Status Admin::Impl::InvokeAt(const std::string& address, MonotonicTime dea
   const std::shared_ptr<grpc::Channel> channel = ChannelTo(address);
   grpc::ClientContext context;
   context.set_deadline(AdminDeadlineAfter(deadline - clock_.Now()));
+  cluster_.Name(address, &context);
   CATAMARAN_RETURN_IF_ERROR(rpc::Identify(options_, &context));
   grpc::Status answer;
   const auto run = [&] { answer = CallAndWait(channel, &context, request, response); };
@@ -215,6 +216,7 @@ void Admin::Impl::MaybeLearnAddresses(const std::string& address, MonotonicTime 
   v1::GetMetadataResponse metadata;
   deadline = std::min(deadline, clock_.Now() + options_.connect_timeout);
   if (!InvokeAt(address, deadline, v1::GetMetadataRequest(), &metadata).ok()) return;
+  cluster_.Learn(address, metadata.cluster_id());
   std::vector<std::string> addresses = options_.bootstrap;
   for (const v1::Broker& broker : metadata.brokers()) {
     if (addresses.size() == options_.bootstrap.size() + kLearnedAddressesMax) break;

@@ -34,6 +34,7 @@
 #include "client/core/leader_hint.h"
 #include "client/core/messages.h"
 #include "client/driver/silence_watch.h"
+#include "client/rpc/known_cluster.h"
 #include "client/rpc/rpc_status.h"
 
 namespace catamaran::client {
@@ -112,6 +113,7 @@ class Admin::Impl {
              std::vector<OffsetAnswer>* answers, OpenQueries* open);
 
   const ClientOptions options_;
+  rpc::KnownCluster cluster_{options_.bootstrap};
   Clock& clock_ = SystemClock();
   Mutex mu_;
   CondVar never_;  // for waits that always last until their deadline

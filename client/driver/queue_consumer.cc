@@ -80,6 +80,7 @@ class QueueWorker : public std::enable_shared_from_this<QueueWorker> {
 
   // Used only on the executor's thread.
   WakeTimer timer_;
+  rpc::KnownCluster cluster_{client_.bootstrap};
   std::unique_ptr<rpc::ReceiveStream> stream_;
 
   rpc::QueueExecutor executor_{"queue-consumer", clock_};
@@ -231,7 +232,7 @@ void QueueWorker::Pump() {
   for (const core::QueueRequest& request : output.requests) {
     if (std::holds_alternative<core::OpenQueue>(request)) {
       stream_ = std::make_unique<rpc::ReceiveStream>(
-          client_, options_, &executor_,
+          client_, options_, &cluster_, &executor_,
           [this](core::QueueEvent event) { OnEvent(std::move(event)); });
     }
     std::visit([this](const auto& each) { stream_->Send(each); }, request);

@@ -30,6 +30,7 @@ AppendConnection::AppendConnection(RpcClient* client, std::string address)
     : client_(client), address_(std::move(address)), peer_(client->PeerAt(address_)) {}
 
 void AppendConnection::Start(const std::shared_ptr<AppendConnection>& self) {
+  client_->cluster_.Name(address_, &context_);
   const absl::Status identified = Identify(client_->options_, &context_);
   stream_ = Stub(peer_->channel).PrepareCall(&context_, kMethod, client_->network_.queue());
   MutexLock lock(&mu_);

@@ -90,6 +90,8 @@ void ReceiveStream::Operation::Proceed(bool ok) {
 
 void ReceiveStream::Send(const core::OpenQueue& open) {
   address_ = open.address;
+  cluster_->Name(address_, &context_);
+  cluster_->Name(address_, &brokers_context_);
   if (absl::Status status = Identify(client_, &context_); !status.ok()) {
     is_finishing_ = true;
     return PostEnd(std::move(status));
@@ -145,6 +147,7 @@ void ReceiveStream::AskForBrokers() {
 
 void ReceiveStream::OnBrokers(bool) {
   if (!brokers_status_.ok()) return;
+  cluster_->Learn(address_, brokers_.cluster_id());
   core::QueueBrokers brokers;
   for (const v1::Broker& broker : brokers_.brokers()) brokers.addresses.push_back(broker.address());
   listener_(std::move(brokers));

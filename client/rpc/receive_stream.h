@@ -12,6 +12,7 @@
 #include "catamaran/v1/cluster_service.grpc.pb.h"
 #include "catamaran/v1/queue_service.grpc.pb.h"
 #include "client/core/queue_core.h"
+#include "client/rpc/known_cluster.h"
 #include "client/rpc/queue_executor.h"
 
 namespace catamaran::client::rpc {
@@ -22,10 +23,14 @@ class ReceiveStream {
  public:
   using Listener = std::function<void(core::QueueEvent)>;
 
-  // The options must outlive it.
+  // The options and `cluster` must outlive it.
   ReceiveStream(const ClientOptions& client, const QueueConsumerOptions& options,
-                QueueExecutor* executor, Listener listener)
-      : client_(client), options_(options), executor_(executor), listener_(std::move(listener)) {}
+                KnownCluster* cluster, QueueExecutor* executor, Listener listener)
+      : client_(client),
+        options_(options),
+        cluster_(cluster),
+        executor_(executor),
+        listener_(std::move(listener)) {}
 
   // The first one must be OpenQueue. Doesn't call the listener.
   void Send(const core::OpenQueue& open);
@@ -61,6 +66,7 @@ class ReceiveStream {
 
   const ClientOptions& client_;
   const QueueConsumerOptions& options_;
+  KnownCluster* const cluster_;
   QueueExecutor* const executor_;
   const Listener listener_;
 

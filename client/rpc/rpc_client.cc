@@ -118,6 +118,7 @@ class RpcClient::WatchCall final : public ActiveCall {
       : client_(client), address_(address), peer_(client->PeerAt(address)), update_(update) {}
 
   void Start(const core::SendWatch& send) {
+    client_->cluster_.Name(send.address, &context_);
     if (const absl::Status status = Identify(client_->options_, &context_); !status.ok()) {
       return End(status);
     }
@@ -239,6 +240,7 @@ void RpcClient::StartUnary(const std::string& address, Duration timeout, Start s
   call->peer = PeerAt(address);
   call->context.set_deadline(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
                                           gpr_time_from_nanos(timeout.count(), GPR_TIMESPAN)));
+  cluster_.Name(address, &call->context);
   const absl::Status identified = Identify(options_, &call->context);
   call->reader = start(call->peer.get(), &call->context);
   if (!Register(call)) return;
@@ -254,7 +256,11 @@ void RpcClient::GetMetadata(const core::SendMetadata& send, Done<core::MetadataA
         return peer->cluster->PrepareAsyncGetMetadata(context, ToProto(send.request),
                                                       network_.queue());
       },
-      [](v1::GetMetadataResponse* response) { return FromProto(*response); }, std::move(done));
+      [this, address = send.address](v1::GetMetadataResponse* response) {
+        cluster_.Learn(address, response->cluster_id());
+        return FromProto(*response);
+      },
+      std::move(done));
 }
 
 void RpcClient::Watch(const core::SendWatch& send, WatchDone update) {

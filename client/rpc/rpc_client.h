@@ -21,6 +21,7 @@
 #include "client/client_options.h"
 #include "client/core/messages.h"
 #include "client/member/member_messages.h"
+#include "client/rpc/known_cluster.h"
 #include "client/rpc/queue_executor.h"
 
 namespace catamaran::client::rpc {
@@ -114,6 +115,7 @@ class RpcClient {
                   Done<Answer> done);
 
   const ClientOptions options_;
+  KnownCluster cluster_{options_.bootstrap};
   Clock& clock_;
   QueueExecutor network_;
   Executor* const executor_;

@@ -462,6 +462,9 @@ class Driver {
       options.subscription.session_timeout =
           milliseconds(command.at("session_timeout_ms").get<int64_t>());
     }
+    if (command.contains("poll_interval_max_ms")) {
+      options.poll_interval_max = milliseconds(command.at("poll_interval_max_ms").get<int64_t>());
+    }
     options.offset_reset = OffsetReset::kEarliest;
     auto reader = GroupConsumer::Create(options_, options);
     if (!reader.ok()) return ToJson(reader.status());

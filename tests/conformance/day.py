@@ -32,16 +32,16 @@ class Day:
     quick: bool
     host: str
     flags: tuple[str, ...]  # of the brokers
-    cuts_off_leaders: bool  # a library that must reach the leaders skips the case
+    not_for_cpp: str  # why the C++ library skips the case; empty: it doesn't
 
 
 DAYS: list[Day] = []
 
 
 def case(brokers: int, quick: bool = False, host: str = LOOPBACK, flags: tuple[str, ...] = (),
-         cuts_off_leaders: bool = False) -> Callable[[Play], Play]:
+         not_for_cpp: str = "") -> Callable[[Play], Play]:
     def add(play: Play) -> Play:
-        DAYS.append(Day(play, brokers, quick, host, flags, cuts_off_leaders))
+        DAYS.append(Day(play, brokers, quick, host, flags, not_for_cpp))
         return play
 
     return add

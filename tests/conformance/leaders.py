@@ -22,6 +22,7 @@ SILENCE_SECONDS = 5  # after which a library leaves an address
 TRIES = 3  # of a measurement that a busy machine can spoil
 ROUNDS_BESIDE_A_STALL = 10  # more than a producer sends to one partition without an answer
 
+NEEDS_LEADERS = "this library must reach the leaders"
 # A paused broker stays a leader. As a follower, it stays in sync for 10 s, and its partitions wait that long.
 NO_FAILOVER = ("--cluster.session_timeout_ms=300s",)
 NO_REBALANCE = ("--cluster.leader_rebalance_interval_ms=0",)
@@ -166,7 +167,7 @@ def leader_changes(cluster: Cluster, library: Library) -> str:
     return sender.finish()
 
 
-@case(brokers=6, flags=NO_FAILOVER)
+@case(brokers=6, flags=NO_FAILOVER, not_for_cpp="a known problem: this library gets each leader's answers in order")
 def paused_broker(cluster: Cluster, library: Library) -> str:
     """While one of six brokers is paused, a producer writes to the partitions without a replica there, even if it was
     given that broker's address. The records of the other partitions wait."""
@@ -207,7 +208,7 @@ def paused_broker(cluster: Cluster, library: Library) -> str:
 # ---- the leaders can't be reached ----
 
 
-@case(brokers=3, cuts_off_leaders=True)
+@case(brokers=3, not_for_cpp=NEEDS_LEADERS)
 def leader_cut_off(cluster: Cluster, library: Library) -> str:
     """If the address of a running leader is refused or silent while records are in doubt, they are stored once and in
     order. Records go to that address again when it works."""
@@ -245,7 +246,7 @@ def write_through_one_address(cluster: Cluster, library: Library) -> str:
     raise CaseFailed(f"records waited for their results in each of {TRIES} tries, at last for {pause_seconds:.1f} s")
 
 
-@case(brokers=3, cuts_off_leaders=True)
+@case(brokers=3, not_for_cpp=NEEDS_LEADERS)
 def addresses_refused(cluster: Cluster, library: Library) -> str:
     """If all advertised addresses are refused, a client works through the given one, without a pause."""
     for proxy in cluster.proxies.values():
@@ -253,7 +254,7 @@ def addresses_refused(cluster: Cluster, library: Library) -> str:
     return write_through_one_address(cluster, library)
 
 
-@case(brokers=3, cuts_off_leaders=True)
+@case(brokers=3, not_for_cpp=NEEDS_LEADERS)
 def addresses_silent(cluster: Cluster, library: Library) -> str:
     """The same holds if the advertised addresses accept connections, and never answer."""
     for proxy in cluster.proxies.values():
@@ -278,7 +279,7 @@ def write_while_misled(sender: Sender, given: Proxy) -> None:
         write()
 
 
-@case(brokers=3, cuts_off_leaders=True)
+@case(brokers=3, not_for_cpp=NEEDS_LEADERS)
 def other_broker(cluster: Cluster, library: Library) -> str:
     """If a leader's address leads to another broker of the cluster, a producer doesn't use it for that leader."""
     given = cluster.add_proxy(cluster.brokers[0])

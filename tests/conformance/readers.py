@@ -39,6 +39,7 @@ def hung_application(cluster: Cluster, library: Library) -> str:
     traffic.until("partitions for the first member", lambda: len(cluster.owners(GROUP)) == 2, PAUSE_SECONDS_MAX)
     traffic.close("two")
     traffic.get_through()
+    traffic.commit("one")  # can report the progress that was lost with the partitions
     return traffic.finish(repeats_max=2 * FEW, failed_commits_max=3)
 
 

@@ -50,7 +50,7 @@ class Case:
     closed: bool = False
     host: str = LOOPBACK
     flags: tuple[str, ...] = ()
-    cuts_off_leaders: bool = False
+    not_for_cpp: str = ""
 
 
 def all_cases() -> list[Case]:
@@ -60,7 +60,7 @@ def all_cases() -> list[Case]:
         Script(case, cluster, library).play()
 
     days = [Case(day.play.__name__, " ".join(str(day.play.__doc__).split()), day.play, day.brokers, day.quick,
-                 host=day.host, flags=day.flags, cuts_off_leaders=day.cuts_off_leaders) for day in DAYS]
+                 host=day.host, flags=day.flags, not_for_cpp=day.not_for_cpp) for day in DAYS]
     scripts = [Case(case["name"], case["promise"], functools.partial(play_script, case), case.get("brokers", 1),
                     case.get("quick", True), case.get("closed", False))
                for case in json.loads((HERE / "cases.json").read_text())]
@@ -146,8 +146,8 @@ def main() -> int:
         parser.error("--driver is missing")
     if arguments.jobs < 1:
         parser.error("--jobs must be at least 1")
-    for case in [case for case in chosen if case.cuts_off_leaders and needs_leaders(arguments.driver)]:
-        print(f"{'skip':6} {case.name:20} this library must reach the leaders")
+    for case in [case for case in chosen if case.not_for_cpp and needs_leaders(arguments.driver)]:
+        print(f"{'skip':6} {case.name:20} {case.not_for_cpp}")
         chosen.remove(case)
     passed = play_all(chosen, arguments.build.resolve(), arguments.driver, arguments.jobs)
     print(f"{passed} of {len(chosen)} cases passed")

@@ -79,7 +79,7 @@ class Fuzzed {
             message, [&](auto writer) { return batch.FetchStream({}, writer); });
         break;
       case 8:
-        Stream<v1::ProduceSessionRequest, v1::ProduceSessionResponse>(
+        Stream<ProduceMessage, v1::ProduceSessionResponse>(
             message, [&](auto writer) { return produce.ProduceSession({}, writer); });
         break;
       case 9:
@@ -164,6 +164,17 @@ class Fuzzed {
         "every call is answered");
   }
 
+  static bool ParseStreamed(std::string_view bytes, google::protobuf::Message* request) {
+    return request->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+  }
+  static bool ParseStreamed(std::string_view bytes, ProduceMessage* request) {
+    const bool is_valid = ParseStreamed(bytes, &request->message);
+    auto usual = ProduceMessage::ReadUsualSend(Buffer::Copy(bytes), /*parts_max=*/100);
+    CATAMARAN_CHECK(is_valid || !usual.has_value(), "a usual message is valid");
+    if (usual.has_value()) *request = *std::move(usual);
+    return is_valid;
+  }
+
   // The bytes are messages of a stream, each with a length of two bytes before it.
   template <class Request, class Response, class Open>
   void Stream(std::string_view bytes, Open open) {
@@ -174,7 +185,7 @@ class Fuzzed {
       std::string_view message = bytes.substr(2, length);
       bytes.remove_prefix(2 + message.size());
       Request request;
-      if (!request.ParseFromArray(message.data(), static_cast<int>(message.size()))) break;
+      if (!ParseStreamed(message, &request)) break;
       session->OnMessage(std::move(request));
       broker_.world.RunFor(std::chrono::milliseconds(20));
       for (size_t sent : std::exchange(writer->sent, {})) session->OnSent(sent);

@@ -452,7 +452,7 @@ class SessionClient {
 
  private:
   std::shared_ptr<Writer> writer_;
-  std::shared_ptr<broker::StreamSession<v1::ProduceSessionRequest>> session_;
+  std::shared_ptr<broker::StreamSession<broker::ProduceMessage>> session_;
   std::optional<v1::ProduceSessionResume> resume_;
   int64_t next_ = 0;
   bool refused_ = false;

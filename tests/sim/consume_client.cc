@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/service/record_walk.h"
 
 namespace catamaran::sim {
 namespace {
@@ -21,6 +23,16 @@ std::set<int32_t> NumbersIn(const google::protobuf::RepeatedPtrField<v1::TopicPa
   for (const auto& topic : topics)
     numbers.insert(topic.partitions().begin(), topic.partitions().end());
   return numbers;
+}
+
+// The model needs only the offsets.
+v1::ConsumeResponse::Records Unbatched(v1::ConsumeResponse::Records message) {
+  const auto end = broker::WalkRecords({.batches_runs = {Buffer::Copy(message.batches())}}, {},
+                                       [&](const Record& record, LeaderEpoch) {
+                                         message.add_records()->set_offset(record.offset.value());
+                                       });
+  CATAMARAN_CHECK(end.ok(), "batches that pass through can be decoded");
+  return message;
 }
 
 }  // namespace
@@ -77,6 +89,7 @@ void ConsumeClient::Open() {
   open->set_session_timeout_ms(
       static_cast<int32_t>(options_.session_timeout / std::chrono::milliseconds(1)));
   open->mutable_credit()->set_records(kModelCreditRecords);
+  if (options_.takes_batches) open->add_batch_codecs(v1::COMPRESSION_NONE);
   open->set_resumable(options_.resumable);
   open->set_resume_token(token_);
   Fill(open->mutable_processed());
@@ -116,7 +129,7 @@ void ConsumeClient::OnResponse(const v1::ConsumeResponse& response) {
     if (!assigned_.contains(response.records().partition())) {
       ledger_->Violate("records of a partition that isn't assigned");
     }
-    buffer_.push_back(response.records());
+    buffer_.push_back(Unbatched(response.records()));
   } else if (response.has_committed()) {
     OnCommitted(response.committed());
   } else if (response.has_stopping()) {

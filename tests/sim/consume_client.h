@@ -39,6 +39,7 @@ class ConsumeClient {
     bool resumable = true;  // false: as the libraries of 0.2.0
     int broker = 1;         // the first one that it tries
     Duration session_timeout = std::chrono::seconds(45);
+    bool takes_batches = false;
   };
 
   // All must outlive it, and it must outlive the world's last event.

@@ -31,8 +31,9 @@ constexpr int kConsumeSeeds = 12;
 // A producer that never stops, consumers, and an observer that asks the coordinator.
 class ConsumeWorld {
  public:
-  // With `hangs`, broker 1 leads no partition of the topic, and each read takes it a minute.
-  explicit ConsumeWorld(uint64_t seed, bool hangs = false)
+  // With `hangs`, broker 1 leads no partition of the topic, and each read takes it a minute. With
+  // `remote_partitions`, the topic has so many, on brokers 2 and 3 alone.
+  explicit ConsumeWorld(uint64_t seed, bool hangs = false, int32_t remote_partitions = 0)
       : world(seed), plan_(MakePlan(seed, Sabotage::kNone, kConsumeBrokers)) {
     plan_.kafka.members = 0;
     plan_.session_timeout = seconds(3);
@@ -48,6 +49,8 @@ class ConsumeWorld {
       }
       brokers_.push_back(std::make_unique<SimBroker>(&world, &network_, plan_, id));
     }
+    At(1).BeforeCalls(
+        [this](broker::Method called) { fetches += called == broker::Method::kFetchBatches; });
     Heal(seconds(hangs ? 600 : 60));
     metadata::CreateTopicCommand create;
     create.name = kConsumedTopic;
@@ -55,6 +58,9 @@ class ConsumeWorld {
     create.replication_factor = kConsumeBrokers;
     if (hangs)
       create.assignments.assign(kConsumedPartitions, {BrokerId(2), BrokerId(3), BrokerId(1)});
+    if (remote_partitions > 0) create = {.name = kConsumedTopic};
+    for (int32_t p = 0; p < remote_partitions; ++p)
+      create.assignments.push_back({BrokerId(2 + p % 2)});
     At(1).metadata()->Submit(create, {}, [](const auto& answer) { ASSERT_TRUE(answer.ok()); });
     world.RunFor(seconds(hangs ? 150 : 2));  // opening a log is a read
     Every(milliseconds(20), [this] { Produce(); });
@@ -109,7 +115,10 @@ class ConsumeWorld {
     for (const std::string& violation : ledger.violations) FAIL() << "VIOLATION: " << violation;
   }
 
+  void SetProducing(bool produces) { produces_ = produces; }
+
   World world;
+  int fetches = 0;  // the calls of broker 1 to other leaders
   ConsumeLedger ledger;
   std::list<ConsumeClient> clients;
 
@@ -202,6 +211,25 @@ TEST(ConsumeHangTest, TheLeaderAnswersWhileAFollowersReadHangs) {
   cluster.ExpectGoodEnd(seconds(35));
 }
 
+TEST(ConsumeCallsTest, AnIdleStreamHasOneCallForEachLeader) {
+  ConsumeWorld cluster(11, /*hangs=*/false, /*remote_partitions=*/140);
+  cluster.Settle();
+  cluster.Join({});
+  cluster.world.RunFor(seconds(5));
+  for (int round = 0; round < 2; ++round) {
+    cluster.SetProducing(false);
+    cluster.world.RunFor(seconds(10));
+    cluster.fetches = 0;
+    cluster.world.RunFor(seconds(30));
+    EXPECT_NEAR(cluster.fetches, 2 * 3, 2) << "each call waits for 10 s";
+    cluster.SetProducing(true);
+    const int64_t before = cluster.ledger.partitions[0].processed;
+    cluster.world.RunFor(milliseconds(500));
+    EXPECT_GT(cluster.ledger.partitions[0].processed, before) << "a record ends the wait";
+  }
+  cluster.ExpectGoodEnd(seconds(3));
+}
+
 // ---- one fault: the consumer is on broker 1, and each broker fails in turn ----
 
 class ConsumeFaultTest : public testing::TestWithParam<int> {
@@ -288,7 +316,8 @@ class ConsumeSeedTest : public testing::TestWithParam<int> {
     if (cluster_.clients.size() == kConsumersMax) return;
     cluster_.Join({.resumable = !has_old_consumers_ || random_.OneIn(2),
                    .broker = AnyBroker(),
-                   .session_timeout = kSession});
+                   .session_timeout = kSession,
+                   .takes_batches = cluster_.clients.size() % 2 == 0});
   }
   void StrikeBroker() {
     const int id = AnyBroker();

@@ -125,6 +125,8 @@ class SessionFaultTest : public testing::Test {
   void Open(int broker) {
     v1::ProduceSessionRequest::Open open;
     open.set_topic("t");
+    open.set_unordered(unordered_);
+    open.set_report_layout(true);
     open.set_notices(true);
     if (resume_.has_value()) *open.mutable_resume() = *resume_;
     stream_ = cluster_.Watch(SessionStream::Open(&cluster_.At(broker), open));
@@ -144,6 +146,7 @@ class SessionFaultTest : public testing::Test {
     cluster_.world.RunUntil([this] { return stream_->status().has_value(); }, limit);
     while (const auto response = stream_->Take()) {
       if (response->has_resume()) resume_ = response->resume();
+      if (response->has_layout()) layouts_.push_back(response->layout());
       if (response->has_end()) end_ = response->end();
       for (const auto& result : response->results()) {
         EXPECT_TRUE(result.has_receipt()) << result.DebugString();
@@ -163,12 +166,68 @@ class SessionFaultTest : public testing::Test {
     receipts_ = 0;
   }
 
+  // Partition 0 is on brokers 1 and 3, partition 1 on 1 and 2, and partition 2 on 3 and 2.
+  void UseFewerReplicas() {
+    ASSERT_TRUE(cluster_.Change(1, metadata::DeleteTopicCommand{"t"}));
+    ASSERT_TRUE(cluster_.Change(
+        1, metadata::CreateTopicCommand{.name = "t",
+                                        .assignments = {{BrokerId(1), BrokerId(3)},
+                                                        {BrokerId(1), BrokerId(2)},
+                                                        {BrokerId(3), BrokerId(2)}}}));
+    cluster_.world.RunFor(seconds(1));
+  }
+
   SessionCluster cluster_{11};
+  bool unordered_ = false;
+  std::vector<v1::ProduceSessionResponse::Layout> layouts_;
   std::shared_ptr<SessionStream> stream_;
   std::optional<v1::ProduceSessionResume> resume_;
   int receipts_ = 0;
   v1::ProduceSessionResponse::End end_;
 };
+
+TEST_F(SessionFaultTest, AFrozenFollowerHoldsBackOnlyItsPartitionsOfAnUnorderedSession) {
+  UseFewerReplicas();
+  unordered_ = true;
+  Open(1);
+  cluster_.At(3).node().Pause(seconds(1));
+  for (int64_t id = 0; id < 40; ++id) Write(id, static_cast<int32_t>(id % 2));
+  Run(milliseconds(900));
+  EXPECT_EQ(receipts_, 20);
+  Run(seconds(3));
+  EXPECT_EQ(receipts_, 40);
+  EXPECT_EQ(resume_->next_message_id(), 40);
+}
+
+TEST_F(SessionFaultTest, ForwardedWritesDoNotWaitForAnotherLeader) {
+  UseFewerReplicas();
+  Open(2);
+  cluster_.At(3).node().Pause(seconds(2));
+  Write(0, 2);
+  Run(milliseconds(100));
+  Write(1, 1);
+  Run(milliseconds(500));
+  EXPECT_EQ(receipts_, 0) << "answers have the order of the messages";
+  EXPECT_THAT(cluster_.Read(1, 1), testing::ElementsAre("1"));
+  Run(seconds(3));
+  EXPECT_EQ(receipts_, 2);
+}
+
+TEST_F(SessionFaultTest, AnIdleSessionLearnsOfNewLeaders) {
+  Open(2);
+  Run(seconds(5));
+  ASSERT_EQ(layouts_.size(), 1u);
+  ASSERT_EQ(layouts_[0].leaders_size(), 3);
+  EXPECT_EQ(layouts_[0].leaders(2).broker_id(), 3);
+  EXPECT_EQ(layouts_[0].leaders(2).address(),
+            cluster_.At(2).metadata()->image()->brokers().at(BrokerId(3)).address);
+  EXPECT_THAT(layouts_[0].leaders(2).partitions(), testing::ElementsAre(2));
+  cluster_.Kill(3, SimBroker::Death::kProcessOnly);
+  Run(seconds(20));
+  ASSERT_EQ(layouts_.back().leaders_size(), 2);
+  EXPECT_THAT(layouts_.back().leaders(0).partitions(), testing::ElementsAre(0, 2));
+  EXPECT_GT(layouts_.back().revision(), layouts_[0].revision());
+}
 
 TEST_F(SessionFaultTest, ARoundAtAFrozenLeaderEndsSoonAfterItsFencing) {
   OpenAndStore(2);
@@ -273,7 +332,9 @@ TEST_F(SessionFaultTest, ABrokerThatLagsCatchesUpForANewPartition) {
 class SessionRun {
  public:
   explicit SessionRun(uint64_t seed)
-      : cluster_(seed), random_(seed), producer_("t", random_.Fork()) {}
+      : cluster_(seed),
+        random_(seed),
+        producer_("t", random_.Fork(), /*unordered=*/seed % 3 == 0) {}
 
   // Returns what the producer has seen.
   std::set<std::string> Run() {
@@ -383,7 +444,7 @@ TEST(SessionSeedsTest, NothingIsLostOrStoredTwiceAndEveryDenialIsTrue) {
 #if defined(ABSL_HAVE_ADDRESS_SANITIZER)  // ten times slower
   constexpr uint64_t kSeeds = 3;
 #else
-  constexpr uint64_t kSeeds = 20;
+  constexpr uint64_t kSeeds = 30;
 #endif
   const bool shuffles = GTEST_FLAG_GET(shuffle);
   const auto first =
@@ -394,9 +455,10 @@ TEST(SessionSeedsTest, NothingIsLostOrStoredTwiceAndEveryDenialIsTrue) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     seen.merge(SessionRun(seed).Run());
   }
-  if (shuffles || kSeeds < 20) return;
-  EXPECT_THAT(seen, testing::IsSupersetOf({"duplicate", "forgotten", "maybe stored", "new session",
-                                           "not stored", "too large", "use another broker"}));
+  if (shuffles || kSeeds < 30) return;
+  EXPECT_THAT(
+      seen, testing::IsSupersetOf({"duplicate", "forgotten", "maybe stored", "new session",
+                                   "not stored", "overtaken", "too large", "use another broker"}));
 }
 
 }  // namespace

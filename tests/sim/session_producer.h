@@ -26,13 +26,14 @@ class SessionProducer {
   static constexpr size_t kUnansweredMax = 40;
   static constexpr Duration kSilenceMax = std::chrono::seconds(5);
 
-  SessionProducer(std::string topic, Random random) : topic_(std::move(topic)), random_(random) {}
+  SessionProducer(std::string topic, Random random, bool unordered)
+      : topic_(std::move(topic)), unordered_(unordered), random_(random) {}
 
   // Adds a message of a few records, unless many have no answer.
   void Produce() {
     if (messages_.size() >= kUnansweredMax || partition_count_ == 0) return;
     Message& message = messages_.emplace_back();
-    if (random_.OneIn(3))
+    if (random_.OneIn(3) || unordered_)
       message.partition = random_.Below(static_cast<uint64_t>(partition_count_));
     for (int64_t left = random_.OneIn(2) ? 1 : random_.Between(2, 5); left > 0; --left) {
       message.numbers.push_back(records_.size());
@@ -44,6 +45,7 @@ class SessionProducer {
     v1::ProduceSessionRequest::Open open;
     open.set_topic(topic_);
     open.set_notices(true);
+    open.set_unordered(unordered_);
     if (resume_.has_value()) *open.mutable_resume() = *resume_;
     stream_ = SessionStream::Open(broker, std::move(open));
     ++stream_number_;
@@ -111,6 +113,7 @@ class SessionProducer {
     std::optional<int32_t> partition;
     int32_t partition_count = 0;  // 0: it was never written
     bool in_doubt = false;
+    int64_t id = 0;  // on the stream that it was last written to
   };
 
   std::string ValueOf(size_t number) const {
@@ -119,10 +122,12 @@ class SessionProducer {
   }
 
   void WriteNext() {
-    Message& message = messages_[written_];
+    Message& message = messages_[written_++];
+    message.id = next_id_++;
+    if (unordered_) message.partition = message.partition.value_or(0);
     if (message.partition_count == 0) message.partition_count = partition_count_;
     v1::ProduceSessionRequest::Send send;
-    send.set_message_id(resume_->next_message_id() + static_cast<int64_t>(written_++));
+    send.set_message_id(message.id);
     send.set_partition_count(message.partition_count);
     if (message.partition.has_value()) send.set_partition(*message.partition);
     for (const size_t number : message.numbers) {
@@ -140,15 +145,24 @@ class SessionProducer {
     partition_count_ = std::max(partition_count_, response.partition_count());
     if (response.has_end()) end_ = response.end();
     if (response.message_id() == -2) return;
-    if (response.message_id() == -1) is_open_ = true;
+    if (response.message_id() == -1) {
+      is_open_ = true;
+      next_id_ = response.resume().next_message_id();
+    }
     if (response.message_id() >= 0) OnAnswer(response);
     resume_ = response.resume();
   }
 
   void OnAnswer(const v1::ProduceSessionResponse& answer) {
-    ASSERT_EQ(answer.message_id(), resume_->next_message_id());
-    const Message message = messages_.front();
-    messages_.pop_front();
+    // An answer is for the first message, or in an unordered session the first of its partition.
+    const auto first = absl::c_find_if(messages_, [&](const Message& each) {
+      return !unordered_ || each.partition == answer.results(0).partition();
+    });
+    ASSERT_LT(static_cast<size_t>(first - messages_.begin()), written_);
+    ASSERT_EQ(answer.message_id(), first->id);
+    if (first != messages_.begin()) seen_.insert("overtaken");
+    const Message message = *first;
+    messages_.erase(first);
     --written_;
     for (const auto& result : answer.results()) {
       std::vector<size_t> numbers;
@@ -191,6 +205,10 @@ class SessionProducer {
     NoteDoubts();
     messages_.insert(messages_.begin(), retries_.begin(), retries_.end());
     retries_.clear();
+    // In an unordered session, earlier messages of other partitions can still be there.
+    absl::c_stable_sort(messages_, [](const Message& a, const Message& b) {
+      return a.numbers.front() < b.numbers.front();
+    });
     if (by_broker && !status.ok()) OnError(status);
     // As after a delivery timeout. Their ids and sequences go to other records.
     while (!messages_.empty() && !messages_.back().in_doubt && random_.OneIn(2)) {
@@ -206,8 +224,7 @@ class SessionProducer {
   void NoteDoubts() {
     if (end_.has_value() && end_->use_another_broker()) seen_.insert("use another broker");
     for (size_t i = 0; i < written_; ++i) {
-      const int64_t id = resume_->next_message_id() + static_cast<int64_t>(i);
-      if (!end_.has_value() || absl::c_count(end_->maybe_stored(), id) > 0) {
+      if (!end_.has_value() || absl::c_count(end_->maybe_stored(), messages_[i].id) > 0) {
         if (end_.has_value()) seen_.insert("maybe stored");
         messages_[i].in_doubt = true;
         continue;
@@ -231,6 +248,7 @@ class SessionProducer {
   }
 
   const std::string topic_;
+  const bool unordered_;
   Random random_;
   std::vector<Record> records_;        // by number
   std::set<std::string> not_stored_;   // values
@@ -245,6 +263,7 @@ class SessionProducer {
   std::shared_ptr<SessionStream> stream_;
   int stream_number_ = 0;
   size_t written_ = 0;  // of `messages_`, to this stream
+  int64_t next_id_ = 0;
   bool has_opened_ = false;
   bool is_open_ = false;
   std::optional<v1::ProduceSessionResponse::End> end_;

@@ -78,7 +78,7 @@ class SessionStream final : public broker::StreamWriter<v1::ProduceSessionRespon
 
   SimBroker* broker_ = nullptr;
   std::unique_ptr<Executor> executor_;
-  std::shared_ptr<broker::StreamSession<v1::ProduceSessionRequest>> session_;
+  std::shared_ptr<broker::StreamSession<broker::ProduceMessage>> session_;
   std::deque<v1::ProduceSessionRequest> requests_;
   std::deque<v1::ProduceSessionResponse> responses_;
   bool wants_read_ = false;

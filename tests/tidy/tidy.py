@@ -242,7 +242,7 @@ EXCEPTIONS = [
     ExceptionRow("plain-values", "broker/queue/service/peer_calls.h", "it defines calls between brokers"),
     ExceptionRow("plain-values", "broker/service/admin/other_brokers.cc", "it calls other brokers"),
     ExceptionRow("plain-values", "broker/service/produce/leader_append.cc", "it calls other brokers"),
-    ExceptionRow("plain-values", "broker/service/consume/consume_fetch.cc", "it calls other brokers"),
+    ExceptionRow("plain-values", "broker/service/consume/leader_fetch.cc", "it calls other brokers"),
     ExceptionRow("plain-values", "broker/service/consume/encoded_records.cc", "it copies each record only once"),
     ExceptionRow("plain-values", "broker/service/transactions/transact.cc", "its answer is stored as a message"),
     ExceptionRow("class-fields", "broker/node/node.h", "it only owns a broker's parts, and ties them together"),

@@ -16,6 +16,12 @@ struct AnswerOf {
   using Type = Response;
 };
 
+// What a stream's session takes for a request, likewise.
+template <class Request>
+struct RequestOf {
+  using Type = Request;
+};
+
 // Handlers are thread-safe. `context` must outlive them, their calls and their streams.
 class Handlers {
  public:
@@ -32,9 +38,9 @@ class Handlers {
 #define CATAMARAN_HANDLER_Unary(package, method)                         \
   void method(const CallContext& call, package::method##Request request, \
               Reply<AnswerOf<package::method##Response>::Type> reply);
-#define CATAMARAN_HANDLER_Stream(package, method)                  \
-  std::shared_ptr<StreamSession<package::method##Request>> method( \
-      const CallContext& call,                                     \
+#define CATAMARAN_HANDLER_Stream(package, method)                                   \
+  std::shared_ptr<StreamSession<RequestOf<package::method##Request>::Type>> method( \
+      const CallContext& call,                                                      \
       std::shared_ptr<StreamWriter<AnswerOf<package::method##Response>::Type>> writer);
 #define CATAMARAN_HANDLER_Watch(package, method)                                 \
   absl::StatusOr<std::unique_ptr<MetadataWatch>> method(const CallContext& call, \

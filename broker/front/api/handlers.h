@@ -8,6 +8,7 @@
 #include "broker/front/api/cluster/metadata_watch.h"
 #include "broker/front/api/group/consume_answer.h"
 #include "broker/front/api/handler.h"
+#include "broker/front/api/producer/produce_message.h"
 #include "catamaran/internal/v1/mirrors.pb.h"
 #include "catamaran/internal/v1/queues.pb.h"
 #include "catamaran/internal/v1/transactions.pb.h"
@@ -40,6 +41,10 @@ struct AnswerOf<v1::FetchBatchesResponse> {
 template <>
 struct AnswerOf<v1::ConsumeResponse> {
   using Type = ConsumeAnswer;
+};
+template <>
+struct RequestOf<v1::ProduceSessionRequest> {
+  using Type = ProduceMessage;
 };
 
 #define CATAMARAN_STATELESS_API(name, rows) \

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "catamaran/v1/cluster_service.pb.h"
 #include "catamaran/v1/common.pb.h"
+#include "catamaran/v1/producer_service.pb.h"
 #include "catamaran/v1/quorum.pb.h"
 
 namespace catamaran::broker {
@@ -48,6 +49,13 @@ void UseAddressesOf(std::string_view listener, const metadata::MetadataImage& im
   }
   if (auto* leader = PartAs<v1::QuorumLeader>(answer)) {
     return leader->set_address(address(leader->node_id()));
+  }
+  if (auto* layout = PartAs<v1::ProduceSessionResponse::Layout>(answer)) {
+    for (auto& leader : std::exchange(*layout->mutable_leaders(), {})) {
+      leader.set_address(address(leader.broker_id()));
+      if (!leader.address().empty()) *layout->add_leaders() = std::move(leader);
+    }
+    return;
   }
   if (auto* error = PartAs<v1::Error>(answer)) {
     auto& values = *error->mutable_metadata();

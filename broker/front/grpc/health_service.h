@@ -1,5 +1,6 @@
 // grpc.health.v1.Health, for the whole server. It needs no login. gRPC's own service would let a
-// connection without a login keep thousands of calls open.
+// connection without a login keep thousands of calls open. Reflection describes it by
+// proto/grpc/health/v1/health.proto.
 #pragma once
 
 #include <map>

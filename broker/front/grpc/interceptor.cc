@@ -36,6 +36,18 @@ std::string_view ClientIdOf(const grpc::ServerContextBase& context) {
   return agent.starts_with("grpc-") ? std::string_view() : agent.substr(0, agent.find(" grpc-"));
 }
 
+// A client names its cluster at an address that it has learned, which might lead elsewhere.
+absl::Status CheckCluster(const grpc::ServerContextBase& context, const ServiceContext* service) {
+  const std::string_view named = HeaderOf(context, kClusterIdKey);
+  if (named.empty() || service == nullptr) return absl::OkStatus();
+  const Uuid own = service->metadata->image()->cluster_id().uuid;
+  if (own.is_nil() || named == own.ToString()) return absl::OkStatus();
+  return MakeError(Reason::kLeaderUnknown,
+                   "This address leads to a broker of another cluster. Check the addresses that "
+                   "your brokers advertise, and retry on another one.",
+                   {{"other_cluster", "true"}});
+}
+
 }  // namespace
 
 Interceptor::Interceptor(Parts parts)
@@ -46,7 +58,9 @@ Interceptor::Interceptor(Parts parts)
 
 absl::Status Interceptor::Identify(const grpc::ServerContextBase& context, Caller* caller) {
   caller->address = PlainAddress(std::move(caller->address));
-  absl::Status status = LogIn(context, caller);
+  // First, since a client takes a refused login for the verdict of its own cluster.
+  absl::Status status = CheckCluster(context, parts_.service);
+  if (status.ok()) status = LogIn(context, caller);
   if (parts_.acceptor == nullptr) return status;
   if (status.ok()) status = parts_.acceptor->Identified(*caller);
   if (!status.ok()) parts_.acceptor->Refused(caller->address);

@@ -23,6 +23,7 @@ class GrpcAcceptor;
 
 inline constexpr char kAuthorizationKey[] = "authorization";
 inline constexpr char kClientIdKey[] = "catamaran-client-id";
+inline constexpr char kClusterIdKey[] = "catamaran-cluster-id";
 inline constexpr Duration kRecheckInterval = std::chrono::seconds(1);
 
 // Thread-safe.

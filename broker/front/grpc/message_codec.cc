@@ -23,6 +23,18 @@ class CompressionReader : public grpc::ProtoBufferReader {
   }
 };
 
+// More than a generated record or header takes in memory, besides its bytes.
+constexpr int64_t kDecodedPartBytesMax = 256;
+
+// Shares the memory of a single slice, and copies several. Empty if there are no bytes.
+Buffer InOnePiece(const grpc::ByteBuffer& bytes) {
+  const auto slice = std::make_shared<grpc::Slice>();
+  if (!bytes.TrySingleSlice(slice.get()).ok() && !bytes.DumpToSingleSlice(slice.get()).ok()) {
+    return {};
+  }
+  return Buffer::Wrap({reinterpret_cast<const char*>(slice->begin()), slice->size()}, slice);
+}
+
 }  // namespace
 
 grpc::Slice SliceOf(Buffer bytes) {
@@ -78,6 +90,25 @@ absl::Status Decode(grpc::ByteBuffer* bytes, google::protobuf::Message* request)
       {{"message", name}});
 }
 
+// A message that might be refused for its size gets the same verdict as any other request.
+template <>
+absl::StatusOr<ProduceMessage> DecodeStreamed(const Admission& admission, grpc::ByteBuffer* bytes) {
+  CATAMARAN_RETURN_IF_ERROR(Inflate(admission.message_bytes_max(), bytes));
+  if (bytes->Length() <= admission.message_bytes_max()) {
+    const int64_t room =
+        static_cast<int64_t>(admission.message_bytes_max()) * (RequestSize::kDecodedPerByte - 1);
+    std::optional<ProduceMessage> usual =
+        ProduceMessage::ReadUsualSend(InOnePiece(*bytes), room / kDecodedPartBytesMax);
+    if (usual.has_value()) {
+      bytes->Clear();
+      return *std::move(usual);
+    }
+  }
+  CATAMARAN_ASSIGN_OR_RETURN(auto decoded,
+                             DecodeStreamed<v1::ProduceSessionRequest>(admission, bytes));
+  return ProduceMessage(std::move(decoded));
+}
+
 grpc::ByteBuffer Encode(const google::protobuf::Message& response) {
   grpc::ByteBuffer bytes;
   bool own;  // always
@@ -94,9 +125,9 @@ grpc::ByteBuffer Encode(FetchAnswer answer) {
 
 grpc::ByteBuffer Encode(ConsumeAnswer answer) {
   if (answer.records.empty()) return Encode(answer.message);
-  const std::string head = answer.Head();
-  const grpc::Slice slices[] = {grpc::Slice(head), SliceOf(std::move(answer.records))};
-  return grpc::ByteBuffer(slices, 2);
+  std::vector<grpc::Slice> slices = {grpc::Slice(answer.Head())};
+  for (Buffer& piece : answer.records) slices.push_back(SliceOf(std::move(piece)));
+  return grpc::ByteBuffer(slices.data(), slices.size());
 }
 
 }  // namespace catamaran::broker

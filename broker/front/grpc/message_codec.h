@@ -11,6 +11,7 @@
 #include "broker/front/api/batch/fetch_answer.h"
 #include "broker/front/api/group/consume_answer.h"
 #include "broker/front/api/message_sizes.h"
+#include "broker/front/api/producer/produce_message.h"
 #include "grpcpp/grpcpp.h"
 
 namespace catamaran::broker {
@@ -39,6 +40,9 @@ absl::StatusOr<Request> DecodeStreamed(const Admission& admission, grpc::ByteBuf
   CATAMARAN_RETURN_IF_ERROR(Decode(bytes, &request));
   return request;
 }
+// Leaves the records of a usual message in its bytes.
+template <>
+absl::StatusOr<ProduceMessage> DecodeStreamed(const Admission& admission, grpc::ByteBuffer* bytes);
 
 // Copies nothing.
 grpc::Slice SliceOf(Buffer bytes);

@@ -1,6 +1,7 @@
 #include "broker/service/consume/consume_fetch.h"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <memory>
 #include <utility>
@@ -9,10 +10,8 @@
 #include "base/error.h"
 #include "broker/replica/driver/read_window.h"
 #include "broker/routing/router.h"
-#include "broker/routing/wire_error.h"
 #include "broker/service/access.h"
 #include "broker/service/read.h"
-#include "catamaran/v1/batch_service.pb.h"
 
 namespace catamaran::broker {
 namespace {
@@ -84,49 +83,36 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
   void OnRead(const absl::Status& status, ReadOutcome outcome) {
     CountRead(*context_->counters, status, outcome.data.bytes);
     if (!status.ok()) return reply_(status);
-    Encode(std::move(outcome.data), {.log_start = outcome.view.log_start,
-                                     .high_watermark = outcome.view.high_watermark,
-                                     .last_stable = outcome.view.last_stable,
-                                     .tombstones_from = outcome.view.tombstones_from});
+    Prepare({std::move(outcome.data), outcome.view.log_start, outcome.view.high_watermark,
+             outcome.view.last_stable, outcome.view.tombstones_from});
   }
 
   void AskLeader() {
-    v1::FetchBatchesRequest request;
-    request.set_min_bytes(1);
-    request.set_max_wait_ms(static_cast<int32_t>(fetch_.wait_max / std::chrono::milliseconds(1)));
-    if (!fetch_.read_committed) request.set_isolation_level(v1::ISOLATION_LEVEL_READ_UNCOMMITTED);
-    v1::FetchBatchesRequest::FetchPartition* asked = request.add_partitions();
-    asked->mutable_partition()->set_topic_id(fetch_.topic_id.uuid.ToBytes());
-    asked->mutable_partition()->set_partition(fetch_.partition.value());
-    asked->set_offset(fetch_.offset.value());
-    asked->set_max_bytes(ReadBytesMax());
-    asked->set_last_read_epoch(fetch_.last_read_epoch.value());
-    OnCancel(context_->router.Call<v1::FetchBatchesResponse>(
-        leader_, Method::kFetchBatches, call_.caller, request,
-        context_->clock->Now() + fetch_.wait_max + kForwardTime,
-        [self = shared_from_this()](auto response) { self->OnAnswer(std::move(response)); }));
+    LeaderQuestion question = {
+        .leader = leader_,
+        .partition = {fetch_.topic_id, fetch_.partition},
+        .offset = fetch_.offset,
+        .last_read_epoch = fetch_.last_read_epoch,
+        .bytes_max = ReadBytesMax(),
+        .wait_until = context_->clock->Now() + fetch_.wait_max,
+        .cancellation = call_.cancellation,
+        .reply = std::bind_front(&ConsumeFetchCall::OnAnswer, shared_from_this())};
+    if (fetch_.ask_leader != nullptr) return fetch_.ask_leader(std::move(question));
+    std::vector<LeaderQuestion> alone;
+    alone.push_back(std::move(question));
+    OnCancel(FetchFromLeader(*context_, {call_.caller, fetch_.read_committed}, alone,
+                             [self = shared_from_this()](LeaderAnswers answers) {
+                               self->OnAnswer(std::move(answers.front()));
+                             }));
   }
 
-  void OnAnswer(absl::StatusOr<v1::FetchBatchesResponse> response) {
-    if (!response.ok()) return reply_(response.status());
-    if (response->partitions_size() != 1) {
-      return reply_(MakeError(Reason::kInternal, "The leader didn't answer for one partition."));
-    }
-    v1::PartitionData& data = *response->mutable_partitions(0);
-    if (data.has_error()) return reply_(FromProto(data.error()));
-    ConsumeFetched fetched{.log_start = Offset(data.log_start_offset()),
-                           .high_watermark = Offset(data.high_watermark()),
-                           .last_stable = Offset(data.last_stable_offset())};
-    if (data.has_tombstones_from()) fetched.tombstones_from = Offset(data.tombstones_from());
-    storage::ReadResult read{.next_offset = Offset(data.next_offset())};
-    read.batches_runs.push_back(Buffer::FromString(std::move(*data.mutable_batches())));
-    for (const v1::AbortedTransaction& aborted : data.aborted_transactions()) {
-      read.aborted.push_back({ProducerId(aborted.producer_id()), Offset(aborted.first_offset())});
-    }
-    Encode(std::move(read), std::move(fetched));
+  void OnAnswer(absl::StatusOr<FetchedBatches> answer) {
+    answer.ok() ? Prepare(*std::move(answer)) : reply_(answer.status());
   }
 
-  void Encode(storage::ReadResult read, ConsumeFetched fetched) {
+  void Prepare(FetchedBatches answer) {
+    storage::ReadResult read = std::exchange(answer.batches, {});
+    ConsumeFetched fetched = {std::move(answer)};
     if (fetch_.bytes_max == 0) return reply_(std::move(fetched));
     if (fetch_.as_batches) {
       std::vector<Buffer> runs = ReadWindow::TakeRuns(&read);
@@ -134,27 +120,29 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
       fetched.batches.batches_runs = std::move(runs);
       return reply_(std::move(fetched));
     }
+    absl::StatusOr<ReadyRecords> ready =
+        ReadyRecords::TakePassing(&read, fetch_.offset, fetch_.passing);
+    if (!ready.ok()) return reply_(ready.status());
+    fetched.records = *std::move(ready);
     const bool needs_pool = NeedsPool(read.batches_runs);
-    auto encode = [self = shared_from_this(), read = std::move(read),
+    auto decode = [self = shared_from_this(), read = std::move(read),
                    fetched = std::move(fetched)]() mutable {
-      absl::StatusOr<EncodedRecords> records = self->RecordsOf(std::exchange(read, {}));
-      if (!records.ok()) return self->reply_(records.status());
-      fetched.records = *std::move(records);
-      self->reply_(std::move(fetched));
+      const absl::Status decoded = self->Decode(std::exchange(read, {}), &fetched.records);
+      decoded.ok() ? self->reply_(std::move(fetched)) : self->reply_(decoded);
     };
-    needs_pool ? context_->RunOnPool(std::move(encode)) : encode();
+    needs_pool ? context_->RunOnPool(std::move(decode)) : decode();
   }
 
-  absl::StatusOr<EncodedRecords> RecordsOf(const storage::ReadResult& read) const {
+  absl::Status Decode(const storage::ReadResult& read, ReadyRecords* records) const {
     // A few bytes can decompress to many, so skip the work if it's no longer wanted.
     if (call_.cancellation != nullptr && call_.cancellation->cancelled()) {
       return MakeError(Reason::kCancelled, "The stream no longer reads this partition.");
     }
-    return EncodedRecords::From(
-        read, {.from = fetch_.offset,
-               .records_max = std::numeric_limits<int32_t>::max(),
-               .bytes_max = 2 * fetch_.bytes_max,
-               .decompressed_bytes_max = context_->limits.decompressed_bytes_max});
+    return records->Decode(read,
+                           {.from = fetch_.offset,
+                            .records_max = std::numeric_limits<int32_t>::max(),
+                            .bytes_max = 2 * fetch_.bytes_max,
+                            .decompressed_bytes_max = context_->limits.decompressed_bytes_max});
   }
 
   void OnCancel(Task cancel) const {
@@ -163,7 +151,7 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
 
   const ServiceContext* const context_;
   const CallContext call_;
-  const ConsumeFetch fetch_;
+  ConsumeFetch fetch_;
   Reply<ConsumeFetched> reply_;
   CatalogTopicRef topic_;
   BrokerId leader_ = kNoBroker;

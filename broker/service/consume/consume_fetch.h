@@ -1,12 +1,13 @@
 // Gets the next records of a partition for a Consume stream. Only the stream's broker decodes them:
-// it reads the batches from its own replica, or asks the leader for them (FetchBatches).
+// it reads the batches from its own replica, or asks the leader for them.
 #pragma once
 
 #include <optional>
 #include <string>
 
 #include "broker/methods/call.h"
-#include "broker/service/consume/encoded_records.h"
+#include "broker/service/consume/leader_fetch.h"
+#include "broker/service/consume/ready_records.h"
 #include "broker/service/service_context.h"
 
 namespace catamaran::broker {
@@ -24,15 +25,15 @@ struct ConsumeFetch {
   Duration wait_max{0};
   bool as_batches = false;   // the answer has `batches` instead of `records`
   bool only_leader = false;  // no follower answers
+  PassingRule passing = {};
+  // Takes the question for another broker, on any thread. It needn't answer one that is cancelled.
+  // Null: the question gets a call of its own.
+  absl::AnyInvocable<void(LeaderQuestion)> ask_leader = nullptr;
 };
 
-struct ConsumeFetched {
-  EncodedRecords records;
-  Offset log_start{0};
-  Offset high_watermark{0};
-  Offset last_stable{0};
-  std::optional<Offset> tombstones_from;
-  storage::ReadResult batches;  // they don't count in the shard's window
+// Its `batches` are set only with `as_batches`, and don't count in the shard's window.
+struct ConsumeFetched : FetchedBatches {
+  ReadyRecords records = {};
 };
 
 // An in-sync follower on this broker answers only if it has records at the offset. Every other

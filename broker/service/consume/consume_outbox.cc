@@ -7,27 +7,10 @@
 
 namespace catamaran::broker {
 
-absl::Status ConsumeOutbox::AddCredit(int32_t records, int64_t bytes) {
-  if (records < 0 || bytes < 0 ||
-      records > kConsumeCreditRecordsMax - credit_records_ - sent_records_ ||
-      bytes > kConsumeCreditBytesMax - credit_bytes_ - sent_bytes_) {
-    return InvalidField(
-        "credit",
-        absl::StrCat("exceeds the limit. The outstanding credit can be at most ",
-                     kConsumeCreditRecordsMax, " records and ", kConsumeCreditBytesMax, " bytes."));
-  }
-  credit_records_ += records;
-  credit_bytes_ += bytes;
-  return absl::OkStatus();
-}
-
 void ConsumeOutbox::Send(consume::Event event, Sent sent) {
   sent.id = ++last_id_;
-  credit_records_ -= sent.records;
-  credit_bytes_ -= sent.bytes;
-  sent_records_ += sent.records;
-  sent_bytes_ += sent.bytes;
-  has_sent_records_ |= sent.records > 0;
+  credit_.OnSent(sent.amount);
+  has_sent_records_ |= sent.amount.records > 0;
   Queue(std::move(event), sent.id);
   unacknowledged_.push_back(std::move(sent));
 }
@@ -36,9 +19,10 @@ void ConsumeOutbox::Send(consume::Event event) { Queue(std::move(event), /*id=*/
 
 void ConsumeOutbox::Queue(consume::Event event, int64_t id) {
   if (writer_ == nullptr) return;
-  const auto* const records = std::get_if<consume::Records>(&event);
-  const int64_t bytes =
-      kConsumeMessageOverheadBytes + (records ? static_cast<int64_t>(records->wire.size()) : 0);
+  int64_t bytes = kConsumeMessageOverheadBytes;
+  if (const auto* const records = std::get_if<consume::Records>(&event)) {
+    for (const Buffer& piece : records->wire) bytes += static_cast<int64_t>(piece.size());
+  }
   queued_.push_back({id, bytes});
   queued_bytes_ += bytes;
   writer_->Send(std::move(event), static_cast<size_t>(bytes));
@@ -56,7 +40,8 @@ int64_t ConsumeOutbox::OnSent() {
   return sent.id;
 }
 
-absl::StatusOr<std::vector<ConsumeOutbox::Sent>> ConsumeOutbox::Acknowledge(int64_t id) {
+absl::StatusOr<std::vector<ConsumeOutbox::Sent>> ConsumeOutbox::Acknowledge(int64_t id,
+                                                                            MonotonicTime now) {
   if (id > last_id_) {
     return InvalidField(
         "message_id",
@@ -66,10 +51,7 @@ absl::StatusOr<std::vector<ConsumeOutbox::Sent>> ConsumeOutbox::Acknowledge(int6
   while (!unacknowledged_.empty() && unacknowledged_.front().id <= id) {
     const Sent& sent = acknowledged.emplace_back(std::move(unacknowledged_.front()));
     unacknowledged_.pop_front();
-    credit_records_ += sent.records;
-    credit_bytes_ += sent.bytes;
-    sent_records_ -= sent.records;
-    sent_bytes_ -= sent.bytes;
+    credit_.OnAcknowledged(sent.amount, now);
   }
   return acknowledged;
 }

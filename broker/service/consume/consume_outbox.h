@@ -8,14 +8,13 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "broker/service/consume/consume_credit.h"
 #include "broker/service/consume/messages.h"
 #include "broker/service/streams/stream.h"
 #include "client/member/member_core.h"
 
 namespace catamaran::broker {
 
-inline constexpr int32_t kConsumeCreditRecordsMax = 1'000'000;
-inline constexpr int64_t kConsumeCreditBytesMax = 64 << 20;
 // What a message counts as, besides its records.
 inline constexpr int64_t kConsumeMessageOverheadBytes = 256;
 
@@ -30,21 +29,13 @@ class ConsumeOutbox {
     client::core::Claim claim;
     int64_t turn = 0;                // of the partition's reader
     client::GroupPosition position;  // after this message
-    int32_t records = 0;             // 0: a gap
-    int64_t bytes = 0;
+    ConsumeAmount amount = {};       // no records: a gap
   };
 
   ConsumeOutbox(Writer writer, int64_t queued_bytes_max)
       : queued_bytes_max_(queued_bytes_max), writer_(std::move(writer)) {}
 
-  // Returns kInvalidArgument above the limits. Unacknowledged records count toward them.
-  absl::Status AddCredit(int32_t records, int64_t bytes);
-  int64_t credit_records() const { return credit_records_; }
-  int64_t credit_bytes() const { return credit_bytes_; }
-  // Whether unacknowledged records use more than three quarters of a credit.
-  bool is_credit_low() const {
-    return 3 * credit_records_ < sent_records_ || 3 * credit_bytes_ < sent_bytes_;
-  }
+  ConsumeCredit& credit() { return credit_; }
   // Records must wait, whatever the credits allow: the client might have stopped reading.
   bool is_full() const { return queued_bytes_ >= queued_bytes_max_; }
 
@@ -58,9 +49,9 @@ class ConsumeOutbox {
   int64_t OnSent();
 
   // Returns the messages up to `id` that weren't acknowledged before, and gives their credits back.
-  absl::StatusOr<std::vector<Sent>> Acknowledge(int64_t id);
+  absl::StatusOr<std::vector<Sent>> Acknowledge(int64_t id, MonotonicTime now);
   std::deque<Sent>& unacknowledged() { return unacknowledged_; }
-  bool has_unacknowledged_records() const { return sent_records_ > 0; }
+  bool has_unacknowledged_records() const { return credit_.unacknowledged().records > 0; }
   bool has_sent_records() const { return has_sent_records_; }
 
   void ReadMore();
@@ -78,10 +69,7 @@ class ConsumeOutbox {
   std::deque<Queued> queued_;
   int64_t queued_bytes_ = 0;  // Invariant: the sum of queued_
   std::deque<Sent> unacknowledged_;
-  int64_t sent_records_ = 0;  // Invariant: these two are the sums of unacknowledged_
-  int64_t sent_bytes_ = 0;
-  int64_t credit_records_ = 0;
-  int64_t credit_bytes_ = 0;  // negative after a record that was larger than the credit
+  ConsumeCredit credit_;  // Invariant: it counts unacknowledged_
   int64_t last_id_ = 0;
   bool has_sent_records_ = false;
 };

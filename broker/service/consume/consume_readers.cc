@@ -12,7 +12,8 @@ void ConsumeReaders::Reader::DropFetch() {
   if (fetch != nullptr) std::exchange(fetch, nullptr)->Cancel();
   fetched.reset();
   expected_bytes = 0;
-  was_dropped = false;
+  was_dropped = is_idle = false;
+  kind = FetchKind::kWaiting;
   answer_due = kNever;
 }
 
@@ -60,6 +61,7 @@ void ConsumeReaders::ExpectNoAcknowledgments() {
 
 void ConsumeReaders::CancelFetches() {
   for (auto& [name, reader] : readers_) reader.DropFetch();
+  shared_.CancelAll();
 }
 
 MonotonicTime ConsumeReaders::wake_at() const {
@@ -101,7 +103,7 @@ ConsumeReaders::Reader* ConsumeReaders::FindReader(const client::core::GroupPart
 
 absl::Status ConsumeReaders::Acknowledge(int64_t message_id) {
   CATAMARAN_ASSIGN_OR_RETURN(const std::vector<ConsumeOutbox::Sent> acknowledged,
-                             outbox_->Acknowledge(message_id));
+                             outbox_->Acknowledge(message_id, context_->clock->Now()));
   for (const ConsumeOutbox::Sent& sent : acknowledged) {
     Reader* const reader = FindReader({sent.name, {}});
     if (reader == nullptr || reader->claim != sent.claim) continue;
@@ -109,7 +111,7 @@ absl::Status ConsumeReaders::Acknowledge(int64_t message_id) {
     if (reader->turn == sent.turn && sent.position.offset >= reader->progress) {
       member_->MarkHandled(sent.name, sent.claim, sent.position);
     }
-    if (sent.records > 0) --reader->unacknowledged;
+    if (sent.amount.records > 0) --reader->unacknowledged;
     MaybeRelease(sent.name);
   }
   return absl::OkStatus();

@@ -13,6 +13,8 @@
 #include "broker/service/consume/consume_fetch.h"
 #include "broker/service/consume/consume_member.h"
 #include "broker/service/consume/consume_outbox.h"
+#include "broker/service/consume/gathered_posts.h"
+#include "broker/service/consume/shared_fetches.h"
 #include "broker/service/service_context.h"
 
 namespace catamaran::broker {
@@ -27,6 +29,7 @@ class ConsumeReaders {
     bool read_committed = true;
     bool report_gaps = false;
     int64_t buffer_bytes = 0;  // for records that are fetched and not sent yet
+    CodecSet batch_codecs;
   };
 
   ConsumeReaders(const ServiceContext* context, Options options, ConsumeMember* member,
@@ -35,7 +38,10 @@ class ConsumeReaders {
         options_(std::move(options)),
         member_(member),
         outbox_(outbox),
-        post_(std::move(post)) {}
+        posts_(std::move(post)),
+        post_(posts_.poster()),
+        shared_(context, {options_.caller, options_.read_committed, options_.buffer_bytes}, post_) {
+  }
 
   void Apply(const ConsumeMember::Changes& changes);
   // Sends what the credits allow, and fetches more. Call it after every event, and at wake_at().
@@ -43,8 +49,9 @@ class ConsumeReaders {
   MonotonicTime wake_at() const;
   // From now on, revoked partitions are released without waiting for acknowledgments.
   void ExpectNoAcknowledgments();
-  // Gives up the fetches that hang, so that they are repeated. Looks at every partition.
-  void EndOverdueFetches();
+  // Gives up the fetches that hang, so that they are repeated, and joins those that are quiet.
+  // Looks at every partition: call it once a second.
+  void TidyFetches();
   void CancelFetches();  // permanently: don't call Pump() afterwards
 
   // These four methods ignore a partition that the member has just lost, since the client can't
@@ -64,6 +71,7 @@ class ConsumeReaders {
 
  private:
   using Claim = client::core::Claim;
+  using FetchKind = SharedFetches::Kind;
   // A partition that is assigned to the member.
   struct Reader {
     TopicId topic_id;
@@ -89,6 +97,8 @@ class ConsumeReaders {
     int64_t expected_bytes = 0;  // the next fetch has this room reserved, since records are there
     bool was_dropped = false;    // the last fetch found no room
     MonotonicTime again_at;      // after a failure
+    FetchKind kind = FetchKind::kWaiting;  // of the next fetch, by the last answer
+    bool is_idle = false;                  // the last answer had nothing, so no follower is asked
 
     bool IsRead() const { return !finishing && !paused && !stopped; }
     // Whether the reader has no records and no reserved room, and needs nothing until an answer or
@@ -114,6 +124,7 @@ class ConsumeReaders {
   int64_t FetchedBytesMax() const;
   void Fetch(const Name& name, Reader& reader);
   void OnFetched(const Name& name, Reader& reader, absl::StatusOr<ConsumeFetched> fetched);
+  void OnBounds(const Name& name, Reader& reader, const FetchedBatches& bounds);
   void Hold(const Name& name, Reader& reader, ConsumeFetched fetched, bool had_room);
   LeaderEpoch KnownEpoch(const Name& name) const;
   void OnOutOfRange(const Name& name, Reader& reader, const absl::Status& status);
@@ -132,14 +143,17 @@ class ConsumeReaders {
   const Options options_;
   ConsumeMember* const member_;
   ConsumeOutbox* const outbox_;
+  const GatheredPosts posts_;
   const PostToStream post_;
+  SharedFetches shared_;
 
   std::map<Name, Reader> readers_;
   // An event looks only at these readers. Invariant: until CancelFetches(), the set has all readers
   // that aren't at rest.
   std::set<Name> active_;
   Name last_served_;
-  MonotonicTime gather_until_;  // while the credit is low, no records are sent before it
+  int64_t last_fetched_bytes_ = 0;  // of any partition
+  MonotonicTime gather_until_;      // while the credit is low, no records are sent before it
   bool expects_acknowledgments_ = true;
   absl::Status failure_;
 };

@@ -38,10 +38,12 @@ bool IsForGood(const absl::Status& status) {
 
 // Fetched records are sent first, to make room for more.
 void ConsumeReaders::Pump() {
+  outbox_->credit().AdvanceTo(context_->clock->Now());
   std::vector<Name> order = InTurn();
   SendFetched(order);
   FetchMore(std::move(order));
   std::erase_if(active_, [this](const Name& name) { return readers_.at(name).IsAtRest(); });
+  shared_.Flush();
 }
 
 // The active partitions. The one that was served last comes last.
@@ -54,14 +56,17 @@ std::vector<ConsumeReaders::Name> ConsumeReaders::InTurn() const {
 
 void ConsumeReaders::SendFetched(const std::vector<Name>& order) {
   const MonotonicTime now = context_->clock->Now();
-  const auto may_send = [&] {
-    return !outbox_->is_full() && outbox_->credit_records() > 0 && outbox_->credit_bytes() > 0 &&
-           (!outbox_->is_credit_low() || now >= gather_until_);
-  };
+  const ConsumeCredit& credit = outbox_->credit();
   for (const Name& name : order) {
     Reader& reader = readers_.at(name);
     // After a failure, a group without a committed start would skip to a later end of the log.
-    while (reader.fetched.has_value() && !member_->IsStarting(name) && may_send()) {
+    while (reader.fetched.has_value() && !member_->IsStarting(name)) {
+      // No later partition goes first, or small batches could keep the credit from a large one.
+      const bool fits = reader.fetched->records.Fits(credit.left());
+      if (outbox_->is_full() || (!fits && outbox_->has_unacknowledged_records()) ||
+          (credit.is_low() && now < gather_until_)) {
+        return;
+      }
       SendRecords(name, reader);
       gather_until_ = now + kGatherCreditTime;
     }
@@ -109,9 +114,17 @@ void ConsumeReaders::Fetch(const Name& name, Reader& reader) {
                      .topic_id = reader.topic_id,
                      .partition = name.partition,
                      .read_committed = options_.read_committed,
-                     .only_leader = !reader.hanging.expired()};
+                     .only_leader = reader.is_idle || !reader.hanging.expired(),
+                     .passing = {options_.batch_codecs, outbox_->credit().whole()}};
+  fetch.ask_leader = [this, post = post_,
+                      kind = reader.needs_start ? FetchKind::kBounds
+                                                : reader.kind](LeaderQuestion question) {
+    post([this, kind, asked = std::move(question)]() mutable {
+      shared_.Ask(kind, std::move(asked));
+    });
+  };
+  fetch.offset = Offset(reader.next);
   if (!reader.needs_start) {
-    fetch.offset = Offset(reader.next);
     fetch.last_read_epoch = reader.epoch;
     fetch.bytes_max = FetchedBytesMax();
     fetch.wait_max = kConsumeFetchWait;
@@ -133,14 +146,15 @@ void ConsumeReaders::Fetch(const Name& name, Reader& reader) {
       });
 }
 
-void ConsumeReaders::EndOverdueFetches() {
+void ConsumeReaders::TidyFetches() {
   const MonotonicTime now = context_->clock->Now();
   for (auto& [name, reader] : readers_) {
     if (reader.fetch == nullptr || now < reader.fetch_until) continue;
     if (reader.hanging.expired()) reader.hanging = reader.fetch;
     reader.fetch->Cancel();
-    OnFetched(name, reader, absl::DeadlineExceededError("The read hangs."));
+    OnFetched(name, reader, SharedFetches::Hangs());
   }
+  shared_.Tidy();
 }
 
 void ConsumeReaders::OnFetched(const Name& name, Reader& reader,
@@ -149,7 +163,9 @@ void ConsumeReaders::OnFetched(const Name& name, Reader& reader,
   const bool had_room = std::exchange(reader.expected_bytes, 0) > 0;
   active_.insert(name);
   reader.fetch = nullptr;
-  reader.was_dropped = false;
+  reader.was_dropped = reader.is_idle = false;
+  reader.kind =
+      fetched.status() == SharedFetches::Hangs() ? FetchKind::kAlone : FetchKind::kWaiting;
   if (ReasonOf(fetched.status()) == Reason::kOffsetOutOfRange) {
     OnOutOfRange(name, reader, fetched.status());
   } else if (absl::IsPermissionDenied(fetched.status())) {
@@ -162,27 +178,48 @@ void ConsumeReaders::OnFetched(const Name& name, Reader& reader,
     reader.again_at = context_->clock->Now() + kFetchAgain;
     if (IsMisrouted(fetched.status())) (void)MayBeDeposed(reader);
   } else if (reader.needs_start) {
-    Restart(name, reader, fetched->log_start.value(), fetched->high_watermark.value());
+    OnBounds(name, reader, *fetched);
   } else {
     ReportRemovedTombstones(name, reader, fetched->tombstones_from);
     Hold(name, reader, *std::move(fetched), had_room);
   }
 }
 
+// Another partition's answer ends a shared call, also while this one's log is still opening. Then
+// its bounds are 0, like those of an empty log. Only an error tells them apart, so the next fetch
+// begins outside of the log.
+void ConsumeReaders::OnBounds(const Name& name, Reader& reader, const FetchedBatches& bounds) {
+  if (options_.offset_reset == OffsetReset::kEarliest && bounds.high_watermark > Offset(0)) {
+    return Restart(name, reader, bounds.log_start.value(), bounds.high_watermark.value());
+  }
+  if (std::exchange(reader.next, -1) == -1) reader.again_at = context_->clock->Now() + kFetchAgain;
+}
+
 void ConsumeReaders::Hold(const Name& name, Reader& reader, ConsumeFetched fetched, bool had_room) {
   const WalkEnd end = fetched.records.end();
+  const Offset readable = options_.read_committed ? fetched.last_stable : fetched.high_watermark;
+  if (end.offset < readable) reader.kind = FetchKind::kBehind;
+  if (fetched.records.empty() && end.offset.value() == reader.next) {
+    reader.is_idle = end.offset >= readable;
+    if (reader.is_idle) return;
+    // The leader might have read a batch in vain. So only as many ask again as there is room for.
+    reader.kind = FetchKind::kPassedOver;
+    reader.was_dropped = true;
+    reader.expected_bytes = last_fetched_bytes_;
+    return;
+  }
   if (fetched.records.empty()) {
-    if (end.offset.value() == reader.next) return;
     // Only markers, aborted records or empty batches: there is nothing to send, and no gap.
     reader.next = end.offset.value();
     reader.epoch = end.epoch;
     return CommitAfterSent(name, reader, {end.offset, end.epoch, "", reader.tombstones_from});
   }
   reader.doubted_since.reset();
+  last_fetched_bytes_ = fetched.records.held_bytes();
   reader.was_dropped = !had_room && HeldBytes() >= options_.buffer_bytes;
   // A fetch that waits for the end of a transaction must not keep room from other partitions.
-  const Offset readable = options_.read_committed ? fetched.last_stable : fetched.high_watermark;
   if (reader.was_dropped || end.offset < readable) {
+    reader.kind = FetchKind::kBehind;
     reader.expected_bytes = fetched.records.held_bytes();
   }
   if (!reader.was_dropped) reader.fetched = std::move(fetched);
@@ -301,15 +338,12 @@ void ConsumeReaders::Stop(const Name& name, Reader& reader, const absl::Status& 
   outbox_->Send(consume::Stopped{{name, reader.topic_id}, reader.next, status});
 }
 
-// As many records as the credits allow; one always fits.
+// As many records as the credits allow; one record or batch always fits.
 void ConsumeReaders::SendRecords(const Name& name, Reader& reader) {
-  EncodedRecords::Part part =
-      reader.fetched->records.Take(outbox_->credit_records(), outbox_->credit_bytes());
-  consume::Records records = {outbox_->next_id(),
-                              {name, reader.topic_id},
-                              reader.fetched->high_watermark,
-                              reader.generation,
-                              std::move(part.wire)};
+  ReadyRecords::Part part = reader.fetched->records.Take(outbox_->credit().left());
+  consume::Records records = {
+      outbox_->next_id(), {name, reader.topic_id}, reader.fetched->high_watermark,
+      reader.generation,  std::move(part.wire),    part.is_batches};
   if (reader.fetched->records.empty()) reader.fetched.reset();
   reader.next = part.end.offset.value();
   reader.epoch = part.end.epoch;
@@ -320,8 +354,7 @@ void ConsumeReaders::SendRecords(const Name& name, Reader& reader) {
                  .claim = reader.claim,
                  .turn = reader.turn,
                  .position = {part.end.offset, part.end.epoch, "", reader.tombstones_from},
-                 .records = part.records,
-                 .bytes = part.payload_bytes});
+                 .amount = part.amount});
 }
 
 }  // namespace catamaran::broker

@@ -11,8 +11,6 @@
 namespace catamaran::broker {
 namespace {
 
-constexpr int32_t kCreditRecordsDefault = 1'000;
-constexpr int64_t kCreditBytesDefault = 4 << 20;
 constexpr Duration kSessionMin = std::chrono::seconds(1);
 constexpr Duration kSessionMax = std::chrono::minutes(30);
 constexpr Duration kLeaveTime = std::chrono::seconds(10);
@@ -187,7 +185,7 @@ absl::Status ConsumeSession::Apply(consume::Request message) {
   if (auto* open = std::get_if<consume::Open>(&message)) return Open(std::move(*open));
   if (auto* commit = std::get_if<consume::Commit>(&message)) return Commit(std::move(*commit));
   if (const auto* credit = std::get_if<consume::Credit>(&message)) {
-    return outbox_.AddCredit(credit->records, credit->bytes);
+    return outbox_.credit().Add({credit->records, credit->bytes});
   }
   if (const auto* acknowledge = std::get_if<consume::Acknowledge>(&message)) {
     return readers_->Acknowledge(acknowledge->message_id);
@@ -209,10 +207,9 @@ absl::Status ConsumeSession::Open(consume::Open open) {
   CATAMARAN_ASSIGN_OR_RETURN(const consume::OffsetReset offset_reset, open.offset_reset);
   CATAMARAN_ASSIGN_OR_RETURN(ConsumeMember::Options member,
                              MemberOptionsOf(open, *context_->random));
-  const consume::Credit& credit = open.credit;
-  CATAMARAN_RETURN_IF_ERROR(
-      outbox_.AddCredit(credit.records == 0 ? kCreditRecordsDefault : credit.records,
-                        credit.bytes == 0 ? kCreditBytesDefault : credit.bytes));
+  // An automatic acknowledgment says nothing about the client's pace.
+  CATAMARAN_RETURN_IF_ERROR(outbox_.credit().Open({open.credit.records, open.credit.bytes},
+                                                  /*follows=*/!open.automatic_acknowledge));
 
   const PostToStream post = [weak = weak_from_this()](Task event) {
     if (const auto self = weak.lock()) self->Post(std::move(event));
@@ -222,7 +219,7 @@ absl::Status ConsumeSession::Open(consume::Open open) {
                   Random(context_->random->Below(UINT64_MAX)), post);
   readers_.emplace(context_,
                    ConsumeReaders::Options{caller_, offset_reset, read_committed, open.report_gaps,
-                                           buffer_.bytes()},
+                                           buffer_.bytes(), open.batch_codecs},
                    &*member_, &outbox_, post);
   options_ = std::move(open);
   options_.processed = consume::Positions();
@@ -264,7 +261,7 @@ void ConsumeSession::Watch(MonotonicTime now) {
   if (now >= end_by_) return Finish(end_status_.ok() ? BrokerStops() : end_status_);
   if (now - ticked_at_ < kAliveInterval) return;
   const bool was_paused = now - std::exchange(ticked_at_, now) >= kConsumeSilenceMax;
-  if (phase_ == Phase::kServing) readers_->EndOverdueFetches();
+  if (phase_ == Phase::kServing) readers_->TidyFetches();
   const bool is_cut_off = phase_ == Phase::kServing && context_->is_cut_off() &&
                           std::min(member_->unanswered_since(), readers_->unanswered_since()) <=
                               now - kConsumeUnansweredMax;

@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "base/buffer.h"
+#include "broker/service/consume/ready_records.h"
 #include "client/member/member_messages.h"
 
 namespace catamaran::broker::consume {
@@ -37,6 +38,7 @@ struct Open {
   std::string resume_token;
   absl::StatusOr<Positions> processed;
   Duration resume_timeout{0};  // 0: the session timeout
+  CodecSet batch_codecs;
 };
 struct Acknowledge {
   int64_t message_id = 0;
@@ -74,7 +76,8 @@ struct Records {
   Partition partition;
   Offset high_watermark{0};
   int64_t generation = 0;
-  Buffer wire;  // of EncodedRecords
+  std::vector<Buffer> wire;  // as in ReadyRecords::Part
+  bool is_batches = false;
 };
 struct Committed {
   int64_t commit_id = 0;

@@ -35,15 +35,18 @@ absl::StatusOr<std::vector<PartitionRecords>> Partition(
                                   kRecordsPerRequestMax, "."),
                      {{"field", "records"}, {"limit", absl::StrCat(kRecordsPerRequestMax)}});
   }
+  std::vector<PartitionRecords> result;
+  if (explicit_partition.has_value()) {
+    result.push_back(
+        {*explicit_partition, std::vector<int32_t>(static_cast<size_t>(records.size()))});
+    absl::c_iota(result.back().indexes, 0);
+    return result;
+  }
   std::map<PartitionIndex, PartitionRecords> parts;
   for (int32_t i = 0; i < records.size(); ++i) {
-    PartitionIndex partition = explicit_partition.value_or(keyless);
-    if (!explicit_partition.has_value()) {
-      if (const auto key = records.KeyOf(i)) partition = PartitionForKey(*key, partition_count);
-    }
-    parts[partition].indexes.push_back(i);
+    const std::optional<std::string_view> key = records.KeyOf(i);
+    parts[key.has_value() ? PartitionForKey(*key, partition_count) : keyless].indexes.push_back(i);
   }
-  std::vector<PartitionRecords> result;
   for (auto& [partition, part] : parts) {
     part.partition = partition;
     result.push_back(std::move(part));

@@ -32,6 +32,8 @@ struct Open {
   absl::StatusOr<Codec> codec;
   bool notices = false;
   std::optional<Resume> resume;
+  bool unordered = false;
+  bool report_layout = false;
 };
 
 struct Send {
@@ -47,11 +49,25 @@ struct Opened {
   int64_t window_bytes = 0;
   int64_t message_bytes_max = 0;
   Duration alive_interval{0};
+  ClusterId cluster;
+  BrokerId broker = kNoBroker;
 };
 struct Alive {};
 struct End {
   std::vector<int64_t> maybe_stored;
   bool use_another_broker = false;
+};
+
+struct Layout {
+  struct Leader {
+    BrokerId id = kNoBroker;
+    std::string address;
+    std::vector<int32_t> partitions;
+    bool operator==(const Leader&) const = default;
+  };
+  int64_t revision = 0;
+  int64_t batch_bytes_max = 0;
+  std::vector<Leader> leaders;
 };
 
 struct Event {
@@ -60,6 +76,7 @@ struct Event {
   std::variant<std::monostate, Opened, Alive, End> news;
   std::optional<Resume> resume;  // of every answer
   PartitionResults results;
+  std::optional<Layout> layout;
 };
 
 }  // namespace catamaran::broker::produce

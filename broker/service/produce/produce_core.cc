@@ -15,23 +15,8 @@ namespace {
 
 constexpr int64_t kOpenId = -1;
 constexpr int64_t kNoticeId = -2;
-// Limits the records that are sent to other brokers in one round.
-constexpr int64_t kRoundBytesMax = 4 << 20;
 // Logs remember a producer for a day after its last batch.
 constexpr Duration kProducerSurelyKnown = std::chrono::minutes(10);
-
-// A session's sequences have no gaps. So a sequence below the expected one belongs to a batch that
-// was stored, but too long ago for the partition to remember its offsets. A batch that reaches past
-// the expected sequence is another one.
-bool WasStoredBefore(const absl::Status& status, int64_t records) {
-  if (status.ok() || ReasonOf(status) != Reason::kOutOfOrderSequence) return false;
-  const int64_t expected = NumberIn(status, "expected_sequence");
-  const int64_t received = NumberIn(status, "received_sequence");
-  if (expected < 0 || received < 0) return false;
-  constexpr int64_t kSequences = int64_t{1} << 31;  // they wrap around
-  const int64_t ahead = (expected - received + kSequences) % kSequences;
-  return ahead >= records && ahead < kSequences / 2;
-}
 
 // Of a batch whose offsets the partition has forgotten.
 constexpr ProduceOutcome kForgottenOutcome = {{Offset(-1), Offset(-1), TimestampMs(-1), true},
@@ -43,20 +28,29 @@ bool IsRejection(const absl::Status& status) {
 
 }  // namespace
 
-ProduceCore::ProduceCore(ProduceTerms terms, const ApiLimits& limits, BrokerId self, bool forwards,
-                         MonotonicTime now)
+ProduceCore::ProduceCore(ProduceTerms terms, std::optional<produce::Layout> layout,
+                         const ApiLimits& limits, BrokerId self, MonotonicTime now)
     : limits_(limits),
-      self_(self),
-      forwards_(forwards),
       terms_(std::move(terms)),
       next_message_id_(terms_.position.next_message_id),
-      partition_count_(terms_.position.partition_count) {
+      partition_count_(terms_.position.partition_count),
+      layout_(std::move(layout)) {
   for (const auto& [partition, next] : terms_.position.next_sequences) {
     lanes_[partition].next = next;
   }
   Answer(kOpenId, now).news =
       produce::Opened{limits_.stream_window_bytes, static_cast<int64_t>(limits_.request_bytes_max),
-                      terms_.notices ? kAliveInterval : Duration(0)};
+                      terms_.notices ? kAliveInterval : Duration(0), terms_.cluster, self};
+}
+
+void ProduceCore::SetLayout(produce::Layout layout) {
+  const bool is_known = layout_.has_value() && layout.leaders == layout_->leaders &&
+                        layout.batch_bytes_max == layout_->batch_bytes_max;
+  if (is_known || finished_) return;
+  layout_ = std::move(layout);
+  // Not as a sign of life, which a transport can drop. Without notices, the next answer has it.
+  layout_is_told_ = terms_.notices;
+  if (terms_.notices) output_.responses.emplace_back(Notice(produce::Alive())).layout = layout_;
 }
 
 // ---- messages arrive ----
@@ -101,6 +95,9 @@ void ProduceCore::Add(Message message, MonotonicTime now) {
 // Sets the message's partition count and its parts.
 absl::Status ProduceCore::Place(Message* message) const {
   const Send& send = message->send;
+  if (terms_.unordered && !send.partition.has_value()) {
+    return InvalidField("send.partition", "isn't set. An unordered session needs it.");
+  }
   const int32_t count = send.partition_count == 0 ? partition_count_ : send.partition_count;
   // A message that names its partition can get another id, and its count doesn't matter.
   const int32_t count_min = send.partition.has_value() ? 1 : partition_count_;
@@ -136,18 +133,6 @@ void ProduceCore::Reject(const Send& send, const absl::Status& why, MonotonicTim
 
 // ---- messages go to their leaders ----
 
-std::optional<BrokerId> ProduceCore::OtherLeaderOf(PartitionIndex partition) const {
-  const BrokerId leader = topic().partitions[static_cast<size_t>(partition.value())].leader;
-  if (!forwards_ || leader == self_ || leader == kNoBroker) return std::nullopt;
-  return leader;
-}
-
-bool ProduceCore::IsServedHere(const Message& message) const {
-  return absl::c_none_of(message.parts, [this](const PartitionRecords& part) {
-    return OtherLeaderOf(part.partition).has_value();
-  });
-}
-
 // If only the leader acknowledged a batch, the next leader might not have it or know the producer.
 // Every leader has the batches that all in-sync replicas acknowledged.
 LeaderEpoch ProduceCore::EpochOf(const CatalogTopic& topic, PartitionIndex partition) const {
@@ -161,61 +146,49 @@ bool ProduceCore::HasRoom(const Message& message, MonotonicTime now) const {
     const Lane& lane = lanes_.at(part.partition);
     const bool is_known = lane.stored.has_value() && now - *lane.stored < kProducerSurelyKnown &&
                           lane.epoch == EpochOf(*terms_.topic, part.partition);
-    return lane.unanswered < (is_known ? storage::kProducerBatchesRemembered : 1);
+    return std::ssize(lane.unanswered) < (is_known ? storage::kProducerBatchesRemembered : 1);
   });
 }
 
 std::optional<ProduceCore::Round> ProduceCore::TakeRound(MonotonicTime now) {
-  if (waiting_.empty() || handing_over_ || failed_ || !awaited_leaders_.empty()) {
-    return std::nullopt;
-  }
+  if (waiting_.empty() || !handing_over_.empty() || failed_) return std::nullopt;
   Round round;
-  while (!waiting_.empty() && IsServedHere(waiting_.front()) && HasRoom(waiting_.front(), now)) {
-    TakeNext(&round);
+  // A message without room holds back all later ones, or in an unordered session those of its
+  // partition, which have no room either.
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    if (HasRoom(*next, now)) {
+      Take(std::move(*next), now, &round);
+      next = waiting_.erase(next);
+    } else {
+      next = terms_.unordered ? std::next(next) : waiting_.end();
+    }
   }
-  // A local append in flight might be for a partition that another broker leads by now.
-  if (in_flight_ == 0) TakeRemoteRound(&round, now);
   if (round.messages.empty()) return std::nullopt;
   round.topic = terms_.topic;
   round.options = terms_.encode;
-  round.policy = {terms_.acks, terms_.raise_to_sync, now + terms_.timeout};
-  handing_over_ = true;
   return round;
 }
 
-// Takes what fits into one request, since two requests to a leader could overtake each other.
-void ProduceCore::TakeRemoteRound(Round* round, MonotonicTime now) {
-  const auto bytes_max =
-      std::min(kRoundBytesMax, static_cast<int64_t>(limits_.request_bytes_max / 2));
-  size_t parts = 0;
-  while (!waiting_.empty() && HasRoom(waiting_.front(), now)) {
-    const Message& next = waiting_.front();
-    parts += next.parts.size();
-    const bool fits = round->bytes + next.bytes <= bytes_max && parts <= kPartitionsPerRequestMax;
-    if (!fits && !round->messages.empty()) return;
-    for (const PartitionRecords& part : next.parts) {
-      if (const auto leader = OtherLeaderOf(part.partition)) awaited_leaders_.insert(*leader);
-    }
-    TakeNext(round);
+void ProduceCore::Take(Message message, MonotonicTime now, Round* round) {
+  const int64_t id = message.send.message_id;
+  for (const PartitionRecords& part : message.parts) {
+    lanes_.at(part.partition).unanswered.push_back(id);
+    handing_over_.emplace_back(id, part.partition);
   }
-}
-
-void ProduceCore::TakeNext(Round* round) {
-  const Message& message = round->messages.emplace_back(std::move(waiting_.front()));
-  waiting_.pop_front();
-  for (const PartitionRecords& part : message.parts) ++lanes_.at(part.partition).unanswered;
-  slots_.push_back({message.bytes, message.partition_count, terms_.topic, {}});
-  round->bytes += message.bytes;
+  slots_[id] = {message.bytes, message.partition_count, terms_.topic, {}, now};
   ++in_flight_;
+  round->bytes += message.bytes;
+  round->messages.push_back(std::move(message));
 }
 
 void ProduceCore::OnHandedOver(std::optional<int64_t> invalid, MonotonicTime now) {
-  handing_over_ = false;
+  const auto round = std::exchange(handing_over_, {});
   if (!invalid.has_value() || finished_) return;
   failed_ = true;
-  while (terms_.position.next_message_id + std::ssize(slots_) > *invalid + 1) {
-    slots_.pop_back();
-    --in_flight_;
+  for (const auto& [id, partition] : round) {
+    if (id <= *invalid) continue;
+    std::erase(lanes_.at(partition).unanswered, id);
+    in_flight_ -= slots_.erase(id);
   }
   Flush(now);
 }
@@ -230,11 +203,22 @@ void ProduceCore::OnOutcome(int64_t message_id, PartitionResults results, Monoto
     }
     failed_ = failed_ || !outcome.ok();
   }
-  Slot& slot = slots_.at(static_cast<size_t>(message_id - terms_.position.next_message_id));
+  Slot& slot = slots_.at(message_id);
   CATAMARAN_CHECK(slot.results.empty() && !results.empty(), "a message has one outcome");
   slot.results = std::move(results);
   --in_flight_;
+  if (terms_.unordered) {
+    const Lane& lane = lanes_.at(slot.results.front().part.partition);
+    while (!lane.unanswered.empty() && slots_.at(lane.unanswered.front()).IsStored()) {
+      AnswerSlot(lane.unanswered.front(), now);
+    }
+  }
   Flush(now);
+}
+
+bool ProduceCore::Slot::IsStored() const {
+  return !results.empty() &&
+         absl::c_all_of(results, [](const PartitionResult& each) { return each.outcome.ok(); });
 }
 
 // After a deletion, the client's next session can store the records in a new topic of that name.
@@ -247,49 +231,48 @@ bool ProduceCore::IsAnswerable(const absl::Status& status) const {
 
 void ProduceCore::Flush(MonotonicTime now) {
   if (finished_) return;
-  if (in_flight_ == 0) awaited_leaders_.clear();
-  while (!slots_.empty() && !slots_.front().results.empty()) {
-    const PartitionResults& results = slots_.front().results;
-    if (absl::c_all_of(results, [](const PartitionResult& each) { return each.outcome.ok(); })) {
-      AnswerFirst(now);
+  while (!slots_.empty() && !slots_.begin()->second.results.empty()) {
+    const auto& [id, first] = *slots_.begin();
+    if (first.IsStored()) {
+      AnswerSlot(id, now);
       continue;
     }
     if (in_flight_ > 0) return;  // invariant 4
-    for (const auto& [part, outcome] : results) {
+    for (const auto& [part, outcome] : first.results) {
       if (!IsAnswerable(outcome.status())) return Finish(outcome.status());
     }
-    AnswerFirst(now);
+    AnswerSlot(id, now);
     return Finish(absl::OkStatus());
   }
   if (!end_.has_value() || !slots_.empty() || !waiting_.empty()) return;
   if (rejection_.has_value()) {
-    Answer(terms_.position.next_message_id++, now).results.push_back(*std::move(rejection_));
+    Answer(next_message_id_, now).results.push_back(*std::move(rejection_));
   }
   Finish(*end_);
 }
 
-void ProduceCore::AnswerFirst(MonotonicTime now) {
-  Slot slot = std::move(slots_.front());
-  slots_.pop_front();
+void ProduceCore::AnswerSlot(int64_t message_id, MonotonicTime now) {
+  Slot slot = std::move(slots_.extract(message_id).mapped());
   unanswered_bytes_ -= slot.bytes;
   SessionPosition& position = terms_.position;
-  position.partition_count = slot.partition_count;
+  position.partition_count = std::max(position.partition_count, slot.partition_count);
   for (const auto& [part, outcome] : slot.results) {
     const PartitionIndex partition = part.partition;
     Lane& lane = lanes_.at(partition);
-    --lane.unanswered;
+    std::erase(lane.unanswered, message_id);
     if (!outcome.ok()) continue;
     lane.stored = now;
     lane.epoch = EpochOf(*slot.topic, partition);
     Sequence& next = position.next_sequences.try_emplace(partition, Sequence(0)).first->second;
     next = AddSequence(next, static_cast<int32_t>(part.indexes.size()));
   }
-  Answer(position.next_message_id++, now).results = std::move(slot.results);
+  Answer(message_id, now).results = std::move(slot.results);
 }
 
 produce::Event& ProduceCore::Answer(int64_t message_id, MonotonicTime now) {
   quiet_since_ = progress_at_ = now;
-  const SessionPosition& position = terms_.position;
+  SessionPosition& position = terms_.position;
+  position.next_message_id = std::max(position.next_message_id, message_id + 1);
   produce::Resume resume = {terms_.encode.producer_id.value(),
                             terms_.encode.producer_epoch.value(),
                             topic().id.uuid.ToBytes(),
@@ -297,6 +280,7 @@ produce::Event& ProduceCore::Answer(int64_t message_id, MonotonicTime now) {
                             position.next_message_id,
                             {position.next_sequences.begin(), position.next_sequences.end()}};
   output_.responses.push_back({message_id, topic_partitions(), {}, std::move(resume)});
+  if (!std::exchange(layout_is_told_, true)) output_.responses.back().layout = layout_;
   return output_.responses.back();
 }
 
@@ -334,13 +318,11 @@ void ProduceCore::DropWaiting() {
 
 void ProduceCore::Finish(absl::Status status) {
   produce::End end;
-  int64_t id = terms_.position.next_message_id;
-  for (const Slot& slot : slots_) {
+  for (const auto& [id, slot] : slots_) {
     const auto is_rejected = [](const auto& each) { return IsRejection(each.outcome.status()); };
     if (slot.results.empty() || !absl::c_all_of(slot.results, is_rejected)) {
       end.maybe_stored.push_back(id);
     }
-    ++id;
   }
   if (advice_ == Advice::kUseAnotherBroker) {
     end.use_another_broker = true;
@@ -372,6 +354,7 @@ void ProduceCore::Tick(MonotonicTime now) {
 MonotonicTime ProduceCore::next_tick() const { return quiet_since_ + kAliveInterval; }
 
 MonotonicTime ProduceCore::stalled_since() const {
+  if (terms_.unordered && !slots_.empty()) return slots_.begin()->second.since;
   return slots_.empty() && waiting_.empty() ? kNever : progress_at_;
 }
 

@@ -1,12 +1,12 @@
 // The decisions of an open ProduceSession: the sequences of each message, when it goes to its
 // leaders, and how it is answered. No locks, clock or calls: produce_session.h drives it.
 //
-// Messages whose partitions are all led here go to their replicas as they arrive. If another broker
-// leads a partition, messages go in rounds: those that arrive while a round is in flight form the
-// next one. So a partition's records arrive in order, whichever broker leads it.
+// Messages are handed over in rounds: those that arrive while a round is encoded form the next one.
+// leader_pipes.h then keeps the order of each partition, whichever broker leads it.
 //
 // Invariants:
-// 1. Messages are handed over in the order of their ids, and answered in that order.
+// 1. Messages are handed over in the order of their ids, and answered in that order. In an
+//    unordered session, both hold among the messages of each partition.
 // 2. A message's partitions and sequences depend only on `resume` and the messages since. So every
 //    attempt makes the same batches, and a leader recognizes a duplicate.
 // 3. `resume` in an answer is the state after exactly the messages answered so far.
@@ -32,7 +32,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "broker/service/produce/messages.h"
@@ -53,13 +52,12 @@ class ProduceCore {
     std::vector<PartitionRecords> parts;
     std::vector<Sequence> sequences;  // the first of each part
   };
-  // To be encoded and passed to AppendAtLeaders. Then OnHandedOver follows.
+  // To be encoded and passed to LeaderPipes. Then OnHandedOver follows.
   struct Round {
     std::vector<Message> messages;
     int64_t bytes = 0;
     CatalogTopicRef topic;
     EncodeOptions options;
-    AckPolicy policy;
   };
   // The driver must act on the fields in their order.
   struct Output {
@@ -71,12 +69,14 @@ class ProduceCore {
   };
   enum class Advice : uint8_t { kNone, kUseAnotherBroker };
 
-  // Answers `open`. `terms` has a producer id. `forwards`: other brokers can be called.
-  ProduceCore(ProduceTerms terms, const ApiLimits& limits, BrokerId self, bool forwards,
-              MonotonicTime now);
+  // Answers `open`, with `layout` if there is one. `terms` has a producer id.
+  ProduceCore(ProduceTerms terms, std::optional<produce::Layout> layout, const ApiLimits& limits,
+              BrokerId self, MonotonicTime now);
 
   // Sets a newer state of the same topic.
   void SetTopic(CatalogTopicRef topic) { terms_.topic = std::move(topic); }
+  // Tells the client, unless only the revision is new.
+  void SetLayout(produce::Layout layout);
   // Whether the topic has all the partitions that `send` expects. If not, Add rejects it
   // permanently.
   bool HasPartitionsFor(const Send& send) const;
@@ -103,14 +103,14 @@ class ProduceCore {
 
   Output TakeOutput();
 
+  const ProduceTerms& terms() const { return terms_; }
   const CatalogTopic& catalog_topic() const { return *terms_.topic; }
   const metadata::TopicState& topic() const { return *terms_.topic->topic; }
   bool takes_messages() const { return !end_.has_value(); }
   bool has_waiting() const { return !waiting_.empty(); }
-  // Since when messages have waited without any answer. kNever: there are none.
+  // Since when messages have waited without any answer, or in an unordered session without their
+  // own. kNever: there are none.
   MonotonicTime stalled_since() const;
-  // The other brokers that the round in flight went to.
-  const std::set<BrokerId>& awaited_leaders() const { return awaited_leaders_; }
 
  private:
   // A message that was handed over, and has no answer yet.
@@ -119,11 +119,13 @@ class ProduceCore {
     int32_t partition_count = 0;
     CatalogTopicRef topic;     // as of the hand-over
     PartitionResults results;  // empty while it is in flight
+    MonotonicTime since;       // the hand-over
+    bool IsStored() const;
   };
   // The session's use of one partition.
   struct Lane {
-    Sequence next{0};  // for the next message that arrives
-    int unanswered = 0;
+    Sequence next{0};                 // for the next message that arrives
+    std::vector<int64_t> unanswered;  // the ids of its slots, in ascending order
     // When a batch was last known to be stored, and by which leader.
     std::optional<MonotonicTime> stored;
     LeaderEpoch epoch = kNoLeaderEpoch;
@@ -132,35 +134,30 @@ class ProduceCore {
   int32_t topic_partitions() const { return static_cast<int32_t>(topic().partitions.size()); }
   absl::Status Place(Message* message) const;
   void Reject(const Send& send, const absl::Status& why, MonotonicTime now);
-  std::optional<BrokerId> OtherLeaderOf(PartitionIndex partition) const;
-  bool IsServedHere(const Message& message) const;
   LeaderEpoch EpochOf(const CatalogTopic& topic, PartitionIndex partition) const;
   bool HasRoom(const Message& message, MonotonicTime now) const;
-  void TakeNext(Round* round);
-  void TakeRemoteRound(Round* round, MonotonicTime now);
+  void Take(Message message, MonotonicTime now, Round* round);
   void DropWaiting();
   void Flush(MonotonicTime now);
   bool IsAnswerable(const absl::Status& status) const;
-  void AnswerFirst(MonotonicTime now);
+  void AnswerSlot(int64_t message_id, MonotonicTime now);
   produce::Event& Answer(int64_t message_id, MonotonicTime now);
   produce::Event Notice(decltype(produce::Event::news) news) const;
   void Finish(absl::Status status);
 
   const ApiLimits limits_;
-  const BrokerId self_;
-  const bool forwards_;
   ProduceTerms terms_;  // its position is that after the last answer
 
   int64_t next_message_id_;  // of the next message that arrives
   int32_t partition_count_;  // of the last message that arrived
   std::map<PartitionIndex, Lane> lanes_;
-  // The messages without an answer: first those in `slots_`, then those in `waiting_`.
-  std::deque<Slot> slots_;
+  // The messages without an answer. Of each partition, those in `slots_` come first.
+  std::map<int64_t, Slot> slots_;  // by id
   std::deque<Message> waiting_;
   int64_t unanswered_bytes_ = 0;
-  size_t in_flight_ = 0;                // slots without an outcome
-  std::set<BrokerId> awaited_leaders_;  // Invariant: empty if nothing is in flight
-  bool handing_over_ = false;
+  size_t in_flight_ = 0;  // slots without an outcome
+  // The ids and partitions of the round that is being handed over. Empty: there is none.
+  std::vector<std::pair<int64_t, PartitionIndex>> handing_over_;
   bool failed_ = false;  // nothing more is handed over
   bool wants_read_ = true;
 
@@ -169,6 +166,9 @@ class ProduceCore {
   // The last answer, to the message after all those above.
   std::optional<PartitionResult> rejection_;
   bool finished_ = false;
+
+  std::optional<produce::Layout> layout_;  // the newest
+  bool layout_is_told_ = false;
 
   MonotonicTime quiet_since_;
   MonotonicTime progress_at_;

@@ -7,7 +7,7 @@
 #include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "broker/routing/router.h"
-#include "broker/service/produce/leader_append.h"
+#include "broker/service/produce/topic_layout.h"
 #include "broker/service/streams/held_rights.h"
 
 namespace catamaran::broker {
@@ -54,6 +54,7 @@ void ProduceSessionHandler::OnReadsDone() {
 void ProduceSessionHandler::OnClosed() {
   MutexLock lock(&mu_);
   writer_ = nullptr;
+  if (pipes_ != nullptr) pipes_->Close();
 }
 
 void ProduceSessionHandler::Recheck(const absl::Status& login) {
@@ -160,8 +161,11 @@ ProduceSessionHandler::Wait ProduceSessionHandler::OnOpen(const produce::Open& o
     terms->encode.producer_id = *producer_id_;
     terms->encode.producer_epoch = ProducerEpoch(0);
   }
-  core_.emplace(*std::move(terms), context_->limits, context_->catalog->self(),
-                context_->router.Forwards(call_), Now());
+  pipes_ = std::make_shared<LeaderPipes>(
+      context_, call_, AckPolicy{terms->acks, terms->raise_to_sync}, terms->timeout);
+  std::optional<produce::Layout> layout = NewLayout(*terms);
+  core_.emplace(*std::move(terms), std::move(layout), context_->limits, context_->catalog->self(),
+                Now());
   return Wait::kNothing;
 }
 
@@ -221,6 +225,16 @@ void ProduceSessionHandler::CheckTopic() {
                  Advice::kNone);
 }
 
+// Nothing if the client wants none, or if the metadata hasn't changed since the last one.
+std::optional<produce::Layout> ProduceSessionHandler::NewLayout(const ProduceTerms& terms) {
+  if (!terms.report_layout) return std::nullopt;
+  const metadata::ImageRef image = context_->metadata->image();
+  if (layout_image_.lock() == image && layout_topic_ == terms.topic) return std::nullopt;
+  layout_image_ = image;
+  layout_topic_ = terms.topic;
+  return LayoutOf(*image, *terms.topic, terms.encode.codec, context_->limits);
+}
+
 // ---- rounds ----
 
 void ProduceSessionHandler::HandOver(ProduceCore::Round round) {
@@ -242,7 +256,7 @@ void ProduceSessionHandler::HandOver(ProduceCore::Round round) {
     invalid = id;
     break;
   }
-  AppendAtLeaders(*context_, call_, round.topic, round.policy, std::move(batches));
+  pipes_->Send(round.topic, std::move(batches));
   MutexLock lock(&mu_);
   core_->OnHandedOver(invalid, Now());
 }
@@ -313,6 +327,7 @@ void ProduceSessionHandler::Tick() {
                   Advice::kNone);
   }
   if (core_->takes_messages()) CheckTopic();
+  if (auto layout = NewLayout(core_->terms())) core_->SetLayout(*std::move(layout));
   core_->Tick(now);
   const bool is_patient = since != kNever && waited < kCutOffPatience;
   CallAt(std::min(core_->next_tick(), is_patient ? since + kCutOffPatience : kNever),
@@ -321,7 +336,7 @@ void ProduceSessionHandler::Tick() {
 
 bool ProduceSessionHandler::AwaitsFencedLeader() const {
   const metadata::ImageRef image = context_->metadata->image();
-  return absl::c_any_of(core_->awaited_leaders(), [&image](BrokerId leader) {
+  return absl::c_any_of(pipes_->AwaitedLeaders(), [&image](BrokerId leader) {
     const auto found = image->brokers().find(leader);
     return found == image->brokers().end() || found->second.fenced;
   });
@@ -342,6 +357,7 @@ void ProduceSessionHandler::EndNow(const absl::Status& status, Advice advice) {
 }
 
 void ProduceSessionHandler::Finish(const absl::Status& status) {
+  if (pipes_ != nullptr) pipes_->Close();
   if (writer_ != nullptr) std::exchange(writer_, nullptr)->Finish(status);
 }
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/mutex.h"
+#include "broker/service/produce/leader_pipes.h"
 #include "broker/service/produce/produce_core.h"
 #include "broker/service/service_context.h"
 #include "broker/service/streams/stream.h"
@@ -54,6 +55,8 @@ class ProduceSessionHandler final : public StreamSession<produce::Request>,
   void OnRefreshed(bool current);
   void OnProducerId(const absl::StatusOr<ProducerId>& id);
   void CheckTopic() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::optional<produce::Layout> NewLayout(const ProduceTerms& terms)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void CheckRight() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void HandOver(ProduceCore::Round round);
   void CheckLeaders(int64_t message_id, CatalogTopicRef topic, PartitionResults results);
@@ -83,6 +86,11 @@ class ProduceSessionHandler final : public StreamSession<produce::Request>,
   std::optional<MonotonicTime> begun_ ABSL_GUARDED_BY(mu_);     // when the first message arrived
   std::optional<ProducerId> producer_id_ ABSL_GUARDED_BY(mu_);  // issued for a new session
   std::optional<ProduceCore> core_ ABSL_GUARDED_BY(mu_);        // once `open` is answered
+  // Set once, with the core. Its lock is taken under `mu_`, and never the other way.
+  std::shared_ptr<LeaderPipes> pipes_;
+  // What the last layout was made from.
+  std::weak_ptr<const metadata::MetadataImage> layout_image_ ABSL_GUARDED_BY(mu_);
+  CatalogTopicRef layout_topic_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace catamaran::broker

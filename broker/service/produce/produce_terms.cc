@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/service/invalid_field.h"
 
 namespace catamaran::broker {
 namespace {
@@ -57,6 +58,7 @@ absl::Status Resume(const ServiceContext& context, const produce::Resume& resume
 absl::StatusOr<ProduceTerms> CheckOpen(const ServiceContext& context, const Caller& caller,
                                        const produce::Open& open) {
   ProduceTerms terms;
+  terms.cluster = context.metadata->image()->cluster_id();
   CATAMARAN_ASSIGN_OR_RETURN(terms.topic,
                              FindTopic(context, caller, Operation::kWrite, open.topic));
   CATAMARAN_ASSIGN_OR_RETURN(const AckPolicy policy, open.policy);
@@ -66,11 +68,16 @@ absl::StatusOr<ProduceTerms> CheckOpen(const ServiceContext& context, const Call
                      "Produce instead.",
                      {{"field", "open.acks"}});
   }
+  if (open.unordered && !open.notices) {
+    return InvalidField("open.unordered", "needs `notices`. Set both, or leave it out.");
+  }
   CATAMARAN_ASSIGN_OR_RETURN(terms.encode.codec, open.codec);
   terms.acks = policy.acks;
   terms.raise_to_sync = policy.raise_to_sync;
   terms.timeout = policy.deadline - MonotonicTime();
   terms.notices = open.notices;
+  terms.unordered = open.unordered;
+  terms.report_layout = open.report_layout;
   terms.position.partition_count = static_cast<int32_t>(terms.topic->topic->partitions.size());
   if (open.resume.has_value()) CATAMARAN_RETURN_IF_ERROR(Resume(context, *open.resume, &terms));
   return terms;
@@ -86,6 +93,16 @@ bool MightBeOutdated(const absl::Status& rejection) {
     default:
       return false;
   }
+}
+
+bool WasStoredBefore(const absl::Status& status, int64_t records) {
+  if (status.ok() || ReasonOf(status) != Reason::kOutOfOrderSequence) return false;
+  const int64_t expected = NumberIn(status, "expected_sequence");
+  const int64_t received = NumberIn(status, "received_sequence");
+  if (expected < 0 || received < 0) return false;
+  constexpr int64_t kSequences = int64_t{1} << 31;  // they wrap around
+  const int64_t ahead = (expected - received + kSequences) % kSequences;
+  return ahead >= records && ahead < kSequences / 2;
 }
 
 }  // namespace catamaran::broker

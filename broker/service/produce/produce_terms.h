@@ -22,8 +22,11 @@ struct ProduceTerms {
   EncodeOptions encode;  // a new session has no producer id yet
   Acks acks = Acks::kAll;
   bool raise_to_sync = false;
-  Duration timeout{0};  // of each round
+  Duration timeout{0};  // of each append
   bool notices = false;
+  bool unordered = false;
+  bool report_layout = false;
+  ClusterId cluster;
   bool resumed = false;
   SessionPosition position;
 };
@@ -33,5 +36,10 @@ absl::StatusOr<ProduceTerms> CheckOpen(const ServiceContext& context, const Call
 
 // Whether a broker with newer metadata might accept the `open` that CheckOpen rejected.
 bool MightBeOutdated(const absl::Status& rejection);
+
+// A session's sequences have no gaps. So a sequence below the expected one belongs to a batch that
+// was stored, but too long ago for the partition to remember its offsets. A batch that reaches past
+// the expected sequence is another one.
+bool WasStoredBefore(const absl::Status& status, int64_t records);
 
 }  // namespace catamaran::broker

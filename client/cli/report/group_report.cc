@@ -275,7 +275,8 @@ std::optional<int64_t> TotalLag(const GroupDescription& group) {
 
 std::string MissingTopicText(std::string_view topic) {
   return Cat("Topic ", Printable(topic),
-             " doesn't exist. The group reads it as soon as it is created.");
+             " doesn't exist, or the member has no right on it. The group reads it as soon as it "
+             "is created or allowed.");
 }
 
 GroupLag LagOfGroup(const GroupDescription& group) {

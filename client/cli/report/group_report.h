@@ -35,7 +35,7 @@ std::string_view LagCauseName(LagCause cause);  // "nobody_reads"; empty for kNo
 // The number of records that the group still has to read. nullopt: not known for some partition.
 std::optional<int64_t> TotalLag(const client::GroupDescription& group);
 
-// "Topic cars doesn't exist. The group reads it as soon as it is created."
+// "Topic cars doesn't exist, or the member has no right on it. ..." A member can't tell which.
 std::string MissingTopicText(std::string_view topic);
 
 // nullopt: not known.

@@ -135,7 +135,7 @@ class MockBroker:
         named = dict(context.invocation_metadata()).get("catamaran-cluster-id")
         self.named.append(named)
         if self.cluster_id and named not in (None, self.cluster_id):
-            fail(context, grpc.StatusCode.UNAVAILABLE, "LEADER_UNKNOWN", "This is a broker of another cluster.")
+            fail(context, grpc.StatusCode.UNAVAILABLE, "LEADER_UNKNOWN", other_cluster="true")
 
     def _answer(self, name: str, request: Any, context: grpc.ServicerContext) -> Any:
         self._check_cluster(context)

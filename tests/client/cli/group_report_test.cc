@@ -124,9 +124,8 @@ TEST(GroupReport, NamesTopicsThatDoNotExist) {
   EXPECT_THAT(GroupDescribeReport({group}, kReportTime).table, Not(HasSubstr("There is no topic")));
   group.missing_topics = {"cras"};
   const Report report = GroupDescribeReport({group}, kReportTime);
-  EXPECT_THAT(
-      report.table,
-      HasSubstr("Topic cras doesn't exist. The group reads it as soon as it is created.\n"));
+  EXPECT_THAT(report.table, HasSubstr("Topic cras doesn't exist, or the member has no right on it. "
+                                      "The group reads it as soon as it is created or allowed.\n"));
   EXPECT_THAT(WriteJsonLine(report.document), HasSubstr(R"("missing_topics":["cras"])"));
 }
 

@@ -60,6 +60,22 @@ class MetadataCoreTest : public testing::Test {
   MonotonicTime now_{seconds(100)};
 };
 
+TEST_F(MetadataCoreTest, OnlyABootstrapAddressCanLeadToAnotherCluster) {
+  core_.Want(kKnownTopic, now_);
+  Ask(Answer(10, {Topic(1, 1)}));
+  MetadataAnswer foreign = Answer(20, {Topic(2, 2)});
+  foreign.cluster_id = "another";
+  core_.Refresh(kKnownTopic, now_);
+  core_.AddressFailed();
+  for (const char* learned : {"one:1", "two:2"}) {
+    now_ = now_ + seconds(1);
+    EXPECT_EQ(Ask(foreign).value().address, learned);
+    EXPECT_EQ(Leader(), 1);
+  }
+  EXPECT_EQ(Ask(foreign).value().address, "boot:1");
+  EXPECT_EQ(Leader(), 2);
+}
+
 TEST_F(MetadataCoreTest, ReportsAFailureOfTlsOnlyIfNoOtherBrokerAnswers) {
   const absl::Status tls = MakeError(Reason::kTlsFailed, "Expired.");
   const auto fail = [&](const absl::Status& status) {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <string>
+#include <vector>
 
 #include "base/buffer.h"
 #include "catamaran/v1/group_service.pb.h"
@@ -15,11 +16,15 @@ struct ConsumeAnswer {
   std::string Head() const;
 
   // As in generated messages, for code that carries the answers of all methods.
-  size_t ByteSizeLong() const { return Head().size() + records.size(); }
-  std::string SerializeAsString() const { return Head().append(records.view()); }
+  size_t ByteSizeLong() const { return Head().size() + records_bytes(); }
+  std::string SerializeAsString() const;
+  size_t records_bytes() const;
 
   v1::ConsumeResponse message;
-  Buffer records = {};  // the field `records` of message.records(), which has none itself
+  // Together, they are the field `records` of message.records(), or with `is_batches` the value of
+  // its field `batches`. The message itself has neither.
+  std::vector<Buffer> records = {};
+  bool is_batches = false;
 };
 
 }  // namespace catamaran::broker

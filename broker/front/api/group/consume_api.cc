@@ -47,6 +47,17 @@ absl::StatusOr<consume::OffsetReset> ToOffsetReset(v1::OffsetReset reset) {
                                             : consume::OffsetReset::kLatest;
 }
 
+// Leaves out the codecs that this broker doesn't know.
+CodecSet ToCodecSet(const google::protobuf::RepeatedField<int>& compressions) {
+  CodecSet codecs;
+  for (const int compression : compressions) {
+    if (compression == v1::COMPRESSION_UNSPECIFIED || !v1::Compression_IsValid(compression))
+      continue;
+    codecs.set(static_cast<size_t>(*ToCodec(static_cast<v1::Compression>(compression))));
+  }
+  return codecs;
+}
+
 consume::Open ToOpen(const v1::ConsumeRequest::Open& open) {
   return {.group = open.group(),
           .subscription = {.topics = {open.topics().begin(), open.topics().end()},
@@ -62,7 +73,8 @@ consume::Open ToOpen(const v1::ConsumeRequest::Open& open) {
           .resumable = open.resumable(),
           .resume_token = open.resume_token(),
           .processed = ToCommitted("processed", open.processed()),
-          .resume_timeout = std::chrono::milliseconds(open.resume_timeout_ms())};
+          .resume_timeout = std::chrono::milliseconds(open.resume_timeout_ms()),
+          .batch_codecs = ToCodecSet(open.batch_codecs())};
 }
 
 consume::Pause ToPause(const v1::ConsumeRequest::Pause& message) {
@@ -123,6 +135,7 @@ struct ConsumeEventWriter {
     out->set_high_watermark(records.high_watermark.value());
     out->set_generation(records.generation);
     answer.records = std::move(records.wire);
+    answer.is_batches = records.is_batches;
   }
   void operator()(const consume::Committed& committed) {
     auto* const out = answer.message.mutable_committed();

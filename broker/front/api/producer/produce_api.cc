@@ -83,11 +83,15 @@ void MapResume(FieldMap<v1::ProduceSessionResume> map, produce::Resume& resume) 
   });
 }
 
-produce::Request ToProduceRequest(v1::ProduceSessionRequest message) {
+produce::Request ToProduceRequest(ProduceMessage received) {
+  auto& [message, records] = received;
   if (message.has_send()) {
     v1::ProduceSessionRequest::Send& send = *message.mutable_send();
+    if (records == nullptr) {
+      records = std::make_unique<MessageRecords<>>(std::move(*send.mutable_records()));
+    }
     return produce::Send{send.message_id(), NamedPartitionIn(send), send.partition_count(),
-                         std::make_unique<MessageRecords<>>(std::move(*send.mutable_records()))};
+                         std::move(records)};
   }
   if (!message.has_open()) return std::monostate();
   const v1::ProduceSessionRequest::Open& open = message.open();
@@ -95,10 +99,24 @@ produce::Request ToProduceRequest(v1::ProduceSessionRequest message) {
   return produce::Open{
       open.topic(),
       MakeAckPolicy({}, MonotonicTime(), open.acks(), open.durability(), open.timeout_ms()),
-      ToCodec(open.compression()), open.notices(),
+      ToCodec(open.compression()),
+      open.notices(),
       open.has_resume()
           ? std::optional(FromMessage(MapResume, open.resume()).value_or(produce::Resume()))
-          : std::nullopt};
+          : std::nullopt,
+      open.unordered(),
+      open.report_layout()};
+}
+
+void FillLayout(const produce::Layout& layout, v1::ProduceSessionResponse::Layout* out) {
+  out->set_revision(layout.revision);
+  out->set_batch_bytes_max(layout.batch_bytes_max);
+  for (const auto& [id, address, partitions] : layout.leaders) {
+    v1::ProduceSessionResponse::Leader* const leader = out->add_leaders();
+    leader->set_broker_id(id.value());
+    leader->set_address(address);
+    leader->mutable_partitions()->Add(partitions.begin(), partitions.end());
+  }
 }
 
 v1::ProduceSessionResponse ToProduceResponse(produce::Event event) {
@@ -107,7 +125,10 @@ v1::ProduceSessionResponse ToProduceResponse(produce::Event event) {
   response.set_partition_count(event.partition_count);
   AddPartitionResults(event.results, &response);
   if (event.resume.has_value()) MapResume(FieldMap(response.mutable_resume()), *event.resume);
+  if (event.layout.has_value()) FillLayout(*event.layout, response.mutable_layout());
   if (const auto* opened = std::get_if<produce::Opened>(&event.news)) {
+    response.set_cluster_id(opened->cluster.uuid.ToString());
+    response.set_broker_id(opened->broker.value());
     response.set_window_bytes(opened->window_bytes);
     response.set_message_bytes_max(opened->message_bytes_max);
     response.set_alive_interval_ms(static_cast<int32_t>(ToMillis(opened->alive_interval)));
@@ -156,7 +177,7 @@ void ProduceApi::Produce(const CallContext& call, v1::ProduceRequest request,
                   Translating<ProduceAnswer>(std::move(reply), fill));
 }
 
-std::shared_ptr<StreamSession<v1::ProduceSessionRequest>> ProduceApi::ProduceSession(
+std::shared_ptr<StreamSession<ProduceMessage>> ProduceApi::ProduceSession(
     const CallContext& call, std::shared_ptr<StreamWriter<v1::ProduceSessionResponse>> writer) {
   return Translated<ProduceSessionHandler>(ToProduceRequest, ToProduceResponse, std::move(writer),
                                            context_, call);

@@ -132,8 +132,8 @@ def _is_about_the_request(error: CatamaranError) -> bool:
 
 
 def _is_from_another_cluster(error: CatamaranError) -> bool:
-    """Only the text tells this refusal from a partition without a leader. Both lead to the next address."""
-    return error.reason == "LEADER_UNKNOWN" and "another cluster" in error.message
+    """Only the metadata tells this refusal from a partition without a leader. Both lead to the next address."""
+    return error.reason == "LEADER_UNKNOWN" and "other_cluster" in error.metadata
 
 
 class Brokers:

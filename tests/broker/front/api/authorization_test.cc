@@ -113,7 +113,8 @@ class AuthorizationTest : public testing::Test {
     const auto quoted = [](const std::string& bytes) {
       return Cat("'", absl::CEscape(bytes), "'");
     };
-    Request request;
+    std::conditional_t<std::is_same_v<Request, ProduceMessage>, v1::ProduceSessionRequest, Request>
+        request;
     EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(
         absl::StrReplaceAll(text, {{"$ID", quoted(id_)}, {"$BATCH", quoted(*batch.Build())}}),
         &request))

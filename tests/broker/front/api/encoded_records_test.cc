@@ -72,7 +72,7 @@ TEST_F(EncodedRecordsTest, AnyPartsAreTheMessagesThatProtobufWouldMake) {
   for (EncodedRecords records = Encode(); !records.empty();) {
     const EncodedRecords::Part part =
         records.Take(random.Between(1, 20), random.Between(1, 1 << 18));
-    ConsumeAnswer answer{.records = part.wire};
+    ConsumeAnswer answer{.records = {part.wire}};
     answer.message.mutable_records()->set_topic("t");
     v1::ConsumeResponse response = answer.message;
     for (int i = 0; i < part.records; ++i) *response.mutable_records()->add_records() = *next++;

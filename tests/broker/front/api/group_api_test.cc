@@ -211,7 +211,7 @@ class ConsumeTest : public GroupApiTest {
     request.mutable_open()->set_report_gaps(report_gaps_);
     request.mutable_open()->set_session_timeout_ms(10'000);
     request.mutable_open()->mutable_credit()->set_records(credit_records);
-    request.mutable_open()->mutable_credit()->set_bytes(kConsumeCreditBytesMax);
+    request.mutable_open()->mutable_credit()->set_bytes(kConsumeCreditMax.bytes);
     stream.session->OnMessage(request);
     return stream;
   }
@@ -343,7 +343,7 @@ TEST_F(ConsumeTest, QueuesLittleForWhoStoppedReading) {
 
 TEST_F(ConsumeTest, CreditsCountUntilTheirRecordsAreAcknowledged) {
   Produce(0, 10);
-  Stream stream = Open(/*credit_records=*/kConsumeCreditRecordsMax);
+  Stream stream = Open(/*credit_records=*/kConsumeCreditMax.records);
   Run(5);
   ASSERT_EQ(stream.client->values.size(), 10u);
   v1::ConsumeRequest request;

@@ -31,6 +31,7 @@ class ProduceSessionTest : public testing::Test {
     writer_ = std::make_shared<TestWriter<Response>>();
     session_ = broker_.node().produce_api().ProduceSession({}, writer_);
     v1::ProduceSessionRequest request;
+    *request.mutable_open() = open_;
     request.mutable_open()->set_topic("t");
     request.mutable_open()->set_notices(notices);
     if (resume_.has_value()) *request.mutable_open()->mutable_resume() = *resume_;
@@ -80,10 +81,40 @@ class ProduceSessionTest : public testing::Test {
 
   SimBroker broker_{5};
   std::shared_ptr<TestWriter<Response>> writer_;
-  std::shared_ptr<StreamSession<v1::ProduceSessionRequest>> session_;
+  std::shared_ptr<StreamSession<ProduceMessage>> session_;
+  v1::ProduceSessionRequest::Open open_;  // further fields
   Response opened_;
   std::optional<v1::ProduceSessionResume> resume_;
 };
+
+TEST_F(ProduceSessionTest, ABrokerNamesItselfAndItsCluster) {
+  Open();
+  EXPECT_EQ(opened_.broker_id(), broker_.node().context().self.value());
+  EXPECT_FALSE(opened_.has_layout());
+  EXPECT_EQ(opened_.cluster_id(), broker_.metadata().image()->cluster_id().uuid.ToString());
+}
+
+TEST_F(ProduceSessionTest, AMessageOfTheLayoutsSizeIsStored) {
+  open_.set_report_layout(true);
+  Open();
+  EXPECT_THAT(opened_.layout().leaders(), IsEmpty()) << "no other broker could be reached better";
+  const auto bytes = static_cast<size_t>(opened_.layout().batch_bytes_max());
+  ASSERT_GT(bytes, 1'900u);
+  SendTo(0, 0, std::string(bytes - 32, 'v'));
+  const Response answer = Take();
+  EXPECT_TRUE(answer.results(0).has_receipt()) << answer.DebugString();
+  EXPECT_FALSE(answer.has_layout()) << "it hasn't changed";
+}
+
+TEST_F(ProduceSessionTest, AnUnorderedSessionNeedsNoticesAndNamedPartitions) {
+  open_.set_unordered(true);
+  Open(/*notices=*/false);
+  EXPECT_EQ(Ending(), "INVALID_ARGUMENT");
+  Open();
+  Send("records { value: 'v' }");
+  EXPECT_EQ(TakeResult().error().reason(), "INVALID_ARGUMENT");
+  EXPECT_THAT(TakeEnd().maybe_stored(), IsEmpty());
+}
 
 TEST_F(ProduceSessionTest, AStreamWithNoticesIsNeverQuietForLongerThanItSays) {
   Open();

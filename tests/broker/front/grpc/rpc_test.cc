@@ -457,6 +457,20 @@ TEST_F(RpcTest, ALongPollWakesAtOnce) {
   EXPECT_LT(SystemClock().Now() - produced, std::chrono::seconds(5));
 }
 
+TEST_F(RpcTest, ACallForAnotherClusterIsRefused) {
+  const auto reason_for = [this](const std::string& cluster) {
+    v1::InitProducerIdResponse response;
+    grpc::ClientContext context;
+    SetDeadline(context);
+    context.AddMetadata("catamaran-cluster-id", cluster);
+    const grpc::Status status = produce_->InitProducerId(&context, {}, &response);
+    return status.ok() ? "" : InfoOf(status).reason();
+  };
+  EXPECT_EQ(reason_for(broker_.node().context().metadata->image()->cluster_id().uuid.ToString()),
+            "");
+  EXPECT_EQ(reason_for("00000000-0000-4000-8000-000000000001"), "LEADER_UNKNOWN");
+}
+
 TEST_F(RpcTest, HealthAndReflectionAnswer) {
   // By their full names, as probes call them.
   auto call = [&](const std::string& method) {
@@ -468,6 +482,13 @@ TEST_F(RpcTest, HealthAndReflectionAnswer) {
   EXPECT_EQ(call("/grpc.health.v1.Health/Check"), std::string("\x08\x01", 2)) << "SERVING";
   broker_.server().SetServing(false);
   EXPECT_EQ(call("/grpc.health.v1.Health/Check"), std::string("\x08\x02", 2)) << "NOT_SERVING";
+  // The request file_containing_symbol.
+  std::string file;
+  const grpc::Status described =
+      CallWithBytes("/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo",
+                    "\x22\x15grpc.health.v1.Health", &file);
+  EXPECT_TRUE(described.ok()) << described.error_message();
+  EXPECT_NE(file.find("HealthCheckRequest"), std::string::npos);
 }
 
 }  // namespace
