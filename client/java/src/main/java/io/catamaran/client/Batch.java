@@ -60,6 +60,11 @@ final class Batch {
     return second;
   }
 
+  /** At least the size of its message. With several records, their overhead covers the message's own fields. */
+  int messageBytes() {
+    return records.size() == 1 ? records.get(0).bufferBytes() : bytes;
+  }
+
   ProduceSessionRequest toRequest() {
     return encoded.toRequest(ProduceSessionRequest.Send.newBuilder()
         .setMessageId(messageId).setPartition(lane.partition).setPartitionCount(partitionCount).build());

@@ -122,11 +122,12 @@ final class Brokers {
 
   /**
    * The error to act on. A broker with a bad certificate is like one that is down, unless no other broker can
-   * be reached.
+   * be reached. A broker of another cluster counts as not reached.
    */
   synchronized CatamaranException judge(String broker, CatamaranException error) {
     boolean isTls = error.reason().equals(CatamaranException.TLS_FAILED);
-    if (isTls || error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
+    boolean isOtherCluster = error.metadata().containsKey("other_cluster");
+    if (isTls || isOtherCluster || error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
       unreached.add(broker);
     } else {
       unreached.clear();

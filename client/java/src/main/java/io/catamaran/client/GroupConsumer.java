@@ -279,6 +279,12 @@ public final class GroupConsumer implements AutoCloseable {
   private final class Events implements Streams.Listener<ConsumeResponse> {
     @Override
     public void onResponse(ConsumeResponse response) {
+      if (!member.asksForBatches() && !response.getRecords().getBatches().isEmpty()) {
+        // As a failure of the broker, this gets pauses. Otherwise, `take` could reconnect to it without end.
+        link.cancel();
+        onEnd(new CatamaranException("INTERNAL", "The broker sent batches that the consumer didn't ask for."), false);
+        return;
+      }
       // A broker of version 0.2 starts with an assignment, and the default interval of 0 applies.
       if (response.hasAlive() || isFirstResponse) link.expectResponsesEvery(response.getAlive().getIntervalMs());
       isFirstResponse = false;

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
  */
 final class Lane {
   final int partition;
+  boolean hasEndedStream; // with an error about this partition, since its last receipt
 
   private final ArrayDeque<Batch> waiting = new ArrayDeque<>();
   private Batch open; // the last waiting one, if it takes more records; otherwise null
@@ -61,6 +62,21 @@ final class Lane {
 
   boolean canGiveTo(TopicSession session) {
     return holder == null || holder == session && !isOverdue;
+  }
+
+  /** If the next waiting batch is too large for a message, splits it or fails its only record, and returns true. */
+  boolean shrinkNext(long messageBytesMax) {
+    Batch batch = waiting.peekFirst();
+    if (batch.messageBytes() <= messageBytesMax) return false;
+    if (waiting.removeFirst() == open) seal();
+    if (batch.records.size() > 1) {
+      waiting.addFirst(batch.split());
+      waiting.addFirst(batch);
+    } else {
+      batch.fail(new CatamaranException("REQUEST_TOO_LARGE", "The record needs " + batch.messageBytes()
+          + " bytes, and the broker reads at most " + messageBytesMax + " (limits.request_bytes)."));
+    }
+    return true;
   }
 
   /** The next waiting batch, which the session now holds. */

@@ -192,6 +192,10 @@ final class Member {
     return topics;
   }
 
+  boolean asksForBatches() {
+    return settings.getBatchCodecsCount() > 0;
+  }
+
   boolean canResume() {
     return !token.isEmpty();
   }

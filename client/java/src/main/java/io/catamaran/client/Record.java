@@ -1,8 +1,8 @@
 package io.catamaran.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -117,9 +117,11 @@ public final class Record {
   }
 
   io.catamaran.v1.Record proto() {
+    CodedInputStream in = UnsafeByteOperations.unsafeWrap(keyAndValue).newCodedInput();
+    in.enableAliasing(true); // the array never changes, so the message needs no copy
     try {
-      return rest.toBuilder().mergeFrom(keyAndValue).build();
-    } catch (InvalidProtocolBufferException e) {
+      return rest.toBuilder().mergeFrom(in).build();
+    } catch (IOException e) {
       throw new AssertionError("this class has encoded the fields", e);
     }
   }

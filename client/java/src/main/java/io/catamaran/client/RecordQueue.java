@@ -41,16 +41,10 @@ final class RecordQueue {
     return unplaced.isEmpty() && turns.stream().allMatch(lane -> lane.size() == 0);
   }
 
-  /** Puts the new records into batches. Fails a record that doesn't fit into a message. */
-  void place(int partitionCount, long batchBytesMax, long messageBytesMax) {
-    long bytesMax = Math.min(batchBytesMax, messageBytesMax);
+  /** Puts the new records into batches. A larger record gets a batch of its own. */
+  void place(int partitionCount, long batchBytesMax) {
     for (PendingRecord record; (record = unplaced.pollFirst()) != null;) {
-      if (record.bufferBytes() > messageBytesMax) {
-        record.fail(new CatamaranException("REQUEST_TOO_LARGE", "The record needs " + record.bufferBytes()
-            + " bytes, and the broker reads at most " + messageBytesMax + " (limits.request_bytes)."));
-      } else {
-        chooseLane(record, partitionCount, bytesMax).add(record, partitionCount, bytesMax);
-      }
+      chooseLane(record, partitionCount, batchBytesMax).add(record, partitionCount, batchBytesMax);
     }
   }
 

@@ -31,10 +31,10 @@ final class TopicRouter {
   // A broker works on so many batches of a partition at once. More would only take the window from other partitions.
   private static final int HELD_BATCHES_MAX = 5;
 
+  final String topic;
   final LongSupplier clock; // as System.nanoTime()
   final RecordErrors errors;
 
-  private final String topic;
   private final ProducerOptions options;
   private final Function<TopicSession, Streams<ProduceSessionRequest>> connect;
   private final RecordQueue queue = new RecordQueue();
@@ -47,7 +47,7 @@ final class TopicRouter {
   private ByteString topicId = ByteString.EMPTY;
   private int partitionCount; // the highest that a session has heard of
   private ProduceSessionResponse.Layout layout; // the newest; null: none
-  private long messageBytesMax;
+  private long messageBytesMax; // of the broker that has last answered an `open`
 
   TopicRouter(String topic, ProducerOptions options, LongSupplier clock,
       Function<TopicSession, Streams<ProduceSessionRequest>> connect) {
@@ -82,7 +82,7 @@ final class TopicRouter {
     // Only an open stream keeps the number of partitions up to date.
     if (sessions.stream().anyMatch(TopicSession::isOpen)) {
       long batchBytes = layout == null ? BATCH_BYTES_WITHOUT_LAYOUT : layout.getBatchBytesMax();
-      queue.place(partitionCount, Math.min(batchBytes, BATCH_BYTES_MAX), messageBytesMax);
+      queue.place(partitionCount, Math.min(Math.min(batchBytes, BATCH_BYTES_MAX), messageBytesMax));
     } else if (queue.hasUnplaced()) {
       shared.connect();
     }
@@ -108,15 +108,15 @@ final class TopicRouter {
     return all;
   }
 
-  /** Returns whether a session has taken the lane's next batch. */
+  /** Returns whether the lane's next batch has gone to a session, or was too large for that session's broker. */
   private boolean route(Lane lane) {
     LeaderSession leader = routes.get(lane.partition);
     if (leader != null) leader.connect();
     TopicSession session = leader != null && leader.isTrusted() ? leader : shared;
     if (!lane.canGiveTo(session) || layout != null && lane.held() >= HELD_BATCHES_MAX) return false;
     if (session == shared) shared.connect();
-    if (!session.hasRoom()) return false;
-    session.add(lane.giveTo(session));
+    if (!session.hasRoomFor(lane)) return false;
+    if (!lane.shrinkNext(session.messageBytesMax())) session.add(lane.giveTo(session));
     return true;
   }
 
@@ -140,7 +140,7 @@ final class TopicRouter {
 
   /** A session has the answer to its {@code open}. {@link #learn} follows. */
   void onOpened(TopicSession session, ProduceSessionResponse opened) {
-    messageBytesMax = opened.getMessageBytesMax() > 0 ? opened.getMessageBytesMax() : Long.MAX_VALUE;
+    messageBytesMax = session.messageBytesMax();
     if (session != shared) return;
     if (!opened.getClusterId().isEmpty()) clusterId = opened.getClusterId();
     if (!opened.getResume().getTopicId().equals(topicId)) startOver(opened.getResume().getTopicId());

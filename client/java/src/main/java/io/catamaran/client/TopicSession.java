@@ -27,6 +27,9 @@ import java.util.function.Function;
  *
  * <p>Between two streams, it holds only the batches in doubt and those before them. All others are back in their
  * lanes, where another session can take them.
+ *
+ * <p>An error of one partition, such as NOT_ENOUGH_REPLICAS, ends the stream, and the broker drops the messages that it
+ * hasn't begun. So that partition <em>rests</em> on each new stream until the first tick, and the others go first.
  */
 class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   private static final int PRODUCER_EPOCH_MAX = 32767;
@@ -55,6 +58,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   private Batch refused; // in `sent`, until the stream has ended; null: none
   private CatamaranException refusal; // of that batch
   private ProduceSessionResponse.End end; // this stream's last notice; null: none yet
+  private boolean isNewStream; // no tick has come since the answer to `open`
   private boolean isOneByOne; // to find the batch that ends the stream
   private boolean awaitsRestart; // it takes no batch, so that only expired ones remain
   private long unknownSince; // 0: the topic is known
@@ -86,11 +90,16 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     return !sent.isEmpty() || !unsent.isEmpty();
   }
 
-  final boolean hasRoom() {
-    return canSend() && unsent.isEmpty() && !awaitsRestart;
+  /** Needs {@link #isOpen}. Each broker has its own limit. */
+  final long messageBytesMax() {
+    return opened.getMessageBytesMax() > 0 ? opened.getMessageBytesMax() : Long.MAX_VALUE;
   }
 
-  /** Needs {@link #hasRoom}. */
+  final boolean hasRoomFor(Lane lane) {
+    return canSend() && !awaitsRestart && !rests(lane) && nextToSend() == null;
+  }
+
+  /** Needs {@link #hasRoomFor}. */
   final void add(Batch batch) {
     batch.takenAt = router.clock.getAsLong();
     unsent.addLast(batch);
@@ -100,14 +109,26 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   /** Sends the batches that it holds, as far as the window allows. */
   final void pump() {
     if (!unsent.isEmpty() && !isOpen()) connect();
-    while (canSend() && !unsent.isEmpty()) {
-      if (!sent.isEmpty() && (isOneByOne || sentBytes + unsent.peekFirst().bytes > opened.getWindowBytes())) return;
-      Batch batch = unsent.removeFirst();
+    for (Batch batch; canSend() && (batch = nextToSend()) != null;) {
+      if (!sent.isEmpty() && (isOneByOne || sentBytes + batch.bytes > opened.getWindowBytes())) return;
+      unsent.remove(batch);
       batch.messageId = nextMessageId++;
       sent.put(batch.messageId, batch);
       sentBytes += batch.bytes;
       link.send(batch.toRequest());
     }
+  }
+
+  /** Null: none. */
+  private Batch nextToSend() {
+    for (Batch batch : unsent) {
+      if (!rests(batch.lane)) return batch;
+    }
+    return null;
+  }
+
+  private boolean rests(Lane lane) {
+    return isNewStream && lane.hasEndedStream;
   }
 
   private boolean canSend() {
@@ -131,6 +152,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     if (response.hasResume()) resume = response.getResume();
     if (opened == null) {
       opened = response;
+      isNewStream = true;
       nextMessageId = resume.getNextMessageId();
       unknownSince = 0;
       link.expectResponsesEvery(response.getAliveIntervalMs());
@@ -150,6 +172,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     if (!result.hasError()) {
       sent.remove(batch.messageId);
       sentBytes -= batch.bytes;
+      batch.lane.hasEndedStream = false;
       batch.lane.release();
       batch.succeed(result.getReceipt().getBaseOffset());
     } else if (refused == null) {
@@ -172,6 +195,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     if (culprit != null) {
       refuse(culprit, cause);
     } else if (wasOpen || !error.isFinal() || resume == null && mayAppear(error)) {
+      notePartitionOf(error);
       link.moveOn(error);
     } else if (resume != null) {
       restart(null);
@@ -186,6 +210,11 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   @Override
   public final void onCanOpen() {
     router.pump();
+  }
+
+  private void notePartitionOf(CatamaranException error) {
+    String name = error.metadata().get("partition");
+    for (Batch batch : unsent) batch.lane.hasEndedStream |= (router.topic + "-" + batch.lane.partition).equals(name);
   }
 
   private static boolean isAboutContent(CatamaranException error) {
@@ -295,6 +324,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
    * wait for a stalled partition.
    */
   final void tick() {
+    isNewStream = false;
     long now = router.clock.getAsLong();
     boolean hasExpired = false;
     boolean hasUnexpired = false;

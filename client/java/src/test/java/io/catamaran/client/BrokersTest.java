@@ -13,6 +13,7 @@ import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -46,6 +47,15 @@ class BrokersTest {
     brokers.wasSilent("a");
     brokers.wasSilent("c");
     assertEquals("b", brokers.next("a"));
+  }
+
+  @Test
+  void aBrokerOfAnotherClusterHidesNoTlsFailure() {
+    Brokers brokers = new Brokers("a,b", InProcessChannelBuilder::forName);
+    CatamaranException tls = new CatamaranException("TLS_FAILED", "");
+    assertFalse(brokers.judge("a", tls).isFinal());
+    brokers.judge("b", new CatamaranException("LEADER_UNKNOWN", "", Map.of("other_cluster", "true"), null));
+    assertTrue(brokers.judge("a", tls).isFinal());
   }
 
   @Test

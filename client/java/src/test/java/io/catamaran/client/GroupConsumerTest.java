@@ -196,6 +196,10 @@ class GroupConsumerTest {
     assertEquals(0, open.getBatchCodecsCount());
     assertEquals(6, open.getProcessed(0).getOffset());
     join(true);
+    member.answer(ConsumeResponse.newBuilder().setRecords(ConsumeResponse.Records.newBuilder()
+        .setMessageId(1).setTopic("cars").setBatches(batch.substring(1))).build());
+    acceptResume(); // without a poll: it's a failure of the broker now
+    join(true);
     member.answer(records(1, 6, "b"));
     assertEquals("b", consumer.poll(LONG).get(0).valueText());
   }

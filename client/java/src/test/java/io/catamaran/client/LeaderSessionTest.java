@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which way records take, and when. Broker 0 leads the partitions 0 and 3, and the others lead one each. */
 class LeaderSessionTest {
@@ -180,6 +181,46 @@ class LeaderSessionTest {
     pass(TIMEOUT.dividedBy(2));
     assertTrue(first.isCompletedExceptionally());
     store(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aPartitionThatHasEndedAStreamLetsTheOthersGoFirst(boolean isInDoubt) {
+    store(0);
+    CompletableFuture<Delivery> refused = send(0);
+    send(3);
+    if (isInDoubt) {
+      leader(0).endStream(true, "OUTCOME_UNKNOWN");
+      while (leader(0).sends.size() < 4) leader(0).serve(); // the detour sends both again
+    }
+    leader(0).endStreamFor(0);
+    leader(0).sends.clear();
+    settle();
+    assertFalse(refused.isDone());
+    pass(Duration.ofMillis(100));
+    settle();
+    assertEquals(List.of(3, 0),
+        leader(0).sends.stream().map(ProduceSessionRequest.Send::getPartition).collect(Collectors.toList()));
+    assertEquals(1, refused.getNow(null).offset());
+  }
+
+  @Test
+  void aBatchThatWasFilledEarlierKeepsToTheLimitOfItsBroker() {
+    cluster.batchBytesMax = 10_000;
+    store(0);
+    send(0);
+    List<CompletableFuture<Delivery>> results = new ArrayList<>();
+    for (int bytes : new int[] {600, 600, 1_001, 1}) {
+      results.add(add(Record.of("cars", null, new byte[bytes]).withPartition(0)));
+    }
+    router.pump();
+    cluster.messageBytesMax = 1_000; // for new streams
+    cluster.links.forEach(link -> link.endStream(true, "OUTCOME_UNKNOWN"));
+    settle();
+    assertEquals(List.of(2L, 3L, -1L, 4L), results.stream()
+        .map(result -> result.isCompletedExceptionally() ? -1 : result.getNow(null).offset())
+        .collect(Collectors.toList()));
+    for (ModelSessions link : cluster.links) link.sends.forEach(send -> assertTrue(send.getSerializedSize() <= 1_000));
   }
 
   @Test

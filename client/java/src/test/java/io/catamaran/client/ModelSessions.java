@@ -13,6 +13,7 @@ import io.catamaran.v1.ProduceSessionResponse;
 import io.catamaran.v1.ProduceSessionResume;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /** The streams of one session to a {@link ModelCluster}, one at a time. */
@@ -62,6 +63,15 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
 
   /** Ends the stream. If its broker isn't frozen, it names the messages that it might still store. */
   void endStream(boolean isFrozen, String reason) {
+    endStream(isFrozen, reason, Map.of());
+  }
+
+  /** Ends the stream because this partition can't store records now. */
+  void endStreamFor(int partition) {
+    endStream(false, "NOT_ENOUGH_REPLICAS", Map.of("partition", "cars-" + partition));
+  }
+
+  private void endStream(boolean isFrozen, String reason, Map<String, String> metadata) {
     if (open == null) return;
     if (!isFrozen && cluster.version != Version.V_0_2 && resume != null) {
       ProduceSessionResponse.Builder notice = ProduceSessionResponse.newBuilder().setMessageId(-2);
@@ -73,7 +83,7 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
       if (open != ending) return; // the producer has canceled it
     }
     cancel();
-    session.onEnd(new CatamaranException(reason, ""), false);
+    session.onEnd(new CatamaranException(reason, "", metadata, null), false);
   }
 
   void maybeRefuseResume() {

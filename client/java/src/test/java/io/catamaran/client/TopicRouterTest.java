@@ -98,6 +98,8 @@ class TopicRouterTest {
         anyLink().serve();
       } else if (dice < 70) {
         if (cluster.leavesDoubts) anyLink().endStream(true, "OUTCOME_UNKNOWN");
+      } else if (dice < 72 && expires) { // only a tick ends the partition's rest
+        if (cluster.leavesDoubts) anyLink().endStreamFor(random.nextInt(ModelCluster.PARTITIONS));
       } else if (dice < 74) {
         if (cluster.leavesDoubts) anyLink().endStream(false, dice % 2 == 0 ? "NOT_ENOUGH_REPLICAS" : "SHUTTING_DOWN");
       } else if (dice < 84) {
