@@ -1862,7 +1862,8 @@ type ConsumeRequest_Open struct {
 	// 1,000 up to the session timeout. 0: the session timeout. Older brokers ignore this field.
 	ResumeTimeoutMs int32 `protobuf:"varint,15,opt,name=resume_timeout_ms,json=resumeTimeoutMs,proto3" json:"resume_timeout_ms,omitempty"`
 	// The client decodes stored batches with these codecs, so the broker can send Records.batches,
-	// which is faster. Older brokers ignore this field.
+	// which is faster. A message can then be as large as a batch of the topic. Older brokers ignore
+	// this field.
 	BatchCodecs   []Compression `protobuf:"varint,16,rep,packed,name=batch_codecs,json=batchCodecs,proto3,enum=catamaran.v1.Compression" json:"batch_codecs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2534,7 +2535,7 @@ type ConsumeResponse_Records struct {
 	// another (docs/formats.md). Each has at least one record, and all their records are for the
 	// client: there are no markers, aborted records or records before its position. The broker
 	// still sends `records` for another codec, for the rest of a batch, and for a batch with more
-	// records than the whole credit.
+	// records or bytes than the whole credit had when it was read.
 	Batches       []byte `protobuf:"bytes,8,opt,name=batches,proto3" json:"batches,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -514,7 +514,8 @@ type ProduceSessionResponse struct {
 	ClusterId string `protobuf:"bytes,10,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// The id of that broker. Set together with cluster_id.
 	BrokerId int32 `protobuf:"varint,11,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
-	// With Open.report_layout: in the answer to `open`, and in the next response after each change.
+	// With Open.report_layout: in the answer to `open`, and about a second after each change: in a
+	// notice, or without notices in the next answer.
 	Layout        *ProduceSessionResponse_Layout `protobuf:"bytes,12,opt,name=layout,proto3" json:"layout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -754,16 +755,13 @@ type ProduceSessionRequest_Open struct {
 	// The broker also sends responses with `alive` and `end`, which answer no message. Older
 	// brokers ignore this field: their answer to `open` has no alive_interval_ms.
 	Notices bool `protobuf:"varint,7,opt,name=notices,proto3" json:"notices,omitempty"`
-	// Only the answers for one partition keep their order, so a partition that waits for its
-	// replicas holds back no other. Needs `notices`, and every message must name its partition. On
-	// a resumed stream, number the messages without an answer anew, from the next_message_id in the
-	// answer to `open`. Older brokers ignore this field.
+	// Only the answers for one partition keep their order. So a partition that waits for its
+	// replicas holds back no other one that this broker leads. Needs `notices`, and every message
+	// must name its partition. On a resumed stream, number the messages without an answer anew,
+	// from the next_message_id in the answer to `open`. Older brokers ignore this field.
 	Unordered bool `protobuf:"varint,8,opt,name=unordered,proto3" json:"unordered,omitempty"`
 	// Responses have `layout`. Older brokers ignore this field.
-	ReportLayout bool `protobuf:"varint,9,opt,name=report_layout,json=reportLayout,proto3" json:"report_layout,omitempty"`
-	// If set, a broker of another cluster ends the stream with LEADER_UNKNOWN. Set it at an address
-	// that a broker has named. Older brokers ignore this field.
-	ClusterId     string `protobuf:"bytes,10,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	ReportLayout  bool `protobuf:"varint,9,opt,name=report_layout,json=reportLayout,proto3" json:"report_layout,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -859,13 +857,6 @@ func (x *ProduceSessionRequest_Open) GetReportLayout() bool {
 		return x.ReportLayout
 	}
 	return false
-}
-
-func (x *ProduceSessionRequest_Open) GetClusterId() string {
-	if x != nil {
-		return x.ClusterId
-	}
-	return ""
 }
 
 // Records to store.
@@ -1258,10 +1249,10 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12%\n" +
 	"\x0erecord_indexes\x18\x02 \x03(\x05R\rrecordIndexes\x12/\n" +
 	"\areceipt\x18\x03 \x01(\v2\x15.catamaran.v1.ReceiptR\areceipt\x12)\n" +
-	"\x05error\x18\x04 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\xe6\x05\n" +
+	"\x05error\x18\x04 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\"\xc7\x05\n" +
 	"\x15ProduceSessionRequest\x12>\n" +
 	"\x04open\x18\x01 \x01(\v2(.catamaran.v1.ProduceSessionRequest.OpenH\x00R\x04open\x12>\n" +
-	"\x04send\x18\x02 \x01(\v2(.catamaran.v1.ProduceSessionRequest.SendH\x00R\x04send\x1a\x92\x03\n" +
+	"\x04send\x18\x02 \x01(\v2(.catamaran.v1.ProduceSessionRequest.SendH\x00R\x04send\x1a\xf3\x02\n" +
 	"\x04Open\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12&\n" +
 	"\x04acks\x18\x02 \x01(\x0e2\x12.catamaran.v1.AcksR\x04acks\x128\n" +
@@ -1274,10 +1265,7 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\x06resume\x18\x06 \x01(\v2\".catamaran.v1.ProduceSessionResumeR\x06resume\x12\x18\n" +
 	"\anotices\x18\a \x01(\bR\anotices\x12\x1c\n" +
 	"\tunordered\x18\b \x01(\bR\tunordered\x12#\n" +
-	"\rreport_layout\x18\t \x01(\bR\freportLayout\x12\x1d\n" +
-	"\n" +
-	"cluster_id\x18\n" +
-	" \x01(\tR\tclusterId\x1a\xaf\x01\n" +
+	"\rreport_layout\x18\t \x01(\bR\freportLayout\x1a\xaf\x01\n" +
 	"\x04Send\x12\x1d\n" +
 	"\n" +
 	"message_id\x18\x01 \x01(\x03R\tmessageId\x12!\n" +

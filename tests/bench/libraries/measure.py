@@ -34,6 +34,7 @@ def add_options(parser: arguments.Parser) -> None:
     parser.some("tasks", speed.TASKS, "of speed")
     parser.some("links", speed.LINKS, "of speed")
     parser.option("sizes", sizes, "100,1024", "bytes of a record of speed, with commas between")
+    parser.option("read-replicas", arguments.number(1, systems.BROKERS), systems.BROKERS, "of the topic that is read")
     parser.option("partitions", arguments.number(1, 10_000), 3, "of a topic of speed")
 
 

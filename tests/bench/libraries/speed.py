@@ -5,7 +5,7 @@ Each language's folder has a program. It takes `catamaran|kafka write|read ADDRE
 read to the last. A program that also makes passes without a clock adds "all_records", the records of all passes.
 
 Each run of writing has a new topic. All clients read the same topic, since the size of its batches matters. The command
-line fills it, and it has one replica, since readers use only the leaders.
+line fills it. With one replica, the broker of our libraries' stream must fetch two thirds of the records from others.
 """
 
 from __future__ import annotations
@@ -109,6 +109,7 @@ class Bench:
         self._partitions = partitions
         self._topics = 0
         self._topic = ""
+        self._replicas = BROKERS
         self._filled = 0  # records that the command line has written to the topic
         # The disk must not fill, and readers must find the records in the page cache.
         self.stored_bytes_max = min(shutil.disk_usage(system.directory).free, machine.memory_bytes()) // 2
@@ -116,6 +117,7 @@ class Bench:
     @contextlib.contextmanager
     def topic(self, replicas: int) -> Iterator[None]:
         self._topics += 1
+        self._replicas = replicas
         self._topic, self._filled = f"speed-{self._size}-{self._topics}", 0
         with loads.leaving_no_data(self._system.directory):
             with self._system.preparing():
@@ -127,7 +129,7 @@ class Bench:
     def series(self, language: str, client: str, task: str, seconds: int) -> Series:
         def records_max(run: Run) -> int:
             stored = self.stored_bytes_max // (self._size + RECORD_OVERHEAD_BYTES)
-            return stored if task == "read" else stored // BROKERS * run.records // run.all_records
+            return stored // self._replicas if task == "read" else stored // BROKERS * run.records // run.all_records
 
         play = self._read if task == "read" else self._write
         return Series(functools.partial(play, language, client), TASKS[task], seconds, records_max)
@@ -187,7 +189,7 @@ def compare(options: argparse.Namespace) -> None:
             for size in options.sizes:
                 bench = Bench(system, size, options.partitions)
                 for task in options.tasks:
-                    with bench.topic(replicas=1) if task == "read" else contextlib.nullcontext():
+                    with bench.topic(options.read_replicas) if task == "read" else contextlib.nullcontext():
                         for language in options.languages:
                             report.row(link, str(size), task, language, KAFKA_CLIENTS[language],
                                        *measure_pair(bench, language, task, options))

@@ -3452,7 +3452,6 @@ class ProduceSessionRequest(Message):
         notices: bool
         unordered: bool
         report_layout: bool
-        cluster_id: str
         def __init__(
             self,
             *,
@@ -3465,7 +3464,6 @@ class ProduceSessionRequest(Message):
             notices: bool | None = ...,
             unordered: bool | None = ...,
             report_layout: bool | None = ...,
-            cluster_id: str | None = ...,
         ) -> None: ...
 
     class Send(Message):
