@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/broker/front/api/consume_session_fixture.h"
+
 namespace catamaran::broker {
 namespace {
 
@@ -53,6 +55,26 @@ TEST_F(ConsumeCreditTest, ALimitThatTheClientHasSetStays) {
   EXPECT_TRUE(credit_.Add({.bytes = 1}).ok());
   EXPECT_EQ(credit_.whole().bytes, kConsumeCreditDefault.bytes + 1);
   EXPECT_TRUE(credit_.Add({.bytes = most - 1}).ok());
+}
+
+TEST_F(ConsumeSessionTest, TheDefaultCreditFollowsTheClientAndLetsLargerBatchesPass) {
+  v1::ProduceRequest request;
+  request.set_topic("t");
+  for (int i = 0; i < 1'500; ++i) request.add_records()->set_value(std::string(500, 'v'));
+  for (int i = 0; i < 10; ++i) {
+    const auto stored = broker_.Await<v1::ProduceResponse>(
+        [&](auto reply) { broker_.node().produce_api().Produce({}, request, std::move(reply)); });
+    ASSERT_TRUE(stored.value().results(0).has_receipt());
+  }
+  ScriptedConsumer& client = Open("batch_codecs: COMPRESSION_NONE");
+  EXPECT_EQ(client.offsets.size(), 1'000u);
+  for (int trip = 0; trip < 6; ++trip) {
+    client.AcknowledgeAll();
+    broker_.world.RunFor(std::chrono::milliseconds(100));
+  }
+  EXPECT_NE(client.Last(Response::kRecords).records().batches(), "");
+  Run(2);
+  EXPECT_EQ(Committed(), 15'010);
 }
 
 }  // namespace

@@ -168,7 +168,8 @@ class RealBroker {
                          .batch = &node_->batch_api(),
                          .topics = node_->handlers().topics,
                          .cluster = node_->handlers().cluster,
-                         .peers = node_->handlers().peers}};
+                         .peers = node_->handlers().peers},
+            .service = &node_->context()};
   }
   BrokerNode& node() { return *node_; }
   RpcServer& server() { return *server_; }
