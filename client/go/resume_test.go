@@ -329,6 +329,20 @@ func TestARoutePausesOnlyAfterAllBrokers(t *testing.T) {
 	}
 }
 
+func TestARouteStaysForAWhileWithABrokerThatAllowsIt(t *testing.T) {
+	route := newRoute(newTestAdmin(t, nil, "127.0.0.1:1", "127.0.0.1:2").connections) // It never connects.
+	for i, step := range []struct {
+		now            time.Duration
+		mayStay, stays bool
+	}{{0, true, true}, {stayTime - 1, true, true}, {stayTime, true, false}, {stayTime, true, true}, {stayTime, false, false}} {
+		before := route.current
+		route.decideToStay(step.mayStay, step.now)
+		if route.moveOn(newError("LEADER_UNKNOWN", "", nil)); (route.current == before) != step.stays {
+			t.Errorf("step %d: the route has stayed: %v", i, !step.stays)
+		}
+	}
+}
+
 func TestAHostNameCanHaveAnUnderscore(t *testing.T) {
 	address, before := (&fakeCluster{}).serve(t), dialOptions
 	defer func() { dialOptions = before }()

@@ -1,6 +1,7 @@
 package catamaran
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"slices"
@@ -14,6 +15,9 @@ import (
 	"google.golang.org/grpc/status"
 )
 
+// The longest series of failed streams at a broker that doesn't ask the client to leave.
+const stayTime = 10 * time.Second
+
 // route chooses the broker for each attempt: the same one as long as it works, then the next one.
 type route struct {
 	connections *connections
@@ -22,6 +26,8 @@ type route struct {
 	failures    int  // Since the last success.
 	unreached   int  // Brokers in a row that couldn't be reached.
 	silences    int  // Attempts that ran out of time since the last progress.
+
+	stayUntil time.Duration // See clock. Unless it's 0, moveOn keeps the broker.
 }
 
 func newRoute(c *connections) *route { return &route{connections: c, current: c.first()} }
@@ -104,6 +110,15 @@ func (r *route) explain(err error) *Error {
 	return e
 }
 
+// decideToStay follows each stream of a session. A broker that reports the failure of a leader works, while the next address
+// might be silent. So it's tried again, but not for ever: it might be the only one that can't reach that leader.
+func (r *route) decideToStay(mayStay bool, now time.Duration) {
+	r.stayUntil = cmp.Or(r.stayUntil, now+stayTime)
+	if !mayStay || now >= r.stayUntil {
+		r.stayUntil = 0
+	}
+}
+
 // failed prepares the next attempt. Returns false if ctx is done.
 func (r *route) failed(ctx context.Context, e *Error) bool {
 	return ctx.Err() == nil && sleep(ctx, r.moveOn(e))
@@ -115,10 +130,10 @@ func (r *route) moveOn(e *Error) time.Duration {
 	all := r.connections.list()
 	if r.isPinned || e.Reason == ReasonLoginExpired { // A login isn't the broker's fault.
 		all = []*grpc.ClientConn{r.current}
-	} else {
+	} else if r.stayUntil == 0 {
 		r.connections.failed(r.current, e)
+		r.current = all[(slices.Index(all, r.current)+1)%len(all)]
 	}
-	r.current = all[(slices.Index(all, r.current)+1)%len(all)]
 	rounds := r.failures / len(all)
 	r.failures++
 	if r.failures%len(all) != 0 && e.Reason != "OVERLOADED" && e.Reason != "QUOTA_EXCEEDED" {

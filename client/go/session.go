@@ -60,6 +60,7 @@ func (s *session) run(ctx context.Context, c *connections) {
 			route = toLeader
 			failure = route.borrowing(leaderEndpoint, func() *Error { return s.exchange(ctx, route) })
 		}
+		route.decideToStay(s.mayStay(), clock())
 		atOnce := s.ended(failure, clock())
 		if address != "" && failure.Reason == ReasonOutcomeUnknown && failure != errEnded {
 			anyBroker.avoid(leaderEndpoint)
@@ -112,6 +113,13 @@ func (s *session) exchange(ctx context.Context, r *route) *Error {
 		plain, err := v1.NewProducerServiceClient(r.current).ProduceSession(ctx, options...)
 		return &grpc.GenericClientStream[encoded, v1.ProduceSessionResponse]{ClientStream: plain}, err
 	})
+}
+
+// mayStay returns whether the broker has ended the stream with a notice that doesn't ask for another broker.
+func (s *session) mayStay() bool {
+	s.router.mu.Lock()
+	defer s.router.mu.Unlock()
+	return s.stream.end != nil && !s.stream.end.GetUseAnotherBroker()
 }
 
 func (s *session) hasWork() bool {

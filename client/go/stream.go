@@ -113,6 +113,7 @@ func read[Request, Response any](
 	logic streamLogic[Request, Response], limits chan<- time.Duration,
 ) error {
 	var openedAt time.Time
+	hasProgress := false
 	for {
 		response, err := stream.Recv()
 		if err == io.EOF {
@@ -130,7 +131,10 @@ func read[Request, Response any](
 		}
 		alive, failure := logic.receive(response)
 		if alive.progress {
-			r.silences = 0
+			r.silences, hasProgress = 0, true
+		}
+		if hasProgress && time.Since(openedAt) >= retryDelayMax {
+			r.stayUntil = 0 // The series of failed streams is over.
 		}
 		// Streams that open and then fail at once must be slowed down like those that don't open.
 		if alive.progress || time.Since(openedAt) >= retryDelayMax {

@@ -5,6 +5,10 @@
 import { consume } from './index.js';
 
 const [address, group, ...topics] = process.argv.slice(2);
+if (topics.length === 0) {
+  console.error('usage: consume.mjs ADDRESS GROUP TOPIC...');
+  process.exit(1);
+}
 const stop = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => stop.abort());
 

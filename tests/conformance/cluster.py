@@ -165,6 +165,9 @@ class Cluster(brokers.Cluster):
             broker.check()
         return brokers.run(self.addresses, "cluster", "health").returncode == 0
 
+    def controller(self) -> brokers.Broker:
+        return self.brokers[int(self.ask("cluster", "info")["controller_id"]) - 1]
+
     def leaders(self, topic: str) -> list[brokers.Broker]:
         """By partition. This waits for the leaders' proxies."""
         partitions = self.ask("topic", "describe", topic)["topics"][0]["partitions"]

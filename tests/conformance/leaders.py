@@ -227,17 +227,28 @@ def leader_cut_off(cluster: Cluster, library: Library) -> str:
 
 
 def write_through_one_address(cluster: Cluster, library: Library) -> str:
-    """A library that waits for an advertised address does so at each try, and a busy machine doesn't."""
+    """A library that waits for an advertised address does so at each try, and a busy machine doesn't.
+
+    Halfway, a leader is killed, so the given broker ends the stream with an error. It isn't the controller, whose
+    election takes time.
+    """
     given = cluster.add_proxy(cluster.brokers[0])
     for attempt in range(TRIES):
         topic = f"try-{attempt}"
         create_topic(cluster, [[1, 2, 3], [2, 3, 1], [3, 1, 2]], topic)
         sender = Sender(cluster, library.connect([given.address]), partitions=3, topic=topic)
         pause_seconds = 0.0
-        for _ in range(3 * WATCHED_TURNS):
+        victim = next(broker for broker in cluster.brokers[1:] if broker is not cluster.controller())
+        for turn in range(4 * WATCHED_TURNS):
+            if turn == 2 * WATCHED_TURNS:
+                cluster.proxies[victim].broker = given.broker  # else a silent proxy would close its connections
+                victim.kill()
             began = time.monotonic()
             sender.write()
             pause_seconds = max(pause_seconds, time.monotonic() - began)
+        cluster.proxies[victim].broker = victim
+        victim.start()
+        cluster.wait_until_healthy()
         if pause_seconds < 0.8 * SILENCE_SECONDS:
             sender.check_read()
             for proxy in cluster.proxies.values():
@@ -248,7 +259,8 @@ def write_through_one_address(cluster: Cluster, library: Library) -> str:
 
 @case(brokers=3, not_for_cpp=NEEDS_LEADERS)
 def addresses_refused(cluster: Cluster, library: Library) -> str:
-    """If all advertised addresses are refused, a client works through the given one, without a pause."""
+    """If all advertised addresses are refused, a client works through the given one without a pause, also when
+    another broker is killed."""
     for proxy in cluster.proxies.values():
         proxy.close()
     return write_through_one_address(cluster, library)

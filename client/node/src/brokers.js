@@ -11,6 +11,7 @@ import { Call } from './call.js';
 import { invalid } from './checks.js';
 import { Connection } from './connection.js';
 import { CatamaranError, ConnectionError, isFinal, outcomeUnknown, reasonOf, TokenError } from './errors.js';
+import { warnOfUnknown } from './options.js';
 import { checkSecurity, VISIBLE_ASCII } from './security.js';
 import { encode } from './wire.js';
 
@@ -101,7 +102,9 @@ export class Brokers {
    * @param {Bootstrap} bootstrap
    * @param {ConnectionOptions} options
    */
-  constructor(bootstrap, { security, clientId = 'catamaran-node' }) {
+  constructor(bootstrap, options) {
+    const { security, clientId = 'catamaran-node' } = options;
+    warnOfUnknown(options);
     if (!VISIBLE_ASCII.test(clientId) || clientId.length > 64) {
       throw invalid('clientId', clientId, '1 to 64 visible ASCII characters');
     }
@@ -150,11 +153,12 @@ export class Brokers {
    * Makes later calls use the next broker, if that can help. Returns the failure as the caller must take it.
    * @param {Connection} connection
    * @param {Failure} failure
+   * @param {boolean} stays whether the caller knows that this broker isn't the cause
    * @returns {Failure}
    */
-  onFailure(connection, failure) {
+  onFailure(connection, failure, stays = false) {
     const { address } = connection;
-    const moves = !isAboutTheRequest(failure);
+    const moves = !stays && !isAboutTheRequest(failure);
     // A new connection reads the files again, which might have a renewed certificate.
     if (moves || LOGIN_REASONS.has(reasonOf(failure))) connection.retire();
     if (moves && address.text === this.#current.text) this.#moveOn();

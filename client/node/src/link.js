@@ -14,6 +14,7 @@ export const OUTAGE_MS = 3_000; // a shorter time without a broker isn't worth a
 export const SILENT_INTERVALS = 5;
 const PING_MS = 20_000; // for an older broker, which sends nothing while there is nothing to say
 const STABLE_MS = 1_000; // the end of a stream that has lasted so long isn't a failed attempt
+export const STAY_MS = 10_000; // the longest series of failed streams at a broker that doesn't ask the client to leave
 
 /**
  * @template {Method} M
@@ -22,6 +23,7 @@ const STABLE_MS = 1_000; // the end of a stream that has lasted so long isn't a 
  * @property {() => Address | undefined} [address] of the stream that begins now. Default: the current broker
  * @property {() => object} open returns the first request of a stream
  * @property {(response: Responses[M]) => boolean} onResponse returns whether it's more than a sign of life
+ * @property {(response: Responses[M]) => boolean} [letsStay] whether it ends the stream without asking for another broker
  * @property {(failure: Failure | undefined, isLoginHopeless: boolean) => void} onEnd
  * @property {() => number} aliveIntervalMs what the broker has promised on this stream; 0: nothing
  */
@@ -42,6 +44,9 @@ export class Link {
   #hasResponse = false;
   #hasProgress = false;
   #isHungUp = false; // whether the owner has ended the current stream
+  #mayStay = false; // by the last response of the current stream
+  /** @type {number | undefined} during a series of failed streams at one broker */
+  #stayUntil;
   #isClosed = false;
 
   /**
@@ -64,7 +69,7 @@ export class Link {
   wake() {
     if (this.#call || this.#pause || this.#isClosed || !this.#owner.isWanted()) return;
     this.#silentMs = this.#openMs = 0;
-    this.#hasResponse = this.#hasProgress = this.#isHungUp = false;
+    this.#hasResponse = this.#hasProgress = this.#isHungUp = this.#mayStay = false;
     const call = this.#brokers.start(this.#method, {
       onStart: () => call.write(encode(this.#method, this.#owner.open())),
       onBytes: () => { this.#silentMs = 0; },
@@ -118,6 +123,7 @@ export class Link {
   #onResponse(response) {
     if (!this.#hasResponse) this.#brokers.learn();
     this.#hasResponse = true;
+    this.#mayStay = this.#owner.letsStay?.(response) ?? false;
     if (!this.#owner.onResponse(response)) return;
     this.#hasProgress = true;
     this.#patience = 1;
@@ -132,13 +138,27 @@ export class Link {
     if (this.#isClosed) return;
     const isOrderly = this.#isHungUp || (!status && this.#hasProgress);
     if (isOrderly || this.#openMs >= STABLE_MS) this.#backoff = new Backoff();
+    const stays = this.#decideToStay(!isOrderly && this.#mayStay);
     const failure = isOrderly ? undefined
-      : this.#brokers.onFailure(call.connection, status ?? new ConnectionError('The broker ended the stream.'));
+      : this.#brokers.onFailure(call.connection, status ?? new ConnectionError('The broker ended the stream.'), stays);
     const pauseMs = failure ? this.#backoff.pauseAfter(failure, this.#brokers.round) : 0;
     this.#pause = setTimeout(() => {
       this.#pause = undefined;
       this.wake();
     }, pauseMs).unref();
     this.#owner.onEnd(status && failure, this.#backoff.isLoginHopeless && !this.#hasProgress);
+  }
+
+  /**
+   * A broker that reports the failure of a leader works, while the next address might be silent. So it's tried again,
+   * but not for ever: it might be the only one that can't reach that leader.
+   * @param {boolean} mayStay
+   */
+  #decideToStay(mayStay) {
+    const now = performance.now();
+    const hasWorked = this.#hasProgress && this.#openMs >= STABLE_MS;
+    const until = hasWorked ? now + STAY_MS : this.#stayUntil ?? now + STAY_MS;
+    this.#stayUntil = mayStay && now < until ? until : undefined;
+    return this.#stayUntil !== undefined;
   }
 }

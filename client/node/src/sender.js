@@ -126,6 +126,7 @@ export class Sender {
         if (isAnswer) failsSince = Infinity;
         return isAnswer;
       },
+      letsStay: ({ end }) => !!end && !end.use_another_broker,
       onEnd: (failure) => {
         const now = performance.now();
         const { isAwaited } = route;

@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { describe, it } from 'node:test';
-import { Admin, CatamaranError } from '../index.js';
+import { Admin, CatamaranError, Consumer, Producer } from '../index.js';
 import { parseAddress } from '../src/address.js';
 import { Backoff, Brokers } from '../src/brokers.js';
 import { ConnectionError } from '../src/errors.js';
-import { Link, TICK_MS } from '../src/link.js';
-import { FakeBroker, refusal, runProgram } from './fake_broker.mjs';
+import { Link, STAY_MS, TICK_MS } from '../src/link.js';
+import { FakeBroker, refusal, runProgram, stopClock } from './fake_broker.mjs';
 
 /** Returns the address of a server that accepts connections and says nothing, like a stopped process. */
 async function startFrozen(test) {
@@ -146,6 +146,49 @@ it('tries the other brokers before the reported address of the one that has fail
   while (brokers.round === 1) await brokers.askMetadata([]);
   outwait();
   assert.equal(await Promise.race([first, second].map((broker) => broker.accept().then(() => broker))), second);
+});
+
+describe('a producer whose stream fails', { timeout: 120_000 }, () => {
+  /** Returns a function that ends the current stream with this notice, and tells whether the next has the same broker. */
+  async function start(test) {
+    const brokers = [await FakeBroker.start(test), await FakeBroker.start(test)];
+    const producer = new Producer(brokers.map(({ address }) => address), { onWarning() {} });
+    test.after(() => producer.close({ timeoutMs: 1 }));
+    producer.send('t', { value: 'a' });
+    const accept = (broker) => broker.acceptProducer().then((stream) => ({ broker, stream }));
+    const next = new Map(brokers.map((broker) => [broker, accept(broker)]));
+    let current = await Promise.race(next.values());
+    return async (end) => {
+      const { broker, stream } = current;
+      next.set(broker, accept(broker));
+      if (end) stream.write({ message_id: -2, end });
+      stream.fail('LEADER_UNKNOWN');
+      current = await Promise.race(next.values());
+      return current.broker === broker;
+    };
+  }
+
+  it('stays only with a broker whose notice allows it', async (test) => {
+    const stays = await start(test);
+    assert.deepEqual([await stays({}), await stays({ use_another_broker: true }), await stays()], [true, false, false]);
+  });
+
+  it('tries another broker if that goes on', async (test) => {
+    const advance = stopClock(test);
+    const stays = await start(test);
+    assert.ok(await stays({}));
+    advance(STAY_MS);
+    assert.deepEqual([await stays({}), await stays({})], [false, true]);
+  });
+});
+
+it('warns once of each unknown option', async (test) => {
+  const { address } = await FakeBroker.start(test);
+  const warnings = [];
+  const options = { offsetReset: 'latest', instanceId: 'a', lingerMs: 1, onWarning: (text) => warnings.push(text) };
+  await new Consumer(address, 'g', 't', options).close();
+  await new Producer(address, { ...options, ...{ linger: 1 } }).close();
+  assert.deepEqual(warnings.flatMap((text) => /option (\w+) is unknown/.exec(text)?.[1] ?? []), ['offsetReset', 'linger']);
 });
 
 describe('an admin', { timeout: 120_000 }, () => {

@@ -114,7 +114,7 @@ export class FakeBroker {
 
 /** Stops the clock. Returns a function that moves it, as work that blocks the event loop does. */
 export function stopClock(test) {
-  let now = performance.now();
+  let now = Math.ceil(performance.now()); // with a fraction, a difference can be a bit more than the time that was added
   test.mock.method(performance, 'now', () => now);
   return (milliseconds) => { now += milliseconds; };
 }

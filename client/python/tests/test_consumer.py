@@ -108,6 +108,17 @@ class ConsumerTest(unittest.TestCase):
         self.assertEqual(0, next(consumer).offset, "what wasn't committed comes again")
         self.close(consumer, stream)
 
+    def test_logs_that_a_stream_has_ended_without_an_error(self) -> None:
+        consumer, stream = self.open()
+        stream.send(records(1, range(1)))
+        next(consumer)
+        with self.assertLogs("catamaran", "INFO") as logs:
+            stream.finish()
+            stream = self.broker.next_stream()
+        self.assertIn("group billing ended: the broker reported no error", "".join(logs.output))
+        join(stream)
+        self.close(consumer, stream)
+
     def test_warns_once_if_no_broker_answers(self) -> None:
         self.broker.close()
         with self.assertLogs("catamaran", "WARNING") as logs:

@@ -17,7 +17,7 @@ from test_producer import acknowledge, open_session
 
 from catamaran import Admin, Consumer, OutcomeUnknownError, PartitionConsumer, Producer, UnauthenticatedError, _proto
 from catamaran._brokers import Backoff, Brokers
-from catamaran._stream import Silence
+from catamaran._stream import STAY_SECONDS, Silence, Stay
 
 Response = _proto.ConsumeResponse
 RARELY_MS = 100_000
@@ -70,6 +70,18 @@ class SilenceTest(unittest.TestCase):
             brokers._on_metadata(_proto.GetMetadataResponse(brokers=known))
             brokers._leave("localhost:1", is_silent=True, is_unreached=True)
             self.assertEqual("127.0.0.1:2", brokers._current)
+
+
+class StayTest(unittest.TestCase):
+    def test_keeps_a_broker_that_allows_it_for_a_while(self) -> None:
+        stay = Stay()
+
+        def stays(periods: int, is_allowed: bool = True, has_worked: bool = False) -> bool:
+            stay.is_allowed = is_allowed
+            return stay.decide(has_worked, periods * STAY_SECONDS)
+
+        self.assertEqual([True, True, False, True], [stays(0), stays(1, has_worked=True), stays(2), stays(2)])
+        self.assertFalse(stays(2, is_allowed=False))
 
 
 class CauseTest(unittest.TestCase):

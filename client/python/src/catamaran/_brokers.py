@@ -220,11 +220,11 @@ class Brokers:
                 self._failed_at = {one: at for one, at in self._failed_at.items() if one in [*self._given, *learned]}
 
     def on_failure(
-        self, connection: Connection, failure: grpc.RpcError, method: str = ""
+        self, connection: Connection, failure: grpc.RpcError, method: str = "", stays: bool = False
     ) -> tuple[CatamaranError | None, str]:
         """Returns the error, or None if the connection failed, and a text in both cases.
 
-        Later calls use the next broker, unless they already do.
+        Later calls use the next broker, unless they already do, or the caller `stays`.
         """
         error, address = from_rpc(failure) or _from_login(failure), connection.address
         code = getattr(failure, "code", lambda: None)()
@@ -244,7 +244,7 @@ class Brokers:
                         text += f". {self._credentials.login.failure}"
                 if self._channels.get(address) is connection.channel:
                     del self._channels[address]  # a new channel connects at once, whatever gRPC's own backoff is
-            if not (error and _is_about_the_request(error)):
+            if not (error and (stays or _is_about_the_request(error))):
                 self._leave(address, is_silent, is_unreached=error is None or _is_from_another_cluster(error))
         return error, text
 

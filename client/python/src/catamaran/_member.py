@@ -100,7 +100,7 @@ class Member:
             requests.append(None)  # ends the thread of gRPC that waits for requests
         self.changed.notify()
         if was_joined and not core.is_closing:
-            logger.info("The stream of a member of group %s ended: %s", self._settings.group, end.cause)
+            logger.info("The stream of a member of group %s ended: %s", self._settings.group, end.describe())
         elif end.pause and not core.is_closing and not core.is_over:
             self._warn(end.error.reason if end.error else "", f"can't join, and will retry. Cause: {end.cause}")
         return end

@@ -133,7 +133,7 @@ class Sender:
         requests = self._requests(runner, settings, runner.ended)
         cluster_id = "" if address is None else self.router.cluster_id
         end = runner.streams.run(requests, partial(self._on_response, runner), address, cluster_id)
-        logger.info("A session for %s at %s ended: %s", self._settings.topic, address or "any broker", end.cause)
+        logger.info("A session for %s at %s ended: %s", self._settings.topic, address or "any broker", end.describe())
         is_unreachable = self._brokers.is_unreachable()
 
         def on_end() -> Results:
@@ -168,6 +168,8 @@ class Sender:
             runner.streams.silence.expect(response.alive_interval_ms)
         elif response.message_id >= 0:
             runner.streams.on_progress()
+        elif response.HasField("end"):
+            runner.streams.stay.is_allowed = not response.end.use_another_broker
         self._step(lambda: self.router.on_response(runner.route, response, time.monotonic()), is_answer=True)
         if runner.route.must_cancel:
             runner.streams.cancel()

@@ -16,6 +16,7 @@ from catamaran.security import NO_TOKEN
 TICK_SECONDS = 0.25
 SILENT_INTERVALS = 5  # so many signs of life can be missing
 STEADY_SECONDS = 1.0  # after a stream that lasted this long, the next one starts without a pause
+STAY_SECONDS = 10.0  # the longest series of failed streams at a broker that doesn't ask the client to leave
 WARN_SECONDS = 60.0  # between two warnings with the same cause
 
 
@@ -51,6 +52,25 @@ class Silence:
         return True
 
 
+class Stay:
+    """Whether the broker is kept after a failed stream. A core: no threads or clock.
+
+    A broker that reports the failure of a leader works, while the next address might be silent. So it's tried again,
+    but not for ever: it might be the only one that can't reach that leader.
+    """
+
+    def __init__(self) -> None:
+        self.is_allowed = False  # the broker ends the current stream without asking for another broker
+        self._until: float | None = None
+
+    def decide(self, has_worked: bool, now: float) -> bool:
+        """Follows each stream. After one that has worked, a new series begins."""
+        until = now + STAY_SECONDS if has_worked or self._until is None else self._until
+        self._until = until if self.is_allowed and now < until else None
+        self.is_allowed = False
+        return self._until is not None
+
+
 class End(NamedTuple):
     """How a stream ended."""
 
@@ -58,17 +78,22 @@ class End(NamedTuple):
     cause: str  # for people. Empty if the broker has ended the stream without an error
     pause: float  # until the next stream. 0 until all brokers were tried
 
+    def describe(self) -> str:
+        return self.cause or "the broker reported no error"
+
 
 class Streams:
     """One thread calls `run` again and again. Any other can call `tick` and `cancel`."""
 
     def __init__(self, brokers: Brokers, method: str) -> None:
         self.silence = Silence()
+        self.stay = Stay()
         self._brokers = brokers
         self._method = method
         self._backoff = Backoff(brokers)
         self._call: Call | None = None
         self._is_reading = False  # else the client is busy, for example with the callbacks of a user
+        self._has_progress = False  # on the current stream
 
     def run(
         self,
@@ -82,7 +107,8 @@ class Streams:
         `address` and `cluster_id` are as in `Brokers.connect`.
         """
         started = time.monotonic()
-        error, cause = None, ""
+        error, cause, failure = None, "", None
+        self._has_progress = False
         self.silence.begin()
         try:
             connection = self._brokers.connect(address, cluster_id)
@@ -98,17 +124,22 @@ class Streams:
                 self.silence.seconds = 0
                 on_response(response)
                 self._is_reading = True
-        except grpc.RpcError as failure:
-            error, cause = self._brokers.on_failure(connection, failure, self._method)
+        except grpc.RpcError as status:
+            failure = status.with_traceback(None)  # which would refer to this frame
         finally:
             self._call, self._is_reading = None, False
             call.cancel()
-        if time.monotonic() - started > STEADY_SECONDS and NO_TOKEN not in cause:  # a callback can fail slowly
+        is_steady = time.monotonic() - started > STEADY_SECONDS
+        stays = self.stay.decide(is_steady and self._has_progress, time.monotonic())
+        if failure is not None:
+            error, cause = self._brokers.on_failure(connection, failure, self._method, stays)
+        if is_steady and NO_TOKEN not in cause:  # a callback can fail slowly
             self._backoff.reset()
         return End(error, cause, self._backoff.seconds(error))
 
     def on_progress(self) -> None:
         """Records or answers have arrived."""
+        self._has_progress = True
         self.silence.factor = 1
         self._backoff.reset()
 

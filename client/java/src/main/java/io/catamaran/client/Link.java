@@ -27,6 +27,7 @@ final class Link<Q, A> implements Streams<Q> {
   private final Loop loop;
   private final BiFunction<ManagedChannel, StreamObserver<A>, StreamObserver<Q>> method;
   private final Listener<A> listener;
+  private final Stay stay = new Stay();
 
   private Stream stream; // null: none
   private String broker; // for `open`
@@ -93,7 +94,9 @@ final class Link<Q, A> implements Streams<Q> {
 
   @Override
   public void cancel() {
-    if (stream != null) stream.channel.shutdownNow();
+    if (stream == null) return;
+    stay.onEnd(stream.mayStay, stream.hasProgress && stream.hasWorkedFor(STEADY_NANOS), System.nanoTime());
+    stream.channel.shutdownNow();
     stream = null;
   }
 
@@ -106,8 +109,14 @@ final class Link<Q, A> implements Streams<Q> {
 
   @Override
   public void noteProgress() {
+    if (stream != null) stream.hasProgress = true;
     forgetFailures();
     silentIntervalsMax = SILENT_INTERVALS_MIN;
+  }
+
+  @Override
+  public void allowStay() {
+    stream.mayStay = true;
   }
 
   @Override
@@ -122,7 +131,7 @@ final class Link<Q, A> implements Streams<Q> {
       boolean isLoss = loss != null && error.reason().equals(CatamaranException.OUTCOME_UNKNOWN);
       LOG.log(System.Logger.Level.WARNING, "{0} reconnects: {1}", name, isLoss ? loss : error.getMessage());
     }
-    if (!hasExpired && !isDirect) broker = brokers.next(broker);
+    if (!hasExpired && !isDirect && !stay.isOn()) broker = brokers.next(broker);
     isPausing = true;
     loop.schedule(() -> {
       isPausing = false;
@@ -145,6 +154,8 @@ final class Link<Q, A> implements Streams<Q> {
     int lastWatch; // the number of the only one that continues
     int silentSteps;
     boolean hasResponded;
+    boolean hasProgress;
+    boolean mayStay;
     boolean isHalfClosed;
 
     Stream(String address, ManagedChannel channel) {

@@ -32,6 +32,9 @@ interface Streams<Q> {
   /** The stream has carried records or a result, not only signs of life. */
   void noteProgress();
 
+  /** The broker ends this stream, and doesn't ask for another broker. So {@link #moveOn} can keep it. */
+  void allowStay();
+
   /** Prepares the stream after a failed one: at the next broker at once, and with a pause when all were tried. */
   void moveOn(CatamaranException error);
 }

@@ -159,6 +159,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
       router.onOpened(this, response);
     } else if (response.hasEnd()) {
       end = response.getEnd();
+      if (!end.getUseAnotherBroker()) link.allowStay();
     } else if (sent.containsKey(response.getMessageId())) {
       onAnswer(sent.get(response.getMessageId()), response.getResults(0));
     }

@@ -50,6 +50,20 @@ class BrokersTest {
   }
 
   @Test
+  void staysForAWhileWithABrokerThatAllowsIt() {
+    Stay stay = new Stay();
+    stay.onEnd(true, false, 0);
+    stay.onEnd(true, true, Stay.NANOS_MAX);
+    assertTrue(stay.isOn(), "a stream has worked in between");
+    stay.onEnd(true, false, 2 * Stay.NANOS_MAX);
+    assertFalse(stay.isOn());
+    stay.onEnd(true, false, 2 * Stay.NANOS_MAX);
+    assertTrue(stay.isOn(), "the next broker gets its own time");
+    stay.onEnd(false, true, 2 * Stay.NANOS_MAX);
+    assertFalse(stay.isOn());
+  }
+
+  @Test
   void aBrokerOfAnotherClusterHidesNoTlsFailure() {
     Brokers brokers = new Brokers("a,b", InProcessChannelBuilder::forName);
     CatamaranException tls = new CatamaranException("TLS_FAILED", "");

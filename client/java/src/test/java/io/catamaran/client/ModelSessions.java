@@ -208,6 +208,9 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
   public void noteProgress() {}
 
   @Override
+  public void allowStay() {}
+
+  @Override
   public void moveOn(CatamaranException error) {
     isPausing = true;
   }
