@@ -42,8 +42,9 @@ def main(addresses: str, group: str, *topics: str) -> None:
                 stream.send(Request(alive={}))
             case "assignment":
                 opening.resume_token = response.assignment.resume_token
-                for topic in response.assignment.partitions:
-                    note(f"reads {topic.topic} {list(topic.partitions)}")
+                assigned = {topic.topic: list(topic.partitions) for topic in response.assignment.partitions}
+                for topic in topics:  # One that is missing, or hidden from the user, just has no partitions.
+                    note(f"reads {topic} {assigned.get(topic, [])}")
             case "gap":  # deleted, or lost, before the group had read them
                 gap = response.gap
                 note(f"{gap.topic}-{gap.partition}: {gap.records} records can't be read any more; resumes at offset "
@@ -56,4 +57,6 @@ def main(addresses: str, group: str, *topics: str) -> None:
 
 
 if __name__ == "__main__":
+    if len(sys.argv) < 4:
+        sys.exit("usage: consume.py ADDRESS[,ADDRESS...] GROUP TOPIC...")
     main(*sys.argv[1:])

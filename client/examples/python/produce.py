@@ -9,6 +9,7 @@ docs/develop/grpc.md shows how to generate the stubs.
 import collections
 import itertools
 import sys
+from collections.abc import Iterator
 
 from stream import Stream
 
@@ -16,12 +17,30 @@ from catamaran.v1.producer_service_pb2 import ProduceSessionRequest as Request
 from catamaran.v1.producer_service_pb2_grpc import ProducerServiceStub
 
 RECORDS_PER_MESSAGE = 100
+BYTES_PER_MESSAGE = 256 << 10  # well below a topic's default max.message.bytes
 UNANSWERED_MESSAGES_MAX = 16
+
+
+def read_messages() -> Iterator[list[dict[str, bytes]]]:
+    """The records of each message. Only a message with a single record can be above BYTES_PER_MESSAGE."""
+    records: list[dict[str, bytes]] = []
+    size = 0
+    for line in sys.stdin.buffer:
+        if records and size + len(line) > BYTES_PER_MESSAGE:
+            yield records
+            records, size = [], 0
+        records.append({"value": line.removesuffix(b"\n")})
+        size += len(line)
+        if len(records) == RECORDS_PER_MESSAGE:
+            yield records
+            records, size = [], 0
+    if records:
+        yield records
 
 
 def main(addresses: str, topic: str) -> None:
     stream = Stream(addresses, lambda channel: ProducerServiceStub(channel).ProduceSession)
-    records = ({"value": line.removesuffix(b"\n")} for line in sys.stdin.buffer)
+    messages = read_messages()
     message_ids = itertools.count()
     opening = Request.Open(topic=topic)
     unanswered: collections.deque[Request] = collections.deque()
@@ -38,8 +57,8 @@ def main(addresses: str, topic: str) -> None:
         opening.resume.CopyFrom(response.resume)
         partition_count = max(partition_count, response.partition_count)
 
-        while len(unanswered) < UNANSWERED_MESSAGES_MAX and (some := [*itertools.islice(records, RECORDS_PER_MESSAGE)]):
-            send = Request.Send(message_id=next(message_ids), records=some, partition_count=partition_count)
+        while len(unanswered) < UNANSWERED_MESSAGES_MAX and (records := next(messages, None)):
+            send = Request.Send(message_id=next(message_ids), records=records, partition_count=partition_count)
             unanswered.append(Request(send=send))
             stream.send(unanswered[-1])
         if not unanswered:
@@ -48,4 +67,6 @@ def main(addresses: str, topic: str) -> None:
 
 
 if __name__ == "__main__":
+    if len(sys.argv) != 3:
+        sys.exit("usage: produce.py ADDRESS[,ADDRESS...] TOPIC <FILE")
     main(*sys.argv[1:])

@@ -70,7 +70,8 @@ class Stream:
             except grpc.RpcError as error:
                 if self._is_closing:
                     return
-                if error.code() not in self.retried:
+                # gRPC itself refuses a message that is far too large, also with RESOURCE_EXHAUSTED.
+                if error.code() not in self.retried or "larger than max" in (error.details() or ""):
                     sys.exit(error.details())
                 print("retrying:", error.details(), file=sys.stderr, flush=True)
                 time.sleep(RETRY_PAUSE_SECONDS)

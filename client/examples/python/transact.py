@@ -21,6 +21,7 @@ import grpc
 from catamaran.v1 import transaction_service_pb2, transaction_service_pb2_grpc
 
 LINES_PER_TRANSACTION = 100
+BYTES_PER_TRANSACTION = 256 << 10  # it takes no further line then
 ATTEMPTS_MAX = 60
 # A broker or a connection has failed, or is busy. The request might have taken effect or not.
 RETRIED = {grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.RESOURCE_EXHAUSTED,
@@ -33,7 +34,8 @@ def call(method: Callable[..., Any], request: object) -> Any:
         try:
             return method(request, timeout=10)
         except grpc.RpcError as error:
-            if error.code() not in RETRIED:
+            # gRPC itself refuses a request that is far too large, also with RESOURCE_EXHAUSTED.
+            if error.code() not in RETRIED or "larger than max" in (error.details() or ""):
                 raise
             print("retrying:", error.details(), file=sys.stderr, flush=True)
             time.sleep(0.5)
@@ -48,7 +50,10 @@ def main(address: str, path: str, topic: str) -> None:
     with open(path, "rb") as file:
         file.seek(int(last.state or 0))
         for sequence in itertools.count(last.sequence + 1):
-            lines = list(itertools.islice(file, LINES_PER_TRANSACTION))
+            lines: list[bytes] = []
+            full_at = file.tell() + BYTES_PER_TRANSACTION
+            while len(lines) < LINES_PER_TRANSACTION and file.tell() < full_at and (line := file.readline()):
+                lines.append(line)
             if not lines:
                 return
             request = transaction_service_pb2.TransactRequest(
@@ -60,6 +65,8 @@ def main(address: str, path: str, topic: str) -> None:
 
 
 if __name__ == "__main__":
+    if len(sys.argv) != 4:
+        sys.exit("usage: transact.py ADDRESS FILE TOPIC")
     try:
         main(*sys.argv[1:])
     except grpc.RpcError as error:

@@ -43,4 +43,6 @@ def main(addresses: str, queue: str) -> None:
 
 
 if __name__ == "__main__":
+    if len(sys.argv) != 3:
+        sys.exit("usage: work.py ADDRESS[,ADDRESS...] QUEUE")
     main(*sys.argv[1:])

@@ -28,7 +28,7 @@ STUBS = brokers.Workspace()
 
 def setUpModule() -> None:
     unittest.enterModuleContext(STUBS)
-    files = ("common", "records", "producer_service", "group_service", "queue_service")
+    files = ("common", "records", "producer_service", "group_service", "queue_service", "transaction_service")
     subprocess.run(["protoc", "-I", ROOT / "proto", f"--python_out={STUBS.directory}", f"--grpc_out={STUBS.directory}",
                     f"--plugin=protoc-gen-grpc={shutil.which('grpc_python_plugin')}",
                     *(f"catamaran/v1/{name}.proto" for name in files)], check=True)
@@ -141,6 +141,39 @@ class OneBroker(ExamplesTest):
         producer = self.example("produce", self.cluster.addresses, "keyed")
         producer.finish(["no key"], code=1)
         self.assertIn("INVALID_RECORD", producer.notes())
+
+    def test_long_lines_are_stored(self) -> None:
+        self.cluster.run("topic", "create", "long")
+        lines = [number.ljust(20_000, "x") for number in numbers(0, 150)] + ["y" * 1_000_000, "last"]
+        self.example("produce", self.cluster.addresses, "long").finish(lines)
+        self.assertTrue(self.values("long") == lines)
+
+    def test_a_line_far_above_the_limit_fails_the_producer(self) -> None:
+        self.cluster.run("topic", "create", "huge")
+        producer = self.example("produce", self.cluster.addresses, "huge")
+        producer.finish(["x" * (40 << 20)], code=1)
+        self.assertIn("larger than max", producer.notes())
+
+    def test_a_line_keeps_all_its_bytes(self) -> None:
+        self.cluster.run("topic", "create", "bytes")
+        producer = self.example("produce", self.cluster.addresses, "bytes")
+        assert producer.process.stdin
+        os.write(producer.process.stdin.fileno(), b"\xff\r\n\nlast")
+        producer.finish([])
+        stored = brokers.run(self.cluster.addresses, "consume", "bytes", "--offset", "start:end").stdout
+        self.assertEqual(stored, b"\xff\r\n\nlast\n")
+
+    def test_a_missing_argument_shows_the_usage(self) -> None:
+        for name, *more in (["produce"], ["consume", "group"], ["work"], *([] if RUST_EXAMPLES else [["transact"]])):
+            program = self.example(name, self.cluster.addresses, *more)
+            program.finish([], code=1)
+            self.assertIn(f"usage: {name}", program.notes())
+
+    def test_a_member_shows_that_it_reads_nothing_of_a_missing_topic(self) -> None:
+        member = self.example("consume", self.cluster.addresses, "waiters", "later")
+        member.wait_for(lambda: "reads later []" in member.notes())
+        self.cluster.run("topic", "create", "later", "--partitions", "1")
+        member.wait_for(lambda: "reads later [0]" in member.notes())
 
     def test_a_member_reads_a_large_record_joins_again_and_leaves(self) -> None:
         self.cluster.run("topic", "create", "large")

@@ -66,8 +66,10 @@ where
                 Err(status) => status,
             };
             self.open = None;
-            // A status without details comes from tonic itself, such as for a broken connection.
-            if !status.details().is_empty() && !self.retried.contains(&status.code()) {
+            // A status without details comes from gRPC itself, such as for a broken connection.
+            let is_final = !status.details().is_empty() && !self.retried.contains(&status.code());
+            // The broker's gRPC also refuses a message that is far too large.
+            if is_final || status.message().contains("larger than max") {
                 return Err(anyhow!("{}", status.message()));
             }
             eprintln!("retrying: {:#}", Error::new(status));

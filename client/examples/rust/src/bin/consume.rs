@@ -23,8 +23,10 @@ fn acknowledge(message_id: i64) -> ConsumeRequest {
 
 #[tokio::main]
 async fn main() -> Result<()> {
-    let [_, addresses, group, topics @ ..] = &env::args().collect::<Vec<_>>()[..] else {
-        bail!("usage: consume ADDRESS[,ADDRESS...] GROUP TOPIC...");
+    let arguments: Vec<_> = env::args().collect();
+    let (addresses, group, topics) = match &arguments[..] {
+        [_, addresses, group, topics @ ..] if !topics.is_empty() => (addresses, group, topics),
+        _ => bail!("usage: consume ADDRESS[,ADDRESS...] GROUP TOPIC..."),
     };
     let mut stream = Stream::new(addresses, async |channel, requests| {
         // With the default of 4 MiB, a larger record could never be read.
@@ -64,8 +66,11 @@ async fn main() -> Result<()> {
             }
             Some(Response::Assignment(assignment)) => {
                 open.resume_token = assignment.resume_token;
-                for topic in assignment.partitions {
-                    eprintln!("reads {} {:?}", topic.topic, topic.partitions);
+                // A topic that is missing, or hidden from the user, just has no partitions.
+                for topic in topics {
+                    let own = assignment.partitions.iter().find(|it| it.topic == *topic);
+                    let partitions = own.map_or(&[][..], |it| &it.partitions);
+                    eprintln!("reads {topic} {partitions:?}");
                 }
             }
             Some(Response::Gap(gap)) => {

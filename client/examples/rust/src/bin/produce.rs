@@ -1,7 +1,9 @@
 //! Stores each line of its input as a record, exactly once, also while brokers fail.
 
 use std::collections::VecDeque;
-use std::{env, io, iter};
+use std::env;
+use std::io::{self, BufRead, Split, StdinLock};
+use std::iter::{self, Peekable};
 
 use anyhow::{Result, bail};
 use catamaran_examples::Stream;
@@ -10,6 +12,8 @@ use catamaran_examples::v1::producer_service_client::ProducerServiceClient;
 use catamaran_examples::v1::{ProduceSessionRequest, Record};
 
 const RECORDS_PER_MESSAGE: usize = 100;
+/// Well below a topic's default `max.message.bytes`.
+const BYTES_PER_MESSAGE: usize = 256 << 10;
 const UNANSWERED_MESSAGES_MAX: usize = 16;
 
 fn request(kind: Kind) -> ProduceSessionRequest {
@@ -17,13 +21,24 @@ fn request(kind: Kind) -> ProduceSessionRequest {
 }
 
 /// The records of the next message. Empty at the end of the input.
-fn read_records() -> io::Result<Vec<Record>> {
-    let record = |line: String| Record {
-        value: Some(line.into()),
-        ..Record::default()
-    };
-    let lines = io::stdin().lines().take(RECORDS_PER_MESSAGE);
-    lines.map(|line| line.map(record)).collect()
+///
+/// Only a message with a single record can be above `BYTES_PER_MESSAGE`.
+fn read_records(lines: &mut Peekable<Split<StdinLock>>) -> io::Result<Vec<Record>> {
+    let (mut records, mut size) = (Vec::new(), 0);
+    while records.len() < RECORDS_PER_MESSAGE {
+        if let Some(Ok(line)) = lines.peek() {
+            size += line.len();
+            if size > BYTES_PER_MESSAGE && !records.is_empty() {
+                break;
+            }
+        }
+        let Some(line) = lines.next() else { break };
+        records.push(Record {
+            value: Some(line?),
+            ..Record::default()
+        });
+    }
+    Ok(records)
 }
 
 #[tokio::main]
@@ -41,6 +56,7 @@ async fn main() -> Result<()> {
     };
     let mut unanswered = VecDeque::new();
     let (mut message_id, mut partition_count, mut stored) = (0, 0, 0);
+    let mut lines = io::stdin().lock().split(b'\n').peekable();
     let mut has_input = true;
 
     // A new stream resumes the session, and repeats the unanswered messages as they were.
@@ -65,9 +81,9 @@ async fn main() -> Result<()> {
         partition_count = partition_count.max(response.partition_count);
 
         while has_input && unanswered.len() < UNANSWERED_MESSAGES_MAX {
-            let records = read_records()?;
-            has_input = records.len() == RECORDS_PER_MESSAGE;
-            if records.is_empty() {
+            let records = read_records(&mut lines)?;
+            has_input = !records.is_empty();
+            if !has_input {
                 break;
             }
             let message = request(Kind::Send(Send {
