@@ -68,6 +68,7 @@ nav:
       - The cluster as a file: docs/operate/cluster-file.md
       - Undo a mistake: docs/operate/undo.md
       - Backup and restore: docs/operate/backup.md
+      - Large records: docs/operate/large-records.md
       - Tiered storage: docs/operate/tiering.md
       - Migrate from Kafka: docs/operate/move-from-kafka.md
       - A second data center: docs/operate/second-data-center.md

@@ -51,7 +51,7 @@ catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamara
 catamaran_library(
   NAME catamaran_peer
   SOURCES peer/frames.cc peer/handshake.cc peer/hub.cc peer/shard_links.cc peer/peer_port.cc peer/peer_transport.cc
-          peer/dial_peer.cc peer/tcp_connection.cc
+          peer/dial_peer.cc peer/pieces.cc peer/tcp_connection.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_peer_opening catamaran_replica
   GRPC)
 catamaran_library(NAME catamaran_logging COLD runtime/logging.cc DEPS catamaran_base spdlog::spdlog EXCEPTIONS)

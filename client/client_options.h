@@ -30,7 +30,7 @@ inline constexpr Duration kConnectTimeoutDefault = std::chrono::seconds(3);
 inline constexpr Duration kRequestTimeoutDefault = std::chrono::seconds(30);
 // Largest gRPC message that a client accepts: a batch of kBatchBytesLimit, and room for the rest of
 // the message.
-inline constexpr int kMessageBytesMaxDefault = 80 << 20;
+inline constexpr int kMessageBytesMaxDefault = 144 << 20;
 
 // How to connect to a cluster. The values are validated when a client object is created
 // (kInvalidArgument).
@@ -55,9 +55,8 @@ struct ClientOptions {
   // How long to wait for an unknown topic to appear before UNKNOWN_TOPIC is reported.
   // 0 to 5 min.
   Duration unknown_topic_wait = std::chrono::seconds(1);
-  // Maximum size of a message in bytes, sent or received. 10 MiB to 256 MiB: with less, a topic's
-  // largest batch (8 MiB) might not fit into an answer, and its partition couldn't be read any
-  // further.
+  // Maximum size of a message in bytes, sent or received. 10 MiB to 256 MiB. A consumer reports a
+  // batch that doesn't fit into an answer, and can't read its partition any further.
   int message_bytes_max = kMessageBytesMaxDefault;
   TlsOptions tls = {};
   LoginOptions login = {};

@@ -131,7 +131,7 @@ struct ConsumerOptions {
   // fetch_bytes_max. 64 KiB to 1 GiB.
   size_t prefetch_bytes_max = 16u << 20;
   // Maximum size of a batch after decompression (otherwise kRecordTooLarge). 1 KiB to 1 GiB.
-  size_t decompressed_bytes_max = 64u << 20;
+  size_t decompressed_bytes_max = 128u << 20;
   // Whether to verify the CRC-32C of every batch.
   bool check_crc = true;
   // The rack of this consumer, as in the brokers' `node.rack`. Partitions are read from an in-sync

@@ -17,8 +17,11 @@ namespace catamaran {
 inline constexpr size_t kBatchHeaderBytes = 61;
 inline constexpr size_t kBatchLengthPrefixBytes = 12;  // base offset and length field
 inline constexpr int8_t kBatchMagic = 2;
-// Maximum size of a batch. The topic setting max.message.bytes can't be larger.
-inline constexpr size_t kBatchBytesLimit = 64u << 20;
+// No setting allows a larger batch. Readers also decompress a batch to at least this size.
+inline constexpr size_t kBatchBytesLimit = 128u << 20;
+// A batch above this size is *large*, and needs an operator's consent (limits.batch_bytes). Large
+// batches have budgets of their own, so that usual ones don't wait behind them.
+inline constexpr int64_t kUsualBatchBytesMax = 8 << 20;
 
 enum class Codec : uint8_t { kNone = 0, kGzip = 1, kSnappy = 2, kLz4 = 3, kZstd = 4 };
 inline constexpr int kCodecs = 5;

@@ -166,7 +166,7 @@ class SocketStream final : public FrameStream, public std::enable_shared_from_th
         if (paused_ || !BeginFrame()) return;
       }
       if (const size_t missing = frame_size_ - frame_filled_; missing > 0) {
-        const bool reads_on = receiver->OnPart({frame_.get(), frame_filled_});
+        const bool reads_on = receiver->OnPart({frame_.get(), frame_filled_}, frame_size_);
         paused_ = !reads_on && receiver_ != nullptr;
         if (paused_) return;
         return Read(frame_.get() + frame_filled_, std::min(missing, kBytesPerTurnMax),

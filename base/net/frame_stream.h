@@ -30,7 +30,7 @@ class FrameReceiver {
   // meanwhile.
   virtual bool TakesFrame() const { return true; }
   // These bytes of a frame have arrived, and more are missing. False: as for TakesFrame().
-  virtual bool OnPart(std::string_view /*arrived*/) { return true; }
+  virtual bool OnPart(std::string_view /*arrived*/, size_t /*frame_bytes*/) { return true; }
   virtual void OnFrame(Buffer frame) = 0;
   // The kernel has taken bytes that were queued.
   virtual void OnSent() {}

@@ -264,10 +264,10 @@ constexpr ConfigKey kKeys[] = {
     Flag("kafka", "auto_create_topics", "true",
          "Creates a topic with the default settings when a Kafka client uses it and allows that.",
          &Config::kafka_auto_create_topics),
-    Number(
-        "kafka", "request_bytes", kBytes, "100MiB", 9 * kMiB, kGiB,
-        "Maximum size of a request of a Kafka client. limits.request_bytes counts if it's higher.",
-        &Config::kafka_request_bytes),
+    Number("kafka", "request_bytes", kBytes, "100MiB", 9 * kMiB, kGiB,
+           "Maximum size of a request of a Kafka client. The limit for a gRPC message counts if "
+           "it's higher.",
+           &Config::kafka_request_bytes),
     Text("log", "level", kEnum, "info", "debug|info|warning|error",
          "Lowest severity that is logged.", &Config::log_level),
     Text("log", "format", kEnum, "text", "text|json",
@@ -278,8 +278,8 @@ constexpr ConfigKey kKeys[] = {
         "or machine.",
         &Config::memory_bytes),
     Number("limits", "request_bytes", kBytes, "16MiB", 9 * kMiB, 64 * kMiB,
-           "Maximum size of a gRPC message, sent or received. It must be higher than the largest "
-           "batch (8 MiB).",
+           "Maximum size of a gRPC message. While the cluster's limits.batch_bytes is above 8 MiB, "
+           "a message can also have 4 MiB more than that.",
            &Config::request_bytes),
     Number("limits", "connection_inflight_bytes", kBytes, "auto", kMiB, 4 * kGiB,
            "Limit for the bytes of one connection: requests in progress, and records that were "
@@ -289,7 +289,8 @@ constexpr ConfigKey kKeys[] = {
     Number("limits", "inflight_bytes", kBytes, "auto", kMiB, 64 * kGiB,
            "The same limit for all connections together. When writes have filled it, reads have a "
            "quarter more, and other requests an eighth. It also limits, separately, the records "
-           "that were read from the logs but not yet sent, and Kafka requests that haven't begun. "
+           "that were read from the logs but not yet sent, Kafka requests that haven't begun, "
+           "requests above 16 MiB, and such answers. "
            "auto: a sixteenth of the memory, from limits.request_bytes to 256 MiB. With over "
            "8 cores, it can be up to 32 MiB for each.",
            &Config::inflight_bytes),
@@ -314,7 +315,9 @@ constexpr ConfigKey kKeys[] = {
     Number("limits", "metadata_watches", kInteger, "1000", 1, 100'000,
            "Maximum number of concurrent WatchMetadata streams.", &Config::metadata_watches),
     Number("limits", "decompressed_bytes", kBytes, "64MiB", kMiB, kGiB,
-           "Maximum size of a batch after decompression. Larger batches are rejected.",
+           "Maximum size of a batch after decompression. Larger batches are rejected. While the "
+           "cluster's limits.batch_bytes is above 8 MiB, a batch can also have eight times that, "
+           "up to 120 MiB.",
            &Config::decompressed_bytes),
     Number(
         "threads", "cores", kInteger, "auto", 1, 64,

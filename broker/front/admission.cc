@@ -1,5 +1,7 @@
 #include "broker/front/admission.h"
 
+#include <cstdlib>
+
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 
@@ -44,16 +46,18 @@ absl::Status Admission::CheckOpen() const {
 }
 
 absl::Status Admission::CheckSize(const RequestSize& size) const {
-  const auto limit = static_cast<int64_t>(options_.message_bytes_max);
+  const auto limit = static_cast<int64_t>(message_bytes_max());
   if (size.bytes > limit) {
     return MakeError(Reason::kRequestTooLarge,
                      absl::StrCat("The request has ", size.bytes, " bytes. The limit is ", limit,
                                   ". The request was rejected. Send smaller requests, or raise the "
-                                  "broker's limits.request_bytes."),
+                                  "broker's limits.request_bytes. For a large record, raise the "
+                                  "cluster's limits.batch_bytes instead."),
                      {{"bytes", absl::StrCat(size.bytes)}, {"limit", absl::StrCat(limit)}});
   }
-  if (size.counted() <= limit) return absl::OkStatus();
-  const int64_t decoded_limit = limit * RequestSize::kDecodedPerByte;
+  const int64_t decoded_limit =
+      limit + static_cast<int64_t>(options_.message_bytes_max) * (RequestSize::kDecodedPerByte - 1);
+  if (size.decoded_bytes <= decoded_limit) return absl::OkStatus();
   return MakeError(Reason::kRequestTooLarge,
                    absl::StrCat("The request has ", size.bytes,
                                 " bytes, but so many small records, headers or "
@@ -88,8 +92,9 @@ bool Admission::IsFarFromLimits(const Sender& peer, int64_t bytes) const {
   const auto is_own_far = [&](const Ledger& own, int64_t more) {
     return peer.owner.empty() || is_far(own.Used(peer.owner), more, own.budget());
   };
-  return waiting_ == 0 && is_far(bytes_, bytes, options_.inflight_bytes_max) &&
-         is_far(calls_, 1, calls_max_) && is_far(connections_, 1, connections_max_) &&
+  return waiting_ == 0 && bytes <= options_.usual_bytes_max &&
+         is_far(bytes_, bytes, options_.inflight_bytes_max) && is_far(calls_, 1, calls_max_) &&
+         is_far(connections_, 1, connections_max_) &&
          is_far(BytesOfConnection(peer.key).value_or(0), bytes,
                 options_.connection_inflight_bytes_max) &&
          is_own_far(*own_bytes_, bytes) && is_own_far(*own_calls_, 1) &&
@@ -99,6 +104,10 @@ bool Admission::IsFarFromLimits(const Sender& peer, int64_t bytes) const {
 // One request always fits, or a limit below the message size would always refuse it.
 Admission::Lack Admission::LackOfBytes(const Sender& peer, int64_t bytes, Work work) const {
   const auto fits = [bytes](int64_t held, int64_t max) { return held == 0 || held + bytes <= max; };
+  if (IsLarge(bytes, work)) {
+    const int64_t held = large_bytes_of_[static_cast<size_t>(work)];
+    return fits(held, options_.inflight_bytes_max) ? Lack::kNone : Lack::kLargeBytes;
+  }
   const int64_t part = work == Work::kControl ? kControlReservePart : kReadingReservePart;
   const bool in_reserve = work != Work::kWriting && fits(bytes_of_[static_cast<size_t>(work)],
                                                          options_.inflight_bytes_max / part);
@@ -129,9 +138,14 @@ Admission::Lack Admission::LackOfCalls(const Sender& peer, Work work) const {
 }
 
 // Of work that takes its turn. Any room is enough, so that small requests don't overtake a large
-// one forever.
+// one forever. Large ones leave half of their limit to the calls that can't wait.
 Admission::Lack Admission::LackOf(const Sender& peer, std::optional<int64_t> bytes,
                                   Work work) const {
+  if (IsLarge(bytes.value_or(0), work)) {
+    const bool has_room =
+        large_bytes_of_[static_cast<size_t>(work)] <= options_.inflight_bytes_max / 2;
+    return has_room ? LackOfCalls(peer, work) : Lack::kLargeBytes;
+  }
   const Lack lack = LackOfBytes(peer, 1, work);
   return lack == Lack::kNone && bytes.has_value() ? LackOfCalls(peer, work) : lack;
 }
@@ -149,6 +163,8 @@ absl::Status Admission::Refusal(Lack lack, const Sender& peer) {
       break;
     case Lack::kBytes:
       return Overloaded("bytes of requests and answers in progress", options_.inflight_bytes_max);
+    case Lack::kLargeBytes:
+      return Overloaded("bytes of large batches in progress", options_.inflight_bytes_max);
     case Lack::kConnectionBytes:
       return Overloaded("bytes of one connection's requests and answers in progress",
                         options_.connection_inflight_bytes_max);
@@ -202,7 +218,7 @@ absl::StatusOr<StreamCredit> Admission::AdmitAnswer(const Sender& peer, int64_t 
     MutexLock lock(&mu_);
     const Lack lack = LackOfBytes(peer, bytes, work);
     if (lack == Lack::kNone) return TakeCredit(peer, bytes, work, &answer);
-    refusal = IsOwn(lack) ? Refusal(lack, peer)
+    refusal = IsOwn(lack) || lack == Lack::kLargeBytes ? Refusal(lack, peer)
               : lack == Lack::kBytes
                   ? Overloaded("bytes of answers that clients haven't received",
                                options_.inflight_bytes_max)
@@ -216,13 +232,15 @@ absl::StatusOr<StreamCredit> Admission::AdmitAnswer(const Sender& peer, int64_t 
 void Admission::MakeRoom(const Sender& peer, int64_t bytes, Work work) {
   const MonotonicTime now = clock_->Now();
   const Lack lack = LackOfBytes(peer, bytes, work);
-  if (lack == Lack::kNone) return;  // another limit was met
+  if (lack == Lack::kNone) return;                                  // another limit was met
+  if (lack == Lack::kLargeBytes && work == Work::kWriting) return;  // no answer is in its way
   std::vector<std::shared_ptr<Untaken>> stuck;
   for (Stripe& stripe : stripes_) {
     if (lack == Lack::kConnectionBytes && &stripe != &StripeOf(peer.key)) continue;
     MutexLock lock(&stripe.mu);
     for (const auto& [key, answer] : stripe.untaken) {
       if (now - answer.sent < kAnswerTakenWithin) break;
+      if (now < answer.due) continue;
       if (lack == Lack::kConnectionBytes && answer.peer.key != peer.key) continue;
       if (IsOwn(lack) && answer.peer.owner != peer.owner) continue;
       if (auto call = answer.call.lock()) stuck.push_back(std::move(call));
@@ -233,9 +251,13 @@ void Admission::MakeRoom(const Sender& peer, int64_t bytes, Work work) {
 
 // ---- work that takes its turn ----
 
+std::deque<Admission::Waiting>& Admission::QueueOf(std::optional<int64_t> bytes, Work work) {
+  return queues_[static_cast<size_t>(work) + (IsLarge(bytes.value_or(0), work) ? kWorks : 0)];
+}
+
 bool Admission::MustWait(const Sender& peer, std::optional<int64_t> bytes, Work work,
                          const std::weak_ptr<Waiter>& waiter) {
-  std::deque<Waiting>& queue = queues_[static_cast<size_t>(work)];
+  std::deque<Waiting>& queue = QueueOf(bytes, work);
   ++waiting_;
   const Lack lack = LackOf(peer, bytes, work);
   // A stream's message needs no call, which is what the queue might be waiting for.
@@ -324,7 +346,9 @@ std::string Admission::Change(const std::string& key, const std::string& owner,
   MutexLock lock(&stripe.mu);
   const auto [it, is_new] = stripe.connections.try_emplace(key, Connection{owner});
   Connection& connection = it->second;
-  connection.bytes += change.bytes;
+  const int64_t large = IsLarge(std::abs(change.bytes), change.work) ? change.bytes : 0;
+  const int64_t usual = change.bytes - large;
+  connection.bytes += usual;
   connection.calls += change.calls;
   connection.credits += change.credits;
   const bool is_over = connection.calls == 0 && connection.credits == 0;
@@ -336,8 +360,9 @@ std::string Admission::Change(const std::string& key, const std::string& owner,
   add(connections_, *own_connections_, int64_t{is_new} - int64_t{is_over});
   add(calls_, *own_calls_, change.calls);
   add(streams_, *own_streams_, change.streams);
-  add(bytes_, *own_bytes_, change.bytes);
-  bytes_of_[static_cast<size_t>(change.work)] += change.bytes;
+  add(bytes_, *own_bytes_, usual);
+  bytes_of_[static_cast<size_t>(change.work)] += usual;
+  if (large != 0) large_bytes_of_[static_cast<size_t>(change.work)] += large;
   if (change.bytes != 0) counters_->Change(Gauge::kInflightBytes, change.bytes);
   if (change.calls != 0) counters_->Change(Gauge::kInflight, change.calls);
   if (change.streams != 0) counters_->Change(Gauge::kOpenStreams, change.streams);
@@ -369,7 +394,9 @@ StreamCredit Admission::TakeCredit(const Sender& peer, int64_t bytes, Work work,
   if (answer != nullptr) {
     MutexLock lock(&stripe->mu);
     number = ++stripe->last_answer;
-    stripe->untaken.emplace(number, Answer{clock_->Now(), peer, *answer});
+    const MonotonicTime now = clock_->Now();
+    const Duration time = kAnswerTakenWithin * (1 + (bytes - 1) / options_.usual_bytes_max);
+    stripe->untaken.emplace(number, Answer{now, now + time, peer, *answer});
   }
   return StreamCredit(
       this, [self = shared_from_this(), stripe, key = peer.key, bytes, work, number](const void*) {
@@ -397,7 +424,7 @@ Admission::Turns Admission::OnFreed(const std::string& key, const std::string& o
       BytesOfConnection(key).value_or(0) < options_.connection_inflight_bytes_max) {
     auto entry = over_connection_.extract(key);
     for (Waiting& waiting : entry.mapped()) {
-      queues_[static_cast<size_t>(waiting.work)].push_back(std::move(waiting));
+      QueueOf(waiting.bytes, waiting.work).push_back(std::move(waiting));
     }
   }
   const auto own = over_budget_.find(owner);
@@ -407,7 +434,7 @@ Admission::Turns Admission::OnFreed(const std::string& key, const std::string& o
   std::deque<Waiting>& waiting = own->second;
   while (!waiting.empty() &&
          !IsOwn(LackOf(waiting.front().peer, waiting.front().bytes, waiting.front().work))) {
-    queues_[static_cast<size_t>(waiting.front().work)].push_back(std::move(waiting.front()));
+    QueueOf(waiting.front().bytes, waiting.front().work).push_back(std::move(waiting.front()));
     waiting.pop_front();
     for (auto& turn : NextTurns()) turns.push_back(std::move(turn));
   }

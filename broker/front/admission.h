@@ -3,6 +3,9 @@
 // Overload stays where it arises. Writes can fill the limit in bytes, but reads and control
 // requests (heartbeats, commits, metadata, administration) each have a reserve beside it. Work that
 // can wait, such as a stream or a connection of a Kafka client, takes its turn in one queue.
+//
+// Large writes and large answers each have a limit of their own, and count toward no other limit in
+// bytes. So usual work never waits for them.
 #pragma once
 
 #include <algorithm>
@@ -54,8 +57,11 @@ struct RequestSize {
 };
 
 struct AdmissionOptions {
-  // One message, either way. A larger one is REQUEST_TOO_LARGE.
+  // One message, until RaiseMessageBytes(). A larger one is REQUEST_TOO_LARGE.
   size_t message_bytes_max = 16u << 20;
+  size_t raised_message_bytes_max = 0;  // the most that it can be raised to
+  // A write or a read of more bytes is large.
+  int64_t usual_bytes_max = 16 << 20;
   // Bytes of requests in progress, of calls and streams together. Past them calls are refused
   // (OVERLOADED) and streams aren't read from: what exceeds the limit is at most the message that
   // each open stream had begun to send.
@@ -98,6 +104,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
         counters_(counters),
         clock_(clock),
         state_(options.closed_at_first ? State::kStarting : State::kOpen),
+        message_bytes_max_(options.message_bytes_max),
         calls_max_(options.calls_max),
         streams_max_(options.streams_max),
         connections_max_(options.connections_max) {}
@@ -113,6 +120,11 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
   // Changes a limit. Calls, streams and connections above the new limit continue.
   void SetLimit(CallLimit limit, int32_t value);
+  // Makes room for large batches, or with a lower value takes it back. What a message can grow to
+  // by decoding rises only by as much.
+  void RaiseMessageBytes(size_t bytes_max) {
+    message_bytes_max_ = std::max(bytes_max, options_.message_bytes_max);
+  }
 
   // What a call holds until it is destroyed.
   class Ticket {
@@ -183,7 +195,10 @@ class Admission : public std::enable_shared_from_this<Admission> {
   void MakeRoom(const Sender& peer, int64_t bytes, Work work);
 
   const AdmissionOptions& options() const { return options_; }
-  size_t message_bytes_max() const { return options_.message_bytes_max; }
+  size_t message_bytes_max() const { return message_bytes_max_.load(std::memory_order_relaxed); }
+  bool IsLarge(int64_t bytes, Work work) const {
+    return bytes > options_.usual_bytes_max && work != Work::kControl;
+  }
 
   int64_t calls() const { return calls_.load(std::memory_order_relaxed); }
 
@@ -204,6 +219,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   };
   struct Answer {
     MonotonicTime sent;
+    MonotonicTime due;  // a large one has more time
     Sender peer;
     std::weak_ptr<Untaken> call;
   };
@@ -226,6 +242,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   enum class Lack : uint8_t {
     kNone,
     kBytes,
+    kLargeBytes,
     kConnectionBytes,
     kCalls,
     kConnections,
@@ -260,6 +277,8 @@ class Admission : public std::enable_shared_from_this<Admission> {
   void Free(const std::string& key, const Held& change);
   Turns OnFreed(const std::string& key, const std::string& owner)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  std::deque<Waiting>& QueueOf(std::optional<int64_t> bytes, Work work)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   std::deque<Waiting>* NextQueue() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Turns NextTurns() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   static void Tell(Turns turns);
@@ -275,6 +294,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   const LedgerRef own_connections_ =
       options_.budgets->Open(BudgetKind::kBusyConnections, options_.connections_max);
   std::atomic<State> state_;
+  std::atomic<size_t> message_bytes_max_;
   std::atomic<int32_t> calls_max_;
   std::atomic<int32_t> streams_max_;
   std::atomic<int32_t> connections_max_;
@@ -285,14 +305,16 @@ class Admission : public std::enable_shared_from_this<Admission> {
   std::atomic<int64_t> streams_{0};
   std::atomic<int64_t> connections_{0};
   std::atomic<int64_t> bytes_{0};
-  std::array<std::atomic<int64_t>, kWorks> bytes_of_ = {};  // parts of bytes_
+  std::array<std::atomic<int64_t>, kWorks> bytes_of_ = {};        // parts of bytes_
+  std::array<std::atomic<int64_t>, kWorks> large_bytes_of_ = {};  // beside bytes_
   // A waiter counts here before it looks at the accounts, and a release looks here after it has
   // changed them. So one of the two sees the other.
   std::atomic<int64_t> waiting_{0};
 
   Mutex mu_;
-  // Invariant: the first waiter of each queue lacks something that a release gives back.
-  std::array<std::deque<Waiting>, kWorks> queues_ ABSL_GUARDED_BY(mu_);
+  // Invariant: the first waiter of each queue lacks something that a release gives back. The
+  // second half has the large requests.
+  std::array<std::deque<Waiting>, 2 * kWorks> queues_ ABSL_GUARDED_BY(mu_);
   // The waiters that need room in their owner's budgets, by owner, so that they delay no other
   // owner. No queue is empty.
   std::map<std::string, std::deque<Waiting>> over_budget_ ABSL_GUARDED_BY(mu_);

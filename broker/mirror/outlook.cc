@@ -45,7 +45,7 @@ std::vector<std::string> SettingsOfInterest() {
 }
 
 void JudgeForCopy(const std::string& topic, const metadata::ConfigValues& settings,
-                  Verdict* verdict) {
+                  int64_t batch_limit, Verdict* verdict) {
   for (const std::string name : kCopiedSettings) {
     const bool is_given = settings.contains(name);
     if (is_given && ValueHere(name, settings.at(name)).has_value()) continue;
@@ -61,7 +61,8 @@ void JudgeForCopy(const std::string& topic, const metadata::ConfigValues& settin
                     topic);
     }
   }
-  for (const std::string& effect : OtherEffects(settings)) verdict->Warn(effect, topic);
+  for (const std::string& effect : OtherEffects(settings, batch_limit))
+    verdict->Warn(effect, topic);
   const auto is_on = [&](const char* name) {
     return settings.contains(name) && settings.at(name) == "true";
   };
@@ -94,6 +95,7 @@ int64_t WindowMs(const metadata::ConfigValues& settings, const SourceLimits& lim
 OutlookCheck::OutlookCheck(const SourceContext* source_context, std::vector<BrokerShare> brokers,
                            Verdict* verdict, Task done)
     : brokers_(std::move(brokers)),
+      batch_limit_(source_context->batch_limit),
       verdict_(*verdict),
       fan_out_(source_context, [](const std::string&, const absl::Status&) {}) {
   for (const BrokerShare& broker : brokers_) {
@@ -217,7 +219,7 @@ void OutlookCheck::OnSettings(const std::string& topic,
   for (const auto& setting : result.configs) {
     if (setting.value.has_value()) settings[setting.name] = *setting.value;
   }
-  JudgeForCopy(topic, settings, &verdict_);
+  JudgeForCopy(topic, settings, batch_limit_, &verdict_);
   const SourceLimits limits = SourceLimits::Of(settings);
   if (limits.has_old_format) NoteWayBack(WayBack::kBlocked, kOldFormatRefusal, topic);
   const int64_t window = WindowMs(settings, limits);

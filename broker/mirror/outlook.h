@@ -47,6 +47,7 @@ class OutlookCheck {
   void NoteWayBack(WayBack state, const std::string& note, const std::string& subject = "");
 
   const std::vector<BrokerShare> brokers_;
+  const int64_t batch_limit_;
   Verdict& verdict_;
   Outlook outlook_{.way_back = WayBack::kWorks};
   // Those of `brokers_` that the source hasn't described yet.

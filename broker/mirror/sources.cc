@@ -33,6 +33,7 @@ struct Sources::Run {
   std::string name;
   mirror::Selection selection;
   ClusterId own;
+  int64_t batch_limit = 0;
   Checked done;
   TimerId deadline = kNoTimer;
   std::optional<mirror::Check> check;  // once the files are read
@@ -41,8 +42,10 @@ struct Sources::Run {
 Sources::Sources(Seams seams) : seams_(std::move(seams)) {}
 Sources::~Sources() = default;
 
-void Sources::Check(std::string name, mirror::Selection selection, ClusterId own, Checked done) {
-  std::unique_ptr<Run> run(new Run{std::move(name), std::move(selection), own, std::move(done)});
+void Sources::Check(std::string name, mirror::Selection selection, ClusterId own,
+                    int64_t batch_limit, Checked done) {
+  std::unique_ptr<Run> run(
+      new Run{std::move(name), std::move(selection), own, batch_limit, std::move(done)});
   seams_.executor->Post([this, run = std::move(run)]() mutable { Begin(std::move(run)); });
 }
 
@@ -114,10 +117,10 @@ void Sources::OpenNext() {
 void Sources::OnOpened(uint64_t id, absl::StatusOr<mirror::Source> source) {
   if (!source.ok()) return End(id, Shown(FromAbsl(source.status().message())));
   Run& run = *runs_.at(id);
-  run.check.emplace(mirror::SourceContext{*std::move(source), seams_.clock, seams_.executor},
-                    std::move(run.selection),
-                    absl::WebSafeBase64Escape(ToAbsl(run.own.uuid.ToBytes())),
-                    [this, id] { seams_.executor->Post([this, id] { End(id); }); });
+  run.check.emplace(
+      mirror::SourceContext{*std::move(source), seams_.clock, seams_.executor, run.batch_limit},
+      std::move(run.selection), absl::WebSafeBase64Escape(ToAbsl(run.own.uuid.ToBytes())),
+      [this, id] { seams_.executor->Post([this, id] { End(id); }); });
 }
 
 void Sources::End(uint64_t id, std::string_view problem) {

@@ -39,7 +39,8 @@ class Sources {
   ~Sources();
 
   // `done` runs on the executor within kSourceCheckTime. `name` has passed CheckSourceName.
-  void Check(std::string name, mirror::Selection selection, ClusterId own, Checked done);
+  void Check(std::string name, mirror::Selection selection, ClusterId own, int64_t batch_limit,
+             Checked done);
   // Checks, also later ones, fail at once. `done` runs when they have ended.
   void Stop(Task done);
 

@@ -27,6 +27,8 @@ enum class Kind : uint8_t {
   kRebuildAnswer = 16,
   kBatchRequest = 17,
   kBatchAnswer = 18,
+  kPiece = 19,
+  kPieceTaken = 20,
 };
 
 // In place of BatchAnswer::Verdict::kDamaged, if `damaged_to` follows.
@@ -66,6 +68,13 @@ class Writer {
 };
 
 void Write(const Heartbeat&, Writer& out) { out.Byte(static_cast<uint8_t>(Kind::kHeartbeat)); }
+
+void Write(const PieceTaken&, Writer& out) { out.Byte(static_cast<uint8_t>(Kind::kPieceTaken)); }
+
+void Write(const Piece& piece, Writer& out) {
+  out.Byte(static_cast<uint8_t>(Kind::kPiece)).Number<uint32_t>(piece.whole_bytes);
+  out.Number<uint32_t>(static_cast<uint32_t>(piece.bytes.size())).Share(piece.bytes);
+}
 
 void WriteBody(const TopicPartitionId& at, const FollowRequest& body, Writer& out) {
   out.Begin(Kind::kFollowRequest, at, body.session);
@@ -312,7 +321,11 @@ PeerMessage ReadPeerMessage(Kind kind, const Buffer& frame, ByteReader& in) {
 LinkMessage ReadMessage(const Buffer& frame, ByteReader& in) {
   const auto kind = static_cast<Kind>(in.ReadBigEndian<uint8_t>());
   if (kind == Kind::kHeartbeat) return Heartbeat{};
-  return ReadPeerMessage(kind, frame, in);
+  if (kind == Kind::kPieceTaken) return PieceTaken{};
+  if (kind != Kind::kPiece) return ReadPeerMessage(kind, frame, in);
+  const auto whole_bytes = in.ReadBigEndian<uint32_t>();
+  const std::string_view bytes = in.ReadBytes(in.ReadBigEndian<uint32_t>());
+  return Piece{whole_bytes, Buffer::Wrap(bytes, frame.owner())};
 }
 
 }  // namespace

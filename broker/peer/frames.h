@@ -9,17 +9,27 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/batch/batch.h"
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "broker/replica/core/peer_messages.h"
 
 namespace catamaran::broker {
 
+// A message on the port for replication has space for the largest batch and its own fields.
+inline constexpr size_t kReplicationMessageBytesMax = kBatchBytesLimit + (4u << 20);
+
 // So that a silent connection that lives can be told from one that is gone.
 struct Heartbeat {
   bool operator==(const Heartbeat&) const = default;
 };
-using LinkMessage = std::variant<Heartbeat, PeerMessage>;
+// A part of an encoded PeerMessage, and the answer to each (pieces.h).
+struct Piece {
+  uint32_t whole_bytes = 0;
+  Buffer bytes;
+};
+struct PieceTaken {};
+using LinkMessage = std::variant<Heartbeat, PeerMessage, Piece, PieceTaken>;
 
 // The bytes of a frame that is being written. Large batches aren't copied into it: the frames of
 // all followers share them.

@@ -7,7 +7,7 @@ namespace catamaran::broker {
 
 std::unique_ptr<Transport> MakeReplicationTransport(PeerTransportOptions options) {
   options.message_bytes_max = kReplicationMessageBytesMax;
-  options.send_bytes_max = 2 * kReplicationMessageBytesMax;
+  options.send_bytes_max = kReplicationMessageBytesMax;
   return MakePeerTransport(options);
 }
 

@@ -5,14 +5,11 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "base/batch/batch.h"
 #include "broker/config/config.h"
+#include "broker/peer/frames.h"
 #include "broker/peer/peer_transport.h"
 
 namespace catamaran::broker {
-
-// A message on the port for replication has space for the largest batch and its own fields.
-inline constexpr size_t kReplicationMessageBytesMax = kBatchBytesLimit + (4u << 20);
 
 // For batches: with connections of its own, so that they never delay the quorum.
 // Sets the sizes in `options`.

@@ -7,7 +7,9 @@
 
 #include "base/error.h"
 #include "base/periodic.h"
+#include "broker/peer/pieces.h"
 #include "broker/replica/core/replica_limits.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -65,6 +67,8 @@ struct ShardLinks::Link {
   };
   std::deque<Blocked> blocked;
   size_t blocked_bytes = 0;
+  PieceSender pieces_out;
+  PieceReceiver pieces_in;
 };
 
 ShardLinks::ShardLinks(const ReplicationHubOptions& options,
@@ -140,13 +144,30 @@ void ShardLinks::OnFrame(const LinkRef& link, const Buffer& frame) {
   link->heard = options_.clock->Now();
   if (!link->ready) return link->peer.is_follower ? OnHello(link, frame) : OnAnswer(link, frame);
   absl::StatusOr<std::vector<LinkMessage>> messages = ParseFrame(frame);
-  if (!messages.ok()) {
-    options_.warn(std::string(messages.status().message()));
+  if (const absl::Status valid = messages.ok() ? OnPieces(link, &*messages) : messages.status();
+      !valid.ok()) {
+    options_.warn(std::string(valid.message()));
     return Drop(link);
   }
   // The follower sends nothing on an express before its link is ready, so this one has missed it.
   const LinkRef whole = link->is_express ? link->twin.lock() : link;
   whole == nullptr ? Drop(link) : Distribute(whole, *std::move(messages));
+}
+
+// Replaces each last piece with its message.
+absl::Status ShardLinks::OnPieces(const LinkRef& link, std::vector<LinkMessage>* messages) {
+  for (LinkMessage& message : *messages) {
+    if (link->connection == nullptr) return absl::CancelledError("A link to a broker is blocked.");
+    if (const Piece* const piece = std::get_if<Piece>(&message)) {
+      CATAMARAN_ASSIGN_OR_RETURN(std::optional<PeerMessage> whole, link->pieces_in.Add(*piece));
+      if (whole.has_value()) message = *std::move(whole);
+      Append(link, PieceTaken{});
+    } else if (std::holds_alternative<PieceTaken>(message)) {
+      CATAMARAN_RETURN_IF_ERROR(link->pieces_out.OnTaken());
+      SendPieces(link);
+    }
+  }
+  return absl::OkStatus();
 }
 
 void ShardLinks::Distribute(const LinkRef& link, std::vector<LinkMessage> messages) {
@@ -174,7 +195,18 @@ void ShardLinks::Forward(const LinkRef& link, PeerMessage message) {
   const LinkRef express = link->twin.lock();
   const metadata::TopicRef topic =
       express == nullptr ? nullptr : options_.image()->FindTopic(message.partition.topic);
-  Append(topic != nullptr && topic->internal ? express : link, std::move(message));
+  if (topic != nullptr && topic->internal) return Append(express, std::move(message));
+  const bool is_cut = HasLargeBatch(message) &&
+                      options_.image()->feature_level() >= metadata::kFeatureLevelOfLargeBatches;
+  if (!is_cut && !link->pieces_out.Holds(message.partition))
+    return Append(link, std::move(message));
+  if (link->connection == nullptr) return;
+  link->pieces_out.Add(std::move(message));
+  SendPieces(link);
+}
+
+void ShardLinks::SendPieces(const LinkRef& link) {
+  while (const std::optional<LinkMessage> next = link->pieces_out.Next()) Append(link, *next);
 }
 
 // Goes out when the executor has done what is posted by now, together with what that adds.
@@ -190,6 +222,8 @@ void ShardLinks::Append(const LinkRef& link, const LinkMessage& message) {
 void ShardLinks::Drop(LinkRef link) {
   if (link->connection == nullptr) return;
   link->connection.reset();
+  link->pieces_out = {};  // other shards can keep the link for a while
+  link->pieces_in = {};
   std::erase(links_, link);
   if (const LinkRef twin = link->twin.lock()) Drop(twin);
   if (link->is_express) return;

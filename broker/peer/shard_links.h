@@ -51,8 +51,10 @@ class ShardLinks {
   LinkRef AddLink(PeerOrigin peer, bool is_express);
   ConnectionEvents EventsOf(const LinkRef& link);
   void OnFrame(const LinkRef& link, const Buffer& frame);
+  absl::Status OnPieces(const LinkRef& link, std::vector<LinkMessage>* messages);
   void Distribute(const LinkRef& link, std::vector<LinkMessage> messages);
   void Forward(const LinkRef& link, PeerMessage message);
+  void SendPieces(const LinkRef& link);
   void Append(const LinkRef& link, const LinkMessage& message);
   void Drop(LinkRef link);
   void OnBeat();

@@ -124,7 +124,7 @@ class TcpSide final : public FrameReceiver, public std::enable_shared_from_this<
   }
 
   size_t FrameBytesMax() const override { return message_bytes_max_; }
-  bool OnPart(std::string_view) override {
+  bool OnPart(std::string_view, size_t) override {
     Tell(&ConnectionEvents::on_progress);
     return true;
   }

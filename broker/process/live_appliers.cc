@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "broker/runtime/logging.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -17,6 +18,16 @@ void TellChange(const std::string& name, const std::string& value, const std::st
       {{"setting", name}, {"value", value}, {"before", before}});
 }
 
+void AllowBatches(int64_t limit, Admission* admission) {
+  admission->RaiseMessageBytes(static_cast<size_t>(metadata::RequestLimitFor(limit, 0)));
+  const int64_t inflight = admission->options().inflight_bytes_max;
+  if (limit <= inflight) return;
+  Log(LogLevel::kWarning, "memory_too_small",
+      "One batch can be larger than this broker's limits.inflight_bytes, so it can run out of "
+      "memory. Give it at least 20 times as much memory as limits.batch_bytes, or lower that.",
+      {{"batch_bytes", Cat(limit)}, {"inflight_bytes", Cat(inflight)}});
+}
+
 }  // namespace
 
 std::unique_ptr<LiveSettings> MakeLiveSettings(BrokerId self, const BrokerConfig& config,
@@ -27,6 +38,9 @@ std::unique_ptr<LiveSettings> MakeLiveSettings(BrokerId self, const BrokerConfig
     };
   };
   std::map<std::string, LiveSettings::Apply> appliers;
+  appliers[metadata::kBatchLimitName] = [admission](const std::string& value) {
+    AllowBatches(NumberOf(value), admission);
+  };
   appliers["limits.calls"] = call_limit(CallLimit::kCalls);
   appliers["limits.connections"] = call_limit(CallLimit::kConnections);
   appliers["limits.streams"] = call_limit(CallLimit::kStreams);

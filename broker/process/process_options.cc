@@ -7,6 +7,7 @@
 #include "broker/observe/probes.h"
 #include "broker/runtime/logging.h"
 #include "broker/service/admin/brokers.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -58,6 +59,8 @@ AdmissionOptions MakeAdmissionOptions(const BrokerConfig& config,
   AdmissionOptions options;
   options.budgets = std::move(budgets);
   options.message_bytes_max = static_cast<size_t>(config.request_bytes);
+  options.raised_message_bytes_max =
+      static_cast<size_t>(metadata::RequestLimitFor(metadata::kBatchLimitMax, 0));
   options.inflight_bytes_max = config.inflight_bytes;
   options.connection_inflight_bytes_max = config.connection_inflight_bytes;
   options.calls_max = static_cast<int32_t>(config.calls);

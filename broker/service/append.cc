@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "broker/security/budgets.h"
 #include "broker/service/schemas/schema_rule.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -85,11 +86,14 @@ absl::Status BatchTooLarge(std::string_view subject, int64_t size, bool is_one_r
                            const metadata::TopicConfig& config) {
   const char* const smaller = is_one_record ? "Send a smaller record" : "Send smaller batches";
   std::string why;
-  if (size > metadata::kMaxMessageBytesLimit) {
-    why = Cat("the limit for all topics is ", metadata::kMaxMessageBytesLimit >> 20,
-              " MiB, whatever their settings. ", smaller,
+  if (size > metadata::kBatchLimitMax) {
+    why = Cat("no setting allows more than ", metadata::kBatchLimitMax >> 20, " MiB. ", smaller,
               is_one_record ? ": compress it, split it, or store it elsewhere and send its address."
                             : ".");
+  } else if (size > config.batch_limit) {
+    why = Cat("the limit for all topics is ", config.batch_limit, ", whatever their settings. ",
+              smaller, ", or raise both the cluster's ", metadata::kBatchLimitName,
+              " and the topic's max.message.bytes.");
   } else if (size > config.segment_bytes) {
     why = Cat("a batch must fit into the topic's segment.bytes, which is ", config.segment_bytes,
               ". ", smaller, ", or set both segment.bytes and max.message.bytes to at least ", size,
@@ -120,7 +124,7 @@ absl::Status Prepare(const ServiceContext& context, const CatalogTopic& topic, D
     return status;
   }
   CATAMARAN_ASSIGN_OR_RETURN(*batch, Recompress(*batch, *config.codec, config.compression_level,
-                                                context.limits.decompressed_bytes_max));
+                                                DecompressedBytesMax(config, context)));
   if (std::ssize(*batch) <= config.max_message_bytes) return absl::OkStatus();
   return BatchTooLarge("With the topic's compression.type, the batch", std::ssize(*batch),
                        /*is_one_record=*/false, config);
@@ -291,7 +295,7 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
                            const ServiceContext& context, Dialect dialect, bool in_transaction,
                            RecordRule* rule) {
   ValidationOptions options = ToValidationOptions(config, context.clock->WallNow());
-  options.decompressed_bytes_max = context.limits.decompressed_bytes_max;
+  options.decompressed_bytes_max = DecompressedBytesMax(config, context);
   options.lists_invalid_records = dialect == Dialect::kKafka;
   options.rule = rule;
   const absl::Status valid = ValidateProducedBatch(batch, options);
@@ -312,6 +316,11 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
   // Another cluster's ids aren't ours (metadata/image/producer_id_ranges.h).
   if (!header.has_producer() || dialect == Dialect::kKafka) return absl::OkStatus();
   return context.producer_ids->Check(header.producer_id, header.producer_epoch.value());
+}
+
+size_t DecompressedBytesMax(const metadata::TopicConfig& config, const ServiceContext& context) {
+  return static_cast<size_t>(metadata::DecompressedLimitFor(
+      config.batch_limit, static_cast<int64_t>(context.limits.decompressed_bytes_max)));
 }
 
 void IssueProducerId(const ServiceContext& context, const Caller& caller,

@@ -68,6 +68,9 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
                            const ServiceContext& context, Dialect dialect = Dialect::kOurs,
                            bool in_transaction = false, RecordRule* rule = nullptr);
 
+// A new batch of the topic is refused if it would grow beyond this.
+size_t DecompressedBytesMax(const metadata::TopicConfig& config, const ServiceContext& context);
+
 // ProducerIds::Issue, for a caller that can write to the cluster.
 void IssueProducerId(const ServiceContext& context, const Caller& caller,
                      const std::optional<ProducerIdentity>& current, Reply<ProducerIdentity> reply);

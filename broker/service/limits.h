@@ -1,6 +1,7 @@
 // The limits of one request. The defaults are those of the API's comments (proto/catamaran/v1).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -32,7 +33,8 @@ inline constexpr int64_t kFetchStreamBufferBytesMin = 64 << 10;
 
 // Set by the broker's configuration.
 struct ApiLimits {
-  size_t request_bytes_max = 16u << 20;  // one message, either way
+  // One message, either way, unless it has a large batch (metadata/image/batch_limit.h).
+  size_t request_bytes_max = 16u << 20;
   // Bytes of requests without an answer, on one append stream or produce session. The limit is
   // below request_bytes_max, so that a request which is refused for its size was the only one
   // without an answer.
@@ -41,8 +43,12 @@ struct ApiLimits {
   // an equal part of `fetch_buffers_bytes` instead, but no less than kFetchStreamBufferBytesMin.
   int64_t fetch_stream_buffer_bytes = 4 << 20;
   int64_t fetch_buffers_bytes = 256 << 20;
-  // A compressed batch is refused if it would grow beyond this.
+  // A compressed batch is refused if it would grow beyond this, unless large batches are allowed.
   size_t decompressed_bytes_max = 64u << 20;
+  // The same for a batch that is stored, and might have come under a higher limit.
+  size_t stored_decompressed_bytes_max() const {
+    return std::max(decompressed_bytes_max, kBatchBytesLimit);
+  }
   // A producer that sends so many batches in one request collects them anyway. So they can wait for
   // a shared write (ProduceCommand::can_wait).
   size_t wide_request_batches = 16;

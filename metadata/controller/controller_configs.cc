@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
 #include "metadata/image/agreed_settings.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
@@ -25,6 +26,8 @@ std::string NameOf(const UpdateConfigCommand& command) {
 
 // The feature level that a command needs, and for which settings.
 std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
+  if (command.set.contains(kBatchLimitName))
+    return {kFeatureLevelOfLargeBatches, "of large batches"};
   if (command.set.contains(kTrashRetentionName) || command.set.contains(kDeletionEnabledName))
     return {kFeatureLevelOfTrash, "of deletions"};
   if (command.set.contains(kOffsetsRetentionName))

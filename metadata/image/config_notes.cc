@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "metadata/image/backup_restore.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::metadata {
@@ -71,17 +72,21 @@ std::string NoteInTopic(const DescribedConfig& setting, const TopicConfig& confi
       return CountsAs(asked, *config.compression_level, "the nearest level that the broker has");
     }
   }
-  return NoteOnValue(definition, setting.value);
+  return NoteOnValue(definition, setting.value, config.batch_limit);
 }
 
 }  // namespace
 
-std::string NoteOnValue(const ConfigDefinition& definition, std::string_view value) {
+std::string NoteOnValue(const ConfigDefinition& definition, std::string_view value,
+                        int64_t batch_limit) {
   if (value == definition.default_value) return "";
   if (!definition.has_effect) return "Has no effect. It's only stored.";
   const int64_t asked = ParseNumber<int64_t>(value).value_or(0);
-  if (definition.name == "max.message.bytes" && asked > kMaxMessageBytesLimit) {
-    return CountsAs(asked, kMaxMessageBytesLimit, "the limit of 8 MiB for all topics");
+  if (definition.name == "max.message.bytes" && asked > batch_limit) {
+    return CountsAs(
+        asked, batch_limit,
+        Cat("the cluster's ", kBatchLimitName,
+            batch_limit < kBatchLimitMax ? ", which an operator can raise to 100 MiB" : ""));
   }
   if (definition.name != "index.interval.bytes") return "";
   const TopicConfig alone = EffectiveTopicConfig({{"index.interval.bytes", std::string(value)}});
@@ -89,10 +94,11 @@ std::string NoteOnValue(const ConfigDefinition& definition, std::string_view val
 }
 
 std::vector<DescribedConfig> DescribeTopic(const TopicState& topic, const TopicDefaults& own,
-                                           const TopicDefaults& cluster, bool is_tiering_enabled) {
+                                           const TopicDefaults& cluster, bool is_tiering_enabled,
+                                           int64_t batch_limit) {
   TopicDefaults defaults = cluster;
   defaults.insert(own.begin(), own.end());
-  const TopicConfig config = EffectiveTopicConfig(topic.configs, defaults);
+  const TopicConfig config = EffectiveTopicConfig(topic.configs, defaults, batch_limit);
   const size_t replicas = topic.partitions.size() == 0 ? 1 : FewestReplicas(topic);
   const bool is_tiered = IsTiered(topic);
   std::vector<DescribedConfig> all = DescribeTopicConfig(topic.configs, own, cluster);

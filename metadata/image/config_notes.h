@@ -12,9 +12,11 @@ namespace catamaran::metadata {
 // replicas, and with a note on each value that was set and has no effect or counts as another.
 std::vector<DescribedConfig> DescribeTopic(const TopicState& topic, const TopicDefaults& own,
                                            const TopicDefaults& cluster,
-                                           bool is_tiering_enabled = false);
+                                           bool is_tiering_enabled = false,
+                                           int64_t batch_limit = kUsualBatchBytesMax);
 
 // The note on a value that holds whatever the topic is, such as for a default. Empty: none.
-std::string NoteOnValue(const ConfigDefinition& definition, std::string_view value);
+std::string NoteOnValue(const ConfigDefinition& definition, std::string_view value,
+                        int64_t batch_limit = kUsualBatchBytesMax);
 
 }  // namespace catamaran::metadata

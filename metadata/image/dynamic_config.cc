@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/image/agreed_settings.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/nearest_name.h"
@@ -46,6 +47,10 @@ constexpr DynamicSetting kSettings[] = {
     {{"leader.replication.throttled.rate", kLong, "0", 0, INT64_MAX, "", true,
       "Set by Kafka's reassignment tool. While it is above 0, it replaces moves.bytes_per_second."},
      true},
+    {{kBatchLimitName, kLong, "8388608", kUsualBatchBytesMax, kBatchLimitMax, "", true,
+      "Highest max.message.bytes that counts in any topic, in bytes. The limits for requests and "
+      "for decompression follow it. Batches that are stored stay readable if it's lowered."},
+     false},
     {{"limits.calls", kInt, "50000", kCallLimitMin, 1'000'000, "", true,
       "Maximum number of concurrent requests and streams of a broker, for all connections "
       "together."},
@@ -240,7 +245,7 @@ std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& config
       described.origin = is_default ? ConfigOrigin::kDefault : ConfigOrigin::kBroker;
     }
     if (described.origin != ConfigOrigin::kUnknown) {
-      described.note = NoteOnValue(definition, described.value);
+      described.note = NoteOnValue(definition, described.value, BatchLimitOf(configs));
     }
     return described;
   };

@@ -14,7 +14,7 @@ namespace {
 bool NeedsKafkaSettingsLevel(std::string_view name, std::string_view value) {
   if (name == "cleanup.policy") return value.empty();
   if (name == "compression.type") return value != "producer";
-  if (name == "max.message.bytes") return ParseNumber<int64_t>(value) > kMaxMessageBytesLimit;
+  if (name == "max.message.bytes") return ParseNumber<int64_t>(value) > kUsualBatchBytesMax;
   if (name == "remote.storage.enable") return value == "true";
   if (name == "retention.bytes") return ParseNumber<int64_t>(value) < -1;
   return name == "errors.deadletterqueue.group.enable" || name == "internal.segment.bytes" ||

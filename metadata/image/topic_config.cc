@@ -83,7 +83,8 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"max.decompressed.message.bytes", kInt, "2147483639", 1, kMaxInt - 8, "", false,
      "Maximum size after decompression, in bytes. Use limits.decompressed_bytes instead."},
     {"max.message.bytes", kInt, "1048588", 0, kMaxInt, "", true,
-     "Maximum size of a record batch as it is sent, in bytes. Values above 8 MiB count as 8 MiB."},
+     "Maximum size of a record batch as it is sent, in bytes. A value above the cluster's "
+     "limits.batch_bytes (8 MiB by default) counts as that."},
     {"message.downconversion.enable", kBool, "true", 0, 0, "", false,
      "Has no effect, as in Kafka."},
     {"message.format.version", kString, "3.0-IV1", 0, 0, "", false,
@@ -351,7 +352,7 @@ std::string_view EffectiveTopicSetting(std::string_view name,
 }
 
 TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& configs,
-                                 const TopicDefaults& defaults) {
+                                 const TopicDefaults& defaults, int64_t batch_limit) {
   auto text = [&](std::string_view name) { return EffectiveTopicSetting(name, configs, defaults); };
   auto number = [&](std::string_view name) {
     std::optional<int64_t> value = ParseNumber<int64_t>(text(name));
@@ -379,7 +380,8 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.preallocate = text("preallocate") == "true";
   // A batch is stored in one segment and sent in one request, so the smallest limit applies.
   config.max_message_bytes =
-      std::min({number("max.message.bytes"), config.segment_bytes, kMaxMessageBytesLimit});
+      std::min({number("max.message.bytes"), config.segment_bytes, batch_limit});
+  config.batch_limit = batch_limit;
   config.log_append_time = text("message.timestamp.type") == "LogAppendTime";
   config.timestamp_before_max_ms = number("message.timestamp.before.max.ms");
   config.timestamp_after_max_ms = number("message.timestamp.after.max.ms");

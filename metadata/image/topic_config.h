@@ -17,8 +17,6 @@
 
 namespace catamaran::metadata {
 
-// A higher max.message.bytes counts as this: a batch must fit into limits.request_bytes.
-inline constexpr int64_t kMaxMessageBytesLimit = 8 << 20;
 inline constexpr int64_t kSegmentBytesMin = 64 << 10;
 inline constexpr size_t kTopicConfigValueBytesMax = 32'767;  // as in Kafka
 inline constexpr size_t kTopicConfigsMax = 128;              // in one command
@@ -59,6 +57,7 @@ struct TopicConfig {
   bool preallocate = false;              // preallocate
   // Produce.
   int64_t max_message_bytes = 0;         // max.message.bytes: a whole batch as sent
+  int64_t batch_limit = 0;               // the cluster's, which bounds that (batch_limit.h)
   bool log_append_time = false;          // message.timestamp.type=LogAppendTime
   int64_t timestamp_before_max_ms = 0;   // message.timestamp.before.max.ms
   int64_t timestamp_after_max_ms = 0;    // message.timestamp.after.max.ms
@@ -150,7 +149,8 @@ using TopicDefaults = std::map<std::string, std::string>;
 // `configs` must be valid: they were checked when they were set. A value that this version can no
 // longer read counts as its default.
 TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& configs,
-                                 const TopicDefaults& defaults = {});
+                                 const TopicDefaults& defaults = {},
+                                 int64_t batch_limit = kUsualBatchBytesMax);
 
 // One value of that, as text. `name` must be a setting's. The result refers to the arguments.
 std::string_view EffectiveTopicSetting(std::string_view name,

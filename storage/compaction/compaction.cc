@@ -11,7 +11,6 @@
 namespace catamaran::storage {
 namespace {
 
-constexpr size_t kDecompressedBytesMax = 64u << 20;  // as for produce requests
 // The keys of one batch, 24 MB. A run that finds a batch with more ends before it, and the next run
 // continues there.
 constexpr size_t kBatchKeysMax = 1'000'000;
@@ -32,7 +31,7 @@ Compaction::Compaction(CompactionPlan plan, std::unique_ptr<OffsetMap> map)
     : plan_(std::move(plan)),
       secret_{RandomSeedFromSystem(), RandomSeedFromSystem()},
       map_(std::move(map)),
-      filter_(kDecompressedBytesMax) {}
+      filter_(kBatchBytesLimit) {}
 
 absl::Status Compaction::Step(uint64_t bytes) {
   if (bytes_read_ == 0) std::sort(plan_.remembered.begin(), plan_.remembered.end());

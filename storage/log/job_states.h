@@ -118,8 +118,10 @@ struct ReadJob::State {
   Offset log_start{0};
 
   IndexEntry indexed;  // the index's entry for `from`. `begin` is that, or an earlier read's end
+  uint64_t stretch_bytes = 0;  // from `begin` to the index's next entry
+  bool stops_at_large = false;
 
-  // Sets `indexed`, `begin` and `length`.
+  // Sets `indexed`, `begin`, `length` and `stretch_bytes`.
   void Begin(const SparseIndex& index);
   // From the cursor's batch on.
   ReadResult Collect(SegmentCursor& cursor) const;

@@ -84,6 +84,9 @@ class ReadJob {
   bool in_memory() const;
   // An estimate of the bytes from its offset to the log's end. 0 if it's in memory.
   int64_t bytes_behind() const;
+  // If the next Run() might load a large batch, it returns only ReadResult::large_bytes instead.
+  // The caller can then wait for so much memory, and run the job again.
+  void StopAtLargeBatch();
   // Checks each batch's header and binding. If one is wrong, returns kCorruptLog, and the caller
   // must pass that to ReportCorruption().
   absl::StatusOr<ReadResult> Run();

@@ -76,6 +76,7 @@ struct ReadResult {
   Offset next_offset{0};  // where the next read continues
   // Of a read of committed records: all that overlap the batches, by first offset.
   std::vector<AbortedTransaction> aborted = {};
+  int64_t large_bytes = 0;  // see ReadJob::StopAtLargeBatch()
 };
 
 // Offsets from which a read fails.

@@ -51,7 +51,7 @@ inline constexpr int64_t kProducerIdleMinMs = 600'000;
 // A marker that would add a producer is accepted up to this many. Producers with an open
 // transaction are known already, so their markers are never rejected.
 inline constexpr size_t kProducersWithMarkersMax = kProducersPerPartitionMax * 3 / 2;
-inline constexpr size_t kStageBytesMax = 64u << 20;  // bytes of one WriteJob
+inline constexpr size_t kStageBytesMax = 64u << 20;  // of a WriteJob with several batches
 inline constexpr size_t kProducersPerPage = 4'000;   // at most 876 KB
 
 // Everything below `offset` is committed, and belongs to no transaction without a committed marker.
@@ -155,8 +155,9 @@ class PartitionLog {
   // ---- append ----
   bool write_in_flight() const;
   // Prepares a write of client batches, with offsets from end() on. No write can be in flight.
-  // Total bytes at most kStageBytesMax. A duplicate is stored once its last offset is below end(),
-  // and durable below synced_end(): its first append might be in the same job, or not synced yet.
+  // One, or at most kStageBytesMax in all. A duplicate is stored once its last offset is below
+  // end(), and durable below synced_end(): its first append might be in the same job, or not synced
+  // yet.
   StageResult Stage(std::vector<StageRequest> requests, LeaderEpoch epoch, TimestampMs now);
   // Prepares a write of batches copied from the leader, with the leader's offsets and epochs. Each
   // run is a concatenation of whole batches, and the first one begins at end(). The batches are

@@ -13,7 +13,7 @@
 namespace catamaran::storage {
 namespace {
 
-constexpr size_t kReadBytesMax = kBatchBytesLimit;
+constexpr size_t kReadBytesMax = 64u << 20;  // unless the first batch is larger
 // A read of at least this many index intervals can end up to one interval earlier without much
 // loss.
 constexpr uint64_t kLongReadIntervals = 16;
@@ -226,6 +226,8 @@ LogPart PartitionLog::PartFrom(Offset from, int64_t dated_bytes) const {
 void ReadJob::State::Begin(const SparseIndex& index) {
   indexed = index.FloorOffset(from, segment.Begin());
   begin = segment.files->read_places.Floor(from, indexed);
+  stretch_bytes =
+      index.PositionAfter(begin.position, std::max(segment.bytes, begin.position)) - begin.position;
   const uint64_t gap = begin.offset < from ? static_cast<uint64_t>(segment.index_interval) : 0;
   length = std::max<uint64_t>(max_bytes, kBatchHeaderBytes) + gap;
   // Part of a batch is useless, so a long read ends where a batch begins according to the index.
@@ -255,6 +257,11 @@ absl::StatusOr<ReadResult> ReadJob::State::ReadSegment() {
   if (use_segment_index) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto index, LoadSegmentIndex(segment));
     Begin(*index);
+  }
+  // Only the last batch before an entry can be so long.
+  if (stops_at_large && stretch_bytes > kUsualBatchBytesMax + kIndexGapBytesMax) {
+    stops_at_large = false;
+    return ReadResult{.next_offset = from, .large_bytes = static_cast<int64_t>(stretch_bytes)};
   }
   absl::StatusOr<ReadResult> read = ReadFrom(begin);
   if (read.ok() || begin == indexed) return read;
@@ -308,6 +315,7 @@ ReadJob& ReadJob::operator=(ReadJob&&) noexcept = default;
 ReadJob::~ReadJob() = default;
 bool ReadJob::in_memory() const { return state_->in_memory; }
 int64_t ReadJob::bytes_behind() const { return state_->bytes_behind; }
+void ReadJob::StopAtLargeBatch() { state_->stops_at_large = true; }
 
 absl::StatusOr<ReadResult> ReadJob::Run() {
   State& state = *state_;

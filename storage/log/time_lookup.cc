@@ -12,8 +12,6 @@
 namespace catamaran::storage {
 namespace {
 
-constexpr size_t kLookupDecompressedBytesMax = 64u << 20;
-
 // A segment to search for a timestamp.
 struct LookupPart {
   SegmentView segment;
@@ -71,7 +69,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchBatch(std::string_view b
                                                               TimestampMs timestamp, Offset from,
                                                               Offset limit) {
   CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
-                             BatchRecords::Open(bytes, kLookupDecompressedBytesMax));
+                             BatchRecords::Open(bytes, kBatchBytesLimit));
   const BatchHeader& header = records.header();
   RecordIterator iterator = records.begin_reading();
   Record record;

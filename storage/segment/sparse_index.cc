@@ -61,6 +61,13 @@ uint64_t SparseIndex::FloorPosition(uint64_t position, int64_t interval) const {
   return position - beyond % each;
 }
 
+uint64_t SparseIndex::PositionAfter(uint64_t position, uint64_t end) const {
+  const auto next = std::partition_point(
+      entries_.begin(), entries_.end(),
+      [position](const IndexEntry& entry) { return entry.position <= position; });
+  return next == entries_.end() ? end : std::min(next->position, end);
+}
+
 IndexEntry SparseIndex::FloorTimestamp(TimestampMs timestamp,
                                        const IndexEntry& segment_begin) const {
   auto next = std::lower_bound(

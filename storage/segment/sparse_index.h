@@ -37,6 +37,8 @@ class SparseIndex {
   // Where the last batch at or before `position` begins. That is a guess if no entry is within
   // `interval` bytes: the batches between two entries are taken to have one size.
   uint64_t FloorPosition(uint64_t position, int64_t interval) const;
+  // Of the first entry past `position`, but at most `end`.
+  uint64_t PositionAfter(uint64_t position, uint64_t end) const;
   // The last entry before which every batch is older than `timestamp`.
   IndexEntry FloorTimestamp(TimestampMs timestamp, const IndexEntry& segment_begin) const;
   // Removes entries at or after `position`.

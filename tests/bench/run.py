@@ -95,6 +95,7 @@ BENCHMARKS: dict[str, Script | Program] = {
     "transactions": Script("transactions beside Apache Kafka's, and beside plain writes"),
     "queues": Script("queues beside Apache Kafka's share groups, and what idle queues cost"),
     "shapes": Script("up to 3,000 partitions, 1,000 producers or 50 readers, and a reader of old data"),
+    "large": Script("small writes beside records of 50 MB", needs_confluent_kafka=True),
     "stalls": Script("the slowest write while a topic of 3,000 partitions is created, moved or deleted"),
     "trash": Script("the deletion of a topic of 4,000 partitions, and its return from the trash"),
     "backup": Script("a backup beside a consumer, a restore beside a producer, and their memory"),

@@ -77,6 +77,7 @@ class SimBroker {
     options.limits = limits;
     options.seed = 7;
     options.replicas.scrub = scrub;
+    options.replicas.read_bytes_max = read_bytes_max.value_or(options.replicas.read_bytes_max);
     options.authorizer = authorizer_in_use;
     options.security.audit = audit;
     options.is_cut_off = [this] { return cut_off; };
@@ -201,12 +202,13 @@ class SimBroker {
   TestAuthorizer authorizer;
   bool cut_off = false;              // what ServiceContext::is_cut_off says
   metadata::DiskReport disk_report;  // what its heartbeats say
-  // These six apply from the next Start() on.
+  // These seven apply from the next Start() on.
   const Authorizer* authorizer_in_use = &authorizer;
   Audit* audit = nullptr;
   std::function<void(const metadata::ImageRef&)> on_image;
   ApiLimits limits;
   ScrubPace scrub;
+  std::optional<int64_t> read_bytes_max;
   metadata::ControllerLimits controller_limits;
   std::map<std::string, std::string> endpoints;  // of its registration
   std::vector<std::string> warnings;

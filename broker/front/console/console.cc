@@ -84,14 +84,18 @@ WebSite MakeConsoleSite(const ConsoleRef& console) {
     const absl::StatusOr<HostPort> address = ParseHostPort(listener.advertised);
     if (address.ok()) advertised.insert(absl::AsciiStrToLower(address->host));
   }
-  const size_t body_bytes_max = console->admission->message_bytes_max() * 3 / 2;  // room for base64
+  // With room for base64.
+  const size_t body_bytes_max = console->admission->options().message_bytes_max * 3 / 2;
+  const auto for_large_batches = [console, body_bytes_max] {
+    return console->admission->message_bytes_max() * 3 / 2 - body_bytes_max;
+  };
   return {.web = console,
           .threads = {{"console-logins", &console->logins},
                       {"console-calls", &console->calls},
                       {"console-oidc", &console->provider},
                       {"console-reads", &console->reads}},
           .routes = {{"POST", "/api/session/*", kSessionBodyBytesMax},
-                     {"POST", "/api/*", body_bytes_max},
+                     {"POST", "/api/*", body_bytes_max, for_large_batches},
                      {"GET", "/*"}},
           .body_bytes_max = body_bytes_max,
           .screen =

@@ -95,8 +95,8 @@ template <>
 absl::StatusOr<ProduceMessage> DecodeStreamed(const Admission& admission, grpc::ByteBuffer* bytes) {
   CATAMARAN_RETURN_IF_ERROR(Inflate(admission.message_bytes_max(), bytes));
   if (bytes->Length() <= admission.message_bytes_max()) {
-    const int64_t room =
-        static_cast<int64_t>(admission.message_bytes_max()) * (RequestSize::kDecodedPerByte - 1);
+    const int64_t room = static_cast<int64_t>(admission.options().message_bytes_max) *
+                         (RequestSize::kDecodedPerByte - 1);
     std::optional<ProduceMessage> usual =
         ProduceMessage::ReadUsualSend(InOnePiece(*bytes), room / kDecodedPartBytesMax);
     if (usual.has_value()) {

@@ -146,8 +146,9 @@ class RpcServerImpl final : public RpcServer {
 
   static void Configure(const RpcOptions& options, const AdmissionOptions& limits,
                         grpc::ServerBuilder* builder) {
-    const int message_max = static_cast<int>(limits.message_bytes_max + kMessageSlackBytes);
-    builder->SetMaxReceiveMessageSize(message_max);
+    // The limit for batches can rise while the server runs. Admission has the one that counts now.
+    const size_t highest = std::max(limits.message_bytes_max, limits.raised_message_bytes_max);
+    builder->SetMaxReceiveMessageSize(static_cast<int>(highest + kMessageSlackBytes));
     builder->SetMaxSendMessageSize(-1);  // answers are bounded by their handlers
     builder->AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS,
                                 options.streams_per_connection_max);

@@ -62,17 +62,11 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
     if (session_ == nullptr) return;
     // A read also fails when the call is cancelled or its connection breaks, before OnCancel().
     if (!ok) return context_->IsCancelled() ? carrier_->Abort() : session_->OnReadsDone();
-    const bool has_quotas = shared_->interceptor->quotas().any();
-    const MonotonicTime begun = has_quotas ? shared_->clock->Now() : start_;
-    carrier_->ChargeRequest(carrier_->request()->Length());
-    absl::StatusOr<Request> request =
-        DecodeStreamed<Request>(*shared_->admission, carrier_->request());
-    if (!request.ok()) {
-      carrier_->Finish(request.status());
-      return;
-    }
-    session_->OnMessage(*std::move(request));
-    if (has_quotas) shared_->interceptor->quotas().ChargeTime(carrier_->caller(), begun);
+    const size_t bytes = carrier_->request()->Length();
+    carrier_->ChargeRequest(bytes);
+    const bool waits = shared_->admission->IsLarge(static_cast<int64_t>(bytes), Work::kWriting) &&
+                       bytes <= shared_->admission->message_bytes_max();
+    waits ? AwaitTurn(static_cast<int64_t>(bytes)) : Deliver();
   }
   void OnWriteDone(bool ok) override {
     auto session = session_;  // Pump() may finish the stream
@@ -88,6 +82,45 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   }
 
  private:
+  // A large message stays in gRPC's memory until it has its turn. It's decoded on the pool, since
+  // gRPC's threads serve all calls.
+  struct LargeMessage final : Admission::Waiter {
+    explicit LargeMessage(StreamReactor* stream)
+        : reactor(stream), carrier(stream->carrier_), shared(stream->shared_) {}
+    void OnTurn(Admission::Ticket ticket) override {
+      const ServiceContext& service = shared->interceptor->service();
+      if (service.activity->stopping) return carrier->Abort();
+      service.RunOnPool([to = reactor, by = carrier, ticket = std::move(ticket)]() mutable {
+        by->DeliverInTurn(std::move(ticket), [to] { to->Deliver(); });
+      });
+    }
+
+    StreamReactor* const reactor;  // valid within DeliverInTurn()
+    const std::shared_ptr<StreamCarrier<Response>> carrier;
+    const std::shared_ptr<const RpcShared> shared;
+  };
+
+  void AwaitTurn(int64_t bytes) {
+    const auto large = large_ = std::make_shared<LargeMessage>(this);
+    absl::StatusOr<Admission::Ticket> ticket =
+        shared_->admission->AdmitInTurn(carrier_->peer(), bytes, Work::kWriting, large);
+    if (!ticket.ok()) return large->carrier->Finish(ticket.status());
+    if (*ticket) large->OnTurn(*std::move(ticket));
+  }
+
+  void Deliver() {
+    const bool has_quotas = shared_->interceptor->quotas().any();
+    const MonotonicTime begun = has_quotas ? shared_->clock->Now() : start_;
+    absl::StatusOr<Request> request =
+        DecodeStreamed<Request>(*shared_->admission, carrier_->request());
+    if (!request.ok()) {
+      carrier_->Finish(request.status());
+      return;
+    }
+    session_->OnMessage(*std::move(request));
+    if (has_quotas) shared_->interceptor->quotas().ChargeTime(carrier_->caller(), begun);
+  }
+
   const std::shared_ptr<const RpcShared> shared_;
   const Method method_;
   grpc::CallbackServerContext* const context_;
@@ -97,6 +130,7 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
   std::shared_ptr<Session> session_;  // null when the stream wasn't admitted
   std::shared_ptr<const void> checking_;
   StreamHandOver::Entry entry_;
+  std::shared_ptr<LargeMessage> large_;  // the last one
 };
 
 }  // namespace catamaran::broker

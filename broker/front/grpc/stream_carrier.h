@@ -73,12 +73,33 @@ class StreamCarrier final : public StreamWriter<Response>,
     }
     Pump();
   }
-  StreamCredit Account(int64_t bytes) override { return admission_->Account(peer_, bytes); }
+  StreamCredit Account(int64_t bytes) override {
+    StreamCredit credit = admission_->Account(peer_, bytes);
+    if (admission_->IsLarge(bytes, Work::kWriting)) Keep({});
+    return credit;
+  }
   void OnTurn(Admission::Ticket) override {
     {
       MutexLock lock(&mu_);
       awaits_room_ = false;
       has_turn_ = true;
+    }
+    Pump();
+  }
+  // For a large message that has waited for its turn: runs `deliver` unless the stream is ending,
+  // and the reactor lasts meanwhile. `ticket` holds the message's place until the session counts
+  // it.
+  void DeliverInTurn(Admission::Ticket ticket, Task deliver) {
+    {
+      MutexLock lock(&mu_);
+      if (finish_.has_value()) return;
+      delivering_ = true;
+    }
+    Keep(std::move(ticket));
+    deliver();
+    {
+      MutexLock lock(&mu_);
+      delivering_ = false;
     }
     Pump();
   }
@@ -100,6 +121,7 @@ class StreamCarrier final : public StreamWriter<Response>,
     Pump();
   }
   const Caller& caller() const { return caller_; }
+  const Sender& peer() const { return peer_; }
   // The next read waits until the caller's quotas allow it.
   void ChargeRequest(size_t bytes) {
     if (!interceptor_->quotas().any()) return;
@@ -148,6 +170,12 @@ class StreamCarrier final : public StreamWriter<Response>,
   enum class Step { kNone, kRead, kWrite, kWriteMore, kFinish };
 
   enum class Way { kReads, kWrites };
+
+  // The previous ticket ends outside the lock, since that gives others their turns.
+  void Keep(Admission::Ticket ticket) {
+    MutexLock lock(&mu_);
+    std::swap(ticket, kept_);
+  }
 
   bool& Paused(Way way) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
     return way == Way::kReads ? reads_paused_ : writes_paused_;
@@ -204,7 +232,7 @@ class StreamCarrier final : public StreamWriter<Response>,
       return more ? Step::kWriteMore : Step::kWrite;
     }
     if (finish_.has_value()) {
-      if (writing_ || !queue_.empty()) return Step::kNone;
+      if (writing_ || delivering_ || !queue_.empty()) return Step::kNone;
       finished_ = true;
       return Step::kFinish;
     }
@@ -240,9 +268,11 @@ class StreamCarrier final : public StreamWriter<Response>,
     }
     pumping_ = true;
     for (Step step = NextStep(); step != Step::kNone; step = NextStep()) {
+      const bool has_kept = static_cast<bool>(kept_);
       mu_.Unlock();
       switch (step) {
         case Step::kRead:
+          if (has_kept) Keep({});
           reactor_->StartRead(&request_);
           break;
         case Step::kWrite:
@@ -253,6 +283,7 @@ class StreamCarrier final : public StreamWriter<Response>,
           WriteCurrent(grpc::WriteOptions().set_buffer_hint());
           break;
         case Step::kFinish:
+          if (has_kept) Keep({});
           reactor_->Finish(interceptor_->ToGrpc(final_status()));
           break;
         case Step::kNone:
@@ -285,6 +316,8 @@ class StreamCarrier final : public StreamWriter<Response>,
   bool awaits_reply_ ABSL_GUARDED_BY(mu_) = false;      // to a sign of life that was sent
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;
+  bool delivering_ ABSL_GUARDED_BY(mu_) = false;
+  Admission::Ticket kept_ ABSL_GUARDED_BY(mu_);  // at most until the next read, or the end
   bool has_written_ ABSL_GUARDED_BY(mu_) = false;
   bool pumping_ ABSL_GUARDED_BY(mu_) = false;
   bool finished_ ABSL_GUARDED_BY(mu_) = false;

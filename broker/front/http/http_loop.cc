@@ -276,12 +276,15 @@ void HttpLoopImpl::OnHead(const ConnectionRef& connection) {
     if (parser.has_body()) connection->keep_alive = false;
     return Answer(connection, AnswerWithoutRoute(routes_, parser.Take().path));
   }
-  const size_t body_bytes = parser.AllowBody(connection->route->body_bytes_max);
-  if (body_bytes > options_.bodies_bytes_max - bodies_bytes_) {
+  const HttpRoute& route = *connection->route;
+  const size_t added = route.added_body_bytes ? route.added_body_bytes() : 0;
+  const size_t body_bytes = parser.AllowBody(route.body_bytes_max + added);
+  const size_t counted = std::min(body_bytes, route.body_bytes_max);
+  if (counted > options_.bodies_bytes_max - bodies_bytes_) {
     return Refuse(connection, {kUnavailable, "Too many large requests are open. Retry later.\n"});
   }
-  connection->body_bytes = body_bytes;
-  bodies_bytes_ += body_bytes;
+  connection->body_bytes = counted;
+  bodies_bytes_ += counted;
   SetDeadline(connection, options_.body_timeout);
   if (!parser.expects_continue()) return Parse(connection, Next::kGoOn);
   Send(connection, "HTTP/1.1 100 Continue\r\n\r\n", &HttpLoopImpl::Read);

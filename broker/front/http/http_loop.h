@@ -3,6 +3,7 @@
 // time, and delays no other client. The requests of one connection are answered one after another.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -57,6 +58,9 @@ struct HttpRoute {
   // Called on the server's thread: it must not block.
   absl::AnyInvocable<void(const HttpCaller&, HttpRequest, HttpResponder) const> handler;
   size_t body_bytes_max = 0;  // more: 413
+  // What that limit is raised by at the moment. These bytes don't count toward `bodies_bytes_max`,
+  // so as many of the largest bodies fit as before.
+  std::function<size_t()> added_body_bytes = nullptr;
 };
 
 struct HttpOptions {

@@ -234,7 +234,7 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     Counting& counting = countings_.back();
     const MonotonicTime start = web_.Now();
     const RecordLimits limits = {counting.next, INT32_MAX, 4 * kCountingBytesMax,
-                                 web_.api->limits.decompressed_bytes_max};
+                                 web_.api->limits.stored_decompressed_bytes_max()};
     int64_t bytes = 0;
     const auto visit = [&](const Record& record, LeaderEpoch) {
       counting.search.Add(record.offset);
@@ -390,10 +390,11 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     const MonotonicTime start = web_.Now();
     const int64_t scanned = scan_.scanned_bytes();
     const absl::Status status =
-        answer.ok() ? scan_.Scan(read, answer->batches, web_.api->limits.decompressed_bytes_max,
-                                 RecordDecoder(*web_.api, exchange_.caller, topic_->topic->name,
-                                               scan_.query().decode_all))
-                    : answer.status();
+        answer.ok()
+            ? scan_.Scan(read, answer->batches, web_.api->limits.stored_decompressed_bytes_max(),
+                         RecordDecoder(*web_.api, exchange_.caller, topic_->topic->name,
+                                       scan_.query().decode_all))
+            : answer.status();
     if (!status.ok() && !scan_.SkipsDeleted(read, status)) {
       failing_cursor_ = read.cursor;
       return OnFailure(status);

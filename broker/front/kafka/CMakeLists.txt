@@ -1,7 +1,8 @@
 catamaran_library(
   NAME catamaran_kafka
   SOURCES apis.cc groups/commits.cc login.cc metadata.cc records/fetch.cc records/fetch_session.cc records/offsets.cc
-          records/produce.cc records/records.cc server.cc session.cc session_home.cc translate.cc
+          records/produce.cc records/records.cc server.cc session.cc session_home.cc
+          held_requests.cc translate.cc
           transactions/transactions.cc queue/acknowledgments.cc queue/exchange.cc queue/members.cc queue/offsets.cc
           queue/records.cc queue/sessions.cc
   COLD admin/acls.cc admin/admin.cc admin/changes.cc admin/client_quotas.cc admin/cluster.cc admin/configs.cc

@@ -40,7 +40,7 @@ class Session final : public FrameReceiver,
 
   size_t FrameBytesMax() const override;
   bool TakesFrame() const override;
-  bool OnPart(std::string_view arrived) override;
+  bool OnPart(std::string_view arrived, size_t frame_bytes) override;
   void OnFrame(Buffer frame) override;
   void OnSent() override;
   void OnTooLarge(size_t bytes) override;
@@ -71,6 +71,7 @@ class Session final : public FrameReceiver,
   bool awaits_admission_ = false;                 // OnTurn() comes
   bool paused_ = false;                           // in a request, until the home has memory
   bool in_frame_ = false;                         // a part of a request has arrived
+  size_t frame_bytes_ = 0;                        // of that request, or of `waiting_`
   MonotonicTime active_at_;
   std::optional<MonotonicTime> muted_until_;  // by a quota; a timer is set
   Sender sender_ = "";

@@ -12,9 +12,6 @@ namespace {
 
 constexpr Duration kSilenceCheckInterval = std::chrono::seconds(10);
 constexpr Duration kLoginCheckInterval = std::chrono::seconds(1);
-// While memory is short, a client must send so much of its request in each such interval.
-constexpr Duration kStalledCheckInterval = std::chrono::seconds(1);
-constexpr size_t kProgressBytesMin = 16 << 10;
 // Any client can cause these lines, and they must not displace important ones.
 constexpr Duration kReportInterval = std::chrono::seconds(1);
 
@@ -74,71 +71,23 @@ void SessionHome::Add(std::shared_ptr<Session> session) {
 }
 
 void SessionHome::Remove(Session* session) {
-  Hold(session, 0);
+  usual_.Hold(session, 0);
+  large_.Hold(session, 0);
   const auto place = places_.extract(session);
   if (place.empty()) return;
   sessions_.erase(place.mapped());
   parts_.counters->Change(Gauge::kKafkaConnections, -1);
 }
 
-void SessionHome::Hold(Session* session, size_t bytes) {
-  if (bytes == 0) {
-    const auto since = held_since_.extract(session);
-    if (since.empty()) return;
-    held_bytes_ -= held_.extract(since.mapped()).mapped().bytes;
-    paused_.erase(since.mapped());
-    return ResumePaused();
-  }
-  const uint64_t since = held_since_.try_emplace(session, ++last_held_).first->second;
-  held_bytes_ +=
-      bytes - std::exchange(held_.try_emplace(since, Held{session}).first->second.bytes, bytes);
-  CloseStalledLater();
-  while (held_bytes_ > 2 * (parts_.held_bytes_max + parts_.request_bytes_max)) {
-    held_.begin()->second.session->shared_from_this()->Disconnect(
-        "Requests that are arriving or waiting need more memory than limits.inflight_bytes, and "
-        "this one was the oldest.");
-  }
+size_t SessionHome::request_bytes_max() const {
+  const Admission& admission = *parts_.admission;
+  const bool is_raised = admission.message_bytes_max() > admission.options().message_bytes_max;
+  return std::max(parts_.request_bytes_max, is_raised ? admission.message_bytes_max() : 0);
 }
 
-bool SessionHome::Pauses(Session* session) {
-  const uint64_t since = held_since_.at(session);
-  if (held_bytes_ <= parts_.held_bytes_max || since == held_.begin()->first) return false;
-  paused_.insert(since);
-  return true;
-}
-
-// Each reads up to kBytesPerTurnMax before it asks again.
-void SessionHome::ResumePaused() {
-  for (size_t bytes = held_bytes_; !paused_.empty(); bytes += kBytesPerTurnMax) {
-    const uint64_t next = *paused_.begin();
-    if (bytes > parts_.held_bytes_max && next != held_.begin()->first) return;
-    paused_.erase(next);
-    held_.at(next).checked_bytes.reset();
-    held_.at(next).session->ResumeReading();
-  }
-}
-
-void SessionHome::CloseStalledLater() {
-  const bool is_short = held_bytes_ > parts_.held_bytes_max || !paused_.empty();
-  if (!is_short || std::exchange(checks_stalled_, true)) return;
-  PostAt(Now() + kStalledCheckInterval, [self = shared_from_this()] {
-    std::vector<std::shared_ptr<Session>> stalled;
-    for (auto& [since, held] : self->held_) {
-      const std::optional<size_t> before = std::exchange(held.checked_bytes, held.bytes);
-      if (held.session->waits_for_broker()) {
-        held.checked_bytes.reset();
-      } else if (before && held.bytes > kProgressBytesMin &&
-                 held.bytes < *before + kProgressBytesMin) {
-        stalled.push_back(held.session->shared_from_this());
-      }
-    }
-    for (const auto& session : stalled) {
-      session->Disconnect("Its request makes no progress, and others need the memory.");
-    }
-    self->checks_stalled_ = false;
-    self->ResumePaused();
-    self->CloseStalledLater();
-  });
+HeldRequests& SessionHome::HeldOf(size_t request_bytes) {
+  return parts_.admission->IsLarge(static_cast<int64_t>(request_bytes), Work::kWriting) ? large_
+                                                                                        : usual_;
 }
 
 void SessionHome::Report(const std::string& address, const std::string& why) {

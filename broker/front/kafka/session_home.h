@@ -1,19 +1,15 @@
 // The sessions of one shard, and the memory of their requests that haven't begun.
-//
-// When these requests have used up their memory, large ones aren't read further, except the oldest,
-// so that one of them always ends. Clients that hold memory and send nothing are then closed.
 #pragma once
 
 #include <functional>
 #include <list>
 #include <map>
 #include <memory>
-#include <optional>
-#include <set>
 #include <string>
 
 #include "base/mutex.h"
 #include "base/net/channel.h"
+#include "broker/front/kafka/held_requests.h"
 #include "broker/front/kafka/session.h"
 
 namespace catamaran::broker::kafka {
@@ -26,9 +22,8 @@ struct SessionParts {
   std::shared_ptr<Admission> admission;
   std::function<void(const std::string&)> warn;
   size_t request_bytes_max = 100 << 20;
-  // For each shard. Small requests are read past it, but at twice as much plus two of the largest,
-  // the connection that has held memory for longest is closed.
-  size_t held_bytes_max = 0;
+  size_t held_bytes_max =
+      0;  // for each shard (HeldRequests); half as much again for large requests
   // Continues a connection on another shard, with a request that has arrived.
   std::function<void(size_t shard, Channel, std::shared_ptr<Conversation>, Buffer request)> move;
 };
@@ -55,23 +50,14 @@ class SessionHome final : public Executor, public std::enable_shared_from_this<S
   // For sessions.
   void Add(std::shared_ptr<Session> session);
   void Remove(Session* session);
-  void Hold(Session* session, size_t bytes);  // from now on; can disconnect any session
-  // True: the session must stop reading until ResumeReading(). Call it after Hold.
-  bool Pauses(Session* session);
+  size_t request_bytes_max() const;  // it follows the limit for batches
+  HeldRequests& HeldOf(size_t request_bytes);
   void Report(const std::string& address, const std::string& why);
 
  private:
-  struct Held {
-    Session* session = nullptr;
-    size_t bytes = 0;
-    std::optional<size_t> checked_bytes = {};  // at the last look for stalled clients
-  };
-
   Executor* executor() const;  // null after Stop()
   std::vector<std::shared_ptr<Session>> All() const;
   void CheckTimesLater();
-  void ResumePaused();
-  void CloseStalledLater();
 
   const SessionParts parts_;
   const size_t shard_;
@@ -80,13 +66,9 @@ class SessionHome final : public Executor, public std::enable_shared_from_this<S
 
   std::list<std::shared_ptr<Session>> sessions_;  // oldest first, so that a simulation repeats
   std::map<Session*, decltype(sessions_)::iterator> places_;
-  std::map<Session*, uint64_t> held_since_;
-  std::map<uint64_t, Held> held_;  // oldest first
-  std::set<uint64_t> paused_;      // of held_; never its first
-  size_t held_bytes_ = 0;          // Invariant: their sum
-  bool checks_stalled_ = false;    // a timer is set
-  uint64_t last_held_ = 0;
-  bool checks_times_ = false;  // a timer is set
+  HeldRequests usual_{this, parts_.held_bytes_max};
+  HeldRequests large_{this, parts_.held_bytes_max / 2};  // so that usual ones don't wait for these
+  bool checks_times_ = false;                            // a timer is set
   MonotonicTime report_from_;
 };
 

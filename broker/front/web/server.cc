@@ -71,7 +71,8 @@ std::vector<HttpRoute> WebServer::MakeRoutes() {
   };
   std::vector<HttpRoute> routes;
   for (const WebSite::Route& route : site_.routes) {
-    routes.push_back({route.method, route.path, receive, route.body_bytes_max});
+    routes.push_back(
+        {route.method, route.path, receive, route.body_bytes_max, route.added_body_bytes});
   }
   return routes;
 }

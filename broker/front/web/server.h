@@ -24,6 +24,7 @@ struct WebSite {
     std::string method;
     std::string path;
     size_t body_bytes_max = 0;
+    std::function<size_t()> added_body_bytes = nullptr;
   };
 
   WebRef web;

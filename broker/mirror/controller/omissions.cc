@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "broker/mirror/rules/settings.h"
 #include "broker/mirror/source/hidden_names.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker::mirror {
 
@@ -114,9 +115,11 @@ void Omissions::OfClients() const {
 
 void Omissions::OfOtherEffects() const {
   std::map<std::string, std::set<std::string>> names;  // by the effect
+  const int64_t batch_limit = metadata::BatchLimitOf(now.image->configs());
   for (const auto& [name, theirs] : now.source.topics) {
     if (!topics.contains(name)) continue;
-    for (const std::string& effect : OtherEffects(theirs.settings)) names[effect].insert(name);
+    for (const std::string& effect : OtherEffects(theirs.settings, batch_limit))
+      names[effect].insert(name);
   }
   for (const auto& [effect, some] : names)
     Add("A copied setting has another effect here in these topics", some, effect);

@@ -9,6 +9,7 @@
 #include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/doubts.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/retention_rules.h"
 
 namespace catamaran::broker::mirror {
@@ -340,7 +341,8 @@ void Feed::OnFetched(std::string_view batches, Offset start, Offset end, Timesta
   }
   if (!batches.empty() || tail_.end < state_.copied.skip_to) {
     Copy copy = PlanCopy(state_, tail_,
-                         {batches, end, source_.epoch, TrustsHoles(), WallNow(), Compacts()});
+                         {batches, end, source_.epoch, TrustsHoles(), WallNow(), Compacts(),
+                          metadata::BatchLimitOf(context_.metadata->image()->configs())});
     if (copy.is_refused || copy.state.stop.reason != FeedStop::kNone) {
       if (++bad_answers_ < kBadAnswersMax) return;
       if (copy.state.stop.reason == FeedStop::kDiverged)

@@ -77,19 +77,24 @@ PlainBatches MakePlain(PlainBatches log, Offset origin, const tier::Stretch& str
 }
 
 absl::StatusOr<PlainBatches> MakePlainOfSaved(PlainBatches log, std::string_view batches,
-                                              Offset next) {
+                                              Offset next, int64_t batch_limit) {
   log.bytes.reserve(batches.size());
   for (Offset previous(0); !batches.empty();) {
     CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(batches));
     const size_t size = header.size_bytes();
-    if (size > std::min<size_t>(batches.size(), metadata::kMaxMessageBytesLimit) ||
-        header.is_control() || header.record_count <= 0 || header.last_offset_delta < 0 ||
-        header.base_offset < previous || header.base_offset >= next ||
-        header.next_offset() > next ||
+    if (size <= batches.size() && std::cmp_greater(size, batch_limit)) {
+      return MakeError(Reason::kRecordTooLarge,
+                       Cat("The batch at offset ", header.base_offset.value(), " has ", size,
+                           " bytes. Raise the cluster's limits.batch_bytes to that, and restore "
+                           "again. Nothing was appended."));
+    }
+    if (size > batches.size() || header.is_control() || header.record_count <= 0 ||
+        header.last_offset_delta < 0 || header.base_offset < previous ||
+        header.base_offset >= next || header.next_offset() > next ||
         (header.base_offset < log.end && header.next_offset() > log.end)) {
       return MakeError(Reason::kInvalidArgument,
                        Cat("The batch at offset ", header.base_offset.value(),
-                           " is incomplete, has over 8 MiB, has no committed records, or doesn't "
+                           " is incomplete, has no committed records, or doesn't "
                            "continue the log. Nothing was appended."));
     }
     const std::string_view batch = batches.substr(0, size);

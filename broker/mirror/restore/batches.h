@@ -22,7 +22,8 @@ PlainBatches MakePlain(PlainBatches log, Offset origin, const tier::Stretch& str
 
 // Continues `log` up to `next`, with those of a backup's `batches` that it lacks. It reads each
 // record. kCorruptBatch, kInvalidArgument: a batch isn't committed data, or is out of order.
+// kRecordTooLarge: one is above `batch_limit`.
 absl::StatusOr<PlainBatches> MakePlainOfSaved(PlainBatches log, std::string_view batches,
-                                              Offset next);
+                                              Offset next, int64_t batch_limit);
 
 }  // namespace catamaran::broker::mirror

@@ -190,8 +190,8 @@ class SavedAppend : public std::enable_shared_from_this<SavedAppend> {
 
   void Append() {
     const Offset from = view_.log_end;
-    absl::StatusOr<PlainBatches> plain =
-        MakePlainOfSaved({view_.leader_epoch, from}, saved_.batches, saved_.next);
+    absl::StatusOr<PlainBatches> plain = MakePlainOfSaved(
+        {view_.leader_epoch, from}, saved_.batches, saved_.next, topic_->config.batch_limit);
     std::string().swap(saved_.batches);
     if (!plain.ok()) return reply_(plain.status());
     context_.replicas->Produce(*topic_, saved_.partition,

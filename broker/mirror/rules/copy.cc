@@ -13,7 +13,7 @@ namespace {
 using metadata::FeedState;
 using metadata::FeedStop;
 
-constexpr size_t kCopyBytesMax = metadata::kMaxMessageBytesLimit;
+constexpr size_t kCopyBytesMax = 8 << 20;              // no further batch is added
 constexpr int64_t kHoleOffsetsMax = int64_t{1} << 47;  // 4 MB of gap batches
 
 LeaderEpoch EpochBefore(const FeedState& state, Offset end) {
@@ -91,7 +91,8 @@ class CopyBuilder {
     const Offset next = header->next_offset();
     const std::string_view batch = rest->substr(0, header->size_bytes());
     if (batch.size() < header->size_bytes()) return false;
-    if (const bool is_intact = BatchCrcMatches(batch); !is_intact || batch.size() > kCopyBytesMax) {
+    if (const bool is_intact = BatchCrcMatches(batch);
+        !is_intact || std::ssize(batch) > fetched_.batch_limit) {
       const bool is_only_loss = copy_.end == wanted() || copy_.state.copied.keeps_open;
       Stop(FeedStop::kUnreadable, wanted(), next <= fetched_.high_watermark ? next : Offset(-1));
       if (copy_.batches.empty()) copy_.state.copied.keeps_open = is_intact && is_only_loss;
@@ -345,8 +346,8 @@ std::string ExplainStop(const FeedState& state, std::string_view mirror, std::st
       return Cat("The source has deleted the ", offsets, " before they were copied.", skip);
     case FeedStop::kUnreadable:
       return Cat("The source's batch at the ", offsets,
-                 " is damaged or has over 8 MiB. If it's damaged, let another replica lead the "
-                 "partition at the source, and run ",
+                 " is damaged or above this cluster's limits.batch_bytes. Raise that, or let "
+                 "another replica lead the partition at the source. Then run ",
                  resume, "' to try again.",
                  state.can_skip() ? skip
                                   : " It can't be skipped, since its end isn't known. A promotion "

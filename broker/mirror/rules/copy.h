@@ -50,7 +50,8 @@ struct Fetched {
   LeaderEpoch source_epoch{0};  // that the fetch has named
   bool trusts_holes = true;     // no tombstone or marker after our end can be gone yet
   TimestampMs now{0};
-  bool compacts = true;  // either side
+  bool compacts = true;                       // either side
+  int64_t batch_limit = kUsualBatchBytesMax;  // of this cluster
 };
 
 // Either a new state or batches. So an epoch or a doubt is stored before its batches, which are

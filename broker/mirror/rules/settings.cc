@@ -60,17 +60,17 @@ std::optional<std::string> ValueHere(const std::string& name, const std::string&
   return std::nullopt;
 }
 
-std::vector<std::string> OtherEffects(const metadata::ConfigValues& theirs) {
+std::vector<std::string> OtherEffects(const metadata::ConfigValues& theirs, int64_t batch_limit) {
   const auto number = [&](const char* name) {
     return ParseNumber<int64_t>(SourceValue(theirs, name).value_or(""));
   };
   std::vector<std::string> effects;
-  if (number("max.message.bytes").value_or(0) > metadata::kMaxMessageBytesLimit)
+  if (number("max.message.bytes").value_or(0) > batch_limit)
     effects.push_back(
-        Cat("The source's max.message.bytes is above this cluster's limit of ",
-            metadata::kMaxMessageBytesLimit >> 20,
-            " MiB. A larger batch stops the copy, and can't be written here after the "
-            "promotion."));
+        Cat("The source's max.message.bytes is above this cluster's limits.batch_bytes, which is ",
+            batch_limit,
+            ". A larger batch stops the copy, and can't be written here after the "
+            "promotion. An operator can raise that setting to 100 MiB."));
   if (const int64_t bytes = number("segment.bytes").value_or(0);
       bytes > 0 && bytes < metadata::kSegmentBytesMin)
     effects.push_back(Cat("The source's segment.bytes is below this cluster's minimum of ",

@@ -43,7 +43,7 @@ inline bool IsEssentialSetting(std::string_view name) {
 std::optional<std::string> ValueHere(const std::string& name, const std::string& theirs);
 
 // Sentences about the settings that count as copied, but have another effect here.
-std::vector<std::string> OtherEffects(const metadata::ConfigValues& theirs);
+std::vector<std::string> OtherEffects(const metadata::ConfigValues& theirs, int64_t batch_limit);
 
 // Updates `state`, and returns the settings to change. It leaves one that a person has set here,
 // and one whose new value would delete more (N5). Fails if it can't tell what the source retains.

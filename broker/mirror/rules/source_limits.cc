@@ -2,6 +2,7 @@
 
 #include "base/text.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::broker::mirror {
@@ -22,6 +23,7 @@ std::vector<std::string> SourceLimits::Settings() {
           "message.timestamp.type",
           "segment.bytes",
           kOldTimestampLimit,
+          metadata::kBatchLimitName,
           metadata::kWritesName};
 }
 
@@ -38,10 +40,14 @@ SourceLimits SourceLimits::Of(const metadata::ConfigValues& settings) {
   const auto time_limit = [&](const char* name) {
     return limit(name) < INT64_MAX || is_catamaran ? limit(name) : limit(kOldTimestampLimit);
   };
+  // Version 0.4.0 shows no limit for all topics.
+  const int64_t of_cluster = settings.contains(metadata::kBatchLimitName)
+                                 ? limit(metadata::kBatchLimitName)
+                             : is_catamaran ? kUsualBatchBytesMax
+                                            : metadata::kBatchLimitMax;
   SourceLimits limits;
   limits.batch_bytes = static_cast<size_t>(
-      std::min({limit("max.message.bytes"), limit("segment.bytes"),
-                is_catamaran ? metadata::kMaxMessageBytesLimit : int64_t{kBatchBytesLimit}}));
+      std::min({limit("max.message.bytes"), limit("segment.bytes"), of_cluster}));
   const std::string compression = text("compression.type");
   limits.codec = compression == "uncompressed" ? Codec::kNone : CodecFromName(compression);
   if (text("message.timestamp.type") != "LogAppendTime") {
@@ -63,7 +69,8 @@ std::vector<std::string> SourceLimits::Refusals(const RecordDemands& demands,
     refusals.push_back(Cat("A record is too large for the source, which takes ", batch_bytes,
                            " bytes. Raise the topic's max.message.bytes there to ",
                            demands.batch_bytes,
-                           " or more, and keep its segment.bytes above that."));
+                           " or more, and keep its segment.bytes above that. In Catamaran, "
+                           "limits.batch_bytes must allow it, too."));
   const auto too_far = [&](const char* how, int64_t distance_ms, const char* setting) {
     refusals.push_back(Cat("A record's timestamp is too ", how,
                            " for the source. Raise the topic's ", setting, " there well above ",

@@ -2,6 +2,7 @@
 
 #include "broker/mirror/schemas/pass.h"
 #include "broker/mirror/sources.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -52,8 +53,9 @@ void CheckWithRegistry(const ServiceContext* context, const std::string& name,
     });
     check->Begin(context, name, subjects);
   };
-  context->sources->Check(name, selection, context->metadata->image()->cluster_id(),
-                          std::move(then));
+  const metadata::ImageRef image = context->metadata->image();
+  context->sources->Check(name, selection, image->cluster_id(),
+                          metadata::BatchLimitOf(image->configs()), std::move(then));
 }
 
 }  // namespace catamaran::broker::mirror

@@ -1,11 +1,12 @@
 #include "broker/mirror/source/client.h"
 
+#include "base/batch/batch.h"
 #include "base/text.h"
 
 namespace catamaran::broker::mirror {
 namespace {
 
-constexpr size_t kLineAnswerBytesMax = 64 << 20;
+constexpr size_t kLineAnswerBytesMax = kBatchBytesLimit;  // also of a request
 constexpr size_t kListAttempts = 3;
 
 }  // namespace

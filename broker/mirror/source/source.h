@@ -33,6 +33,7 @@ struct SourceContext {
   Source source;
   Clock* clock = nullptr;
   Executor* executor = nullptr;
+  int64_t batch_limit = 0;  // of this cluster; only a check has it
 };
 
 }  // namespace catamaran::broker::mirror

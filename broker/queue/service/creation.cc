@@ -9,6 +9,7 @@
 #include "broker/security/budgets.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
@@ -87,9 +88,7 @@ absl::Status CheckDeadLetterTopic(const ServiceContext& context, const Caller& c
           metadata::kDeadLetterTopicName, "."));
 }
 
-metadata::CreateTopicCommand NewDeadLetterTopic(const std::string& name, int64_t source_bytes_max) {
-  const int64_t bytes_max =
-      std::min(source_bytes_max + kDeadLetterRoomBytes, metadata::kMaxMessageBytesLimit);
+metadata::CreateTopicCommand NewDeadLetterTopic(const std::string& name, int64_t bytes_max) {
   // The cluster's defaults must not drop or refuse dead letters.
   return {.name = name,
           .partition_count = 1,
@@ -115,7 +114,9 @@ absl::StatusOr<QueuePlan> PlanQueue(const ServiceContext& context, const Caller&
   }
   const absl::Status usable = CheckDeadLetterTopic(context, caller, target);
   if (ReasonOf(usable) == Reason::kUnknownTopic) {
-    plan.dead_letter_topic = NewDeadLetterTopic(target, bytes_max);
+    const int64_t limit = metadata::BatchLimitOf(context.metadata->image()->configs());
+    plan.dead_letter_topic =
+        NewDeadLetterTopic(target, std::min(bytes_max + kDeadLetterRoomBytes, limit));
   } else if (!usable.ok()) {
     return usable;
   }

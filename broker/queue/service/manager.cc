@@ -68,7 +68,7 @@ QueueManager::QueueManager(const ServiceContext* context, const std::vector<Exec
                   .counters = context->counters,
                   .seams = this,
                   .random = random.Fork(),
-                  .decompressed_bytes_max = context->limits.decompressed_bytes_max,
+                  .decompressed_bytes_max = context->limits.stored_decompressed_bytes_max(),
                   .window_bytes_max = kQueueWindowBytesMax / std::ssize(shards)})});
   }
 }
@@ -322,8 +322,7 @@ void QueueManager::WriteDeadLetters(DeadLetters letters,
   const absl::StatusOr<CatalogTopicRef> topic = FindDeadLetterTopic(*context_, letters.to);
   if (!topic.ok()) return reply(topic.status());
   const metadata::TopicConfig& config = (*topic)->config;
-  size_t bytes_max = std::min(static_cast<size_t>(config.max_message_bytes),
-                              context_->limits.request_bytes_max * 15 / 16);
+  auto bytes_max = static_cast<size_t>(config.max_message_bytes);
   if (config.codec.value_or(Codec::kNone) != Codec::kNone) bytes_max -= bytes_max / 16;  // can grow
   absl::StatusOr<std::vector<std::string>> batches =
       EncodeDeadLetters(letters, bytes_max, context_->clock->WallNow());

@@ -26,11 +26,13 @@ struct Copying {
     Offset end{0};
     int64_t bytes = 0;
     MonotonicTime at;
+    ReadBudget::Place place;  // of a large batch
   };
   std::vector<Sent> sent;  // what isn't acknowledged
   // The shortest time that an acknowledgement took: a network round trip and a write.
   Duration round_trip = Duration::max();
   std::shared_ptr<ReadBudget> budget;
+  ReadBudget::Place place;  // in the budget's line, while the next batch is a large one
   int64_t catch_up_window = kCatchUpWindowBytes;         // for `in_flight`, while it isn't in sync
   MoveWindow move_window;                                // in its place, if that is more
   int64_t behind = std::numeric_limits<int64_t>::max();  // unsent records at the last send

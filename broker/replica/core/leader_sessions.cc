@@ -282,16 +282,19 @@ bool Leader::CopyOnce(Copying* copying) {
   const int64_t piece = std::max(copying->catch_up_window, copying->move_window.message_bytes());
   const int64_t message = hurries ? kCopyMessageBytes : std::min(piece, kCopyMessageBytes);
   const bool moves = IsThrottled(copying->to);
+  // Who is in the line has passed these two checks, and mustn't keep the others waiting.
+  const bool is_in_line = copying->place != nullptr;
   if (const MonotonicTime free_at = moves ? replica_.config.throttle->FreeAt() : MonotonicTime();
-      free_at > replica_.now.mono) {
+      free_at > replica_.now.mono && !is_in_line) {
     replica_.WakeBy(free_at);
     return false;
   }
-  if (copying->in_flight > 0 && copying->in_flight + message > window) {
+  if (copying->in_flight > 0 && copying->in_flight + message > window && !is_in_line) {
     if (moves) copying->move_window.OnFull();
     return false;
   }
-  const int64_t reserved = copying->budget->Take(message);
+  const bool is_due = !is_in_line || copying->budget->IsFirst(copying->place);
+  const int64_t reserved = is_due ? copying->budget->Take(message) : 0;
   if (reserved == 0) {
     replica_.WakeBy(replica_.now.mono + kCopyAgainAfter);
     return false;
@@ -307,6 +310,7 @@ bool Leader::CopyOnce(Copying* copying) {
     SendCopies(copying, *job->Run(), reserved);
     return true;
   }
+  if (!is_in_line) job->StopAtLargeBatch();
   copying->reading = true;
   ++replica_.reads_in_flight;
   replica_.Out().copy_reads.push_back({*std::move(job), copying->to, copying->session, reserved,
@@ -320,7 +324,10 @@ bool Leader::OnCopyRead(const ReplicaOutput::CopyRead& read,
   Copying* copying = FindCopying(read.to, read.session);
   if (copying == nullptr || copying->budget != read.budget) return false;
   copying->reading = false;
-  if (result.ok()) {
+  if (result.ok() && result->large_bytes > 0) {
+    copying->budget->GiveBack(read.reserved);
+    copying->place = copying->budget->JoinLine();
+  } else if (result.ok()) {
     SendCopies(copying, *std::move(result), read.reserved);
   } else {
     if (ReasonOf(result.status()) == Reason::kCorruptLog) in_sync_.SetStuck(read.to, read.from);
@@ -332,14 +339,16 @@ bool Leader::OnCopyRead(const ReplicaOutput::CopyRead& read,
 
 void Leader::SendCopies(Copying* copying, storage::ReadResult result, int64_t reserved) {
   const auto bytes = static_cast<int64_t>(result.bytes);
-  copying->budget->GiveBack(reserved - bytes);
+  const int64_t counted = copying->place != nullptr ? std::min(bytes, reserved) : bytes;
+  copying->budget->GiveBack(reserved - counted);
   if (IsThrottled(copying->to)) {
     replica_.config.throttle->Charge(bytes, replica_.now.mono);
     copying->move_window.OnSent(result.next_offset, replica_.now.mono);
   }
-  copying->in_flight += bytes;
+  copying->in_flight += counted;
   copying->next = result.next_offset;
-  copying->sent.push_back({result.next_offset, bytes, replica_.now.mono});
+  copying->sent.push_back(
+      {result.next_offset, counted, replica_.now.mono, std::move(copying->place)});
   const int64_t behind = log_.end() - copying->next;
   if (behind > copying->behind) {
     copying->catch_up_window = std::min(2 * copying->catch_up_window, kCopyWindowBytes);

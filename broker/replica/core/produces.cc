@@ -22,6 +22,11 @@ LeaderEpoch EpochAt(const std::vector<storage::EpochStart>& epochs, Offset offse
   return epoch;
 }
 
+// Toward kQueuedProduceBytesMax.
+size_t QueuedBytesOf(const ProduceCommand& command) {
+  return std::min<size_t>(command.batch.size(), kUsualBatchBytesMax);
+}
+
 // Whether the command is refused because it would bring something to `count`. Parses the batch only
 // past the limit.
 bool Exceeds(const ProduceCommand& command, size_t count, size_t limit, size_t extra_for_markers) {
@@ -52,7 +57,7 @@ absl::Status ProduceQueue::CheckRoom(const ReplicaState& replica,
   if (Exceeds(command, commands.size() + 1, kQueuedProducesMax, kExtraMarkersMax)) {
     return replica.Overloaded("queued batches", kQueuedProducesMax);
   }
-  if (Exceeds(command, bytes + command.batch.size(), kQueuedProduceBytesMax,
+  if (Exceeds(command, bytes + QueuedBytesOf(command), kQueuedProduceBytesMax,
               kExtraMarkerBytesMax)) {
     return replica.Overloaded("queued bytes", kQueuedProduceBytesMax);
   }
@@ -61,7 +66,7 @@ absl::Status ProduceQueue::CheckRoom(const ReplicaState& replica,
 
 void ProduceQueue::Push(ReplicaState& replica, ProduceCommand&& command) {
   replica.WakeBy(command.deadline);
-  bytes += command.batch.size();
+  bytes += QueuedBytesOf(command);
   commands.push_back(std::move(command));
 }
 
@@ -72,7 +77,7 @@ void ProduceQueue::Expire(ReplicaState& replica) {
       replica.WakeBy(command.deadline);
       return false;
     }
-    bytes -= command.batch.size();
+    bytes -= QueuedBytesOf(command);
     replica.Refuse(command,
                    MakeError(Reason::kDeadlineExceeded,
                              "The deadline passed while the batch was waiting to be written. "
@@ -89,7 +94,7 @@ void ProduceQueue::RefuseAll(ReplicaState& replica, const absl::Status& status) 
 
 void ProduceQueue::CheckInvariants(const ReplicaState& replica) const {
   size_t sum = 0;
-  for (const ProduceCommand& command : commands) sum += command.batch.size();
+  for (const ProduceCommand& command : commands) sum += QueuedBytesOf(command);
   CATAMARAN_CHECK(sum == bytes && bytes <= kQueuedProduceBytesMax + kExtraMarkerBytesMax,
                   replica.name());
 }
@@ -217,6 +222,7 @@ void Produces::Stage() {
   size_t bytes = 0;
   while (count < queue.size() &&
          (count == 0 || bytes + queue[count].batch.size() <= storage::kStageBytesMax)) {
+    queue_.bytes -= QueuedBytesOf(queue[count]);
     bytes += queue[count++].batch.size();
   }
   std::vector<storage::StageRequest> requests;
@@ -254,7 +260,6 @@ void Produces::Stage() {
                        *staged.decisions[i], replica_.epoch(), std::move(command.reply)});
   }
   queue.erase(queue.begin(), queue.begin() + static_cast<ptrdiff_t>(count));
-  queue_.bytes -= bytes;
   if (staged.job.has_value()) {
     writing_ = std::move(waiters);
     replica_.StartWrite(WriteKind::kProduces, *std::move(staged.job));

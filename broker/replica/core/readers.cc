@@ -78,6 +78,19 @@ int64_t ReadBudget::Take(int64_t wanted) {
   return 0;
 }
 
+ReadBudget::Place ReadBudget::JoinLine() {
+  const Place place = std::make_shared<char>();
+  MutexLock lock(&mu_);
+  line_.push_back(place);
+  return place;
+}
+
+bool ReadBudget::IsFirst(const Place& place) {
+  MutexLock lock(&mu_);
+  std::erase_if(line_, [](const auto& each) { return each.expired(); });
+  return line_.front().lock() == place;
+}
+
 // ---- bounds ----
 
 PartitionView Readers::view() const {

@@ -10,7 +10,8 @@
 
 namespace catamaran::broker {
 
-// Bounds per partition; past them the answer is OVERLOADED.
+// Bounds per partition; past them the answer is OVERLOADED. A large batch counts as the largest
+// usual one, since its front has admitted it to a budget of large requests.
 inline constexpr size_t kQueuedProduceBytesMax = 64u << 20;
 inline constexpr size_t kQueuedProducesMax = 10'000;
 inline constexpr size_t kWaitingAcksMax = 100'000;
@@ -25,7 +26,6 @@ inline constexpr size_t kExtraMarkerBytesMax = kExtraMarkersMax * 128;
 inline constexpr size_t kGatheredBytesMax = 48 << 10;
 // A sync that runs and one that joins the service's next round.
 inline constexpr int kSyncsInFlightMax = 2;
-static_assert(kQueuedProduceBytesMax >= kBatchBytesLimit, "the largest batch must fit the queue");
 
 // To one follower: sent and not acknowledged. A larger batch goes alone.
 inline constexpr int64_t kCopyWindowBytes = 8 << 20;

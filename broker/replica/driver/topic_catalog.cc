@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "broker/replica/core/not_leading.h"
 #include "metadata/image/backup_restore.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/commands.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/partition_rules.h"
@@ -128,10 +129,11 @@ CatalogTopicRef TopicCatalog::Shared(const metadata::ImageRef& image,
       return it->second;
     }
   }
-  auto made = std::make_shared<const CatalogTopic>(
-      CatalogTopic{topic, configs,
-                   metadata::EffectiveTopicConfig(
-                       topic->configs, metadata::WithClusterDefaults(*configs, defaults_))});
+  auto made = std::make_shared<const CatalogTopic>(CatalogTopic{
+      topic, configs,
+      metadata::EffectiveTopicConfig(topic->configs,
+                                     metadata::WithClusterDefaults(*configs, defaults_),
+                                     metadata::BatchLimitOf(*configs))});
   MutexLock lock(&mu_);
   cache_[topic->id] = made;
   if (cache_.size() > kCacheSweepMin &&

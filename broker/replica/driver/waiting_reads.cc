@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/error.h"
 #include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
 
@@ -13,6 +14,8 @@ namespace {
 constexpr MonotonicTime kHurried{};
 // Minimum size that a running read counts for, since it always returns a whole batch.
 constexpr int64_t kReadCreditMin = 1 << 20;
+// Below the time limit of clients' requests.
+constexpr Duration kLargeReadWaitMax = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -21,6 +24,7 @@ void WaitingReads::Add(const ShardReplicaRef& replica, ReplicaCore::Output::Read
   const auto bytes_max = static_cast<int64_t>(read.command.bytes_max);
   // Groups and transactions wait while their coordinator reads its log.
   const bool is_old = !replica->is_internal && pace_->IsOld(read.job.bytes_behind());
+  read.job.StopAtLargeBatch();
   Waiting next{replica, std::move(read), now, 0, is_old};
   // A queue's deliveries wait for its looks at single batches.
   if (is_old && bytes_max > 1) {
@@ -44,6 +48,7 @@ void WaitingReads::Add(const ShardReplicaRef& replica, ReplicaCore::Output::Read
 // reads are waiting.
 void WaitingReads::StartDue() {
   const Clock& clock = *shard_.seams().clock;
+  if (!large_.empty()) StartLarge();
   while (!waiting_.empty()) {
     Waiting& next = waiting_.front();
     if (next.from > clock.Now()) return shard_.ArmTimer(next.from);
@@ -56,6 +61,40 @@ void WaitingReads::StartDue() {
     if (begun.is_old && turn <= begun.from) turn = kNever;
     Submit(std::move(begun), window_.Take(bytes));
   }
+}
+
+// A request that has one large batch must not wait for the space of another, or it might wait for
+// itself. Cancel() spares these reads, since a reader whose other partitions always have records
+// would never get the batch.
+void WaitingReads::WaitAsLarge(Waiting waiting, int64_t bytes) {
+  const std::shared_ptr<ReadBudget>& budget = waiting.read.command.budget;
+  const bool is_open = waiting.replica->core.phase() == ReplicaPhase::kServing;
+  if (!is_open || (budget != nullptr && !budget->TakeOnlyLarge()))
+    return AnswerWithNothing(std::move(waiting));
+  waiting.from = shard_.seams().clock->Now();
+  waiting.large_bytes = bytes;
+  large_.push_back(std::move(waiting));
+}
+
+void WaitingReads::StartLarge() {
+  const Times now = shard_.Now();
+  while (!large_.empty()) {
+    const int64_t bytes = large_.front().large_bytes;
+    const bool fits = large_window_.Fits(bytes);
+    if (!fits && now.mono < large_.front().from + kLargeReadWaitMax)
+      return shard_.ArmTimer(now.mono + kDeadlineResolution);
+    Waiting next = std::move(large_.front());
+    large_.pop_front();
+    // Without credit, the read only fails. That also takes a job, since this can run within
+    // Drain().
+    Submit(std::move(next), fits ? large_window_.Take(bytes) : nullptr);
+  }
+}
+
+void WaitingReads::AnswerWithNothing(Waiting waiting) {
+  storage::ReadResult nothing;
+  nothing.next_offset = waiting.read.command.offset;
+  waiting.replica->core.OnReadDone(std::move(waiting.read), std::move(nothing), shard_.Now());
 }
 
 void WaitingReads::OnWritten(const ShardReplicaRef& replica, int64_t bytes, MonotonicTime asked) {
@@ -80,6 +119,8 @@ void WaitingReads::Judge(WriteStrain& strain, MonotonicTime asked) {
 void WaitingReads::Hurry(const ShardReplicaRef& replica) {
   if (replica->old_turn != kNever) replica->old_turn = kHurried;
   HurryUpTo(replica, INT64_MAX);
+  // Those that wait for memory can't hurry, so they end, and their readers ask again.
+  for (Waiting& each : TakeOf(replica, &large_)) AnswerWithNothing(std::move(each));
 }
 
 // They get behind those that wait only for the window, which keep their places.
@@ -106,24 +147,29 @@ void WaitingReads::Cancel(const ShardReplicaRef& replica, uint64_t token) {
       ++it;
       continue;
     }
-    ReplicaCore::Output::Read read = std::move(it->read);
+    Waiting cancelled = std::move(*it);
     it = waiting_.erase(it);
-    storage::ReadResult nothing;
-    nothing.next_offset = read.command.offset;
-    replica->core.OnReadDone(std::move(read), std::move(nothing), shard_.Now());
+    AnswerWithNothing(std::move(cancelled));
   }
 }
 
 // Closing waits for reads that have started. It must not wait for others, which need space in the
 // read window.
 void WaitingReads::Refuse(const ShardReplicaRef& replica, const absl::Status& reason) {
-  const auto refused =
-      std::stable_partition(waiting_.begin(), waiting_.end(),
-                            [&replica](const Waiting& each) { return each.replica != replica; });
-  for (auto it = refused; it != waiting_.end(); ++it) {
-    replica->core.OnReadDone(std::move(it->read), reason, shard_.Now());
+  for (std::deque<Waiting>* queue : {&waiting_, &large_}) {
+    for (Waiting& each : TakeOf(replica, queue))
+      replica->core.OnReadDone(std::move(each.read), reason, shard_.Now());
   }
-  waiting_.erase(refused, waiting_.end());
+}
+
+std::vector<WaitingReads::Waiting> WaitingReads::TakeOf(const ShardReplicaRef& replica,
+                                                        std::deque<Waiting>* queue) {
+  const auto first =
+      std::stable_partition(queue->begin(), queue->end(),
+                            [&replica](const Waiting& each) { return each.replica != replica; });
+  std::vector<Waiting> taken(std::make_move_iterator(first), std::make_move_iterator(queue->end()));
+  queue->erase(first, queue->end());
+  return taken;
 }
 
 void WaitingReads::Submit(Waiting waiting, ReadWindow::Credit credit) {
@@ -137,15 +183,21 @@ void WaitingReads::Submit(Waiting waiting, ReadWindow::Credit credit) {
   seams.counters->Add(Counter::kFetchFromDisk);
   if (running->is_old) pace_->OnReadBegun();
   seams.pool->Submit(
-      running->is_old ? IoLane::kOldRead : IoLane::kRead,
+      running->is_old || running->large_bytes > 0 ? IoLane::kOldRead : IoLane::kRead,
       [running, clock = seams.clock]() {
+        if (running->credit == nullptr) {
+          running->result = MakeError(Reason::kOverloaded,
+                                      "The broker has no memory for another large batch at the "
+                                      "moment. Retry after a short pause.");
+          return;
+        }
         const MonotonicTime start = clock->Now();
         running->result = running->read.job.Run();
         running->took = clock->Now() - start;
       },
       shard_.executor(),
       [this, alive = shard_.shared_from_this(), running]() {
-        const ShardReplicaRef replica = std::move(running->replica);
+        const ShardReplicaRef replica = running->replica;
         absl::StatusOr<storage::ReadResult>& result = running->result;
         const ReadCommand& command = running->read.command;
         const int64_t bytes = result.ok() ? static_cast<int64_t>(result->bytes) : 0;
@@ -156,12 +208,17 @@ void WaitingReads::Submit(Waiting waiting, ReadWindow::Credit credit) {
           replica->lagging.OnRead(command.offset, running->due, result->next_offset, bytes);
         running->credit = nullptr;
         if (result.ok()) {
-          window_.Hold(&*result);
+          (running->large_bytes > 0 ? large_window_ : window_).Hold(&*result);
         } else {
           shard_.Warn(Cat("a read of ", replica->core.identity().directory,
                           " failed: ", result.status().message()));
         }
-        replica->core.OnReadDone(std::move(running->read), std::move(result), now);
+        if (result.ok() && result->large_bytes > 0) {
+          WaitAsLarge(std::move(static_cast<Waiting&>(*running)), result->large_bytes);
+        } else {
+          replica->core.OnReadDone(std::move(running->read), std::move(result), now);
+        }
+        running->replica = nullptr;  // on the shard, while a thread of the pool can outlast this
         shard_.Drain(replica);
         StartDue();
       });

@@ -10,6 +10,7 @@
 #include "broker/service/admin/health.h"
 #include "broker/service/admin/quorum.h"
 #include "metadata/image/agreed_settings.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/dynamic_config.h"
 
@@ -253,7 +254,8 @@ Results JudgeSettings(const DoctorInputs& inputs) {
     bool is_async = false;
     bool flushes = false;
     for (const metadata::DescribedConfig& setting : metadata::DescribeTopic(
-             *topic, of_brokers, of_cluster, static_cast<bool>(inputs.image.bucket()))) {
+             *topic, of_brokers, of_cluster, static_cast<bool>(inputs.image.bucket()),
+             metadata::BatchLimitOf(inputs.image.configs()))) {
       is_async |= setting.name == "durability" && setting.value == "async";
       flushes |=
           setting.name == "flush.messages" && setting.origin != metadata::ConfigOrigin::kDefault;

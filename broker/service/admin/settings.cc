@@ -8,6 +8,7 @@
 #include "broker/service/rights.h"
 #include "broker/service/schemas/subject_rights.h"
 #include "metadata/image/agreed_settings.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/topic_places.h"
@@ -107,7 +108,8 @@ std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& con
       topic,
       metadata::InPlaceOfOwn(image->configs().agreed, context.topic_defaults,
                              metadata::kTopicDefaultPrefix),
-      metadata::ClusterTopicDefaults(image->configs()), static_cast<bool>(image->bucket()));
+      metadata::ClusterTopicDefaults(image->configs()), static_cast<bool>(image->bucket()),
+      metadata::BatchLimitOf(image->configs()));
 }
 
 }  // namespace catamaran::broker

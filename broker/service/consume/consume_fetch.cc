@@ -138,11 +138,11 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
     if (call_.cancellation != nullptr && call_.cancellation->cancelled()) {
       return MakeError(Reason::kCancelled, "The stream no longer reads this partition.");
     }
-    return records->Decode(read,
-                           {.from = fetch_.offset,
-                            .records_max = std::numeric_limits<int32_t>::max(),
-                            .bytes_max = 2 * fetch_.bytes_max,
-                            .decompressed_bytes_max = context_->limits.decompressed_bytes_max});
+    return records->Decode(
+        read, {.from = fetch_.offset,
+               .records_max = std::numeric_limits<int32_t>::max(),
+               .bytes_max = 2 * fetch_.bytes_max,
+               .decompressed_bytes_max = context_->limits.stored_decompressed_bytes_max()});
   }
 
   void OnCancel(Task cancel) const {

@@ -108,7 +108,7 @@ absl::StatusOr<std::string> Encode(const NewRecords& records, const PartitionRec
     }
     builder.Add(record.timestamp.value_or(now), record.key, record.value, record.headers);
   }
-  is_plain = is_plain && builder.uncompressed_bytes() <= context.limits.decompressed_bytes_max;
+  is_plain = is_plain && builder.uncompressed_bytes() <= DecompressedBytesMax(config, context);
   CATAMARAN_ASSIGN_OR_RETURN(std::string batch, builder.Build());
   // Only a batch that might be invalid is decoded again, for the verdict and its words.
   if (!is_plain || std::ssize(batch) > config.max_message_bytes) {

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "broker/service/invalid_field.h"
 #include "broker/service/streams/stream.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -39,7 +40,9 @@ ProduceCore::ProduceCore(ProduceTerms terms, std::optional<produce::Layout> layo
     lanes_[partition].next = next;
   }
   Answer(kOpenId, now).news =
-      produce::Opened{limits_.stream_window_bytes, static_cast<int64_t>(limits_.request_bytes_max),
+      produce::Opened{limits_.stream_window_bytes,
+                      metadata::RequestLimitFor(terms_.topic->config.batch_limit,
+                                                static_cast<int64_t>(limits_.request_bytes_max)),
                       terms_.notices ? kAliveInterval : Duration(0), terms_.cluster, self};
 }
 

@@ -11,7 +11,7 @@ namespace {
 
 constexpr size_t kChunksPerObjectMax = 1'024;
 constexpr int kVerifiedAtATime = 16;  // leaves
-constexpr size_t kChunksAtATime = 8;
+constexpr size_t kChunksAtATime = 8;  // or one with a large batch
 
 // One upload. It reads the head, fills an object with chunks from the log, adds the leaf and the
 // new head, and stores that. Its requests own it.
@@ -136,7 +136,9 @@ class Verifier : public Steps<Verifier> {
       verified_ = cursor_->row().end;
       return Next();
     }
-    const size_t count = std::min(chunks_.size(), kChunksAtATime);
+    const auto next = std::span(chunks_).last(std::min(chunks_.size(), kChunksAtATime));
+    const auto is_large = [](const Row& chunk) { return chunk.bytes > kUsualBatchBytesMax; };
+    const size_t count = std::any_of(next.begin(), next.end(), is_large) ? 1 : next.size();
     const auto join = Join<absl::Status>::Of(count, {}, Step(&Verifier::LoadChunks));
     for (size_t i = 0; i < count; ++i, chunks_.pop_back()) {
       cursor_->Load(chunks_.back(), [this, join](const absl::StatusOr<PieceRef>& chunk) {

@@ -20,7 +20,7 @@
 namespace catamaran::cli {
 
 // Maximum size of a record's text, so that a missing delimiter doesn't fill the memory.
-inline constexpr size_t kRecordTextBytesMax = 64u << 20;
+inline constexpr size_t kRecordTextBytesMax = 160u << 20;
 
 // If records end with a line, the reader skips what editors add to text files: a byte order mark,
 // the CR of CR LF, and blank lines that can't be records. notes() counts them. keep_delimiter keeps

@@ -288,7 +288,7 @@ void SimSource::Begin(const Names& topic_names, const Names& group_names) {
   const Selection selection = {NameChoice::Of(SourceResource::kTopic, topic_names).value(),
                                NameChoice::Of(SourceResource::kGroup, group_names).value(),
                                wants_acls};
-  sources->Check("old", selection, ClusterId(),
+  sources->Check("old", selection, ClusterId(), kUsualBatchBytesMax,
                  [this](Verdict verdict) { verdicts.push_back(std::move(verdict)); });
 }
 

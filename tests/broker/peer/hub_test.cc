@@ -6,8 +6,10 @@
 #include <deque>
 #include <set>
 
+#include "broker/peer/pieces.h"
 #include "broker/peer/route.h"
 #include "broker/peer/shard_links.h"
+#include "metadata/image/batch_limit.h"
 #include "tests/broker/image_fixture.h"
 #include "tests/sim/sim_network.h"
 
@@ -45,6 +47,7 @@ struct Replicas : PeerSink {
     EXPECT_TRUE(executor->IsCurrent());
     for (const PeerMessage& message : messages) {
       ++arrived[message.partition.topic];
+      order.emplace_back(message.partition.partition.value(), HasLargeBatch(message));
       const int32_t partition = message.partition.partition.value();
       EXPECT_TRUE(slot.Owns(KeyOf(partition)));
       sessions.insert(partition);
@@ -59,6 +62,7 @@ struct Replicas : PeerSink {
   ReplicationHub* hub = nullptr;
   std::set<int32_t> sessions;
   std::map<TopicId, int> arrived;
+  std::vector<std::pair<int32_t, bool>> order;  // each message's partition, and whether it's large
   int losses = 0;
 };
 
@@ -255,6 +259,30 @@ TEST_P(HubExpressTest, AttemptsThatOverlapLeaveAWholeLink) {
     ASSERT_TRUE(Passes("t") && Passes(kInternal)) << round;
   }
   EXPECT_GT(follower_.losses, 100);
+}
+
+class HubPiecesTest : public HubExpressTest {};
+INSTANTIATE_TEST_SUITE_P(Levels, HubPiecesTest,
+                         testing::Values(metadata::kFeatureLevelOfLargeBatches - 1,
+                                         metadata::kFeatureLevelOfLargeBatches));
+
+TEST_P(HubPiecesTest, OnlyOtherPartitionsPassALargeBatchFromItsLevelOn) {
+  const Buffer batch = Buffer::FromString(std::string(kUsualBatchBytesMax + 1, 'x'));
+  const TopicId topic = follower_.topic;
+  follower_.order.clear();
+  leader_.executor->Post([&] {
+    leader_.hub->Send(
+        0, 0,
+        {{kFollower, false, {{topic, PartitionIndex(0)}, CopiedBatches{.runs = {batch}}}},
+         {kFollower, false, {{topic, PartitionIndex(0)}, SessionEnd{}}},
+         {kFollower, false, {{topic, PartitionIndex(1)}, SessionEnd{}}}});
+  });
+  Settle();
+  using Order = decltype(follower_.order);
+  const Order as_sent = {{0, true}, {0, false}, {1, false}};
+  const Order passed = {{1, false}, {0, true}, {0, false}};
+  EXPECT_EQ(follower_.order, GetParam() < metadata::kFeatureLevelOfLargeBatches ? as_sent : passed);
+  EXPECT_EQ(leader_.losses + follower_.losses, 0);
 }
 
 }  // namespace

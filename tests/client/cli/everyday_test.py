@@ -74,7 +74,7 @@ class Everyday(unittest.TestCase):
         for topic, settings, size, advice in (
                 ("usual", "", 2_000_000, b"or raise max.message.bytes"),
                 ("short", "-c max.message.bytes=4MB -c segment.bytes=1MB", 2_000_000, b"segment.bytes, which is"),
-                ("huge", "-c max.message.bytes=10MB", 9_000_000, b"the limit for all topics is 8 MiB")):
+                ("huge", "-c max.message.bytes=10MB", 9_000_000, b"the cluster's limits.batch_bytes")):
             self.run_cli(f"topic create {topic} {settings}")
             refusal = self.run_cli(f"produce {topic} --compression none", stdin="x" * size, code=2).stderr
             self.assertIn(advice, refusal)

@@ -120,7 +120,7 @@ TEST(DelimitedReader, SplitsKeysAtTheFirstSeparator) {
 
 TEST(DelimitedReader, ARecordWithoutEndIsRefused) {
   RecordReader reader({});
-  std::string piece(8 << 20, 'x');
+  std::string piece(kRecordTextBytesMax / 8, 'x');
   InputRecord record;
   for (int i = 0; i < 8; ++i) {
     reader.Feed(piece);

@@ -151,7 +151,7 @@ TEST(TopicConfig, WhatOlderBrokersCantReadNeedsTheFeatureLevel) {
   EXPECT_FALSE(CheckSettingsLevel({{"schema.validation.key", "strict"}}, 12).ok());
   EXPECT_TRUE(CheckSettingsLevel({{"schema.validation.key", "strict"}}, 13).ok());
   const TopicConfig config = EffectiveTopicConfig(all);
-  EXPECT_EQ(config.max_message_bytes, kMaxMessageBytesLimit);
+  EXPECT_EQ(config.max_message_bytes, kUsualBatchBytesMax);
   EXPECT_EQ(config.retention_bytes, -1);
   EXPECT_FALSE(config.delete_old_segments || config.compact);
 }

@@ -174,7 +174,7 @@ TEST_F(ReturnTest, TheCheckSaysWhetherTheCopyFitsAndTheWayBackWorks) {
 TEST_F(ReturnTest, ALimitAboveOursIsNamedButBlocksNothing) {
   Set(source, {{"max.message.bytes", "20000000"}});
   Move();
-  EXPECT_THAT(notes_, HasSubstr("max.message.bytes is above this cluster's limit of 8 MiB"));
+  EXPECT_THAT(notes_, HasSubstr("max.message.bytes is above this cluster's limits.batch_bytes"));
 }
 
 TEST_F(ReturnTest, DescribeNamesAGroupThatStillReadsAtTheSource) {

@@ -13,6 +13,7 @@
 #include "broker/service/admin/doctor.h"
 #include "broker/service/admin/health.h"
 #include "broker/service/rights.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -106,9 +107,10 @@ void ClusterApi::GetClusterInfo(const CallContext& call, v1::GetClusterInfoReque
   response.set_grpc_version(versions::GrpcVersion());
   if (context_->authorizer->May(call.caller, Operation::kDescribe, kTheCluster))
     response.set_sizing(context_->sizing);
-  response.mutable_limits()->set_request_bytes_max(
-      static_cast<int64_t>(context_->limits.request_bytes_max));
-  response.mutable_limits()->set_batch_bytes_max(metadata::kMaxMessageBytesLimit);
+  const int64_t batch_limit = metadata::BatchLimitOf(context_->metadata->image()->configs());
+  response.mutable_limits()->set_request_bytes_max(metadata::RequestLimitFor(
+      batch_limit, static_cast<int64_t>(context_->limits.request_bytes_max)));
+  response.mutable_limits()->set_batch_bytes_max(batch_limit);
   response.set_feature_level(image->feature_level());
   reply(std::move(response));
 }

@@ -57,7 +57,7 @@ absl::StatusOr<RecordLimits> MakeLimits(const v1::FetchRequest& request, const A
   if (request.max_bytes() > 0) result.bytes_max = request.max_bytes();
   // The answer must fit into a message, whatever was asked for.
   result.bytes_max = std::min(result.bytes_max, bytes_max * 15 / 16);
-  result.decompressed_bytes_max = limits.decompressed_bytes_max;
+  result.decompressed_bytes_max = limits.stored_decompressed_bytes_max();
   return result;
 }
 

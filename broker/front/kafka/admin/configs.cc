@@ -9,6 +9,7 @@
 #include "broker/front/kafka/admin/settings.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/settings.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/descent.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
@@ -83,6 +84,13 @@ DescribeConfigsResponse::Result DescribeResource(const Call& call,
     if (!request.include_synonyms) setting.synonyms = decltype(setting.synonyms)();
     if (!request.include_documentation) setting.documentation.reset();
     result.configs.push_back(std::move(setting));
+  }
+  // Only by its name, so that a mirror knows which batches it can bring back.
+  if (owner->topic != nullptr &&
+      std::count(keys.begin(), keys.end(), metadata::kBatchLimitName) > 0) {
+    const int64_t limit = metadata::BatchLimitOf(call.context->metadata->image()->configs());
+    result.configs.push_back(
+        {.name = metadata::kBatchLimitName, .value = Cat(limit), .config_source = 0});
   }
   // Only by its name, so that a mirror sees the fence, and MirrorMaker doesn't copy it.
   if (owner->topic != nullptr && std::count(keys.begin(), keys.end(), metadata::kWritesName) > 0) {

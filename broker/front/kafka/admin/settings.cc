@@ -12,6 +12,8 @@
 #include "broker/front/kafka/translate.h"
 #include "metadata/controller/placement.h"
 #include "metadata/image/agreed_settings.h"
+#include "metadata/image/batch_limit.h"
+#include "metadata/image/config_notes.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
@@ -185,7 +187,8 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
           60'000));
   add("process.roles", ConfigType::kList, "broker,controller");
   add("socket.request.max.bytes", ConfigType::kInt,
-      Cat(std::max(config.kafka_request_bytes, config.request_bytes)));
+      Cat(metadata::RequestLimitFor(metadata::BatchLimitOf(image.configs()),
+                                    std::max(config.kafka_request_bytes, config.request_bytes))));
   add("transaction.max.timeout.ms", ConfigType::kInt,
       Cat(kTransactionTimeoutMax / std::chrono::milliseconds(1)));
   add("transaction.partition.verification.enable", ConfigType::kBool, "true");
@@ -218,7 +221,13 @@ std::vector<ListedSetting> ListTopicSettings(const Context& context,
       MaybeAddLevel(file, of_broker, kFromFile, &setting);
       AddLevel(KafkaNameOf(of_broker), DefaultIn(topic, definition), kFromDefault, &setting);
     }
-    if (setting.value.has_value()) all.push_back(std::move(setting));
+    if (!setting.value.has_value()) continue;
+    if (definition.name == "max.message.bytes") {
+      const std::string note = metadata::NoteOnValue(definition, *setting.value,
+                                                     metadata::BatchLimitOf(image->configs()));
+      if (!note.empty()) setting.documentation = Cat(*setting.documentation, " ", note);
+    }
+    all.push_back(std::move(setting));
   }
   return all;
 }

@@ -19,8 +19,9 @@ constexpr int16_t kProduceAbortableFrom = 11;
 constexpr int16_t kProduceAddsFrom = 12;  // a batch adds its partition to the transaction
 constexpr size_t kCheckedOnShardBytesMax = 64 << 10;
 
-std::string_view BatchOf(const ProduceRequest::PartitionData& data) {
-  return data.records.has_value() ? data.records->parts.front().view() : "";
+const Buffer& BatchOf(const ProduceRequest::PartitionData& data) {
+  static const Buffer* const none = new Buffer();
+  return data.records.has_value() ? data.records->parts.front() : *none;
 }
 
 // For a batch that went through its transaction's coordinator.
@@ -59,6 +60,26 @@ class Producing : public std::enable_shared_from_this<Producing> {
     response_.responses.reserve(request.topic_data.size());
     for (const ProduceRequest::TopicData& topic : request.topic_data) AddTopic(request, topic);
     if (sent_.empty()) return Finish();
+    if (uncopied_.empty()) return PassOn();
+    service.RunOnPool([self = shared_from_this()] {
+      for (const auto& [index, batch] : std::exchange(self->uncopied_, {})) {
+        self->append_.batches[index].bytes = batch.view();
+      }
+      self->call_.executor->Post([self] { self->PassOn(); });
+    });
+  }
+
+ private:
+  using Result = ProduceResponse::PartitionResponse;
+  struct Sent {
+    Result* result;
+    FirstBatches::Partition partition;
+    std::optional<BatchHeader> alone;  // see FirstBatches
+    bool is_in_transaction = false;
+  };
+
+  void PassOn() {
+    const ServiceContext& service = *call_.context->service;
     const bool alone = std::any_of(sent_.begin(), sent_.end(),
                                    [](const Sent& sent) { return sent.alone.has_value(); });
     Task dispatched = [turn = call_.turn, alone] {
@@ -72,15 +93,6 @@ class Producing : public std::enable_shared_from_this<Producing> {
     }
     Append(service, call_, std::move(append_), std::move(dispatched), std::move(reply));
   }
-
- private:
-  using Result = ProduceResponse::PartitionResponse;
-  struct Sent {
-    Result* result;
-    FirstBatches::Partition partition;
-    std::optional<BatchHeader> alone;  // see FirstBatches
-    bool is_in_transaction = false;
-  };
 
   void AddTopic(const ProduceRequest& request, const ProduceRequest::TopicData& topic) {
     const absl::StatusOr<TopicId> id = IdOfTopic(call_, Operation::kWrite, topic.name);
@@ -108,8 +120,8 @@ class Producing : public std::enable_shared_from_this<Producing> {
     }
   }
 
-  ErrorCode AddBatch(Sent sent, const PartitionAddress& address, std::string_view batch) {
-    const absl::StatusOr<BatchHeader> header = ParseBatchHeader(batch);
+  ErrorCode AddBatch(Sent sent, const PartitionAddress& address, const Buffer& batch) {
+    const absl::StatusOr<BatchHeader> header = ParseBatchHeader(batch.view());
     // Clients would retry CORRUPT_MESSAGE, and an older format or a second batch would stay.
     if (!header.ok() || header->size_bytes() < batch.size()) return ErrorCode::kInvalidRecord;
     if (header->codec() == Codec::kZstd && call_.version < kProduceZstdFrom) {
@@ -126,7 +138,9 @@ class Producing : public std::enable_shared_from_this<Producing> {
                              : call_.conversation->first_batches.Judge(sent.partition, *header);
     if (verdict == FirstBatches::Verdict::kBehind) return ErrorCode::kNotLeaderOrFollower;
     if (verdict == FirstBatches::Verdict::kAlone) sent.alone = *header;
-    append_.batches.push_back({address, std::string(batch)});
+    const bool is_large = std::ssize(batch) > kUsualBatchBytesMax;
+    if (is_large) uncopied_.emplace_back(append_.batches.size(), batch);
+    append_.batches.push_back({address, std::string(is_large ? "" : batch.view())});
     sent_.push_back(std::move(sent));
     return ErrorCode::kNone;
   }
@@ -177,6 +191,8 @@ class Producing : public std::enable_shared_from_this<Producing> {
                         .checked_here_bytes_max = kCheckedOnShardBytesMax,
                         .dialect = Dialect::kKafka};
   std::vector<Sent> sent_;  // one for each batch of append_
+  // Large batches with their places in append_. To copy one would hold up the shard.
+  std::vector<std::pair<size_t, Buffer>> uncopied_;
   ProduceResponse response_;
 };
 

@@ -35,8 +35,8 @@ class BenchProduce : public SendingCommand {
         "  catamaran bench produce speed --rate 5000 --records 50000   # latency at a steady rate");
     flags.Topic(&topic_);
     flags.Number("-n,--records", &records_, 1, kCountMax, "Number of records. Default: 1000000");
-    flags.Number("-s,--size", &size_, 0, 16 << 20, "Size of each value in bytes. Default: 100",
-                 "size: use 0 to 16m", "BYTES");
+    flags.Number("-s,--size", &size_, 0, 100 << 20, "Size of each value in bytes. Default: 100",
+                 "size: use 0 to 100m", "BYTES");
     flags.Number("--rate", &rate_, 1, kRateMax,
                  "Records per second. Latency is then measured from the time at which a record was "
                  "due. Default: as fast as possible",

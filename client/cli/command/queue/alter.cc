@@ -1,3 +1,4 @@
+#include "base/batch/batch.h"
 #include "client/cli/command/queue/queue_command.h"
 #include "client/cli/report/config_report.h"
 
@@ -66,7 +67,8 @@ class QueueAlter : public QueueCommand<> {
   client::NewTopic DeadLetterTopic(const std::string& name,
                                    const std::vector<std::string>& sources) {
     constexpr int64_t kRoomForHeaders = 4 << 10;
-    constexpr int64_t kBytesLimit = 8 << 20;  // of max.message.bytes
+    const auto cluster = admin_->DescribeCluster();  // it can be denied
+    const int64_t limit = cluster.ok() ? cluster->batch_bytes_max : kUsualBatchBytesMax;
     int64_t bytes = 1 << 20;
     for (const std::string& source : sources) {
       const auto topic = admin_->DescribeTopic(source).value_or(client::TopicDescription());
@@ -75,14 +77,13 @@ class QueueAlter : public QueueCommand<> {
         bytes = std::max(bytes, ParseInt64(setting.value).value_or(0));
       }
     }
-    return {
-        .name = name,
-        .partition_count = 1,
-        .configs = {{kTakesDeadLetters, "true"},
-                    {"cleanup.policy", "delete"},
-                    {"retention.ms", "-1"},
-                    {"retention.bytes", "-1"},
-                    {"max.message.bytes", Cat(std::min(bytes + kRoomForHeaders, kBytesLimit))}}};
+    return {.name = name,
+            .partition_count = 1,
+            .configs = {{kTakesDeadLetters, "true"},
+                        {"cleanup.policy", "delete"},
+                        {"retention.ms", "-1"},
+                        {"retention.bytes", "-1"},
+                        {"max.message.bytes", Cat(std::min(bytes + kRoomForHeaders, limit))}}};
   }
 
   absl::Status CreateOrCheck(const std::string& name, const std::vector<std::string>& sources) {

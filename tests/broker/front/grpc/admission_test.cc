@@ -47,6 +47,29 @@ TEST_F(AdmissionTest, WritesLeaveReadsAndControlRequestsTheirReserves) {
   EXPECT_FALSE(Call(Work::kControl, 1).ok());
 }
 
+TEST_F(AdmissionTest, LargeWorkTakesTurnsAndUsualWorkPassesIt) {
+  constexpr int64_t kLarge = 50 << 20;
+  const Sender peer("caller", "User:ada");
+  EXPECT_EQ(ReasonOf(Call(Work::kWriting, kLarge).status()), Reason::kRequestTooLarge);
+  admission_->RaiseMessageBytes(kLarge);
+  EXPECT_FALSE(admission_->CheckSize({1, kLarge * RequestSize::kDecodedPerByte / 2}).ok());
+  Admission::Ticket first = *admission_->AdmitInTurn(peer, kLarge, Work::kWriting, {});
+  const auto second = Queue(peer, kLarge);
+  const auto third = Queue("other", kLarge);
+  EXPECT_EQ(ReasonOf(Call(Work::kWriting, kLarge).status()), Reason::kOverloaded);
+  const auto answer = admission_->AdmitAnswer(peer, kLarge, Work::kReading, {});
+  EXPECT_TRUE(answer.ok());
+  EXPECT_FALSE(admission_->AdmitAnswer("other", kLarge, Work::kReading, {}).ok());
+  EXPECT_TRUE(*admission_->AdmitInTurn(peer, 100, Work::kWriting, {}));
+  EXPECT_TRUE(admission_->AdmitAnswer(peer, 100, Work::kReading, {}).ok());
+  EXPECT_TRUE(admission_->MayRead(peer, {}));
+  first = Admission::Ticket();
+  EXPECT_TRUE(second->ticket);
+  EXPECT_FALSE(third->has_come);
+  admission_->RaiseMessageBytes(0);
+  EXPECT_EQ(admission_->message_bytes_max(), AdmissionOptions().message_bytes_max);
+}
+
 TEST_F(AdmissionTest, ControlRequestsHaveCallsOfTheirOwn) {
   std::deque<Admission::Ticket> fetches;
   for (int i = 0; i < 8; ++i) fetches.push_back(*Call(Work::kReading, 1));

@@ -232,6 +232,7 @@ class Pair {
     core(id).OnMaintenanceDone(*std::exchange(held_job_, std::nullopt), now_);
     Run(1);
   }
+  ReadBudget& budget() { return *budget_; }  // of the link
   void MakeAsync(bool async) {
     ReplicaConfig config = Compacted();
     config.sync = !async;

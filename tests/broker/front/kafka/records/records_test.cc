@@ -249,7 +249,7 @@ TEST_F(KafkaRecordsTest, SilenceEndsAConnectionSoonerInTheMiddleOfARequest) {
   client_->Receive(seconds(30));
   EXPECT_TRUE(client_->closed());
   Connect();
-  client_->session->OnPart("0123456789");
+  client_->session->OnPart("0123456789", 100);
   client_->Receive(seconds(45));
   EXPECT_THAT(client_->warning, HasSubstr("in the middle of a request"));
 }
