@@ -13,6 +13,30 @@
 
 namespace catamaran::broker {
 
+absl::StatusOr<FoundPartition> FindInSyncPartition(const ServiceContext& context,
+                                                   const Caller& caller,
+                                                   const PartitionAddress& address) {
+  CATAMARAN_RETURN_IF_ERROR(address.topic.status());
+  FoundPartition found{.partition = address.partition, .expected_epoch = address.leader_epoch};
+  CATAMARAN_ASSIGN_OR_RETURN(found.topic,
+                             FindTopic(context, caller, Operation::kRead, *address.topic));
+  const absl::Status leads = context.catalog->CheckLeader(*found.topic, found.partition);
+  if (leads.ok()) return found;
+  if (ReasonOf(leads) != Reason::kNotLeader) return leads;
+  const metadata::PartitionState& state =
+      found.topic->topic->partitions[static_cast<size_t>(found.partition.value())];
+  if (!metadata::Holds(state.in_sync_replicas, context.catalog->self())) return leads;
+  found.follows = true;
+  return found;
+}
+
+absl::StatusOr<FoundPartition> FindPartitionFor(const ServiceContext& context, const Caller& caller,
+                                                const PartitionAddress& address,
+                                                const ReadRequest& request) {
+  return request.from_this_broker ? FindInSyncPartition(context, caller, address)
+                                  : FindReadablePartition(context, caller, address, request.rack);
+}
+
 void CountRead(Counters& counters, const absl::Status& status, size_t bytes) {
   counters.Add(Counter::kFetchRequests);
   if (!status.ok()) counters.Add(Counter::kFetchErrors);
@@ -68,8 +92,8 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
     // An error answers at once, so partitions that can't be read are found before any read waits.
     for (size_t i = 0; i < count; ++i) {
       Part& part = parts_[i];
-      absl::StatusOr<FoundPartition> target = FindReadablePartition(
-          *context_, call.caller, request_.partitions[i].partition, request_.rack);
+      absl::StatusOr<FoundPartition> target =
+          FindPartitionFor(*context_, call.caller, request_.partitions[i].partition, request_);
       part.next = request_.partitions[i].offset;
       part.last_epoch = request_.partitions[i].last_read_epoch;
       if (target.ok()) {

@@ -48,7 +48,19 @@ struct ReadRequest {
   bool needs_records = false;
   // A partition with a preferred replica ends the wait: the reader won't use its batches.
   bool follows_redirects = false;
+  // For tools that compare replicas: an in-sync follower serves the read, whatever its rack.
+  bool from_this_broker = false;
 };
+
+// A partition whose leader or in-sync follower this broker is, for a caller that can read it.
+// Errors: those of FindLedPartition.
+absl::StatusOr<FoundPartition> FindInSyncPartition(const ServiceContext& context,
+                                                   const Caller& caller,
+                                                   const PartitionAddress& address);
+// That, or FindReadablePartition, as `request` asks.
+absl::StatusOr<FoundPartition> FindPartitionFor(const ServiceContext& context, const Caller& caller,
+                                                const PartitionAddress& address,
+                                                const ReadRequest& request);
 
 // The bytes of batches that an answer can have, if its request has this `bytes_max`.
 int64_t AnswerBytesMax(const ServiceContext& context, int64_t bytes_max);

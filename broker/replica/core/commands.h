@@ -198,7 +198,7 @@ struct OffsetCommand {
   // the request (kLeaderUnknown) until it knows that offset for all in-sync replicas.
   bool wants_end = false;
   LeaderEpoch end_of = kNoLeaderEpoch;  // without a time: for OffsetAnswer::end_of_epoch
-  bool wants_producers = false;         // without a time: for OffsetAnswer::producers
+  bool wants_producers = false;         // without a time; without `wants_end`, also on a follower
   std::optional<LeaderEpoch> expected_epoch;
   OffsetReply reply;
 };

@@ -51,6 +51,18 @@ void ReplicaCore::RejectParkedReads(const absl::Status& reason) {
 }
 
 void ReplicaCore::ListOffset(OffsetCommand command) {
+  ReplicaState& replica = parts_->replica;
+  // A follower that copies knows the producers of its own log. Only the leader knows the end.
+  if (command.wants_producers && !command.wants_end && replica.following()) {
+    if (parts_->follower() == nullptr || !parts_->follower()->MayServeReaders()) {
+      return replica.Refuse(command,
+                            replica.refusal.ok() ? replica.NotLeading() : replica.WhyRefused());
+    }
+    OffsetAnswer answer{.view = view(), .producers = replica.log->DescribeProducers()};
+    return replica.Answer([reply = std::move(command.reply), answer = std::move(answer)]() mutable {
+      reply(std::move(answer));
+    });
+  }
   if (parts_->Admit(command) != nullptr) parts_->readers.ServeOffset(std::move(command));
 }
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "broker/security/budgets.h"
 #include "broker/service/admin/audited.h"
+#include "broker/service/read.h"
 #include "broker/service/rights.h"
 #include "broker/service/transactions/manager.h"
 #include "broker/service/transactions/watch.h"
@@ -203,7 +204,7 @@ void Transactions::List(const CallContext& call, TransactionFilter filter,
 
 void Transactions::DescribeProducers(const CallContext& call, const PartitionAddress& partition,
                                      Reply<std::vector<storage::ProducerDescription>> reply) {
-  const auto found = FindLedPartition(*context_, call.caller, Operation::kRead, partition);
+  const auto found = FindInSyncPartition(*context_, call.caller, partition);
   if (!found.ok()) return reply(found.status());
   OffsetCommand command;
   command.wants_producers = true;

@@ -98,7 +98,7 @@ class Transactions {
                      CommitCommand command);
   // Aborts the whole open transaction of a producer. Needs the right to alter the cluster.
   void AbortProducer(const CallContext& call, ProducerPair producer, Reply<bool> reply);
-  // On the partition's leader. Needs the right to read the topic.
+  // On the partition's leader, or a follower that is in sync. Needs the right to read the topic.
   void DescribeProducers(const CallContext& call, const PartitionAddress& partition,
                          Reply<std::vector<storage::ProducerDescription>> reply);
 
