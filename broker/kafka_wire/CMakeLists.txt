@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(folder ${PROJECT_BINARY_DIR}/generated/broker/kafka_wire)
-foreach(name admin discovery groups records shares transactions)
+foreach(name admin discovery groups records refused shares transactions)
   add_custom_command(
     OUTPUT ${folder}/${name}.cc ${folder}/${name}.h
     COMMAND Python3::Interpreter generate.py schemas/${name}.schema ${folder}
@@ -16,5 +16,5 @@ target_include_directories(catamaran_kafka_headers INTERFACE ${PROJECT_BINARY_DI
 catamaran_library(
   NAME catamaran_kafka_wire
   SOURCES codec.cc ${folder}/discovery.cc ${folder}/records.cc ${folder}/shares.cc
-  COLD client_frames.cc ${folder}/admin.cc ${folder}/groups.cc ${folder}/transactions.cc
+  COLD client_frames.cc ${folder}/admin.cc ${folder}/groups.cc ${folder}/refused.cc ${folder}/transactions.cc
   DEPS catamaran_base catamaran_kafka_headers)

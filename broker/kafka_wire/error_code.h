@@ -60,6 +60,7 @@ enum class ErrorCode : int16_t {
   kSaslAuthenticationFailed = 58,
   kUnknownProducerId = 59,
   kReassignmentInProgress = 60,
+  kDelegationTokenAuthDisabled = 61,
   kNonEmptyGroup = 68,
   kGroupIdNotFound = 69,
   kFetchSessionIdNotFound = 70,
@@ -82,6 +83,7 @@ enum class ErrorCode : int16_t {
   kResourceNotFound = 91,
   kDuplicateResource = 92,
   kUnacceptableCredential = 93,
+  kInvalidUpdateVersion = 95,
   kUnknownTopicId = 100,
   kTransactionalIdNotFound = 105,
   kFetchSessionTopicIdError = 106,
@@ -96,6 +98,7 @@ enum class ErrorCode : int16_t {
   kShareSessionNotFound = 122,
   kInvalidShareSessionEpoch = 123,
   kInvalidRegularExpression = 128,
+  kRebootstrapRequired = 129,
   kShareSessionLimitReached = 133,
 };
 

@@ -60,7 +60,8 @@ def structs_of(fields: list[Line]) -> list[Line]:
 
 
 def members(fields: list[Line], indent: str) -> list[str]:
-    lines = [f"{cpp_type(field)} {field.words[0]}{{{field.option('=') or ''}}};" for field in fields]
+    in_order = sorted(fields, key=lambda field: field.option("last") is not None)
+    lines = [f"{cpp_type(field)} {field.words[0]}{{{field.option('=') or ''}}};" for field in in_order]
     return [indent + line for line in [*lines, "void Transfer(Wire& wire);"]]
 
 

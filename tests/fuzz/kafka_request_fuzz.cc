@@ -18,6 +18,7 @@
 #include "broker/kafka_wire/admin.h"
 #include "broker/kafka_wire/discovery.h"
 #include "broker/kafka_wire/groups.h"
+#include "broker/kafka_wire/refused.h"
 #include "broker/kafka_wire/shares.h"
 #include "broker/kafka_wire/transactions.h"
 #include "tests/broker/front/kafka/fake_logins.h"
@@ -50,9 +51,9 @@ bool IsAnswer(const Buffer& frame, const ParsedRequest& to, std::tuple<Requests.
           ...);
 }
 
-using AllRequests =
-    decltype(std::tuple_cat(AdminRequests(), DiscoveryRequests(), GroupsRequests(),
-                            RecordsRequests(), SharesRequests(), TransactionsRequests()));
+using AllRequests = decltype(std::tuple_cat(AdminRequests(), DiscoveryRequests(), GroupsRequests(),
+                                            RecordsRequests(), RefusedRequests(), SharesRequests(),
+                                            TransactionsRequests()));
 using SaslRequests = std::tuple<SaslHandshakeRequest, SaslAuthenticateRequest>;
 using WaitingRequests =
     std::tuple<FetchRequest, JoinGroupRequest, ShareFetchRequest, SyncGroupRequest>;
@@ -149,7 +150,7 @@ class Trial {
   void Connect() { connections_.emplace_back(&broker_, AdmissionOptions(), door_); }
 
   template <class Request>
-  typename Request::Response Ask(Request request, int16_t version = Request::kApi.version_max) {
+  typename Request::Response Ask(Request request, int16_t version = UsualVersionOf(Request::kApi)) {
     connections_.back().Send(EncodeRequest(std::move(request), 0, version));
     return DecodeResponse<Request>(connections_.back().Receive().value(), 0, version).value();
   }

@@ -95,7 +95,8 @@ class Java(Cases, harness.ClusterTest):
 
     def test_lists_the_offsets_of_both_tiers(self):
         """librdkafka refuses to ask for them."""
-        for asked, offset in ((-2, 0), (-4, self.topic.offset("local_start")), (-5, self.end - 1)):
+        for asked, offset in ((-2, 0), (-4, self.topic.offset("local_start")), (-5, self.end - 1),
+                              (-6, self.end)):
             self.assertEqual(self.ask("offset", TOPIC, asked), [offset], asked)
 
 

@@ -40,6 +40,7 @@ class Tools(ToolsTest):
         self.tool("TopicCommand", f"{create} --if-not-exists")
         self.assertIn("InvalidReplicationFactor",
                       self.tool("TopicCommand", "--create --topic wide --replication-factor 4", refused=True))
+        self.assertIn("InvalidRequest", self.tool("TopicCommand", "--create --topic __cluster_metadata", refused=True))
         self.assertIn(self.topic, self.tool("TopicCommand", "--list").split())
         described = self.tool("TopicCommand", f"--describe {topic}")
         self.assertRegex(described, rf"PartitionCount: 2\s+ReplicationFactor: {size}\s.*cleanup.policy=compact")
@@ -64,10 +65,17 @@ class Tools(ToolsTest):
                       self.tool("ConfigCommand", "--entity-type brokers --entity-name 1 --describe --all"))
         self.tool("ConfigCommand", "--entity-type brokers --describe")
 
+    def test_configs_that_only_kafka_has(self) -> None:
+        self.needs_catamaran()
+        for name in ("log.cleaner.threads", "max.connections.per.ip"):
+            alter = f"--entity-type brokers --entity-default --alter --add-config {name}=2"
+            self.assertRegex(self.tool("ConfigCommand", alter, refused=True), f"InvalidConfiguration.*{name}")
+
     def test_configs_of_a_group(self):
         group, name = "--entity-type groups --entity-name patient", "consumer.session.timeout.ms"
         self.tool("ConfigCommand", f"{group} --alter --add-config {name}=50000")
         self.wait_for_output("ConfigCommand", f"{group} --describe", f"{name}=50000")
+        self.wait_for_output("ConfigCommand", "--entity-type groups --describe", rf"patient.*\s+{name}=50000")
         self.assertIn("InvalidConfiguration",
                       self.tool("ConfigCommand", f"{group} --alter --add-config {name}=soon", refused=True))
         self.tool("ConfigCommand", f"{group} --alter --delete-config {name}")
@@ -112,6 +120,8 @@ class Tools(ToolsTest):
         for when, offset in {"earliest": 0, "latest": 20, "max-timestamp": 19, start + 65: 7}.items():
             self.assertEqual(self.tool("GetOffsetShell", f"--topic {self.topic} --time {when}"),
                              f"{self.topic}:0:{offset}\n")
+        # The next offset to upload. The tool leaves out a partition that has none.
+        self.assertEqual(self.tool("GetOffsetShell", f"--topic {self.topic} --time -6"), "")
 
     def test_delete_records(self):
         self.fill()
@@ -136,6 +146,29 @@ class Tools(ToolsTest):
         eventually(lambda: self.witness.setting(self.topic, throttled), "")
         eventually(lambda: sorted(self.witness.partitions(self.topic)[0].replicas), [2, 3])
         self.assertEqual(len(self.witness.read(self.topic)), 20)
+
+    def test_reassignment_that_keeps_the_replication_factor(self) -> None:
+        self.needs_catamaran()
+        self.tool("TopicCommand", f"--create --topic {self.topic} --replica-assignment 1:2")
+        self.witness.wait_until_known(self.topic)
+
+        def move(replicas: list[int], refused: bool) -> str:
+            file = self.file(partitions=[{"topic": self.topic, "partition": 0, "replicas": replicas}])
+            return self.tool(REASSIGN, f"--execute --additional --reassignment-json-file {file} "
+                             "--disallow-replication-factor-change", refused=refused)
+
+        self.assertIn("would change from 2 to 3", move([1, 2, 3], refused=True))
+        self.assertIn("Successfully started", move([2, 3], refused=False))
+        eventually(lambda: self.witness.partitions(self.topic)[0].replicas, [2, 3])
+
+    def test_replica_verification(self) -> None:
+        self.fill()
+        tool = self.start("verification", programs.java(
+            programs.KAFKA_VERSION, "org.apache.kafka.tools.ReplicaVerificationTool", "--broker-list",
+            self.cluster.bootstrap, "--topics-include", self.topic, "--time", "-2", "--report-interval-ms", "0"))
+        # A replica that doesn't answer would have a lag of 21.
+        tool.wait_for("a report", lambda: any("max lag is 0 " in line for line in tool.lines()))
+        self.assertNotIn("doesn't match", "\n".join(tool.lines()))
 
     def test_leader_election(self):
         self.needs_catamaran()
@@ -163,6 +196,24 @@ class Tools(ToolsTest):
         self.assertRegex(self.tool("ClusterTool", command=["cluster-id"]), r"Cluster ID: \S{22}")
         self.assertRegex(self.tool("MetadataQuorumCommand", "describe --status"), r"LeaderId:\s+[123]\n")
         self.assertEqual(self.tool("BrokerApiVersionsCommand").count("Produce(0): 0 to"), self.cluster.size)
+
+    def test_features(self) -> None:
+        self.needs_catamaran()
+        described = self.tool("FeatureCommand", "describe")
+        self.assertRegex(described, r"metadata.version .*FinalizedVersionLevel: 4.2-IV1 ")
+        self.assertRegex(described, r"group.version .*FinalizedVersionLevel: 1 ")
+        self.assertIn("was upgraded to 1", self.tool("FeatureCommand", "upgrade --feature group.version=1"))
+        self.assertIn("finalize-upgrade", self.tool("FeatureCommand", "upgrade --release-version 4.4", refused=True))
+
+    def test_what_is_not_offered(self) -> None:
+        self.needs_catamaran()
+        self.assertIn("catamaran broker decommission", self.tool("ClusterTool", "--id 3", ["unregister"], refused=True))
+        voter = "remove-controller --controller-id 3 --controller-directory-id AAAAAAAAAAAAAAAAAAAABQ"
+        self.assertIn("catamaran quorum remove", self.tool("MetadataQuorumCommand", voter, refused=True))
+        settings = self.cluster.directory / "empty.properties"
+        settings.touch()
+        self.assertIn("DelegationTokenDisabled",
+                      self.tool("DelegationTokenCommand", f"--describe --command-config {settings}", refused=True))
 
     def test_performance(self):
         self.witness.create(self.topic, 3)
@@ -208,6 +259,12 @@ class Tools(ToolsTest):
         # With no time allowed, the tool asks the coordinator about every open transaction.
         _head, *hanging = self.transactions(f"find-hanging {partition} --max-transaction-timeout 0").splitlines()
         self.assertEqual(hanging, [])
+        for broker in self.witness.partitions(self.topic)[0].replicas:  # also the followers
+            self.wait_for_output("TransactionsCommand", f"describe-producers {partition} --broker-id {broker}",
+                                 rf"(?m)^{listed[1]}\s+0\s.*\s20\s*$")
+            _head, *hanging = self.transactions(
+                f"find-hanging --broker-id {broker} --max-transaction-timeout 0").splitlines()
+            self.assertEqual(hanging, [])
         producer.commit_transaction()
         self.wait_for_output("TransactionsCommand", "list", rf"{self.topic}\s.*CompleteCommit")
         self.assertRegex(self.transactions(f"describe-producers {partition}"), rf"(?m)^{listed[1]}\s.*\sNone\s*$")

@@ -5,12 +5,15 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/kafka/admin/admin.h"
+#include "broker/front/kafka/features.h"
 #include "broker/front/kafka/groups/groups.h"
 #include "broker/front/kafka/login.h"
 #include "broker/front/kafka/metadata.h"
 #include "broker/front/kafka/queue/shares.h"
 #include "broker/front/kafka/records/records.h"
+#include "broker/front/kafka/refusals.h"
 #include "broker/front/kafka/transactions/transactions.h"
+#include "broker/front/kafka/translate.h"
 #include "broker/kafka_wire/codec.h"
 #include "broker/security/quotas.h"
 #include "broker/service/rights.h"
@@ -19,10 +22,6 @@ namespace catamaran::broker::kafka {
 namespace {
 
 constexpr size_t kClientIdBytesMax = 255;
-// Clients that know this version use an epoch for each transaction (KIP-890).
-constexpr int16_t kTransactionVersion = 2;
-// Share groups with dead letters (KIP-1191). Only kafka-features.sh reads it.
-constexpr int16_t kShareVersion = 2;
 
 ApiVersionsResponse Advertised(ErrorCode error) {
   ApiVersionsResponse response{.error_code = error};
@@ -35,18 +34,29 @@ ApiVersionsResponse Advertised(ErrorCode error) {
   return response;
 }
 
-void ServeApiVersions(const Call& call, ApiVersionsRequest, Respond<ApiVersionsResponse> respond) {
+// A client can say which broker it expects at this address (KIP-1242). If another one has taken
+// the address, the client starts again at its bootstrap servers.
+ErrorCode CheckExpectedBroker(const ApiVersionsRequest& request,
+                              const metadata::MetadataImage& image, BrokerId self) {
+  const bool names_node = request.node_id != kNoBroker.value();
+  if (request.cluster_id.has_value() != names_node) return ErrorCode::kInvalidRequest;
+  const bool is_other =
+      names_node && (request.cluster_id != ClusterIdOf(image) || request.node_id != self.value());
+  return is_other ? ErrorCode::kRebootstrapRequired : ErrorCode::kNone;
+}
+
+void ServeApiVersions(const Call& call, ApiVersionsRequest request,
+                      Respond<ApiVersionsResponse> respond) {
+  const metadata::ImageRef image = call.context->metadata->image();
+  const ErrorCode error = CheckExpectedBroker(request, *image, call.context->self);
+  if (error != ErrorCode::kNone) return respond({.error_code = error});
   ApiVersionsResponse response = Advertised(ErrorCode::kNone);
-  const int32_t level = call.context->metadata->image()->feature_level();
-  const auto add_feature = [&](const char* name, int16_t version) {
-    response.supported_features.push_back({name, version, version});
-    response.finalized_features.push_back({name, version, version});
-    response.finalized_features_epoch = level;  // clients believe the broker with the highest one
-  };
-  if (level >= metadata::kFeatureLevelOfTransactions) {
-    add_feature("transaction.version", kTransactionVersion);
+  // Clients believe the broker with the highest epoch.
+  response.finalized_features_epoch = image->feature_level();
+  for (const auto& [name, version] : KafkaFeaturesAt(image->feature_level())) {
+    response.supported_features.push_back({std::string(name), version, version});
+    response.finalized_features.push_back({std::string(name), version, version});
   }
-  if (level >= metadata::kFeatureLevelOfQueues) add_feature("share.version", kShareVersion);
   respond(std::move(response));
 }
 
@@ -66,6 +76,7 @@ std::vector<Handler> MakeHandlers() {
   AddGroupHandlers(&all);
   AddAdminHandlers(&all);
   AddRecordHandlers(&all);
+  AddRefusalHandlers(&all);
   AddShareMemberHandlers(&all);
   AddShareOffsetHandlers(&all);
   AddShareRecordHandlers(&all);

@@ -131,7 +131,8 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
 
   void Create(const std::string& name) {
     if (name == kOffsetsTopic || name == kTransactionsTopic) return;  // created on first use
-    const bool valid = metadata::ValidateTopicName(name, /*internal=*/false).ok();
+    const bool valid =
+        name != kQuorumTopic && metadata::ValidateTopicName(name, /*internal=*/false).ok();
     errors_[name] = valid ? ErrorCode::kLeaderNotAvailable : ErrorCode::kInvalidTopic;
     if (!valid || ++submitted_ > kTopicsCreatedMax) return;
     // Past its quota, the client asks again. Its other topics must not wait for that.

@@ -14,6 +14,9 @@ namespace catamaran::broker::kafka {
 
 // The default listener's name in a broker's registration.
 inline constexpr char kKafkaEndpoint[] = "kafka";
+// Kafka's name for the metadata log. Its clients can't create a topic with this name, as with
+// Kafka. A topic that has it all the same is an ordinary one.
+inline constexpr char kQuorumTopic[] = "__cluster_metadata";
 // `listener` as in Caller.
 std::string EndpointOf(const std::string& listener);
 // The key of the configuration that turns TLS on.

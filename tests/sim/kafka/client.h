@@ -54,7 +54,7 @@ class KafkaClient {
   // closed when a request takes `wait` longer than the client's timeout.
   template <class Request, class Done>
   void Call(Route route, Request request, Done done, Duration wait = Duration(0),
-            int16_t version = Request::kApi.version_max) {
+            int16_t version = kafka::UsualVersionOf(Request::kApi)) {
     const int32_t id = ++last_request_;
     Send(route, kafka::EncodeRequest(std::move(request), id, version), wait,
          [this, id, version, done = std::move(done)](const Buffer* frame) {

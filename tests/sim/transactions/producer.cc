@@ -121,7 +121,7 @@ void TransactionalProducer::Ask(int32_t broker, Request request, int16_t version
     if (response != nullptr) Advance();
   };
   Call({broker}, std::move(request), then, Duration(0),
-       is_newer_ ? Request::kApi.version_max : version);
+       is_newer_ ? kafka::UsualVersionOf(Request::kApi) : version);
 }
 
 bool TransactionalProducer::IsReady(int32_t broker) {
@@ -298,7 +298,7 @@ void TransactionalProducer::AddPartitions() {
     EntryOf(queue.front().writes[0]->partition->topic->name, &request.v3_and_below_topics)
         .partitions.push_back(id.partition.value());
   }
-  Ask(*broker, std::move(request), kafka::AddPartitionsToTxnRequest::kApi.version_max,
+  Ask(*broker, std::move(request), kafka::UsualVersionOf(kafka::AddPartitionsToTxnRequest::kApi),
       [this](const kafka::AddPartitionsToTxnResponse* response) {
         if (response == nullptr) {
           stray_add_since_ = std::min(stray_add_since_, open_since_);

@@ -42,6 +42,8 @@ void AddAdminHandlers(std::vector<Handler>* handlers) {
               Resource::kTopic),
           Row(Refreshed<IncrementalAlterConfigsRequest, ServeIncrementalAlterConfigs>,
               Operation::kAlterConfigs, Resource::kTopic),
+          Row(Refreshed<ListConfigResourcesRequest, ServeListConfigResources>,
+              Operation::kDescribeConfigs, Resource::kCluster),
           RowWithoutRight(Refreshed<DescribeClusterRequest, ServeDescribeCluster>),
           Row(ServeDescribeQuorum, Operation::kDescribe, Resource::kCluster),
           Row(Refreshed<DescribeLogDirsRequest, ServeDescribeLogDirs>, Operation::kDescribe,

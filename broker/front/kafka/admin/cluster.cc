@@ -13,8 +13,6 @@ namespace {
 
 constexpr int8_t kBrokerEndpoints = 1;
 constexpr int8_t kControllerEndpoints = 2;
-// Kafka's name for the metadata log.
-constexpr char kQuorumTopic[] = "__cluster_metadata";
 
 DescribeQuorumResponse::ReplicaState DescribeQuorumMember(const raft::MemberView& view, bool leads,
                                                           int64_t now_ms) {

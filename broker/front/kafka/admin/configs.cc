@@ -1,4 +1,4 @@
-// DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
+// DescribeConfigs, AlterConfigs, IncrementalAlterConfigs and ListConfigResources.
 #include <algorithm>
 #include <set>
 
@@ -20,6 +20,8 @@ namespace {
 
 constexpr int8_t kTopicResource = 2;
 constexpr int8_t kBrokerResource = 4;
+constexpr int8_t kLoggerResource = 8;
+constexpr int8_t kClientMetricsResource = 16;
 constexpr int8_t kGroupResource = 32;
 
 constexpr int8_t kSetValue = 0;
@@ -170,7 +172,12 @@ absl::StatusOr<AdminCommand> PlanAlteration(const Call& call, const Alteration& 
   std::set<std::string> named;
   for (const IncrementalAlterConfigsRequest::Config& edit : asked.configs) {
     const std::string name = of_topic ? edit.name : OwnBrokerSettingName(edit.name);
-    CATAMARAN_RETURN_IF_ERROR(CheckSettingName(owner, name));
+    const absl::Status is_known = CheckSettingName(owner, name);
+    // As in Kafka, deleting what isn't set succeeds. Tools delete settings of other releases.
+    const bool deletes_nothing =
+        edit.config_operation == kDeleteValue && !before.values.contains(name);
+    if (!is_known.ok() && deletes_nothing) continue;
+    CATAMARAN_RETURN_IF_ERROR(is_known);
     if (!named.insert(name).second) {
       return MakeError(Reason::kInvalidArgument,
                        Cat("The request names setting '", edit.name, "' twice."));
@@ -228,7 +235,55 @@ void AlterResources(const Call& call, IncrementalAlterConfigsRequest request, bo
   SubmitChanges(call, std::move(changes), kAdminTimeoutMsDefault, request.validate_only);
 }
 
+// What the caller can see. Loggers and client metrics have no settings here, so there are none.
+absl::StatusOr<std::vector<std::string>> NamesOfResources(const Call& call,
+                                                          const metadata::MetadataImage& image,
+                                                          int8_t type) {
+  const ServiceContext& service = *call.context->service;
+  std::vector<std::string> names;
+  if (type == kTopicResource) {
+    for (const auto& topic : TopicsFor(service, image, call.caller)) names.push_back(topic->name);
+  } else if (type == kBrokerResource) {
+    for (const auto& [id, broker] : image.brokers()) {
+      if (AddressOf(image, id, call.caller.listener)) names.push_back(Cat(id.value()));
+    }
+  } else if (type == kGroupResource) {
+    CATAMARAN_ASSIGN_OR_RETURN(
+        const std::vector<ConfiguredName> configured,
+        ListConfigured(service, call.caller, {}, image.configs().groups.size()));
+    for (const ConfiguredName& each : configured) {
+      if (!each.is_subject) names.push_back(each.name);
+    }
+  }
+  return names;
+}
+
+ListConfigResourcesResponse ListResources(const Call& call, std::set<int8_t> types) {
+  const auto image = ImageFor(*call.context->service, call.caller, Operation::kDescribeConfigs);
+  if (!image.ok()) return {.error_code = CodeOf(image.status())};
+  const std::set<int8_t> all = {kTopicResource, kBrokerResource, kLoggerResource,
+                                kClientMetricsResource, kGroupResource};
+  if (types.empty()) types = all;
+  ListConfigResourcesResponse response;
+  for (const int8_t type : types) {
+    if (!all.contains(type)) return {.error_code = ErrorCode::kUnsupportedVersion};  // as in Kafka
+    auto names = NamesOfResources(call, **image, type);
+    if (!names.ok()) return {.error_code = CodeOf(names.status())};
+    for (std::string& name : *names) response.config_resources.push_back({std::move(name), type});
+  }
+  return response;
+}
+
 }  // namespace
+
+void ServeListConfigResources(const Call& call, ListConfigResourcesRequest request,
+                              Respond<ListConfigResourcesResponse> respond) {
+  if (call.version == 0) request.resource_types = {kClientMetricsResource};  // it has no others
+  call.context->service->RunOnPool(
+      [call, types = std::move(request.resource_types), respond = std::move(respond)]() mutable {
+        respond(ListResources(call, std::set<int8_t>(types.begin(), types.end())));
+      });
+}
 
 void ServeDescribeConfigs(const Call& call, DescribeConfigsRequest request,
                           Respond<DescribeConfigsResponse> respond) {

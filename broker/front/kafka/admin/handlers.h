@@ -33,6 +33,8 @@ void ServeAlterConfigs(const Call& call, AlterConfigsRequest request,
                        Respond<AlterConfigsResponse> respond);
 void ServeIncrementalAlterConfigs(const Call& call, IncrementalAlterConfigsRequest request,
                                   Respond<IncrementalAlterConfigsResponse> respond);
+void ServeListConfigResources(const Call& call, ListConfigResourcesRequest request,
+                              Respond<ListConfigResourcesResponse> respond);
 
 // cluster.cc
 void ServeDescribeCluster(const Call& call, DescribeClusterRequest request,

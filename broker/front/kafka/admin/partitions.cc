@@ -1,6 +1,7 @@
 // DeleteRecords, ElectLeaders, AlterPartitionReassignments and ListPartitionReassignments.
 #include <set>
 
+#include "base/text.h"
 #include "broker/front/kafka/admin/changes.h"
 #include "broker/front/kafka/admin/handlers.h"
 #include "broker/service/offsets.h"
@@ -55,6 +56,11 @@ void ReportElection(const Call& call, const absl::Status& status, bool unclean,
                   "The preferred leader is down, draining, slow or not in sync.", &out);
     }
   }
+}
+
+// While a partition moves, it has the replicas of both its origin and its target.
+size_t ReplicationFactorOf(const metadata::PartitionState& state) {
+  return state.move ? state.move->target.size() : state.replicas.size();
 }
 
 ListPartitionReassignmentsResponse::Partition DescribeMove(int32_t index,
@@ -153,6 +159,7 @@ void ServeAlterPartitionReassignments(const Call& call, AlterPartitionReassignme
   const auto allowed = ImageFor(*call.context->service, call.caller, Operation::kAlter);
   if (!allowed.ok()) return respond({.error_code = CodeOf(allowed.status())});
   const auto response = Gather(std::move(respond));
+  response->allow_replication_factor_change = request.allow_replication_factor_change;
   response->responses.reserve(request.topics.size());
   std::vector<MetadataChange> changes;
   for (const AlterPartitionReassignmentsRequest::Topic& topic : request.topics) {
@@ -164,10 +171,17 @@ void ServeAlterPartitionReassignments(const Call& call, AlterPartitionReassignme
       results.push_back({asked.partition_index, kUnanswered});
       auto* out = &results.back();
       const bool cancels = !asked.replicas.has_value();
-      if (StateAt(found, asked.partition_index) == nullptr) {
+      const metadata::PartitionState* state = StateAt(found, asked.partition_index);
+      if (state == nullptr) {
         out->error_code = ErrorCode::kUnknownTopicOrPartition;
       } else if (!cancels && asked.replicas->empty()) {
         RejectEntry(ErrorCode::kInvalidReplicaAssignment, "The list of replicas is empty.", out);
+      } else if (!cancels && !request.allow_replication_factor_change &&
+                 asked.replicas->size() != ReplicationFactorOf(*state)) {
+        RejectEntry(ErrorCode::kInvalidReplicationFactor,
+                    Cat("The replication factor would change from ", ReplicationFactorOf(*state),
+                        " to ", asked.replicas->size(), ", which the request doesn't allow."),
+                    out);
       }
       if (out->error_code != kUnanswered) continue;
       auto plan = [moved = *found, index = PartitionIndex(asked.partition_index),

@@ -108,6 +108,9 @@ void ServeCreateTopics(const Call& call, CreateTopicsRequest request,
                   Cat("A request can create at most ", kCreatedTopicsMax, " topics."), out);
     } else if (repeated[i]) {
       RejectEntry(ErrorCode::kInvalidRequest, kNamedTwice, out);
+    } else if (topic.name == kQuorumTopic && !FindTopicOfCluster(call, topic.name).ok()) {
+      RejectEntry(ErrorCode::kInvalidRequest,
+                  Cat("Topic '", topic.name, "' can't be created: Kafka reserves this name."), out);
     } else if (HasValidCounts(topic, out)) {
       const ErrorCode invalid = topic.assignments.empty() ? ErrorCode::kInvalidPartitions
                                                           : ErrorCode::kInvalidReplicaAssignment;

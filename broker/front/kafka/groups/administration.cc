@@ -185,6 +185,7 @@ void ServeDeleteGroups(const Call& call, DeleteGroupsRequest request,
   for (DeleteGroupsResponse::Result* out : EntriesFor(request.groups_names, &response->results)) {
     const auto finish = [response, out](const auto& deleted) {
       out->error_code = GroupCodeOf(deleted.status());
+      out->error_message = MessageOf(deleted.status());
     };
     DeleteGroupCommand command{out->group_id};
     command.reply = [finish, out, asker,

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <type_traits>
 
 #include "base/error.h"
 #include "broker/front/kafka/groups/parts.h"
@@ -18,6 +19,13 @@ namespace {
 constexpr int16_t kTxnCommitAbortableFrom = 4;
 constexpr int16_t kTxnCommitAddsFrom = 5;  // it adds its group to the transaction
 
+// Whether this version of the request has topic ids in the place of names.
+template <class Request>
+bool HasTopicIds(const Call& call) {
+  if (std::is_same_v<Request, OffsetDeleteRequest>) return false;
+  return call.version >= (std::is_same_v<Request, TxnOffsetCommitRequest> ? 6 : 10);
+}
+
 // Gives the response an entry for each partition of the request, and calls
 // `visit(partition, requested, error_code*)` for those that exist. Their code is kAskAgain until
 // the coordinator has answered, since Gather also sends a response whose callback was dropped.
@@ -26,17 +34,18 @@ template <class Request, class Visit>
 void MirrorPartitions(const Call& call, ErrorCode denial, const Request& request,
                       typename Request::Response* response, Visit visit) {
   const metadata::ImageRef image = call.context->metadata->image();
+  const bool by_id = HasTopicIds<Request>(call);
   response->topics.reserve(request.topics.size());
   for (const auto& topic : request.topics) {
-    response->topics.push_back({topic.name});
+    response->topics.push_back(EchoOfTopic<typename Request::Response::Topic>(topic));
     auto& entries = response->topics.back().partitions;
     entries.reserve(topic.partitions.size());  // the pointers must stay valid
     for (const auto& each : topic.partitions) {
       entries.push_back({each.partition_index, denial});
       if (denial != ErrorCode::kNone) continue;
-      const auto id =
-          PartitionNamed(call, *image, Operation::kRead, topic.name, each.partition_index);
-      entries.back().error_code = id.ok() ? kAskAgain : CodeOf(id.status());
+      const auto id = PartitionNamed(call, *image, Operation::kRead, KeyOfTopic(topic, by_id),
+                                     each.partition_index);
+      entries.back().error_code = id.ok() ? kAskAgain : CodeOfLookup(id.status(), by_id);
       if (id.ok()) visit(*id, each, &entries.back().error_code);
     }
   }
@@ -177,9 +186,10 @@ void CommitInTransaction(const Call& call, const TxnOffsetCommitRequest& request
 
 void ServeTxnOffsetCommit(const Call& call, TxnOffsetCommitRequest request,
                           Respond<TxnOffsetCommitResponse> respond) {
+  const bool by_id = HasTopicIds<TxnOffsetCommitRequest>(call);
   const bool is_ahead =
       std::any_of(request.topics.begin(), request.topics.end(), [&](const auto& topic) {
-        return IsAheadOfMetadata(call, Operation::kRead, topic.name, topic.partitions,
+        return IsAheadOfMetadata(call, Operation::kRead, KeyOfTopic(topic, by_id), topic.partitions,
                                  &TxnOffsetCommitRequest::Partition::partition_index);
       });
   ServeOnceCurrent(is_ahead, CommitInTransaction, call, std::move(request), std::move(respond));
@@ -187,15 +197,29 @@ void ServeTxnOffsetCommit(const Call& call, TxnOffsetCommitRequest request,
 
 // ---- fetching ----
 
+// It has only the name or only the id, as the request's version does.
+struct TopicOfOffsets {
+  std::string name;
+  Uuid topic_id;
+  auto operator<=>(const TopicOfOffsets&) const = default;
+};
+
+TopicOfOffsets LabelOf(const OffsetFetchRequest::Topic& topic) { return {topic.name}; }
+TopicOfOffsets LabelOf(const OffsetFetchRequest::OffsetFetchRequestTopics& topic) {
+  return {topic.name, topic.topic_id};
+}
+
 // By topic and partition, so that a partition that is asked for twice is answered once.
-using NamedOffsets = std::map<std::string, std::map<int32_t, std::optional<StoredOffset>>>;
+using NamedOffsets = std::map<TopicOfOffsets, std::map<int32_t, std::optional<StoredOffset>>>;
 
 std::optional<PartitionSet> PartitionsIfAllKnown(const Call& call, const NamedOffsets& asked) {
   const metadata::ImageRef image = call.context->metadata->image();
+  const bool by_id = HasTopicIds<OffsetFetchRequest>(call);
   PartitionSet ids;
-  for (const auto& [name, partitions] : asked) {
+  for (const auto& [topic, partitions] : asked) {
     for (const auto& [index, offset] : partitions) {
-      const auto id = PartitionNamed(call, *image, Operation::kDescribe, name, index);
+      const auto id =
+          PartitionNamed(call, *image, Operation::kDescribe, KeyOfTopic(topic, by_id), index);
       if (!id.ok()) return std::nullopt;
       ids.push_back(*id);
     }
@@ -204,15 +228,21 @@ std::optional<PartitionSet> PartitionsIfAllKnown(const Call& call, const NamedOf
 }
 
 template <class Topic>
-void ListOffsetsByTopic(const ServiceContext& service, const Caller& caller,
-                        const NamedOffsets& offsets, ErrorCode of_group, std::vector<Topic>* out) {
-  for (const auto& [name, partitions] : offsets) {
+void ListOffsetsByTopic(const ServiceContext& service, const metadata::MetadataImage& image,
+                        const Caller& caller, const NamedOffsets& offsets, bool by_id,
+                        ErrorCode of_group, std::vector<Topic>* out) {
+  const auto check = [&](const TopicOfOffsets& topic) {
+    // As in Kafka, an unknown name has no offsets, and an unknown id is an error.
+    return by_id ? FindTopic(service, image, caller, Operation::kDescribe, TopicId{topic.topic_id})
+                       .status()
+                 : service.authorizer->Authorize(caller, Operation::kDescribe,
+                                                 TopicNamed(topic.name));
+  };
+  for (const auto& [topic, partitions] : offsets) {
     // Without an error, the consumer would take it for a partition without an offset.
     const ErrorCode error =
-        of_group != ErrorCode::kNone
-            ? of_group
-            : CodeOf(service.authorizer->Authorize(caller, Operation::kDescribe, TopicNamed(name)));
-    out->push_back({name});
+        of_group != ErrorCode::kNone ? of_group : CodeOfLookup(check(topic), by_id);
+    out->push_back(EchoOfTopic<Topic>(topic));
     for (const auto& [index, found] : partitions) {
       const bool is_unstable = found.has_value() && found->offset == kUnstableOffset;
       const StoredOffset offset =
@@ -235,14 +265,14 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, bool require_st
   if (wanted.topics.has_value()) {
     asked.emplace();
     for (const auto& topic : *wanted.topics) {
-      auto& partitions = (*asked)[topic.name];
+      auto& partitions = (*asked)[LabelOf(topic)];
       for (int32_t index : topic.partition_indexes) partitions.try_emplace(index);
     }
     // This broker might not know a topic yet that has offsets. Then the names are looked up later.
     command.partitions = PartitionsIfAllKnown(call, *asked);
   }
   command.reply = [out, asked = std::move(asked), looked_up = command.partitions,
-                   caller = call.caller,
+                   caller = call.caller, by_id = HasTopicIds<OffsetFetchRequest>(call),
                    context = call.context](absl::StatusOr<PartitionOffsets> found) mutable {
     const bool wants_all = !asked.has_value();
     NamedOffsets offsets = std::move(asked).value_or(NamedOffsets());
@@ -252,8 +282,10 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, bool require_st
       const metadata::TopicRef topic =
           FindTopic(*context->service, *image, caller, Operation::kDescribe, id.topic)
               .value_or(nullptr);
-      if (topic == nullptr || !(wants_all || offsets.contains(topic->name))) continue;
-      auto& partitions = offsets[topic->name];
+      if (topic == nullptr) continue;
+      const auto label = by_id ? TopicOfOffsets{"", id.topic.uuid} : TopicOfOffsets{topic->name};
+      if (!wants_all && !offsets.contains(label)) continue;
+      auto& partitions = offsets[label];
       const int32_t index = id.partition.value();
       if (wants_all || partitions.contains(index)) partitions[index] = std::move(offset);
     }
@@ -266,13 +298,14 @@ void FetchOffsetsOfGroup(const Call& call, const Wanted& wanted, bool require_st
         out->error_code = kAskAgain;
     }
     // Version 1 has errors only for partitions.
-    ListOffsetsByTopic(*context->service, caller, offsets, out->error_code, &out->topics);
+    ListOffsetsByTopic(*context->service, *image, caller, offsets, by_id, out->error_code,
+                       &out->topics);
   };
   call.context->groups->FetchOffsets(call, std::move(command));
 }
 
-void ServeOffsetFetch(const Call& call, OffsetFetchRequest request,
-                      Respond<OffsetFetchResponse> respond) {
+void FetchOffsetsOfGroups(const Call& call, const OffsetFetchRequest& request,
+                          Respond<OffsetFetchResponse> respond) {
   const auto response = Gather(std::move(respond));
   if (call.version < 8) return FetchOffsetsOfGroup(call, request, request.require_stable, response);
   response->groups.reserve(request.groups.size());  // the pointers must stay valid
@@ -285,6 +318,21 @@ void ServeOffsetFetch(const Call& call, OffsetFetchRequest request,
         call, group, request.require_stable,
         std::shared_ptr<OffsetFetchResponse::Group>(response, &response->groups.back()));
   }
+}
+
+// A consumer can have the id of a new topic from its assignment, and gives up if it's unknown here.
+void ServeOffsetFetch(const Call& call, OffsetFetchRequest request,
+                      Respond<OffsetFetchResponse> respond) {
+  const auto has_unknown_id = [&](const OffsetFetchRequest::Group& group) {
+    return group.topics.has_value() &&
+           std::any_of(group.topics->begin(), group.topics->end(), [&](const auto& topic) {
+             return IsAheadOfMetadata(call, Operation::kDescribe, TopicId{topic.topic_id},
+                                      topic.partition_indexes);
+           });
+  };
+  const bool is_ahead = HasTopicIds<OffsetFetchRequest>(call) &&
+                        std::any_of(request.groups.begin(), request.groups.end(), has_unknown_id);
+  ServeOnceCurrent(is_ahead, FetchOffsetsOfGroups, call, std::move(request), std::move(respond));
 }
 
 // ---- deleting ----

@@ -18,6 +18,8 @@ namespace {
 
 constexpr int16_t kFetchByTopicIdFrom = 13;
 constexpr int16_t kFetchStorageErrorFrom = 6;
+// The replica id of a tool that compares replicas, such as kafka-replica-verification.sh.
+constexpr int32_t kInspectingReplica = -2;
 // A session with more partitions that don't exist isn't kept, so that it takes no more memory than
 // the cluster's partitions justify.
 constexpr size_t kUnknownPartitionsKeptMax = 100;
@@ -45,6 +47,8 @@ ReadRequest ToRead(const Call& call, const FetchRequest& request) {
   read.bytes_max = FetchedBytesMax(call, request.max_bytes);
   read.bytes_min = std::clamp<int64_t>(request.min_bytes, 0, read.bytes_max);
   read.read_committed = request.isolation_level == 1;
+  read.from_this_broker = request.replica_id == kInspectingReplica ||
+                          request.replica_state.replica_id == kInspectingReplica;
   if (!request.rack_id.empty() && CanReachRack(call, request.rack_id)) read.rack = request.rack_id;
   return read;
 }
@@ -164,7 +168,7 @@ class RunningFetch final : public FetchBell::Sleeper,
 
  private:
   absl::StatusOr<FoundPartition> Find(const FetchSession::Entry& entry) const {
-    return FindReadablePartition(service_, call_.caller, AddressOfEntry(call_, entry), terms_.rack);
+    return FindPartitionFor(service_, call_.caller, AddressOfEntry(call_, entry), terms_);
   }
 
   bool IsStillServed(const FetchSession::Entry& entry) const {

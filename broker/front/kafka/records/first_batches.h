@@ -17,7 +17,7 @@ namespace catamaran::broker::kafka {
 
 class FirstBatches {
  public:
-  // By name, since the broker might not know the topic yet.
+  // By the name or the id in the request, since the broker might not know the topic yet.
   using Partition = std::pair<std::string, int32_t>;
   enum class Verdict : uint8_t {
     kKnown,   // the partition checks the order itself

@@ -17,6 +17,7 @@ namespace {
 constexpr int16_t kProduceZstdFrom = 7;
 constexpr int16_t kProduceAbortableFrom = 11;
 constexpr int16_t kProduceAddsFrom = 12;  // a batch adds its partition to the transaction
+constexpr int16_t kProduceByTopicIdFrom = 13;
 constexpr size_t kCheckedOnShardBytesMax = 64 << 10;
 
 const Buffer& BatchOf(const ProduceRequest::PartitionData& data) {
@@ -36,7 +37,7 @@ ErrorCode TransactionalCodeOf(const absl::Status& status, int16_t version) {
       return version >= kProduceAddsFrom ? ErrorCode::kConcurrentTransactions
                                          : ErrorCode::kNotEnoughReplicas;
     default:
-      return CodeOf(status);
+      return CodeOfLookup(status, version >= kProduceByTopicIdFrom);
   }
 }
 
@@ -94,12 +95,17 @@ class Producing : public std::enable_shared_from_this<Producing> {
     Append(service, call_, std::move(append_), std::move(dispatched), std::move(reply));
   }
 
+  bool by_id() const { return call_.version >= kProduceByTopicIdFrom; }
+
   void AddTopic(const ProduceRequest& request, const ProduceRequest::TopicData& topic) {
-    const absl::StatusOr<TopicId> id = IdOfTopic(call_, Operation::kWrite, topic.name);
+    // Append checks the right for an id, too.
+    const absl::StatusOr<TopicId> id =
+        by_id() ? TopicId{topic.topic_id} : IdOfTopic(call_, Operation::kWrite, topic.name);
+    const std::string key = by_id() ? topic.topic_id.ToBytes() : topic.name;
     ErrorCode error =
         topic.name.size() > kKeptNameBytesMax ? ErrorCode::kInvalidTopic : ErrorCode::kNone;
     if (request.acks < -1 || request.acks > 1) error = ErrorCode::kInvalidRequiredAcks;
-    response_.responses.push_back({topic.name});
+    response_.responses.push_back(EchoOfTopic<ProduceResponse::TopicProduceResponse>(topic));
     std::vector<Result>& results = response_.responses.back().partition_responses;
     results.reserve(topic.partition_data.size());
     const size_t shards = call_.context->service->replicas->shards().size();
@@ -115,7 +121,7 @@ class Producing : public std::enable_shared_from_this<Producing> {
       if (error != ErrorCode::kNone) continue;
       const PartitionIndex index(data.index);
       results.back().error_code =
-          AddBatch({&results.back(), {topic.name, data.index}}, {id, index}, BatchOf(data));
+          AddBatch({&results.back(), {key, data.index}}, {id, index}, BatchOf(data));
       call_.conversation->NoteBatchFor(ShardKey(directory, index) % shards);
     }
   }
@@ -149,8 +155,8 @@ class Producing : public std::enable_shared_from_this<Producing> {
     for (size_t i = 0; i < sent_.size(); ++i) {
       const Sent& sent = sent_[i];
       const absl::Status& status = answer.ok() ? (*answer)[i].status() : answer.status();
-      sent.result->error_code =
-          sent.is_in_transaction ? TransactionalCodeOf(status, call_.version) : CodeOf(status);
+      sent.result->error_code = sent.is_in_transaction ? TransactionalCodeOf(status, call_.version)
+                                                       : CodeOfLookup(status, by_id());
       sent.result->error_message = MessageOf(status);
       if (status.ok()) {
         const ProduceOutcome& outcome = *(*answer)[i];
@@ -206,8 +212,9 @@ void StartProducing(const Call& call, const ProduceRequest& request,
 void ServeProduce(const Call& call, ProduceRequest request, Respond<ProduceResponse> respond) {
   const bool is_ahead =
       std::any_of(request.topic_data.begin(), request.topic_data.end(), [&](const auto& topic) {
-        return IsAheadOfMetadata(call, Operation::kWrite, topic.name, topic.partition_data,
-                                 &ProduceRequest::PartitionData::index);
+        return IsAheadOfMetadata(call, Operation::kWrite,
+                                 KeyOfTopic(topic, call.version >= kProduceByTopicIdFrom),
+                                 topic.partition_data, &ProduceRequest::PartitionData::index);
       });
   ServeOnceCurrent(is_ahead, StartProducing, call, std::move(request), std::move(respond));
 }

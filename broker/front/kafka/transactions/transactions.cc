@@ -19,25 +19,34 @@ namespace {
 constexpr int16_t kInitFencedFrom = 4;
 constexpr int16_t kAddAndEndFencedFrom = 2;
 constexpr int16_t kEndRaisesEpochFrom = 5;
+constexpr int16_t kAddHasListFrom = 4;
+// Further transactions of a request get a code that clients retry, so that one request can't fill a
+// coordinator's queue.
+constexpr size_t kAddedToMax = kQueuedCommandsMax / 2;
 
-// Adds all partitions or none.
-void AddPartitions(const Call& call, const AddPartitionsToTxnRequest& request,
-                   Respond<AddPartitionsToTxnResponse> respond) {
+using AddedTopics = std::vector<AddPartitionsToTxnResponse::Topic>;
+
+void SetAddedCode(ErrorCode code, AddedTopics* topics) {
+  for (auto& topic : *topics) {
+    for (auto& partition : topic.results_by_partition) partition.partition_error_code = code;
+  }
+}
+
+// Adds all partitions or none. With a `refusal`, it adds none.
+void AddPartitions(const Call& call, const AddPartitionsToTxnRequest::Transaction& asked,
+                   ErrorCode refusal, std::shared_ptr<AddedTopics> out) {
   Transactions& transactions = *call.context->service->transactions;
-  PermitCommand command{.id = request.v3_and_below_transactional_id,
-                        .producer = {ProducerId(request.v3_and_below_producer_id),
-                                     ProducerEpoch(request.v3_and_below_producer_epoch)}};
-  const ErrorCode denial =
-      TransactionCodeOf(transactions.Authorize(call, Operation::kWrite, command.id));
+  PermitCommand command{asked.transactional_id, PairOf(asked)};
+  const absl::Status allowed = transactions.Authorize(call, Operation::kWrite, command.id);
+  if (!allowed.ok()) refusal = TransactionCodeOf(allowed);
   const metadata::ImageRef image = call.context->metadata->image();
-  AddPartitionsToTxnResponse response;
   bool has_all = true;
-  for (const AddPartitionsToTxnRequest::Topic& topic : request.v3_and_below_topics) {
-    auto& results = response.results_by_topic_v3_and_below.emplace_back();
+  for (const AddPartitionsToTxnRequest::Topic& topic : asked.topics) {
+    auto& results = out->emplace_back();
     results.name = topic.name;
     for (const int32_t index : topic.partitions) {
-      results.results_by_partition.push_back({index, denial});
-      if (denial != ErrorCode::kNone) continue;
+      results.results_by_partition.push_back({index, refusal});
+      if (refusal != ErrorCode::kNone) continue;
       const auto id = PartitionNamed(call, *image, Operation::kWrite, topic.name, index);
       results.results_by_partition.back().partition_error_code =
           id.ok() ? ErrorCode::kOperationNotAttempted : CodeOf(id.status());
@@ -45,26 +54,50 @@ void AddPartitions(const Call& call, const AddPartitionsToTxnRequest& request,
       has_all = has_all && id.ok();
     }
   }
-  if (!has_all || command.participants.all.empty()) return respond(std::move(response));
-  command.reply = [response = std::move(response), respond = std::move(respond),
-                   version = call.version](const absl::StatusOr<TransactionNumber>& added) mutable {
-    const ErrorCode code = TransactionCodeOf(added.status(), version >= kAddAndEndFencedFrom);
-    for (auto& topic : response.results_by_topic_v3_and_below) {
-      for (auto& partition : topic.results_by_partition) partition.partition_error_code = code;
-    }
-    respond(std::move(response));
+  if (!has_all || command.participants.all.empty()) return;
+  SetAddedCode(ErrorCode::kCoordinatorNotAvailable, out.get());  // if the reply is dropped
+  command.reply = [out, version = call.version](const absl::StatusOr<TransactionNumber>& added) {
+    SetAddedCode(TransactionCodeOf(added.status(), version >= kAddAndEndFencedFrom), out.get());
   };
   transactions.Add(call, std::move(command));
 }
 
+// Kafka's clients stay below the versions with a list, which its brokers use among themselves. A
+// client that takes the highest version is served all the same, with the rights of a producer.
+void AddToTransactions(const Call& call, const AddPartitionsToTxnRequest& request,
+                       Respond<AddPartitionsToTxnResponse> respond) {
+  const auto response = Gather(std::move(respond));
+  if (call.version < kAddHasListFrom) {
+    return AddPartitions(call, request.transactions.front(), ErrorCode::kNone,
+                         {response, &response->results_by_topic_v3_and_below});
+  }
+  auto& results = response->results_by_transaction;
+  results.reserve(request.transactions.size());  // the pointers must stay valid
+  for (const AddPartitionsToTxnRequest::Transaction& asked : request.transactions) {
+    results.push_back({asked.transactional_id});
+    ErrorCode refusal = ErrorCode::kNone;
+    if (results.size() > kAddedToMax) refusal = ErrorCode::kCoordinatorLoadInProgress;
+    if (asked.verify_only) refusal = ErrorCode::kInvalidRequest;  // only Kafka's brokers ask that
+    AddPartitions(call, asked, refusal, {response, &results.back().topic_results});
+  }
+}
+
 void ServeAddPartitionsToTxn(const Call& call, AddPartitionsToTxnRequest request,
                              Respond<AddPartitionsToTxnResponse> respond) {
+  if (call.version < kAddHasListFrom) {
+    request.transactions.push_back({std::move(request.v3_and_below_transactional_id),
+                                    request.v3_and_below_producer_id,
+                                    request.v3_and_below_producer_epoch, /*verify_only=*/false,
+                                    std::move(request.v3_and_below_topics)});
+  }
+  const auto is_unknown = [&](const AddPartitionsToTxnRequest::Topic& topic) {
+    return IsAheadOfMetadata(call, Operation::kWrite, topic.name, topic.partitions);
+  };
   const bool is_ahead =
-      std::any_of(request.v3_and_below_topics.begin(), request.v3_and_below_topics.end(),
-                  [&](const auto& topic) {
-                    return IsAheadOfMetadata(call, Operation::kWrite, topic.name, topic.partitions);
-                  });
-  ServeOnceCurrent(is_ahead, AddPartitions, call, std::move(request), std::move(respond));
+      std::any_of(request.transactions.begin(), request.transactions.end(), [&](const auto& each) {
+        return std::any_of(each.topics.begin(), each.topics.end(), is_unknown);
+      });
+  ServeOnceCurrent(is_ahead, AddToTransactions, call, std::move(request), std::move(respond));
 }
 
 void ServeAddOffsetsToTxn(const Call& call, AddOffsetsToTxnRequest request,

@@ -1,6 +1,7 @@
 // The table of APIs, and what a client asks first: ApiVersions and Metadata.
 #include "broker/front/kafka/apis.h"
 
+#include "base/text.h"
 #include "tests/broker/front/kafka/kafka_fixture.h"
 #include "tests/broker/front/kafka/sim_connection.h"
 
@@ -76,13 +77,40 @@ TEST_F(KafkaDiscoveryTest, ApiVersionsListsTheTable) {
   }
 }
 
+TEST_F(KafkaDiscoveryTest, ApiVersionsListsTheFeaturesButNoTelemetry) {
+  const ApiVersionsResponse response = Ask(ApiVersionsRequest{});
+  std::string features;
+  for (const auto& each : response.finalized_features) {
+    features += Cat(each.name, "=", each.max_version_level, " ");
+  }
+  EXPECT_EQ(features,
+            "transaction.version=2 share.version=2 group.version=1 "
+            "eligible.leader.replicas.version=1 metadata.version=29 ");
+  for (const auto& api : response.api_keys) {
+    EXPECT_TRUE(api.api_key != 71 && api.api_key != 72) << "every client would call it";
+  }
+}
+
+TEST_F(KafkaDiscoveryTest, ApiVersionsTellsAClientThatItHasReachedAnotherBroker) {
+  const auto code = [&](std::optional<std::string> cluster, int32_t node) {
+    return Ask(ApiVersionsRequest{"name", "1", std::move(cluster), node}).error_code;
+  };
+  const std::optional<std::string> ours = Ask(MetadataRequest{}).cluster_id;
+  EXPECT_EQ(code(ours, 0), kNone);
+  EXPECT_EQ(code(std::nullopt, -1), kNone);
+  EXPECT_EQ(code(ours, 1), kRebootstrapRequired);
+  EXPECT_EQ(code("other", 0), kRebootstrapRequired);
+  EXPECT_EQ(code(ours, -1), kInvalidRequest);
+  EXPECT_EQ(code(std::nullopt, 0), kInvalidRequest);
+}
+
 TEST_F(KafkaDiscoveryTest, OnlyApiVersionsAnswersAnUnknownVersion) {
   Send(ApiVersionsRequest{}, 99);
   const ApiVersionsResponse versions = Receive<ApiVersionsRequest>(0);
   EXPECT_EQ(versions.error_code, kUnsupportedVersion);
   EXPECT_EQ(versions.api_keys.size(), Handlers().size());
   Send(FetchRequest{}, 99);
-  EXPECT_TRUE(client_->warning.ends_with("Version 99 of Fetch isn't supported. Use 4 to 17."));
+  EXPECT_TRUE(client_->warning.ends_with("Version 99 of Fetch isn't supported. Use 4 to 18."));
 }
 
 TEST_F(KafkaDiscoveryTest, MetadataNamesBrokersAndLeaders) {
@@ -133,6 +161,7 @@ TEST_F(KafkaDiscoveryTest, MetadataCreatesTopicsOnlyIfClientAndBrokerAllowIt) {
   EXPECT_EQ(describe("new", false).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(describe("a b", true).error_code, kInvalidTopic);
   EXPECT_EQ(describe("__catamaran_x", true).error_code, kInvalidTopic);
+  EXPECT_EQ(describe("__cluster_metadata", true).error_code, kInvalidTopic);
   EXPECT_EQ(describe("__consumer_offsets", true).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(describe("__transaction_state", true).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(describe("new", true).partitions.at(0).leader_id, 0);

@@ -43,7 +43,7 @@ class KafkaAuthorizationTest : public KafkaTest {
   }
 
   template <class Request, class CodeIn>
-  void Add(Request request, CodeIn code_in, int16_t version = Request::kApi.version_max) {
+  void Add(Request request, CodeIn code_in, int16_t version = UsualVersionOf(Request::kApi)) {
     const auto read = [code_in](Wire& in) -> std::optional<ErrorCode> {
       typename Request::Response response;
       response.Transfer(in);
@@ -67,6 +67,10 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(InitProducerIdRequest{}, CODE_OF());
     Add(ProduceRequest{.acks = -1, .topic_data = {{"cars", {{0, records}}}}},
         CODE_OF(.responses.at(0).partition_responses.at(0)));
+    Add(ProduceRequest{.acks = -1, .topic_data = {{"", {{0, records}}, id_}}},
+        CODE_OF(.responses.at(0).partition_responses.at(0)), 13);
+    Add(FetchRequest{.replica_state = {-2}, .topics = {{"", id_, {{0}}}}},
+        CODE_OF(.responses.at(0).partitions.at(0)));
     for (int16_t version : {int16_t{12}, FetchRequest::kApi.version_max}) {
       Add(FetchRequest{.topics = {{"cars", id_, {{0}}}}},
           CODE_OF(.responses.at(0).partitions.at(0)), version);
@@ -82,6 +86,8 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(HeartbeatRequest{"readers", 1, "m"}, CODE_OF());
     Add(LeaveGroupRequest{"readers", "", {{"m"}}}, CODE_OF());
     Add(Committing(1), CODE_OF(.topics.at(0).partitions.at(0)));
+    Add(OffsetCommitRequest{.group_id = "readers", .topics = {{"", {{0, 1}}, id_}}},
+        CODE_OF(.topics.at(0).partitions.at(0)), 10);
     Add(OffsetFetchRequest{.groups = {{"readers"}}}, CODE_OF(.groups.at(0)));
     Add(OffsetDeleteRequest{"readers", {{"cars", {{0}}}}}, [](const auto& response) {
       return response.topics.empty() ? response.error_code
@@ -120,11 +126,23 @@ class KafkaAuthorizationTest : public KafkaTest {
               .results_by_partition.at(0)
               .partition_error_code;
         });
+    Add(
+        AddPartitionsToTxnRequest{
+            .transactions = {{"transfers", producer_, 0, false, {{"cars", {0}}}}}},
+        [](const auto& response) {
+          const auto& topic = response.results_by_transaction.at(0).topic_results.at(0);
+          return topic.results_by_partition.at(0).partition_error_code;
+        },
+        5);
     Add(AddOffsetsToTxnRequest{"transfers", producer_, 0, "readers"}, CODE_OF());
     Add(
         TxnOffsetCommitRequest{
             "transfers", "readers", producer_, 0, -1, "", {}, {{"cars", {{0, 1}}}}},
         CODE_OF(.topics.at(0).partitions.at(0)));
+    Add(
+        TxnOffsetCommitRequest{
+            "transfers", "readers", producer_, 0, -1, "", {}, {{"", {{0, 1}}, id_}}},
+        CODE_OF(.topics.at(0).partitions.at(0)), 6);
     Add(EndTxnRequest{"transfers", producer_, 0, false}, CODE_OF());
     Add(WriteTxnMarkersRequest{{{producer_, 0, false, {{"cars", {0}}}}}},
         CODE_OF(.markers.at(0).topics.at(0).partitions.at(0)));
@@ -146,6 +164,7 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(AlterConfigsRequest{{{2, "cars", {{"retention.ms", "9"}}}}}, CODE_OF(.responses.at(0)));
     Add(IncrementalAlterConfigsRequest{{{2, "cars", {{"retention.ms", 0, "9"}}}}},
         CODE_OF(.responses.at(0)));
+    Add(ListConfigResourcesRequest{}, CODE_OF());
     Add(DescribeClusterRequest{}, CODE_OF());
     Add(DescribeQuorumRequest{{{"__cluster_metadata", {{0}}}}},
         CODE_OF(.topics.at(0).partitions.at(0)));
@@ -165,6 +184,9 @@ class KafkaAuthorizationTest : public KafkaTest {
     Add(DescribeClientQuotasRequest{}, CODE_OF());
     Add(AlterClientQuotasRequest{{{{{"user", "eve"}}, {{"producer_byte_rate", 1e6}}}}},
         CODE_OF(.entries.at(0)));
+    // refusals_test.cc has their codes.
+    const auto refusal = [](const auto&) { return ErrorCode::kInvalidRequest; };
+    std::apply([&](auto... requests) { (Add(requests, refusal), ...); }, RefusedRequests());
 #undef CODE_OF
   }
 

@@ -16,6 +16,7 @@
 #include "broker/kafka_wire/discovery.h"
 #include "broker/kafka_wire/groups.h"
 #include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/refused.h"
 #include "broker/kafka_wire/shares.h"
 #include "broker/kafka_wire/transactions.h"
 
@@ -115,6 +116,7 @@ TEST_F(GoldenTest, EveryMessageIsWrittenAndReadAsKafkaDoes) {
   CheckAll(static_cast<DiscoveryRequests*>(nullptr));
   CheckAll(static_cast<GroupsRequests*>(nullptr));
   CheckAll(static_cast<RecordsRequests*>(nullptr));
+  CheckAll(static_cast<RefusedRequests*>(nullptr));
   CheckAll(static_cast<SharesRequests*>(nullptr));
   CheckAll(static_cast<TransactionsRequests*>(nullptr));
   EXPECT_THAT(golden_, ::testing::IsEmpty());

@@ -16,7 +16,7 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-// By the name of the file: the API's for its newest version.
+// By the name of the file: the API's for its usual version.
 class FuzzSeeds : public std::map<std::string, std::string> {
  public:
   FuzzSeeds() {
@@ -26,6 +26,7 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     AddTransactions();
     AddAdministration();
     AddSecurity();
+    std::apply([this](auto... requests) { (Add(requests), ...); }, RefusedRequests());
     Chain("login", {"ApiVersions", "SaslHandshake", "SaslAuthenticate", "SaslAuthenticate.v1",
                     "Produce", "SaslHandshake", "SaslAuthenticate"});
     Chain("login-bare", {"SaslHandshake.v0", "token", "token", "Metadata"});
@@ -47,9 +48,9 @@ class FuzzSeeds : public std::map<std::string, std::string> {
 
  private:
   template <class Request>
-  void Add(Request request, int16_t version = Request::kApi.version_max) {
+  void Add(Request request, int16_t version = UsualVersionOf(Request::kApi)) {
     const Api& api = Request::kApi;
-    (*this)[version == api.version_max ? std::string(api.name) : Cat(api.name, ".v", version)] =
+    (*this)[version == UsualVersionOf(api) ? std::string(api.name) : Cat(api.name, ".v", version)] =
         EncodeRequest(std::move(request), 1, version).view();
   }
   void Chain(const std::string& name, std::initializer_list<const char*> requests) {
@@ -65,6 +66,7 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(MetadataRequest{std::vector<MetadataRequest::Topic>{{id_}, {{}, "new"}}});
     Add(InitProducerIdRequest{});
     Add(ProduceRequest{.acks = -1, .topic_data = {{"t", {{0, records}, {1, records}}}}});
+    Add(ProduceRequest{.acks = -1, .topic_data = {{"", {{0, records}}, id_}}}, 13);
     Add(FetchRequest{.session_epoch = 0, .topics = {{"", id_, {{0}, {1}}}}});
     Add(FetchRequest{.max_wait_ms = 9'000, .min_bytes = 999, .topics = {{"t", {}, {{0, -1, 1}}}}},
         4);
@@ -85,6 +87,10 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(OffsetCommitRequest{"g", 1, member, {}, -1, {{"t", {{0, 1, 0, "note"}}}}});
     Add(OffsetFetchRequest{.groups = {{"g"}, {"h"}}});
     Add(OffsetFetchRequest{"g", std::vector{OffsetFetchRequest::Topic{"t", {0, 1}}}}, 5);
+    Add(OffsetCommitRequest{"g", 1, member, {}, -1, {{"", {{0, 1}}, id_}}}, 10);
+    OffsetFetchRequest by_id{.groups = {{"g"}, {"h"}}};
+    by_id.groups[0].topics.emplace().push_back({"", {0, 1}, id_});
+    Add(by_id, 10);
     Add(OffsetDeleteRequest{"g", {{"t", {{0}}}}});
     Add(ConsumerGroupHeartbeatRequest{"h", "b", 0, "i", "r", 9'000, std::vector<std::string>{"t"},
                                       "t.*", "range"});
@@ -121,6 +127,8 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(AddOffsetsToTxnRequest{"x", kId, 0, "g"});
     Add(commit);
     Add(commit, 3);
+    Add(TxnOffsetCommitRequest{"x", "g", kId, 0, -1, "", {}, {{"", {{0, 2}}, id_}}}, 6);
+    Add(AddPartitionsToTxnRequest{.transactions = {{"x", kId, 0, false, {{"t", {0, 1}}}}}}, 5);
     Add(OffsetFetchRequest{.group_id = "g", .require_stable = true}, 7);
     Add(EndTxnRequest{"x", kId, 0, false});
     Add(EndTxnRequest{"x", kId, 0, true}, 4);
@@ -144,6 +152,7 @@ class FuzzSeeds : public std::map<std::string, std::string> {
     Add(AlterConfigsRequest{{{2, "t", {{"retention.ms", "1000"}}}}});
     Add(IncrementalAlterConfigsRequest{
         {{2, "t", {{"cleanup.policy", 2, "compact"}}}, {4, "", {{"num.partitions", 0, "2"}}}}});
+    Add(ListConfigResourcesRequest{{2, 4, 32}});
     Add(DescribeClusterRequest{});
     Add(DescribeQuorumRequest{{{"__cluster_metadata", {{0}}}}});
     Add(DescribeLogDirsRequest{});

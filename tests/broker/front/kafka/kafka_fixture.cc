@@ -1,5 +1,6 @@
 #include "tests/broker/front/kafka/kafka_fixture.h"
 
+#include <algorithm>
 #include <set>
 
 #include "base/batch/batch.h"
@@ -31,10 +32,11 @@ KafkaTest::KafkaTest() : parts_(std::make_unique<Parts>()) {
 KafkaTest::~KafkaTest() {
   broker().CheckInvariants();
   const std::string_view test = ::testing::UnitTest::GetInstance()->current_test_info()->name();
+  std::string_view api;  // the longest name, since one can start with another
   for (const Handler& handler : Handlers()) {
-    if (!test.starts_with(handler.api.name)) continue;
-    EXPECT_TRUE(parts_->answered.contains(handler.api.name)) << "The test didn't use its API.";
+    if (test.starts_with(handler.api.name)) api = std::max(api, handler.api.name);
   }
+  EXPECT_TRUE(api.empty() || parts_->answered.contains(api)) << "The test didn't use its API.";
 }
 
 SimBroker& KafkaTest::broker() { return parts_->broker; }

@@ -14,6 +14,7 @@
 #include "broker/kafka_wire/discovery.h"
 #include "broker/kafka_wire/groups.h"
 #include "broker/kafka_wire/records.h"
+#include "broker/kafka_wire/refused.h"
 #include "broker/kafka_wire/shares.h"
 #include "broker/kafka_wire/transactions.h"
 #include "tests/broker/front/kafka/requests.h"
@@ -49,17 +50,17 @@ class KafkaTest : public ::testing::Test {
 
   // These use `client_`.
   template <class Request>
-  void Send(Request request, int16_t version = Request::kApi.version_max) {
+  void Send(Request request, int16_t version = UsualVersionOf(Request::kApi)) {
     SendBody(Request::kApi, version, [&](Wire& out) { request.Transfer(out); });
   }
   template <class Request>
-  typename Request::Response Receive(int16_t version = Request::kApi.version_max) {
+  typename Request::Response Receive(int16_t version = UsualVersionOf(Request::kApi)) {
     typename Request::Response response;
     ReceiveBody(Request::kApi, version, [&](Wire& in) { response.Transfer(in); });
     return response;
   }
   template <class Request>
-  typename Request::Response Ask(Request request, int16_t version = Request::kApi.version_max) {
+  typename Request::Response Ask(Request request, int16_t version = UsualVersionOf(Request::kApi)) {
     Send(std::move(request), version);
     return Receive<Request>(version);
   }

@@ -79,6 +79,25 @@ inline const std::map<std::string_view, std::vector<Need>> kNeeds = {
     {"AlterReplicaLogDirs", {OnCluster(AclOperation::kAlter)}},
     {"DescribeClientQuotas", {OnCluster(AclOperation::kDescribeConfigs)}},
     {"AlterClientQuotas", {OnCluster(AclOperation::kAlterConfigs)}},
+    {"ListConfigResources", {OnCluster(AclOperation::kDescribeConfigs)}},
+    // Everyone is refused.
+    {"CreateDelegationToken", {}},
+    {"RenewDelegationToken", {}},
+    {"ExpireDelegationToken", {}},
+    {"DescribeDelegationToken", {}},
+    {"UpdateFeatures", {}},
+    {"UnregisterBroker", {}},
+    {"UnregisterController", {}},
+    {"AddRaftVoter", {}},
+    {"RemoveRaftVoter", {}},
+    {"InitializeShareGroupState", {}},
+    {"ReadShareGroupState", {}},
+    {"WriteShareGroupState", {}},
+    {"DeleteShareGroupState", {}},
+    {"ReadShareGroupStateSummary", {}},
+    {"StreamsGroupHeartbeat", {}},
+    {"StreamsGroupDescribe", {}},
+    {"StreamsGroupTopologyDescriptionUpdate", {}},
 };
 
 }  // namespace catamaran::broker::kafka

@@ -1,5 +1,7 @@
-// DescribeConfigs, AlterConfigs and IncrementalAlterConfigs.
+// DescribeConfigs, AlterConfigs, IncrementalAlterConfigs and ListConfigResources.
+#include "base/text.h"
 #include "tests/broker/front/kafka/admin/admin_fixture.h"
+#include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -88,6 +90,40 @@ TEST_F(KafkaAdminTest, IncrementalAlterConfigsTakesWhatKafkaTakes) {
   EXPECT_EQ(Setting("consumer.session.timeout.ms", "t", kOfGroup).config_source, kFromGroup);
   EXPECT_EQ(code(kOfGroup, "consumer.heartbeat.interval.ms", "20000"), kInvalidConfig);
   EXPECT_EQ(code(kOfGroup, "retention.ms", "1"), kInvalidConfig);
+}
+
+TEST_F(KafkaAdminTest, IncrementalAlterConfigsDeletesASettingThatDoesNotExist) {
+  Ask(IncrementalAlterConfigsRequest{{{kOfTopic, "t", {{"retention.ms", kSet, "5000"}}}}});
+  const IncrementalAlterConfigsRequest request{
+      {{kOfTopic, "t", {{"no.such", kRemove}}},
+       {kOfBroker, "0", {{"log.cleaner.threads", kRemove}}},
+       {32, "g", {{"no.such", kRemove}}},
+       {kOfTopic, "none", {{"no.such", kRemove}}}}};
+  EXPECT_EQ(CodesOf(Ask(request).responses),
+            Codes({kNone, kNone, kNone, kUnknownTopicOrPartition}));
+  EXPECT_EQ(Setting("retention.ms").value, "5000");
+}
+
+TEST_F(KafkaAdminTest, ListConfigResourcesHasTopicsBrokersAndGroupsWithSettings) {
+  const auto listed = [&](std::vector<int8_t> types, int16_t version = 1) {
+    std::string names;
+    for (const auto& each : Ask(ListConfigResourcesRequest{types}, version).config_resources) {
+      names += Cat(int{each.resource_type}, ":", each.resource_name, " ");
+    }
+    return names;
+  };
+  Ask(IncrementalAlterConfigsRequest{
+      {{32, "g", {{"consumer.session.timeout.ms", kSet, "50000"}}}}});
+  EXPECT_EQ(listed({}), "2:t 4:0 32:g ");
+  EXPECT_EQ(listed({32, 32, 8, 16}), "32:g ");
+  EXPECT_EQ(listed({}, 0), "") << "it has only client metrics";
+  EXPECT_EQ(Ask(ListConfigResourcesRequest{{2, 99}}).error_code, kUnsupportedVersion);
+  Ask(IncrementalAlterConfigsRequest{{{32, "g", {{"consumer.session.timeout.ms", kRemove}}}}});
+  EXPECT_EQ(listed({32}), "");
+  broker().authorizer.denies = [](const TestAuthorizer::Right& right) {
+    return std::get<Resource>(right) == Resource::kTopic;
+  };
+  EXPECT_EQ(listed({}), "4:0 ");
 }
 
 }  // namespace

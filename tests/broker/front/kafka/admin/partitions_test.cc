@@ -68,6 +68,25 @@ TEST_F(KafkaAdminTest, AlterPartitionReassignmentsStartsAndCancelsAMove) {
   EXPECT_EQ(Topic("t").partitions.at(0).replica_nodes, Numbers{0});
 }
 
+TEST_F(KafkaAdminTest, AlterPartitionReassignmentsCanKeepTheReplicationFactor) {
+  const auto code = [&](std::optional<Numbers> replicas) {
+    AlterPartitionReassignmentsRequest request = Moving("t", 0, std::move(replicas));
+    request.allow_replication_factor_change = false;
+    const AlterPartitionReassignmentsResponse response = Ask(request);
+    EXPECT_FALSE(response.allow_replication_factor_change);
+    return response.responses.at(0).partitions.at(0).error_code;
+  };
+  AddBroker();
+  EXPECT_EQ(code(Numbers{0, 1}), kInvalidReplicationFactor);
+  EXPECT_EQ(Topic("t").partitions.at(0).replica_nodes, Numbers{0});
+  EXPECT_EQ(code(Numbers{1}), kNone);
+  EXPECT_EQ(code(Numbers{0, 1}), kInvalidReplicationFactor) << "the target counts during a move";
+  EXPECT_EQ(code(Numbers{1}), kNone);
+  EXPECT_EQ(code(std::nullopt), kNone);
+  EXPECT_EQ(Ask(Moving("t", 0, Numbers{0, 1}), 0).responses.at(0).partitions.at(0).error_code,
+            kNone);
+}
+
 TEST_F(KafkaAdminTest, ListPartitionReassignmentsShowsMovesInProgress) {
   ListPartitionReassignmentsRequest request;
   EXPECT_TRUE(Ask(request).topics.empty());

@@ -1,5 +1,6 @@
 // CreateTopics, DeleteTopics, CreatePartitions and DescribeTopicPartitions.
 #include "tests/broker/front/kafka/admin/admin_fixture.h"
+#include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -98,6 +99,17 @@ TEST_F(KafkaAdminTest, DescribeTopicPartitionsContinuesAtItsCursor) {
   EXPECT_EQ(CodesOf(Ask(request).topics), Codes({kInvalidRequest, kInvalidRequest})) << "no u";
   request.cursor.reset();
   EXPECT_EQ(CodesOf(Ask(request).topics), Codes({kInvalidTopic, kUnknownTopicOrPartition}));
+}
+
+TEST_F(KafkaAdminTest, CreateTopicsRefusesTheNameOfKafkasMetadataLogButSuchATopicWorks) {
+  const std::string name = "__cluster_metadata";
+  const CreateTopicsRequest request{{{name, 1, 1}}};
+  EXPECT_EQ(Ask(request).topics.at(0).error_code, kInvalidRequest);
+  ASSERT_TRUE(broker().CreateTopic(name).ok());
+  EXPECT_EQ(Ask(request).topics.at(0).error_code, kTopicAlreadyExists);
+  EXPECT_EQ(Topic(name).error_code, kNone);
+  EXPECT_EQ(ProduceRecords(1, name), kNone);
+  EXPECT_EQ(Ask(DeleteTopicsRequest{{{name}}}).responses.at(0).error_code, kNone);
 }
 
 }  // namespace

@@ -67,6 +67,7 @@ TEST_F(KafkaGroupsTest, DeleteGroupsRemovesAnEmptyGroupWithItsOffsets) {
   Commit(7, member, 1);
   EXPECT_EQ(CodesOf(Ask(DeleteGroupsRequest{{"g", "none"}}, 0).results),
             Codes({kNonEmptyGroup, kGroupIdNotFound}));
+  EXPECT_TRUE(Ask(DeleteGroupsRequest{{"g"}}).results.at(0).error_message.has_value());
   Ask(LeaveGroupRequest{"g", member}, 0);
   EXPECT_EQ(Committed(), 7);
   EXPECT_EQ(CodesOf(Ask(DeleteGroupsRequest{{"g", "g"}}).results), Codes({kNone}));
