@@ -71,6 +71,7 @@ nav:
       - Large records: docs/operate/large-records.md
       - Tiered storage: docs/operate/tiering.md
       - Migrate from Kafka: docs/operate/move-from-kafka.md
+      - Translate a server.properties: docs/operate/server-properties.md
       - A second data center: docs/operate/second-data-center.md
       - Mirrors: docs/operate/mirrors.md
   - Troubleshoot:

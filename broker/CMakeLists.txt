@@ -204,8 +204,14 @@ catamaran_library(
   NAME catamaran_broker_config
   COLD config/config.cc config/config_keys.cc config/config_peers.cc config/config_reference.cc config/config_table.cc
        config/config_toml.cc config/listener_keys.cc config/live_settings.cc config/security_config.cc
-       config/sizing.cc runtime/machine.cc
+       config/sizing.cc runtime/machine.cc config/kafka/hints.cc config/kafka/known_keys.cc config/kafka/properties.cc
   DEPS catamaran_broker_base catamaran_metadata catamaran_object_store
+  GRPC)
+catamaran_library(
+  NAME catamaran_from_kafka
+  COLD config/kafka/draft.cc config/kafka/listener_rules.cc config/kafka/retention_rules.cc
+       config/kafka/security_rules.cc config/kafka/setting_rules.cc config/kafka/translation.cc
+  DEPS catamaran_broker_config
   GRPC)
 add_subdirectory(kafka_wire)
 add_subdirectory(front/kafka)
@@ -245,7 +251,8 @@ catamaran_library(
   GRPC)
 set_source_files_properties(process/version.cc PROPERTIES COMPILE_DEFINITIONS CATAMARAN_VERSION="${PROJECT_VERSION}")
 # jemalloc is the broker's alone: libraries and clients leave the choice to their program.
-catamaran_binary(NAME catamarand SOURCES main.cc LEVEL COLD DEPS catamaran_broker_process catamaran_jemalloc GRPC)
+catamaran_binary(NAME catamarand SOURCES main.cc process/from_kafka_command.cc LEVEL COLD
+                 DEPS catamaran_broker_process catamaran_from_kafka catamaran_jemalloc GRPC)
 catamaran_link_statically(
   catamarand
   ALSO rocksdb

@@ -21,7 +21,9 @@
 #include "base/versions/grpc.h"
 #include "base/versions/protobuf.h"
 #include "broker/config/config.h"
+#include "broker/config/kafka/hints.h"
 #include "broker/process/aside_command.h"
+#include "broker/process/from_kafka_command.h"
 #include "broker/process/inspect_command.h"
 #include "broker/process/process.h"
 #include "broker/process/recover_quorum.h"
@@ -103,10 +105,10 @@ absl::StatusOr<Arguments> ParseArguments(int argc, char** argv) {
     std::string argument = argv[i];
     if (argument == "-h") argument = "--help";
     if (!argument.starts_with("--")) {
-      return MakeError(
-          Reason::kInvalidConfig,
-          Cat("'", argument,
-              "' isn't a valid flag. Use --section.key=value. --help lists all keys."));
+      return MakeError(Reason::kInvalidConfig,
+                       Cat("'", argument,
+                           "' isn't a valid flag. Use --section.key=value. --help lists all keys.",
+                           argument.ends_with(".properties") ? Cat(" ", kFromKafkaHint) : ""));
     }
     size_t equals = argument.find('=');
     std::string name = argument.substr(2, equals == std::string::npos ? equals : equals - 2);
@@ -246,6 +248,9 @@ int Serve(const Arguments& arguments, const BrokerConfig& config) {
   InitLogging(LogLevelOf(config.log_level),
               config.log_format == "json" ? LogFormat::kJson : LogFormat::kText,
               static_cast<int32_t>(config.node_id));
+  if (const std::string warning = KafkaVariablesWarning(Environment()); !warning.empty()) {
+    Log(LogLevel::kWarning, "kafka_variables_ignored", warning);
+  }
   UseOpenFilesLimit();
   UseSizing(config.sizing);
   const ServiceManager manager(Environment(), getpid());
@@ -339,6 +344,10 @@ int Main(int argc, char** argv) {
     const absl::Status status = RunAsideCommand({argv + 2, argv + argc}, stdout);
     return status.ok() ? kOk : Fail(status);
   }
+  if (argc > 1 && std::string_view(argv[1]) == "from-kafka") {
+    const absl::Status status = RunFromKafkaCommand({argv + 2, argv + argc}, stdout);
+    return status.ok() ? kOk : Fail(status);
+  }
   absl::StatusOr<Arguments> arguments = ParseArguments(argc, argv);
   if (!arguments.ok()) return Fail(arguments.status());
   if (arguments->help) {
@@ -346,7 +355,8 @@ int Main(int argc, char** argv) {
     std::fputs(
         "\nTo recover from a lost majority of the metadata quorum, see catamarand recover-quorum "
         "--help\nTo read committed data that a broker has set aside, see catamarand aside --help\n"
-        "To check a partition's files or print their records, see catamarand inspect-log --help\n",
+        "To check a partition's files or print their records, see catamarand inspect-log --help\n"
+        "To translate Kafka's server.properties, see catamarand from-kafka --help\n",
         stdout);
     return kOk;
   }
@@ -368,6 +378,9 @@ int Main(int argc, char** argv) {
     Counters unused;
     const absl::Status files = Security(&loaded->config, &unused).CheckFiles();
     if (!files.ok()) return Fail(files);
+    if (const std::string warning = KafkaVariablesWarning(Environment()); !warning.empty()) {
+      std::fprintf(stderr, "catamarand: warning: %s\n", warning.c_str());
+    }
     std::puts("The configuration is valid.");
     return kOk;
   }

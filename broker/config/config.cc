@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "broker/config/config_keys.h"
 #include "broker/config/config_toml.h"
+#include "broker/config/kafka/hints.h"
 #include "broker/config/listener_keys.h"
 #include "broker/config/security_config.h"
 #include "broker/config/store_settings.h"
@@ -44,9 +45,14 @@ bool IsKnown(std::string_view key) {
 absl::Status UnknownKey(std::string_view key, std::string_view origin,
                         std::string_view meant = "") {
   std::string shown(key.substr(0, 100));
-  const KeyHint hint = meant.empty()
-                           ? HintForKey(shown)
-                           : KeyHint{std::string(meant), Cat("Did you mean '", meant, "'?")};
+  KeyHint hint = meant.empty() ? HintForKey(shown)
+                               : KeyHint{std::string(meant), Cat("Did you mean '", meant, "'?")};
+  // node_id is closer to our key than to Kafka's.
+  if (IsKeyOfKafka(shown) && hint.nearest != "node.id") {
+    hint = {"", Cat("It's a key of Kafka. ", kFromKafkaHint)};
+  } else if (shown == "listeners" || shown == "override") {
+    hint.sentence += Cat(" ", kFromKafkaHint);
+  }
   return MakeError(Reason::kInvalidConfig,
                    Cat("'", shown, "' (", origin, ") isn't a valid key. ", hint.sentence),
                    {{"key", shown}, {"nearest", hint.nearest}, {"origin", std::string(origin)}});
@@ -141,9 +147,14 @@ absl::Status TakeEnvironment(const std::map<std::string, std::string>& environme
 
 absl::Status TakeFile(const ConfigSources& sources, std::map<std::string, RawValue>* raw) {
   if (sources.file_name.empty()) return absl::OkStatus();
-  CATAMARAN_ASSIGN_OR_RETURN(std::vector<FileValue> values,
-                             ReadToml(sources.file_name, sources.file_text));
-  for (FileValue& value : values) {
+  absl::StatusOr<std::vector<FileValue>> values = ReadToml(sources.file_name, sources.file_text);
+  if (!values.ok() && IsServerProperties(sources.file_text)) {
+    return MakeError(Reason::kInvalidConfig,
+                     Cat(sources.file_name, " has Kafka's keys, and isn't TOML. ", kFromKafkaHint),
+                     {{"file", sources.file_name}});
+  }
+  CATAMARAN_RETURN_IF_ERROR(values.status());
+  for (FileValue& value : *values) {
     std::string origin = Cat("file ", sources.file_name, ":", value.line);
     if (!IsKnown(value.key)) return UnknownKey(value.key, origin);
     (*raw)[value.key] = {std::move(value.text), origin};

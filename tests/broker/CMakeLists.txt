@@ -16,6 +16,7 @@ catamaran_test(
   FOLDERS security/logins
   DEPS catamaran_security catamaran_httplib
   LABELS threads)
+catamaran_test(NAME from_kafka_test FOLDERS config/kafka DEPS catamaran_from_kafka GRPC)
 catamaran_test(NAME tier_test FOLDERS tier DEPS catamaran_net catamaran_sim_http catamaran_tier LABELS threads)
 catamaran_library(NAME catamaran_sim_source COLD mirror/sim_source.cc DEPS catamaran_mirror catamaran_sim)
 catamaran_test(NAME mirror_test FOLDERS mirror DEPS catamaran_real_sources catamaran_sim_source catamaran_storage)
@@ -53,6 +54,7 @@ catamaran_check(
   COMMAND python3 tests/broker/front/http/https_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
           $<TARGET_FILE:catamaran>
   TIMEOUT 300)
+catamaran_check(NAME from_kafka_check COMMAND python3 tests/broker/process/from_kafka_check.py ${programs})
 catamaran_check(NAME never_reads_check COMMAND python3 tests/broker/front/grpc/never_reads_check.py ${programs})
 # Debian's Python has gRPC.
 catamaran_check(
