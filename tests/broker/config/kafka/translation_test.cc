@@ -304,5 +304,37 @@ TEST(KafkaSecurity, TakesAProviderOnlyIfAllListenersHaveIt) {
       "");
 }
 
+TEST(KafkaSecurity, TakesPasswordsWithoutTlsOnlyWhereKafkaDid) {
+  const auto has_key = [](std::string_view protocol, std::string_view mechanisms) {
+    const Translated result(
+        Cat("listeners=", protocol, "://:1\nsasl.enabled.mechanisms=", mechanisms));
+    EXPECT_FALSE(result.has_failed()) << result.report();
+    return result.broker_toml.find("cleartext_logins = true") != std::string::npos;
+  };
+  EXPECT_TRUE(has_key("SASL_PLAINTEXT", "PLAIN"));
+  EXPECT_TRUE(has_key("SASL_PLAINTEXT", "SCRAM-SHA-256,OAUTHBEARER"));
+  EXPECT_FALSE(has_key("SASL_PLAINTEXT", "SCRAM-SHA-256"));
+  EXPECT_FALSE(has_key("SASL_SSL", "PLAIN"));
+}
+
+TEST(KafkaSecurity, AllowsEveryoneOnlyWhereKafkaDid) {
+  const auto setting = [](std::string_view value) {
+    return Translated(Cat("authorizer.class.name=kafka.security.authorizer.AclAuthorizer\n"
+                          "allow.everyone.if.no.acl.found=",
+                          value))
+        .setting("allow.everyone.if.no.acl.found");
+  };
+  EXPECT_EQ(setting("true"), "true");
+  EXPECT_EQ(setting("false"), "none");
+}
+
+TEST(KafkaTranslation, AllowsLargeBatches) {
+  EXPECT_EQ(Translated("message.max.bytes=8388608").setting("limits.batch_bytes"), "none");
+  EXPECT_EQ(Translated("message.max.bytes=8388609").setting("limits.batch_bytes"), "8388609");
+  const Translated largest("message.max.bytes=2147483647");
+  EXPECT_EQ(largest.setting("limits.batch_bytes"), "104857600");
+  EXPECT_EQ(largest.of("message.max.bytes").fate, KeyFate::kNoEqual);
+}
+
 }  // namespace
 }  // namespace catamaran::broker
