@@ -5,6 +5,7 @@
 #include "broker/config/config_keys.h"
 #include "broker/config/kafka/rules.h"
 #include "broker/config/kafka/setting_names.h"
+#include "metadata/image/batch_limit.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/topic_places.h"
 
@@ -12,8 +13,6 @@ namespace catamaran::broker {
 namespace {
 
 // The default and the highest value of the cluster's limits.batch_bytes.
-constexpr int64_t kUsualBatchBytes = 8 * kMiB;
-constexpr int64_t kLargestBatchBytes = 100 * kMiB;
 
 // The value of `key`, in the form that a setting of that type has.
 std::optional<std::string> SettingText(std::string_view key, metadata::ConfigType type,
@@ -79,10 +78,10 @@ void TranslateLimits(TranslationDraft* draft) {
   TakeNumber("max.connections.per.ip", "limits.connections_per_address", draft);
 
   const int64_t batch = draft->Number("message.max.bytes").value_or(0);
-  if (batch <= kUsualBatchBytes) return;
-  draft->SetSetting("limits.batch_bytes", Cat(std::min(batch, kLargestBatchBytes)),
+  if (batch <= kUsualBatchBytesMax) return;
+  draft->SetSetting("limits.batch_bytes", Cat(std::min(batch, metadata::kBatchLimitMax)),
                     "message.max.bytes");
-  if (batch <= kLargestBatchBytes) return;
+  if (batch <= metadata::kBatchLimitMax) return;
   draft->Say("message.max.bytes", KeyFate::kNoEqual,
              "No batch can be larger than 100 MiB. Split larger records.");
 }
