@@ -56,9 +56,10 @@ struct BrokerConfig {
     std::string protocol;
     std::string listen;
     std::string advertised;
-    std::string tls;         // empty: that of the protocol's default listener
-    std::string login;       // empty: security.login
-    std::string mechanisms;  // empty: security.mechanisms
+    std::string tls;               // empty: that of the protocol's default listener
+    std::string login;             // empty: security.login
+    std::string mechanisms;        // empty: security.mechanisms
+    std::string cleartext_logins;  // empty: false
   };
   std::map<std::string, Listener> listeners;
   // tls

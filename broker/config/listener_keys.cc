@@ -33,6 +33,10 @@ constexpr ListenerKey kListenerKeys[] = {
                &Named::login),
     OfListener("mechanisms", KeyType::kString, "", "Empty: security.mechanisms.",
                &Named::mechanisms),
+    OfListener("cleartext_logins", KeyType::kEnum, "true|false",
+               "true: it takes passwords and tokens without TLS (PLAIN and OAUTHBEARER). Only for "
+               "a listener whose connections a mesh or a proxy encrypts. Empty: false.",
+               &Named::cleartext_logins),
 };
 
 }  // namespace
@@ -43,7 +47,12 @@ std::string ListenerKeyOfVariable(std::string_view variable) {
   const std::string prefix = EnvironmentName(kListenersSection) + "_";
   if (!variable.starts_with(prefix)) return "";
   std::string rest = LowerCase(variable.substr(prefix.size()));
-  if (const size_t last = rest.rfind('_'); last != std::string::npos) rest[last] = '.';
+  size_t end_of_name = rest.rfind('_');
+  for (const ListenerKey& known : kListenerKeys) {  // a key can have a '_', too
+    if (rest.ends_with(Cat("_", known.key.name)))
+      end_of_name = rest.size() - known.key.name.size() - 1;
+  }
+  if (end_of_name != std::string::npos) rest[end_of_name] = '.';
   return Cat(kListenersSection, ".", rest);
 }
 
@@ -68,7 +77,8 @@ absl::Status StoreListenerKey(std::string_view full_name, const std::string& tex
     return absl::OkStatus();
   }
   return refuse(
-      "The keys of [listeners.NAME] are protocol, listen, advertised, tls, login and mechanisms.");
+      "The keys of [listeners.NAME] are protocol, listen, advertised, tls, login, mechanisms and "
+      "cleartext_logins.");
 }
 
 absl::Status CheckNamedListeners(const BrokerConfig& config) {

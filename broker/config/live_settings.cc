@@ -58,6 +58,10 @@ metadata::ConfigValues SharedValuesOf(const BrokerConfig& config) {
                    : config.*key.flag    ? "true"
                                          : "false";
   }
+  for (const auto& [name, listener] : config.listeners) {
+    if (listener.cleartext_logins == "true")
+      values[Cat(kListenersSection, ".", name, ".cleartext_logins")] = "true";
+  }
   values["security.admins"] = ChecksumOfNames(values["security.admins"]);
   for (const auto& [name, value] : config.topic_defaults) {
     values.emplace(Cat(metadata::kTopicDefaultPrefix, name), value);

@@ -19,6 +19,7 @@ namespace catamaran::broker {
 metadata::ConfigValues LiveValuesOf(const BrokerConfig& config);
 
 // The values of `config` that all brokers must agree on (metadata/image/agreed_settings.h).
+// A listener's cleartext_logins is among them only if it's true. The doctor warns of those.
 metadata::ConfigValues SharedValuesOf(const BrokerConfig& config);
 
 // One thread.

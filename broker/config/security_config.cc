@@ -70,6 +70,40 @@ std::string LoginKeyOf(const ListenerOptions& listener) {
                                : Cat(kListenersSection, ".", listener.name, ".login");
 }
 
+std::string CleartextKeyOf(const ListenerOptions& listener) {
+  return Cat(kListenersSection, ".", listener.name.empty() ? "NAME" : listener.name,
+             ".cleartext_logins");
+}
+
+// Whether it has a mechanism that sends a password or a token as it is.
+bool TakesSecrets(const ListenerOptions& listener) {
+  return listener.mechanisms.contains(Mechanism::kPlain) ||
+         listener.mechanisms.contains(Mechanism::kOAuthBearer);
+}
+
+// A sentence with a space before it, or nothing for a listener that can't have the key.
+std::string AdviceOnCleartext(const ListenerOptions& listener) {
+  if (listener.protocol != Protocol::kGrpc && listener.protocol != Protocol::kKafka) return "";
+  return Cat(" If a mesh or a proxy encrypts its connections, ",
+             listener.name.empty() ? "use a named listener, and " : "", "set '",
+             CleartextKeyOf(listener), "' to true instead.");
+}
+
+absl::Status CheckCleartextLogins(const ListenerOptions& listener) {
+  if (!listener.cleartext_logins) return absl::OkStatus();
+  const auto without_effect = [&listener](const std::string& why) {
+    return Contradiction(Cat("'", CleartextKeyOf(listener), "' has no effect, since ", why, "."));
+  };
+  if (listener.tls == TlsMode::kRequired)
+    return without_effect(Cat("the listener requires TLS. Set '", TlsKeyOf(listener), "' to off"));
+  if (listener.login == LoginMode::kOff)
+    return without_effect(
+        Cat("the listener has no login. Set '", LoginKeyOf(listener), "' to required"));
+  if (!TakesSecrets(listener))
+    return without_effect("the listener's mechanisms have neither plain nor oauthbearer. Add one");
+  return absl::OkStatus();
+}
+
 absl::Status CheckListeners(const BrokerConfig& config) {
   for (const ListenerOptions& listener : AllListeners(config)) {
     if (listener.tls != TlsMode::kOff && config.tls_certificate.empty()) {
@@ -77,6 +111,7 @@ absl::Status CheckListeners(const BrokerConfig& config) {
                                "' turns TLS on, but there is no certificate. Set 'tls.certificate' "
                                "and 'tls.key'."));
     }
+    CATAMARAN_RETURN_IF_ERROR(CheckCleartextLogins(listener));
     const bool has_scram = listener.protocol == Protocol::kKafka &&
                            (listener.mechanisms.contains(Mechanism::kScramSha256) ||
                             listener.mechanisms.contains(Mechanism::kScramSha512));
@@ -84,10 +119,10 @@ absl::Status CheckListeners(const BrokerConfig& config) {
         (listener.protocol == Protocol::kConsole || listener.protocol == Protocol::kSchemas) &&
         IsOnLoopback(*ParseHostPort(listener.listen));
     if (listener.login == LoginMode::kRequired && listener.tls == TlsMode::kOff && !has_scram &&
-        !is_local_web) {
+        !is_local_web && !listener.cleartext_logins) {
       return Contradiction(Cat("'", LoginKeyOf(listener), "' requires a login on '", listener.key,
                                "', where nobody can log in without TLS. Set '", TlsKeyOf(listener),
-                               "' to required."));
+                               "' to required.", AdviceOnCleartext(listener)));
     }
   }
   return absl::OkStatus();
@@ -194,7 +229,8 @@ absl::Status CheckProductionProfile(const BrokerConfig& config) {
       need(listener.tls != TlsMode::kOff, "tls.http=optional");
       need(listener.login == LoginMode::kRequired, "security.metrics_login=true");
     } else {
-      need(listener.tls == TlsMode::kRequired, TlsKeyOf(listener) + "=required");
+      need(listener.tls == TlsMode::kRequired || listener.cleartext_logins,
+           TlsKeyOf(listener) + "=required");
       need(listener.login == LoginMode::kRequired, LoginKeyOf(listener) + "=required");
     }
     need(config.security_permissions == "enforce", "security.permissions=enforce");
@@ -289,8 +325,28 @@ std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config, Protocol pr
     if (!named.tls.empty()) listener.tls = TlsModeOf(named.tls);
     if (!named.login.empty()) listener.login = LoginModeOf(named.login);
     if (!named.mechanisms.empty()) listener.mechanisms = *ParseMechanisms(named.mechanisms);
+    listener.cleartext_logins = named.cleartext_logins == "true";
   }
   return listeners;
+}
+
+std::vector<std::string> MechanismsWithoutTls(const BrokerConfig& config) {
+  const bool has_default =
+      config.security_mechanisms == FindKey("security.mechanisms")->default_value;
+  std::vector<std::string> warnings;
+  for (const Protocol protocol : {Protocol::kGrpc, Protocol::kKafka}) {
+    for (const ListenerOptions& listener : ListenersOf(config, protocol)) {
+      const bool has_own =
+          !listener.name.empty() && !config.listeners.at(listener.name).mechanisms.empty();
+      if ((has_default && !has_own) || !TakesSecrets(listener) || listener.tls != TlsMode::kOff ||
+          listener.login == LoginMode::kOff || listener.cleartext_logins)
+        continue;
+      warnings.push_back(Cat("'", listener.key,
+                             "' offers neither plain nor oauthbearer, since it has no TLS. Set '",
+                             TlsKeyOf(listener), "' to required.", AdviceOnCleartext(listener)));
+    }
+  }
+  return warnings;
 }
 
 absl::Status CheckSecurity(const BrokerConfig& config) {

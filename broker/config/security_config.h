@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <set>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -23,6 +24,9 @@ std::optional<std::set<Mechanism>> ParseMechanisms(std::string_view text);
 // The default one first, if it's on.
 std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config,
                                          ListenerOptions::Protocol protocol);
+// For the log: what is wrong with each listener that the configuration gives a mechanism which it
+// can't offer without TLS.
+std::vector<std::string> MechanismsWithoutTls(const BrokerConfig& config);
 TlsMode TlsModeOf(std::string_view text);
 // Reads the first administrator's password. kInvalidConfig if that fails.
 absl::StatusOr<SecurityOptions> LoadSecurityOptions(const BrokerConfig& config);

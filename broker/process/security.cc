@@ -81,6 +81,15 @@ absl::Status Security::Load(KnownSecuritySource known) {
   AuditGrpcHandshakes(security_services_.audit);
   authorizer_ = std::make_unique<AclAuthorizer>(options_, &SystemClock(), counters_, audit_.get());
   CATAMARAN_RETURN_IF_ERROR(LoadLogins(std::move(known)));
+  for (const std::string& warning : MechanismsWithoutTls(config_))
+    Log(LogLevel::kWarning, "mechanism_needs_tls", warning);
+  for (const auto& [name, listener] : config_.listeners) {
+    if (listener.cleartext_logins != "true") continue;
+    Log(LogLevel::kWarning, "cleartext_logins",
+        "This listener takes passwords and tokens without TLS. Make sure that a mesh or a proxy "
+        "encrypts its connections.",
+        {{"listener", name}});
+  }
 
   security_services_.quotas = &quotas_;
   security_services_.budgets = &budgets_;

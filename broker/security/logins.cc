@@ -42,7 +42,9 @@ absl::Status CheckOffered(const Arrival& arrival, Mechanism mechanism) {
         "gRPC, a password needs the mechanism plain.");
   }
   const bool scram = mechanism == Mechanism::kScramSha256 || mechanism == Mechanism::kScramSha512;
-  if (arrival.encrypted || (scram && listener.tls != TlsMode::kRequired)) return absl::OkStatus();
+  const bool needs_tls =
+      listener.tls == TlsMode::kRequired || !(scram || listener.cleartext_logins);
+  if (arrival.encrypted || !needs_tls) return absl::OkStatus();
   return LoginRefused("A password or token is accepted only over TLS. Connect with TLS.");
 }
 

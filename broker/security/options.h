@@ -33,6 +33,8 @@ struct ListenerOptions {
   LoginMode login = LoginMode::kOff;
   // On gRPC and HTTP, kPlain stands for a password and for the tokens of Login.
   std::set<Mechanism> mechanisms;
+  // Takes passwords and tokens without TLS, too, since a mesh or a proxy encrypts its connections.
+  bool cleartext_logins = false;
 };
 
 struct OidcOptions {

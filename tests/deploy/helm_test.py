@@ -68,6 +68,7 @@ VARIANTS = {
                                                "login": ""}}},
     "bucket": {"tier": {"url": "https://store.example/logs", "keysSecret": "keys", "caSecret": "store"}},
     "mirror": {"mirror": {"sourcesSecret": "sources"}},
+    "mesh": {**CLOSED, "mesh": {"enabled": True}, "networkPolicy": {"restrictClients": True}},
     "open web ports": WEB,
     "closed web ports": {**CLOSED, **WEB, "networkPolicy": {"restrictClients": True},
                          "external": {"type": "LoadBalancer", "domain": "log.example"}},
@@ -214,6 +215,17 @@ class HelmTest(unittest.TestCase):
                 self.assertIn({"port": port["targetPort"]},
                               one(documents, "NetworkPolicy")["spec"]["ingress"][-1]["ports"])
 
+    def test_clients_reach_the_listener_for_a_mesh(self):
+        documents = variant("mesh")
+        self.assertEqual(tomllib.loads(toml_of(documents))["listeners"]["mesh"],
+                         {"protocol": "kafka", "listen": "0.0.0.0:9096", "tls": "off", "cleartext_logins": True})
+        self.assertEqual(environment_in(documents, 2)["CATAMARAN_LISTENERS_MESH_ADVERTISED"],
+                         "catamaran-2.catamaran-peers.logs.svc:9096")
+        self.assertIn({"name": "mesh", "containerPort": 9096}, pod_of(documents)["containers"][0]["ports"])
+        for service in (each for each in documents if each["kind"] == "Service"):
+            self.assertIn({"name": "mesh", "port": 9096, "targetPort": "mesh"}, service["spec"]["ports"])
+        self.assertIn({"port": "mesh"}, one(documents, "NetworkPolicy")["spec"]["ingress"][1]["ports"])
+
     def test_the_certificate_has_each_name_that_clients_get(self):
         for name in ("load balancers", "node ports"):
             patterns = one(variant(name), "Certificate", "catamaran-tls")["spec"]["dnsNames"]
@@ -309,6 +321,7 @@ class HelmTest(unittest.TestCase):
                 ({"podLabels": {"app.kubernetes.io/name": "a"}}, "app.kubernetes.io/name"),
                 ({"config": {"log": {"levl": "debug"}}}, "config.log.levl isn't a valid setting"),
                 ({"config": {"topics": {"retention.ms": 1}}}, "config.topics.retention.ms isn't a valid setting"),
+                ({"mesh": {"enabled": True}}, "mesh.enabled is a listener for logins"),
                 ({"config": {"listeners.a": {"port": 1}}}, "config.listeners.a.port isn't a valid setting"),
                 ({"config": {"tls": {"client": True}}}, "true isn't a valid value of config.tls.client"),
                 ({"ingress": USUAL["ingress"]}, "Set console.enabled"),

@@ -81,7 +81,7 @@ absl::Status Interceptor::LogIn(const grpc::ServerContextBase& context, Caller* 
   if (authenticator_ != nullptr) {
     const Arrival arrival = ArrivalOf(context, caller->address);
     const std::string_view login = HeaderOf(context, kAuthorizationKey);
-    if (!login.empty() && !arrival.encrypted) {
+    if (!login.empty() && !arrival.encrypted && !parts_.listener.cleartext_logins) {
       parts_.service->counters->Add(Counter::kLoginFailures);
       return MakeError(Reason::kUnauthenticated,
                        "The password or token was sent without TLS, so it was refused. Turn TLS on "

@@ -116,9 +116,16 @@ SaslHandshakeResponse Login::OnHandshake(const std::string& mechanism, int16_t v
     exchange_ = connection_.authenticator->BeginSasl(connection_.arrival, mechanism);
   }
   if (exchange_ == nullptr) {
+    const Arrival& arrival = connection_.arrival;
+    const bool lacks_tls = (mechanism == "PLAIN" || mechanism == "OAUTHBEARER") &&
+                           !arrival.encrypted && arrival.listener != nullptr &&
+                           !arrival.listener->cleartext_logins;
     return refuse(ErrorCode::kUnsupportedSaslMechanism,
                   Cat("It can't use the SASL mechanism '",
-                      Shown(mechanism.substr(0, kShownMechanismBytesMax)), "'. ", HowToLogIn()));
+                      Shown(mechanism.substr(0, kShownMechanismBytesMax)), "'. ", HowToLogIn(),
+                      lacks_tls ? " Without TLS, that mechanism needs "
+                                  "listeners.NAME.cleartext_logins on the broker."
+                                : ""));
   }
   if (is_served()) deadline_ = now + connection_.login_timeout;
   state_ = State::kAwaitsToken;

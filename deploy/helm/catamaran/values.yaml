@@ -105,6 +105,11 @@ ingress:
   # Without security.adminSecret, whoever reaches the Ingress can read all records. Set this to accept that.
   withoutLogin: false
 
+# The listener `mesh`, on port 9096 of the Service for clients. Kafka's clients log in there without TLS, also with PLAIN
+# and OAUTHBEARER. Enable it only if a service mesh encrypts all connections to that port. It needs security.adminSecret.
+mesh:
+  enabled: false
+
 # Access from outside of Kubernetes: a Service for each broker, and the listeners outside_grpc and outside_kafka.
 external:
   type: ""  # NodePort or LoadBalancer. Empty: off

@@ -54,6 +54,35 @@ TEST(SecurityConfigTest, NamedListenersInheritWhatTheyDoNotSet) {
   EXPECT_EQ(again->config.listeners.at("host_only").advertised, "localhost:29092");
 }
 
+TEST(SecurityConfigTest, CleartextLoginsNeedTheirKey) {
+  const std::string mesh = "[listeners.my_mesh]\nprotocol='kafka'\nlisten='0.0.0.0:9096'\n";
+  const std::string named = mesh + "login='required'\nmechanisms='plain,scram-sha-256'\n";
+  const auto warnings = [](const std::string& text, Variables environment = {}) {
+    return MechanismsWithoutTls(LoadText(text, std::move(environment)).value().config);
+  };
+  EXPECT_THAT(warnings(named), ElementsAre(HasSubstr("'listeners.my_mesh.cleartext_logins'")));
+  EXPECT_THAT(warnings("security.mechanisms='oauthbearer'\n" + mesh + "login='optional'"),
+              testing::SizeIs(1));
+  EXPECT_THAT(warnings(mesh + "login='required'"), ElementsAre());
+  EXPECT_THAT(warnings(named + "cleartext_logins=true"), ElementsAre());
+  EXPECT_THAT(warnings(named, {{"CATAMARAN_LISTENERS_MY_MESH_CLEARTEXT_LOGINS", "true"}}),
+              ElementsAre());
+
+  const std::string plain = mesh + "login='required'\nmechanisms='plain'\n";
+  const std::string on = "cleartext_logins=true\n";
+  EXPECT_THAT(ConfigErrorOf(plain), HasSubstr("'listeners.my_mesh.cleartext_logins' to true"));
+  EXPECT_THAT(ConfigErrorOf(plain + "cleartext_logins='yes'"), HasSubstr("true, false"));
+  EXPECT_THAT(ConfigErrorOf(mesh + on), HasSubstr("has no login"));
+  EXPECT_THAT(ConfigErrorOf(kWithCertificate + plain + on + "tls='required'"),
+              HasSubstr("requires TLS"));
+  EXPECT_THAT(ConfigErrorOf(mesh + on + "login='required'\nmechanisms='certificate'"),
+              HasSubstr("neither plain nor oauthbearer"));
+  const std::string production =
+      "security={profile='production',permissions='enforce',admins='User:ada'}\n";
+  EXPECT_THAT(ConfigErrorOf(production + named), HasSubstr("listeners.my_mesh.tls=required"));
+  EXPECT_EQ(ConfigErrorOf(production + plain + on), "");
+}
+
 TEST(SecurityConfigTest, RefusesWhatCannotWorkAndSaysWhatToSet) {
   const std::string named = "[listeners.a]\nprotocol='grpc'\n";
   const std::pair<std::string, std::string> cases[] = {

@@ -141,6 +141,13 @@ tier:
   ca: /run/catamaran/tier-ca/ca.crt
   {{- end }}
 {{- end }}
+{{- if (.Values.mesh).enabled }}
+listeners.mesh:
+  protocol: kafka
+  listen: 0.0.0.0:9096
+  tls: "off"
+  cleartext_logins: true
+{{- end }}
 {{- if .Values.external.type }}
 {{- range .Values.external.protocols }}
 listeners.outside_{{ . }}:

@@ -19,6 +19,9 @@
 {{- if and .external.type (not .security.adminSecret) (not .external.withoutLogin) }}
   {{- fail "external.type would open the cluster to everybody. Set security.adminSecret, or external.withoutLogin." }}
 {{- end }}
+{{- if and (.mesh).enabled (not .security.adminSecret) }}
+  {{- fail "mesh.enabled is a listener for logins. Set security.adminSecret." }}
+{{- end }}
 {{- if (.ingress).enabled }}
 {{- if not (and .console.enabled .ingress.hosts) }}
   {{- fail "The Ingress leads to the console. Set console.enabled and ingress.hosts." }}

@@ -1,5 +1,8 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- $web := include "catamaran.webPorts" . | fromYaml | keys | sortAlpha }}
+{{- $more := include "catamaran.webPorts" . | fromYaml | keys | sortAlpha }}
+{{- if (.Values.mesh).enabled }}
+{{- $more = append $more "mesh" }}
+{{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -18,14 +21,14 @@ spec:
         - podSelector:
             matchLabels: {catamaran-client: "true"}
           namespaceSelector: {}
-      ports: [{port: client}, {port: kafka}{{ range $web }}, {port: {{ . }}}{{ end }}]
+      ports: [{port: client}, {port: kafka}{{ range $more }}, {port: {{ . }}}{{ end }}]
     - from:
         - podSelector:
             matchLabels: {app.kubernetes.io/name: prometheus}
           namespaceSelector: {}
       ports: [{port: http}]
     {{- else }}
-    - ports: [{port: client}, {port: kafka}, {port: http}{{ range $web }}, {port: {{ . }}}{{ end }}]
+    - ports: [{port: client}, {port: kafka}, {port: http}{{ range $more }}, {port: {{ . }}}{{ end }}]
     {{- end }}
     {{- if .Values.external.type }}
     - ports:

@@ -9,6 +9,9 @@ spec:
   ports:
     - {name: client, port: 7400, targetPort: client}
     - {name: kafka, port: 9092, targetPort: kafka}
+    {{- if (.Values.mesh).enabled }}
+    - {name: mesh, port: 9096, targetPort: mesh}
+    {{- end }}
     {{- range $name, $port := include "catamaran.webPorts" . | fromYaml }}
     - {name: {{ $name }}, port: {{ $port.service }}, targetPort: {{ $name }}}
     {{- end }}
@@ -29,3 +32,6 @@ spec:
     - {name: peer, port: 7402, targetPort: peer}
     - {name: replication, port: 7403, targetPort: replication}
     - {name: kafka, port: 9092, targetPort: kafka}
+    {{- if (.Values.mesh).enabled }}
+    - {name: mesh, port: 9096, targetPort: mesh}
+    {{- end }}

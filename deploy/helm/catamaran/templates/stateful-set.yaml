@@ -125,6 +125,10 @@ spec:
             - {name: CATAMARAN_PASSWORD_FILE, value: /run/catamaran/admin/password}
             {{- end }}
             {{- end }}
+            {{- if (.Values.mesh).enabled }}
+            - name: CATAMARAN_LISTENERS_MESH_ADVERTISED
+              value: $(POD_NAME).{{ $peers }}:9096
+            {{- end }}
             {{- if eq $external.type "NodePort" }}
             - name: NODE_ADDRESS
               valueFrom: {fieldRef: {fieldPath: status.hostIP}}
@@ -147,6 +151,9 @@ spec:
             - {name: peer, containerPort: 7402}
             - {name: replication, containerPort: 7403}
             - {name: kafka, containerPort: 9092}
+            {{- if (.Values.mesh).enabled }}
+            - {name: mesh, containerPort: 9096}
+            {{- end }}
             {{- range $name, $port := include "catamaran.webPorts" . | fromYaml }}
             - {name: {{ $name }}, containerPort: {{ $port.container }}}
             {{- end }}

@@ -196,6 +196,16 @@ TEST_F(SaslTest, OnlyScramIsOfferedWithoutTls) {
   EXPECT_THAT(logins->SaslMechanisms(arrival), ElementsAre());
 }
 
+TEST_F(SaslTest, CleartextLoginsOfferAllWithoutTls) {
+  arrival.encrypted = false;
+  listener.cleartext_logins = true;
+  EXPECT_THAT(logins->SaslMechanisms(arrival),
+              testing::ElementsAre("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"));
+  EXPECT_EQ(Who(InOneStep("PLAIN", "\0ada\0pencil"s)), "User:ada");
+  listener.mechanisms.erase(Mechanism::kPlain);
+  EXPECT_EQ(logins->BeginSasl(arrival, "PLAIN"), nullptr);
+}
+
 TEST_F(SaslTest, Plain) {
   EXPECT_EQ(Who(InOneStep("PLAIN", "\0ada\0pencil"s)), "User:ada");
   EXPECT_EQ(Who(InOneStep("PLAIN", "ada\0ada\0pencil"s)), "User:ada");
