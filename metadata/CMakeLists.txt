@@ -5,7 +5,7 @@ catamaran_library(
   SOURCES image/agreed_settings.cc image/budgets.cc image/commands.cc image/config_notes.cc image/descent.cc
           image/dynamic_config.cc image/entry_codec.cc image/feature_level.cc image/group_config.cc image/image.cc
           image/kafka_settings.cc image/lineage.cc image/log_comparison.cc image/mirror_records.cc image/nearest_name.cc
-          image/partition_codec.cc image/partition_rules.cc image/replay.cc image/replay_snapshot.cc
+          image/open_names.cc image/partition_codec.cc image/partition_rules.cc image/replay.cc image/replay_snapshot.cc
           image/replay_topics.cc image/retention_rules.cc image/schema_records.cc image/schema_rules.cc
           image/security_records.cc image/security_rules.cc image/tier_records.cc image/topic_config.cc
           image/topic_places.cc

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "broker/security/acl_index.h"
 #include "broker/service/rights.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker {
 namespace {
@@ -62,7 +63,7 @@ uint64_t NextViewId() {
 
 }  // namespace
 
-// What one SecurityState says. Immutable.
+// What one SecurityState says, with or without open names. Immutable.
 struct AclAuthorizer::View {
   const KnownUser* Find(const Caller& caller) const {
     const auto found = users->find(caller.principal);
@@ -96,13 +97,14 @@ void AclAuthorizer::OnImage(const metadata::MetadataImage& image) {
     old = view_;
   }
   const std::shared_ptr<const metadata::SecurityState>& now = image.security();
-  if (old == nullptr || old->source != now) {
+  const bool opens = metadata::HasOpenNames(image);
+  const bool has_same_acls =
+      old && old->source->acls == now->acls && old->acls->has_open_names() == opens;
+  if (!has_same_acls || old->source != now) {
     auto view = std::make_shared<View>();
     view->source = now;
     view->users = old && old->source->users == now->users ? old->users : IndexUsers(*now->users);
-    view->acls = old && old->source->acls == now->acls
-                     ? old->acls
-                     : std::make_shared<const AclIndex>(now->acls);
+    view->acls = has_same_acls ? old->acls : std::make_shared<const AclIndex>(now->acls, opens);
     MutexLock lock(&mu_);
     view_ = view;
     view_id_ = view->id;
@@ -203,6 +205,11 @@ AccessExplanation AclAuthorizer::Explain(const Caller& caller, Operation operati
   }
   explanation.acls.assign(sorted.begin(), sorted.end());
   const std::string what = Cat(who, " to ", Wording(operation, resource));
+  if (explanation.allowed && deciding.empty()) {
+    explanation.text = Cat(metadata::kOpenNamesName, " allows ", what, ", since no ACL covers ",
+                           resource.name ? "that name." : "some names.");
+    return explanation;
+  }
   explanation.text = explanation.allowed ? Cat("An ACL allows ", what, ", and none denies it.")
                      : deciding.empty()  ? Cat("No ACL allows ", what, ".")
                                          : Cat("An ACL forbids ", what, ". A denial always wins.");

@@ -22,7 +22,8 @@ namespace catamaran::broker {
 // 2. An administrator can do everything.
 // 3. With kEnforce, everybody else gets the retriable kLeaderUnknown while the metadata isn't
 //    confirmed.
-// 4. The ACLs decide. A denial is counted and audited, and with kLog it's then let through.
+// 4. The ACLs decide, or the name is open. A denial is counted and audited, and with kLog it's
+//    then let through.
 //
 // Thread-safe. A question takes a lock only if it's its thread's first one after a change.
 class AclAuthorizer final : public Authorizer {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker {
 namespace {
@@ -111,12 +112,12 @@ class AclIndex::Question {
 
   bool Applies(const Rule& rule) {
     if ((rule.operations & operation_) == 0) return false;
-    if (!rule.host) return true;
+    if (!rule.hosts) return true;
     if (!std::exchange(knows_host_, true)) {
       const std::string_view host = HostOfCaller(address_);
-      host_ = metadata::ParseHost(host.substr(0, host.find('%')));  // without IPv6's zone
+      host_ = ParseIpAddress(host.substr(0, host.find('%')));  // without IPv6's zone
     }
-    return host_ ? *host_ == *rule.host : rule.denies;
+    return host_ ? rule.hosts->Contains(*host_) : rule.denies;
   }
 
   const std::string_view address_;
@@ -124,16 +125,16 @@ class AclIndex::Question {
   std::vector<const Acl*>* const applying_;
   absl::InlinedVector<const Grants*, 8> grants_;
   bool knows_host_ = false;  // few ACLs name a host, so the address is parsed on demand
-  std::optional<metadata::HostAddress> host_;
+  std::optional<IpAddress> host_;
 };
 
-AclIndex::AclIndex(std::shared_ptr<const metadata::SecurityState::Acls> acls)
-    : acls_(std::move(acls)) {
+AclIndex::AclIndex(std::shared_ptr<const metadata::SecurityState::Acls> acls, bool has_open_names)
+    : acls_(std::move(acls)), has_open_names_(has_open_names) {
   for (const Acl& acl : *acls_) {
     const std::optional<Resource> kind = ResourceOf(acl.resource);
     if (!kind) continue;
     const Rule rule{&acl, OperationsOf(acl), acl.effect == metadata::AclEffect::kDeny,
-                    metadata::ParseHost(acl.host)};
+                    IpNetwork::Parse(acl.host)};
     Grants& grants = grants_[static_cast<size_t>(*kind)][acl.principal];
     if (!rule.denies) grants.allowing.push_back(rule);
     if (acl.pattern == metadata::AclPattern::kLiteral) {
@@ -148,6 +149,17 @@ AclIndex::AclIndex(std::shared_ptr<const metadata::SecurityState::Acls> acls)
   }
 }
 
+bool AclIndex::IsOpen(const NamedResource& resource) const {
+  if (!has_open_names_) return false;
+  using metadata::AclResource;
+  // In the order of Resource.
+  constexpr AclResource kKinds[] = {AclResource::kTopic, AclResource::kGroup, AclResource::kCluster,
+                                    AclResource::kTransactionalId};
+  const AclResource kind = kKinds[static_cast<size_t>(resource.kind)];
+  return resource.name ? metadata::IsOpenName(*acls_, kind, *resource.name)
+                       : metadata::IsOpenPrefix(*acls_, kind, "");
+}
+
 bool AclIndex::Allows(const AclSubject& subject, Operation operation, const NamedResource& resource,
                       std::vector<const Acl*>* deciding) const {
   using Says = Question::Says;
@@ -157,18 +169,22 @@ bool AclIndex::Allows(const AclSubject& subject, Operation operation, const Name
   const auto of_cluster = [&] {
     return ask(operation, Resource::kCluster).About(metadata::kClusterResourceName) == Says::kAllow;
   };
+  const auto on_some_name = [&](Operation what, Resource kind) {
+    return ask(what, kind).AllowsSomeName() || IsOpen({kind, std::nullopt});
+  };
   bool allowed = false;
   if (resource.kind == Resource::kCluster) {
     allowed = of_cluster() || (operation == Operation::kIdempotentWrite &&
-                               ask(Operation::kWrite, Resource::kTopic).AllowsSomeName());
+                               on_some_name(Operation::kWrite, Resource::kTopic));
   } else if (!resource.name) {
-    allowed = ask(operation, resource.kind).AllowsSomeName();
+    allowed = on_some_name(operation, resource.kind);
   } else {
     const Says says = ask(operation, resource.kind).About(*resource.name);
     const bool cluster_counts =
         resource.kind == Resource::kTopic &&
         (operation == Operation::kCreate || operation == Operation::kDelete);
-    allowed = says == Says::kAllow || (says == Says::kNothing && cluster_counts && of_cluster());
+    allowed = says == Says::kAllow ||
+              (says == Says::kNothing && ((cluster_counts && of_cluster()) || IsOpen(resource)));
   }
   if (deciding != nullptr) {
     const auto effect = allowed ? metadata::AclEffect::kAllow : metadata::AclEffect::kDeny;

@@ -8,6 +8,7 @@
 #include "broker/replica/core/not_leading.h"
 #include "broker/service/invalid_field.h"
 #include "broker/service/rights.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker {
 namespace {
@@ -36,7 +37,9 @@ absl::Status CheckFoundById(const ServiceContext& context, const Caller& caller,
   const bool is_hidden =
       absl::IsPermissionDenied(status) && context.authorizer->May(caller, operation, kAnyTopic) &&
       !context.authorizer->May(caller, Operation::kDescribe, TopicNamed(topic->name));
-  return is_hidden ? NoTopicWithId(id) : status;
+  // With open names, everybody has the right on some topic. A consumer that a topic's first ACL
+  // locks out must get the denial, since librdkafka waits for an unknown id in silence.
+  return is_hidden && !HasOpenNames(*context.metadata->image()) ? NoTopicWithId(id) : status;
 }
 
 absl::StatusOr<CatalogTopicRef> Checked(Operation operation,

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
 #include "metadata/controller/slow_disks.h"
+#include "metadata/image/acl_networks.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
@@ -344,6 +345,15 @@ absl::StatusOr<Decision> Decide(const RaiseFeatureLevelCommand& command, const M
     auto* const setting = decision.records.emplace_back().mutable_cluster_config();
     setting->set_name(kTrashRetentionName);
     setting->set_value("0");
+  }
+  // Otherwise the upgrade would give the rights that a mirror has left out so far.
+  if (image.feature_level() < kFeatureLevelOfAclNetworks && level >= kFeatureLevelOfAclNetworks &&
+      std::any_of(image.mirrors().begin(), image.mirrors().end(), [](const auto& each) {
+        return each.second.copies_acls && !each.second.is_promoted;
+      })) {
+    auto* const setting = decision.records.emplace_back().mutable_cluster_config();
+    setting->set_name(kMirroredNetworksName);
+    setting->set_value("false");
   }
   return decision;
 }

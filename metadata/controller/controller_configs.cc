@@ -6,12 +6,14 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/acl_networks.h"
 #include "metadata/image/agreed_settings.h"
 #include "metadata/image/batch_limit.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/queue_author.h"
 #include "metadata/image/retention_rules.h"
 #include "metadata/image/topic_places.h"
@@ -28,6 +30,9 @@ std::string NameOf(const UpdateConfigCommand& command) {
 std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
   if (command.set.contains(kBatchLimitName))
     return {kFeatureLevelOfLargeBatches, "of large batches"};
+  if (command.set.contains(kOpenNamesName)) return {kFeatureLevelOfOpenNames, "of open names"};
+  if (command.set.contains(kMirroredNetworksName))
+    return {kFeatureLevelOfAclNetworks, "of ACLs for networks"};
   if (command.set.contains(kTrashRetentionName) || command.set.contains(kDeletionEnabledName))
     return {kFeatureLevelOfTrash, "of deletions"};
   if (command.set.contains(kOffsetsRetentionName))

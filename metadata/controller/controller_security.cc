@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
+#include "metadata/image/acl_networks.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/security_rules.h"
@@ -88,6 +89,16 @@ absl::Status FiltersTooWide() {
   return MakeError(Reason::kLimitExceeded,
                    "The filters cover too many ACLs for one request. Nothing was changed. Send "
                    "fewer filters at a time, or narrower ones, such as one for each principal.");
+}
+
+absl::Status CheckNetworksLevel(const std::vector<Acl>& added, int32_t level) {
+  const auto network = absl::c_find_if(added, NamesNetwork);
+  if (level >= kFeatureLevelOfAclNetworks || network == added.end()) return absl::OkStatus();
+  return MakeError(Reason::kUnsupportedVersion,
+                   Cat("An ACL for the network ", network->host, " needs feature level ",
+                       kFeatureLevelOfAclNetworks, ", and the cluster uses ", level,
+                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+                   {{"feature_level", Cat(level)}});
 }
 
 // Removes first, then adds.
@@ -185,6 +196,7 @@ absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const Meta
                      {{"feature_level", Cat(image.feature_level())}});
   }
   CATAMARAN_RETURN_IF_ERROR(CheckSecurityCommand(command));
+  CATAMARAN_RETURN_IF_ERROR(CheckNetworksLevel(command.add_acls, image.feature_level()));
   const SecurityState& security = *image.security();
   Decision decision;
   if (security.secret.empty() && !command.secret.empty()) {

@@ -9,6 +9,7 @@
 #include "metadata/controller/controller_decide.h"
 #include "metadata/image/agreed_settings.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/retention_rules.h"
 #include "metadata/image/topic_places.h"
 
@@ -212,6 +213,8 @@ absl::StatusOr<Decision> Decide(const UndeleteTopicCommand& command, const Metad
   }
   const std::string& name = command.new_name.empty() ? command.name : command.new_name;
   CATAMARAN_RETURN_IF_ERROR(CheckNewTopicName(name, image));
+  if (IsOpenTopic(image, name) && !IsOpenTopic(image, command.name))
+    return OpenTopicError(name, Cat("An ACL guards the records of '", command.name, "'."));
   Decision decision{.topic = topic->id};
   if (const TopicRef other = image.FindTopic(name); other != nullptr) {
     if (!command.swap) {

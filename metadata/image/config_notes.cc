@@ -3,6 +3,7 @@
 #include "base/text.h"
 #include "metadata/image/backup_restore.h"
 #include "metadata/image/batch_limit.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/partition_rules.h"
 
 namespace catamaran::metadata {
@@ -81,6 +82,9 @@ std::string NoteOnValue(const ConfigDefinition& definition, std::string_view val
                         int64_t batch_limit) {
   if (value == definition.default_value) return "";
   if (!definition.has_effect) return "Has no effect. It's only stored.";
+  if (definition.name == kOpenNamesName)
+    return "Everybody can use and delete what no ACL covers. 'catamaran cluster doctor' names such "
+           "topics.";
   const int64_t asked = ParseNumber<int64_t>(value).value_or(0);
   if (definition.name == "max.message.bytes" && asked > batch_limit) {
     return CountsAs(

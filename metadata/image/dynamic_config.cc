@@ -5,11 +5,13 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/acl_networks.h"
 #include "metadata/image/agreed_settings.h"
 #include "metadata/image/batch_limit.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/nearest_name.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
@@ -23,6 +25,10 @@ constexpr int64_t kCallLimitMin = 100;
 using enum ConfigType;
 // Sorted by name. A test compares the ranges with those in broker/config/config_keys.cc.
 constexpr DynamicSetting kSettings[] = {
+    {{kOpenNamesName, kBool, "false", 0, 0, "", true,
+      "true: everybody can use and delete each topic, group and transactional id that no ACL "
+      "covers. Never applies to the cluster or to internal topics."},
+     false},
     {{"cluster.default_partitions", kInt, "1", 1, kPartitionsPerTopicMax, "", true,
       "Number of partitions of a new topic if its creation doesn't set one."},
      false},
@@ -74,6 +80,10 @@ constexpr DynamicSetting kSettings[] = {
     {{"log.level", kString, "info", 0, 0, "debug|info|warning|error", true,
       "Lowest severity that a broker logs."},
      true},
+    {{kMirroredNetworksName, kBool, "true", 0, 0, "", true,
+      "Whether mirrors copy ACLs whose host is a network. The upgrade of an older cluster sets it "
+      "to false if a mirror copies ACLs."},
+     false},
     {{"moves.bytes_per_second", kLong, "0", 0, kTebibyte, "", true,
       "Speed limit for copying partitions that move to other brokers, in bytes per second for all "
       "partitions that a broker sends. 0: no limit. A move never ends if producers write faster "

@@ -1,12 +1,11 @@
 #include "metadata/image/security_rules.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <cmath>
 
 #include "absl/strings/str_join.h"
 #include "base/error.h"
+#include "base/ip_network.h"
 #include "base/text.h"
 #include "base/utf8.h"
 
@@ -158,8 +157,9 @@ absl::Status CheckAcl(const Acl& acl) {
     return NotValid(acl.name, "name of the cluster in an ACL",
                     Cat("use the literal name '", kClusterResourceName, "'"));
   }
-  if (acl.host != kWildcard && !ParseHost(acl.host)) {
-    return NotValid(acl.host, "host", "use an IP address, or * for any");
+  if (acl.host != kWildcard && !IpNetwork::Parse(acl.host)) {
+    return NotValid(acl.host, "host",
+                    "use an IP address, a network such as 10.0.0.0/8 or fd00::/8, or * for any");
   }
   return CheckPrincipal(acl.principal);
 }
@@ -248,15 +248,7 @@ size_t ForEachMatch(const SecurityState::Acls& acls, const Acl& filter,
   return seen;
 }
 
-std::optional<HostAddress> ParseHost(std::string_view text) {
-  std::array<char, INET6_ADDRSTRLEN> terminated{};
-  if (text.size() >= terminated.size() || text.find('\0') != text.npos) return std::nullopt;
-  text.copy(terminated.data(), text.size());
-  HostAddress address{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-  if (inet_pton(AF_INET, terminated.data(), &address[12]) == 1) return address;
-  if (inet_pton(AF_INET6, terminated.data(), address.data()) == 1) return address;
-  return std::nullopt;
-}
+std::optional<HostAddress> ParseHost(std::string_view text) { return ParseIpAddress(text); }
 
 std::string Describe(const Acl& acl) {
   std::string text = Cat(WordFor(acl.effect, kAclEffectWords), " ",

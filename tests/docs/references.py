@@ -40,6 +40,7 @@ LEVEL_TEXTS = {
     "IntactCopies": "One intact replica is enough to repair a log. Partitions continue without a full disk.",
     "LongValues": "The value of a setting can have more than 16 KiB.",
     "OldReads": "The setting `storage.old_reads_percent` can be changed at run time.",
+    "OpenNames": "The setting `allow.everyone.if.no.acl.found` can be turned on.",
     "Reigns": "A broker notices if the others run on old copies of their directories, and sets its records aside.",
     "Seals": "Logs are sealed: each new batch proves its partition, offset and leader epoch.",
 }

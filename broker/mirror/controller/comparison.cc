@@ -5,9 +5,11 @@
 #include "broker/kafka_wire/records.h"
 #include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/acl_networks.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/mirror_records.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -19,17 +21,74 @@ bool IsFrom(const metadata::TopicState& ours, const metadata::Mirror& mirror,
 }
 
 // Of topics that were deleted here. The next one with such a name would inherit them.
+// With open names, they stay for a topic that is yet to be created, or that can be undeleted.
 std::vector<metadata::Acl> OrphanedAcls(const metadata::Mirror& mirror,
+                                        const SourceSnapshot& source,
                                         const metadata::MetadataImage& image) {
+  const bool has_open_names = HasOpenNames(image);
+  std::set<std::string_view> in_trash;
+  for (const auto& [directory, topic] : image.trash()) {
+    if (topic->mirror && topic->mirror->mirror == mirror.name) in_trash.insert(topic->name);
+  }
   std::vector<metadata::Acl> orphans;
   for (const metadata::Acl& acl : *image.security()->acls) {
     if (acl.mirror != mirror.name || acl.resource != metadata::AclResource::kTopic) continue;
     if (orphans.size() >= kAclChangesAtOnce && orphans.back().name != acl.name) break;
     const metadata::TopicRef topic = image.FindTopic(acl.name);
+    const bool can_come =
+        in_trash.contains(acl.name) || (topic == nullptr && source.topics.contains(acl.name));
+    if (has_open_names && can_come) continue;
     if (topic == nullptr || !topic->mirror || topic->mirror->mirror != mirror.name)
       orphans.push_back(acl);
   }
   return orphans;
+}
+
+AclTerms TermsOfAcls(const metadata::MetadataImage& image) {
+  return {.copies_networks =
+              image.feature_level() >= metadata::kFeatureLevelOfAclNetworks &&
+              DynamicValue(image.configs(), kNoBroker, metadata::kMirroredNetworksName) != "false",
+          .has_open_names = HasOpenNames(image)};
+}
+
+// Whether the records of that topic of the source can be under its name here (A6 in
+// broker/security/README.md). Unavailable: the next snapshot can tell.
+absl::Status CheckCopyStaysGuarded(const Comparison& now, const std::string& name) {
+  if (!IsOpenTopic(*now.image, name)) return absl::OkStatus();
+  if (now.source.hides_acls) {
+    return metadata::OpenTopicError(
+        name,
+        "The source might guard it: the mirror can't read its ACLs, which needs Describe on that "
+        "cluster.");
+  }
+  if (!now.source.acls.has_value())
+    return absl::UnavailableError("No ACL covers it here, and the source's ACLs aren't read yet.");
+  if (!IsGuardedAt(*now.source.acls, metadata::AclResource::kTopic, name)) return absl::OkStatus();
+  if (now.mirror.copies_acls && now.image->FindTopic(name) == nullptr)
+    return absl::UnavailableError("It waits until its ACLs are copied.");
+  return metadata::OpenTopicError(name, "ACLs guard it at the source.");
+}
+
+// For a mirror that copies no ACLs. A copy's name can become open after its creation, or the source
+// can begin to guard it. A stop of the copy would leave the records that it has already.
+AclPlan CloseOpenCopies(const Comparison& now) {
+  AclPlan plan;
+  if (!HasOpenNames(*now.image)) return plan;
+  for (const auto& [name, theirs] : now.source.topics) {
+    const absl::Status guarded =
+        now.CopyOf(name) != nullptr ? CheckCopyStaysGuarded(now, name) : absl::OkStatus();
+    if (guarded.ok()) continue;
+    if (!now.source.acls.has_value()) {
+      if (now.source.hides_acls) plan.problems.Add(std::string(guarded.message()));
+      continue;
+    }
+    if (plan.commands.empty() || plan.commands.back().add_acls.size() == kAclChangesAtOnce)
+      plan.commands.emplace_back();
+    plan.commands.back().add_acls.push_back(
+        PlaceholderFor(metadata::AclResource::kTopic, name, now.mirror.name));
+  }
+  if (!plan.commands.empty()) plan.notes.Add(kPlaceholderNote);
+  return plan;
 }
 
 // Its settings follow in the next round.
@@ -169,6 +228,7 @@ SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImag
   Selection& selection = scope.selection;
   if (!mirror.is_promoted) {
     selection.acls = mirror.copies_acls;
+    scope.wants_acls = HasOpenNames(image);
     selection.topics = NameChoice::Of(SourceResource::kTopic, mirror.topics).value_or(NameChoice());
     selection.groups = NameChoice::Of(SourceResource::kGroup, mirror.groups).value_or(NameChoice());
   }
@@ -205,6 +265,8 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopi
       .partition_count = static_cast<int32_t>(theirs.partitions.size()),
       .state = {mirror.name, mirror.cluster_id, theirs.id}};
   command.state.ignores_from = mirror.has_first_topics;
+  if (AwaitsAdoption(name) || (ours == nullptr && !mirror.is_promoted))
+    CATAMARAN_RETURN_IF_ERROR(CheckCopyStaysGuarded(*this, name));
   if (AwaitsAdoption(name)) return AsAdoption(command, theirs, *image);
   if (ours != nullptr && !(ours->mirror && ours->mirror->IsOf(mirror)))
     return absl::AlreadyExistsError(
@@ -257,6 +319,8 @@ bool Comparison::NeedsPerson(const std::string& name) const {
     return true;
   const auto command = PlanTopic(name);
   if (command.ok()) return !command->has_value();  // the source has created the topic again
+  if (absl::IsUnavailable(CheckCopyStaysGuarded(*this, name)) && CopyOf(name) == nullptr)
+    return false;
   const bool has_invalid_settings =
       !source.topics.at(name).settings.empty() && !AwaitsAdoption(name);
   return has_invalid_settings || !absl::IsUnavailable(command.status());
@@ -298,14 +362,17 @@ std::optional<OffsetSet> Comparison::Offsets(Remarks* remarks) const {
 
 AclPlan Comparison::Acls(bool foresees) const {
   using enum metadata::AclResource;
-  if (!mirror.copies_acls || mirror.is_promoted) return {};
-  if (const std::vector<metadata::Acl> orphans = OrphanedAcls(mirror, *image);
+  if (mirror.is_promoted) return {};
+  if (!mirror.copies_acls) return foresees ? AclPlan() : CloseOpenCopies(*this);
+  if (const std::vector<metadata::Acl> orphans = OrphanedAcls(mirror, source, *image);
       !orphans.empty() && !foresees)
     return {.commands = {{.remove_acls = orphans}}};
   if (!source.acls.has_value()) return {};
+  const AclTerms terms = TermsOfAcls(*image);
+  const bool looks_ahead = foresees || terms.has_open_names;
   AclNames names;
   for (const auto& [name, theirs] : source.topics) {
-    if (CopyOf(name) != nullptr || (foresees && image->FindTopic(name) == nullptr))
+    if (CopyOf(name) != nullptr || (looks_ahead && image->FindTopic(name) == nullptr))
       names.insert({kTopic, name});
   }
   for (const auto& [name, group] : source.groups) {
@@ -315,7 +382,7 @@ AclPlan Comparison::Acls(bool foresees) const {
     if (IsPrintableName(name) && absl::c_any_of(group.offsets, is_mirrored))
       names.insert({kGroup, name});
   }
-  if (foresees) return PlanAcls(*source.acls, names, {}, mirror.name);
+  if (foresees) return PlanAcls(*source.acls, names, {}, mirror.name, terms);
   // A right is also withdrawn from what the source has deleted, but not from a group that has
   // moved.
   const AclSet& here = *image->security()->acls;
@@ -329,7 +396,7 @@ AclPlan Comparison::Acls(bool foresees) const {
                              : scope.promoted.empty() && scope.selection.groups.Matches(acl.name);
     if (follows) names.insert({acl.resource, acl.name});
   }
-  return PlanAcls(*source.acls, names, here, mirror.name);
+  return PlanAcls(*source.acls, names, here, mirror.name, terms);
 }
 
 void Comparison::FindDenied(Remarks* remarks, const std::set<std::string>& only) const {

@@ -52,7 +52,8 @@ struct Comparison {
   // offset past the end of its partition becomes that end.
   std::optional<OffsetSet> Offsets(Remarks* remarks) const;
   // For the topics that follow, and their groups. `foresees`: also for topics that aren't here yet,
-  // and as if there were no ACLs.
+  // and as if there were no ACLs. With open names, a topic gets its ACLs before it's created, and a
+  // mirror that copies no ACLs adds placeholders.
   AclPlan Acls(bool foresees = false) const;
   // Records that were written to the source after a promotion, or lost by it.
   void FindStrays(Remarks* remarks) const;

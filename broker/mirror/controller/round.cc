@@ -7,6 +7,7 @@
 #include "broker/mirror/service/changes.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -55,7 +56,9 @@ void Rounds::Begin() {
                     Compare().FindOffsetsPastEnds(&problems_);
                     problems_.AddAll(controller_.schemas.last().problems);
                     Compare().FindStrays(&problems_);
-                    UpdateTopics("");
+                    if (!HasOpenNames(*controller_.context.metadata->image()))
+                      return UpdateTopics("");
+                    UpdateAcls([this] { UpdateTopics(""); });
                   }));
 }
 
@@ -116,19 +119,21 @@ void Rounds::UpdateQueues() {
     if (set.ok() && !set->empty() && commands.size() < kTopicCommandsAtOnce)
       commands.push_back(metadata::UpdateConfigCommand{.set = *set, .group = name});
   }
-  if (commands.empty()) return UpdateAcls();
+  const auto next = [this] { UpdateAcls([this] { TakeOffsets(); }); };
+  if (commands.empty()) return next();
   SubmitChanges(
-      controller_.context, BrokerItself(), commands, life_.Bind([this](const absl::Status& status) {
+      controller_.context, BrokerItself(), commands,
+      life_.Bind([this, next](const absl::Status& status) {
         if (!status.ok())
           problems_.Add(Cat("The settings of a queue can't be copied. ", status.message()));
-        UpdateAcls();
+        next();
       }));
 }
 
-void Rounds::UpdateAcls() {
+void Rounds::UpdateAcls(std::function<void()> next) {
   const AclPlan plan = Compare().Acls();
   problems_.AddAll(plan.problems.all());
-  if (plan.commands.empty()) return TakeOffsets();
+  if (plan.commands.empty()) return next();
   size_t added = 0;
   size_t removed = 0;
   for (const metadata::UpdateSecurityCommand& command : plan.commands) {
@@ -138,12 +143,12 @@ void Rounds::UpdateAcls() {
   const std::string detail =
       Cat(controller_.mirror.name, ": ", added, " added, ", removed, " removed");
   SubmitChanges(controller_.context, BrokerItself(), {plan.commands.begin(), plan.commands.end()},
-                life_.Bind([this, detail](const absl::Status& status) {
+                life_.Bind([this, detail, next](const absl::Status& status) {
                   if (Audit* audit = controller_.context.security.audit)
                     audit->Record(BrokerItself(), {"mirror_acls", "cluster", "", detail, status});
                   if (!status.ok())
                     problems_.Add(Cat("The ACLs can't be copied. ", status.message()));
-                  TakeOffsets();
+                  next();
                 }));
 }
 

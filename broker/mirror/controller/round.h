@@ -17,6 +17,7 @@ inline constexpr Duration kRoundInterval = std::chrono::seconds(5);
 //   step         | does                                              | next
 //   -------------+---------------------------------------------------+-----------------------------
 //   Begin        | takes a snapshot of the source                    | UpdateTopics; End if paused
+//   (UpdateAcls) | with open names, so that no new topic is open     | UpdateTopics
 //   UpdateTopics | creates, adopts and changes topics, 100 at a time | UpdateQueues
 //                | and once stores that the first ones are created   |
 //   UpdateQueues | copies the settings of queues                     | UpdateAcls
@@ -50,7 +51,7 @@ class Rounds {
   void UpdateTopics(const std::string& after);
   void EndFirstTopics();
   void UpdateQueues();
-  void UpdateAcls();
+  void UpdateAcls(std::function<void()> next);
   void TakeOffsets();
   void OnReport(const MirrorReport& report);
   void End();

@@ -7,6 +7,7 @@
 #include "broker/mirror/restore/subjects.h"
 #include "broker/tier/stored/reader.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -158,6 +159,19 @@ absl::Status PlanFeeds(const tier::Inventory& inventory, const std::vector<tier:
   return absl::OkStatus();
 }
 
+// The bucket has no ACLs, so only this cluster's own topics are known to be open.
+absl::Status CheckStaysGuarded(const RestoreOrder& order, const tier::StoredTopic& stored,
+                               const metadata::MetadataImage& image) {
+  if (!metadata::IsOpenTopic(image, order.new_name)) return absl::OkStatus();
+  if (stored.folder.cluster != image.cluster_id().uuid) {
+    return metadata::OpenTopicError(
+        order.new_name, "The records are another cluster's, whose ACLs might have guarded them.");
+  }
+  if (metadata::IsOpenTopic(image, order.topic)) return absl::OkStatus();
+  return metadata::OpenTopicError(order.new_name,
+                                  Cat("An ACL guards the records of '", order.topic, "'."));
+}
+
 }  // namespace
 
 bool RestoreOrder::HasMade(const metadata::TopicState& existing) const {
@@ -220,6 +234,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const RestoreOrder& order, const tier::I
                                         const ConfigValues& defaults) {
   const tier::StoredTopic& stored = inventory.topics.front();
   CATAMARAN_RETURN_IF_ERROR(CheckHistories(order, extents));
+  CATAMARAN_RETURN_IF_ERROR(CheckStaysGuarded(order, stored, image));
   RestorePlan plan;
   plan.notes.AddAll(inventory.notes);
   if (stored.was_unfinished)

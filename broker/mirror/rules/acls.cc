@@ -1,6 +1,9 @@
 #include "broker/mirror/rules/acls.h"
 
+#include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/acl_networks.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/security_rules.h"
 
 namespace catamaran::broker::mirror {
@@ -25,6 +28,8 @@ bool IsFence(const Acl& acl) {
   return acl.principal == metadata::kEverybody && acl.host == metadata::kWildcard &&
          acl.operation == metadata::AclOperation::kWrite && acl.effect == AclEffect::kDeny;
 }
+
+bool IsPlaceholder(const Acl& acl) { return acl == PlaceholderFor(acl.resource, acl.name, ""); }
 
 // Finds the ACLs of a set that cover a name: by that name, by *, or by a prefix.
 class CoveringAcls {
@@ -53,7 +58,8 @@ class CoveringAcls {
 // copy.
 class AclNarrower {
  public:
-  AclNarrower(const AclSet& source, AclPlan* plan) : source_(source), plan_(*plan) {
+  AclNarrower(const AclSet& source, bool copies_networks, AclPlan* plan)
+      : source_(source), copies_networks_(copies_networks), plan_(*plan) {
     for (const Acl& acl : source) {
       if (acl.resource != AclResource::kTopic && acl.resource != AclResource::kGroup)
         plan_.notes.Add("The source's ACLs on the cluster and on transactional ids aren't copied.");
@@ -77,7 +83,7 @@ class AclNarrower {
             "and groups that are created here.");
       acl.pattern = AclPattern::kLiteral;
       acl.mirror = mirror;
-      if (const absl::Status valid = CheckAcl(acl); valid.ok()) {
+      if (const absl::Status valid = CheckCopy(acl); valid.ok()) {
         all.insert(std::move(acl));
       } else if (acl.effect == AclEffect::kAllow) {
         plan_.notes.Add(Cat("An ACL of the source isn't copied. ", valid.message()));
@@ -94,7 +100,17 @@ class AclNarrower {
   }
 
  private:
+  absl::Status CheckCopy(const Acl& acl) const {
+    CATAMARAN_RETURN_IF_ERROR(CheckAcl(acl));
+    if (copies_networks_ || !NamesNetwork(acl)) return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        Cat("An ACL for the network ", acl.host,
+            " needs a finalized upgrade, and the cluster's setting ",
+            metadata::kMirroredNetworksName, "=true."));
+  }
+
   const CoveringAcls source_;
+  const bool copies_networks_;
   AclPlan& plan_;
 };
 
@@ -102,9 +118,10 @@ size_t ChangesOf(const metadata::UpdateSecurityCommand& command) {
   return command.add_acls.size() + command.remove_acls.size();
 }
 
-// With too little `room` it only withdraws rights, and returns false.
-bool PlanName(const AclSet& wanted, const std::vector<Acl>& own, const AclSet& here, int64_t* room,
-              metadata::UpdateSecurityCommand* command) {
+// With too little `room` it only withdraws rights, and returns false. If that takes all of `own`,
+// and the name `must_stay_closed`, it leaves a placeholder.
+bool PlanName(const AclSet& wanted, const std::vector<Acl>& own, const AclSet& here,
+              bool must_stay_closed, int64_t* room, metadata::UpdateSecurityCommand* command) {
   std::vector<Acl> added;
   absl::c_copy_if(wanted, std::back_inserter(added),
                   [&](const Acl& acl) { return !here.contains(acl); });
@@ -114,9 +131,13 @@ bool PlanName(const AclSet& wanted, const std::vector<Acl>& own, const AclSet& h
                          });
   const bool fits = growth <= std::max<int64_t>(0, *room);
   const bool lacks_denial = !fits && absl::c_any_of(added, denies);
-  for (const Acl& acl : own) {
-    if (lacks_denial ? !denies(acl) : !wanted.contains(acl)) command->remove_acls.push_back(acl);
-  }
+  const auto goes = [&](const Acl& acl) {
+    if (!fits && must_stay_closed && IsPlaceholder(acl)) return false;
+    return lacks_denial ? !denies(acl) : !wanted.contains(acl);
+  };
+  absl::c_copy_if(own, std::back_inserter(command->remove_acls), goes);
+  if (!fits && must_stay_closed && !own.empty() && absl::c_all_of(own, goes))
+    command->add_acls.push_back(PlaceholderFor(own[0].resource, own[0].name, own[0].mirror));
   if (!fits) return false;
   *room -= growth;
   command->add_acls.insert(command->add_acls.end(), added.begin(), added.end());
@@ -125,10 +146,38 @@ bool PlanName(const AclSet& wanted, const std::vector<Acl>& own, const AclSet& h
 
 }  // namespace
 
+bool IsGuardedAt(const AclSet& source, AclResource resource, const std::string& name) {
+  if (metadata::IsOpenName(source, resource, name)) return false;
+  bool allows_all = false;
+  bool denies_some = false;
+  const auto hear = [&](const Acl& acl) {
+    using enum metadata::AclOperation;
+    if (acl.operation != kRead && acl.operation != kAll) return;
+    denies_some |= acl.effect != AclEffect::kAllow;
+    allows_all |= acl.principal == metadata::kEverybody && acl.host == metadata::kWildcard;
+  };
+  ForEachAclOn(source, resource, AclPattern::kLiteral, name, hear);
+  ForEachAclOn(source, resource, AclPattern::kLiteral, "*", hear);
+  for (size_t size = 1; size <= name.size(); ++size)
+    ForEachAclOn(source, resource, AclPattern::kPrefixed, name.substr(0, size), hear);
+  return !allows_all || denies_some;
+}
+
+Acl PlaceholderFor(AclResource resource, const std::string& name, const std::string& mirror) {
+  return {.resource = resource,
+          .pattern = AclPattern::kLiteral,
+          .name = name,
+          .principal = std::string(metadata::kEverybody),
+          .host = std::string(metadata::kWildcard),
+          .operation = metadata::AclOperation::kClusterAction,
+          .effect = AclEffect::kDeny,
+          .mirror = mirror};
+}
+
 AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here,
-                 const std::string& mirror) {
+                 const std::string& mirror, AclTerms terms) {
   AclPlan plan;
-  AclNarrower narrow(source, &plan);
+  AclNarrower narrow(source, terms.copies_networks, &plan);
   metadata::UpdateSecurityCommand command;
   int64_t room = kMirroredAclsMax - std::ssize(here);
   bool is_full = false;
@@ -139,7 +188,15 @@ AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here
       if (acl.mirror == mirror) own.push_back(acl);
     });
     if (is_full && own.empty()) continue;
-    is_full |= !PlanName(narrow.To(resource, name, mirror), own, here, &room, &command);
+    AclSet wanted = narrow.To(resource, name, mirror);
+    // Without ACLs, the source might have closed the name to all, so this must not open it.
+    if (terms.has_open_names && wanted.empty() &&
+        (!own.empty() || IsGuardedAt(source, resource, name))) {
+      const Acl placeholder = PlaceholderFor(resource, name, mirror);
+      if (CheckAcl(placeholder).ok()) wanted.insert(placeholder);
+      plan.notes.Add(kPlaceholderNote);
+    }
+    is_full |= !PlanName(wanted, own, here, terms.has_open_names, &room, &command);
     if (ChangesOf(command) >= kAclChangesAtOnce)
       plan.commands.push_back(std::exchange(command, {}));
   }
@@ -165,7 +222,8 @@ AclSet AclsOnlyHere(const AclSet& source, const AclNames& names, const AclSet& h
     AclSet at_source;
     theirs.ForEach(resource, name, [&](const Acl& acl) { at_source.insert(without_name(acl)); });
     ours.ForEach(resource, name, [&](const Acl& acl) {
-      if (acl.mirror != mirror && !at_source.contains(without_name(acl))) found.insert(acl);
+      if (acl.mirror != mirror && !IsPlaceholder(acl) && !at_source.contains(without_name(acl)))
+        found.insert(acl);
     });
   }
   return found;

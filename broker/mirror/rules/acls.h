@@ -18,13 +18,31 @@ struct AclPlan {
   Remarks notes;  // about what a person has to add
 };
 
+// What this cluster's feature level and settings say about copies of ACLs.
+struct AclTerms {
+  bool copies_networks = false;  // metadata/image/acl_networks.h
+  bool has_open_names = false;   // metadata/image/open_names.h
+};
+
+// Whether the source's ACLs keep somebody from reading that name, even with open names there.
+bool IsGuardedAt(const AclSet& source, metadata::AclResource resource, const std::string& name);
+
+// An ACL that only keeps its name from being open: it denies an operation that no call needs.
+metadata::Acl PlaceholderFor(metadata::AclResource resource, const std::string& name,
+                             const std::string& mirror);
+inline constexpr char kPlaceholderNote[] =
+    "A denial of cluster-action to User:* keeps a name closed that would be open to everybody "
+    "here (allow.everyone.if.no.acl.found). Give its applications their rights with 'catamaran acl "
+    "allow'.";
+
 // Each of `names` gets a literal copy of the ACLs that cover it at the source, and loses the other
-// ones that `mirror` has added.
+// ones that `mirror` has added. With open names, a placeholder replaces the last of them, and
+// stands in for ACLs that guard the name and can't be copied.
 AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here,
-                 const std::string& mirror);
+                 const std::string& mirror, AclTerms terms = {});
 
 // The ACLs of `here` that cover one of `names`, while no such ACL covers it at the source. Those
-// that `mirror` has added are left out, since PlanAcls removes them.
+// that `mirror` has added are left out, since PlanAcls removes them. So are placeholders.
 AclSet AclsOnlyHere(const AclSet& source, const AclNames& names, const AclSet& here,
                     const std::string& mirror);
 

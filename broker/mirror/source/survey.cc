@@ -380,7 +380,7 @@ void Survey::CompleteQueues() {
       }
     }
   }
-  scope_.finds_omissions ? FindHidden() : Finish();
+  FindHidden();
 }
 
 // ---- hidden names ----
@@ -388,19 +388,23 @@ void Survey::CompleteQueues() {
 // It comes last, since a source that doesn't offer DescribeAcls loses its connection by it.
 void Survey::FindHidden() {
   const Selection& selection = scope_.selection;
-  if (selection.acls || (selection.topics.patterns.empty() && selection.groups.patterns.empty()))
-    return TryTopicNames();
-  const auto answered = [this](const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
+  const bool searches = scope_.finds_omissions &&
+                        !(selection.topics.patterns.empty() && selection.groups.patterns.empty());
+  const Step next = scope_.finds_omissions ? &Survey::TryTopicNames : &Survey::Finish;
+  if (selection.acls || !(searches || scope_.wants_acls)) return (this->*next)();
+  const auto answered = [this, searches,
+                         next](const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
     if (!response.ok()) {
-      snapshot_.might_hide = absl::StrContains(response.status().message(), "has no version");
-      if (!snapshot_.might_hide) Passes(response.status());
+      snapshot_.hides_acls = absl::StrContains(response.status().message(), "has no version");
+      if (!snapshot_.hides_acls) Passes(response.status());
     } else if (response->error_code == kafka::ErrorCode::kNone ||
                response->error_code == kafka::ErrorCode::kSecurityDisabled) {
       TakeAcls(*response);
     } else {
-      snapshot_.might_hide = true;
+      snapshot_.hides_acls = true;
     }
-    TryTopicNames();
+    snapshot_.might_hide = searches && snapshot_.hides_acls;
+    (this->*next)();
   };
   client_.Call(any_broker_, AclsOf(metadata::AclResource::kAny, metadata::AclEffect::kAny),
                life_.Bind(answered));

@@ -42,6 +42,7 @@ struct SourceSnapshot {
   // Settings and bounds can still be missing.
   bool has_all_topics = true;
   std::set<std::string> gaps;  // why something else is missing; at most kProblemsMax
+  bool hides_acls = false;  // the mirror's user can't read them, or the source doesn't offer that
 
   // Selected names and patterns that the source hides from the mirror's user. A topic is also here
   // if only its settings are hidden.
@@ -61,6 +62,7 @@ struct SurveyScope {
   bool lists_denied = false;        // a denied topic is no gap, so the other topics can be used
   // Also searches for what the source hides, and notes what the selection leaves out.
   bool finds_omissions = false;
+  bool wants_acls = false;  // reads them also if the selection has none
   // For a promotion: all bounds, and only stable offsets.
   bool is_thorough = false;
   bool wants_fences = false;           // asks each leader whether it refuses writes

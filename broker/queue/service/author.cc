@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "broker/security/budgets.h"
 #include "metadata/image/group_config.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/queue_author.h"
 
 namespace catamaran::broker {
@@ -99,6 +100,19 @@ absl::Status AuthorIsUnfit(const Caller& author, const char* why) {
 
 }  // namespace
 
+absl::Status CheckCopiesStayGuarded(const metadata::MetadataImage& image,
+                                    const std::vector<std::string>& topics,
+                                    const std::string& dead_letter_topic) {
+  if (!metadata::IsOpenTopic(image, dead_letter_topic)) return absl::OkStatus();
+  for (const std::string& topic : topics) {
+    if (metadata::IsOpenTopic(image, topic)) continue;
+    return metadata::OpenTopicError(
+        dead_letter_topic,
+        Cat("Dead letters would copy the records of '", topic, "' there, which an ACL guards."));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status AuthorizeDeadLetterSettings(const ServiceContext& context, const Caller& caller,
                                          metadata::UpdateConfigCommand& command,
                                          metadata::CommandOptions& options) {
@@ -112,8 +126,8 @@ absl::Status AuthorizeDeadLetterSettings(const ServiceContext& context, const Ca
     return absl::OkStatus();
   }
   const Authorizer& authorizer = *context.authorizer;
-  const metadata::ScopedConfigs stored =
-      context.metadata->image()->configs().OfGroup(*command.group);
+  const metadata::ImageRef image = context.metadata->image();
+  const metadata::ScopedConfigs stored = image->configs().OfGroup(*command.group);
   if (!authorizer.May(caller, Operation::kAlter, kTheCluster)) {
     CATAMARAN_RETURN_IF_ERROR(ExpectVersion(stored.version, command, options));
   }
@@ -136,18 +150,22 @@ absl::Status AuthorizeDeadLetterSettings(const ServiceContext& context, const Ca
   if (only_repeats) return absl::OkStatus();
   if (after.copies_dead_records) {
     CATAMARAN_RETURN_IF_ERROR(AuthorizeCopies(authorizer, caller, *command.group, after.topics));
+    CATAMARAN_RETURN_IF_ERROR(
+        CheckCopiesStayGuarded(*image, after.topics, after.dead_letter_topic));
   }
   return MakeAuthor(caller, stored.values, command);
 }
 
 absl::Status AuthorizeDeadLetters(const ServiceContext& context, const DeadLetters& dead) {
   const metadata::ImageRef image = context.metadata->image();
-  const metadata::ConfigValues settings = image->configs().OfGroup(dead.queue).values;
-  const auto stored = settings.find(metadata::kDeadLetterAuthorName);
-  if (stored == settings.end()) return absl::OkStatus();
   const bool has_copies = absl::c_any_of(dead.letters, [](const DeadLetter& letter) {
     return letter.record.key || letter.record.value || !letter.record.headers.empty();
   });
+  // The ACLs or the cluster's setting can have changed since the letters were set up.
+  if (has_copies) CATAMARAN_RETURN_IF_ERROR(CheckCopiesStayGuarded(*image, {dead.topic}, dead.to));
+  const metadata::ConfigValues settings = image->configs().OfGroup(dead.queue).values;
+  const auto stored = settings.find(metadata::kDeadLetterAuthorName);
+  if (stored == settings.end()) return absl::OkStatus();
   const Authorizer& authorizer = *context.authorizer;
   const auto [author, is_deleted] = ReadAuthor(stored->second, *image);
   const NamedResource target = TopicNamed(dead.to);

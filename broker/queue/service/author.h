@@ -14,8 +14,14 @@ absl::Status AuthorizeDeadLetterSettings(const ServiceContext& context, const Ca
                                          metadata::UpdateConfigCommand& command,
                                          metadata::CommandOptions& options);
 
-// Checks the author's rights. Succeeds if the queue has no author: it was configured without a
-// login, or before the feature level.
+// Refuses copies of guarded `topics` in an open dead-letter topic (metadata/image/open_names.h).
+// The error names such a topic, so first check that the caller can read them.
+absl::Status CheckCopiesStayGuarded(const metadata::MetadataImage& image,
+                                    const std::vector<std::string>& topics,
+                                    const std::string& dead_letter_topic);
+
+// Checks that, and the author's rights. A queue has no author if it was configured without a login,
+// or before the feature level.
 absl::Status AuthorizeDeadLetters(const ServiceContext& context, const DeadLetters& dead);
 
 }  // namespace catamaran::broker

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/queue/service/author.h"
 #include "broker/security/budgets.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/changes.h"
@@ -104,13 +105,18 @@ absl::StatusOr<QueuePlan> PlanQueue(const ServiceContext& context, const Caller&
   CATAMARAN_ASSIGN_OR_RETURN(const int64_t bytes_max, CheckSources(context, caller, queue));
   QueuePlan plan{.settings = {.expected_version = before.version, .group = queue.name}};
   CATAMARAN_ASSIGN_OR_RETURN(plan.settings.set, SettingsOfNewQueue(queue, before.values));
-  const std::string target = metadata::EffectiveQueueConfig(plan.settings.set).dead_letter_topic;
+  const metadata::QueueConfig config = metadata::EffectiveQueueConfig(plan.settings.set);
+  const std::string& target = config.dead_letter_topic;
   if (target.empty()) return plan;
   if (std::find(queue.topics.begin(), queue.topics.end(), target) != queue.topics.end()) {
     return InvalidQueueSetting(
         metadata::kDeadLetterTopicName,
         Cat("The queue would read its own dead letters from topic '", target,
             "'. Name another topic in ", metadata::kDeadLetterTopicName, "."));
+  }
+  if (config.copies_dead_records) {  // before the topic is created, which would stay
+    CATAMARAN_RETURN_IF_ERROR(
+        CheckCopiesStayGuarded(*context.metadata->image(), queue.topics, target));
   }
   const absl::Status usable = CheckDeadLetterTopic(context, caller, target);
   if (ReasonOf(usable) == Reason::kUnknownTopic) {

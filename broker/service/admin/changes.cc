@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
 #include "base/error.h"
@@ -11,6 +12,8 @@
 #include "broker/queue/service/author.h"
 #include "broker/security/budgets.h"
 #include "broker/service/admin/audited.h"
+#include "metadata/image/acl_networks.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/queue_author.h"
 #include "metadata/image/topic_places.h"
 
@@ -75,6 +78,17 @@ void SetPrincipal(const ServiceContext& context, const Caller& caller, AdminComm
       command);
 }
 
+// Such a change needs the same right as a change of ACLs. For the mirrors' setting, so does the
+// reset to its default.
+bool GivesRights(const metadata::UpdateConfigCommand& command) {
+  const auto turns_on = [&command](const char* name) {
+    const auto setting = command.set.find(name);
+    return setting != command.set.end() && setting->second == "true";
+  };
+  return turns_on(metadata::kOpenNamesName) || turns_on(metadata::kMirroredNetworksName) ||
+         absl::c_linear_search(command.remove, metadata::kMirroredNetworksName);
+}
+
 absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
                              AdminCommand& command, metadata::CommandOptions& options) {
   const auto [operation, resource] = std::visit(NeededRight(), command);
@@ -82,7 +96,12 @@ absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller
   if (auto* undelete = std::get_if<metadata::UndeleteTopicCommand>(&command))
     return AuthorizeUndelete(*context.authorizer, caller, undelete);
   auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
-  if (update == nullptr || !update->group) return absl::OkStatus();
+  if (update == nullptr) return absl::OkStatus();
+  if (!update->group) {
+    return GivesRights(*update)
+               ? context.authorizer->Authorize(caller, Operation::kAlter, kTheCluster)
+               : absl::OkStatus();
+  }
   update->owner = OwnerOf(context.security, caller);
   return AuthorizeDeadLetterSettings(context, caller, *update, options);
 }

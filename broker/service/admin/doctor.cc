@@ -1,6 +1,7 @@
 #include "broker/service/admin/doctor.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_format.h"
@@ -13,6 +14,7 @@
 #include "metadata/image/batch_limit.h"
 #include "metadata/image/config_notes.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker {
 namespace {
@@ -284,6 +286,42 @@ Results JudgeSettings(const DoctorInputs& inputs) {
   return results;
 }
 
+// ---- security ----
+
+// Each broker reports these keys with its settings (broker/config/live_settings.h).
+Results JudgeCleartextLogins(const DoctorInputs& inputs) {
+  std::map<std::string, std::vector<std::string>> brokers;  // by key
+  for (const auto& [id, broker] : inputs.image.brokers()) {
+    if (!broker.settings) continue;
+    for (const auto& [key, value] : *broker.settings) {
+      if (key.ends_with(".cleartext_logins")) brokers[key].push_back(Cat(id.value()));
+    }
+  }
+  Results results;
+  for (const auto& [key, ids] : brokers) {
+    results.push_back(
+        Warned(Cat(ids.size() == 1 ? "broker " : "brokers ", FirstNames(ids)),
+               Cat(Shown(key), " takes passwords and tokens without TLS"),
+               "Make sure that a mesh or a proxy encrypts these connections, and that clients "
+               "can't reach the port without it. Otherwise use TLS, and remove this key."));
+  }
+  return results;
+}
+
+Results JudgeOpenNames(const DoctorInputs& inputs) {
+  if (!metadata::HasOpenNames(inputs.image)) return {};
+  std::vector<std::string> open;
+  for (const metadata::TopicRef& topic : inputs.topics) {
+    if (metadata::IsOpenTopic(inputs.image, topic->name)) open.push_back(topic->name);
+  }
+  std::string found = "names without an ACL are open to everybody";
+  if (!open.empty())
+    found += Cat(", among them ", Counted(std::ssize(open), "topic"), ": ", FirstNames(open));
+  return {Warned("", found,
+                 Cat("When each application has its ACLs, run catamaran config unset cluster ",
+                     metadata::kOpenNamesName, "."))};
+}
+
 // ---- health ----
 
 bool HasOwnCheck(HealthKind kind) {
@@ -326,6 +364,8 @@ constexpr std::pair<const char*, Results (*)(const DoctorInputs&)> kDoctorChecks
     {"replication", JudgeReplication},
     {"settings", JudgeSettings},
     {"health", JudgeHealth},
+    {"cleartext-logins", JudgeCleartextLogins},
+    {"open-names", JudgeOpenNames},
 };
 
 void DiagnoseWith(const ServiceContext& context, const CallContext& call,

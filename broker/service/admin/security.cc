@@ -6,12 +6,14 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/runtime/logging.h"
 #include "broker/security/acl_index.h"
 #include "broker/security/authenticator.h"
 #include "broker/security/scram.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
 #include "broker/service/rights.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker {
 namespace {
@@ -55,6 +57,24 @@ std::vector<AuditedChange> SecurityChangesOf(const UpdateSecurityCommand& comman
   return changes;
 }
 
+// `after`: the metadata without the `removed` ACLs.
+void WarnOfLastAcls(const std::vector<metadata::Acl>& removed, const std::string& principal,
+                    const metadata::MetadataImage& after) {
+  if (!metadata::HasOpenNames(after)) return;
+  const auto was_last = [&after](const metadata::Acl& acl) {
+    return metadata::LeavesOpen(acl, *after.security()->acls);
+  };
+  const auto first = std::find_if(removed.begin(), removed.end(), was_last);
+  if (first == removed.end()) return;
+  Log(LogLevel::kWarning, "last_acl_removed",
+      Cat("The last ACL on a name was removed. Since ", metadata::kOpenNamesName,
+          " is on, everybody can now use and delete what it has covered. To close the name, add an "
+          "ACL on it. 'catamaran cluster doctor' names the open topics."),
+      {{"principal", Shown(principal)},
+       {"acl", metadata::Describe(*first)},
+       {"count", Cat(std::count_if(first, removed.end(), was_last))}});
+}
+
 // For a caller that has the right.
 void SubmitSecurity(const ServiceContext& context, const Caller& caller,
                     UpdateSecurityCommand command, metadata::CommandOptions options,
@@ -83,9 +103,12 @@ void SubmitSecurity(const ServiceContext& context, const Caller& caller,
   }
   context.metadata->Submit(
       std::move(command), std::move(options),
-      [reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
+      [&context, principal = caller.principal,
+       reply = std::move(reply)](absl::StatusOr<metadata::Answer> answer) mutable {
         if (!answer.ok()) return reply(answer.status());
-        reply(std::get<SecurityAnswer>(*std::move(answer)));
+        SecurityAnswer& changed = std::get<SecurityAnswer>(*answer);
+        WarnOfLastAcls(changed.acls_removed, principal, *context.metadata->image());
+        reply(std::move(changed));
       });
 }
 

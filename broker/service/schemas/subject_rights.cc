@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "base/error.h"
 #include "broker/service/rights.h"
 #include "metadata/image/schema_rules.h"
 
@@ -13,6 +14,14 @@ namespace {
 std::optional<std::string_view> TopicOfSubject(std::string_view subject) {
   if (!subject.ends_with("-key") && !subject.ends_with("-value")) return std::nullopt;
   return subject.substr(0, subject.rfind('-'));
+}
+
+// A subject that isn't a topic's can describe the records of any topic, also of a guarded one. So
+// it isn't open like a topic with its name.
+bool IsAllowedOnlyAsOpenTopic(const Authorizer& authorizer, const Caller& caller,
+                              Operation operation, std::string_view subject) {
+  const AccessExplanation why = authorizer.Explain(caller, operation, TopicNamed(subject));
+  return why.enforced && why.allowed && !why.is_administrator && why.acls.empty();
 }
 
 }  // namespace
@@ -25,16 +34,21 @@ absl::Status AuthorizeSubject(const Authorizer& authorizer, const Caller& caller
                  : authorizer.Authorize(caller, Operation::kAlter, kTheCluster);
   }
   const std::optional<std::string_view> topic = TopicOfSubject(subject);
-  if (!topic && authorizer.May(caller, reads ? operation : Operation::kAlter, kTheCluster)) {
-    return absl::OkStatus();
-  }
-  return authorizer.Authorize(caller, operation, TopicNamed(topic.value_or(subject)));
+  if (topic) return authorizer.Authorize(caller, operation, TopicNamed(*topic));
+  const Operation on_cluster = reads ? operation : Operation::kAlter;
+  if (authorizer.May(caller, on_cluster, kTheCluster)) return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(authorizer.Authorize(caller, operation, TopicNamed(subject)));
+  return IsAllowedOnlyAsOpenTopic(authorizer, caller, operation, subject)
+             ? authorizer.Authorize(caller, on_cluster, kTheCluster)
+             : absl::OkStatus();
 }
 
 bool MayReadSubject(const Authorizer& authorizer, const Caller& caller, std::string_view subject) {
   const std::optional<std::string_view> topic = TopicOfSubject(subject);
-  return authorizer.May(caller, Operation::kDescribe, TopicNamed(topic.value_or(subject))) ||
-         (!topic && authorizer.May(caller, Operation::kDescribe, kTheCluster));
+  if (topic) return authorizer.May(caller, Operation::kDescribe, TopicNamed(*topic));
+  return authorizer.May(caller, Operation::kDescribe, kTheCluster) ||
+         (authorizer.May(caller, Operation::kDescribe, TopicNamed(subject)) &&
+          !IsAllowedOnlyAsOpenTopic(authorizer, caller, Operation::kDescribe, subject));
 }
 
 bool MayReadSchema(const Authorizer& authorizer, const Caller& caller,

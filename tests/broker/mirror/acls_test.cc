@@ -25,7 +25,7 @@ class AclRulesTest : public testing::Test {
   AclPlan Follow(const AclSet& source, const std::vector<std::string>& topics) {
     AclNames names;
     for (const std::string& topic : topics) names.insert({metadata::AclResource::kTopic, topic});
-    const AclPlan plan = PlanAcls(source, names, here_, "old");
+    const AclPlan plan = PlanAcls(source, names, here_, "old", terms_);
     for (const auto& command : plan.commands) {
       for (const metadata::Acl& acl : command.remove_acls) here_.erase(acl);
       here_.insert(command.add_acls.begin(), command.add_acls.end());
@@ -34,6 +34,7 @@ class AclRulesTest : public testing::Test {
   }
 
   AclSet here_;
+  AclTerms terms_;
 };
 
 TEST_F(AclRulesTest, NarrowsAllToTheMirroredNamesAndLeavesOutTheFence) {
@@ -55,6 +56,23 @@ TEST_F(AclRulesTest, GivesNoRightWithoutItsDenial) {
   const AclPlan plan = Follow({On("*", "*"), On("a", "!eve", "10.0.0.0/8")}, {"a", "b"});
   EXPECT_EQ(here_, AclSet{On("b", "*")});
   EXPECT_THAT(plan.problems.all(), testing::ElementsAre(testing::HasSubstr("No right on 'a'")));
+}
+
+TEST_F(AclRulesTest, CopiesANetworkWithTheRightsThatItLimits) {
+  terms_.copies_networks = true;
+  Follow({On("*", "*"), On("a", "!eve", "10.0.0.0/8"), On("b", "!eve", "example.com")}, {"a", "b"});
+  EXPECT_EQ(here_, (AclSet{On("a", "*"), On("a", "!eve", "10.0.0.0/8")}));
+}
+
+TEST_F(AclRulesTest, OpensNoNameAlsoIfThereIsNoRoom) {
+  terms_.has_open_names = true;
+  Follow({On("a", "ada")}, {"a", "open"});
+  for (int i = 0; i < 90'000; ++i) here_.insert(On("own", Cat(i)));
+  for (int round = 0; round < 2; ++round) {
+    Follow({On("a", "bob"), On("a", "!eve")}, {"a", "open"});
+    EXPECT_TRUE(here_.contains(PlaceholderFor(metadata::AclResource::kTopic, "a", "old")));
+    EXPECT_EQ(here_.size(), 90'001u);
+  }
 }
 
 TEST_F(AclRulesTest, KeepsEachNameInOneCommandUpToItsLimit) {

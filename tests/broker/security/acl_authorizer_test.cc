@@ -10,6 +10,7 @@
 #include "broker/service/rights.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "metadata/image/open_names.h"
 #include "tests/broker/image_fixture.h"
 #include "tests/broker/test_audit.h"
 
@@ -185,6 +186,62 @@ TEST_F(AclAuthorizerTest, HostsAreComparedAsAddresses) {
   }
   EXPECT_EQ(Reads({.principal = "User:bob", .address = "ipv4:10.0.0.10:9"}), "OK");
   EXPECT_EQ(Reads({.principal = "User:ada", .address = ""}), "PERMISSION_DENIED");
+}
+
+TEST_F(AclAuthorizerTest, ANetworkAllowsAndDeniesItsAddresses) {
+  Change({.add_acls = {Reading("User:ada", AclEffect::kAllow, "10.0.0.0/8"),
+                       Reading("User:ada", AclEffect::kAllow, "fd00::/8"),
+                       Reading("User:*", AclEffect::kDeny, "10.9.0.0/16"), Reading("User:bob")}});
+  for (const char* address : {"ipv4:10.8.0.1:9", "ipv6:[::ffff:10.8.0.1]:9", "ipv6:[fd12::1]:9"}) {
+    EXPECT_EQ(Reads({.principal = "User:ada", .address = address}), "OK") << address;
+  }
+  for (const char* address : {"ipv4:11.0.0.1:9", "ipv6:[::1]:9", "ipv4:10.9.0.1:9"}) {
+    EXPECT_EQ(Reads({.principal = "User:ada", .address = address}), "PERMISSION_DENIED") << address;
+  }
+  for (const char* address : {"ipv4:10.9.0.1:9", "ipv6:[::ffff:10.9.0.1]:9", "unix:/run/a"}) {
+    EXPECT_EQ(Reads({.principal = "User:bob", .address = address}), "PERMISSION_DENIED") << address;
+  }
+  Change({.remove_acls = {{.host = "10.9.0.1"}}});  // a filter compares texts
+  EXPECT_EQ(image_->security()->acls->size(), 4u);
+  Change({.remove_acls = {{.host = "10.9.0.0/16"}}});
+  EXPECT_EQ(Reads({.principal = "User:bob", .address = "ipv4:10.9.0.1:9"}), "OK");
+}
+
+TEST_F(AclAuthorizerTest, AnOpenNameIsEverybodysUntilItsFirstAcl) {
+  const auto set = [this](const char* value) {
+    Run(metadata::UpdateConfigCommand{.set = {{metadata::kOpenNamesName, value}}});
+    authorizer_->OnImage(*image_);
+  };
+  const auto may = [this](Operation operation, const NamedResource& resource) {
+    return authorizer_->May(ada_, operation, resource);
+  };
+  EXPECT_EQ(Reads(ada_), "PERMISSION_DENIED");
+  EXPECT_FALSE(may(Operation::kIdempotentWrite, kTheCluster));
+  set("true");
+  EXPECT_EQ(Reads(ada_), "OK");
+  EXPECT_THAT(authorizer_->Explain(ada_, Operation::kRead, TopicNamed("cars")).text,
+              testing::HasSubstr("no ACL covers that name"));
+  EXPECT_TRUE(may(Operation::kDelete, GroupNamed("g")));
+  EXPECT_TRUE(may(Operation::kWrite, TransactionalIdNamed("t")));
+  EXPECT_TRUE(may(Operation::kIdempotentWrite, kTheCluster) && may(Operation::kRead, kAnyTopic));
+  EXPECT_FALSE(may(Operation::kDescribe, kTheCluster) || may(Operation::kCreate, kTheCluster));
+  EXPECT_FALSE(may(Operation::kRead, TopicNamed("__consumer_offsets")));
+
+  Acl any = Reading("User:bob", AclEffect::kDeny, "192.0.2.1");  // which isn't about her
+  Change({.add_acls = {any}});
+  EXPECT_EQ(Reads(ada_), "PERMISSION_DENIED");
+  EXPECT_TRUE(may(Operation::kRead, TopicNamed("cars2")) &&
+              may(Operation::kRead, GroupNamed("cars")));
+  any.name = "*";
+  Change({.add_acls = {any}});
+  EXPECT_FALSE(may(Operation::kIdempotentWrite, kTheCluster) || may(Operation::kRead, kAnyTopic));
+  Change({.remove_acls = {{.principal = "User:bob"}}});
+  EXPECT_EQ(Reads(ada_), "OK");
+  clock_.now = clock_.now + options_.stale_after;  // an ACL might have been added
+  EXPECT_EQ(Reads(ada_), "LEADER_UNKNOWN");
+  authorizer_->Confirm(clock_.now);
+  set("false");
+  EXPECT_EQ(Reads(ada_), "PERMISSION_DENIED");
 }
 
 TEST_F(AclAuthorizerTest, GroupsComeFromTheTokenAndTheStoredUser) {

@@ -135,7 +135,7 @@ TEST_F(ControllerSecurityTest, RefusesWhatIsNotValid) {
   user().add_groups = {"Group:ops"};
   for (const char* principal : {"", "ada", "User:", "Group:*", "Broker:1"})
     acl().principal = principal;
-  for (const char* host : {"", "localhost", "10.0.0.0/8"}) acl().host = host;
+  for (const char* host : {"", "localhost", "10.0.0.0/33", "localhost/8"}) acl().host = host;
   acl().name = "";
   acl().resource = AclResource::kCluster;
   acl().resource = AclResource{6};

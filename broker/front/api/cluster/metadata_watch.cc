@@ -7,6 +7,7 @@
 #include "broker/front/api/proto_convert.h"
 #include "broker/front/api/waiting_read.h"
 #include "broker/service/access.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker {
 namespace {
@@ -30,12 +31,14 @@ std::vector<TopicId> SortedIdsOf(const std::vector<metadata::TopicRef>& topics) 
 
 RightsChanges::Last RightsChanges::Look(const metadata::MetadataImage& image, MonotonicTime now) {
   const std::shared_ptr<const metadata::SecurityState>& state = image.security();
+  const bool has_open_names = metadata::HasOpenNames(image);
   MutexLock lock(&mu_);
   const bool differs = seen_ == nullptr
                            ? !state->acls->empty() || !state->users->empty()
                            : seen_->acls != state->acls || seen_->users != state->users;
-  if (differs && image.revision() > revision_) {
+  if ((differs || has_open_names != had_open_names_) && image.revision() > revision_) {
     seen_ = state;
+    had_open_names_ = has_open_names;
     revision_ = image.revision();
     noticed_at_ = now;
   }

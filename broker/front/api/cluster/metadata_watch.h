@@ -12,7 +12,8 @@
 
 namespace catamaran::broker {
 
-// Notices that ACLs or users have changed, whenever it's asked. Thread-safe.
+// Notices that ACLs, users or the setting for open names have changed, whenever it's asked.
+// Thread-safe.
 class RightsChanges {
  public:
   struct Last {
@@ -24,6 +25,7 @@ class RightsChanges {
  private:
   Mutex mu_;
   std::shared_ptr<const metadata::SecurityState> seen_ ABSL_GUARDED_BY(mu_);
+  bool had_open_names_ ABSL_GUARDED_BY(mu_) = false;
   MetadataRevision revision_ ABSL_GUARDED_BY(mu_){0};
   MonotonicTime noticed_at_ ABSL_GUARDED_BY(mu_);
 };

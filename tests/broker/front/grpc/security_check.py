@@ -23,8 +23,8 @@ from plain_client import info_of, password
 
 ADMIN = password("admin", "the first secret")
 SECRET = "a user's secret"
-TOPIC, GROUP = 2, 3
-READ, WRITE = 3, 4
+TOPIC, GROUP, CLUSTER = 2, 3, 4
+READ, WRITE, ALTER_CONFIGS = 3, 4, 11
 EARLIEST = 2
 RECORD = {"value": b"private"}
 
@@ -368,8 +368,31 @@ class EndOfAccessTest(Fixture):
         self.assertEqual([topic.name for topic in ada.start("WatchMetadata").next().snapshot.topics],
                          ["cars", "hidden"])
 
+    def test_open_names_need_alter_and_end_a_watch(self):
+        ada = self.start_with_user()
+        self.create("hidden")
+        self.allow("ada", (ALTER_CONFIGS, CLUSTER, ""))
+        opens = {"set_configs": {"allow.everyone.if.no.acl.found": "true"}}
+        ada.call("UpdateClusterConfig", set_configs={"log.level": "info"})
+        self.assertEqual(ada.reason("UpdateClusterConfig", **opens), "PERMISSION_DENIED")
+        watch = ada.start("WatchMetadata")
+        self.assertEqual([topic.name for topic in watch.next().snapshot.topics], ["cars"])
+        self.admin.call("UpdateClusterConfig", **opens)
+        self.assertEqual(info_of(watch.error()).reason, "WATCH_EXPIRED")
+        self.assertEqual([topic.name for topic in ada.start("WatchMetadata").next().snapshot.topics],
+                         ["cars", "hidden"])
+
 
 class ListenersTest(Fixture):
+    def test_a_password_without_tls_needs_the_key(self):
+        addresses = {name: f"127.0.0.1:{self.enterContext(brokers.reserved_port())}" for name in ("mesh", "bare")}
+        self.start_closed("--listeners.mesh.cleartext_logins=true", *(
+            f"--listeners.{name}.{key}" for name, address in addresses.items()
+            for key in ("protocol=grpc", "tls=optional", f"listen={address}")))
+        self.assertEqual(self.client(ADMIN, address=addresses["mesh"]).call("Login").principal, "User:admin")
+        for headers, name in (([ADMIN], "bare"), ([password("admin", "wrong")], "mesh"), ([], "mesh")):
+            self.assertEqual(self.client(*headers, address=addresses[name]).reason("Login"), "UNAUTHENTICATED")
+
     def test_every_address_is_of_the_callers_listener(self):
         cluster = self.enterContext(contextlib.ExitStack()).push(brokers.Cluster(2))  # not started yet
         outside = {}
