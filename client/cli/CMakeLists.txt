@@ -9,7 +9,7 @@ catamaran_library(
           time_text.cc
   COLD acl_check.cc bundle/archive.cc bundle/metrics.cc console.cc contexts.cc dev/dev_cluster.cc dev/dev_directory.cc
        dev/dev_secrets.cc dev/port_claims.cc dev/process.cc doctor/handshake.cc doctor/local_ports.cc doctor/machine.cc
-       doctor/prober.cc failure.cc interrupts.cc record/record_program.cc registry/import_plan.cc
+       doctor/prober.cc failure.cc interrupts.cc open_names.cc record/record_program.cc registry/import_plan.cc
        registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc report/broker_report.cc
        report/config_report.cc report/document.cc report/group_report.cc report/partition_report.cc
        report/queue_report.cc report/quorum_report.cc report/report.cc report/schema_report.cc

@@ -32,6 +32,8 @@ MECHANISMS = ("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN")
 class Secured(harness.ClusterTest):
     """Each broker has the listener "outside", which requires TLS and a login."""
     MODE = "required"
+    WITHOUT_TLS: ClassVar[dict[str, dict[str, str]]] = {}  # further listeners with a login, and their keys
+    without_tls: ClassVar[dict[str, str]]  # their addresses at the last broker
     authority: ClassVar[certificates.Authority]
     listeners: ClassVar[list[str]]
     outside: ClassVar[str]
@@ -44,7 +46,7 @@ class Secured(harness.ClusterTest):
         cls.cluster = harness.Cluster(cls.BROKERS, cls.FLAGS)
         cls.authority = certificates.Authority(cls.cluster.directory)
         identity = cls.authority.issue("broker", names=certificates.LOCAL_NAMES)
-        cls.listeners = []
+        cls.listeners, cls.without_tls = [], {}
         for broker in cls.cluster.brokers:
             address = broker.reserve_address()
             cls.listeners.append(address.replace("127.0.0.1", "localhost"))
@@ -52,6 +54,10 @@ class Secured(harness.ClusterTest):
                        "login": cls.MODE}
             broker.flags += [*identity.flags(), "--security.permissions=enforce", "--security.admins=User:ANONYMOUS",
                              *(f"--listeners.outside.{key}={value}" for key, value in outside.items())]
+            for name, keys in cls.WITHOUT_TLS.items():
+                cls.without_tls[name] = broker.reserve_address()
+                listener = {"protocol": "kafka", "listen": cls.without_tls[name], "login": "required", **keys}
+                broker.flags += [f"--listeners.{name}.{key}={value}" for key, value in listener.items()]
         cls.enterClassContext(cls.cluster)
         cls.outside = ",".join(cls.listeners)
         cls.witness = Witness(cls.cluster)
@@ -83,6 +89,10 @@ class Secured(harness.ClusterTest):
     def librdkafka(self, user, mechanism="SCRAM-SHA-512"):
         return {"bootstrap.servers": self.outside, "security.protocol": "SASL_SSL", "sasl.mechanism": mechanism,
                 "ssl.ca.location": str(self.authority.certificate), "sasl.username": user, "sasl.password": PASSWORD}
+
+    def in_mesh(self, user, mechanism="PLAIN", listener="mesh"):
+        return {**self.librdkafka(user, mechanism), "bootstrap.servers": self.without_tls[listener],
+                "security.protocol": "SASL_PLAINTEXT", "log_level": 0}
 
     def java(self, user):
         return {"bootstrap.servers": self.outside, "security.protocol": "SASL_SSL", "sasl.mechanism": "SCRAM-SHA-512",
@@ -195,12 +205,83 @@ class Optional(Secured):
                              {"TOPIC_AUTHORIZATION_FAILED"} if "SASL" in protocol else set())
 
 
+class Mesh(Secured):
+    WITHOUT_TLS: ClassVar = {"mesh": {"cleartext_logins": "true"}, "bare": {"mechanisms": "plain,scram-sha-512"}}
+
+    def test_plain_needs_the_key(self):
+        self.add_owner("ada")
+        self.assertEqual(deliver(client.Producer(self.in_mesh("ada")), "ada", [b"x"]), set())
+        self.assertEqual(deliver(client.Producer(self.in_mesh("ada", "SCRAM-SHA-512", "bare")), "ada", [b"x"]), set())
+        errors = []
+        refused = client.Producer({**self.in_mesh("ada", "PLAIN", "bare"), "error_cb": errors.append})
+        refused.produce("ada", b"x")
+        wait_for("the refusal", lambda: refused.poll(0.1) is None or errors)
+        self.assertIn("Unsupported SASL mechanism", errors[0].str())
+        self.assertIn("'listeners.bare.cleartext_logins'", self.cluster.brokers[0].log())
+        self.wait_for_log("that mechanism needs listeners.NAME.cleartext_logins", lambda: refused.poll(0.1) >= 0)
+
+    def test_the_doctor_warns(self):
+        self.assertRegex(harness.brokers.run(self.cluster.addresses, "cluster", "doctor").stdout.decode(),
+                         "warning +cleartext-logins .*listeners.mesh.cleartext_logins")
+
+
+class Networks(Secured):
+    def test_a_network_allows_and_a_smaller_one_denies(self):
+        self.add_user("ada")
+        for topic in ("near", "far", "denied"):
+            self.witness.create(topic)
+        rules = (("near", "127.0.0.0/8", "ALLOW"), ("near", "::1/128", "ALLOW"), ("far", "192.0.2.0/24", "ALLOW"),
+                 ("denied", "*", "ALLOW"), ("denied", "127.0.0.0/30", "DENY"), ("denied", "::/64", "DENY"))
+        for topic, host, effect in rules:
+            only(self.admin.create_acls([admin.AclBinding("TOPIC", topic, "LITERAL", "User:ada", host, "ALL", effect)]))
+        self.wait_until_all_brokers_know()
+        producer = client.Producer({**self.librdkafka("ada"), "log_level": 0})
+        self.assertEqual([deliver(producer, topic, [b"x"]) for topic in ("near", "far", "denied")],
+                         [set(), {"TOPIC_AUTHORIZATION_FAILED"}, {"TOPIC_AUTHORIZATION_FAILED"}])
+        by_host = admin.AclBindingFilter("ANY", None, "ANY", None, "127.0.0.0/8", "ANY", "ANY")
+        self.assertEqual([each.name for each in self.admin.describe_acls(by_host).result()], ["near"])
+
+
+class OpenNames(Secured):
+    def test_a_name_is_open_until_its_first_acl_and_after_its_last(self):
+        self.add_user("ada")
+        self.cluster.run("config", "set", "cluster", "allow.everyone.if.no.acl.found=true")
+        self.witness.create("cars")
+        settings = {**self.librdkafka("ada"), "log_level": 0}
+        producer = client.Producer({**settings, "transactional.id": "any"})
+        producer.init_transactions(WAIT_SECONDS_MAX)
+        producer.begin_transaction()
+        self.assertEqual(deliver(producer, "cars", [b"x"]), set())
+        producer.commit_transaction(WAIT_SECONDS_MAX)
+        self.assertEqual(deliver(client.Producer({**settings, "enable.idempotence": True}), "cars", [b"y"]), set())
+        consumer = client.Consumer({**settings, "group.id": "any", "auto.offset.reset": "earliest",
+                                    "enable.auto.commit": False})
+        self.addCleanup(consumer.close)
+        consumer.subscribe(["cars"])
+        self.assertEqual([each.value() for each in consumer.consume(2, WAIT_SECONDS_MAX)], [b"x", b"y"])
+
+        ada = admin.AdminClient(settings)
+
+        def listed():
+            return {name for name in ada.list_topics(timeout=WAIT_SECONDS_MAX).topics if not name.startswith("mark-")}
+
+        self.assertEqual(listed(), {"cars"})
+        with self.assertRaisesRegex(client.KafkaException, "CLUSTER_AUTHORIZATION_FAILED"):
+            only(ada.create_acls([admin.AclBinding("TOPIC", "cars", "LITERAL", "User:ada", "*", "ALL", "ALLOW")]))
+        self.allow("bob", "DESCRIBE", "TOPIC", "ca", "PREFIXED")
+        self.assertEqual(consumer.poll(WAIT_SECONDS_MAX).error().name(), "TOPIC_AUTHORIZATION_FAILED")
+        self.assertEqual(listed(), set())
+        only(self.admin.delete_acls([admin.AclBindingFilter("TOPIC", "ca", "ANY", None, None, "ANY", "ANY")]))
+        self.wait_for_log("The last ACL on a name was removed", lambda: listed() == {"cars"})
+
+
 def base64url(data):
     return base64.urlsafe_b64encode(data).decode().rstrip("=")
 
 
 class Tokens(Secured):
     """The test is the provider: it serves a key on loopback, and signs tokens that last for some seconds."""
+    WITHOUT_TLS: ClassVar = {"mesh": {"cleartext_logins": "true"}}
     keys: ClassVar[dict[str, object]] = {}
 
     @classmethod
@@ -229,6 +310,12 @@ class Tokens(Secured):
         signed = subprocess.run(["openssl", "dgst", "-sha256", "-sign", self.key], input=text.encode(),
                                 capture_output=True, check=True)
         return f"{text}.{base64url(signed.stdout)}", expires
+
+    def test_a_token_without_tls(self):
+        self.witness.create("meshed")
+        self.allow("app", "WRITE", "TOPIC", "meshed")
+        producer = client.Producer({**self.in_mesh("", "OAUTHBEARER"), "oauth_cb": self.token})
+        self.assertEqual(deliver(producer, "meshed", [b"x"]), set())
 
     def test_a_producer_outlasts_its_tokens(self):
         self.witness.create("app")

@@ -4,9 +4,20 @@
 #include "client/cli/backup/restorer.h"
 #include "client/cli/cluster_file/execute.h"
 #include "client/cli/cluster_file/parse.h"
+#include "client/cli/open_names.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli::backup {
+namespace {
+
+// What a cluster's file says about allow.everyone.if.no.acl.found. nullopt: it doesn't set it.
+std::optional<bool> HasOpenNames(const cluster_file::Model& file) {
+  const std::string* const value =
+      file.settings ? cluster_file::Lookup(file.settings->settings, kOpenNamesSetting) : nullptr;
+  return value == nullptr ? std::nullopt : std::optional(*value == "true");
+}
+
+}  // namespace
 
 std::vector<absl::Status> Restorer::Prepare() {
   if (const absl::Status chosen = Choose(); !chosen.ok()) return {chosen};
@@ -15,6 +26,7 @@ std::vector<absl::Status> Restorer::Prepare() {
   CheckTopics(&refusals);
   if (!refusals.empty()) return refusals;
   absl::Status status = PlanFoundation(&refusals);
+  if (status.ok()) status = CheckStayGuarded(&refusals);
   if (status.ok()) status = PlanReaders();
   if (status.ok()) status = CheckReadersRest(&refusals);
   if (!status.ok()) refusals.push_back(status);
@@ -165,6 +177,41 @@ absl::Status Restorer::PlanFoundation(Refusals* refusals) {
   }
   steps_ = std::move(plan.steps);
   return refusals->empty() ? cluster_file::CheckSteps(clients_, steps_) : absl::OkStatus();
+}
+
+// A topic can get an open name only if it was open when it was saved, and its name still is. Only
+// the backup knows the topic's former name and ACLs, so no broker can check this.
+absl::Status Restorer::CheckStayGuarded(Refusals* refusals) {
+  CATAMARAN_ASSIGN_OR_RETURN(const auto config, clients_.admin->DescribeClusterConfig());
+  bool opens = false;
+  for (const client::ConfigValue& each : config.settings)
+    opens |= each.name == kOpenNamesSetting && each.value == "true";
+  CoveredNames here;  // after the foundation's steps
+  if (is_whole()) {
+    const cluster_file::Model& file = files_.at(manifest_.cluster_file);
+    opens = HasOpenNames(file).value_or(opens);
+    if (file.acls) here.AddAll(*file.acls);
+  }
+  if (!opens) return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(const auto acls, clients_.admin->ListAcls());
+  here.AddAll(acls);
+  std::map<const cluster_file::Model*, CoveredNames> saved;  // of the files that had open names
+  for (const auto& [number, file] : files_) {
+    if (file.acls && HasOpenNames(file) == true) saved[&file].AddAll(*file.acls);
+  }
+  for (const RestoredTopic& topic : topics_) {
+    const auto& [copy, file, name] = topic.source;
+    if (topic.state >= RestoredTopic::State::kFinishing || here.HasTopic(name)) continue;
+    if (saved.contains(file) && !saved.at(file).HasTopic(copy->topic) &&
+        !here.HasTopic(copy->topic))
+      continue;
+    refusals->push_back(MakeFailure(
+        absl::StatusCode::kFailedPrecondition, "OPEN_NAME",
+        Cat("No ACL covers topic ", name, ", so everybody could read it (", kOpenNamesSetting,
+            "). The saved topic ", copy->topic, " isn't known to be open."),
+        Cat("First add an ACL on ", name, " with 'catamaran acl allow'. It can allow everybody.")));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Restorer::PlanReaders() {

@@ -66,6 +66,7 @@ class Restorer {
   void CheckTopics(Refusals* refusals);
   absl::StatusOr<cluster_file::Model> Foundation();
   absl::Status PlanFoundation(Refusals* refusals);
+  absl::Status CheckStayGuarded(Refusals* refusals);
   absl::Status PlanReaders();
   absl::Status CheckReadersRest(Refusals* refusals);
 

@@ -1,8 +1,7 @@
 #include "client/cli/cluster_file/parse_acl.h"
 
-#include <arpa/inet.h>
-
 #include "absl/strings/match.h"
+#include "base/ip_network.h"
 #include "client/cli/acl_check.h"
 #include "client/cli/cluster_file/refusal.h"
 #include "client/cli/report/security_report.h"
@@ -85,10 +84,9 @@ std::vector<client::Acl> ReadAclEntry(const Node& node, bool might_be_export, Va
   if (const Node* pattern = ValueReader::Child(node, "pattern")) {
     acl.pattern = reader->Choice(*pattern, kPatterns);
   }
-  in6_addr address = {};
-  if (acl.host != "*" && inet_pton(AF_INET, acl.host.c_str(), &address) != 1 &&
-      inet_pton(AF_INET6, acl.host.c_str(), &address) != 1) {
-    reader->FailValue(reader->Optional(node, "host"), "an IP address");
+  if (acl.host != "*" && !IpNetwork::Parse(acl.host)) {
+    reader->FailValue(reader->Optional(node, "host"),
+                      "an IP address, or a network such as 10.0.0.0/8");
   }
   if (acl.resource != client::AclResource::kCluster) {
     const Node& name = reader->Required(node, "name");

@@ -5,6 +5,7 @@
 #include "client/cli/cluster_file/plan.h"
 #include "client/cli/cluster_file/refusal.h"
 #include "client/cli/cluster_file/write.h"
+#include "client/cli/open_names.h"
 #include "client/cli/report/setting_units.h"
 
 namespace catamaran::cli::cluster_file {
@@ -62,12 +63,34 @@ class SecurityPlanner {
       }
     }
     for (const client::Acl& acl : *now_.model.acls) {
-      if (file_.acls->contains(acl) || !Owns(file_, acl)) continue;
+      if (!IsRemoved(acl)) continue;
       const bool restricts = acl.effect == client::AclEffect::kAllow && ConcernsCaller(acl);
       removed[restricts ? StageOfRestriction(acl) : Stage::kTakeRights].push_back(acl);
     }
     for (const auto& [stage, acls] : added) AddAclSteps(stage, acls, /*removes=*/false);
     for (const auto& [stage, acls] : removed) AddAclSteps(stage, acls, /*removes=*/true);
+  }
+
+  // Of what the plan opens to everybody: by the cluster's setting, or by removing last ACLs.
+  void WarnOfOpenNames() {
+    const auto opens = [](const Settings& cluster) {
+      const std::string* const value = Lookup(cluster, kOpenNamesSetting);
+      return value != nullptr && *value == "true";
+    };
+    const Settings& after = now_.effective_after.empty() ? now_.effective : now_.effective_after;
+    if (opens(after) && !opens(now_.effective)) {
+      plan_->warnings.push_back(
+          Cat("With ", kOpenNamesSetting, ", everybody can use and delete what no ACL covers."));
+    }
+    const bool is_known = !after.empty();
+    if (!file_.acls || !plan_->deletes || (is_known && !opens(after))) return;
+    CoveredNames left;
+    left.AddAll(*file_.acls);
+    std::vector<client::Acl> removed;
+    for (const client::Acl& acl : *now_.model.acls)
+      IsRemoved(acl) ? removed.push_back(acl) : left.Add(acl);
+    const std::string warning = WarningOfLastAcls(removed, left, is_known);
+    if (!warning.empty()) plan_->warnings.push_back(warning);
   }
 
   void PlanQuotas() {
@@ -105,6 +128,10 @@ class SecurityPlanner {
 
  private:
   bool IsCaller(const std::string& user) const { return now_.caller == Cat("User:", user); }
+
+  bool IsRemoved(const client::Acl& acl) const {
+    return !file_.acls->contains(acl) && Owns(file_, acl);
+  }
 
   // Also by a group that the file gives the caller.
   bool ConcernsCaller(const client::Acl& acl) const {
@@ -204,6 +231,7 @@ void PlanSecurity(const Model& file, const Snapshot& now, Plan* plan) {
   if (file.users) planner.PlanUsers();
   if (file.acls) planner.PlanAcls();
   if (file.quotas) planner.PlanQuotas();
+  planner.WarnOfOpenNames();
   planner.CheckLockOut();
 }
 

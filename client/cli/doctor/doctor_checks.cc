@@ -392,6 +392,8 @@ const std::vector<Check>& DoctorChecks() {
       {"trash", JudgeTrash},
       {"health", JudgeOldBrokers},
       {"acls", JudgeAcls},
+      {"cleartext-logins", nullptr},
+      {"open-names", nullptr},
   };
   return *checks;
 }

@@ -200,6 +200,40 @@ topics: {a: {settings: {retention.ms: -1}}, b: {settings: {segment.ms: 1}}}
   EXPECT_EQ(deleting(), "topic b, topic d, topic e, topic f");
 }
 
+TEST(ClusterFile, AnAclCanNameANetwork) {
+  const auto with_host = [](const char* host) {
+    return Cat("acls: [{principal: 'User:a', operation: read, resource: topic, name: t, host: '",
+               host, "'}]");
+  };
+  for (const char* host : {"10.0.0.0/8", "fd00::/8"})
+    EXPECT_THAT(Rewritten(Rewritten(with_host(host))), HasSubstr(host));
+  EXPECT_THAT(ErrorsIn(with_host("10.0.0.0/33")), ElementsAre(HasSubstr("a network such as")));
+}
+
+TEST(ClusterFile, APlanWarnsOfWhatItOpens) {
+  const std::string kept = R"(
+acls:
+  - {principal: "User:a", operation: read, resource: topic, name: pay., pattern: prefixed}
+)";
+  Snapshot now{.model = *ParseFile(kept + R"(
+  - {principal: "User:a", operation: read, resource: topic, name: pay.eu}
+  - {principal: "User:a", operation: read, resource: topic, name: pa, pattern: prefixed}
+  - {principal: "User:a", operation: read, resource: topic, name: __consumer_offsets}
+  - {principal: "User:a", operation: read, resource: group, name: pay.eu}
+  - {principal: "User:a", operation: describe, resource: cluster}
+)")};
+  const auto warnings = [&](bool deletes) {
+    return MakePlan(*ParseFile(kept), now, deletes).warnings;
+  };
+  EXPECT_THAT(warnings(true), ElementsAre(HasSubstr("last ACL on group pay.eu, topic pa*. If ")));
+  now.effective = {{"allow.everyone.if.no.acl.found", "false"}};
+  EXPECT_THAT(warnings(true), IsEmpty());
+  now.effective_after = {{"allow.everyone.if.no.acl.found", "true"}};
+  EXPECT_THAT(warnings(true), ElementsAre(StartsWith("With allow."), HasSubstr("pa*. Since ")));
+  now.effective = now.effective_after;
+  EXPECT_THAT(warnings(false), IsEmpty());
+}
+
 TEST(ClusterFile, MirrorsAreCheckedWithoutABroker) {
   EXPECT_THAT(
       ErrorsIn(R"(mirrors:

@@ -30,7 +30,9 @@ Flag AclCommand::DefineAcls(Flags& flags) {
   flags.Plain("--transactional-id", "ID", &transactional_ids_,
               "A writer's name, or a Kafka producer's transactional.id");
   flags.Switch("--cluster", &cluster_, "The cluster");
-  flags.Plain("--host", "ADDRESS", &host_, "The IP address that the principal connects from");
+  flags.Plain("--host", "ADDRESS", &host_,
+              "The IP address that the principal connects from. In an ACL, also a network, such as "
+              "10.0.0.0/8");
   return principal;
 }
 

@@ -1,4 +1,7 @@
+#include <algorithm>
+
 #include "client/cli/command/acl/acl_command.h"
+#include "client/cli/open_names.h"
 
 namespace catamaran::cli {
 
@@ -29,7 +32,10 @@ class AclRemove : public AclCommand {
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<client::Acl> acls, Find(Filters(only_literal_)));
     if (acls.empty()) {
       console_->Warn("No ACL matches, so nothing was removed. catamaran acl list shows all ACLs.");
-    } else if (!dry_run_) {
+    } else {
+      CATAMARAN_RETURN_IF_ERROR(WarnOfLastAcls(acls));
+    }
+    if (!acls.empty() && !dry_run_) {
       if (asks() && IsForPeople(global_.output)) console_->WriteError(AclsReport(acls).table);
       CATAMARAN_RETURN_IF_ERROR(
           Confirm(Cat("Remove ", Plural(std::ssize(acls), "ACL"), "?"), "removed"));
@@ -41,6 +47,24 @@ class AclRemove : public AclCommand {
                                 Plural(std::ssize(acls), "ACL"), ".\n")});
     if (dry_run_) report.next = kRepeatForReal;
     return Show(report);
+  }
+
+  absl::Status WarnOfLastAcls(const std::vector<client::Acl>& removed) {
+    // The right to change ACLs doesn't include the right to read the cluster's settings.
+    const auto config = admin_->DescribeClusterConfig();
+    const auto opens = [](const client::ConfigValue& each) {
+      return each.name == kOpenNamesSetting && each.value == "true";
+    };
+    if (config.ok() && std::none_of(config->settings.begin(), config->settings.end(), opens))
+      return absl::OkStatus();
+    CATAMARAN_ASSIGN_OR_RETURN(const std::vector<client::Acl> all, admin_->ListAcls());
+    CoveredNames left;
+    for (const client::Acl& acl : all) {
+      if (!IsIn(removed, acl)) left.Add(acl);
+    }
+    const std::string warning = WarningOfLastAcls(removed, left, /*is_known=*/config.ok());
+    if (!warning.empty()) console_->Warn(warning);
+    return absl::OkStatus();
   }
 
   bool deny_ = false;

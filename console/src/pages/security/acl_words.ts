@@ -29,6 +29,21 @@ export const nameOf = ({ name, pattern }: Partial<Acl>) => (pattern === "ACL_PAT
 export const looksLikePrefix = ({ name, pattern }: Acl) =>
   pattern !== "ACL_PATTERN_PREFIXED" && name.length > 1 && name.endsWith("*");
 
+/** Whether `acl` covers a name that no other one of `all` covers. The cluster and internal topics are never open. */
+export function isLastOnItsName(acl: Acl, all: Acl[]): boolean {
+  const isInternal = /^(__consumer_offsets$|__transaction_state$|__catamaran)/.test(nameOf(acl) ?? "");
+  if (acl.resource === "ACL_RESOURCE_CLUSTER" || (acl.resource === "ACL_RESOURCE_TOPIC" && isInternal)) return false;
+  const prefixOf = ({ name, pattern }: Acl) =>
+    pattern === "ACL_PATTERN_PREFIXED" ? name : name === "*" ? "" : undefined;
+  const covers = (other: Acl) => {
+    const prefix = prefixOf(other);
+    if (prefix === undefined) return prefixOf(acl) === undefined && other.name === acl.name;
+    return (prefixOf(acl) ?? acl.name).startsWith(prefix);
+  };
+  // `all` has `acl` itself.
+  return all.filter((other) => other.resource === acl.resource && covers(other)).length <= 1;
+}
+
 export function aclFlags(acl: Pick<Acl, "operation" | "resource"> & Partial<Acl>): Words {
   const resource = `--${enumWords(acl.resource, "ACL_RESOURCE_").replace(" ", "-")}`;
   return [

@@ -1,6 +1,7 @@
 import type { Acl, AclOperation, AclResource } from "catamaran/v1";
 import { rpc } from "../../api/client";
 import { SELDOM, useCall } from "../../api/poll";
+import { useClusterRights } from "../../api/rights";
 import { plural } from "../../lib/format";
 import { Action } from "../../ui/action";
 import { DialogButton } from "../../ui/dialog";
@@ -8,7 +9,18 @@ import { Filter, Input, Select, useFilter, useForm } from "../../ui/form";
 import { Badge, Card } from "../../ui/layout";
 import { Empty, Loaded, Notice } from "../../ui/states";
 import { type Column, PagedTable } from "../../ui/table";
-import { aclFlags, looksLikePrefix, nameOf, OPERATIONS, operationWord, principalOf, RESOURCES } from "./acl_words";
+import {
+  aclFlags,
+  isLastOnItsName,
+  looksLikePrefix,
+  nameOf,
+  OPERATIONS,
+  operationWord,
+  principalOf,
+  RESOURCES,
+} from "./acl_words";
+
+const OPEN_NAMES = "allow.everyone.if.no.acl.found";
 
 const denies = (acl: Acl) => acl.effect === "ACL_EFFECT_DENY";
 
@@ -47,9 +59,25 @@ function CreateAcl() {
       </div>
       <div class="fields">
         {!isCluster && <Input label="Name" required hint="A * at the end makes a prefix." {...bind("name")} />}
-        <Input label="Host" placeholder="Any" hint="The client's IP address." {...bind("host")} />
+        <Input label="Host" placeholder="Any" hint="An IP address, or a network: 10.0.0.0/8." {...bind("host")} />
       </div>
     </Action>
+  );
+}
+
+function LastAclWarning({ acl }: { acl: Acl }) {
+  const canRead = useClusterRights().canSee("DESCRIBE_CONFIGS");
+  const settings = useCall("ConfigService/GetClusterConfig", canRead && {}, SELDOM).data?.config?.settings;
+  const all = useCall("SecurityService/ListAcls", {}, SELDOM).data?.acls;
+  const mightOpen = !canRead || settings?.some(({ name, value }) => name === OPEN_NAMES && value === "true");
+  if (!mightOpen || !all || !isLastOnItsName(acl, all)) return null;
+  return (
+    <Notice tone="warning" title="This is the last ACL on its name">
+      <p>
+        {canRead ? "Since" : "If"} <code>{OPEN_NAMES}</code> is on, everybody can then use and delete what it has
+        covered. To keep the name closed, add another ACL on it first.
+      </p>
+    </Notice>
   );
 }
 
@@ -70,6 +98,7 @@ const RemoveAcl = ({ acl }: { acl: Acl }) => (
     isDangerous
   >
     <AclTable acls={[acl]} />
+    <LastAclWarning acl={acl} />
     <p>The change reaches running clients within 5 seconds.</p>
   </Action>
 );
@@ -142,7 +171,10 @@ export function Acls({ canChange }: { canChange: boolean }) {
             </>
           ) : (
             <Empty icon="security" title="No ACLs to show">
-              <p>What no ACL allows is denied, except to administrators.</p>
+              <p>
+                What no ACL allows is denied, except to administrators. With <code>{OPEN_NAMES}</code>, names without an
+                ACL are open to everybody.
+              </p>
             </Empty>
           );
         }}
