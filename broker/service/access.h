@@ -4,7 +4,8 @@
 // An id that no topic has, and the id of a topic that the caller can't even describe, get the same
 // answer: a denial if the caller has that right on no topic at all, and otherwise kUnknownTopic.
 // Clients give up at a denial, so a client must not get one because its topic was just created or
-// recreated. No function here finds a topic in the trash, not even for the broker itself.
+// recreated. With open names, an existing topic gets the denial instead. No function here finds a
+// topic in the trash, not even for the broker itself.
 #pragma once
 
 #include <optional>

@@ -105,6 +105,21 @@ class Work(ConsoleTest):
         self.assertCountEqual([acl["name"] for acl in self.api.call("SecurityService/ListAcls")["acls"]],
                               ["*", "pay", "pay."])
 
+    def test_warns_before_the_last_acl_on_a_name_is_removed(self):
+        tab, api, setting = self.tab, self.api, "allow.everyone.if.no.acl.found"
+        api.call("ConfigService/UpdateClusterConfig", set_configs={setting: "true"})
+        self.addCleanup(api.call, "ConfigService/UpdateClusterConfig", remove_configs=[setting])
+        api.call("SecurityService/CreateAcls", acls=[
+            {"principal": "User:bob", "resource": "ACL_RESOURCE_GROUP", "operation": "ACL_OPERATION_READ",
+             "name": name, "pattern": pattern, "host": host}
+            for name, pattern, host in [("bills", "ACL_PATTERN_LITERAL", "fd00::/8"),
+                                        ("bi", "ACL_PATTERN_PREFIXED", "10.0.0.0/8")]])
+        self.addCleanup(api.call, "SecurityService/DeleteAcls", filters=[{"principal": "User:bob"}])
+        tab.open("security/acls")
+        tab.see("fd00::/8", "10.0.0.0/8")
+        tab.evaluate("user.visible('tr').find((tr) => tr.innerText.includes('bi*')).querySelector('button').click()")
+        tab.see("This is the last ACL on its name", f"Since {setting} is on")
+
     def test_names_the_transaction_that_holds_back_records(self):
         tab, api = self.tab, self.api
         api.create_topic("held", [{"key": "before"}])
