@@ -17,6 +17,7 @@ catamaran_library(
           replica/core/leader_sessions.cc replica/core/maintainer.cc replica/core/not_leading.cc
           replica/core/pending_acks.cc replica/core/producer_charges.cc replica/core/producer_search.cc
           replica/core/producer_successors.cc replica/core/produces.cc
+          replica/core/read_budget.cc
           replica/core/readers.cc replica/core/rebuilder.cc replica/core/replica_core.cc replica/core/replica_parts.cc
           replica/core/replica_state.cc replica/core/scrubber.cc replica/core/scrubber_peers.cc
           replica/core/mirrored_writes.cc replica/core/tier_link.cc replica/driver/old_read_pace.cc

@@ -1,7 +1,5 @@
 #include "broker/front/admission.h"
 
-#include <cstdlib>
-
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 
@@ -346,7 +344,7 @@ std::string Admission::Change(const std::string& key, const std::string& owner,
   MutexLock lock(&stripe.mu);
   const auto [it, is_new] = stripe.connections.try_emplace(key, Connection{owner});
   Connection& connection = it->second;
-  const int64_t large = IsLarge(std::abs(change.bytes), change.work) ? change.bytes : 0;
+  const int64_t large = change.large ? change.bytes : 0;
   const int64_t usual = change.bytes - large;
   connection.bytes += usual;
   connection.calls += change.calls;
@@ -370,7 +368,9 @@ std::string Admission::Change(const std::string& key, const std::string& owner,
 }
 
 Admission::Ticket Admission::TakeTicket(const Sender& peer, int64_t bytes, Work work, bool stream) {
-  Change(peer.key, peer.owner, {bytes, work, /*calls=*/1, /*streams=*/stream ? 1 : 0});
+  const bool large = IsLarge(bytes, work);
+  Change(peer.key, peer.owner,
+         {.bytes = bytes, .work = work, .calls = 1, .streams = stream ? 1 : 0, .large = large});
   if (stream) counters_->Add(Counter::kConnections);
   Ticket ticket;
   ticket.admission_ = shared_from_this();
@@ -378,34 +378,39 @@ Admission::Ticket Admission::TakeTicket(const Sender& peer, int64_t bytes, Work 
   ticket.bytes_ = bytes;
   ticket.work_ = work;
   ticket.stream_ = stream;
+  ticket.large_ = large;
   return ticket;
 }
 
 void Admission::Release(const Ticket& ticket) {
-  Free(ticket.peer_,
-       {-ticket.bytes_, ticket.work_, /*calls=*/-1, /*streams=*/ticket.stream_ ? -1 : 0});
+  Free(ticket.peer_, {.bytes = -ticket.bytes_,
+                      .work = ticket.work_,
+                      .calls = -1,
+                      .streams = ticket.stream_ ? -1 : 0,
+                      .large = ticket.large_});
 }
 
 StreamCredit Admission::TakeCredit(const Sender& peer, int64_t bytes, Work work,
                                    const std::weak_ptr<Untaken>* answer) {
-  Change(peer.key, peer.owner, {.bytes = bytes, .work = work, .credits = 1});
+  const bool large = IsLarge(bytes, work);
+  Change(peer.key, peer.owner, {.bytes = bytes, .work = work, .credits = 1, .large = large});
   Stripe* const stripe = &StripeOf(peer.key);
   uint64_t number = 0;
   if (answer != nullptr) {
     MutexLock lock(&stripe->mu);
     number = ++stripe->last_answer;
     const MonotonicTime now = clock_->Now();
-    const Duration time = kAnswerTakenWithin * (1 + (bytes - 1) / options_.usual_bytes_max);
+    const Duration time = kAnswerTakenWithin * (large ? 1 + bytes / options_.usual_bytes_max : 1);
     stripe->untaken.emplace(number, Answer{now, now + time, peer, *answer});
   }
-  return StreamCredit(
-      this, [self = shared_from_this(), stripe, key = peer.key, bytes, work, number](const void*) {
-        if (number != 0) {
-          MutexLock lock(&stripe->mu);
-          stripe->untaken.erase(number);
-        }
-        self->Free(key, {.bytes = -bytes, .work = work, .credits = -1});
-      });
+  return StreamCredit(this, [self = shared_from_this(), stripe, key = peer.key, bytes, work, large,
+                             number](const void*) {
+    if (number != 0) {
+      MutexLock lock(&stripe->mu);
+      stripe->untaken.erase(number);
+    }
+    self->Free(key, {.bytes = -bytes, .work = work, .credits = -1, .large = large});
+  });
 }
 
 void Admission::Free(const std::string& key, const Held& change) {

@@ -60,7 +60,7 @@ struct AdmissionOptions {
   // One message, until RaiseMessageBytes(). A larger one is REQUEST_TOO_LARGE.
   size_t message_bytes_max = 16u << 20;
   size_t raised_message_bytes_max = 0;  // the most that it can be raised to
-  // A write or a read of more bytes is large.
+  // A write or a read of more bytes is large, once that limit has been raised.
   int64_t usual_bytes_max = 16 << 20;
   // Bytes of requests in progress, of calls and streams together. Past them calls are refused
   // (OVERLOADED) and streams aren't read from: what exceeds the limit is at most the message that
@@ -120,10 +120,11 @@ class Admission : public std::enable_shared_from_this<Admission> {
 
   // Changes a limit. Calls, streams and connections above the new limit continue.
   void SetLimit(CallLimit limit, int32_t value);
-  // Makes room for large batches, or with a lower value takes it back. What a message can grow to
+  // Makes room for large batches, or with 0 takes it back. What a message can grow to
   // by decoding rises only by as much.
   void RaiseMessageBytes(size_t bytes_max) {
     message_bytes_max_ = std::max(bytes_max, options_.message_bytes_max);
+    if (bytes_max > 0) expects_large_ = true;
   }
 
   // What a call holds until it is destroyed.
@@ -137,6 +138,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
       std::swap(bytes_, other.bytes_);
       std::swap(work_, other.work_);
       std::swap(stream_, other.stream_);
+      std::swap(large_, other.large_);
       return *this;
     }
     ~Ticket() {
@@ -151,6 +153,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
     int64_t bytes_ = 0;
     Work work_ = Work::kControl;
     bool stream_ = false;
+    bool large_ = false;
   };
 
   // What must be there before a call can be served.
@@ -197,7 +200,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
   const AdmissionOptions& options() const { return options_; }
   size_t message_bytes_max() const { return message_bytes_max_.load(std::memory_order_relaxed); }
   bool IsLarge(int64_t bytes, Work work) const {
-    return bytes > options_.usual_bytes_max && work != Work::kControl;
+    return bytes > options_.usual_bytes_max && work != Work::kControl && expects_large_;
   }
 
   int64_t calls() const { return calls_.load(std::memory_order_relaxed); }
@@ -237,6 +240,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
     int64_t calls = 0;
     int64_t streams = 0;
     int64_t credits = 0;
+    bool large = false;
   };
   // The limit that is reached.
   enum class Lack : uint8_t {
@@ -295,6 +299,7 @@ class Admission : public std::enable_shared_from_this<Admission> {
       options_.budgets->Open(BudgetKind::kBusyConnections, options_.connections_max);
   std::atomic<State> state_;
   std::atomic<size_t> message_bytes_max_;
+  std::atomic<bool> expects_large_{false};  // it stays, since stored batches do
   std::atomic<int32_t> calls_max_;
   std::atomic<int32_t> streams_max_;
   std::atomic<int32_t> connections_max_;

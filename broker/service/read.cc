@@ -109,7 +109,7 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
         Complete();
       }
     }
-    budget_ = std::make_shared<ReadBudget>(bytes_max_ - bytes_);
+    budget_ = std::make_shared<ReadBudget>(bytes_max_ - bytes_, /*is_of_request=*/true);
     if (call.cancellation != nullptr) {
       call.cancellation->OnCancel([weak = weak_from_this()] {
         if (auto self = weak.lock()) self->Complete();
@@ -287,12 +287,18 @@ class ReadOperation : public std::enable_shared_from_this<ReadOperation> {
   void Answer() {
     std::vector<PartitionRead> answer(parts_.size());
     int64_t sent = request_.bytes_elsewhere;
+    bool has_large = false;
     for (size_t i = 0; i < parts_.size(); ++i) {
       Part& part = parts_[i];
       // Several first batches larger than the limit don't fit together: the later ones are read
       // next time.
       const int64_t bytes = part.bytes + kAbortedEntryBytes * std::ssize(part.outcome.data.aborted);
-      if (sent > 0 && sent + bytes > bytes_max_) {
+      // One large batch comes on top. Otherwise it would be read in vain while others have records.
+      const bool is_large =
+          part.bytes > std::max(kUsualBatchBytesMax, std::min(PartitionBytesMax(i), bytes_max_));
+      if (is_large && !std::exchange(has_large, true)) {
+        sent = std::max<int64_t>(sent, 1);
+      } else if (sent > 0 && sent + bytes > bytes_max_) {
         part.outcome.data = {};
         part.outcome.data.next_offset = request_.partitions[i].offset;
       } else {

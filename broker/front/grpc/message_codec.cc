@@ -73,6 +73,17 @@ absl::Status Inflate(size_t bytes_max, grpc::ByteBuffer* bytes) {
                    "rejected. Send it again, or send it uncompressed.");
 }
 
+std::optional<int64_t> LargeBytesOf(const Admission& admission, grpc::ByteBuffer* bytes) {
+  const auto limit = static_cast<int64_t>(admission.message_bytes_max());
+  const auto size = static_cast<int64_t>(bytes->Length());
+  if (!admission.IsLarge(limit, Work::kWriting) || size > limit) return std::nullopt;
+  if (admission.IsLarge(size, Work::kWriting))
+    return CompressionReader(bytes).compressed() ? limit : size;
+  const absl::Status usual =
+      Inflate(static_cast<size_t>(admission.options().usual_bytes_max), bytes);
+  return ReasonOf(usual) == Reason::kRequestTooLarge ? std::optional(limit) : std::nullopt;
+}
+
 RequestSize SizeOf(const MessageSizes& sizes, grpc::ByteBuffer* bytes) {
   grpc::ProtoBufferReader reader(bytes);
   if (!reader.status().ok()) return {};  // Decode() tells

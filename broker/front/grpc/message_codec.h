@@ -2,6 +2,7 @@
 // decodes requests itself, so that it can refuse one before it grows, and with a typed error.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -19,6 +20,10 @@ namespace catamaran::broker {
 // A client might have compressed its request. gRPC itself would inflate it without a bound, so the
 // server tells it not to. kRequestTooLarge, kInvalidArgument.
 absl::Status Inflate(size_t bytes_max, grpc::ByteBuffer* bytes);
+
+// The size, at most, of a stream's message that has to wait for its turn among the large ones.
+// nullopt: it's a usual one, or is refused anyway. Inflates a usual one.
+std::optional<int64_t> LargeBytesOf(const Admission& admission, grpc::ByteBuffer* bytes);
 
 template <class Request>
 const MessageSizes& SizesOf() {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/batch/batch.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "base/versions/grpc.h"
@@ -194,14 +195,20 @@ absl::StatusOr<std::shared_ptr<RemoteChannels::Connection>> RemoteChannels::Conn
   return chosen;
 }
 
-absl::Status RemoteChannels::CheckRoom(int64_t bytes, int share) const {
+// Large calls have a limit of their own, so that neither kind keeps the other out.
+int64_t& RemoteChannels::HeldLike(int64_t bytes) {
+  return bytes > 2 * kUsualBatchBytesMax ? large_bytes_ : bytes_;
+}
+
+absl::Status RemoteChannels::CheckRoom(int64_t bytes, int share) {
+  const int64_t held = HeldLike(bytes);
   if (calls_.size() >= static_cast<size_t>(share) * options_.calls_max ||
-      (bytes_ > 0 && bytes_ + bytes > share * options_.inflight_bytes_max)) {
+      (held > 0 && held + bytes > share * options_.inflight_bytes_max)) {
     return MakeError(
         Reason::kOverloaded,
         "This broker has too many requests to other brokers in progress. The request was rejected. "
         "Retry after a short pause, or send it to the partition's leader.",
-        {{"calls", absl::StrCat(calls_.size())}, {"bytes", absl::StrCat(bytes_)}});
+        {{"calls", absl::StrCat(calls_.size())}, {"bytes", absl::StrCat(held)}});
   }
   return absl::OkStatus();
 }
@@ -210,11 +217,11 @@ absl::StatusOr<StreamCredit> RemoteChannels::ReserveParts(int64_t bytes) {
   {
     MutexLock lock(&mu_);
     CATAMARAN_RETURN_IF_ERROR(CheckRoom(bytes, /*share=*/1));
-    bytes_ += bytes;
+    HeldLike(bytes) += bytes;
   }
   return StreamCredit(nullptr, [this, bytes](const void*) {
     MutexLock lock(&mu_);
-    bytes_ -= bytes;
+    HeldLike(bytes) -= bytes;
   });
 }
 
@@ -230,7 +237,7 @@ absl::Status RemoteChannels::Admit(BrokerId broker, const std::string& address, 
   if (!has_room) CATAMARAN_RETURN_IF_ERROR(CheckRoom(call->bytes, share));
   CATAMARAN_ASSIGN_OR_RETURN(call->connection, ConnectionTo(broker, address));
   ++call->connection->calls;
-  bytes_ += call->bytes;
+  HeldLike(call->bytes) += call->bytes;
   return absl::OkStatus();
 }
 
@@ -281,7 +288,7 @@ void RemoteChannels::End(OneCall* call) {
   const auto it = calls_.find(call);
   last = std::move(it->second);
   calls_.erase(it);
-  bytes_ -= call->bytes;
+  HeldLike(call->bytes) -= call->bytes;
   --call->connection->calls;
   call->connection->used = clock_->Now();
   ended_.SignalAll();

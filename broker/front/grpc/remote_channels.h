@@ -51,13 +51,14 @@ class RemoteChannels final : public RemoteCalls {
  private:
   struct Connection;
   struct OneCall;
-  absl::Status CheckRoom(int64_t bytes, int share) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  absl::Status CheckRoom(int64_t bytes, int share) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::Status Admit(BrokerId broker, const std::string& address, bool has_room, OneCall* call)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   absl::StatusOr<std::shared_ptr<Connection>> ConnectionTo(BrokerId broker,
                                                            const std::string& address)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void End(OneCall* call);
+  int64_t& HeldLike(int64_t bytes) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   Clock* const clock_;
   const RemoteChannelsOptions options_;
@@ -65,6 +66,7 @@ class RemoteChannels final : public RemoteCalls {
   CondVar ended_;  // signaled when a call ends
   bool shutting_down_ ABSL_GUARDED_BY(mu_) = false;
   int64_t bytes_ ABSL_GUARDED_BY(mu_) = 0;
+  int64_t large_bytes_ ABSL_GUARDED_BY(mu_) = 0;
   std::map<OneCall*, std::shared_ptr<OneCall>> calls_ ABSL_GUARDED_BY(mu_);
   std::map<BrokerId, std::vector<std::shared_ptr<Connection>>> connections_ ABSL_GUARDED_BY(mu_);
 };

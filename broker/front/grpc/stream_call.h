@@ -62,11 +62,9 @@ class StreamReactor final : public grpc::ServerBidiReactor<grpc::ByteBuffer, grp
     if (session_ == nullptr) return;
     // A read also fails when the call is cancelled or its connection breaks, before OnCancel().
     if (!ok) return context_->IsCancelled() ? carrier_->Abort() : session_->OnReadsDone();
-    const size_t bytes = carrier_->request()->Length();
-    carrier_->ChargeRequest(bytes);
-    const bool waits = shared_->admission->IsLarge(static_cast<int64_t>(bytes), Work::kWriting) &&
-                       bytes <= shared_->admission->message_bytes_max();
-    waits ? AwaitTurn(static_cast<int64_t>(bytes)) : Deliver();
+    carrier_->ChargeRequest(carrier_->request()->Length());
+    const std::optional<int64_t> large = LargeBytesOf(*shared_->admission, carrier_->request());
+    large.has_value() ? AwaitTurn(*large) : Deliver();
   }
   void OnWriteDone(bool ok) override {
     auto session = session_;  // Pump() may finish the stream

@@ -93,13 +93,13 @@ class StreamCarrier final : public StreamWriter<Response>,
     {
       MutexLock lock(&mu_);
       if (finish_.has_value()) return;
-      delivering_ = true;
+      ++deliveries_;
     }
     Keep(std::move(ticket));
     deliver();
     {
       MutexLock lock(&mu_);
-      delivering_ = false;
+      --deliveries_;
     }
     Pump();
   }
@@ -232,7 +232,7 @@ class StreamCarrier final : public StreamWriter<Response>,
       return more ? Step::kWriteMore : Step::kWrite;
     }
     if (finish_.has_value()) {
-      if (writing_ || delivering_ || !queue_.empty()) return Step::kNone;
+      if (writing_ || deliveries_ > 0 || !queue_.empty()) return Step::kNone;
       finished_ = true;
       return Step::kFinish;
     }
@@ -316,7 +316,7 @@ class StreamCarrier final : public StreamWriter<Response>,
   bool awaits_reply_ ABSL_GUARDED_BY(mu_) = false;      // to a sign of life that was sent
   bool reading_ ABSL_GUARDED_BY(mu_) = false;
   bool writing_ ABSL_GUARDED_BY(mu_) = false;
-  bool delivering_ ABSL_GUARDED_BY(mu_) = false;
+  int deliveries_ ABSL_GUARDED_BY(mu_) = 0;      // the next can begin before one has returned
   Admission::Ticket kept_ ABSL_GUARDED_BY(mu_);  // at most until the next read, or the end
   bool has_written_ ABSL_GUARDED_BY(mu_) = false;
   bool pumping_ ABSL_GUARDED_BY(mu_) = false;

@@ -121,13 +121,11 @@ bool Session::TakesFrame() const {
 
 bool Session::OnPart(std::string_view arrived, size_t frame_bytes) {
   active_at_ = home_->Now();
-  in_frame_ = true;
-  frame_bytes_ = frame_bytes;
-  HeldRequests& held = home_->HeldOf(frame_bytes);
-  held.Hold(this, arrived.size());
+  if (!std::exchange(in_frame_, true)) held_ = &home_->HeldOf(frame_bytes);
+  held_->Hold(this, arrived.size());
   if (arrived.size() <= kUnpausedProduceBytes || stream_ == nullptr) return true;
   const bool is_produce = LoadBigEndian<int16_t>(arrived.data()) == ProduceRequest::kApi.key;
-  paused_ = (is_produce || arrived.size() > kUnpausedOtherBytes) && held.Pauses(this);
+  paused_ = (is_produce || arrived.size() > kUnpausedOtherBytes) && held_->Pauses(this);
   return !paused_;
 }
 
@@ -144,8 +142,7 @@ bool Session::waits_for_broker() const {
 
 void Session::OnFrame(Buffer frame) {
   active_at_ = home_->Now();
-  in_frame_ = false;
-  frame_bytes_ = frame.size();
+  if (!std::exchange(in_frame_, false)) held_ = &home_->HeldOf(frame.size());
   if (MaybeMove(frame)) return;
   const Login& login = conversation_->login;
   if (!login.awaits_bare_token() && frame.size() >= sizeof(int16_t)) {
@@ -158,7 +155,7 @@ void Session::OnFrame(Buffer frame) {
   const size_t memory = parsed->bytes + parsed->decoded_bytes;
   waiting_ = std::make_shared<Request>(*this, *std::move(parsed));
   Advance();
-  if (waiting_ != nullptr) home_->HeldOf(frame_bytes_).Hold(this, memory);
+  if (waiting_ != nullptr) held_->Hold(this, memory);
 }
 
 bool Session::MaybeMove(const Buffer& frame) {
@@ -300,7 +297,7 @@ void Session::Begin() {
   }
   const std::shared_ptr<Request> request = running_.emplace_back(std::move(waiting_));
   if (!request->is_produce()) request->cancellation = std::make_shared<CallCancellation>();
-  home_->HeldOf(frame_bytes_).Hold(this, 0);
+  held_->Hold(this, 0);
   parts.counters->Add(Counter::kKafkaRequests);
 
   if (request->throttle.has_value()) {

@@ -12,6 +12,7 @@
 #include "base/net/frame_stream.h"
 #include "broker/front/admission.h"
 #include "broker/front/kafka/apis.h"
+#include "broker/front/kafka/held_requests.h"
 
 namespace catamaran::broker::kafka {
 
@@ -71,7 +72,7 @@ class Session final : public FrameReceiver,
   bool awaits_admission_ = false;                 // OnTurn() comes
   bool paused_ = false;                           // in a request, until the home has memory
   bool in_frame_ = false;                         // a part of a request has arrived
-  size_t frame_bytes_ = 0;                        // of that request, or of `waiting_`
+  HeldRequests* held_ = nullptr;                  // counts that request, or `waiting_`
   MonotonicTime active_at_;
   std::optional<MonotonicTime> muted_until_;  // by a quota; a timer is set
   Sender sender_ = "";

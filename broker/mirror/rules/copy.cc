@@ -91,8 +91,9 @@ class CopyBuilder {
     const Offset next = header->next_offset();
     const std::string_view batch = rest->substr(0, header->size_bytes());
     if (batch.size() < header->size_bytes()) return false;
-    if (const bool is_intact = BatchCrcMatches(batch);
-        !is_intact || std::ssize(batch) > fetched_.batch_limit) {
+    // One that is only compared was copied already, maybe under a higher limit.
+    const bool is_too_large = std::ssize(batch) > fetched_.batch_limit && next > copy_.end;
+    if (const bool is_intact = BatchCrcMatches(batch); !is_intact || is_too_large) {
       const bool is_only_loss = copy_.end == wanted() || copy_.state.copied.keeps_open;
       Stop(FeedStop::kUnreadable, wanted(), next <= fetched_.high_watermark ? next : Offset(-1));
       if (copy_.batches.empty()) copy_.state.copied.keeps_open = is_intact && is_only_loss;

@@ -81,7 +81,13 @@ void LedPartition::LockRecords(const LogWindow& window, Offset offset, PendingAc
   const LogWindow::Batch& batch = *window.BatchFrom(offset);
   std::optional<QueueRecord> record;
   if (pending.request.form == AcquireRequest::Form::kRecords) {
-    record = CopyOf(*window.RecordAt(offset));
+    const Record& stored = *window.RecordAt(offset);
+    const int64_t least = std::ssize(stored.value.value_or(""));
+    if (pending.allowance.taken > 0 && pending.bytes + least > pending.request.bytes_max) {
+      pending.bytes += least;  // without a copy of what might be large
+      return;
+    }
+    record = CopyOf(stored);
   }
   // The core can learn a large batch in several steps.
   const bool has_batch = !out->ranges.empty() && out->ranges.back().end > batch.header.base_offset;

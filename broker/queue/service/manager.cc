@@ -54,6 +54,37 @@ absl::StatusOr<CatalogTopicRef> FindDeadLetterTopic(const ServiceContext& contex
   return topic;
 }
 
+void StoreDeadLetters(const ServiceContext& context, const DeadLetters& letters,
+                      absl::AnyInvocable<void(absl::Status)> reply) {
+  if (absl::Status allowed = AuthorizeDeadLetters(context, letters); !allowed.ok()) {
+    return reply(std::move(allowed));
+  }
+  const absl::StatusOr<CatalogTopicRef> topic = FindDeadLetterTopic(context, letters.to);
+  if (!topic.ok()) return reply(topic.status());
+  const metadata::TopicConfig& config = (*topic)->config;
+  auto bytes_max = static_cast<size_t>(config.max_message_bytes);
+  if (config.codec.value_or(Codec::kNone) != Codec::kNone) bytes_max -= bytes_max / 16;  // can grow
+  absl::StatusOr<std::vector<std::string>> batches =
+      EncodeDeadLetters(letters, bytes_max, context.clock->WallNow());
+  if (!batches.ok()) return reply(batches.status());
+  for (const std::string& batch : *batches) {
+    if (absl::Status valid = ValidateBatch(batch, config, context); !valid.ok())
+      return reply(valid);
+  }
+  const auto count = static_cast<int32_t>((*topic)->topic->partitions.size());
+  const PartitionIndex partition(letters.partition.value() % count);
+  const auto join = Join<absl::Status>::Of(batches->size(), absl::OkStatus(), std::move(reply));
+  std::vector<OutgoingBatch> outgoing;
+  for (std::string& batch : *batches) {
+    outgoing.push_back({partition, std::move(batch), [join](const auto& outcome) {
+                          join->Add([&](absl::Status& all) { all.Update(outcome.status()); });
+                        }});
+  }
+  AppendAtLeaders(context, {.caller = BrokerItself()}, *topic,
+                  {.raise_to_sync = true, .deadline = context.clock->Now() + kQueueWriteTimeMax},
+                  std::move(outgoing));
+}
+
 }  // namespace
 
 QueueManager::QueueManager(const ServiceContext* context, const std::vector<Executor*>& shards,
@@ -316,33 +347,16 @@ void QueueManager::AskCoordinator(StoreQueueCommand command) {
 
 void QueueManager::WriteDeadLetters(DeadLetters letters,
                                     absl::AnyInvocable<void(absl::Status)> reply) {
-  if (absl::Status allowed = AuthorizeDeadLetters(*context_, letters); !allowed.ok()) {
-    return reply(std::move(allowed));
-  }
-  const absl::StatusOr<CatalogTopicRef> topic = FindDeadLetterTopic(*context_, letters.to);
-  if (!topic.ok()) return reply(topic.status());
-  const metadata::TopicConfig& config = (*topic)->config;
-  auto bytes_max = static_cast<size_t>(config.max_message_bytes);
-  if (config.codec.value_or(Codec::kNone) != Codec::kNone) bytes_max -= bytes_max / 16;  // can grow
-  absl::StatusOr<std::vector<std::string>> batches =
-      EncodeDeadLetters(letters, bytes_max, context_->clock->WallNow());
-  if (!batches.ok()) return reply(batches.status());
-  for (const std::string& batch : *batches) {
-    if (absl::Status valid = ValidateBatch(batch, config, *context_); !valid.ok())
-      return reply(valid);
-  }
-  const auto count = static_cast<int32_t>((*topic)->topic->partitions.size());
-  const PartitionIndex partition(letters.partition.value() % count);
-  const auto join = Join<absl::Status>::Of(batches->size(), absl::OkStatus(), std::move(reply));
-  std::vector<OutgoingBatch> outgoing;
-  for (std::string& batch : *batches) {
-    outgoing.push_back({partition, std::move(batch), [join](const auto& outcome) {
-                          join->Add([&](absl::Status& all) { all.Update(outcome.status()); });
-                        }});
-  }
-  AppendAtLeaders(*context_, {.caller = BrokerItself()}, *topic,
-                  {.raise_to_sync = true, .deadline = context_->clock->Now() + kQueueWriteTimeMax},
-                  std::move(outgoing));
+  const auto is_large = [](const DeadLetter& letter) {
+    return letter.record.value.has_value() &&
+           std::ssize(*letter.record.value) > kUsualBatchBytesMax;
+  };
+  if (std::none_of(letters.letters.begin(), letters.letters.end(), is_large))
+    return StoreDeadLetters(*context_, letters, std::move(reply));
+  context_->RunOnPool(
+      [context = context_, large = std::move(letters), done = std::move(reply)]() mutable {
+        StoreDeadLetters(*context, large, std::move(done));
+      });
 }
 
 }  // namespace catamaran::broker

@@ -17,9 +17,9 @@
 #include "base/clock.h"
 #include "base/ids.h"
 #include "base/log_mark.h"
-#include "base/mutex.h"
 #include "base/times.h"
 #include "broker/replica/core/copy_throttle.h"
+#include "broker/replica/core/read_budget.h"
 #include "storage/log/log_config.h"
 #include "storage/log/log_values.h"
 
@@ -121,30 +121,6 @@ struct ProduceCommand {
   // kOffsetOutOfRange unless they begin at the log's end.
   std::optional<storage::Appended> mirrored = {};
   ProduceReply reply;
-};
-
-// The bytes that all reads of one request can use together. Shared between shards.
-class ReadBudget {
- public:
-  explicit ReadBudget(int64_t bytes) : left_(bytes) {}
-  // Reserves up to `wanted`; 0 when nothing is left.
-  int64_t Take(int64_t wanted);
-  bool has_room() const { return left_.load(std::memory_order_relaxed) > 0; }
-  void GiveBack(int64_t bytes) { left_.fetch_add(bytes, std::memory_order_relaxed); }
-
-  // Large batches take no bytes from a budget, or all other reads would wait for them. A consumer's
-  // request gets only one: true for the first caller.
-  bool TakeOnlyLarge() { return !has_large_.exchange(true); }
-  // A follower gets one at a time. A place in that line lasts until it's destroyed.
-  using Place = std::shared_ptr<const void>;
-  Place JoinLine();
-  bool IsFirst(const Place& place);
-
- private:
-  std::atomic<int64_t> left_;
-  std::atomic<bool> has_large_{false};
-  Mutex mu_;
-  std::vector<std::weak_ptr<const void>> line_ ABSL_GUARDED_BY(mu_);
 };
 
 struct ReadOutcome {

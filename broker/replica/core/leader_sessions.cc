@@ -282,13 +282,13 @@ bool Leader::CopyOnce(Copying* copying) {
   const int64_t piece = std::max(copying->catch_up_window, copying->move_window.message_bytes());
   const int64_t message = hurries ? kCopyMessageBytes : std::min(piece, kCopyMessageBytes);
   const bool moves = IsThrottled(copying->to);
-  // Who is in the line has passed these two checks, and mustn't keep the others waiting.
-  const bool is_in_line = copying->place != nullptr;
   if (const MonotonicTime free_at = moves ? replica_.config.throttle->FreeAt() : MonotonicTime();
-      free_at > replica_.now.mono && !is_in_line) {
+      free_at > replica_.now.mono) {
+    copying->place = nullptr;  // it mustn't keep the others in the line waiting
     replica_.WakeBy(free_at);
     return false;
   }
+  const bool is_in_line = copying->place != nullptr;
   if (copying->in_flight > 0 && copying->in_flight + message > window && !is_in_line) {
     if (moves) copying->move_window.OnFull();
     return false;
@@ -326,7 +326,7 @@ bool Leader::OnCopyRead(const ReplicaOutput::CopyRead& read,
   copying->reading = false;
   if (result.ok() && result->large_bytes > 0) {
     copying->budget->GiveBack(read.reserved);
-    copying->place = copying->budget->JoinLine();
+    copying->place = copying->budget->JoinLine(read.hurries);
   } else if (result.ok()) {
     SendCopies(copying, *std::move(result), read.reserved);
   } else {

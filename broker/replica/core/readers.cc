@@ -69,28 +69,6 @@ absl::Status DivergedError(const storage::EpochStart& parting, Offset offset) {
       {{"diverged_at", at}, {"diverged_epoch", absl::StrCat(parting.epoch.value())}});
 }
 
-int64_t ReadBudget::Take(int64_t wanted) {
-  int64_t left = left_.load(std::memory_order_relaxed);
-  while (left > 0) {
-    int64_t taken = std::min(left, wanted);
-    if (left_.compare_exchange_weak(left, left - taken, std::memory_order_relaxed)) return taken;
-  }
-  return 0;
-}
-
-ReadBudget::Place ReadBudget::JoinLine() {
-  const Place place = std::make_shared<char>();
-  MutexLock lock(&mu_);
-  line_.push_back(place);
-  return place;
-}
-
-bool ReadBudget::IsFirst(const Place& place) {
-  MutexLock lock(&mu_);
-  std::erase_if(line_, [](const auto& each) { return each.expired(); });
-  return line_.front().lock() == place;
-}
-
 // ---- bounds ----
 
 PartitionView Readers::view() const {

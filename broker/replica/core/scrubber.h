@@ -126,8 +126,9 @@ class Scrubber {
   void GiveUpRepair(bool all_refused);
   void EndWithLoss();
   void OnRepairFailed(const absl::Status& status);
-  // Reads batches for another replica. `then` gets none if the read has failed.
-  void ReadForPeer(Offset from, Offset to,
+  // Reads batches for another replica. `then` gets none if the read has failed. It isn't called
+  // while that large batch is on its way there: the replica asks again long before it can arrive.
+  void ReadForPeer(BrokerId peer, Offset from, Offset to,
                    absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then);
   std::vector<BrokerId> HoldersOf(Offset offset) const;  // followers that have it
   bool IsSomebodyAway() const;
@@ -155,6 +156,8 @@ class Scrubber {
   MonotonicTime damaged_again_;
   std::optional<Offset> doubted_;  // see LooksAgainAt()
   MonotonicTime doubted_until_;
+  // By the replica that has asked: the offset of the last large batch, and its memory.
+  std::map<BrokerId, std::pair<Offset, std::weak_ptr<const void>>> large_answers_;
   MonotonicTime keeps_log_until_;  // see GoOnDamaged() and OnRoleBegun()
 };
 

@@ -127,8 +127,14 @@ void Scrubber::AskForBatches() {
   replica_.SendToFollower(able[static_cast<size_t>(scrub_->attempts) % able.size()], request);
 }
 
-void Scrubber::ReadForPeer(Offset from, Offset to,
+void Scrubber::ReadForPeer(BrokerId peer, Offset from, Offset to,
                            absl::AnyInvocable<void(absl::StatusOr<std::vector<Buffer>>)> then) {
+  const auto is_on_its_way = [this, peer, from] {
+    const auto last = large_answers_.find(peer);
+    return last != large_answers_.end() && last->second.first == from &&
+           !last->second.second.expired();
+  };
+  if (is_on_its_way()) return;
   absl::StatusOr<storage::ReadJob> job = log().PlanRead(from, kRepairBytes, to);
   if (!job.ok()) return;
   struct Reading {
@@ -136,14 +142,18 @@ void Scrubber::ReadForPeer(Offset from, Offset to,
     absl::StatusOr<storage::ReadResult> result = absl::CancelledError();
   };
   auto reading = std::make_shared<Reading>(Reading{*std::move(job)});
-  AddReadTask([reading] { reading->result = reading->job.Run(); },
-              [this, reading, from, then = std::move(then)](const Times&) mutable {
-                if (reading->result.ok()) return then(std::move(reading->result->batches_runs));
-                // Otherwise, replicas with the same damage would ask each other forever.
-                if (!IsLost(from, /*for_certain=*/true))
-                  RepairAfterRead(from, reading->result.status()).IgnoreError();
-                then(reading->result.status());
-              });
+  AddReadTask(
+      [reading] { reading->result = reading->job.Run(); },
+      [this, reading, peer, from, is_on_its_way, then = std::move(then)](const Times&) mutable {
+        if (is_on_its_way()) return;
+        if (reading->result.ok() && std::cmp_greater(reading->result->bytes, kUsualBatchBytesMax))
+          large_answers_[peer] = {from, reading->result->batches_runs.front().owner()};
+        if (reading->result.ok()) return then(std::move(reading->result->batches_runs));
+        // Otherwise, replicas with the same damage would ask each other forever.
+        if (!IsLost(from, /*for_certain=*/true))
+          RepairAfterRead(from, reading->result.status()).IgnoreError();
+        then(reading->result.status());
+      });
 }
 
 // Every read verifies its batches, so a log that was given up can still help.
@@ -155,7 +165,7 @@ void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequ
     replica_.Reply(from, is_follower, RepairAnswer{session, binding, std::move(runs)});
   };
   if (DiffersFromOthers()) return answer({});
-  ReadForPeer(request.from, log().end(), [answer](absl::StatusOr<std::vector<Buffer>> runs) {
+  ReadForPeer(from, request.from, log().end(), [answer](absl::StatusOr<std::vector<Buffer>> runs) {
     if (runs.ok() && !runs->empty()) answer(*std::move(runs));
   });
 }
@@ -194,7 +204,7 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
     return;
   }
   ReadForPeer(
-      request.from, std::get<Offset>(found),
+      from, request.from, std::get<Offset>(found),
       [this, answer, is_follower, at = request.from](absl::StatusOr<std::vector<Buffer>> runs) {
         if (runs.ok() && runs->empty()) return answer(Verdict::kCompacted);
         if (runs.ok()) return answer(Verdict::kBatches, *std::move(runs));

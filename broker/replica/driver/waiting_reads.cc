@@ -63,13 +63,12 @@ void WaitingReads::StartDue() {
   }
 }
 
-// A request that has one large batch must not wait for the space of another, or it might wait for
-// itself. Cancel() spares these reads, since a reader whose other partitions always have records
-// would never get the batch.
+// Cancel() spares these reads, since a reader whose other partitions always have records would
+// never get the batch.
 void WaitingReads::WaitAsLarge(Waiting waiting, int64_t bytes) {
   const std::shared_ptr<ReadBudget>& budget = waiting.read.command.budget;
   const bool is_open = waiting.replica->core.phase() == ReplicaPhase::kServing;
-  if (!is_open || (budget != nullptr && !budget->TakeOnlyLarge()))
+  if (!is_open || (budget != nullptr && !budget->TakeLarge(bytes, &waiting.read.reserved)))
     return AnswerWithNothing(std::move(waiting));
   waiting.from = shard_.seams().clock->Now();
   waiting.large_bytes = bytes;

@@ -120,14 +120,18 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
       fetched.batches.batches_runs = std::move(runs);
       return reply_(std::move(fetched));
     }
+    // A large batch keeps its room in the shard's window until it's decoded.
+    std::vector<Buffer> large;
+    if (std::cmp_greater(read.bytes, kUsualBatchBytesMax)) large = read.batches_runs;
     absl::StatusOr<ReadyRecords> ready =
         ReadyRecords::TakePassing(&read, fetch_.offset, fetch_.passing);
     if (!ready.ok()) return reply_(ready.status());
     fetched.records = *std::move(ready);
     const bool needs_pool = NeedsPool(read.batches_runs);
-    auto decode = [self = shared_from_this(), read = std::move(read),
+    auto decode = [self = shared_from_this(), read = std::move(read), large = std::move(large),
                    fetched = std::move(fetched)]() mutable {
       const absl::Status decoded = self->Decode(std::exchange(read, {}), &fetched.records);
+      large.clear();
       decoded.ok() ? self->reply_(std::move(fetched)) : self->reply_(decoded);
     };
     needs_pool ? context_->RunOnPool(std::move(decode)) : decode();

@@ -32,7 +32,8 @@ class ChunkCheck : public Steps<ChunkCheck> {
   };
 
   void Collect() {
-    if (rows_.size() == kChunksCheckedAtATime) return Load();
+    const bool has_large = !rows_.empty() && rows_.back().row.bytes > kUsualBatchBytesMax;
+    if (rows_.size() == kChunksCheckedAtATime || has_large) return Load();
     const auto visit = [this](const Row& row) {
       return row.end <= result_.next ? Visit::kSkip : Visit::kEnter;
     };

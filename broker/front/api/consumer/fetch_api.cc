@@ -122,10 +122,14 @@ class LedFetch : public std::enable_shared_from_this<LedFetch> {
     return absl::OkStatus();
   }
 
+  bool wants_only_time() const {
+    return call_.caller.is_broker && limits_.bytes_max == 1;
+  }  // group_lag.h
+
   void Read(ReadCommand command) {
     command.offset = limits_.from;
     command.read_committed = read_committed_;
-    command.wants_only_time = call_.caller.is_broker && limits_.bytes_max == 1;  // group_lag.h
+    command.wants_only_time = wants_only_time();
     command.reply = [self = shared_from_this()](absl::Status status, ReadOutcome outcome) {
       self->OnRead(status, std::move(outcome));
     };
@@ -150,6 +154,8 @@ class LedFetch : public std::enable_shared_from_this<LedFetch> {
     }
     absl::StatusOr<v1::FetchResponse> response = ToFetchResponse(*topic_, outcome, limits_);
     if (!response.ok()) return Fail(response.status());
+    if (wants_only_time() && response->records_size() > 0)
+      response->mutable_records(0)->clear_value();
     const Offset next(response->next_offset());
     if (passed_.has_value() && next == limits_.from) return reply_(*std::move(passed_));
     const Offset end = read_committed_ ? outcome.view.last_stable : outcome.view.high_watermark;

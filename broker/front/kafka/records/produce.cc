@@ -98,7 +98,6 @@ class Producing : public std::enable_shared_from_this<Producing> {
   bool by_id() const { return call_.version >= kProduceByTopicIdFrom; }
 
   void AddTopic(const ProduceRequest& request, const ProduceRequest::TopicData& topic) {
-    // Append checks the right for an id, too.
     const absl::StatusOr<TopicId> id =
         by_id() ? TopicId{topic.topic_id} : IdOfTopic(call_, Operation::kWrite, topic.name);
     const std::string key = by_id() ? topic.topic_id.ToBytes() : topic.name;
@@ -114,6 +113,13 @@ class Producing : public std::enable_shared_from_this<Producing> {
       known = FindTopic(*call_.context->service, *call_.context->metadata->image(), BrokerItself(),
                         Operation::kDescribe, *id)
                   .value_or(nullptr);
+    }
+    // Append would call the id unknown, and producers would retry until their timeout.
+    if (by_id() && known != nullptr &&
+        !call_.context->service->authorizer
+             ->Authorize(call_.caller, Operation::kWrite, TopicNamed(known->name))
+             .ok()) {
+      error = ErrorCode::kTopicAuthorizationFailed;
     }
     const std::string& directory = known != nullptr ? known->directory() : topic.name;
     for (const ProduceRequest::PartitionData& data : topic.partition_data) {

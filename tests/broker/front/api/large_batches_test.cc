@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "broker/service/read.h"
 #include "metadata/image/batch_limit.h"
+#include "tests/broker/front/api/test_writer.h"
 #include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker {
@@ -83,6 +84,36 @@ TEST_F(LargeBatchesTest, ARequestLoadsOnlyOneOfThem) {
   EXPECT_GT(bytes, large_.size());
   EXPECT_EQ(broker_.counters().Get(Counter::kFetchBytes) - before, bytes);
   EXPECT_LT(bytes, 2 * large_.size());
+}
+
+TEST_F(LargeBatchesTest, OneComesBesideTheRecordsOfOtherPartitions) {
+  SetLimit(20 << 20);
+  ASSERT_EQ(Store("small", 0), "");
+  ASSERT_EQ(Store(large_ + large_, 1), "");
+  ASSERT_EQ(Store("small", 2), "");
+  const auto answer = Ask({0, 1, 2});
+  for (const PartitionRead& each : answer->value().value()) EXPECT_GT(each.outcome.data.bytes, 0u);
+}
+
+TEST_F(LargeBatchesTest, AFetchStreamGetsAllOfThem) {
+  SetLimit(10 << 20);
+  const auto writer = std::make_shared<TestWriter<v1::FetchStreamResponse>>();
+  const auto session = broker_.node().batch_api().FetchStream({}, writer);
+  v1::FetchStreamRequest start;
+  start.set_add_credit_bytes(100'000'000);
+  for (const int32_t partition : {0, 1}) {
+    for (int i = 0; i < 2; ++i) ASSERT_EQ(Store(large_, partition), "");
+    auto* const position = start.add_positions();
+    position->mutable_partition()->set_topic_id(broker_.TopicIdOf("t"));
+    position->mutable_partition()->set_partition(partition);
+  }
+  session->OnMessage(start);
+  for (int i = 0; i < 4; ++i) {
+    broker_.world.RunFor(std::chrono::seconds(1));
+    ASSERT_EQ(writer->queue.size(), 1u) << "one at a time";
+    EXPECT_GT(writer->Take(*session).data().batches().size(), large_.size());
+  }
+  session->OnClosed();
 }
 
 TEST_F(LargeBatchesTest, ReadsOfThemWaitForMemoryAndUsualOnesPass) {
