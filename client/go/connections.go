@@ -57,6 +57,7 @@ type connections struct {
 	options        []grpc.DialOption
 	givenAddresses []string
 	given          []*grpc.ClientConn
+	received       *atomic.Int64         // The bytes of all connections.
 	outdated       atomic.Bool           // The brokers are learned after the next contact.
 	contacts       chan *grpc.ClientConn // A connection with an answer, for learn.
 	cancel         context.CancelFunc
@@ -87,13 +88,14 @@ func connect(brokers []string, clientID string, security *Security) (*connection
 	if len(brokers) == 0 {
 		return nil, invalid("brokers", "Brokers is empty. Set the address of at least one broker, such as 127.0.0.1:7400.")
 	}
-	identity, err := identityOptions(clientID, security)
+	received := new(atomic.Int64)
+	identity, err := identityOptions(clientID, security, received)
 	if err != nil {
 		return nil, err
 	}
 	c := &connections{
 		firstResponseTimeout: firstResponseTimeout, options: slices.Concat(dialOptions, identity), givenAddresses: slices.Clone(brokers),
-		contacts: make(chan *grpc.ClientConn, 1), done: make(chan struct{}),
+		contacts: make(chan *grpc.ClientConn, 1), done: make(chan struct{}), received: received,
 		opened: map[endpoint]*grpc.ClientConn{}, silent: map[*grpc.ClientConn]bool{}, loans: map[endpoint]*loan{},
 	}
 	for _, address := range brokers {

@@ -287,7 +287,7 @@ func (c *Consumer) watchTopics(ctx context.Context, delay time.Duration) {
 
 // run keeps a stream to one of the brokers for one membership, and returns how the last stream has ended.
 func (c *Consumer) run(ctx context.Context) streamEnd {
-	route, m := newRoute(c.connections), c.member
+	route, m := newConsumerRoute(c.connections), c.member
 	joinFailures, leaveFailures := 0, 0
 	for {
 		failure := exchange(ctx, route, m, m.sendable, v1.NewGroupServiceClient(route.current).Consume)

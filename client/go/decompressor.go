@@ -30,8 +30,8 @@ var batchCodecs = []v1.Compression{
 }
 
 const (
-	// The default of the brokers' limits.decompressed_bytes. A broker with a higher limit decodes larger batches itself.
-	decompressedBytesMax = 64 << 20
+	// No batch is larger, unless the brokers' limits.decompressed_bytes is. Then they decode such batches themselves.
+	decompressedBytesMax = 128 << 20
 	// The output of gzip and LZ4 starts with room for this ratio, and doubles as needed.
 	expectedRatio = 4
 

@@ -196,14 +196,21 @@ type buffer struct {
 	used  int64
 	freed chan struct{} // Closed and replaced when room becomes free.
 	waits bool          // Whether a call to take waits for that.
+	large int           // So many calls to take have a record above half the limit.
 }
 
-// take waits for room. A record that is larger than the limit is accepted alone.
+// take waits for room. A record that is larger than the limit is accepted alone. Small records wait behind a large one, or
+// it might never get room.
 func (b *buffer) take(ctx, closed context.Context, size int64) error {
+	isLarge := size > b.limit/2
+	if isLarge {
+		b.countLarge(1)
+		defer b.countLarge(-1)
+	}
 	var timeout <-chan time.Time
 	for {
 		b.mu.Lock()
-		if b.used == 0 || b.used+size <= b.limit {
+		if (isLarge || b.large == 0) && (b.used == 0 || b.used+size <= b.limit) {
 			b.used += size
 			b.mu.Unlock()
 			return nil
@@ -231,6 +238,18 @@ func (b *buffer) give(size int64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.used -= size
+	b.wake()
+}
+
+func (b *buffer) countLarge(change int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.large += change; b.large == 0 {
+		b.wake()
+	}
+}
+
+func (b *buffer) wake() {
 	if b.waits {
 		b.waits = false
 		close(b.freed)

@@ -99,7 +99,7 @@ func (c *QueueConsumer) Close(ctx context.Context) error {
 
 // run keeps a stream to one of the brokers, and returns how the last one has ended.
 func (c *QueueConsumer) run(ctx context.Context) *Error {
-	route, l := newRoute(c.connections), c.ledger
+	route, l := newConsumerRoute(c.connections), c.ledger
 	openFailures, closeFailures := 0, 0
 	for {
 		failure := exchange(ctx, route, l, l.sendable, v1.NewQueueServiceClient(route.current).Receive)

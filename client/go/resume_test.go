@@ -311,7 +311,7 @@ func TestADeniedRetryIsRejectedOnlyIfNoAttemptIsInDoubt(t *testing.T) {
 }
 
 func TestSendEndsWithoutADeadline(t *testing.T) {
-	full := buffer{limit: 1, used: 1, timeout: time.Millisecond}
+	full := buffer{limit: 1, used: 1, timeout: time.Millisecond, freed: make(chan struct{})}
 	wantFailure(t, full.take(context.Background(), context.Background(), 1), ReasonDeadlineExceeded, "no room")
 }
 

@@ -28,9 +28,24 @@ type route struct {
 	silences    int  // Attempts that ran out of time since the last progress.
 
 	stayUntil time.Duration // See clock. Unless it's 0, moveOn keeps the broker.
+
+	transferTime time.Duration // What an attempt gets beyond the usual time, since its request is large.
+	isConsumer   bool          // Its stream is the only one of its connections, so many bytes are a large response of that stream.
 }
 
 func newRoute(c *connections) *route { return &route{connections: c, current: c.first()} }
+
+func newConsumerRoute(c *connections) *route {
+	return &route{connections: c, current: c.first(), isConsumer: true}
+}
+
+// received returns a number that grows with the bytes of the stream's responses. It stays 0 if they can't be told from others.
+func (r *route) received() int64 {
+	if !r.isConsumer {
+		return 0
+	}
+	return r.connections.received.Load()
+}
 
 // reached notes that the broker has responded.
 func (r *route) reached() {
@@ -76,7 +91,7 @@ func (r *route) attemptLimit(ctx context.Context) time.Duration {
 
 // try makes one attempt at the current broker. After a failure, `sent` says whether the request might have reached it.
 func (r *route) try(ctx context.Context, limitMax time.Duration, attempt unaryAttempt) (failure *Error, sent bool) {
-	ctx, cancel := context.WithTimeout(ctx, min(r.patience(r.connections.firstResponseTimeout), limitMax))
+	ctx, cancel := context.WithTimeout(ctx, min(r.patience(r.connections.firstResponseTimeout+r.transferTime), limitMax))
 	defer cancel()
 	var sentTo peer.Peer
 	err := attempt(ctx, r.current, grpc.Peer(&sentTo))

@@ -11,6 +11,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -53,8 +54,9 @@ func (s Security) String() string {
 // GoString leaves out the password.
 func (s Security) GoString() string { return "catamaran.Security" + s.String() }
 
-// identityOptions returns the options of connections that say who the client is. Without security, they have no TLS.
-func identityOptions(clientID string, security *Security) ([]grpc.DialOption, error) {
+// identityOptions returns the options of connections that say who the client is. Without security, they have no TLS. They
+// add their bytes to `received`.
+func identityOptions(clientID string, security *Security, received *atomic.Int64) ([]grpc.DialOption, error) {
 	if clientID == "" {
 		clientID = clientIDDefault
 	}
@@ -63,13 +65,13 @@ func identityOptions(clientID string, security *Security) ([]grpc.DialOption, er
 	}
 	options := []grpc.DialOption{grpc.WithPerRPCCredentials(fixedMetadata{"catamaran-client-id": clientID})}
 	if security == nil {
-		return append(options, grpc.WithTransportCredentials(insecure.NewCredentials())), nil
+		return append(options, grpc.WithTransportCredentials(metered{insecure.NewCredentials(), received})), nil
 	}
 	s := *security
 	if err := s.check(); err != nil {
 		return nil, invalid("security", fmt.Sprintf("Security isn't valid: %v.", err))
 	}
-	options = append(options, grpc.WithTransportCredentials(handshaker{credentials.NewTLS(nil), &s}))
+	options = append(options, grpc.WithTransportCredentials(metered{handshaker{credentials.NewTLS(nil), &s}, received}))
 	if s.ServerName != "" {
 		options = append(options, grpc.WithAuthority(s.ServerName))
 	}

@@ -28,7 +28,7 @@ type session struct {
 	sendable signal
 
 	resume          *v1.ProduceSessionResume // From the last answer. Nil: the next stream starts a new session.
-	messageBytesMax int64                    // From the last answer to `open`. 0: not known.
+	messageBytesMax int64                    // sendableBytesMax of the last answer to `open`.
 	stream          sessionStream
 	batches         []*batch // Those that are sent on the stream come first, in the order of their message ids.
 	lastError       *Error

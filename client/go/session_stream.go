@@ -15,6 +15,8 @@ const (
 	unknownTopicTime = 2 * time.Second
 	// The longest time that a broker waits for the replicas before it ends the stream.
 	acknowledgmentTimeout = 30 * time.Second
+	// What the cluster's limits.batch_bytes can raise a broker's limit for a message to.
+	raisedMessageBytesMax = 104 << 20
 )
 
 // What the reason of an error says about a session.
@@ -155,7 +157,7 @@ func (s *session) opened(answer *v1.ProduceSessionResponse) *Error {
 	if !s.admits(answer) {
 		return errOtherBroker
 	}
-	limit := answer.GetMessageBytesMax()
+	limit := sendableBytesMax(answer)
 	for _, b := range s.batches {
 		if b.inDoubt && limit > 0 && b.size > limit {
 			return tooLarge(b.size, limit) // The batch can't be sent again, so the session can't be resumed.
@@ -170,6 +172,17 @@ func (s *session) opened(answer *v1.ProduceSessionResponse) *Error {
 		s.router.reroute()
 	}
 	return nil
+}
+
+// sendableBytesMax returns the size of the largest message for this stream. 0: not known. The limit of a broker that sends a
+// layout can change while the stream lasts, so that broker decides. A message above the window travels alone, so a refusal
+// has only one explanation.
+func sendableBytesMax(opened *v1.ProduceSessionResponse) int64 {
+	limit := opened.GetMessageBytesMax()
+	if opened.GetLayout() != nil && limit > opened.GetWindowBytes() {
+		return max(limit, raisedMessageBytesMax)
+	}
+	return limit
 }
 
 // answered handles the answer to the first batch of any partition. Those of an older broker have the order of the messages.
@@ -236,7 +249,8 @@ func (s *session) conclude(stream *sessionStream, e *Error, now time.Duration) b
 	}
 	s.lastError = e
 	sent := slices.Clone(s.batches[:stream.sent])
-	if stream.isOlderBroker() {
+	isUnread := stream.end == nil && len(sent) == 1 && e.Reason == "REQUEST_TOO_LARGE" // No broker sends a notice then.
+	if stream.isOlderBroker() || isUnread {
 		stream.guessEnd(e, sent)
 	}
 	inDoubt := map[int32]bool{} // A later batch of the partition is.

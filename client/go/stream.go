@@ -14,10 +14,12 @@ import (
 const (
 	// A broker that misses so many signs of life in a row counts as hanging.
 	silentIntervalsMax = 5
-	// The limit for silence doubles up to this time, so that a large message gets through a slow link.
+	// The limit for silence doubles up to this time, for a slow link.
 	silenceMax = 30 * time.Second
 	// Silence is counted in so many steps, not by the clock. A pause of this process is then only one step.
 	silenceSteps = 10
+	// So many bytes within one step show that a large response is arriving, which no sign of life can pass.
+	arrivingBytesMin = 16 << 10
 )
 
 // signal wakes one goroutine. It stays raised until that goroutine looks.
@@ -72,7 +74,7 @@ func exchange[Request, Response any](
 		}()
 	}
 	limit, limits := r.patience(r.connections.firstResponseTimeout), make(chan time.Duration)
-	start(func() { watch(ctx, limit, limits, cancel) })
+	start(func() { watch(ctx, limit, limits, r.received, cancel) })
 
 	stream, err := call(ctx, grpc.ForceCodecV2(streamCodec{}))
 	if err == nil {
@@ -151,15 +153,18 @@ func read[Request, Response any](
 }
 
 // watch ends a stream whose broker is silent. After each response, `limits` has the time for the next one. 0: no limit.
-func watch(ctx context.Context, limit time.Duration, limits <-chan time.Duration, cancel func(error)) {
+func watch(ctx context.Context, limit time.Duration, limits <-chan time.Duration, received func() int64, cancel func(error)) {
 	for steps := 0; steps < silenceSteps; {
+		before := received()
 		var step <-chan time.Time
 		if limit > 0 {
 			step = time.After(limit / silenceSteps)
 		}
 		select {
 		case <-step:
-			steps++
+			if steps++; received()-before >= arrivingBytesMin {
+				steps = 0
+			}
 		case limit = <-limits:
 			steps = 0
 		case <-ctx.Done():

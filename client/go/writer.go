@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strconv"
 	"sync"
+	"time"
 	"unicode/utf8"
 
 	"google.golang.org/grpc"
@@ -13,6 +14,9 @@ import (
 
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
+
+// An attempt gets one more second for so many bytes of records.
+const transferBytesPerSecond = 8 << 20
 
 // WriterOptions are the settings of a Writer. Brokers and Name are required.
 type WriterOptions struct {
@@ -28,6 +32,13 @@ type Transaction struct {
 	Records  []Record  // At most 100,000, for at most 1,000 partitions. Those of one partition keep their order.
 	Progress *Progress // The offsets to commit. Nil: none.
 	State    []byte    // Up to 4,096 bytes that replace the writer's state. Nil: unchanged.
+}
+
+func (t *Transaction) size() (size int64) {
+	for i := range t.Records {
+		size += t.Records[i].size()
+	}
+	return size
 }
 
 // Progress is how far a group has come with a transaction.
@@ -90,7 +101,7 @@ func openWriter(ctx context.Context, connections *connections, name string) (*Wr
 		return nil, invalid("writer", "The name of the writer isn't valid UTF-8.")
 	}
 	w := &Writer{connections: connections, name: name}
-	_, failure := w.call(ctx, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) error {
+	_, failure := w.call(ctx, 0, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) error {
 		answer, err := v1.NewTransactionServiceClient(connection).GetWriter(ctx, &v1.GetWriterRequest{Writer: name}, option)
 		w.sequence, w.state = answer.GetSequence(), answer.GetState()
 		return err
@@ -144,7 +155,7 @@ func (w *Writer) Transact(ctx context.Context, transaction Transaction) ([]Writt
 		return nil, err
 	}
 	var answer *v1.TransactResponse
-	inDoubt, failure := w.call(ctx, func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
+	inDoubt, failure := w.call(ctx, transaction.size(), func(ctx context.Context, connection *grpc.ClientConn, option grpc.CallOption) (err error) {
 		answer, err = v1.NewTransactionServiceClient(connection).Transact(ctx, request, option)
 		return err
 	})
@@ -208,11 +219,12 @@ func (w *Writer) request(transaction *Transaction) (*v1.TransactRequest, error) 
 }
 
 // call repeats an attempt until it succeeds or is refused, or the time is over. It returns whether an attempt with an
-// unknown outcome was sent, and the error of the last attempt.
-func (w *Writer) call(ctx context.Context, attempt unaryAttempt) (inDoubt bool, last *Error) {
+// unknown outcome was sent, and the error of the last attempt. `size` is that of the request's records.
+func (w *Writer) call(ctx context.Context, size int64, attempt unaryAttempt) (inDoubt bool, last *Error) {
 	ctx, cancel := withDefaultTimeout(ctx)
 	defer cancel()
 	route := newRoute(w.connections)
+	route.transferTime = time.Duration(size/transferBytesPerSecond) * time.Second
 	limitMax := route.attemptLimit(ctx)
 	for {
 		failure, sent := route.try(ctx, limitMax, attempt)
