@@ -21,8 +21,8 @@ import org.xerial.snappy.Snappy;
 final class Codecs {
   private static final System.Logger LOG = System.getLogger("io.catamaran.client");
 
-  /** What one batch can decompress to: the default of the brokers' limits.decompressed_bytes. */
-  static final int BYTES_MAX = 64 << 20;
+  /** What one batch can decompress to. None is larger, unless the brokers' limits.decompressed_bytes is. */
+  static final int BYTES_MAX = 128 << 20;
   private static final int USUAL_RATIO = 4;
   private static final int GZIP_BUFFER_BYTES = 16 << 10;
 

@@ -74,7 +74,7 @@ final class Lane {
       waiting.addFirst(batch);
     } else {
       batch.fail(new CatamaranException("REQUEST_TOO_LARGE", "The record needs " + batch.messageBytes()
-          + " bytes, and the broker reads at most " + messageBytesMax + " (limits.request_bytes)."));
+          + " bytes, and the broker reads at most " + messageBytesMax + "."));
     }
     return true;
   }

@@ -1,6 +1,7 @@
 package io.catamaran.client;
 
 import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -25,7 +26,7 @@ final class Link<Q, A> implements Streams<Q> {
   private final String name; // for the log
   private final Brokers brokers;
   private final Loop loop;
-  private final BiFunction<ManagedChannel, StreamObserver<A>, StreamObserver<Q>> method;
+  private final BiFunction<Channel, StreamObserver<A>, StreamObserver<Q>> method;
   private final Listener<A> listener;
   private final Stay stay = new Stay();
 
@@ -40,7 +41,7 @@ final class Link<Q, A> implements Streams<Q> {
   private int silentIntervalsMax = SILENT_INTERVALS_MIN;
 
   Link(String name, Brokers brokers, Loop loop,
-      BiFunction<ManagedChannel, StreamObserver<A>, StreamObserver<Q>> method, Listener<A> listener) {
+      BiFunction<Channel, StreamObserver<A>, StreamObserver<Q>> method, Listener<A> listener) {
     this.name = name;
     this.brokers = brokers;
     this.loop = loop;
@@ -149,6 +150,7 @@ final class Link<Q, A> implements Streams<Q> {
     final long openedAt = System.nanoTime();
     final String address;
     final ManagedChannel channel;
+    final Arrival arrival = new Arrival();
     final StreamObserver<Q> requests;
     int intervalMs;
     int lastWatch; // the number of the only one that continues
@@ -161,11 +163,12 @@ final class Link<Q, A> implements Streams<Q> {
     Stream(String address, ManagedChannel channel) {
       this.address = address;
       this.channel = channel;
-      this.requests = method.apply(channel, this);
+      this.requests = method.apply(ClientInterceptors.intercept(channel, arrival), this);
     }
 
     void watch(int number) {
       if (stream != this || number != lastWatch || intervalMs == 0) return;
+      if (arrival.takeNews()) silentSteps = 0;
       if (silentSteps++ < silentIntervalsMax * STEPS_PER_INTERVAL) {
         loop.schedule(() -> watch(number), Math.max(1, intervalMs / STEPS_PER_INTERVAL));
         return;

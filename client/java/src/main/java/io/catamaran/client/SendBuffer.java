@@ -22,6 +22,7 @@ final class SendBuffer {
   // Guarded by this.
   private List<PendingRecord> incoming = new ArrayList<>();
   private long bytes;
+  private int largeWaiters; // threads that wait with a record above half of `bytesMax`
   private boolean isDrainDue;
   private boolean isClosed;
 
@@ -34,18 +35,26 @@ final class SendBuffer {
     this.drain = drain;
   }
 
-  /** Waits for room, and adds the record. Returns why there is no room, or null. */
+  /**
+   * Waits for room, and adds the record. Returns why there is no room, or null. A record that is larger than the buffer
+   * goes alone. Small records of other threads wait behind a large one, or it might never get room.
+   */
   synchronized String add(PendingRecord record) {
     if (loop.isCurrentThread()) publishRoom();
-    while (!isClosed && bytes > 0 && bytes + record.bufferBytes() > bytesMax) {
+    boolean isLarge = record.bufferBytes() > bytesMax / 2;
+    while (!isClosed && (bytes > 0 && bytes + record.bufferBytes() > bytesMax
+        || largeWaiters > 0 && !isLarge && !loop.isCurrentThread())) {
       long waitMs = TimeUnit.NANOSECONDS.toMillis(record.deadline - System.nanoTime());
       if (waitMs <= 0) return "nothing was stored within the delivery timeout";
       if (loop.isCurrentThread()) return "a callback can't wait for room";
+      if (isLarge) largeWaiters++;
       try {
         wait(waitMs);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return "the thread was interrupted";
+      } finally {
+        if (isLarge && --largeWaiters == 0) notifyAll();
       }
     }
     if (isClosed) throw new IllegalStateException("the producer is closed");

@@ -33,6 +33,8 @@ import java.util.function.Function;
  */
 class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   private static final int PRODUCER_EPOCH_MAX = 32767;
+  // What the cluster's limits.batch_bytes can raise a broker's limit for a message to.
+  private static final long RAISED_MESSAGE_BYTES_MAX = 104 << 20;
   // How long a new topic can be unknown to the other brokers.
   private static final long UNKNOWN_TOPIC_NANOS = TimeUnit.SECONDS.toNanos(1);
   // A batch that has no answer after so long is probably for a stalled partition.
@@ -90,9 +92,14 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     return !sent.isEmpty() || !unsent.isEmpty();
   }
 
-  /** Needs {@link #isOpen}. Each broker has its own limit. */
+  /**
+   * The size of the largest message for this stream. Needs {@link #isOpen}. Each broker has its own limit. That of one
+   * that sends a layout can change while the stream lasts, so that broker decides. A message above the window travels
+   * alone, so a refusal has only one explanation.
+   */
   final long messageBytesMax() {
-    return opened.getMessageBytesMax() > 0 ? opened.getMessageBytesMax() : Long.MAX_VALUE;
+    long limit = opened.getMessageBytesMax() > 0 ? opened.getMessageBytesMax() : Long.MAX_VALUE;
+    return opened.hasLayout() && limit > opened.getWindowBytes() ? Math.max(limit, RAISED_MESSAGE_BYTES_MAX) : limit;
   }
 
   final boolean hasRoomFor(Lane lane) {
@@ -185,6 +192,10 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
 
   @Override
   public void onEnd(CatamaranException error, boolean isClean) {
+    if (refused == null && end == null && sent.size() == 1 && error.reason().equals("REQUEST_TOO_LARGE")) {
+      refused = sent.firstEntry().getValue(); // a message that the broker doesn't read gets no answer and no notice
+      refusal = error;
+    }
     CatamaranException cause = refused != null ? refusal : error;
     router.errors.note(cause);
     boolean wasOpen = opened != null;

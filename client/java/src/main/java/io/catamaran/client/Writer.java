@@ -46,7 +46,7 @@ public final class Writer implements AutoCloseable {
     this.calls = new WriterCalls(brokers, options.timeout);
     GetWriterRequest request = GetWriterRequest.newBuilder().setWriter(name).build();
     try {
-      GetWriterResponse last = calls.call(stub -> stub.getWriter(request));
+      GetWriterResponse last = calls.call(0, stub -> stub.getWriter(request));
       sequence = last.getSequence();
       state = last.getState();
     } catch (CatamaranException e) {
@@ -113,7 +113,7 @@ public final class Writer implements AutoCloseable {
 
   private TransactResponse send(TransactRequest request) {
     try {
-      return calls.call(stub -> stub.transact(request));
+      return calls.call(request.getSerializedSize(), stub -> stub.transact(request));
     } catch (CatamaranException e) {
       String last = e.reason().equals(VERSION_MISMATCH) ? e.metadata().get("last_sequence") : null;
       // Any other number leaves the doubt: after a lost attempt of this writer, another instance might have continued,

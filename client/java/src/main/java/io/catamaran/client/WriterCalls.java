@@ -14,6 +14,8 @@ final class WriterCalls {
   // The limit of an attempt doubles each time that it isn't enough.
   private static final long ATTEMPT_NANOS_MIN = TimeUnit.SECONDS.toNanos(5);
   private static final long ATTEMPT_NANOS_MAX = TimeUnit.SECONDS.toNanos(30);
+  // An attempt gets one more second for so many bytes of its request.
+  private static final int TRANSFER_BYTES_PER_SECOND = 8 << 20;
 
   private final Brokers brokers;
   private final long timeoutNanos;
@@ -32,9 +34,9 @@ final class WriterCalls {
    * Repeats a request until it succeeds or is refused, the time is over, or the thread is interrupted. Throws the
    * error of the last attempt.
    */
-  <T> T call(Function<TransactionServiceBlockingStub, T> request) {
+  <T> T call(int requestBytes, Function<TransactionServiceBlockingStub, T> request) {
     long deadline = System.nanoTime() + timeoutNanos;
-    long limit = ATTEMPT_NANOS_MIN;
+    long limit = ATTEMPT_NANOS_MIN + TimeUnit.SECONDS.toNanos(requestBytes / TRANSFER_BYTES_PER_SECOND);
     isInDoubt = false;
     CatamaranException last = null;
     for (int failures = 1;; failures++) {

@@ -258,6 +258,41 @@ class ProducerTest {
   }
 
   @Test
+  void aBrokerWithALayoutDecidesAboutALargeRecord() throws Exception {
+    CompletableFuture<Delivery> refused = send("x".repeat(3 << 20));
+    CompletableFuture<Delivery> inDoubt = send("y".repeat(3 << 20));
+    var opened = ProduceSessionResponse.newBuilder().setAliveIntervalMs(FakeBroker.NEVER_MS).setMessageBytesMax(2 << 20)
+        .setLayout(ProduceSessionResponse.Layout.newBuilder().setBatchBytesMax(1_000));
+    ProduceSessionResume resume = null;
+    for (String reason : List.of("REQUEST_TOO_LARGE", "OUTCOME_UNKNOWN", "REQUEST_TOO_LARGE")) {
+      var session = accept(resume, opened);
+      session.next();
+      session.fail(Status.Code.INVALID_ARGUMENT, reason);
+      resume = resume(0);
+    }
+    assertEquals("REQUEST_TOO_LARGE", errorOf(refused).reason());
+    assertEquals(Outcome.UNKNOWN, errorOf(inDoubt).outcome());
+  }
+
+  @Test
+  void smallRecordsWaitBehindOneThatIsLargerThanTheBuffer() throws Exception {
+    startWith(new ProducerOptions().bufferBytes(1_000));
+    send("first");
+    List<String> values = List.of("x".repeat(2_000), "small");
+    for (String value : values) {
+      Thread sender = new Thread(() -> send(value));
+      sender.start();
+      while (sender.isAlive() && sender.getState() != Thread.State.TIMED_WAITING) Thread.yield();
+    }
+    var session = accept(null);
+    assertEquals(1, session.next().getSend().getRecordsCount());
+    for (int id = 0; id < values.size(); id++) {
+      session.answer(stored(id, id));
+      assertEquals(values.get(id), session.next().getSend().getRecords(0).getValue().toStringUtf8());
+    }
+  }
+
+  @Test
   void findsTheMessageThatAnOldBrokerRejectsWithAStatus() throws Exception {
     CompletableFuture<Delivery> good = sendTo(0, "a");
     CompletableFuture<Delivery> bad = sendTo(9, "b");
