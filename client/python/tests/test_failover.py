@@ -17,7 +17,7 @@ from test_producer import acknowledge, open_session
 
 from catamaran import Admin, Consumer, OutcomeUnknownError, PartitionConsumer, Producer, UnauthenticatedError, _proto
 from catamaran._brokers import Backoff, Brokers
-from catamaran._stream import STAY_SECONDS, Silence, Stay
+from catamaran._stream import EXCUSED_SECONDS_MAX, STAY_SECONDS, Silence, Stay
 
 Response = _proto.ConsumeResponse
 RARELY_MS = 100_000
@@ -53,6 +53,21 @@ class SilenceTest(unittest.TestCase):
         self.assertEqual([5, 10, 20, 30, 30], [self.limit(silence, 1000) for _ in range(5)])
         self.assertEqual(5, self.limit(silence, None))
         self.assertIsNone(self.limit(silence, 0), "an older broker promises nothing")
+
+    def test_after_one_silent_stream_the_answers_to_probes_excuse_a_large_response(self) -> None:
+        def limit(is_answered: bool) -> int:
+            silence.factor = 1  # as after other records, which can come before the large one on each stream
+            silence.begin()
+            silence.expect(1000)
+            seconds = 0
+            while not silence.tick(1):
+                seconds += 1
+                if silence.starts_probe() and is_answered:
+                    silence.excuse()
+            return seconds
+
+        silence = Silence()
+        self.assertEqual([5, EXCUSED_SECONDS_MAX + 5, 5], [limit(True), limit(True), limit(False)])
 
     def test_pauses_only_after_all_brokers_were_tried(self) -> None:
         brokers = Brokers("127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", (), None, "test")
@@ -251,7 +266,7 @@ class FailoverTest(unittest.TestCase):
             self.first.close()
 
     def test_a_partition_consumer_leaves_a_broker_that_hangs(self) -> None:
-        self.patch("catamaran.partition_consumer.SILENCE_SECONDS", 0.05)
+        self.patch("catamaran.partition_consumer.call_seconds", lambda _: 0.05)
         self.first.on_call = self.hang
         stored = [_proto.StoredRecord(offset=3)]
         self.second.on_call = lambda *_: _proto.FetchResponse(records=stored, next_offset=4, last_stable_offset=4)

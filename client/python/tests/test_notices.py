@@ -107,6 +107,16 @@ class NoticesTest(unittest.TestCase):
         self.one.note(self.session.expire(0))
         self.assertEqual([None, None, "REQUEST_TOO_LARGE", None, None, None], self.reasons())
 
+    def test_a_broker_with_a_layout_decides_about_a_large_record(self) -> None:
+        for value in (b"x" * (3 << 20), b"y" * (3 << 20), b"z"):
+            self.one.send(value)
+        for ends in (["REQUEST_TOO_LARGE"], ["OUTCOME_UNKNOWN", "REQUEST_TOO_LARGE"]):
+            for reason in ends:
+                self.open(message_bytes_max=2 << 20, layout=Response.Layout())
+                self.assertEqual(1, len(self.take_all()))
+                self.end(reason, None)
+        self.assertEqual(["REQUEST_TOO_LARGE", "OUTCOME_UNKNOWN", None], self.reasons())
+
     def test_a_rejected_record_is_not_sent_just_before_its_timeout(self) -> None:
         self.one.send(b"a")
         self.open()

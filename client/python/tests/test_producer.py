@@ -4,8 +4,10 @@ import os
 import pickle
 import subprocess
 import sys
+import threading
 import unittest
 from collections.abc import Callable
+from functools import partial
 from unittest import mock
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
@@ -199,6 +201,29 @@ class ProducerTest(unittest.TestCase):
                     for future in futures:
                         raise future.exception(WAIT_SECONDS) or AssertionError
             self.assertIn(raised.exception.reason, ("OVERLOADED", "DEADLINE_EXCEEDED"))
+
+    def test_small_records_wait_behind_one_that_is_larger_than_the_buffer(self) -> None:
+        with Producer(self.broker.address, buffer_bytes=1000) as producer:
+            producer.send("cars", b"first")
+            stream = self.broker.next_stream()
+            open_session(stream)
+            request = stream.receive()
+            waits = threading.Semaphore(0)
+            wait = producer._completed.wait
+
+            def note(attempt: Callable[[], object], timeout: float | None) -> object:
+                waits.release()
+                return wait(attempt, timeout)
+
+            with mock.patch.object(producer._completed, "wait", note):
+                for value in (b"x" * 2000, b"small"):
+                    start_thread("test", partial(producer.send, "cars", value))
+                    self.assertTrue(waits.acquire(timeout=WAIT_SECONDS))
+            for offset, value in enumerate((b"x" * 2000, b"small")):
+                acknowledge(stream, request, offset)
+                request = stream.receive()
+                self.assertEqual([value], [record.value for record in request.send.records])
+            acknowledge(stream, request, 2)
 
     def test_close_gives_every_record_a_result(self) -> None:
         producer = Producer(self.broker.address)

@@ -59,6 +59,13 @@ class WireTest(unittest.TestCase):
                 self.assertEqual([record.leader_epoch for record in stored], columns.leader_epochs, seed)
                 self.assertEqual((0, records, len(records)), (columns.taken(), [*columns.records], columns.taken()))
 
+    def test_large_records_need_no_columns(self) -> None:
+        records = [Record("t", 2, 7, 1, None, b"x" * (3 << 20), HEADERS[1]), Record("t", 2, 8, 0, b"", None, ())]
+        stored = [_proto.StoredRecord(offset=record.offset, **to_fields(record)) for record in records]
+        consumed = _proto.ConsumeResponse(records=_proto.ConsumeResponse.Records(records=stored))
+        for response in (_proto.FetchResponse(records=stored), consumed):
+            self.assertTrue(records == [*Columns("t", 2, response, response.SerializeToString()).records])
+
 
 class DeliveryTest(unittest.TestCase):
     def setUp(self) -> None:

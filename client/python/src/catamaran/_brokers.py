@@ -28,6 +28,7 @@ RETRY_SECONDS_MIN = 0.05
 RETRY_SECONDS_MAX = 1.0
 SILENCE_SECONDS = 5.0  # then a call or a stream is tried at another broker
 SILENCE_SECONDS_MAX = 30.0  # the limit doubles up to this
+TRANSFER_BYTES_PER_SECOND = 8 << 20  # a call gets one more second for so many bytes
 SHUN_SECONDS = 30.0  # for so long, a broker that was silent is tried only if there is no other
 LEARN_SECONDS = 300.0  # the brokers of a cluster seldom change
 LEARN_TIMEOUT_SECONDS = 5.0  # then they are asked for again
@@ -103,6 +104,11 @@ class Backoff:
         self._failures = 1
         pause, self._next = self._next, min(self._next * 2, RETRY_SECONDS_MAX)
         return max(pause * random.uniform(0.5, 1), error.retry_delay if error else 0)
+
+
+def call_seconds(size: int) -> float:
+    """The limit for the first attempt of a call that carries so many bytes."""
+    return SILENCE_SECONDS + size // TRANSFER_BYTES_PER_SECOND
 
 
 def parse(bootstrap: Bootstrap) -> list[str]:
@@ -197,9 +203,12 @@ class Brokers:
         self.ask_metadata(_proto.GetMetadataRequest(), self._on_metadata)
 
     def ask_metadata(
-        self, request: _proto.GetMetadataRequest, on_answer: Callable[[_proto.GetMetadataResponse], object]
+        self,
+        request: _proto.GetMetadataRequest,
+        on_answer: Callable[[_proto.GetMetadataResponse], object],
+        connection: Connection | None = None,
     ) -> None:
-        """Asks the current broker without waiting. `on_answer` runs on a thread of gRPC, and only after a success."""
+        """Asks without waiting, by default the current broker. `on_answer` runs on a thread of gRPC, on success."""
 
         def on_done(call: Any) -> None:
             if not call.cancelled() and call.exception() is None:
@@ -207,7 +216,8 @@ class Brokers:
 
         method, response = "ClusterService/GetMetadata", _proto.GetMetadataResponse
         with contextlib.suppress(RuntimeError, ValueError):  # closed meanwhile
-            self.start(self._connect(), method, request, response, LEARN_TIMEOUT_SECONDS).add_done_callback(on_done)
+            call = self.start(connection or self._connect(), method, request, response, LEARN_TIMEOUT_SECONDS)
+            call.add_done_callback(on_done)
 
     def _on_metadata(self, metadata: _proto.GetMetadataResponse) -> None:
         with self._lock:

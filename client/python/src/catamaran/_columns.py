@@ -20,6 +20,7 @@ from catamaran.records import Record
 Field = descriptor_pb2.FieldDescriptorProto
 
 _POOL = descriptor_pool.DescriptorPool()
+_RECORD_BYTES_MAX = 1 << 20  # on average. The columns of larger records would only be one more copy
 
 
 def _as_columns(kind: Any) -> Any:
@@ -59,16 +60,16 @@ class Columns:
     def __init__(
         self, topic: str, partition: int, response: _proto.ConsumeResponse | _proto.FetchResponse, encoded: bytes
     ) -> None:
-        columns = _AS_COLUMNS[type(response)].FromString(encoded).records
+        stored = response.records.records if isinstance(response, _proto.ConsumeResponse) else response.records
+        are_large = len(encoded) > _RECORD_BYTES_MAX * len(stored)
+        columns = _AS_COLUMNS[type(response)].FromString(b"" if are_large else encoded).records
         if isinstance(response, _proto.ConsumeResponse):
-            stored, columns = response.records.records, columns.records
-        else:
-            stored = response.records
+            columns = columns.records
 
         def column(name: str, absent: int | None, read: Callable[[_proto.StoredRecord], Any]) -> list[Any]:
             """It has no entry for a record without the field. So it helps only if all have the field, or none."""
             values = getattr(columns, name)
-            if not values:
+            if not values and not are_large:
                 return [absent] * len(stored)
             return values[:] if len(values) == len(stored) else list(map(read, stored))
 
@@ -82,7 +83,7 @@ class Columns:
             column("timestamp_ms", 0, lambda record: record.timestamp_ms),
             column("key", None, lambda record: record.key if record.HasField("key") else None),
             column("value", None, lambda record: record.value if record.HasField("value") else None),
-            list(map(_headers, stored)) if columns.headers else repeat(()),
+            list(map(_headers, stored)) if columns.headers or are_large else repeat(()),
         )
         self.records: Iterator[Record] = map(tuple.__new__, repeat(Record), fields)
 

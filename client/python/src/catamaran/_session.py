@@ -31,6 +31,7 @@ from catamaran.errors import ACCESS_REASONS, REJECTED, CatamaranError, from_mess
 UNANSWERED_MAX = 1_000  # the broker reads no more messages than that
 UNKNOWN_TOPIC_SECONDS = 1.0  # a topic that was just created might not be known to every broker yet
 LAST_ATTEMPT_SECONDS = 1.0  # a later retry of a rejected batch could only make its outcome unknown
+RAISED_MESSAGE_BYTES_MAX = 104 << 20  # what the cluster's limits.batch_bytes can raise a broker's limit to
 REST_SECONDS = 0.2  # after a partition's error has ended a stream, the next one is for the others that long
 
 # Of one record: the other records of its batch are sent without it.
@@ -50,6 +51,15 @@ class Limits:
     delivery_timeout: float
     leader_streams: int = 0  # so many more can be opened
     buffered_bytes: int = 0  # now
+
+
+def _sendable_bytes_max(opened: _proto.ProduceSessionResponse) -> int:
+    """The limit of a broker that sends a layout can change while the stream lasts, so that broker decides.
+
+    A message above the window travels alone, so a refusal has only one explanation.
+    """
+    limit = opened.message_bytes_max
+    return max(limit, RAISED_MESSAGE_BYTES_MAX) if opened.HasField("layout") and limit > opened.window_bytes else limit
 
 
 class Session:
@@ -160,7 +170,7 @@ class Session:
                 break
             if batch is lane.open:
                 lane.seal()
-            if self._prepare(lane, self.opened.message_bytes_max, now):
+            if self._prepare(lane, _sendable_bytes_max(self.opened), now):
                 return self._send(lane, now), None
         return None, None
 
@@ -269,6 +279,9 @@ class Session:
         opened, maybe_stored = self.opened, self._maybe_stored
         if error is not None and self._sent and opened is not None and not opened.alive_interval_ms:
             maybe_stored = self._infer_end(error)
+        elif error is not None and error.reason == "REQUEST_TOO_LARGE" and len(self._sent) == 1:
+            self._conclude(min(self._sent), error)  # a message that the broker doesn't read gets no answer or notice
+            error = None  # it isn't about the other records
         for message_id, batch in self._sent.items():
             batch.in_doubt = batch.in_doubt or maybe_stored is None or message_id in maybe_stored
         self._sent, self._sent_bytes = {}, 0

@@ -25,7 +25,7 @@ from catamaran._stream import TICK_SECONDS
 from catamaran.consumer import BaseConsumer
 from catamaran.partition_consumer import BasePartitionConsumer
 from catamaran.processor import BaseProcessor
-from catamaran.producer import BaseProducer, Bytes, HeadersArgument, to_headers
+from catamaran.producer import BaseProducer, Bytes, HeadersArgument, to_bytes, to_headers
 from catamaran.queue_consumer import BaseQueueConsumer, BaseQueueDelivery, to_settlement
 from catamaran.queue_worker import BaseQueueWorker
 from catamaran.records import Record
@@ -91,6 +91,7 @@ class Producer(BaseProducer):
             delivery = self._offer(topic, value, key, pairs, partition, timestamp_ms)
             if delivery is not None:
                 return delivery
+        value, key = to_bytes(value, "value"), to_bytes(key, "key")  # once, not for each attempt
         return await self._send_in_line(partial(self._offer, topic, value, key, pairs, partition, timestamp_ms))
 
     async def _send_in_line(self, offer: Callable[[], Delivery | None]) -> Delivery:

@@ -12,7 +12,7 @@ from typing import Any, TypeVar, Union
 import grpc
 
 from catamaran import _proto
-from catamaran._brokers import CLIENT_ID, SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Bootstrap, Brokers, Connection
+from catamaran._brokers import CLIENT_ID, SILENCE_SECONDS_MAX, Backoff, Bootstrap, Brokers, Connection, call_seconds
 from catamaran._columns import Columns
 from catamaran._signal import Signal
 from catamaran.errors import CatamaranError, in_partition, logger, make_error
@@ -40,7 +40,7 @@ class _Position:
         self.end: int | None = None  # of what could be read, in the first response that knew it
         self.call: grpc.Future[Any] | None = None
         self.backoff = Backoff(brokers)
-        self.limit = SILENCE_SECONDS  # for an answer, after the broker's wait for records
+        self.limit = call_seconds(0)  # for an answer, after the broker's wait for records
         self.failing_since: float | None = None
 
 
@@ -151,7 +151,8 @@ class BasePartitionConsumer:
         except grpc.RpcError as failure:
             self._fail(position, connection, failure)
             return
-        position.failing_since, position.limit = None, SILENCE_SECONDS
+        encoded = response.SerializeToString()
+        position.failing_since, position.limit = None, call_seconds(len(encoded))  # the next one might be as large
         position.backoff.reset()
         position.is_start, position.has_answer = False, True
         if response.HasField("next_offset_epoch"):
@@ -163,7 +164,7 @@ class BasePartitionConsumer:
         end = response.last_stable_offset if is_committed else response.high_watermark
         if position.end is None and end >= 0:
             position.end = end
-        self._records = Columns(self._topic, position.partition, response, response.SerializeToString()).records
+        self._records = Columns(self._topic, position.partition, response, encoded).records
         if self._stop_at_end and position.end is not None and position.next >= position.end:
             self._reading.discard(position.partition)
         else:

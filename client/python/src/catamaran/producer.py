@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import atexit
+import contextlib
 import threading
 import time
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from concurrent.futures import Future
 from functools import partial
 from types import TracebackType
@@ -91,6 +92,7 @@ class BaseProducer:
         self._lock = threading.Lock()
         self._completed = Signal()
         self._senders: dict[str, Sender] = {}
+        self._large_waiters = 0  # so many threads wait with a record above half of the buffer
         self._is_closed = False
         self._fork = self._brokers.fork
         self._stopped = threading.Event()
@@ -98,9 +100,19 @@ class BaseProducer:
         atexit.register(self._warn_of_loss)
 
     def _offer(
-        self, topic: str, value: Any, key: Any, headers: Headers, partition: int | None, timestamp_ms: int | None
+        self,
+        topic: str,
+        value: Any,
+        key: Any,
+        headers: Headers,
+        partition: int | None,
+        timestamp_ms: int | None,
+        can_pass: bool = False,
     ) -> DeliveryFuture | None:
-        """None if the buffer is full. A record that is larger than the buffer is accepted when the buffer is empty."""
+        """None if the buffer is full. A record that is larger than the buffer is accepted when the buffer is empty.
+
+        can_pass: the record needn't wait behind a large one.
+        """
         if value.__class__ is not bytes:
             value = to_bytes(value, "value")
         if key is not None and key.__class__ is not bytes:
@@ -113,7 +125,7 @@ class BaseProducer:
             if self._is_closed:
                 raise RuntimeError("the producer is closed")
             used = self._limits.buffered_bytes
-            if used + size > self._buffer_bytes and used:
+            if (used + size > self._buffer_bytes and used) or (self._large_waiters and not can_pass):
                 return None
             sender = self._senders.get(topic) or self._start(topic)
             future, is_news = sender.router.add(time.monotonic(), pieces, size, key, partition)
@@ -225,12 +237,27 @@ class Producer(BaseProducer):
         pairs = to_headers(headers) if headers else ()
         future = self._offer(topic, value, key, pairs, partition, timestamp_ms)
         if future is None:
-            offer = partial(self._offer, topic, value, key, pairs, partition, timestamp_ms)
+            value, key = to_bytes(value, "value"), to_bytes(key, "key")  # once, not for each attempt
+            is_large = size_of(key, value, pairs) > self._buffer_bytes // 2
             is_callback = threading.current_thread() in [self._watch, *self._threads()]  # then no space can become free
-            future = self._completed.wait(offer, 0 if is_callback else self._limits.delivery_timeout)
+            offer = partial(self._offer, topic, value, key, pairs, partition, timestamp_ms, is_large or is_callback)
+            with self._going_first() if is_large else contextlib.nullcontext():
+                future = self._completed.wait(offer, 0 if is_callback else self._limits.delivery_timeout)
             if future is None:
                 raise self._overloaded()
         return future
+
+    @contextlib.contextmanager
+    def _going_first(self) -> Iterator[None]:
+        """Small records of other threads wait meanwhile. Otherwise a large one might never get space."""
+        with self._lock:
+            self._large_waiters += 1
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._large_waiters -= 1
+            self._completed.notify()
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits until every record that was sent before has its result. Raises TimeoutError after `timeout` seconds.

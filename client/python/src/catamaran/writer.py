@@ -10,7 +10,8 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from catamaran import _proto
-from catamaran._brokers import CLIENT_ID, SILENCE_SECONDS, Backoff, Bootstrap, Brokers, Failure
+from catamaran._batch import size_of
+from catamaran._brokers import CLIENT_ID, Backoff, Bootstrap, Brokers, Failure, call_seconds
 from catamaran.errors import REJECTED, CatamaranError, is_final, make_error
 from catamaran.producer import Bytes, HeadersArgument, to_bytes, to_compression, to_headers
 from catamaran.security import Security
@@ -65,15 +66,18 @@ class Written(NamedTuple):
     last_offset: int
 
 
-def _to_request(records: Iterable[Write], progress: Progress | None) -> Request:
+def _to_request(records: Iterable[Write], progress: Progress | None) -> tuple[Request, int]:
+    """Also returns the size of the records."""
     if isinstance(records, Write):
         raise TypeError("expected a list of Write, and got a single one")
-    request = Request()
+    request, size = Request(), 0
     for one in records:
         key, value = to_bytes(one.key, "key"), to_bytes(one.value, "value")
-        headers = [_proto.RecordHeader(key=name, value=content) for name, content in to_headers(one.headers)]
-        record = _proto.Record(key=key, value=value, headers=headers, timestamp_ms=one.timestamp_ms)
+        pairs = to_headers(one.headers) if one.headers else ()
+        headers = [_proto.RecordHeader(key=name, value=content) for name, content in pairs]
+        record = {"key": key, "value": value, "headers": headers, "timestamp_ms": one.timestamp_ms}  # saves a copy
         request.records.add(topic=one.topic, partition=one.partition, record=record)
+        size += size_of(key, value, pairs)
     if progress is not None:
         request.progress.group = progress.group
         request.progress.member_id, request.progress.member_epoch = progress.member_id, progress.member_epoch
@@ -82,7 +86,7 @@ def _to_request(records: Iterable[Write], progress: Progress | None) -> Request:
                 topic=topic, topic_id=topic_id, partition=partition, offset=offset, leader_epoch=leader_epoch
             )
             request.progress.partitions.add(next=place, first_offset=first_offset)
-    return request
+    return request, size
 
 
 def _is_replaced(error: CatamaranError) -> bool:
@@ -146,14 +150,14 @@ class BaseWriter:
         try:
             if self._replaced is not None:
                 raise self._replaced.with_traceback(None)
-            request = _to_request(records, progress)
+            request, size = _to_request(records, progress)
             request.writer, request.sequence, request.compression = self.name, self.sequence + 1, self._compression
             request.state = self.state if state is None else to_bytes(state, "state") or b""
             is_in_doubt = self._in_doubt is not None
             if is_in_doubt and request != self._in_doubt:
                 raise self._unknown(request, "This call has other content, and wasn't sent.")
             self._in_doubt = request
-            yield partial(self._send, request, is_in_doubt, self._timeout if timeout is None else timeout)
+            yield partial(self._send, request, size, is_in_doubt, self._timeout if timeout is None else timeout)
             self._last, self._in_doubt = _proto.GetWriterResponse(sequence=request.sequence, state=request.state), None
         except CatamaranError as error:
             if error.outcome == REJECTED:
@@ -162,9 +166,9 @@ class BaseWriter:
         finally:
             self._busy.release()
 
-    def _send(self, request: Request, is_in_doubt: bool, timeout: float) -> list[Written]:
+    def _send(self, request: Request, size: int, is_in_doubt: bool, timeout: float) -> list[Written]:
         """Raises an error with the outcome `rejected` only if no attempt can have committed the transaction."""
-        deadline, limit, backoff = time.monotonic() + timeout, SILENCE_SECONDS, Backoff(self._brokers)
+        deadline, limit, backoff = time.monotonic() + timeout, call_seconds(size), Backoff(self._brokers)
         while True:
             started = time.monotonic()
             seconds = min(limit, deadline - started)
