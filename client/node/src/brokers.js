@@ -17,6 +17,7 @@ import { encode } from './wire.js';
 
 export const SILENCE_MS = 5_000;
 export const SILENCE_MS_MAX = 30_000;
+const TRANSFER_BYTES_PER_SECOND = 8 << 20; // an attempt gets one more second for so many bytes of its request
 export const PAUSE_MS_MIN = 50;
 export const PAUSE_MS_MAX = 1_000;
 // A transaction's retry with less time would only turn a clear refusal into an unknown outcome.
@@ -213,7 +214,8 @@ export class Brokers {
     if (signal.aborted) throw new Error('the client is closed');
     const deadline = performance.now() + timeoutMs;
     const backoff = new Backoff();
-    let limitMs = SILENCE_MS;
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    let limitMs = SILENCE_MS + 1000 * Math.floor(bytes / TRANSFER_BYTES_PER_SECOND);
     let isInDoubt = exactlyOnce?.isInDoubt ?? false;
     /** @type {TokenError | undefined} why the last attempt that had time enough wasn't sent */
     let noToken;

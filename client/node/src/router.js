@@ -97,6 +97,8 @@ export class Router {
     // A batch waits for more records only while others are on their way.
     const idle = new Set([...this.routes].filter(({ session }) => !session.hasRecords));
     const { lanes } = this.#backlog;
+    /** @type {Set<Route<E>> | undefined} the later lanes wait behind a large batch that has no room there */
+    let reserved;
     let nextAt = Infinity;
     for (const lane of lanes.values()) {
       const { partition, batches: [batch] } = lane;
@@ -106,7 +108,11 @@ export class Router {
       }
       const route = this.#routeOf(partition);
       route.isNeeded = (this.#layout.get(partition) ?? route).isNeeded = true;
-      if (!this.#canSend(lane, route)) continue;
+      if (reserved?.has(route) || !this.#belongsTo(lane, route)) continue;
+      if (!route.session.hasRoomFor(batch)) {
+        if (route.session.isLarge(batch) && !route.session.holds(partition)) (reserved ??= new Set()).add(route);
+        continue;
+      }
       const filledAt = idle.has(route) ? now : this.#backlog.dueAt(lane, route.session.unanswered(partition));
       const dueAt = Math.max(filledAt, lane.rest?.until ?? now);
       if (dueAt > now) {
@@ -196,8 +202,8 @@ export class Router {
    * @param {Lane<E>} lane
    * @param {Route<E>} route
    */
-  #canSend({ partition, batches: [batch], route: last }, route) {
-    if (partition === UNPLACED || this.#isMisplaced || !route.session.hasRoomFor(batch)) return false;
+  #belongsTo({ partition, route: last }, route) {
+    if (partition === UNPLACED || this.#isMisplaced) return false;
     return last === route || !last?.session.holds(partition); // invariant 2
   }
 

@@ -29,6 +29,7 @@ const UNANSWERED_MAX = 1_000; // the broker reads no more messages than that
 // One partition gets at most so many of them, and half of the window. If it stalls, the others still have room.
 const PARTITION_UNANSWERED_MAX = 100;
 const MESSAGE_OVERHEAD_BYTES = 64; // of a message, beside its records
+const RAISED_MESSAGE_BYTES_MAX = 104 << 20; // what the cluster's limits.batch_bytes can raise a broker's limit to
 const UNKNOWN_TOPIC_MS = 1_000; // a topic that was just created might not be known to every broker yet
 
 // Of one record: the other records of its batch are sent without it.
@@ -37,6 +38,15 @@ const RECORD_REASONS = new Set(['RECORD_TOO_LARGE', 'REQUEST_TOO_LARGE', 'INVALI
 const MESSAGE_REASONS = new Set([...RECORD_REASONS, 'INVALID_ARGUMENT', 'UNKNOWN_PARTITION']);
 // The broker doesn't know the session's producer id or its last records any more.
 const LOST_SESSION_REASONS = new Set(['OUT_OF_ORDER_SEQUENCE', 'PRODUCER_FENCED', 'UNKNOWN_PRODUCER']);
+
+/**
+ * The limit of a broker that sends a layout can change while the stream lasts, so that broker decides. A message above
+ * the window travels alone, so a refusal has only one explanation.
+ * @param {ProduceSessionResponse} opened
+ */
+function sendableBytesMax({ layout, message_bytes_max: limit, window_bytes: windowBytes }) {
+  return layout && limit > windowBytes ? Math.max(limit, RAISED_MESSAGE_BYTES_MAX) : limit || Infinity;
+}
 
 /** @template {Entry} E */
 export class Session {
@@ -115,6 +125,14 @@ export class Session {
     return !load || (load.messages < PARTITION_UNANSWERED_MAX && load.bytes + batch.bytes <= this.#windowBytes / 2);
   }
 
+  /**
+   * Whether the batch needs most of the window, so that a series of smaller ones could keep it out for ever.
+   * @param {Batch<E>} batch
+   */
+  isLarge({ bytes }) {
+    return this.#stage === 'open' && bytes > this.#windowBytes / 2;
+  }
+
   /** @param {Batch<E>} batch for which it has room */
   add(batch) {
     this.#waiting.push(batch);
@@ -148,7 +166,7 @@ export class Session {
       this.topicId = opened.topic_id;
       this.#nextId = opened.next_message_id;
       this.#windowBytes = response.window_bytes;
-      this.#messageBytesMax = response.message_bytes_max || Infinity;
+      this.#messageBytesMax = sendableBytesMax(response);
       this.aliveIntervalMs = response.alive_interval_ms;
     } else if (end) {
       this.#stage = 'ending';
@@ -165,7 +183,7 @@ export class Session {
   onEnd(failure, now) {
     const hadOpened = this.hasOpened;
     this.lastFailure = failure ?? this.lastFailure;
-    // An older broker refuses some messages only with a status, which doesn't say which one.
+    // Only a status refuses a message that is too large, and some others at an older broker. It doesn't say which one.
     if (isFinal(failure) && MESSAGE_REASONS.has(failure.reason) && this.#stage === 'open') {
       for (const batch of this.#sent) {
         batch.isSuspect = true;

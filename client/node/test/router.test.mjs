@@ -275,6 +275,20 @@ it('lets other partitions pass one that stalls', () => {
   assert.deepEqual(outcomes([client.records[1], other]), [undefined, 1]);
 });
 
+it('lets another partition pass a large record that waits for the window only once', () => {
+  const { client } = started({ writeToLeaders: false });
+  client.add({ partition: 0 });
+  client.run(0);
+  const [large, , small] = [{ partition: 1, size: 400, weight: 400 }, { partition: 0 }, { partition: 0 }].map((fields) => {
+    const record = client.add(fields);
+    client.run(0);
+    return record;
+  });
+  assert.deepEqual([large.result, small.via], [undefined, undefined]);
+  client.run();
+  assert.deepEqual(outcomes([large, small]), ['REQUEST_TOO_LARGE', 0]);
+});
+
 it('lets a partition rest that has ended the stream, and names that cause at the delivery timeout', () => {
   const { cluster, client } = started({ writeToLeaders: false, deliveryTimeoutMs: 20 });
   const refused = client.add({ partition: 0 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Batch } from '../src/batch.js';
-import { ConnectionError } from '../src/errors.js';
+import { CatamaranError, ConnectionError } from '../src/errors.js';
 import { Session } from '../src/session.js';
 
 const answer = (id, reason) => ({ message_id: id, results: [{ record_indexes: [0], error: reason && { reason, message: '' } }] });
@@ -43,6 +43,19 @@ it("doesn't give the sequences of refused records to others while a later messag
     respond({ end: { maybe_stored: maybeStored } });
     session.onEnd(undefined, 0);
     assert.deepEqual([reasons, !session.resume], [['INVALID_RECORD', ...(isLost ? ['OUTCOME_UNKNOWN'] : [])], isLost]);
+  }
+});
+
+it('lets a broker with a layout decide about a large record', () => {
+  for (const layout of [null, {}]) {
+    const { session, reasons, respond } = withSent();
+    respond({ message_id: -1, opened: { next_message_id: 0 }, window_bytes: 200, message_bytes_max: 300, layout });
+    const batch = new Batch(0, 0);
+    batch.add({ number: 0, size: 400, weight: 400, partition: 0, keyHash: undefined });
+    session.add(batch);
+    assert.equal(session.take(), layout ? batch : undefined);
+    session.onEnd(new CatamaranError('REQUEST_TOO_LARGE', ''), 0);
+    assert.deepEqual(reasons, ['REQUEST_TOO_LARGE']);
   }
 });
 
