@@ -27,6 +27,7 @@ import leaders  # noqa: F401 (it adds its cases to DAYS)
 import namespaces
 import queues  # noqa: F401 (it adds its cases to DAYS)
 import readers  # noqa: F401 (it adds its cases to DAYS)
+import sizes  # noqa: F401 (it adds its cases to DAYS)
 import workers  # noqa: F401 (it adds its cases to DAYS)
 from closed_cluster import ClosedCluster
 from cluster import LOOPBACK, Cluster
@@ -36,7 +37,7 @@ from script import Script
 
 HERE = pathlib.Path(__file__).resolve().parent
 FILES_OF_CASES = ("administration.py", "day.py", "exactly_once.py", "leaders.py", "queues.py", "readers.py",
-                  "workers.py")
+                  "sizes.py", "workers.py")
 TOLD_BYTES_MAX = 4000  # of what the drivers of a failed case wrote to their standard error
 
 
