@@ -17,7 +17,7 @@ from test_producer import acknowledge, open_session
 
 from catamaran import Admin, Consumer, OutcomeUnknownError, PartitionConsumer, Producer, UnauthenticatedError, _proto
 from catamaran._brokers import Backoff, Brokers
-from catamaran._stream import EXCUSED_SECONDS_MAX, STAY_SECONDS, Silence, Stay
+from catamaran._stream import STAY_SECONDS, Silence, Stay
 
 Response = _proto.ConsumeResponse
 RARELY_MS = 100_000
@@ -54,20 +54,26 @@ class SilenceTest(unittest.TestCase):
         self.assertEqual(5, self.limit(silence, None))
         self.assertIsNone(self.limit(silence, 0), "an older broker promises nothing")
 
-    def test_after_one_silent_stream_the_answers_to_probes_excuse_a_large_response(self) -> None:
-        def limit(is_answered: bool) -> int:
-            silence.factor = 1  # as after other records, which can come before the large one on each stream
+    def test_grows_until_a_large_response_arrives_and_then_stays(self) -> None:
+        def arrives(seconds: int, size: int) -> bool:
+            """On a new stream, behind small records."""
             silence.begin()
             silence.expect(1000)
-            seconds = 0
-            while not silence.tick(1):
-                seconds += 1
-                if silence.starts_probe() and is_answered:
-                    silence.excuse()
-            return seconds
+            silence.note_progress()
+            if any(silence.tick(1) for _ in range(seconds)):
+                return False
+            silence.hear(size)
+            silence.note_progress()
+            return True
 
-        silence = Silence()
-        self.assertEqual([5, EXCUSED_SECONDS_MAX + 5, 5], [limit(True), limit(True), limit(False)])
+        for size, limit in ((100, 5), (100 << 20, 24)):
+            silence = Silence()
+            self.assertEqual([False, False, True], [arrives(12, size) for _ in range(3)])
+            for _ in range(20):  # the stream works for a while
+                silence.tick(1)
+                silence.hear(100)
+                silence.note_progress()
+            self.assertEqual(limit, self.limit(silence, 1000))
 
     def test_pauses_only_after_all_brokers_were_tried(self) -> None:
         brokers = Brokers("127.0.0.1:1,127.0.0.1:2,127.0.0.1:3", (), None, "test")

@@ -203,12 +203,9 @@ class Brokers:
         self.ask_metadata(_proto.GetMetadataRequest(), self._on_metadata)
 
     def ask_metadata(
-        self,
-        request: _proto.GetMetadataRequest,
-        on_answer: Callable[[_proto.GetMetadataResponse], object],
-        connection: Connection | None = None,
+        self, request: _proto.GetMetadataRequest, on_answer: Callable[[_proto.GetMetadataResponse], object]
     ) -> None:
-        """Asks without waiting, by default the current broker. `on_answer` runs on a thread of gRPC, on success."""
+        """Asks the current broker without waiting. `on_answer` runs on a thread of gRPC, and only after a success."""
 
         def on_done(call: Any) -> None:
             if not call.cancelled() and call.exception() is None:
@@ -216,8 +213,7 @@ class Brokers:
 
         method, response = "ClusterService/GetMetadata", _proto.GetMetadataResponse
         with contextlib.suppress(RuntimeError, ValueError):  # closed meanwhile
-            call = self.start(connection or self._connect(), method, request, response, LEARN_TIMEOUT_SECONDS)
-            call.add_done_callback(on_done)
+            self.start(self._connect(), method, request, response, LEARN_TIMEOUT_SECONDS).add_done_callback(on_done)
 
     def _on_metadata(self, metadata: _proto.GetMetadataResponse) -> None:
         with self._lock:

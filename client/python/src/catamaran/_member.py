@@ -31,7 +31,7 @@ class Member:
         self._brokers = brokers
         self._settings = settings
         self._lock = threading.Condition()
-        self._streams = Streams(brokers, "GroupService/Consume", brings_records=True)
+        self._streams = Streams(brokers, "GroupService/Consume")
         self._stopped = threading.Event()
         self._is_parked = False  # the thread waits until the core needs a stream
         self._warned: dict[str, float] = {}  # when, by cause

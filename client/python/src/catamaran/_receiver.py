@@ -27,7 +27,7 @@ class Receiver:
         self._brokers = brokers
         self._queue = settings.queue
         self._lock = threading.Condition()
-        self._streams = Streams(brokers, "QueueService/Receive", brings_records=True)
+        self._streams = Streams(brokers, "QueueService/Receive")
         self._ended = 0  # counts the streams
         self._stopped = threading.Event()
         self._warned: dict[str, float] = {}  # when, by cause

@@ -9,14 +9,13 @@ from typing import NamedTuple
 
 import grpc
 
-from catamaran import _proto
-from catamaran._brokers import SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Brokers, Call, Connection
+from catamaran._brokers import SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Brokers, Call
 from catamaran.errors import CatamaranError, logger
 from catamaran.security import NO_TOKEN
 
 TICK_SECONDS = 0.25
 SILENT_INTERVALS = 5  # so many signs of life can be missing
-EXCUSED_SECONDS_MAX = 60.0  # for one response, while its broker answers other calls
+LARGE_BYTES_MIN = 8 << 20  # the wait for such a response shows how slow the link is
 STEADY_SECONDS = 1.0  # after a stream that lasted this long, the next one starts without a pause
 STAY_SECONDS = 10.0  # the longest series of failed streams at a broker that doesn't ask the client to leave
 WARN_SECONDS = 60.0  # between two warnings with the same cause
@@ -27,53 +26,48 @@ class Silence:
 
     It counts ticks, since this process runs none while it stands still.
 
-    No sign of life can pass a large response, and gRPC shows nothing of a response before its last byte. So once a
-    stream has fallen silent, later ones *probe*: an answer to another call on their connection excuses the silence.
+    Nothing on its connection can pass a large response, and gRPC shows nothing of a response before its last byte. So
+    the limit grows until such a response arrives, and then stays at twice the time that it took.
     """
 
     def __init__(self) -> None:
-        self.factor = 1  # doubles while no stream gets anything done, so that a slow link makes progress
+        self.factor = 1  # doubles while streams fall silent, so that a slow link makes progress
         self.seconds = 0.0
+        self._age = 0.0  # of the stream
+        self._large_seconds = 0.0  # the longest wait for a large response
         self._limit: float | None = None
         self._has_opened = False
-        self.excused = 0.0  # seconds since the last response, beside `seconds`
-        self._probes = False
-        self._is_probing = False
 
     def begin(self) -> None:
-        self.hear()
-        self._limit, self._has_opened = SILENCE_SECONDS, False
+        self.seconds, self._age, self._limit, self._has_opened = 0.0, 0.0, SILENCE_SECONDS, False
 
-    def hear(self) -> None:
-        """A response has arrived."""
-        self.seconds, self.excused, self._is_probing = 0.0, 0.0, False
+    def hear(self, size: int) -> None:
+        """A response with so many bytes has arrived."""
+        if size >= LARGE_BYTES_MIN:
+            self._large_seconds = max(self._large_seconds, self.seconds)
+            self._limit = self._limit and max(self._limit, min(2 * self._large_seconds, SILENCE_SECONDS_MAX))
+        self.seconds = 0.0
 
-    def starts_probe(self) -> bool:
-        """Whether the owner can probe now. If the broker answers, it calls `excuse`."""
-        is_due = self._has_opened and self._limit is not None and self.seconds >= self._limit / 2
-        if not self._probes or not is_due or self._is_probing or self.excused >= EXCUSED_SECONDS_MAX:
-            return False
-        self._is_probing = True
-        return True
-
-    def excuse(self) -> None:
-        if self._is_probing:
-            self.seconds, self.excused, self._is_probing = 0.0, self.excused + self.seconds, False
+    def note_progress(self) -> None:
+        """A young stream proves nothing: its small records might precede the large one that ended the last one."""
+        if self._age >= SILENCE_SECONDS * self.factor:
+            self.factor = 1
 
     def expect(self, interval_ms: int, intervals: int = SILENT_INTERVALS) -> None:
         """The broker has answered, and has promised a sign of life so often. 0: an older one, which sends none."""
         self._has_opened = True
         limit = intervals * interval_ms / 1000
-        self._limit = max(limit, min(limit * self.factor, SILENCE_SECONDS_MAX)) or None
+        grown = max(limit * self.factor, 2 * self._large_seconds)
+        self._limit = max(limit, min(grown, SILENCE_SECONDS_MAX)) if limit else None
 
     def tick(self, seconds: float) -> bool:
         """Returns True when the limit is reached, once."""
         self.seconds += seconds
+        self._age += seconds
         if self._limit is None or self.seconds <= self._limit:
             return False
         if self._has_opened and self._limit < SILENCE_SECONDS_MAX:
             self.factor *= 2
-        self._probes = self._probes or self._has_opened
         self._limit = None
         return True
 
@@ -111,14 +105,12 @@ class End(NamedTuple):
 class Streams:
     """One thread calls `run` again and again. Any other can call `tick` and `cancel`."""
 
-    def __init__(self, brokers: Brokers, method: str, brings_records: bool = False) -> None:
+    def __init__(self, brokers: Brokers, method: str) -> None:
         self.silence = Silence()
         self.stay = Stay()
         self._brokers = brokers
         self._method = method
-        self._brings_records = brings_records  # so a response can be large
         self._backoff = Backoff(brokers)
-        self._connection: Connection | None = None  # of `_call`
         self._call: Call | None = None
         self._is_reading = False  # else the client is busy, for example with the callbacks of a user
         self._has_progress = False  # on the current stream
@@ -139,7 +131,7 @@ class Streams:
         self._has_progress = False
         self.silence.begin()
         try:
-            connection = self._connection = self._brokers.connect(address, cluster_id)
+            connection = self._brokers.connect(address, cluster_id)
             call = self._call = self._brokers.stream(connection, self._method, requests)
         except (RuntimeError, ValueError):
             if self._brokers.is_closed:
@@ -149,13 +141,13 @@ class Streams:
             self._is_reading = True
             for response in call:
                 self._is_reading = False
-                self.silence.hear()
+                self.silence.hear(len(response))
                 on_response(response)
                 self._is_reading = True
         except grpc.RpcError as status:
             failure = status.with_traceback(None)  # which would refer to this frame
         finally:
-            self._call, self._connection, self._is_reading = None, None, False
+            self._call, self._is_reading = None, False
             call.cancel()
         is_steady = time.monotonic() - started > STEADY_SECONDS
         stays = self.stay.decide(is_steady and self._has_progress, time.monotonic())
@@ -168,20 +160,15 @@ class Streams:
     def on_progress(self) -> None:
         """Records or answers have arrived."""
         self._has_progress = True
-        self.silence.factor = 1
+        self.silence.note_progress()
         self._backoff.reset()
 
     def tick(self, seconds: float) -> None:
-        silence = self.silence
-        if not self._is_reading:
-            return
-        if silence.tick(seconds):
-            if silence.excused >= EXCUSED_SECONDS_MAX:
+        if self._is_reading and self.silence.tick(seconds):
+            if self.silence.seconds > SILENCE_SECONDS_MAX:
                 text = "%s has had no response for %d s, and is retried. The link might be too slow for a large record."
-                logger.warning(text, self._method, silence.excused + silence.seconds)
+                logger.warning(text, self._method, self.silence.seconds)
             self.cancel()
-        elif self._brings_records and silence.starts_probe():
-            self._brokers.ask_metadata(_proto.GetMetadataRequest(), lambda _: silence.excuse(), self._connection)
 
     def cancel(self) -> None:
         """Ends the stream, if there is one. The next one goes to another broker, unless it has an address."""
