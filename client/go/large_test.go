@@ -1,9 +1,8 @@
 package catamaran
 
 import (
-	"bytes"
 	"context"
-	"math/rand/v2"
+	"encoding/binary"
 	"runtime"
 	"testing"
 	"time"
@@ -88,17 +87,12 @@ func TestOnlyAConsumerCountsTheBytesOfItsConnections(t *testing.T) {
 	}
 }
 
-func TestTheLargestBatchIsDecoded(t *testing.T) {
-	records := randomRecords(rand.New(rand.NewPCG(0, 0)))[:1]
-	records[0].Value = make([]byte, 127<<20)
-	for _, codec := range testCodecs() {
-		if codec.id != codecSnappy { // All have the same bound, and this one is fast.
-			continue
+func TestTheBoundForDecompressionIsThatOfTheBrokers(t *testing.T) {
+	for size, exceeds := range map[uint64]bool{128 << 20: false, 128<<20 + 1: true} {
+		// A snappy block begins with its size, which is checked before the rest.
+		_, err := (&decompressor{bytesMax: decompressedBytesMax}).decodeSnappy(binary.AppendUvarint(nil, size))
+		if (err == errDecompressedSize) != exceeds {
+			t.Errorf("with %d bytes, the error is %v", size, err)
 		}
-		got, _, err := decodeBatch(&decompressor{bytesMax: decompressedBytesMax}, partitionT0, storedBatch(records, codec.id, codec.compress))
-		if wantNoError(t, err); !bytes.Equal(got[0].Value, records[0].Value) {
-			t.Error("the value has changed")
-		}
-		return
 	}
 }
