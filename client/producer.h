@@ -59,6 +59,8 @@ using BatchCallback = absl::AnyInvocable<void(const BatchDelivery&)>;
 inline constexpr int kInFlightPerPartitionMax =
     5;  // limit of the state that a broker keeps per producer
 
+inline constexpr size_t kBufferBytesDefault = 32u << 20;
+
 struct ProducerOptions {
   Acks acks = Acks::kAll;
   Durability durability = Durability::kTopicDefault;
@@ -78,8 +80,9 @@ struct ProducerOptions {
   int in_flight_per_partition_max = kInFlightPerPartitionMax;
   // Maximum size of one request, 1 KiB to 64 MiB. It always has at least one batch.
   size_t request_bytes_max = 4u << 20;
-  // Maximum bytes of all records that are accepted but not delivered yet, 1 MiB to 4 GiB.
-  size_t buffer_bytes_max = 32u << 20;
+  // Maximum bytes of all records that are accepted but not delivered yet, 1 MiB to 4 GiB. From the
+  // default on, a larger record waits until the buffer is empty, and goes alone.
+  size_t buffer_bytes_max = kBufferBytesDefault;
   // How long Send waits while the buffer is full. Then it rejects the record (kOverloaded).
   Duration block_max = std::chrono::seconds(60);
   // Time limit from Send to the acknowledgment. Afterwards, the record fails: with kOutcomeUnknown

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/error.h"
+#include "client/producer.h"
 
 namespace catamaran::client::core {
 namespace {
@@ -61,7 +62,9 @@ RecordAccumulator::Accepted RecordAccumulator::Append(const ProducerRecord& reco
   Accepted accepted;
   const size_t bytes =
       BytesOf(record) + (callback != nullptr && *callback ? kCallbackOverheadBytes : 0);
-  const size_t limit = std::min(options_.buffer_bytes_max, kBatchBytesLimit - kBatchHeaderBytes);
+  const size_t limit = options_.buffer_bytes_max < kBufferBytesDefault
+                           ? options_.buffer_bytes_max
+                           : kBatchBytesLimit - kBatchHeaderBytes;
   if (bytes > limit) {
     accepted.status = MakeError(
         Reason::kRecordTooLarge,
@@ -73,7 +76,7 @@ RecordAccumulator::Accepted RecordAccumulator::Append(const ProducerRecord& reco
         {{"bytes", absl::StrCat(bytes)}, {"limit", absl::StrCat(limit)}});
     return accepted;
   }
-  if (buffered_bytes_ + bytes > options_.buffer_bytes_max) {
+  if (buffered_bytes_ > 0 && buffered_bytes_ + bytes > options_.buffer_bytes_max) {
     accepted.status = MakeError(
         Reason::kOverloaded,
         "The producer's buffer is full, because records are added faster than the brokers accept "

@@ -53,7 +53,7 @@ absl::Status SendingCommand::OpenProducer() {
   options_.delivery_timeout = global_.timeout;
   options_.block_max = global_.timeout;
   options_.request_bytes_max = std::max(options_.request_bytes_max, options_.batch_bytes);
-  options_.buffer_bytes_max = kBatchBytesLimit;  // room for any record, and for eight full batches
+  options_.buffer_bytes_max = kBatchBytesLimit;  // room for eight full batches
   CATAMARAN_ASSIGN_OR_RETURN(
       producer_, client::Producer::Create(MakeClientOptions(global_), std::move(options_)));
   return absl::OkStatus();
