@@ -2,8 +2,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,7 +24,7 @@ class TranslationDraft {
  public:
   using Values = std::map<std::string, std::string>;
 
-  // `properties` must outlive it.
+  // `properties` must outlive it. `ignored` leaves out lines of the file, and no override.
   TranslationDraft(const std::vector<Property>& properties,
                    const std::vector<std::string>& ignored);
 
@@ -30,6 +32,12 @@ class TranslationDraft {
   bool IsJudged(std::string_view key) const {
     return Has(key) && !result_.outcomes[last_.find(key)->second].text.empty();
   }
+  // Whether a key begins with `prefix`. Those that --ignore leaves out count, too.
+  bool Mentions(std::string_view prefix) const;
+  // The start of a sentence about `what`, which none of `keys` gives: "The file has no id", or
+  // that --ignore leaves it out.
+  std::string Lacks(std::string_view what, std::initializer_list<std::string_view> keys) const;
+
   // Values as Kafka reads them. nullopt: the key is absent, or is now refused.
   std::optional<std::string> Text(std::string_view key);
   std::optional<int64_t> Number(std::string_view key);
@@ -55,8 +63,15 @@ class TranslationDraft {
   Translation Finish() &&;
 
  private:
+  // As Text(), but it can have line breaks.
+  std::optional<std::string_view> RawText(std::string_view key);
+  // Refuses `key` unless our files can hold `text`, which is its value or a part of it.
+  bool CheckCharacters(std::string_view key, std::string_view text);
+
   const std::vector<Property>& properties_;
   std::map<std::string, size_t, std::less<>> last_;  // the property that counts, by key
+  std::set<std::string, std::less<>> left_out_;      // the keys of the file that --ignore names
+  std::set<size_t> swallowers_;  // the properties that seem to continue with a line of its own
   // Invariant: outcomes[i] is that of properties_[i]. Its text is empty until it's judged.
   Translation result_;
   Values keys_;

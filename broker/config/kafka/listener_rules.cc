@@ -81,6 +81,24 @@ std::vector<NamedAddress> OldEndpoint(std::string_view host_key, std::string_vie
   return {{"plaintext", address}};
 }
 
+// Whether a file without `listeners` was written for more than Kafka's default, one open listener.
+// Kafka then got its listeners from a variable or a flag.
+bool HasSignsOfOtherListeners(TranslationDraft* draft) {
+  for (const char* prefix : {"listeners", "listener.name.", "ssl.", "sasl.", "principal.",
+                             "authorizer.", "super.users"}) {
+    if (draft->Mentions(prefix)) return true;
+  }
+  const std::vector<std::string> roles = SmallItems("process.roles", draft);
+  if (std::count(roles.begin(), roles.end(), "controller") > 0) return true;
+  std::vector<std::string> usual = SmallItems("controller.listener.names", draft);
+  usual.insert(usual.end(), {"plaintext", "ssl", "sasl_plaintext", "sasl_ssl"});
+  const std::vector<std::string> entries = SmallItems(kProtocolMapKey, draft);
+  return std::any_of(entries.begin(), entries.end(), [&usual](std::string_view entry) {
+    return std::count(usual.begin(), usual.end(), StripSpaces(entry.substr(0, entry.find(':')))) ==
+           0;
+  });
+}
+
 std::vector<NamedAddress> ListeningAddresses(TranslationDraft* draft) {
   if (draft->Has("listeners")) {
     const std::vector<std::string> items = SmallItems("listeners", draft);
@@ -88,12 +106,20 @@ std::vector<NamedAddress> ListeningAddresses(TranslationDraft* draft) {
     return ParseEndpoints("listeners", items, draft);
   }
   for (const char* key : {"port", "host.name", "advertised.listeners", "advertised.host.name"}) {
-    if (draft->Has(key)) return OldEndpoint("host.name", "port", {"0.0.0.0", 9092}, draft);
+    if (!draft->Has(key)) continue;
+    if (!HasSignsOfOtherListeners(draft)) {
+      return OldEndpoint("host.name", "port", {"0.0.0.0", 9092}, draft);
+    }
+    draft->Refuse(key,
+                  Cat(draft->Lacks("listeners", {"listeners"}),
+                      ", so this key would open one without TLS or a login, but other keys "
+                      "suggest that Kafka has others. Give Kafka's listeners with --override."));
+    return {};
   }
   // The file of a managed service doesn't say how its listeners are protected.
-  draft->Note(
-      "The file has no listeners, so the broker listens only on 127.0.0.1:9092. To open it, add "
-      "Kafka's listeners and their security with --override.");
+  draft->Note(Cat(draft->Lacks("listeners", {"listeners"}),
+                  ", so the broker listens only on 127.0.0.1:9092. To open it, add "
+                  "Kafka's listeners and their security with --override."));
   return {{"plaintext", {"127.0.0.1", 9092}}};
 }
 
@@ -177,8 +203,9 @@ void TranslateBrokerPorts(const std::vector<PropertiesListener>& listeners,
   };
   if (of_brokers == nullptr) {
     return draft->Note(
-        "The file names no listener for other brokers. Set listen.peer and listen.client, which "
-        "are on 127.0.0.1.");
+        Cat(draft->Lacks("listener for other brokers",
+                         {"inter.broker.listener.name", "security.inter.broker.protocol"}),
+            ". Set listen.peer and listen.client, which are on 127.0.0.1."));
   }
   set("peer", controller == listeners.end() ? *of_brokers : *controller, kTranslatedPeerPort);
   set("replication", *of_brokers, kTranslatedReplicationPort);
@@ -223,6 +250,19 @@ std::vector<PropertiesListener> ReadListeners(TranslationDraft* draft) {
   std::vector<std::string> controllers = SmallItems("controller.listener.names", draft);
   for (std::string& name : SmallItems("control.plane.listener.name", draft)) {
     controllers.push_back(std::move(name));
+  }
+  // Kafka doesn't start with an advertised listener that it lacks, so it has got other listeners.
+  for (const NamedAddress& each : advertised) {
+    const auto is_it = [&each](const NamedAddress& other) { return other.first == each.first; };
+    const bool is_of_controller =
+        std::count(controllers.begin(), controllers.end(), each.first) > 0;
+    if (listening.empty() || std::any_of(listening.begin(), listening.end(), is_it) ||
+        (is_of_controller && draft->Has("listeners"))) {
+      continue;
+    }
+    draft->Refuse("advertised.listeners",
+                  Cat("It names ", each.first,
+                      ", which isn't in listeners. Give Kafka's listeners with --override."));
   }
 
   std::vector<PropertiesListener> listeners;

@@ -32,6 +32,13 @@ bool EndsInLoneBackslash(std::string_view line) {
   return (line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1;
 }
 
+// How many lines make up the first property of `text`, if its first line can't be a comment.
+int LinesOfFirstProperty(std::string_view text) {
+  int lines = 1;
+  while (EndsInLoneBackslash(TakeLine(&text))) ++lines;
+  return lines;
+}
+
 void AppendCodePoint(uint32_t point, std::string* out) {
   const int more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
   constexpr uint32_t kLeads[] = {0, 0xC0, 0xE0, 0xF0};
@@ -112,16 +119,19 @@ absl::StatusOr<std::vector<Property>> ReadProperties(std::string_view text) {
     text = converted;
   }
 
+  const int lines_with_mark = has_mark ? LinesOfFirstProperty(text) : 0;
   std::vector<Property> properties;
   for (int line = 0; !text.empty();) {
     std::string_view part = AfterBlanks(TakeLine(&text));
     const int first = ++line;
     if (part.starts_with('#') || part.starts_with('!')) continue;  // a comment never continues
     std::string joined;
+    std::vector<std::string> continuations;
     if (part == "\\") continue;  // the next line can still be a comment
     for (; EndsInLoneBackslash(part); ++line) {
       joined += part.substr(0, part.size() - 1);
       part = AfterBlanks(TakeLine(&text));
+      continuations.emplace_back(part);
     }
     joined += part;
     if (joined.empty()) continue;
@@ -129,7 +139,9 @@ absl::StatusOr<std::vector<Property>> ReadProperties(std::string_view text) {
       return refuse(Cat("The file has more than ", kPropertiesMax, " keys."));
     }
     CATAMARAN_ASSIGN_OR_RETURN(Property property, ParseProperty(joined, first));
-    if (has_mark && first == 1) {
+    property.continuations = std::move(continuations);
+    property.follows_mark = first <= lines_with_mark;
+    if (property.follows_mark) {
       property.remark = "Kafka ignores this line, since a byte order mark is before it.";
     } else if (is_utf8 && HasNonAscii(joined)) {
       property.remark = "This line was read as UTF-8. Kafka reads it as Latin-1.";

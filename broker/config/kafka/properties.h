@@ -17,8 +17,10 @@ inline constexpr size_t kPropertiesMax = 10'000;
 struct Property {
   std::string key;
   std::string value;
-  int line = 0;             // where it begins, from 1
-  std::string remark = {};  // a sentence, if Kafka reads these bytes differently
+  int line = 0;               // where it begins, from 1
+  std::string remark = {};    // a sentence, if Kafka reads these bytes differently
+  bool follows_mark = false;  // Kafka ignores it, since it takes a byte order mark as a key's start
+  std::vector<std::string> continuations = {};  // its lines after the first, as they are written
 };
 
 // The properties in the file's order, with each repetition of a key. Unlike Java, it skips a byte

@@ -3,6 +3,7 @@
 // afterwards a broker with another file can't shorten the retention.
 #include <algorithm>
 #include <initializer_list>
+#include <set>
 
 #include "base/text.h"
 #include "broker/config/kafka/rules.h"
@@ -47,7 +48,9 @@ void TranslateAges(TranslationDraft* draft) {
                                     kKafkaWeekMs, draft);
   draft->SetSetting("topic.retention.ms", Cat(age.ms), age.key);
   if (age.key.empty()) {
-    draft->Note("The file sets no age for records, so they stay for Kafka's default of 7 days.");
+    draft->Note(Cat(draft->Lacks("age for records", {"log.retention.ms", "log.retention.minutes",
+                                                     "log.retention.hours"}),
+                    ", so they stay for Kafka's default of 7 days."));
   }
 
   const ChosenTime roll =
@@ -67,14 +70,27 @@ void TranslateAges(TranslationDraft* draft) {
   }
 }
 
+// Only Kafka's cleaner deletes from a topic that is also compacted.
+void TranslatePolicy(bool has_cleaner, TranslationDraft* draft) {
+  constexpr std::string_view kKey = "log.cleanup.policy";
+  const std::vector<std::string> items = draft->List(kKey).value_or(std::vector<std::string>());
+  const std::set<std::string> policies(items.begin(), items.end());
+  if (has_cleaner || policies != std::set<std::string>{"compact", "delete"}) {
+    draft->SetSetting("topic.cleanup.policy", "delete");
+    return TakeSetting(kKey, "topic.cleanup.policy", draft);
+  }
+  draft->SetSetting("topic.cleanup.policy", "compact", kKey);
+  draft->Say(kKey, KeyFate::kTaken, "Without its cleaner, Kafka deletes nothing from such topics.");
+}
+
 void TranslateCompaction(TranslationDraft* draft) {
-  draft->SetSetting("topic.cleanup.policy", "delete");
-  TakeSetting("log.cleanup.policy", "topic.cleanup.policy", draft);
+  const bool has_cleaner = draft->Flag("log.cleaner.enable").value_or(true);
+  TranslatePolicy(has_cleaner, draft);
   TakeSetting("log.cleaner.delete.retention.ms", "topic.delete.retention.ms", draft);
   const std::pair<std::string_view, std::string> lags[] = {
       {"log.cleaner.min.compaction.lag.ms", "topic.min.compaction.lag.ms"},
       {"log.cleaner.max.compaction.lag.ms", "topic.max.compaction.lag.ms"}};
-  if (draft->Flag("log.cleaner.enable").value_or(true)) {
+  if (has_cleaner) {
     draft->Say("log.cleaner.enable", KeyFate::kNotNeeded, "Compaction is always on.");
     for (const auto& [key, name] : lags) TakeSetting(key, name, draft);
     return;
@@ -86,6 +102,9 @@ void TranslateCompaction(TranslationDraft* draft) {
   for (const auto& [key, name] : lags) {
     draft->Say(key, KeyFate::kNotNeeded, "log.cleaner.enable is false.");
   }
+  draft->Note(
+      "Topics with their own cleanup.policy=compact,delete begin to expire: without its cleaner, "
+      "Kafka deletes nothing from them. To keep their records, give them the policy compact.");
 }
 
 }  // namespace

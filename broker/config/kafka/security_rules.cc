@@ -99,8 +99,9 @@ void TranslatePermissions(TranslationDraft* draft) {
   if (authorizer.empty()) {
     for (const std::string_view key : {kAuthorizerKey, kAllowEveryoneKey, kSuperUsersKey}) {
       draft->Say(key, KeyFate::kNotNeeded,
-                 "The file has no authorizer, so ACLs aren't enforced. If a provider adds one, as "
-                 "Amazon MSK does, name it with --override.");
+                 Cat(draft->Lacks("authorizer", {kAuthorizerKey}),
+                     ", so ACLs aren't enforced. If a provider adds one, as "
+                     "Amazon MSK does, name it with --override."));
     }
     return;
   }
@@ -124,6 +125,30 @@ void TranslatePermissions(TranslationDraft* draft) {
   }
 }
 
+// Whether a plugin checks the listener's tokens. It can refuse some that [oidc] would accept.
+bool HasTokenPlugin(const PropertiesListener& listener, TranslationDraft* draft) {
+  constexpr std::string_view kPackage = "org.apache.kafka.common.security.oauthbearer.";
+  constexpr std::string_view kKafkasClasses[] = {"OAuthBearerValidatorCallbackHandler",
+                                                 "secured.OAuthBearerValidatorCallbackHandler",
+                                                 "BrokerJwtValidator", "DefaultJwtValidator"};
+  bool has_plugin = false;
+  for (const char* name :
+       {"sasl.server.callback.handler.class", "sasl.oauthbearer.jwt.validator.class"}) {
+    const std::string key = KeyFor(listener, name, *draft, "oauthbearer");
+    const std::string value = draft->Text(key).value_or("");
+    const auto is_it = [&](std::string_view each) { return value == Cat(kPackage, each); };
+    if (value.empty() || std::any_of(std::begin(kKafkasClasses), std::end(kKafkasClasses), is_it)) {
+      draft->Say(key, KeyFate::kNotNeeded, "[oidc] replaces Kafka's own check of tokens.");
+    } else {
+      draft->Say(key, KeyFate::kNoEqual,
+                 "There are no plugins, and this one can refuse tokens that [oidc] accepts. Set "
+                 "[oidc] yourself.");
+      has_plugin = true;
+    }
+  }
+  return has_plugin;
+}
+
 // A broker has one provider of tokens, so all listeners that take tokens must agree on it.
 void TranslateTokenProvider(const std::vector<PropertiesListener>& listeners,
                             TranslationDraft* draft) {
@@ -134,11 +159,13 @@ void TranslateTokenProvider(const std::vector<PropertiesListener>& listeners,
       {"sasl.oauthbearer.sub.claim.name", "oidc.user_claim"}};
   using Provider = std::array<std::string, std::size(kParts)>;
   std::set<Provider> providers;
+  bool has_plugin = false;
   std::vector<std::pair<std::string, size_t>> used;  // Kafka's key, and its place in kParts
   for (const PropertiesListener& listener : listeners) {
     if (listener.is_of_controller || !listener.has_sasl) continue;
     const std::vector<std::string> mechanisms = CommonMechanisms(listener, draft);
     if (std::count(mechanisms.begin(), mechanisms.end(), "oauthbearer") == 0) continue;
+    if (HasTokenPlugin(listener, draft)) has_plugin = true;
     Provider provider;
     for (size_t i = 0; i < provider.size(); ++i) {
       used.emplace_back(KeyFor(listener, kParts[i].first, *draft, "oauthbearer"), i);
@@ -150,14 +177,14 @@ void TranslateTokenProvider(const std::vector<PropertiesListener>& listeners,
   if (providers.empty()) return;
   const Provider& provider = *providers.begin();
   // A URL with a user or a query can have a secret.
-  if (providers.size() > 1 || provider[0].empty() || provider[1].empty() ||
+  if (has_plugin || providers.size() > 1 || provider[0].empty() || provider[1].empty() ||
       !provider[2].starts_with("https://") ||
       (provider[0] + provider[2]).find_first_of("@?") != std::string::npos) {
     for (const auto& [key, i] : used) draft->Say(key, KeyFate::kNoEqual, "Set [oidc] yourself.");
     return draft->Note(
         "No provider's tokens are accepted until you set the keys of [oidc]. A translation needs "
         "the same issuer, audience and https URL of keys, without a user or query, on all "
-        "listeners.");
+        "listeners, and no plugin that checks tokens.");
   }
   for (const auto& [key, i] : used) {
     if (!provider[i].empty()) draft->SetKey(std::string(kParts[i].second), provider[i], key);
@@ -189,6 +216,13 @@ void CloseOwnPorts(TranslationDraft* draft) {
 
 bool TranslateLogin(const PropertiesListener& listener, const std::string& section,
                     TranslationDraft* draft) {
+  for (const std::string& key :
+       {KeyFor(listener, "max.connections", *draft), std::string("max.connections")}) {
+    if (draft->Number(key) != 0) continue;
+    draft->Refuse(
+        key,
+        "With 0, Kafka admits no client. Remove the listener, or leave the key out with --ignore.");
+  }
   const std::string auth_key = KeyFor(listener, "ssl.client.auth", *draft);
   if (listener.has_sasl) {
     // With SASL, Kafka reads only the listener's own ssl.client.auth (KIP-684).

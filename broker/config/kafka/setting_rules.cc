@@ -57,7 +57,8 @@ void TranslateIdentity(TranslationDraft* draft) {
     draft->SetKey("node.id", Cat(id), key);
   } else {
     draft->Say(key, KeyFate::kNoEqual, "Ids aren't generated. Set node.id.");
-    draft->Note("The file has no id. Give each broker its own node.id.");
+    draft->Note(
+        Cat(draft->Lacks("id", {"node.id", "broker.id"}), ". Give each broker its own node.id."));
   }
   if (const std::optional<std::string> rack = draft->Text("broker.rack")) {
     const absl::Status valid = ParseValue(*FindKey("node.rack"), *rack).status();
@@ -65,6 +66,19 @@ void TranslateIdentity(TranslationDraft* draft) {
     draft->SetKey("node.rack", *rack, "broker.rack");
   }
   draft->SetKey("data.directory", "/var/lib/catamaran");
+}
+
+// A limit of 0 for one address is a block list.
+void RefuseBlockedAddresses(TranslationDraft* draft) {
+  constexpr std::string_view kKey = "max.connections.per.ip.overrides";
+  for (const std::string& entry : draft->List(kKey).value_or(std::vector<std::string>())) {
+    std::string_view limit = StripSpaces(std::string_view(entry).substr(entry.rfind(':') + 1));
+    if (limit.starts_with('+')) limit.remove_prefix(1);
+    if (ParseNumber<int64_t>(limit).value_or(0) > 0) continue;
+    draft->Refuse(kKey,
+                  "Kafka refuses an address whose limit isn't a number from 1. Catamaran has no "
+                  "such list. Use a firewall, and leave the key out with --ignore.");
+  }
 }
 
 void TranslateLimits(TranslationDraft* draft) {
@@ -75,6 +89,7 @@ void TranslateLimits(TranslationDraft* draft) {
                   "With 0, Kafka admits only the addresses that have an override. Catamaran has no "
                   "such list. Use a firewall, and leave the key out with --ignore.");
   }
+  RefuseBlockedAddresses(draft);
   TakeNumber("max.connections.per.ip", "limits.connections_per_address", draft);
 
   const int64_t batch = draft->Number("message.max.bytes").value_or(0);

@@ -29,7 +29,7 @@ struct Translation {
   bool has_failed() const { return broker_toml.empty(); }
 };
 
-// The last property of a key counts. The keys in `ignored` are only reported.
+// The last property of a key counts. The file's lines with a key in `ignored` are only reported.
 Translation TranslateProperties(const std::vector<Property>& properties,
                                 const std::vector<std::string>& ignored = {});
 

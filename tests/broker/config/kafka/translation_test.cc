@@ -57,6 +57,19 @@ TEST(KafkaRetention, CompactsNothingIfKafkaHadNoCleaner) {
             Cat(INT64_MAX));
 }
 
+TEST(KafkaRetention, DeletesNothingFromCompactedTopicsIfKafkaHadNoCleaner) {
+  for (const char* policy : {"compact,delete", "delete, compact", "compact"}) {
+    const Translated result(Cat("log.cleaner.enable=false\nlog.cleanup.policy=", policy));
+    EXPECT_EQ(result.setting("topic.cleanup.policy"), "\"compact\"") << policy;
+    EXPECT_EQ(result.config().topic_defaults["cleanup.policy"], "compact") << policy;
+  }
+  const Translated usual("log.cleaner.enable=false");
+  EXPECT_EQ(usual.setting("topic.cleanup.policy"), "\"delete\"");
+  EXPECT_THAT(usual.report(), HasSubstr("compact,delete begin to expire"));
+  EXPECT_TRUE(
+      Translated("log.cleaner.enable=false\nlog.cleanup.policy=Compact,delete").has_failed());
+}
+
 TEST(KafkaRetention, FailsRatherThanGuess) {
   for (const char* line :
        {"log.retention.hours=",
@@ -171,6 +184,95 @@ TEST(KafkaTranslation, ShowsNoSecret) {
   }
 }
 
+TEST(KafkaTranslation, KeepsTheOverrideOfAnIgnoredKey) {
+  std::vector<Property> properties =
+      *ReadProperties("log.retention.ms=1d\nauthorizer.class.name=${A}");
+  properties.push_back({"log.retention.ms", "-1"});
+  properties.push_back({"authorizer.class.name", "a"});
+  const Translation result =
+      TranslateProperties(properties, {"log.retention.ms", "authorizer.class.name"});
+  EXPECT_THAT(result.cluster_yaml, HasSubstr("topic.retention.ms: -1\n"));
+  EXPECT_THAT(result.broker_toml, HasSubstr("permissions = \"enforce\""));
+}
+
+TEST(KafkaTranslation, DoesntSayThatTheFileLacksAnIgnoredKey) {
+  constexpr char kText[] =
+      "log.retention.ms=1\nnode.id=1\nlisteners=SSL://"
+      ":1\nauthorizer.class.name=a\nsuper.users=User:a";
+  const std::string report =
+      Translated(kText, {"log.retention.ms", "node.id", "listeners", "authorizer.class.name"})
+          .report();
+  EXPECT_THAT(report, HasSubstr("--ignore leaves out the file's age for records, so they stay"));
+  EXPECT_THAT(report, Not(HasSubstr("The file has no")));
+  EXPECT_THAT(Translated("node.id=1").report(), HasSubstr("The file has no age for records"));
+}
+
+TEST(KafkaTranslation, RefusesRetentionAndRightsAfterAByteOrderMark) {
+  const std::string mark = "\xEF\xBB\xBF";
+  for (const char* line :
+       {"log.retention.hours=1", "log.cleanup.policy=delete", "log.retention.bytes=1",
+        "offsets.retention.minutes=1", "super.users=User:a", "allow.everyone.if.no.acl.found=false",
+        "listeners=PLAINTEXT://:1", "# Kafka continues this line \\\nlog.retention.hours=1"}) {
+    const std::string text =
+        Cat(line, "\nauthorizer.class.name=kafka.security.authorizer.AclAuthorizer");
+    EXPECT_TRUE(Translated(mark + text).has_failed()) << line;
+    EXPECT_THAT(Translated(mark + text).report(), HasSubstr("byte order mark")) << line;
+    EXPECT_FALSE(Translated(Cat(mark, "# first\n", text)).has_failed()) << line;
+  }
+  EXPECT_EQ(Translated(mark + "node.id=4").config().node_id, 4);
+  EXPECT_EQ(
+      Translated(mark + "log.retention.ms=1\nlog.retention.ms=2").setting("topic.retention.ms"),
+      "2");
+}
+
+TEST(KafkaTranslation, RefusesASwallowedLineWithAnySeparator) {
+  for (const char* separator : {"=", ":", ": ", " ", "\t", " : "}) {
+    for (const char* start :
+         {"broker.rack=r1\\\nssl.keystore.password", "broker.rack=r1\\\n  vendor.token",
+          "broker.rack=r1\\\n# password", "broker.rack=r1\\\nlisteners",
+          "log.dirs=/a\\\nauthorizer.class.name"}) {
+      const Translated result(Cat(start, separator, "hidden"));
+      EXPECT_TRUE(result.has_failed()) << start << separator;
+      EXPECT_THAT(result.report(), HasSubstr("swallowed")) << start << separator;
+      EXPECT_THAT(result.report(), Not(HasSubstr("hidden")));
+    }
+    // The value is read, overridden, or replaced.
+    for (const char* key : {"broker.rack", "broker.id", "num.partitions"}) {
+      EXPECT_TRUE(Translated(Cat(key, "=1\\\nlog.retention.minutes", separator,
+                                 "5\nnode.id=1\nnum.partitions=1"))
+                      .has_failed())
+          << key << separator;
+    }
+  }
+}
+
+TEST(KafkaTranslation, TakesValuesThatContinueOnPurpose) {
+  const Translated result(R"(listeners=PLAINTEXT://:1,\
+      SSL://a.example:2
+    zookeeper.connect=a.example:2181,\
+      zookeeper.example:2181
+    max.connections.per.ip.overrides=\
+      a.example:10,\
+      10.0.0.1:5
+    authorizer.class.name=\
+      kafka.security.authorizer.AclAuthorizer
+    super.users=User:a;\n\
+      User:b
+    sasl.jaas.config=\
+      org.example.Module required \
+      ssl.protocol="TLS";)");
+  EXPECT_EQ(result.config().listeners.size(), 2u);
+  EXPECT_EQ(result.config().security_admins, "User:a;User:b");
+}
+
+TEST(KafkaTranslation, NamesALineBreakInAValue) {
+  for (const char* text : {"broker.rack=a\\nb", "broker.rack=a\\rb", "broker.rack=a\\u007Fb",
+                           "super.users=User:a\\nb\nauthorizer.class.name=a"}) {
+    EXPECT_THAT(Translated(text).report(), HasSubstr("(line 1): Its value has a line break"))
+        << text;
+  }
+}
+
 // ---- listeners ----
 
 constexpr char kCombinedNode[] =
@@ -212,6 +314,27 @@ TEST(KafkaListeners, ComeFromOldKeysOrStayOnLoopback) {
   BrokerConfig managed = Translated("num.partitions=1").config();
   EXPECT_EQ(managed.listeners["plaintext"].listen, "127.0.0.1:9092");
   EXPECT_EQ(managed.listen_peer, "127.0.0.1:7402");
+}
+
+TEST(KafkaListeners, FailIfKafkaGotThemFromElsewhere) {
+  for (const char* text :
+       {"advertised.listeners=SASL_SSL://b:9093", "advertised.listeners=PLAINTEXT://b:1,OUT://b:2",
+        "advertised.listeners=SSL://b:1\nlisteners=PLAINTEXT://:2",
+        "advertised.listeners=PLAINTEXT://b:1\nsasl.enabled.mechanisms=PLAIN",
+        "port=1\nssl.keystore.location=/a",
+        "host.name=a\nlistener.name.out.ssl.client.auth=required",
+        "advertised.host.name=a\nauthorizer.class.name=a",
+        "port=1\nprocess.roles=broker,controller",
+        "port=1\nlistener.security.protocol.map=OUT:SSL"}) {
+    EXPECT_TRUE(Translated(text).has_failed()) << text;
+    EXPECT_THAT(Translated(text).report(), HasSubstr("Give Kafka's listeners with --override"))
+        << text;
+  }
+  EXPECT_TRUE(Translated("port=1\nlisteners=SSL://:2", {"listeners"}).has_failed());
+  const Translated usual(
+      "advertised.listeners=PLAINTEXT://b:1\ncontroller.listener.names=C\n"
+      "listener.security.protocol.map=C:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL");
+  EXPECT_EQ(usual.config().listeners["plaintext"].listen, "0.0.0.0:9092");
 }
 
 TEST(KafkaListeners, FailIfTheirProtectionIsUnclear) {
@@ -302,6 +425,41 @@ TEST(KafkaSecurity, TakesAProviderOnlyIfAllListenersHaveIt) {
           .config()
           .oidc_issuer,
       "");
+}
+
+TEST(KafkaSecurity, TakesNoProviderIfAPluginChecksTokens) {
+  const auto issuer = [](const std::string& line) {
+    return Translated(Cat("listeners=SASL_SSL://:1\nsasl.enabled.mechanisms=OAUTHBEARER\n"
+                          "sasl.oauthbearer.expected.issuer=https://"
+                          "a\nsasl.oauthbearer.expected.audience=x\n"
+                          "sasl.oauthbearer.jwks.endpoint.url=https://a/k\n",
+                          line))
+        .config()
+        .oidc_issuer;
+  };
+  constexpr char kPackage[] = "=org.apache.kafka.common.security.oauthbearer.";
+  for (const char* prefix :
+       {"", "listener.name.sasl_ssl.", "listener.name.sasl_ssl.oauthbearer."}) {
+    const std::string handler = Cat(prefix, "sasl.server.callback.handler.class");
+    const std::string validator = Cat(prefix, "sasl.oauthbearer.jwt.validator.class");
+    EXPECT_EQ(issuer(handler + "=org.example.Strict"), "") << prefix;
+    EXPECT_EQ(issuer(validator + "=org.example.Strict"), "") << prefix;
+    EXPECT_EQ(issuer(handler + kPackage + "OAuthBearerValidatorCallbackHandler"), "https://a");
+    EXPECT_EQ(issuer(validator + kPackage + "BrokerJwtValidator"), "https://a");
+  }
+}
+
+TEST(KafkaSecurity, RefusesALimitOfNoConnections) {
+  for (const char* entries : {"10.0.0.1:0", "a.example:5, b.example : 00", "[::1]:0,a:5", "a:-1"}) {
+    EXPECT_TRUE(Translated(Cat("max.connections.per.ip.overrides=", entries)).has_failed())
+        << entries;
+  }
+  for (const char* text : {"max.connections=0", "listener.name.plaintext.max.connections=0"}) {
+    EXPECT_TRUE(Translated(text).has_failed()) << text;
+  }
+  const Translated limits("max.connections.per.ip.overrides=a:10,[::0]:+5\nmax.connections=10");
+  EXPECT_FALSE(limits.has_failed()) << limits.report();
+  EXPECT_EQ(limits.of("max.connections.per.ip.overrides").fate, KeyFate::kNoEqual);
 }
 
 TEST(KafkaSecurity, TakesPasswordsWithoutTlsOnlyWhereKafkaDid) {
