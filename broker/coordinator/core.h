@@ -23,7 +23,7 @@ namespace catamaran::broker {
 //                               damaged (kCorruptLog) and that the core can't serve.
 //   FinishLoading(image, now)   the core serves from here on.
 //   Handle(command, now)        any number of times, as is Tick(now).
-//   SetTopics(image, removed)   topics were created, changed or deleted.
+//   SetTopics(image, removed)   topics, settings or the feature level have changed.
 //   TakeOutput(now)             the decisions since the last output. Output has, or inherits:
 //       records                 what to append, in this order, each with a `key` (string) and a
 //                               `value` (optional string). Any prefix must be consistent.

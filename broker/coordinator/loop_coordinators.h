@@ -68,6 +68,7 @@ class LoopCoordinators : public std::enable_shared_from_this<LoopCoordinators<Co
   // Partitions in which a closed coordinator left a write that might still be appended.
   std::set<TopicPartitionId> lost_writes_;
   bool stopping_ = false;
+  int32_t feature_level_ = 0;  // of the last image
   // One timer for all, so that many partitions don't wake up the executor more often than one.
   TimerId timer_ = kNoTimer;
   MonotonicTime tick_at_ = kNever;
@@ -120,9 +121,11 @@ void LoopCoordinators<Core>::OnImage(const metadata::ImageRef& image,
     }
   }
   // A topic whose version is older has only new leaders, which no core decides on. Settings of
-  // groups are in the image, too.
+  // groups and the feature level are in the image, too.
+  const bool level_changed =
+      std::exchange(feature_level_, image->feature_level()) != image->feature_level();
   const bool topics_changed =
-      !delta.topics_removed.empty() || delta.configs != nullptr ||
+      level_changed || !delta.topics_removed.empty() || delta.configs != nullptr ||
       std::any_of(delta.topics_updated.begin(), delta.topics_updated.end(),
                   [&](const metadata::TopicRef& topic) { return topic->version > delta.from; });
   if (topics_changed) {

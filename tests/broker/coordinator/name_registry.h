@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -37,7 +38,9 @@ class NameRegistry {
     return absl::OkStatus();
   }
   void FinishLoading(const metadata::ImageRef&, const Times&) {}
-  void SetTopics(const metadata::ImageRef&, const std::vector<TopicId>&) {}
+  void SetTopics(const metadata::ImageRef& image, const std::vector<TopicId>&) {
+    if (on_image) on_image(image);
+  }
   void Tick(const Times&) {}
   Duration tick_interval() const { return std::chrono::seconds(1); }
 
@@ -66,6 +69,8 @@ class NameRegistry {
   }
 
   const std::set<std::string>& names() const { return names_; }
+
+  std::function<void(const metadata::ImageRef&)> on_image;  // sees what SetTopics gets
 
  private:
   std::set<std::string> names_;

@@ -24,7 +24,9 @@ using Names = TopicCoordinators<NameRegistry>;
 
 class NamesFixture {
  public:
-  explicit NamesFixture(uint64_t seed) : broker(seed) {
+  explicit NamesFixture(uint64_t seed, int32_t feature_level = metadata::kFeatureLevelMax)
+      : broker(seed) {
+    broker.controller_limits.first_feature_level = feature_level;
     EXPECT_TRUE(broker.Start().ok());
     executor_ = broker.node_host.MakeExecutor("names");
     CoordinatorOptions<NameRegistry> options;
@@ -38,7 +40,13 @@ class NamesFixture {
                      .configs = {{"cleanup.policy", "compact"}},
                      .subject = "name",
                      .content = "names"};
-    options.make_core = [] { return std::make_unique<NameRegistry>(); };
+    options.make_core = [this] {
+      auto core = std::make_unique<NameRegistry>();
+      core->on_image = [this](const metadata::ImageRef& image) {
+        level_seen = image->feature_level();
+      };
+      return core;
+    };
     names = std::make_shared<Names>(std::move(options));
     names->Start();
   }
@@ -92,6 +100,7 @@ class NamesFixture {
   std::map<std::string, absl::StatusOr<bool>> answers;
   int sent = 0;
   int answered = 0;
+  int32_t level_seen = 0;  // by a core, after it was loaded
 
  private:
   std::unique_ptr<Executor> executor_;
@@ -104,6 +113,15 @@ TEST(TopicCoordinatorsTest, TopicIsCreatedOnFirstUse) {
   EXPECT_EQ(fixture.broker.metadata().image()->FindTopic("__names")->partitions.size(), 2u);
   EXPECT_EQ(fixture.Claim("a").value(), true);
   EXPECT_EQ(fixture.Claim("a").value(), false);
+}
+
+TEST(TopicCoordinatorsTest, CoreLearnsOfANewFeatureLevel) {
+  NamesFixture fixture(1, metadata::kFeatureLevelMax - 1);
+  ASSERT_TRUE(fixture.Locate().ok());
+  ASSERT_TRUE(fixture.Claim("a").ok());
+  ASSERT_TRUE(fixture.broker.Submit(metadata::RaiseFeatureLevelCommand{}).ok());
+  fixture.broker.world.RunFor(seconds(1));
+  EXPECT_EQ(fixture.level_seen, metadata::kFeatureLevelMax);
 }
 
 // K6, K8, K9, with a change of the leadership at any moment: a name is there afterwards if its
