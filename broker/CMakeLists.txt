@@ -32,6 +32,7 @@ catamaran_library(
           coordinator/group/recent_producers.cc coordinator/group/records.cc coordinator/group/targets.cc
           coordinator/group/types.cc queue/keeper/keeper.cc queue/keeper/loading.cc queue/keeper/members.cc
           queue/keeper/records.cc queue/keeper/states.cc coordinator/group/copied_offsets.cc queue/page_codec.cc
+          coordinator/group/conversion.cc coordinator/group/mixed_members.cc
   DEPS catamaran_metadata re2
   GRPC)
 catamaran_library(

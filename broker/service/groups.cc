@@ -146,14 +146,16 @@ std::set<BrokerId> Groups::Coordinators() const {
   return leaders;
 }
 
-void Groups::Heartbeat(const CallContext& call, HeartbeatCommand command) {
-  command.client_host = MemberHostOf(call.caller);
-  Caller member = call.caller;
-  member.expires = TimestampMs(0);  // it's asked until the next heartbeat, which has a newer login
-  command.may_describe = [authorizer = context_->authorizer,
-                          member = std::move(member)](std::string_view topic) {
+static TopicFilter TopicFilterOf(const ServiceContext& context, Caller member) {
+  member.expires = TimestampMs(0);  // it's asked until the next request, which has a newer login
+  return [authorizer = context.authorizer, member = std::move(member)](std::string_view topic) {
     return authorizer->May(member, Operation::kDescribe, TopicNamed(topic));
   };
+}
+
+void Groups::Heartbeat(const CallContext& call, HeartbeatCommand command) {
+  command.client_host = MemberHostOf(call.caller);
+  command.may_describe = TopicFilterOf(*context_, call.caller);
   command.reply = WithAuthorizedAssignment(*context_, call.caller, std::move(command.reply));
   Submit(call, Operation::kRead, std::move(command));
 }
@@ -210,6 +212,7 @@ void Groups::Delete(const CallContext& call, DeleteGroupCommand command) {
 
 void Groups::Join(const CallContext& call, ClassicJoinCommand command) {
   command.profile.client_host = MemberHostOf(call.caller);
+  command.may_describe = TopicFilterOf(*context_, call.caller);
   Submit(call, Operation::kRead, std::move(command));
 }
 

@@ -160,11 +160,24 @@ class OneBrokerTest(GroupTest):
         consumer.commit()
         self.assertEqual(consumer.committed(partition), 1)
 
-    def test_protocols_take_turns(self):
-        for settings, other, name in ((EAGER, CONSUMER, "classic"), (CONSUMER, EAGER, "consumer")):
+    def test_kafkas_protocols_share_a_group(self):
+        for classic in (EAGER, COOPERATIVE):
+            first = self.join(classic)
+            self.settle(first)
+            second = self.join(CONSUMER)
+            self.settle(first, second)
+            self.assertEqual(self.describe().type.name, "CONSUMER")
+            self.commit(first, 0, first.partitions()[0])
+            second.close()
+            harness.eventually(lambda one=first: one.step() or self.describe().type.name, "CLASSIC")
+            self.settle(first)
+            self.assertEqual(first.errors + second.errors, [])
+            first.close()
+
+    def test_grpc_and_kafka_take_turns(self):
+        for settings, name in ((EAGER, "classic"), (CONSUMER, "consumer")):
             member = self.join(settings)
             self.settle(member)
-            self.assert_is_refused(other)
             with self.assertRaisesRegex(AssertionError, f"use Kafka's {name} protocol"):
                 self.cluster.run("consume", self.name, "--group", self.name)
             member.close()

@@ -5,33 +5,18 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "broker/coordinator/group/classic_errors.h"
 #include "broker/coordinator/group/consumer_protocol.h"
-#include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
 namespace {
 
-// The classic protocol has no field for the text of an error, so these are short.
-absl::Status NoSuchMember() {
-  return MakeError(Reason::kUnknownMember, "The member isn't in the group. Join again.");
-}
-absl::Status Replaced() {
-  return WithRefusal(Refusal::kFencedInstance,
-                     MakeError(Reason::kInvalidArgument, "Another member has the instance id."));
-}
-absl::Status Rebalancing() {
-  return WithRefusal(Refusal::kRebalancing,
-                     MakeError(Reason::kFencedMemberEpoch, "The group is rebalancing."));
-}
-absl::Status NoCommonProtocol() {
-  return WithRefusal(Refusal::kOtherProtocol,
-                     MakeError(Reason::kInvalidArgument, "The group uses another protocol."));
-}
-absl::Status NoRoom() {
-  return MakeError(
-      Reason::kLimitExceeded,
-      "The group's members are too many or too large, for it or for its owner's budget.");
-}
+using classic_errors::NoCommonProtocol;
+using classic_errors::NoRoom;
+using classic_errors::NoSuchMember;
+using classic_errors::OtherGeneration;
+using classic_errors::Rebalancing;
+using classic_errors::Replaced;
 
 const ClassicProtocol* FindProtocol(const ClassicProfile& profile, const std::string& name) {
   for (const ClassicProtocol& protocol : profile.protocols) {
@@ -97,10 +82,7 @@ absl::StatusOr<std::string> ClassicGroup::Identify(const std::string& id,
 absl::Status ClassicGroup::Authenticate(const ClassicSender& sender, MonotonicTime now) {
   if (sender.member_id.empty()) return NoSuchMember();
   CATAMARAN_RETURN_IF_ERROR(Identify(sender.member_id, sender.instance_id).status());
-  if (sender.generation != generation_) {
-    return WithRefusal(Refusal::kOtherGeneration,
-                       MakeError(Reason::kFencedMemberEpoch, "The group has another generation."));
-  }
+  if (sender.generation != generation_) return OtherGeneration();
   Hear(members_.at(sender.member_id), now);
   return absl::OkStatus();
 }
@@ -176,6 +158,7 @@ void ClassicGroup::Join(ClassicJoinCommand command, const Step& step) {
   const std::string& id = is_new ? command.fresh_id : command.member_id;
   const bool is_same = !is_new && members_.at(id).profile.protocols == command.profile.protocols;
   Member& member = Put(id, std::move(command.profile), step.now);
+  member.may_describe = std::move(command.may_describe);
   // The member has missed its answer. But a stable group's leader joins to assign again.
   if (is_same &&
       (phase_ == ClassicPhase::kSyncing || (phase_ == ClassicPhase::kStable && id != leader_))) {
@@ -192,6 +175,7 @@ void ClassicGroup::Replace(const std::string& old_id, ClassicJoinCommand command
   std::string assignment = members_.at(old_id).assignment;
   Remove(old_id, Replaced(), step);
   Member& member = Put(id, std::move(command.profile), step.now);
+  member.may_describe = std::move(command.may_describe);
   Assign(id, std::move(assignment));
   if (leader_ == old_id) leader_ = id;
   // In kSyncing, the leader is assigning to the old id.
@@ -416,6 +400,7 @@ std::vector<MemberDescription> ClassicGroup::Describe(const metadata::MetadataIm
     out.subscription.topics = TopicsOf(member).value_or(std::vector<std::string>());
     out.epoch = MemberEpoch(generation_);
     out.heard_ago = now - member.heard;
+    out.is_classic = true;
     if (phase_ != ClassicPhase::kStable) continue;
     out.classic_metadata = MetadataFor(member.profile, protocol_);
     out.classic_assignment = member.assignment;

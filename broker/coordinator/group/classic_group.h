@@ -41,6 +41,18 @@ class ClassicGroup {
     GroupAnswers* answers = nullptr;
   };
 
+  struct Member : ClassicMemberValue {
+    MonotonicTime heard;
+    MonotonicTime session_end;
+    bool owes_sync = false;
+    GroupReply<ClassicJoinAnswer> joining;  // Invariant: only in kJoining
+    GroupReply<ClassicSyncAnswer> syncing;  // Invariant: only in kSyncing
+    TopicFilter may_describe;               // from its last join, for an upgrade. Not stored
+  };
+
+  // The approximate memory of a member without its assignment.
+  static int64_t BytesOf(const ClassicProfile& profile);
+
   // `value` is nullopt for a tombstone.
   void Replay(std::optional<ClassicGroupValue> value);
   void Replay(const std::string& id, std::optional<ClassicMemberValue> value);
@@ -50,6 +62,10 @@ class ClassicGroup {
   void TakeRecords(const std::string& group, std::vector<GroupLogRecord>* records);
   // Appends the tombstone of a group without members.
   void Erase(const std::string& group, std::vector<GroupLogRecord>* records);
+  // Ends the group for an upgrade: appends its tombstone, and refuses the waiting syncs. The caller
+  // takes over the members, with their records and their waiting joins.
+  std::map<std::string, Member> Dissolve(const std::string& group,
+                                         std::vector<GroupLogRecord>* records, const Step& step);
 
   // A command without a member id adds the member `fresh_id`.
   void Join(ClassicJoinCommand command, const Step& step);
@@ -65,6 +81,8 @@ class ClassicGroup {
 
   // Whether the group's present or last members are classic ones.
   bool exists() const { return stored_.has_value() || !members_.empty(); }
+  bool is_stored() const { return stored_.has_value(); }
+  const std::map<std::string, Member>& members() const { return members_; }
   size_t size() const { return members_.size(); }
   int64_t bytes() const { return bytes_; }
   ClassicPhase phase() const { return phase_; }
@@ -79,15 +97,6 @@ class ClassicGroup {
   void CheckInvariants() const;
 
  private:
-  struct Member : ClassicMemberValue {
-    MonotonicTime heard;
-    MonotonicTime session_end;
-    bool owes_sync = false;
-    GroupReply<ClassicJoinAnswer> joining;  // Invariant: only in kJoining
-    GroupReply<ClassicSyncAnswer> syncing;  // Invariant: only in kSyncing
-  };
-
-  static int64_t BytesOf(const ClassicProfile& profile);
   static int64_t BytesOf(const Member& member);
   static void Hear(Member& member, MonotonicTime now);
   static void RefuseWaiting(Member& member, const absl::Status& reason, const Step& step);

@@ -1,4 +1,5 @@
-// GroupCoordinator: passes the requests of Kafka's classic protocol to their ClassicGroup.
+// GroupCoordinator: passes the requests of Kafka's classic protocol to their ClassicGroup, or to
+// mixed_members.cc.
 #include <algorithm>
 #include <utility>
 
@@ -7,17 +8,19 @@
 
 namespace catamaran::broker {
 
+int64_t GroupCoordinator::ClassicRoom(const Group& group) const {
+  const int64_t room =
+      std::min({kClassicGroupBytesMax - group.classic_bytes,
+                options_.classic_bytes_max - classic_bytes_, own_member_bytes_->Room(group.owner)});
+  return std::max<int64_t>(room, 0);
+}
+
 void GroupCoordinator::ChangeClassic(
     Group& group, const Times& now,
     absl::FunctionRef<void(ClassicGroup&, const ClassicGroup::Step&)> change) {
   ClassicGroup& classic = *group.classic();
-  const int64_t bytes = classic.bytes();
   const int32_t generation = classic.generation();
-  const int64_t room =
-      std::min({kClassicGroupBytesMax - bytes, options_.classic_bytes_max - classic_bytes_,
-                own_member_bytes_->Room(group.owner)});
-  change(classic, {now.mono, std::max<int64_t>(room, 0), &output_.answers});
-  classic_bytes_ += classic.bytes() - bytes;
+  change(classic, {now.mono, ClassicRoom(group), &output_.answers});
   CountMembers(group);
   output_.rebalances += classic.generation() - generation;
   if (MemberCount(group) > 0) {
@@ -38,10 +41,14 @@ void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now)
   if (offered_ids_.Take(command.member_id)) command.fresh_id = std::exchange(command.member_id, "");
   const absl::StatusOr<Group*> found = FindOrCreate(command.group, command.owner);
   const absl::Status valid =
-      found.ok() ? CheckProtocol(**found, GroupProtocol::kKafkaClassic) : found.status();
+      found.ok() ? CheckProtocol(**found, GroupProtocol::kKafkaClassic, image_->feature_level())
+                 : found.status();
   if (!valid.ok()) return Defer(&output_.answers, std::move(command.reply), valid);
   Group& group = **found;
-  if (group.classic() == nullptr) group.kind.emplace<ClassicGroup>();
+  if (group.classic() == nullptr) {
+    if (MemberCount(group) > 0) return MixedJoin(group, std::move(command), now);
+    group.kind.emplace<ClassicGroup>();
+  }
   ChangeClassic(group, now,
                 [&](auto& classic, const auto& step) { classic.Join(std::move(command), step); });
   if (!group.classic()->exists()) group.kind.emplace<ConsumerGroup>();  // the first join failed
@@ -51,9 +58,13 @@ void GroupCoordinator::ClassicJoin(ClassicJoinCommand command, const Times& now)
 void GroupCoordinator::ClassicSync(ClassicSyncCommand command, const Times& now) {
   needs_proof_ = true;
   Group* group = Find(command.group);
-  if (group == nullptr || group->classic() == nullptr) {
+  if (group == nullptr) {
     return Defer(&output_.answers, std::move(command.reply),
                  UnknownMember(command.sender.member_id));
+  }
+  if (group->classic() == nullptr) {
+    absl::StatusOr<ClassicSyncAnswer> answer = MixedSync(*group, command, now);
+    return Answer<ClassicSyncAnswer>(std::move(command.reply), std::move(answer));
   }
   ChangeClassic(*group, now,
                 [&](auto& classic, const auto& step) { classic.Sync(std::move(command), step); });
@@ -61,9 +72,14 @@ void GroupCoordinator::ClassicSync(ClassicSyncCommand command, const Times& now)
 
 void GroupCoordinator::ClassicHeartbeat(ClassicHeartbeatCommand command, const Times& now) {
   Group* group = Find(command.group);
-  ClassicGroup* const classic = group == nullptr ? nullptr : group->classic();
-  const absl::Status status = classic == nullptr ? UnknownMember(command.sender.member_id)
-                                                 : classic->Heartbeat(command.sender, now.mono);
+  absl::Status status;
+  if (group == nullptr) {
+    status = UnknownMember(command.sender.member_id);
+  } else if (ClassicGroup* const classic = group->classic()) {
+    status = classic->Heartbeat(command.sender, now.mono);
+  } else {
+    status = MixedHeartbeat(*group, command.sender, now);
+  }
   if (status.ok()) return Answer<bool>(std::move(command.reply), true);
   // A replaced coordinator must not make a member give up its partitions.
   if (RefusalOf(status) != Refusal::kRebalancing) needs_proof_ = true;

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "broker/coordinator/group/classic_errors.h"
 #include "broker/coordinator/group/classic_group.h"
 
 namespace catamaran::broker {
@@ -65,6 +66,14 @@ void ClassicGroup::Erase(const std::string& group, std::vector<GroupLogRecord>* 
   records->push_back(
       EncodeGroupRecord({GroupRecordType::kClassicGroup, group, "", {}}, std::nullopt));
   *this = ClassicGroup();
+}
+
+std::map<std::string, ClassicGroup::Member> ClassicGroup::Dissolve(
+    const std::string& group, std::vector<GroupLogRecord>* records, const Step& step) {
+  if (phase_ == ClassicPhase::kSyncing) RefuseAllWaiting(classic_errors::Rebalancing(), step);
+  std::map<std::string, Member> members = std::exchange(members_, {});
+  Erase(group, records);
+  return members;
 }
 
 }  // namespace catamaran::broker

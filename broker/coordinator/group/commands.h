@@ -52,7 +52,7 @@ using TopicFilter = std::function<bool(std::string_view topic)>;
 
 // Errors: kUnknownMember, kFencedMemberEpoch: the member has no partitions any more, and can join
 // again. kInvalidArgument: another member runs with the same instance id, or the members use
-// another protocol. kLimitExceeded.
+// a protocol that doesn't mix with this one. kLimitExceeded.
 struct HeartbeatCommand {
   std::string group;
   std::string member_id;
@@ -224,6 +224,7 @@ struct MemberDescription {
   // These two are set only in a stable classic group.
   std::string classic_metadata;
   std::string classic_assignment;
+  bool is_classic = false;  // it uses Kafka's classic protocol, in a group of any kind
 };
 struct GroupDescription {
   GroupSummary summary;
@@ -256,7 +257,7 @@ struct ClassicJoinAnswer {
   std::vector<Member> members;  // only for the leader
 };
 
-// Waits until the next generation begins.
+// In a classic group, it waits until the next generation begins.
 struct ClassicJoinCommand {
   std::string group;
   std::string member_id;             // empty: the client has no id yet
@@ -267,6 +268,7 @@ struct ClassicJoinCommand {
   ClassicProfile profile;
   GroupReply<ClassicJoinAnswer> reply;
   std::string owner = {};
+  TopicFilter may_describe = {};  // limits what the coordinator assigns to it in a mixed group
 };
 
 struct ClassicSender {
@@ -281,7 +283,7 @@ struct ClassicSyncAnswer {
   std::string assignment;
 };
 
-// Waits until the leader has sent the assignments.
+// In a classic group, it waits until the leader has sent the assignments.
 struct ClassicSyncCommand {
   std::string group;
   ClassicSender sender;

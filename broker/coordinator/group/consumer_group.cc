@@ -40,6 +40,17 @@ absl::Status CheckPattern(const ConsumerGroup& consumers, const std::string& gro
 
 }  // namespace
 
+GroupMember& ConsumerGroup::AddClassic(const std::string& id, const ClassicProfile& profile) {
+  GroupMember& member = members[id];
+  member.id = id;
+  member.client_host = profile.client_host;
+  member.client_id = profile.client_id;
+  member.is_kafka = true;
+  member.classic = ClassicPart{.profile = profile};
+  if (!profile.instance_id.empty()) instances[profile.instance_id] = id;
+  return member;
+}
+
 void ConsumerGroup::SetHoldings(GroupMember& member, Holdings assigned, Holdings revoking) {
   for (const Holdings* before : {&member.assigned, &member.revoking}) {
     for (const Holding& holding : *before) holders.erase(holding.partition);
@@ -83,6 +94,16 @@ bool ConsumerGroup::Reconcile(GroupMember& member, MemberEpoch next) {
   return true;
 }
 
+bool ConsumerGroup::CanAdvance(const GroupMember& member) const {
+  const auto must_go = [&](const Holding& each) {
+    return !Contains(member.target, each.partition);
+  };
+  const auto is_free = [&](const TopicPartitionId& each) { return !holders.contains(each); };
+  return !member.revoking.empty() ||
+         std::any_of(member.assigned.begin(), member.assigned.end(), must_go) ||
+         std::any_of(member.target.begin(), member.target.end(), is_free);
+}
+
 bool ConsumerGroup::ReleaseRevoked(GroupMember& member, const std::optional<PartitionSet>& owned) {
   Holdings left;
   for (const Holding& holding : member.revoking) {
@@ -124,11 +145,18 @@ absl::Status ConsumerGroup::CheckSubscription(const std::string& group,
 }
 
 AssignorKind ConsumerGroup::Assignor() const {
+  size_t votes = 0;
   size_t range = 0;
   for (const auto& [id, member] : members) {
+    if (!member.classic.has_value()) ++votes;
     if (member.subscription.assignor == AssignorKind::kRange) ++range;
   }
-  return range * 2 > members.size() ? AssignorKind::kRange : AssignorKind::kUniform;
+  return range * 2 > votes ? AssignorKind::kRange : AssignorKind::kUniform;
+}
+
+bool ConsumerGroup::HasOnlyClassic() const {
+  return std::all_of(members.begin(), members.end(),
+                     [](const auto& entry) { return entry.second.classic.has_value(); });
 }
 
 bool ConsumerGroup::IsStable() const {
@@ -156,6 +184,7 @@ std::vector<MemberDescription> ConsumerGroup::Describe(const metadata::MetadataI
   for (const auto& [id, member] : members) {
     all.push_back({id, member.client_host, member.subscription, member.epoch, member.owned,
                    member.target, now - member.heard, member.client_id});
+    all.back().is_classic = member.classic.has_value();
   }
   return all;
 }
@@ -164,6 +193,7 @@ void ConsumerGroup::CheckInvariants() const {
   size_t held = 0;
   for (const auto& [id, member] : members) {
     CATAMARAN_CHECK(member.joined <= member.epoch, id);
+    CATAMARAN_CHECK(!member.classic || (member.is_kafka && !member.classic->joining), id);
     CATAMARAN_CHECK(!member.revoking.empty() || member.revoke_end == kNever, id);
     for (const Holdings* holdings : {&member.assigned, &member.revoking}) {
       held += holdings->size();

@@ -1,5 +1,6 @@
-// The members of a group whose coordinator assigns the partitions: those of the gRPC API or of
-// Kafka's consumer protocol. Has the rules that move partitions between members. Pure.
+// The members of a group whose coordinator assigns the partitions: those of the gRPC API, or
+// those of Kafka's consumer protocol with any classic ones beside them. Has the rules that move
+// partitions between members. Pure.
 //
 //   target     the member's partitions after the rebalance: computed, and not stored
 //   assigned   partitions that the member can use. The member got them with its epoch
@@ -29,12 +30,26 @@ inline constexpr MemberEpoch kFormerLife{0};
 // ago has no running process any more.
 inline constexpr size_t kReplacedIdsMax = 8;
 
+// What only a member of Kafka's classic protocol has (README.md, "Mixed groups"). Its generation is
+// its member epoch.
+struct ClassicPart {
+  ClassicProfile profile;  // from its last join
+
+  // Not stored.
+  GroupReply<ClassicJoinAnswer> joining;  // a join that is answered with the next output
+  bool owes_sync = false;
+  MemberEpoch confirmed{0};         // the last generation that it's known to have synced
+  MonotonicTime deadline = kNever;  // for the join or sync that it owes
+  bool write_profile = false;       // `profile` has changed since it was stored
+};
+
 struct GroupMember {
   std::string id;
   std::string client_host;
   std::string client_id;
-  bool is_kafka = false;    // README.md, "Members of Kafka's consumer protocol"
-  bool is_present = false;  // a static Kafka member that hasn't left temporarily
+  bool is_kafka = false;               // README.md, "Members of Kafka's consumer protocol"
+  bool is_present = false;             // a static Kafka member that hasn't left temporarily
+  std::optional<ClassicPart> classic;  // Invariant: only with is_kafka
   Subscription subscription;
   // The member that this one replaced, and the ones replaced by that member. They can't join again.
   std::vector<std::string> replaced_ids;
@@ -67,11 +82,15 @@ struct GroupMember {
 };
 
 struct ConsumerGroup {
+  // Adds a classic member without a subscription and partitions. It takes its instance id.
+  GroupMember& AddClassic(const std::string& id, const ClassicProfile& profile);
   // Changes a member's partitions, and updates `holders`.
   void SetHoldings(GroupMember& member, Holdings assigned, Holdings revoking);
   // Revokes partitions that aren't in the member's target, and assigns free ones that are. Returns
   // true if its assignment has changed. Its epoch is then `next`.
   bool Reconcile(GroupMember& member, MemberEpoch next);
+  // Whether the member has partitions to release, or can get some. For Kafka's members.
+  bool CanAdvance(const GroupMember& member) const;
   // The member reported with its current epoch that it has the partitions `owned`; nullopt: its
   // heartbeat has no list. Releases revoked partitions that it no longer has. Returns true if there
   // were any.
@@ -86,7 +105,9 @@ struct ConsumerGroup {
   // Returns kLimitExceeded if the group has no room for the subscription. `group` is its name.
   absl::Status CheckSubscription(const std::string& group, const std::string& member_id,
                                  const Subscription& wanted) const;
+  // The choice of most members. Classic members have no vote.
   AssignorKind Assignor() const;
+  bool HasOnlyClassic() const;
 
   // ClassicGroup has these methods, too, so that std::visit can call them on Group::kind.
   size_t size() const { return members.size(); }

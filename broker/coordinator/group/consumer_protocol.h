@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/coordinator/group/commands.h"
 #include "broker/coordinator/group/types.h"
 #include "metadata/image/image.h"
 
@@ -20,6 +21,15 @@ std::optional<std::vector<std::string>> ParseConsumerTopics(std::string_view met
 // Returns the assigned partitions that exist. The set is empty if the bytes aren't an assignment.
 PartitionSet ParseConsumerAssignment(std::string_view assignment,
                                      const metadata::MetadataImage& image);
+// Whether the bytes are empty, or an assignment without user data.
+bool IsPlainAssignment(std::string_view assignment);
+
+// The subscription of a classic member in a ConsumerGroup, without the topics that it must not know
+// about. Returns nullopt unless the member is a plain consumer.
+std::optional<Subscription> ConsumerSubscriptionOf(const ClassicProfile& profile,
+                                                   const TopicFilter& may_describe);
+// The existing partitions that a member kept while it joined. An eager member keeps none.
+PartitionSet ConsumerOwnedOf(const ClassicProfile& profile, const metadata::MetadataImage& image);
 
 // Both functions write version 0.
 std::string EncodeConsumerTopics(const std::vector<std::string>& topics);

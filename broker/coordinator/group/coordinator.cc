@@ -75,10 +75,13 @@ absl::StatusOr<Group*> GroupCoordinator::FindOrCreate(const std::string& name,
 void GroupCoordinator::Erase(Group& group) {
   own_groups_->Add(group.owner, -1);
   own_member_bytes_->Add(group.owner, -group.member_bytes);
+  classic_bytes_ -= group.classic_bytes;
   groups_.erase(groups_.find(group.name));
 }
 
 void GroupCoordinator::CountMembers(Group& group) {
+  classic_bytes_ -= std::exchange(group.classic_bytes, ClassicBytes(group));
+  classic_bytes_ += group.classic_bytes;
   if (group.owner.empty()) return;
   const int64_t before = std::exchange(group.member_bytes, MemberBytes(group));
   own_member_bytes_->Add(group.owner, group.member_bytes - before);
@@ -252,7 +255,12 @@ void GroupCoordinator::TickGroup(Group& group, Duration unheard, const Times& no
     const Duration gap = std::min(unheard, now.mono - member.heard);
     member.session_end = member.session_end + gap;
     if (member.revoke_end != kNever) member.revoke_end = member.revoke_end + gap;
-    if (member.session_end <= now.mono || member.revoke_end <= now.mono) {
+    MonotonicTime end = std::min(member.session_end, member.revoke_end);
+    if (member.classic.has_value() && member.classic->deadline != kNever) {
+      member.classic->deadline = member.classic->deadline + gap;
+      end = std::min(end, member.classic->deadline);
+    }
+    if (end <= now.mono) {
       out.push_back(id);
     } else if (member.waiting.has_value() && member.waiting->until <= now.mono) {
       due_.emplace_back(group.name, id);
@@ -336,6 +344,7 @@ void GroupCoordinator::Settle(Group& group, ConsumerGroup& consumers, const Time
     group.epoch = next;
     if (member.waiting.has_value()) due_.emplace_back(group.name, id);
   }
+  AnswerJoins(group);
 }
 
 void GroupCoordinator::WriteChanges(Group& group) {
@@ -346,16 +355,26 @@ void GroupCoordinator::WriteChanges(Group& group) {
     write(GroupRecordType::kGroup, "", GroupValue{group.epoch, group.empty_since, group.owner});
   }
   if (group.consumers() == nullptr) return;
+  const auto write_assignment = [&](GroupMember& member) {
+    if (!std::exchange(member.write_assignment, false)) return;
+    write(GroupRecordType::kAssignment, member.id,
+          AssignmentValue{member.joined, member.epoch, member.assigned, member.revoking});
+  };
   for (auto& [id, member] : group.consumers()->members) {
+    if (member.classic.has_value()) {
+      // The partitions that a join reports must never count for the generation before it (M2), and
+      // a member without its profile would be loaded as one of the consumer protocol.
+      write_assignment(member);
+      if (std::exchange(member.classic->write_profile, false)) {
+        write(GroupRecordType::kClassicMember, id, ClassicMemberValue{member.classic->profile, ""});
+      }
+    }
     if (std::exchange(member.write_member, false)) {
       write(GroupRecordType::kMember, id,
             MemberValue{member.subscription, member.client_host, member.replaced_ids,
                         member.is_kafka, member.client_id, member.is_present});
     }
-    if (std::exchange(member.write_assignment, false)) {
-      write(GroupRecordType::kAssignment, id,
-            AssignmentValue{member.joined, member.epoch, member.assigned, member.revoking});
-    }
+    write_assignment(member);
   }
 }
 
@@ -365,6 +384,7 @@ GroupCoordinator::Output GroupCoordinator::TakeOutput(const Times& now) {
     if (group == nullptr) continue;
     if (ConsumerGroup* consumers = group->consumers()) Settle(*group, *consumers, now);
     WriteChanges(*group);
+    if (group->consumers() != nullptr) MaybeDowngrade(*group, now);
     CountMembers(*group);
   }
   changed_.clear();
@@ -397,12 +417,7 @@ void GroupCoordinator::Close(const absl::Status& reason) {
       classic->RefuseAllWaiting(reason, {.now = ticked_, .answers = &output_.answers});
       continue;
     }
-    for (auto& [id, member] : group.consumers()->members) {
-      if (!member.waiting.has_value()) continue;
-      GroupReply<HeartbeatAnswer> reply = std::move(member.waiting->reply);
-      member.waiting.reset();
-      reply(reason);
-    }
+    for (auto& [id, member] : group.consumers()->members) RefuseWaiting(member, reason);
   }
   offsets_.Close(reason);
   for (auto& answer : output_.answers) answer(reason);
@@ -414,7 +429,7 @@ void GroupCoordinator::CheckInvariants() const {
   int64_t classic_bytes = 0;
   for (const auto& [name, group] : groups_) {
     CheckGroup(group);
-    if (const ClassicGroup* classic = group.classic()) classic_bytes += classic->bytes();
+    classic_bytes += ClassicBytes(group);
     offsets.push_back(&group);
   }
   offsets_.CheckInvariants(offsets);

@@ -125,7 +125,7 @@ class GroupCoordinator {
   void ClassicHeartbeat(ClassicHeartbeatCommand command, const Times& now);
   void ClassicLeave(ClassicLeaveCommand command, const Times& now);
 
-  // Call it when topics were created or deleted, or got more partitions. Deletes the offsets of
+  // Call it when topics, settings or the feature level have changed. Deletes the offsets of
   // `removed` topics.
   void SetTopics(metadata::ImageRef image, const std::vector<TopicId>& removed);
   // Ends sessions, waiting heartbeats and groups that have timed out. Call it again after
@@ -155,7 +155,7 @@ class GroupCoordinator {
   // The sender of a commit that its group accepts.
   struct Committer {
     Group* group = nullptr;
-    const GroupMember* member = nullptr;  // null: a classic member, or none
+    const GroupMember* member = nullptr;  // null: a member of a classic group, or none
     MemberEpoch epoch{0};                 // of the commit; 0 without `member`
   };
 
@@ -163,11 +163,16 @@ class GroupCoordinator {
   void RouteToKeeper(QueueCommand& command, const Times& now);
 
   void FinishGroup(Group& group, ClassicGroup classic, const Times& now);
+  // Decides the group's kind from the records of both kinds, and removes those that are void.
+  void ChooseKind(Group& group, ClassicGroup classic, const Times& now);
   Group* Find(const std::string& name);
   absl::StatusOr<Group*> FindOrCreate(const std::string& name, const std::string& owner);
   // Removes a group without offsets from memory. Writes no record.
   void Erase(Group& group);
+  // Accounts for the memory of the group's members.
   void CountMembers(Group& group);
+  // By how much the memory of the group's classic members can grow.
+  int64_t ClassicRoom(const Group& group) const;
   // Returns nullptr and sets `refusal` to kUnknownMember or kFencedMemberEpoch.
   GroupMember* FindMember(Group* group, const std::string& member_id, int32_t epoch,
                           absl::Status* refusal);
@@ -176,6 +181,10 @@ class GroupCoordinator {
   void Leave(HeartbeatCommand command, const Times& now);
   absl::StatusOr<GroupMember*> Admit(Group& group, const HeartbeatCommand& command,
                                      const Times& now);
+  // Whether the member can join `consumers`, which are the group's members or will become them.
+  // `growth`: the memory that this needs beside the member's own.
+  absl::Status CheckAdmission(const Group& group, const ConsumerGroup& consumers,
+                              const HeartbeatCommand& join, int64_t growth) const;
   void TakeOver(Group& group, const std::string& from, GroupMember& to, const Times& now);
   metadata::GroupConfig ConfigOf(const Group& group) const;
   void Hear(Group& group, GroupMember& member, const Times& now);
@@ -185,6 +194,8 @@ class GroupCoordinator {
   void RefuseWaiting(GroupMember& member, const absl::Status& status);
   void RemoveMember(Group& group, const std::string& member_id, const absl::Status& reason,
                     const Times& now);
+  // Appends the tombstones of a member's subscription and assignment.
+  void WriteRemoval(const Group& group, const std::string& member_id);
 
   // Stores when the group became empty. Call it before the record that removes the last member. If
   // only a part of the records were stored, the group would otherwise seem to have been empty for a
@@ -194,6 +205,27 @@ class GroupCoordinator {
   // Runs `change` on group.classic(), accounts for it, and writes its records.
   void ChangeClassic(Group& group, const Times& now,
                      absl::FunctionRef<void(ClassicGroup&, const ClassicGroup::Step&)> change);
+
+  // Classic members of a ConsumerGroup: mixed_members.cc.
+  void MixedJoin(Group& group, ClassicJoinCommand command, const Times& now);
+  absl::StatusOr<GroupMember*> AdmitClassic(Group& group, ClassicJoinCommand& command,
+                                            const Times& now);
+  void AwaitOwnGeneration(Group& group, GroupMember& member, GroupReply<ClassicJoinAnswer> reply,
+                          const Times& now);
+  void AnswerJoins(Group& group);
+  // Accepts each generation that the member has had, and renews its session.
+  absl::StatusOr<GroupMember*> AuthenticateClassic(Group& group, const ClassicSender& sender,
+                                                   const Times& now);
+  absl::StatusOr<ClassicSyncAnswer> MixedSync(Group& group, const ClassicSyncCommand& command,
+                                              const Times& now);
+  absl::Status MixedHeartbeat(Group& group, const ClassicSender& sender, const Times& now);
+
+  // Turns a classic group with members into a ConsumerGroup that will admit `join`. After an error,
+  // the group is unchanged.
+  absl::Status Upgrade(Group& group, const HeartbeatCommand& join, const Times& now);
+  // Turns a ConsumerGroup into a classic group if all its members are classic ones with the same
+  // generation.
+  void MaybeDowngrade(Group& group, const Times& now);
 
   absl::StatusOr<Committer> FindCommitter(const CommitCommand& command, const Times& now);
   // Checks that the partition exists, and that the sender can commit for it.

@@ -32,7 +32,7 @@ absl::Status UnknownMember(const std::string& id) {
                    {{"member_id", id}});
 }
 
-absl::Status CheckProtocol(const Group& group, GroupProtocol protocol) {
+absl::Status CheckProtocol(const Group& group, GroupProtocol protocol, int32_t feature_level) {
   if (MemberCount(group) == 0) return absl::OkStatus();
   GroupProtocol used = GroupProtocol::kKafkaClassic;
   const char* name = "Kafka's classic protocol";
@@ -42,12 +42,27 @@ absl::Status CheckProtocol(const Group& group, GroupProtocol protocol) {
     name = is_kafka ? "Kafka's consumer protocol" : "Catamaran's gRPC API";
   }
   if (used == protocol) return absl::OkStatus();
-  return WithRefusal(Refusal::kOtherProtocol,
-                     MakeError(Reason::kInvalidArgument,
-                               absl::StrCat("The members of group '", group.name, "' use ", name,
-                                            ", so a member with another protocol can't join. Stop "
-                                            "them first, or use another group."),
-                               {{"group", group.name}}));
+  std::string remedy = "Stop them first, or use another group.";
+  if (used != GroupProtocol::kGrpc && protocol != GroupProtocol::kGrpc) {
+    // A group that is mixed already proves the level, even if this broker's metadata is behind.
+    const bool is_mixed = group.consumers() != nullptr && group.classic_bytes > 0;
+    if (is_mixed || feature_level >= kFeatureLevelOfMixedGroups) return absl::OkStatus();
+    remedy = absl::StrCat("A group can have both of Kafka's protocols from feature level ",
+                          kFeatureLevelOfMixedGroups, " on, and the cluster uses ", feature_level,
+                          ". Finish the cluster's upgrade, or stop the members first.");
+  }
+  return WithRefusal(
+      Refusal::kOtherProtocol,
+      MakeError(Reason::kInvalidArgument,
+                absl::StrCat("The members of group '", group.name, "' use ", name,
+                             ", so a member with another protocol can't join. ", remedy),
+                {{"group", group.name}}));
+}
+
+bool HasClassicMember(const Group& group, const std::string& id) {
+  if (const ClassicGroup* classic = group.classic()) return classic->members().contains(id);
+  const auto member = group.consumers()->members.find(id);
+  return member != group.consumers()->members.end() && member->second.classic.has_value();
 }
 
 size_t MemberCount(const Group& group) {
@@ -85,12 +100,28 @@ int64_t MemberBytes(const Subscription& subscription) {
   return kBytesOfMember + kBytesOfTopicName * std::ssize(subscription.topics);
 }
 
-int64_t MemberBytes(const Group& group) {
+int64_t MemberBytes(const ConsumerGroup& consumers) {
   constexpr int64_t kBytesOfHolding = 128;
+  int64_t bytes = kBytesOfHolding * std::ssize(consumers.holders);
+  for (const auto& [id, member] : consumers.members) {
+    bytes += MemberBytes(member.subscription) + ClassicBytes(member);
+  }
+  return bytes;
+}
+
+int64_t MemberBytes(const Group& group) {
+  const ClassicGroup* const classic = group.classic();
+  return classic != nullptr ? classic->bytes() : MemberBytes(*group.consumers());
+}
+
+int64_t ClassicBytes(const GroupMember& member) {
+  return member.classic.has_value() ? ClassicGroup::BytesOf(member.classic->profile) : 0;
+}
+
+int64_t ClassicBytes(const Group& group) {
   if (const ClassicGroup* classic = group.classic()) return classic->bytes();
-  int64_t bytes = kBytesOfHolding * std::ssize(group.consumers()->holders);
-  for (const auto& [id, member] : group.consumers()->members)
-    bytes += MemberBytes(member.subscription);
+  int64_t bytes = 0;
+  for (const auto& [id, member] : group.consumers()->members) bytes += ClassicBytes(member);
   return bytes;
 }
 

@@ -1,4 +1,4 @@
-// One group: its committed offsets, and its members, who are all of one kind. Pure.
+// One group: its committed offsets and its members. Pure.
 #pragma once
 
 #include <set>
@@ -12,6 +12,10 @@
 
 namespace catamaran::broker {
 
+// From this level on, a consumer group can have members of Kafka's classic protocol and of its
+// consumer protocol at the same time.
+inline constexpr int32_t kFeatureLevelOfMixedGroups = 22;
+
 struct Group : GroupOffsets {
   // Null if the group is of the other kind.
   ConsumerGroup* consumers() { return std::get_if<ConsumerGroup>(&kind); }
@@ -19,14 +23,16 @@ struct Group : GroupOffsets {
   ClassicGroup* classic() { return std::get_if<ClassicGroup>(&kind); }
   const ClassicGroup* classic() const { return std::get_if<ClassicGroup>(&kind); }
 
-  // The kind of the group's present or last members. Changes only while the group has none.
+  // The kind of the group's present or last members. With members, it changes only in
+  // conversion.cc.
   // Invariant: a ClassicGroup here exists().
   std::variant<ConsumerGroup, ClassicGroup> kind;
   MemberEpoch epoch{0};  // the highest that any member of a ConsumerGroup has had
   TimestampMs empty_since = kNoTimestamp;
   int vacant_looks = 0;  // consecutive checks that found no members and offsets. Not stored
   bool write_group = false;
-  int64_t member_bytes = 0;  // the members' memory in the owner's budget. Not stored
+  int64_t member_bytes = 0;   // the members' memory in the owner's budget. Not stored
+  int64_t classic_bytes = 0;  // the classic members' memory in the coordinator's limit. Not stored
 };
 
 // Returns null if the group has no such member, or is a classic group.
@@ -45,8 +51,10 @@ bool CameLater(const Group& group, const TopicPartitionId& partition);
 absl::Status UnknownGroup(const std::string& name);
 absl::Status UnknownMember(const std::string& id);
 
-// kInvalidArgument if the group has members of another protocol.
-absl::Status CheckProtocol(const Group& group, GroupProtocol protocol);
+// kInvalidArgument if the group has members of a protocol that doesn't mix with `protocol`.
+absl::Status CheckProtocol(const Group& group, GroupProtocol protocol, int32_t feature_level);
+// Whether a member with this id uses the classic protocol, in a group of any kind.
+bool HasClassicMember(const Group& group, const std::string& id);
 
 // The number of the group's members, whatever their protocol.
 size_t MemberCount(const Group& group);
@@ -58,7 +66,11 @@ bool IsGone(const Group& group);
 
 // The approximate memory of a group's members, and of one member of a ConsumerGroup.
 int64_t MemberBytes(const Group& group);
+int64_t MemberBytes(const ConsumerGroup& consumers);
 int64_t MemberBytes(const Subscription& subscription);
+// The part of it that classic members have sent.
+int64_t ClassicBytes(const Group& group);
+int64_t ClassicBytes(const GroupMember& member);
 
 // Stops the process if an invariant is violated.
 void CheckGroup(const Group& group);

@@ -28,6 +28,7 @@ void ReplayTombstone(const GroupRecordKey& key, Group& group, ClassicGroups& cla
     if (key.type == GroupRecordType::kMember) {
       member.id.clear();
     } else {
+      member.joined = member.epoch = MemberEpoch(0);
       member.assigned.clear();
       member.revoking.clear();
     }
@@ -128,6 +129,7 @@ void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Tim
   absl::flat_hash_map<TopicPartitionId, MemberEpoch> latest;
   for (auto it = consumers.members.begin(); it != consumers.members.end();) {
     if (it->second.id.empty()) {
+      if (it->second.epoch != MemberEpoch(0)) WriteRemoval(group, it->first);  // its assignment
       it = consumers.members.erase(it);
       continue;
     }
@@ -160,19 +162,37 @@ void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Tim
     member.heard = now.mono;
     member.session_end = now.mono + member.subscription.session_timeout + kProofInterval;
   }
-  classic.FinishLoading(now.mono, kProofInterval);
-  if (consumers.size() > 0) {
-    // If there are classic members, too, a version that doesn't know them has admitted the others.
-    classic.RemoveAll({.now = now.mono, .answers = &output_.answers});
-    classic.TakeRecords(group.name, &output_.records);
-    classic.Erase(group.name, &output_.records);
-    consumers.targets_stale = true;
-    MarkChanged(group);
-  } else if (classic.exists()) {
-    classic_bytes_ += classic.bytes();
-    group.kind = std::move(classic);
-  }
+  ChooseKind(group, std::move(classic), now);
   if (MemberCount(group) > 0) live_.insert(group.name);
+}
+
+// A classic member of a ConsumerGroup has records of both kinds. So has each member of a group
+// whose upgrade or downgrade was stored in part. The record of the classic group decides (M4).
+void GroupCoordinator::ChooseKind(Group& group, ClassicGroup classic, const Times& now) {
+  ConsumerGroup& consumers = *group.consumers();
+  // Other members beside that record were admitted by a version that doesn't know it.
+  const auto is_classic = [&](const auto& entry) {
+    return classic.members().contains(entry.first);
+  };
+  if (classic.is_stored() &&
+      std::all_of(consumers.members.begin(), consumers.members.end(), is_classic)) {
+    for (const auto& [id, member] : consumers.members) WriteRemoval(group, id);
+    classic.FinishLoading(now.mono, kProofInterval);
+    group.kind = std::move(classic);
+    return;
+  }
+  for (auto& [id, from] : classic.Dissolve(group.name, &output_.records, {})) {
+    if (GroupMember* const member = MemberOf(group, id)) {
+      member->is_kafka = true;
+      member->classic = ClassicPart{.profile = std::move(from.profile)};
+    } else {
+      output_.records.push_back(
+          EncodeGroupRecord({GroupRecordType::kClassicMember, group.name, id, {}}, std::nullopt));
+    }
+  }
+  if (consumers.members.empty()) return;
+  consumers.targets_stale = true;
+  MarkChanged(group);
 }
 
 }  // namespace catamaran::broker

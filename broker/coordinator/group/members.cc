@@ -30,6 +30,19 @@ absl::Status InstanceTaken(const std::string& instance, const std::string& by) {
                 {{"instance_id", instance}, {"member_id", by}}));
 }
 
+absl::Status IdIsClassic(const std::string& id) {
+  return MakeError(
+      Reason::kInvalidArgument,
+      absl::StrCat("Member '", id, "' uses Kafka's classic protocol. Use another member id."),
+      {{"member_id", id}});
+}
+
+// The id of the member whose instance id the join takes, or an empty string.
+std::string ReplacedBy(const HeartbeatCommand& join, const ConsumerGroup& consumers) {
+  const auto other = consumers.instances.find(join.subscription->instance_id);
+  return other == consumers.instances.end() || other->second == join.member_id ? "" : other->second;
+}
+
 bool WasReplaced(const std::string& id, const GroupMember& by) {
   return std::find(by.replaced_ids.begin(), by.replaced_ids.end(), id) != by.replaced_ids.end();
 }
@@ -83,7 +96,7 @@ metadata::GroupConfig GroupCoordinator::ConfigOf(const Group& group) const {
 }
 
 void GroupCoordinator::Hear(Group& group, GroupMember& member, const Times& now) {
-  if (member.is_kafka) {
+  if (member.is_kafka && !member.classic.has_value()) {
     const Duration timeout = ConfigOf(group).session_timeout;
     const bool returns =
         !member.subscription.instance_id.empty() && !std::exchange(member.is_present, true);
@@ -97,9 +110,13 @@ void GroupCoordinator::Hear(Group& group, GroupMember& member, const Times& now)
 }
 
 void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
+  Group* group = Find(command.group);
+  if (group != nullptr && HasClassicMember(*group, command.member_id)) {
+    needs_proof_ = true;
+    return Answer<HeartbeatAnswer>(std::move(command.reply), IdIsClassic(command.member_id));
+  }
   if (command.member_epoch == kJoinEpoch) return Join(std::move(command), now);
   if (command.member_epoch < kJoinEpoch) return Leave(std::move(command), now);
-  Group* group = Find(command.group);
   absl::Status refusal;
   GroupMember* member = FindMember(group, command.member_id, command.member_epoch, &refusal);
   ConsumerGroup* const consumers = group == nullptr ? nullptr : group->consumers();
@@ -184,6 +201,9 @@ void GroupCoordinator::AnswerHeartbeat(const Group& group, GroupMember& member) 
 }
 
 void GroupCoordinator::RefuseWaiting(GroupMember& member, const absl::Status& status) {
+  if (member.classic.has_value() && member.classic->joining != nullptr) {
+    Answer<ClassicJoinAnswer>(std::exchange(member.classic->joining, nullptr), status);
+  }
   if (!member.waiting.has_value()) return;
   GroupReply<HeartbeatAnswer> reply = std::move(member.waiting->reply);
   member.waiting.reset();
@@ -240,28 +260,42 @@ void GroupCoordinator::Join(HeartbeatCommand command, const Times& now) {
 
 absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const HeartbeatCommand& command,
                                                      const Times& now) {
-  if (absl::Status other = CheckProtocol(group, command.protocol); !other.ok()) {
-    needs_proof_ = true;
-    return other;
-  }
-  // Without members, only the budget can refuse it below.
-  if (ClassicGroup* classic = group.classic()) {
-    classic->Erase(group.name, &output_.records);
-    group.kind.emplace<ConsumerGroup>();
+  needs_proof_ = true;  // for a refusal; a join has records anyway
+  CATAMARAN_RETURN_IF_ERROR(CheckProtocol(group, command.protocol, image_->feature_level()));
+  if (group.classic() != nullptr && MemberCount(group) > 0) {
+    CATAMARAN_RETURN_IF_ERROR(Upgrade(group, command, now));
+  } else {
+    // Without members, only the budget can refuse it below.
+    if (ClassicGroup* classic = group.classic()) {
+      classic->Erase(group.name, &output_.records);
+      group.kind.emplace<ConsumerGroup>();
+    }
+    CATAMARAN_RETURN_IF_ERROR(CheckAdmission(group, *group.consumers(), command, 0));
   }
   ConsumerGroup& consumers = *group.consumers();
   const std::string& instance = command.subscription->instance_id;
-  const auto other =
-      instance.empty() ? consumers.instances.end() : consumers.instances.find(instance);
-  const bool takes_over = other != consumers.instances.end() && other->second != command.member_id;
-  const std::string from = takes_over ? other->second : "";
-  if (takes_over && WasReplaced(command.member_id, consumers.members.at(from))) {
+  const std::string from = ReplacedBy(command, consumers);
+  GroupMember& member = consumers.members[command.member_id];
+  member.id = command.member_id;
+  if (const std::string& before = member.subscription.instance_id; !before.empty()) {
+    consumers.instances.erase(before);
+  }
+  if (!from.empty()) TakeOver(group, from, member, now);
+  if (!instance.empty()) consumers.instances[instance] = member.id;
+  return &member;
+}
+
+absl::Status GroupCoordinator::CheckAdmission(const Group& group, const ConsumerGroup& consumers,
+                                              const HeartbeatCommand& join, int64_t growth) const {
+  const std::string& instance = join.subscription->instance_id;
+  const std::string from = ReplacedBy(join, consumers);
+  const bool takes_over = !from.empty();
+  if (takes_over && WasReplaced(join.member_id, consumers.members.at(from))) {
     return InstanceTaken(instance, from);
   }
   // Kafka's members learn that they were replaced only at their next heartbeat, and read until
-  // then.
+  // then. A classic member never reports that it has stopped, so it's replaced at once.
   if (takes_over && consumers.members.at(from).is_kafka && consumers.members.at(from).is_present) {
-    needs_proof_ = true;
     return WithRefusal(
         Refusal::kInstanceInUse,
         MakeError(Reason::kInvalidArgument,
@@ -270,8 +304,8 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
                   {{"instance_id", instance}, {"member_id", from}}));
   }
   CATAMARAN_RETURN_IF_ERROR(
-      consumers.CheckSubscription(group.name, command.member_id, *command.subscription));
-  const bool is_new = !consumers.members.contains(command.member_id);
+      consumers.CheckSubscription(group.name, join.member_id, *join.subscription));
+  const bool is_new = !consumers.members.contains(join.member_id);
   if (is_new && !takes_over && consumers.members.size() >= kMembersPerGroupMax) {
     return MakeError(
         Reason::kLimitExceeded,
@@ -279,18 +313,12 @@ absl::StatusOr<GroupMember*> GroupCoordinator::Admit(Group& group, const Heartbe
                      " members, which is the limit. Use another group, or stop members."),
         {{"group", group.name}, {"max", absl::StrCat(kMembersPerGroupMax)}});
   }
-  const GroupMember* const replaced = MemberOf(group, takes_over ? from : command.member_id);
-  CATAMARAN_RETURN_IF_ERROR(own_member_bytes_->Check(
-      group.owner, MemberBytes(*command.subscription) -
-                       (replaced == nullptr ? 0 : MemberBytes(replaced->subscription))));
-  GroupMember& member = consumers.members[command.member_id];
-  member.id = command.member_id;
-  if (const std::string& before = member.subscription.instance_id; !before.empty()) {
-    consumers.instances.erase(before);
+  growth += MemberBytes(*join.subscription);
+  if (const auto replaced = consumers.members.find(takes_over ? from : join.member_id);
+      replaced != consumers.members.end()) {
+    growth -= MemberBytes(replaced->second.subscription) + ClassicBytes(replaced->second);
   }
-  if (takes_over) TakeOver(group, from, member, now);
-  if (!instance.empty()) consumers.instances[instance] = member.id;
-  return &member;
+  return own_member_bytes_->Check(group.owner, growth);
 }
 
 // A new process with the instance id of an existing member: it gets that member's partitions, and
@@ -348,8 +376,10 @@ void GroupCoordinator::RemoveMember(Group& group, const std::string& member_id,
     consumers.instances.erase(named);
   }
   if (consumers.members.size() == 1) WriteEmptySince(group, now);
-  for (GroupRecordType type : {GroupRecordType::kMember, GroupRecordType::kAssignment}) {
-    output_.records.push_back(EncodeGroupRecord({type, group.name, member_id, {}}, std::nullopt));
+  WriteRemoval(group, member_id);
+  if (member.classic.has_value()) {
+    output_.records.push_back(EncodeGroupRecord(
+        {GroupRecordType::kClassicMember, group.name, member_id, {}}, std::nullopt));
   }
   consumers.members.erase(it);
   if (consumers.members.empty()) live_.erase(group.name);
@@ -358,15 +388,28 @@ void GroupCoordinator::RemoveMember(Group& group, const std::string& member_id,
   MarkChanged(group);
 }
 
-// Classic members are removed. Others keep their partitions, but their requests are rejected until
-// they have joined again and read the committed offsets.
+void GroupCoordinator::WriteRemoval(const Group& group, const std::string& member_id) {
+  for (GroupRecordType type : {GroupRecordType::kMember, GroupRecordType::kAssignment}) {
+    output_.records.push_back(EncodeGroupRecord({type, group.name, member_id, {}}, std::nullopt));
+  }
+}
+
+// Classic members are removed, since their joins have no generation to reject. Others keep their
+// partitions, but their requests are rejected until they have joined again and read the committed
+// offsets.
 void GroupCoordinator::FenceMembers(Group& group, const Times& now) {
   ConsumerGroup* const consumers = group.consumers();
   if (consumers == nullptr) {
     return ChangeClassic(group, now,
                          [](auto& classic, const auto& step) { classic.RemoveAll(step); });
   }
-  for (auto& [id, member] : consumers->members) {
+  for (auto it = consumers->members.begin(); it != consumers->members.end();) {
+    GroupMember& member = (it++)->second;
+    const std::string id = member.id;
+    if (member.classic.has_value()) {
+      RemoveMember(group, id, UnknownMember(id), now);
+      continue;
+    }
     group.epoch = group.epoch + 1;
     consumers->BeginLife(member, group.epoch);
     RefuseWaiting(member, MakeError(Reason::kFencedMemberEpoch,

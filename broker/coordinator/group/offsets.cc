@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "broker/coordinator/group/classic_errors.h"
 #include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/refusal.h"
 #include "broker/coordinator/group/resume.h"
@@ -23,11 +24,21 @@ absl::Status NoSuchGroup(const std::string& name, const QueueKeeper& queues) {
 }
 
 absl::Status NotHeld(const GroupMember& member, int32_t epoch) {
+  if (member.classic.has_value()) return classic_errors::OtherGeneration();
   return MakeError(
       Reason::kFencedMemberEpoch,
       absl::StrCat("The offset wasn't committed: the partition isn't assigned to member '",
                    member.id, "', or wasn't at epoch ", epoch, "."),
       {{"member_id", member.id}, {"member_epoch", absl::StrCat(epoch)}});
+}
+
+// Whether the sender is a classic member, or a static one that might have been classic.
+bool MightBeClassic(const Group& group, const CommitCommand& command) {
+  if (command.member_id.empty()) return false;
+  const auto& members = group.consumers()->members;
+  const auto member = members.find(command.member_id);
+  return member == members.end() ? !command.instance_id.empty()
+                                 : member->second.classic.has_value();
 }
 
 const Holding* HoldingOf(const GroupMember& member, const TopicPartitionId& partition) {
@@ -63,6 +74,10 @@ absl::StatusOr<GroupCoordinator::Committer> GroupCoordinator::FindCommitter(
     refusal = classic->AdmitCommit({command.member_id, command.instance_id, command.member_epoch},
                                    now.mono);
     if (is_producer && RefusalOf(refusal) == Refusal::kRebalancing) refusal = absl::OkStatus();
+  } else if (group != nullptr && MightBeClassic(*group, command)) {
+    needs_proof_ = true;
+    const ClassicSender sender{command.member_id, command.instance_id, command.member_epoch};
+    CATAMARAN_ASSIGN_OR_RETURN(member, AuthenticateClassic(*group, sender, now));
   } else if (!command.member_id.empty() || (is_producer && command.member_epoch >= 0)) {
     member = FindMember(group, command.member_id, command.member_epoch, &refusal);
   } else if (!is_producer && group != nullptr && MemberCount(*group) > 0) {

@@ -40,11 +40,13 @@ bool Contains(const PartitionSet& set, const TopicPartitionId& partition);
 enum class AssignorKind : uint8_t { kUniform = 0, kRange = 1 };
 const char* AssignorName(AssignorKind assignor);
 
-// How a member talks to the coordinator. All members of a group do it in the same way.
+// How a member talks to the coordinator. Only Kafka's two protocols can share a group.
 enum class GroupProtocol : uint8_t { kGrpc, kKafkaConsumer, kKafkaClassic };
 
 inline constexpr Duration kSessionTimeoutDefault = std::chrono::seconds(45);
 inline constexpr Duration kRebalanceTimeoutDefault = std::chrono::seconds(300);
+// Kafka's clients send `max.poll.interval.ms`, which many set to the largest number.
+inline constexpr Duration kKafkaRebalanceTimeoutMax = std::chrono::hours(24);
 
 // A member's subscription and settings.
 struct Subscription {

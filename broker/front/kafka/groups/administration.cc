@@ -108,6 +108,7 @@ ConsumerGroupDescribeResponse::Assignment ToAssignment(const PartitionSet& parti
 
 void SetDescription(const GroupDescription& group, const metadata::MetadataImage& image,
                     ConsumerGroupDescribeResponse::Group* out) {
+  constexpr int8_t kClassicMemberType = 0;
   constexpr int8_t kConsumerMemberType = 1;
   if (group.summary.classic_phase.has_value()) {
     out->error_code = ErrorCode::kGroupIdNotFound;  // the client then sends DescribeGroups
@@ -119,17 +120,18 @@ void SetDescription(const GroupDescription& group, const metadata::MetadataImage
   out->assignor_name = group.assignor;
   for (const MemberDescription& member : group.members) {
     const Subscription& wanted = member.subscription;
-    out->members.push_back({.member_id = member.id,
-                            .instance_id = NullIfEmpty(wanted.instance_id),
-                            .rack_id = NullIfEmpty(wanted.rack),
-                            .member_epoch = member.epoch.value(),
-                            .client_id = member.client_id,
-                            .client_host = Cat("/", member.client_host),
-                            .subscribed_topic_names = wanted.topics,
-                            .subscribed_topic_regex = NullIfEmpty(wanted.topic_pattern),
-                            .assignment = ToAssignment(member.owned, image),
-                            .target_assignment = ToAssignment(member.target, image),
-                            .member_type = kConsumerMemberType});
+    out->members.push_back(
+        {.member_id = member.id,
+         .instance_id = NullIfEmpty(wanted.instance_id),
+         .rack_id = NullIfEmpty(wanted.rack),
+         .member_epoch = member.epoch.value(),
+         .client_id = member.client_id,
+         .client_host = Cat("/", member.client_host),
+         .subscribed_topic_names = wanted.topics,
+         .subscribed_topic_regex = NullIfEmpty(wanted.topic_pattern),
+         .assignment = ToAssignment(member.owned, image),
+         .target_assignment = ToAssignment(member.target, image),
+         .member_type = member.is_classic ? kClassicMemberType : kConsumerMemberType});
   }
 }
 

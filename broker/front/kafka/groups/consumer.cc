@@ -11,9 +11,6 @@ namespace {
 using Beat = ConsumerGroupHeartbeatRequest;
 using BeatResponse = ConsumerGroupHeartbeatResponse;
 
-// Clients send `max.poll.interval.ms`, which many set to the largest number.
-constexpr Duration kReleaseTimeMax = std::chrono::hours(24);
-
 BeatResponse Refused(ErrorCode code, std::optional<std::string> message) {
   return {.error_code = code, .error_message = std::move(message)};
 }
@@ -72,7 +69,7 @@ void SetSubscription(const Beat& request, HeartbeatCommand* command) {
   if (request.server_assignor == "range") wanted.assignor = AssignorKind::kRange;
   if (!same.rebalance_timeout) {
     wanted.rebalance_timeout = std::min<Duration>(
-        std::chrono::milliseconds(request.rebalance_timeout_ms), kReleaseTimeMax);
+        std::chrono::milliseconds(request.rebalance_timeout_ms), kKafkaRebalanceTimeoutMax);
   }
 }
 

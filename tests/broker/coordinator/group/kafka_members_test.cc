@@ -1,96 +1,10 @@
 // Rules for Kafka's members that neither the simulation nor a well-behaved client reaches.
-#include <gtest/gtest.h>
-
 #include "base/error.h"
-#include "broker/coordinator/group/consumer_protocol.h"
-#include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/refusal.h"
-#include "tests/broker/coordinator/group/topics.h"
+#include "tests/broker/coordinator/group/kafka_members_fixture.h"
 
 namespace catamaran::broker {
 namespace {
-
-class KafkaMembersTest : public testing::Test {
- protected:
-  // An error until the answer has come.
-  template <class Answer>
-  using Later = std::shared_ptr<absl::StatusOr<Answer>>;
-
-  KafkaMembersTest() { Load(); }
-
-  void Load(GroupOptions options = {}) {
-    core_ = std::make_unique<GroupCoordinator>(options);
-    for (const GroupLogRecord& each : log_) ASSERT_TRUE(core_->Replay(each.key, each.value).ok());
-    core_->FinishLoading(topics_.image(), now_);
-    Flush();
-  }
-  void Flush() {
-    GroupCoordinator::Output output = core_->TakeOutput(now_);
-    log_.insert(log_.end(), output.records.begin(), output.records.end());
-    for (auto& answer : output.answers) answer(absl::OkStatus());
-    core_->CheckInvariants();
-  }
-  void Pass(int second_count) {
-    for (int i = 0; i < second_count; ++i) {
-      now_.mono = now_.mono + std::chrono::seconds(1);
-      now_.wall = now_.wall + 1'000;
-      core_->Tick(now_);
-      Flush();
-    }
-  }
-  template <class Answer>
-  static Later<Answer> Catch(GroupReply<Answer>& reply) {
-    const auto later = std::make_shared<absl::StatusOr<Answer>>();
-    reply = [later](absl::StatusOr<Answer> answer) { *later = std::move(answer); };
-    return later;
-  }
-  template <class Command>
-  auto Ask(Command command) {
-    command.group = "g";
-    const auto later = Catch(command.reply);
-    core_->Handle(std::move(command), now_);
-    Flush();
-    return later;
-  }
-
-  Later<ClassicJoinAnswer> Join(const std::string& id,
-                                std::vector<ClassicProtocol> protocols = {{"p", ""}},
-                                const std::string& instance = "") {
-    return Ask(ClassicJoinCommand{.fresh_id = id,
-                                  .protocol_type = kConsumerProtocolType,
-                                  .profile = {.instance_id = instance,
-                                              .session_timeout = std::chrono::seconds(45),
-                                              .rebalance_timeout = std::chrono::seconds(5),
-                                              .protocols = std::move(protocols)}});
-  }
-  Later<ClassicSyncAnswer> Sync(const std::string& id, const std::string& own = "") {
-    return Ask(ClassicSyncCommand{.sender = {id, "", 1}, .assignments = {{id, own}}});
-  }
-  absl::Status Commit(const std::string& id, int32_t epoch, int64_t offset = 1) {
-    const auto stored = *Ask(CommitCommand{
-        .member_id = id, .member_epoch = epoch, .offsets = {{first_, {Offset(offset)}}}});
-    return stored.ok() ? stored->front() : stored.status();
-  }
-  // Of the consumer protocol.
-  HeartbeatAnswer Beat(const std::string& id, MemberEpoch epoch = MemberEpoch(0),
-                       std::optional<PartitionSet> owned = std::nullopt) {
-    return Ask(HeartbeatCommand{
-                   .member_id = id,
-                   .member_epoch = epoch.value(),
-                   .subscription = Subscription{.topics = {epoch.value() == 0 ? "t" : "ignored"}},
-                   .owned = std::move(owned),
-                   .protocol = GroupProtocol::kKafkaConsumer,
-                   .unchanged = {.topics = true}})
-        ->value();
-  }
-  const Group& group() const { return core_->groups().at("g"); }
-
-  TestTopics topics_;
-  const TopicPartitionId first_{topics_.Create("t", 2), PartitionIndex(0)};
-  Times now_{.wall = TimestampMs(1'000'000)};
-  std::vector<GroupLogRecord> log_;
-  std::unique_ptr<GroupCoordinator> core_;
-};
 
 TEST_F(KafkaMembersTest, AnInstanceIdStaysWithItsMemberAcrossALoad) {
   const auto send = [this](const std::string& id, int32_t epoch) {
@@ -200,6 +114,15 @@ TEST_F(KafkaMembersTest, MembersThatAnOlderVersionAdmittedWin) {
   Pass(50);
   Load();
   EXPECT_EQ(MemberCount(group()), 0u);
+}
+
+TEST_F(KafkaMembersTest, AJoinThatIsStoredInPartRevivesNoFormerEpoch) {
+  const int32_t former = Beat("a").epoch.value();
+  Beat("a", MemberEpoch(kLeaveEpoch));
+  Beat("a");
+  log_.pop_back();  // its assignment
+  Load();
+  EXPECT_EQ(ReasonOf(Commit("a", former)), Reason::kFencedMemberEpoch);
 }
 
 TEST_F(KafkaMembersTest, AConsumerSeesEachOfItsAssignments) {

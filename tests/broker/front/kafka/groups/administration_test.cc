@@ -56,6 +56,19 @@ TEST_F(KafkaGroupsTest, ConsumerGroupDescribeShowsAssignmentsAndTargets) {
   EXPECT_EQ(Described().members.at(0).member_metadata.value, kSubscription) << "for older tools";
 }
 
+TEST_F(KafkaGroupsTest, ConsumerGroupDescribeShowsTheProtocolOfEachMember) {
+  Ask(Subscribing("a"));
+  const JoinGroupResponse classic = Ask(Joining(), 3);
+  ASSERT_EQ(classic.error_code, kNone);
+  EXPECT_EQ(classic.leader, "");
+  const auto group = Ask(ConsumerGroupDescribeRequest{{"g"}}).groups.at(0);
+  ASSERT_EQ(group.members.size(), 2u);
+  for (const auto& member : group.members)
+    EXPECT_EQ(member.member_type, member.member_id == "a" ? 1 : 0);
+  EXPECT_EQ(Ask(ListGroupsRequest{}).groups.at(0).group_type, "consumer");
+  EXPECT_EQ(Commit(1, classic.member_id, classic.generation_id + 1), kIllegalGeneration);
+}
+
 TEST_F(KafkaGroupsTest, ConsumerGroupDescribeKnowsNoClassicGroup) {
   StableMember();
   EXPECT_EQ(CodesOf(Ask(ConsumerGroupDescribeRequest{{"g", "none"}}).groups),

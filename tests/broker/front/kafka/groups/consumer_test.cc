@@ -68,7 +68,9 @@ TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatRefusesInvalidMembers) {
                           kInvalidRegularExpression}));
   EXPECT_EQ(Report("b", epoch, {}).error_code, kUnknownMemberId);
   EXPECT_EQ(Report("a", epoch + 1, {}).error_code, kFencedMemberEpoch);
-  EXPECT_EQ(Ask(Joining(), 3).error_code, kInconsistentGroupProtocol);
+  JoinGroupRequest worker = Joining();
+  worker.protocol_type = "connect";
+  EXPECT_EQ(Ask(worker, 3).error_code, kInconsistentGroupProtocol);
 }
 
 TEST_F(KafkaGroupsTest, ConsumerGroupHeartbeatKeepsAnInstanceIdWithItsLiveMember) {
