@@ -3,8 +3,8 @@
 #
 #   tests/kafka/run.sh [--build DIR] [PART ...]
 #
-# The parts are: clients stored defaults undelete kill transactions queues tools connect streams mirror oidc
-# security identity schemas schemas_kill tier sources manual moving moving_schemas failback large versions.
+# The parts are: clients stored defaults undelete kill protocols transactions queues tools connect streams mirror
+# oidc security identity schemas schemas_kill tier sources manual moving moving_schemas failback large versions.
 # Without one, all run. A part can name a class or a test: clients:Sarama, tools:Tools.test_topics.
 # DIR is the build tree: build/release.
 set -euo pipefail
@@ -16,8 +16,8 @@ if [[ ${1:-} == --build && $# -ge 2 ]]; then
   build=$2
   shift 2
 fi
-[[ $# -gt 0 ]] || set -- clients stored defaults undelete kill transactions queues tools connect streams mirror oidc \
-  security identity schemas schemas_kill tier sources manual moving moving_schemas failback large versions
+[[ $# -gt 0 ]] || set -- clients stored defaults undelete kill protocols transactions queues tools connect streams \
+  mirror oidc security identity schemas schemas_kill tier sources manual moving moving_schemas failback large versions
 for part; do
   if [[ ! -e $here/${part%%:*}_test.py ]]; then
     sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}" >&2
