@@ -2,21 +2,54 @@
 
 #include <openssl/rand.h>
 
+#include "absl/strings/match.h"
 #include "base/mutex.h"
 #include "catamaran/v1/security_service.pb.h"
 #include "catamaran/v1/topic_service.pb.h"
 #include "client/cli/cluster_file/refusal.h"
+#include "client/cli/open_names.h"
 
 namespace catamaran::cli::cluster_file {
 namespace {
 
-// The setting that a broker's error names. Empty: none.
-std::string SettingNamedBy(const absl::Status& status) {
+// The "config" or the "topic" that a broker's error names. Empty: none.
+std::string NamedBy(const absl::Status& status, std::string_view kind) {
   for (const auto& [key, value] : DescribeFailure(status).metadata) {
-    if (key == "config") return value;
+    if (key == kind) return value;
   }
   return "";
 }
+
+std::string SettingNamedBy(const absl::Status& status) { return NamedBy(status, "config"); }
+
+// The topics that aren't open once the steps before those of groups and queues have run. A broker
+// refuses to copy guarded dead letters to an open one, and its check knows only today's ACLs.
+class GuardedTopics {
+ public:
+  explicit GuardedTopics(const std::vector<Step>& steps) {
+    for (const Step& step : steps) {
+      if (step.stage >= Stage::kGroups) continue;
+      const auto* const acls = std::get_if<SetAcls>(&step.action);
+      if (acls != nullptr && !acls->removes) covered_.AddAll(acls->acls);
+      const auto* const set = std::get_if<SetSettings>(&step.action);
+      if (set == nullptr || set->of != SetSettings::Of::kCluster) continue;
+      const std::string* const value = Lookup(set->change.set, kOpenNamesSetting);
+      are_all_ |=
+          value ? *value == "false" : IsIn<std::string>(set->change.remove, kOpenNamesSetting);
+    }
+  }
+
+  // Whether the error is only about one of them being open.
+  bool Settle(const absl::Status& status) const {
+    return ReasonOf(status) == Reason::kInvalidArgument &&
+           absl::StrContains(status.message(), kOpenNamesSetting) &&
+           (are_all_ || covered_.HasTopic(NamedBy(status, "topic")));
+  }
+
+ private:
+  CoveredNames covered_;
+  bool are_all_ = false;  // a step turns open names off
+};
 
 absl::Status AtStep(const absl::Status& status, const Step& step) {
   return AtPlace(status, step.place, step.changes.size() == 1 ? step.changes[0].What() : "ACLs");
@@ -240,15 +273,30 @@ bool DropSetting(const std::string& name, Action* action) {
   return false;
 }
 
-// A broker names only the first invalid setting, so this asks again without that one. Fails if
-// further checks are useless.
-absl::Status CheckOneStep(const Clients& clients, const Step& step, StepResult* result) {
+// Makes the dead letters of a queue or a group copy no records. False: they did so already.
+bool DropCopies(Action* action) {
+  constexpr char kCopies[] = "errors.deadletterqueue.copy.record.enable";
+  const auto drop = [&kCopies](auto& set, std::vector<std::string>& reset) {
+    std::erase(reset, kCopies);
+    return std::exchange(set[kCopies], "false") != "false";
+  };
+  if (auto* set = std::get_if<SetQueue>(action)) return drop(set->queue.configs, set->reset);
+  auto* const set = std::get_if<SetSettings>(action);
+  return set != nullptr && set->of == SetSettings::Of::kGroup &&
+         drop(set->change.set, set->change.remove);
+}
+
+// A broker names only the first invalid setting, so this asks again without that one. Likewise
+// without copies that an earlier step makes possible. Fails if further checks are useless.
+absl::Status CheckOneStep(const Clients& clients, const Step& step, const GuardedTopics& guarded,
+                          StepResult* result) {
   constexpr size_t kFailuresOfStepMax = 20;
   Action action = step.action;
   while (result->failures.size() < kFailuresOfStepMax) {
     const absl::Status status =
         std::visit(Performer(clients, /*only_checks=*/true, result), action);
     if (status.ok()) break;
+    if (guarded.Settle(status) && DropCopies(&action)) continue;
     result->failures.push_back(AtStep(status, step));
     const ExitCode code = ExitCodeOf(status);
     if (code == ExitCode::kUnavailable || code == ExitCode::kDeadline) return status;
@@ -265,11 +313,13 @@ absl::Status CheckOneStep(const Clients& clients, const Step& step, StepResult* 
 
 std::vector<StepResult> CheckEachStep(const Clients& clients, const std::vector<Step>& steps) {
   std::vector<StepResult> results(steps.size());
+  const GuardedTopics guarded(steps);
   Mutex sources;  // a broker checks only a few sources at once
   RunJobs(clients.console, "Checking", steps.size(), [&](size_t i) {
-    if (steps[i].stage != Stage::kMirrors) return CheckOneStep(clients, steps[i], &results[i]);
+    if (steps[i].stage != Stage::kMirrors)
+      return CheckOneStep(clients, steps[i], guarded, &results[i]);
     MutexLock lock(&sources);
-    return CheckOneStep(clients, steps[i], &results[i]);
+    return CheckOneStep(clients, steps[i], guarded, &results[i]);
   });
   return results;
 }

@@ -6,6 +6,22 @@
 #include "client/cli/text.h"
 
 namespace catamaran::cli::cluster_file {
+namespace {
+
+// An upgrade sets it to false, so older files lack it. Its default would give rights.
+constexpr char kCopiesNetworkAcls[] = "mirrors.copy_network_acls";
+
+void WarnOfKeptSetting(const Model& file, const Snapshot& now, Plan* plan) {
+  if (!file.settings || !plan->deletes || file.owns) return;
+  const std::string* const value = Lookup(now.model.settings->settings, kCopiesNetworkAcls);
+  if (value == nullptr || *value != "false" || file.settings->settings.contains(kCopiesNetworkAcls))
+    return;
+  plan->warnings.push_back(Cat(kCopiesNetworkAcls,
+                               " stays false, although the file doesn't say so. Only the value "
+                               "true lets mirrors copy ACLs for networks."));
+}
+
+}  // namespace
 
 std::string Change::What() const { return name.empty() ? kind : Cat(kind, " ", Printable(name)); }
 
@@ -41,7 +57,9 @@ Edit EditOfCluster(const Model& file, const Snapshot& now, bool deletes) {
   Settings before = now.model.settings->settings;
   const Settings& wanted = file.settings->settings;
   const bool resets = deletes && !file.owns.has_value();
-  std::erase_if(before, [&](const auto& each) { return !resets && !wanted.contains(each.first); });
+  std::erase_if(before, [&](const auto& each) {
+    return (!resets || each.first == kCopiesNetworkAcls) && !wanted.contains(each.first);
+  });
   return EditOf(before, wanted);
 }
 
@@ -51,6 +69,7 @@ Plan MakePlan(const Model& whole_file, const Snapshot& now, bool deletes) {
   if (whole_file.mirrors) beside_mirrors = PlanMirrors(whole_file, now, &plan);
   const Model& file = beside_mirrors ? *beside_mirrors : whole_file;
   PlanSettingsAndTopics(file, now, &plan);
+  WarnOfKeptSetting(file, now, &plan);
   if (file.schemas) PlanSchemas(file, *now.model.schemas, &plan);
   PlanQueuesAndGroups(file, now, &plan);
   if (file.offsets) PlanOffsets(file, now, &plan);

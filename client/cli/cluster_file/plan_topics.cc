@@ -47,9 +47,10 @@ class TopicPlanner {
 
   void PlanCluster() {
     CompareBrokerDefaults();
-    for (const auto& [name, value] : now_.model.settings->settings) {
-      if (plan_->deletes || file_.owns || file_.settings->settings.contains(name)) continue;
-      plan_->kept.push_back({Change::Verb::kDelete, "setting", name});
+    if (!plan_->deletes) {
+      const Edit whole = EditOfCluster(file_, now_, /*deletes=*/true);
+      for (const std::string& name : whole.change.remove)
+        plan_->kept.push_back({Change::Verb::kDelete, "setting", name});
     }
     const Edit edit = EditOfCluster(file_, now_, plan_->deletes);
     if (edit.details.empty()) return;

@@ -62,6 +62,48 @@ class OpenNamesTest(unittest.TestCase):
         self.cli("acl allow ada --consumer-of dlq.wash")
         brokers.wait_for("the letter", lambda: self.cluster.records("dlq.wash"))
 
+    def test_a_file_guards_dead_letters_before_it_adds_their_queue(self) -> None:
+        file = self.cluster.directory / "cluster.yaml"
+
+        def apply(queue: str, rest: str, settings: str = "", fails: bool = False) -> str:
+            file.write_text(f"""queues:
+  {queue}:
+    topics: [pay]
+    settings:
+      errors.deadletterqueue.topic.name: dlq.{queue}
+      errors.deadletterqueue.copy.record.enable: true
+      {settings}
+{rest}
+""")
+            return self.cli(f"cluster apply {file} --yes", fails=fails)
+
+        acl = 'acls: [{principal: "User:ada", operation: read, resource: topic, name: dlq.bills}]'
+        self.assertIn("No ACL covers topic 'dlq.fines'", apply("fines", acl, fails=True))
+        self.assertIn("share.nonsense", apply("bills", acl, "share.nonsense: 1", fails=True))
+        self.assertNotIn("dlq.bills", self.cli("acl list"))
+        apply("bills", acl)
+        apply("fines", f"settings: {{{SETTING}: false}}")
+        self.assertEqual(self.cli("queue list -o name"), "bills fines")
+
+    def test_a_file_that_lacks_it_keeps_the_setting_for_networks(self) -> None:
+        name = "mirrors.copy_network_acls"
+        self.cli(f"config set cluster {name}=false")
+        file = self.cluster.directory / "cluster.yaml"
+        file.write_text("settings: {}\n")
+        self.assertNotIn(name, self.cli(f"cluster apply {file} --dry-run"))
+        self.assertIn(f"{name} stays false", self.cli(f"cluster apply {file} --delete --yes"))
+        exported = self.cli("cluster export")
+        self.assertIn(name, exported)
+        self.assertNotIn(SETTING, exported)
+        file.write_text(f"settings: {{{name}: true}}\n")
+        self.assertIn("false -> true", self.cli(f"cluster apply {file} --yes"))
+
+    def test_an_acl_that_two_filters_match_is_removed_once(self) -> None:
+        self.cli("acl allow bob --consumer-of cars")
+        said = self.cli("acl remove bob --topic cars --consumer-of cars --yes")
+        self.assertIn("Removed 1 ACL.", said)
+        self.assertIn("last ACL on topic cars", said)
+
     def test_a_restore_gives_guarded_records_no_open_name(self) -> None:
         folder = self.cluster.directory / "backup"
         self.cli(f"backup create {folder}")

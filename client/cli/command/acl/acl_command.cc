@@ -1,6 +1,7 @@
 #include "client/cli/command/acl/acl_command.h"
 
 #include "client/cli/acl_check.h"
+#include "client/cli/cluster_file/model.h"
 
 namespace catamaran::cli {
 
@@ -122,9 +123,10 @@ absl::Status AclCommand::CheckComplete() const {
 
 absl::StatusOr<std::vector<client::Acl>> AclCommand::Find(const std::vector<client::Acl>& filters) {
   std::vector<client::Acl> all;
+  cluster_file::Acls seen;
   for (const client::Acl& filter : filters) {
     CATAMARAN_ASSIGN_OR_RETURN(auto found, admin_->ListAcls(filter));
-    std::erase_if(found, [&all](const client::Acl& acl) { return IsIn(all, acl); });
+    std::erase_if(found, [&seen](const client::Acl& acl) { return !seen.insert(acl).second; });
     all.insert(all.end(), found.begin(), found.end());
   }
   return all;

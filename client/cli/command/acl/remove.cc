@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "client/cli/cluster_file/model.h"
 #include "client/cli/command/acl/acl_command.h"
 #include "client/cli/open_names.h"
 
@@ -58,9 +59,10 @@ class AclRemove : public AclCommand {
     if (config.ok() && std::none_of(config->settings.begin(), config->settings.end(), opens))
       return absl::OkStatus();
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<client::Acl> all, admin_->ListAcls());
+    const cluster_file::Acls gone(removed.begin(), removed.end());
     CoveredNames left;
     for (const client::Acl& acl : all) {
-      if (!IsIn(removed, acl)) left.Add(acl);
+      if (!gone.contains(acl)) left.Add(acl);
     }
     const std::string warning = WarningOfLastAcls(removed, left, /*is_known=*/config.ok());
     if (!warning.empty()) console_->Warn(warning);
