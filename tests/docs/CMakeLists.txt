@@ -3,6 +3,7 @@ catamaran_check(NAME docs_blocks_test COMMAND python3 tests/docs/run_blocks_test
 catamaran_check(NAME docs_links_test COMMAND python3 tests/docs/links_test.py LABELS lint)
 catamaran_check(NAME docs_library_examples_test COMMAND python3 tests/docs/library_examples_test.py LABELS lint)
 catamaran_check(NAME docs_health_findings_test COMMAND python3 tests/docs/health_findings_test.py LABELS lint)
+catamaran_check(NAME docs_compared_keys_test COMMAND python3 tests/docs/compared_keys_test.py LABELS lint)
 catamaran_check(NAME docs_style_examples_test COMMAND python3 tests/docs/style_examples_test.py LABELS lint)
 catamaran_check(NAME docs_named_commands_test COMMAND python3 tests/docs/named_commands_test.py LABELS lint)
 catamaran_check(NAME docs_references COMMAND python3 tests/docs/references.py LABELS lint)
