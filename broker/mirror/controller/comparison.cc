@@ -20,28 +20,44 @@ bool IsFrom(const metadata::TopicState& ours, const metadata::Mirror& mirror,
          (ours.mirror->source_id.uuid.is_nil() || ours.mirror->source_id == theirs.id);
 }
 
-// Of topics that were deleted here. The next one with such a name would inherit them.
-// With open names, they stay for a topic that is yet to be created, or that can be undeleted.
-std::vector<metadata::Acl> OrphanedAcls(const metadata::Mirror& mirror,
-                                        const SourceSnapshot& source,
-                                        const metadata::MetadataImage& image) {
-  const bool has_open_names = HasOpenNames(image);
-  std::set<std::string_view> in_trash;
-  for (const auto& [directory, topic] : image.trash()) {
-    if (topic->mirror && topic->mirror->mirror == mirror.name) in_trash.insert(topic->name);
+// Removes the ACLs of topics that were deleted here. The next one with such a name would inherit
+// them. With open names, they stay for a topic that is yet to be created, or that can be undeleted.
+// If they are all that guards another topic with that name, a placeholder takes their place. It
+// names no mirror, and so is no orphan itself.
+metadata::UpdateSecurityCommand RemoveOrphanedAcls(const Comparison& now) {
+  constexpr auto kTopic = metadata::AclResource::kTopic;
+  const auto is_ours = [&now](const metadata::TopicRef& topic) {
+    return topic != nullptr && topic->mirror && topic->mirror->mirror == now.mirror.name;
+  };
+  const bool has_open_names = HasOpenNames(*now.image);
+  std::map<std::string_view, bool> in_trash;  // whether one with that name is ours
+  for (const auto& [directory, topic] : now.image->trash()) in_trash[topic->name] |= is_ours(topic);
+  metadata::UpdateSecurityCommand command;
+  const AclSet& here = *now.image->security()->acls;
+  for (auto next = here.lower_bound({kTopic, metadata::AclPattern::kLiteral});
+       next != here.end() && next->resource == kTopic &&
+       next->pattern == metadata::AclPattern::kLiteral &&
+       command.remove_acls.size() + command.add_acls.size() < kAclChangesAtOnce;) {
+    const std::string& name = next->name;
+    const auto first = next;
+    while (next != here.end() && next->resource == kTopic && next->pattern == first->pattern &&
+           next->name == name)
+      ++next;
+    const auto is_copied = [&now](const metadata::Acl& acl) {
+      return acl.mirror == now.mirror.name;
+    };
+    const metadata::TopicRef topic = now.image->FindTopic(name);
+    const auto deleted = in_trash.find(name);
+    const bool can_come = (deleted != in_trash.end() && deleted->second) ||
+                          (topic == nullptr && now.source.topics.contains(name));
+    if (is_ours(topic) || (has_open_names && can_come)) continue;
+    std::copy_if(first, next, std::back_inserter(command.remove_acls), is_copied);
+    const bool has_records = topic != nullptr || deleted != in_trash.end();
+    if (has_open_names && has_records && std::all_of(first, next, is_copied) &&
+        metadata::IsOpenPrefix(here, kTopic, name))
+      command.add_acls.push_back(PlaceholderFor(kTopic, name, /*mirror=*/""));
   }
-  std::vector<metadata::Acl> orphans;
-  for (const metadata::Acl& acl : *image.security()->acls) {
-    if (acl.mirror != mirror.name || acl.resource != metadata::AclResource::kTopic) continue;
-    if (orphans.size() >= kAclChangesAtOnce && orphans.back().name != acl.name) break;
-    const metadata::TopicRef topic = image.FindTopic(acl.name);
-    const bool can_come =
-        in_trash.contains(acl.name) || (topic == nullptr && source.topics.contains(acl.name));
-    if (has_open_names && can_come) continue;
-    if (topic == nullptr || !topic->mirror || topic->mirror->mirror != mirror.name)
-      orphans.push_back(acl);
-  }
-  return orphans;
+  return command;
 }
 
 AclTerms TermsOfAcls(const metadata::MetadataImage& image) {
@@ -63,14 +79,19 @@ absl::Status CheckCopyStaysGuarded(const Comparison& now, const std::string& nam
   }
   if (!now.source.acls.has_value())
     return absl::UnavailableError("No ACL covers it here, and the source's ACLs aren't read yet.");
-  if (!IsGuardedAt(*now.source.acls, metadata::AclResource::kTopic, name)) return absl::OkStatus();
+  // A copy of the ACLs must also keep those out who can read the topic, but not write or delete it.
+  constexpr auto kTopic = metadata::AclResource::kTopic;
+  if (now.mirror.copies_acls ? metadata::IsOpenName(*now.source.acls, kTopic, name)
+                             : !IsGuardedAt(*now.source.acls, kTopic, name))
+    return absl::OkStatus();
   if (now.mirror.copies_acls && now.image->FindTopic(name) == nullptr)
     return absl::UnavailableError("It waits until its ACLs are copied.");
   return metadata::OpenTopicError(name, "ACLs guard it at the source.");
 }
 
-// For a mirror that copies no ACLs. A copy's name can become open after its creation, or the source
-// can begin to guard it. A stop of the copy would leave the records that it has already.
+// For a mirror that copies no ACLs, or can't read them. A copy's name can become open after its
+// creation, or the source can begin to guard it. A stop of the copy would leave the records that it
+// has already.
 AclPlan CloseOpenCopies(const Comparison& now) {
   AclPlan plan;
   if (!HasOpenNames(*now.image)) return plan;
@@ -127,6 +148,15 @@ bool IsDenied(const FeedReport& feed) {
 
 // Adds the ends of all partitions that can catch up. False, with a remark: one isn't known.
 bool AddEnds(const Comparison& now, OffsetSet* set, Remarks* remarks) {
+  // If a topic waits for its ACLs, and the mirror has none left to change, it has reached its
+  // limit.
+  std::optional<bool> are_acls_settled;
+  const auto lacks_room_for_acls = [&](const std::string& name) {
+    if (!now.source.acls.has_value() || !absl::IsUnavailable(CheckCopyStaysGuarded(now, name)))
+      return false;
+    if (!are_acls_settled.has_value()) are_acls_settled = now.Acls().commands.empty();
+    return *are_acls_settled;
+  };
   for (const auto& [name, theirs] : now.source.topics) {
     const metadata::TopicRef ours = now.CopyOf(name);
     const metadata::TopicRef any = now.image->FindTopic(name);
@@ -134,7 +164,8 @@ bool AddEnds(const Comparison& now, OffsetSet* set, Remarks* remarks) {
         !now.AwaitsAdoption(name))
       continue;
     const size_t present = ours != nullptr ? ours->partitions.size() : 0;
-    if (present < theirs.partitions.size() && !now.NeedsPerson(name)) {
+    if (present < theirs.partitions.size() && !now.NeedsPerson(name) &&
+        !lacks_room_for_acls(name)) {
       remarks->Add(Cat("Group offsets wait for topic '", name,
                        "'. It isn't mirrored with all its partitions."));
       return false;
@@ -364,10 +395,10 @@ AclPlan Comparison::Acls(bool foresees) const {
   using enum metadata::AclResource;
   if (mirror.is_promoted) return {};
   if (!mirror.copies_acls) return foresees ? AclPlan() : CloseOpenCopies(*this);
-  if (const std::vector<metadata::Acl> orphans = OrphanedAcls(mirror, source, *image);
-      !orphans.empty() && !foresees)
-    return {.commands = {{.remove_acls = orphans}}};
-  if (!source.acls.has_value()) return {};
+  if (const metadata::UpdateSecurityCommand orphans = RemoveOrphanedAcls(*this);
+      !orphans.remove_acls.empty() && !foresees)
+    return {.commands = {orphans}};
+  if (!source.acls.has_value()) return foresees ? AclPlan() : CloseOpenCopies(*this);
   const AclTerms terms = TermsOfAcls(*image);
   const bool looks_ahead = foresees || terms.has_open_names;
   AclNames names;

@@ -189,9 +189,10 @@ AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here
     });
     if (is_full && own.empty()) continue;
     AclSet wanted = narrow.To(resource, name, mirror);
-    // Without ACLs, the source might have closed the name to all, so this must not open it.
+    // Without ACLs, the source might have closed the name to all, so this must not open it. And any
+    // ACL there forbids what it doesn't allow, even if everybody can read.
     if (terms.has_open_names && wanted.empty() &&
-        (!own.empty() || IsGuardedAt(source, resource, name))) {
+        (!own.empty() || !metadata::IsOpenName(source, resource, name))) {
       const Acl placeholder = PlaceholderFor(resource, name, mirror);
       if (CheckAcl(placeholder).ok()) wanted.insert(placeholder);
       plan.notes.Add(kPlaceholderNote);

@@ -30,6 +30,20 @@ kafka::DescribeAclsRequest AclsOf(metadata::AclResource resource, metadata::AclE
           .permission_type = static_cast<int8_t>(effect)};
 }
 
+absl::Status StatusOfAcls(const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
+  return response.ok() ? SourceError(kafka::DescribeAclsRequest::kApi, response->error_code)
+                       : response.status();
+}
+
+// Whether only a person can make the next request succeed.
+bool HidesAcls(const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
+  if (!response.ok()) return absl::StrContains(response.status().message(), "has no version");
+  using enum kafka::ErrorCode;
+  const kafka::ErrorCode code = response->error_code;
+  return code != kNone && code != kLeaderNotAvailable && code != kNotLeaderOrFollower &&
+         code != kRequestTimedOut && code != kBrokerNotAvailable;
+}
+
 // A denial of all operations would be copied with the ACLs, and lock the clients out here.
 bool DeniesAllWrites(bool copies_acls, const kafka::DescribeAclsResponse::Acl& acl) {
   const auto operation = static_cast<metadata::AclOperation>(acl.operation);
@@ -222,11 +236,13 @@ void Survey::OnStarts(const std::string& name,
 // ---- ACLs ----
 
 void Survey::ReadAcls() {
-  Ask(any_broker_, AclsOf(metadata::AclResource::kAny, metadata::AclEffect::kAny),
-      [this](const kafka::DescribeAclsResponse& response) {
-        if (!Passes(SourceError(kafka::DescribeAclsRequest::kApi, response.error_code))) return;
-        TakeAcls(response);
-      });
+  ++awaited_;
+  client_.Call(any_broker_, AclsOf(metadata::AclResource::kAny, metadata::AclEffect::kAny),
+               life_.Bind([this](const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
+                 snapshot_.hides_acls = HidesAcls(response);
+                 if (Passes(StatusOfAcls(response))) TakeAcls(*response);
+                 OnAnswered();
+               }));
 }
 
 void Survey::TakeAcls(const kafka::DescribeAclsResponse& response) {
@@ -394,14 +410,13 @@ void Survey::FindHidden() {
   if (selection.acls || !(searches || scope_.wants_acls)) return (this->*next)();
   const auto answered = [this, searches,
                          next](const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
-    if (!response.ok()) {
-      snapshot_.hides_acls = absl::StrContains(response.status().message(), "has no version");
-      if (!snapshot_.hides_acls) Passes(response.status());
-    } else if (response->error_code == kafka::ErrorCode::kNone ||
-               response->error_code == kafka::ErrorCode::kSecurityDisabled) {
+    if (response.ok() && (response->error_code == kafka::ErrorCode::kNone ||
+                          response->error_code == kafka::ErrorCode::kSecurityDisabled)) {
       TakeAcls(*response);
-    } else {
+    } else if (HidesAcls(response)) {
       snapshot_.hides_acls = true;
+    } else {
+      Passes(StatusOfAcls(response));
     }
     snapshot_.might_hide = searches && snapshot_.hides_acls;
     (this->*next)();

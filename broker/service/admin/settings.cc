@@ -93,7 +93,7 @@ absl::StatusOr<std::vector<ConfiguredName>> ListConfigured(const ServiceContext&
   for (auto it = subjects.upper_bound({last}); it != subjects.end() && names.size() < count_max;
        ++it) {
     const std::string& subject = it->first.subject;
-    if (MayReadSubject(authorizer, caller, subject)) names.push_back({true, subject});
+    if (MayReadSubject(authorizer, *image, caller, subject)) names.push_back({true, subject});
   }
   return names;
 }

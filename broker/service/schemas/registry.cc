@@ -38,7 +38,8 @@ void WorkWhenCurrent(const ServiceContext& context, absl::AnyInvocable<void(bool
 absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
                              Operation operation, const std::string& subject) {
   CATAMARAN_RETURN_IF_ERROR(metadata::CheckSubject(subject));
-  return AuthorizeSubject(*context.authorizer, caller, operation, subject);
+  return AuthorizeSubject(*context.authorizer, *context.metadata->image(), caller, operation,
+                          subject);
 }
 
 // Its steps follow each other, on any threads.
@@ -242,7 +243,8 @@ void UpdateSchemaSettings(
   const std::string subject = command.set.subject;
   absl::Status status = CheckSchemaSettings(command.set);
   if (status.ok()) {
-    status = AuthorizeSubject(*context.authorizer, call.caller, Operation::kAlter, subject);
+    status = AuthorizeSubject(*context.authorizer, *context.metadata->image(), call.caller,
+                              Operation::kAlter, subject);
   }
   status.Update(CheckLevelOfSettings(context.metadata->image()->feature_level(), command.set));
   if (!status.ok()) return reply(status);

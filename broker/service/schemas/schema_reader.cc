@@ -12,14 +12,14 @@ namespace catamaran::broker {
 
 absl::Status SchemaReader::AuthorizeRead(std::string_view subject) const {
   CATAMARAN_RETURN_IF_ERROR(metadata::CheckSubject(subject));
-  return AuthorizeSubject(*context_.authorizer, caller_, Operation::kDescribe, subject);
+  return AuthorizeSubject(*context_.authorizer, *image_, caller_, Operation::kDescribe, subject);
 }
 
 // A client fetches each reference of a schema by its subject and version.
 absl::Status SchemaReader::AuthorizeRead(std::string_view subject, int32_t version) const {
-  if (!MayReadSubject(*context_.authorizer, caller_, subject)) {
+  if (!MayReadSubject(*context_.authorizer, *image_, caller_, subject)) {
     for (const int32_t id : metadata::ReferrersOf(state(), {std::string(subject), version})) {
-      if (MayReadSchema(*context_.authorizer, caller_, state(), id)) return absl::OkStatus();
+      if (MayReadSchema(*context_.authorizer, *image_, caller_, id)) return absl::OkStatus();
     }
   }
   return AuthorizeRead(subject);
@@ -29,7 +29,7 @@ absl::StatusOr<metadata::SchemaRef> SchemaReader::Readable(metadata::SchemaRef s
                                                            const std::string& name) const {
   const Authorizer& authorizer = *context_.authorizer;
   CATAMARAN_RETURN_IF_ERROR(CheckAdmitted(authorizer, caller_));
-  if (stored != nullptr && MayReadSchema(authorizer, caller_, state(), stored->id)) return stored;
+  if (stored != nullptr && MayReadSchema(authorizer, *image_, caller_, stored->id)) return stored;
   if (stored == nullptr || is_trial_) {
     return SchemaError(metadata::SchemaCode::kNoSchema,
                        Cat("There is no schema with the ", name, " in this registry."));
@@ -76,7 +76,7 @@ absl::StatusOr<const SchemaReader::Version*> SchemaReader::Find(SchemaDraft draf
     return SchemaOf(*version)->fingerprint == draft.schema.fingerprint;
   };
   // Clients look up what a readable schema refers to, too.
-  if (!MayReadSubject(*context_.authorizer, caller_, draft.subject) &&
+  if (!MayReadSubject(*context_.authorizer, *image_, caller_, draft.subject) &&
       Complete(&draft, with_deleted).ok()) {
     const metadata::VersionList all = VersionsOf(state(), draft.subject, with_deleted);
     const auto same = std::find_if(all.rbegin(), all.rend(), is_same);
@@ -119,7 +119,8 @@ absl::Status SchemaReader::ForEachSubject(
     for (versions.clear(); it != all.end() && it->first.subject == subject; ++it) {
       if (with_deleted || !it->first.deleted) versions.push_back(&it->first);
     }
-    if (versions.empty() || !MayReadSubject(*context_.authorizer, caller_, subject)) continue;
+    if (versions.empty() || !MayReadSubject(*context_.authorizer, *image_, caller_, subject))
+      continue;
     if (!visit(versions)) break;
   }
   return absl::OkStatus();
@@ -138,7 +139,7 @@ metadata::VersionList SchemaReader::UsesOf(const metadata::StoredSchema& stored,
   metadata::VersionList uses = metadata::UsesOf(state(), stored.id);
   std::erase_if(uses, [&](const Version* use) {
     return (use->deleted && !with_deleted) ||
-           !MayReadSubject(*context_.authorizer, caller_, use->subject);
+           !MayReadSubject(*context_.authorizer, *image_, caller_, use->subject);
   });
   return uses;
 }
@@ -152,7 +153,8 @@ const SchemaReader::Version* SchemaReader::UseIn(std::string_view subject,
        ++it) {
     if (with_deleted || !it->first.deleted) latest = &it->first;
   }
-  return latest && MayReadSubject(*context_.authorizer, caller_, subject) ? latest : nullptr;
+  return latest && MayReadSubject(*context_.authorizer, *image_, caller_, subject) ? latest
+                                                                                   : nullptr;
 }
 
 std::vector<int32_t> SchemaReader::ReferrersOf(const Version& version, bool with_deleted) const {
@@ -181,7 +183,7 @@ int32_t SchemaReader::IdOf(const schema::Framed& framed) const {
 }
 
 ParsedSchema SchemaReader::ParsedIfReadable(int32_t id) const {
-  if (!MayReadSchema(*context_.authorizer, caller_, state(), id)) return nullptr;
+  if (!MayReadSchema(*context_.authorizer, *image_, caller_, id)) return nullptr;
   return Parsed(*SchemaWithId(state(), id)).value_or(nullptr);
 }
 

@@ -6,6 +6,7 @@
 
 #include "base/error.h"
 #include "broker/service/rights.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/schema_rules.h"
 
 namespace catamaran::broker {
@@ -18,16 +19,17 @@ std::optional<std::string_view> TopicOfSubject(std::string_view subject) {
 
 // A subject that isn't a topic's can describe the records of any topic, also of a guarded one. So
 // it isn't open like a topic with its name.
-bool IsAllowedOnlyAsOpenTopic(const Authorizer& authorizer, const Caller& caller,
-                              Operation operation, std::string_view subject) {
+bool IsAllowedOnlyAsOpenTopic(const Authorizer& authorizer, const metadata::MetadataImage& image,
+                              const Caller& caller, Operation operation, std::string_view subject) {
+  if (!HasOpenNames(image)) return false;  // an explanation is slow, and lists ask for each subject
   const AccessExplanation why = authorizer.Explain(caller, operation, TopicNamed(subject));
   return why.enforced && why.allowed && !why.is_administrator && why.acls.empty();
 }
 
 }  // namespace
 
-absl::Status AuthorizeSubject(const Authorizer& authorizer, const Caller& caller,
-                              Operation operation, std::string_view subject) {
+absl::Status AuthorizeSubject(const Authorizer& authorizer, const metadata::MetadataImage& image,
+                              const Caller& caller, Operation operation, std::string_view subject) {
   const bool reads = operation == Operation::kDescribe;
   if (subject.empty()) {
     return reads ? CheckAdmitted(authorizer, caller)
@@ -38,26 +40,28 @@ absl::Status AuthorizeSubject(const Authorizer& authorizer, const Caller& caller
   const Operation on_cluster = reads ? operation : Operation::kAlter;
   if (authorizer.May(caller, on_cluster, kTheCluster)) return absl::OkStatus();
   CATAMARAN_RETURN_IF_ERROR(authorizer.Authorize(caller, operation, TopicNamed(subject)));
-  return IsAllowedOnlyAsOpenTopic(authorizer, caller, operation, subject)
+  return IsAllowedOnlyAsOpenTopic(authorizer, image, caller, operation, subject)
              ? authorizer.Authorize(caller, on_cluster, kTheCluster)
              : absl::OkStatus();
 }
 
-bool MayReadSubject(const Authorizer& authorizer, const Caller& caller, std::string_view subject) {
+bool MayReadSubject(const Authorizer& authorizer, const metadata::MetadataImage& image,
+                    const Caller& caller, std::string_view subject) {
   const std::optional<std::string_view> topic = TopicOfSubject(subject);
   if (topic) return authorizer.May(caller, Operation::kDescribe, TopicNamed(*topic));
   return authorizer.May(caller, Operation::kDescribe, kTheCluster) ||
          (authorizer.May(caller, Operation::kDescribe, TopicNamed(subject)) &&
-          !IsAllowedOnlyAsOpenTopic(authorizer, caller, Operation::kDescribe, subject));
+          !IsAllowedOnlyAsOpenTopic(authorizer, image, caller, Operation::kDescribe, subject));
 }
 
-bool MayReadSchema(const Authorizer& authorizer, const Caller& caller,
-                   const metadata::SchemaState& state, int32_t id) {
+bool MayReadSchema(const Authorizer& authorizer, const metadata::MetadataImage& image,
+                   const Caller& caller, int32_t id) {
+  const metadata::SchemaState& state = image.schemas();
   std::set<int32_t> seen = {id};
   std::vector<int32_t> queue = {id};
   for (size_t next = 0; next < queue.size(); ++next) {
     for (const metadata::SubjectVersion* use : UsesOf(state, queue[next])) {
-      if (MayReadSubject(authorizer, caller, use->subject)) return true;
+      if (MayReadSubject(authorizer, image, caller, use->subject)) return true;
       for (const int32_t referrer : ReferrersOf(state, *use)) {
         if (seen.insert(referrer).second) queue.push_back(referrer);
       }

@@ -5,19 +5,20 @@
 #include <string_view>
 
 #include "broker/service/authorizer.h"
-#include "metadata/image/schemas.h"
+#include "metadata/image/image.h"
 
 namespace catamaran::broker {
 
 // `operation`: kDescribe, kWrite or kAlter. The empty subject is the registry itself.
-absl::Status AuthorizeSubject(const Authorizer& authorizer, const Caller& caller,
-                              Operation operation, std::string_view subject);
+absl::Status AuthorizeSubject(const Authorizer& authorizer, const metadata::MetadataImage& image,
+                              const Caller& caller, Operation operation, std::string_view subject);
 // For lists: a denial isn't counted or audited.
-bool MayReadSubject(const Authorizer& authorizer, const Caller& caller, std::string_view subject);
+bool MayReadSubject(const Authorizer& authorizer, const metadata::MetadataImage& image,
+                    const Caller& caller, std::string_view subject);
 
 // Whether the caller can read a subject that has this schema, or a schema that depends on it.
 // Without the latter, no consumer could decode a record whose schema has references.
-bool MayReadSchema(const Authorizer& authorizer, const Caller& caller,
-                   const metadata::SchemaState& state, int32_t id);
+bool MayReadSchema(const Authorizer& authorizer, const metadata::MetadataImage& image,
+                   const Caller& caller, int32_t id);
 
 }  // namespace catamaran::broker

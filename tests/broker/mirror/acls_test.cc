@@ -75,6 +75,22 @@ TEST_F(AclRulesTest, OpensNoNameAlsoIfThereIsNoRoom) {
   }
 }
 
+TEST_F(AclRulesTest, OpensNoNameThatEverybodyCanOnlyRead) {
+  terms_.has_open_names = true;
+  for (const auto resource : {metadata::AclResource::kTopic, metadata::AclResource::kGroup}) {
+    for (const char* host : {"10.0.0.0/8", "example.com"}) {
+      std::vector<metadata::Acl> acls = {On("a", "*"), On("a", "ada"), On("a", "!eve", host)};
+      acls[0].operation = metadata::AclOperation::kRead;
+      for (metadata::Acl& acl : acls) acl.resource = resource;
+      const AclPlan plan =
+          PlanAcls(AclSet(acls.begin(), acls.end()), {{resource, "a"}}, {}, "old", terms_);
+      ASSERT_EQ(plan.commands.size(), 1u) << host;
+      EXPECT_THAT(plan.commands[0].add_acls,
+                  testing::ElementsAre(PlaceholderFor(resource, "a", "old")));
+    }
+  }
+}
+
 TEST_F(AclRulesTest, KeepsEachNameInOneCommandUpToItsLimit) {
   AclSet source;
   std::vector<std::string> topics;

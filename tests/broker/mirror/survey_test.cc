@@ -29,6 +29,17 @@ class SurveyTest : public testing::Test, protected SimSource {
     EXPECT_THAT(taken.value().gaps, IsEmpty());
     return *taken;
   }
+  SourceSnapshot LookWithAcls() {
+    const Lifeline life(sources->executor(), &folder.clock());
+    SourceClient client(sources.get(), {"old"}, life);
+    SurveyScope scope;
+    scope.selection.acls = true;
+    std::optional<SourceSnapshot> taken;
+    const Survey survey(&client, life, scope,
+                        life.Bind([&](SourceSnapshot snapshot) { taken = std::move(snapshot); }));
+    world.RunFor(std::chrono::seconds(5));
+    return taken.value();
+  }
 };
 
 TEST_F(SurveyTest, NamesTheTopicsOfUsersThatBeginWithTwoUnderscores) {
@@ -63,6 +74,17 @@ TEST_F(SurveyTest, SaysThatASourceWithoutDescribeAclsMightHideNames) {
   const SourceSnapshot snapshot = Look();
   EXPECT_TRUE(snapshot.might_hide);
   EXPECT_EQ(snapshot.topics.size(), 2u);
+}
+
+TEST_F(SurveyTest, SaysThatTheAclsToCopyAreHidden) {
+  const SourceSnapshot whole = LookWithAcls();
+  EXPECT_TRUE(whole.acls.has_value() && !whole.hides_acls);
+  denies = [](const std::string& right) { return right == "Describe cluster "; };
+  const SourceSnapshot denied = LookWithAcls();
+  EXPECT_TRUE(!denied.acls.has_value() && denied.hides_acls);
+  EXPECT_THAT(denied.gaps, ElementsAre(testing::HasSubstr("denies DescribeAcls")));
+  versions_max["DescribeAcls"] = -1;
+  EXPECT_TRUE(LookWithAcls().hides_acls);
 }
 
 TEST(SourceQuotaTest, OnlyAnEmptyAnswerWithAThrottleTimeIsHeldBack) {

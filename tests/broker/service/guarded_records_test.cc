@@ -77,15 +77,37 @@ TEST_F(GuardedRecordsTest, OnlyTheSubjectsOfAnOpenTopicAreOpen) {
   authorizer.Confirm(SystemClock().Now());
   const Caller bob{.principal = "User:bob"};
   const auto rights = [&](const char* subject) {
-    const bool reads = AuthorizeSubject(authorizer, bob, Operation::kDescribe, subject).ok();
-    EXPECT_EQ(MayReadSubject(authorizer, bob, subject), reads) << subject;
-    return Cat(reads ? "r" : "",
-               AuthorizeSubject(authorizer, bob, Operation::kWrite, subject).ok() ? "w" : "");
+    const bool reads =
+        AuthorizeSubject(authorizer, *image_, bob, Operation::kDescribe, subject).ok();
+    EXPECT_EQ(MayReadSubject(authorizer, *image_, bob, subject), reads) << subject;
+    return Cat(
+        reads ? "r" : "",
+        AuthorizeSubject(authorizer, *image_, bob, Operation::kWrite, subject).ok() ? "w" : "");
   };
   EXPECT_EQ(rights("cars-value"), "rw");
   EXPECT_EQ(rights("pay-value"), "");
   EXPECT_EQ(rights("com.Payment"), "");
   EXPECT_EQ(rights("com.Bob"), "r");
+}
+
+TEST_F(GuardedRecordsTest, SubjectsNeedNoExplanationWithoutOpenNames) {
+  struct Counting final : Authorizer {
+    AccessExplanation Explain(const Caller&, Operation, const NamedResource&) const override {
+      ++explained;
+      return {};
+    }
+    bool Allows(const Caller&, Operation, const NamedResource& resource) const override {
+      return resource.kind == Resource::kTopic;
+    }
+    mutable int explained = 0;
+  } authorizer;
+  const Caller bob{.principal = "User:bob"};
+  for (const char* value : {"true", "false"}) {
+    Set(metadata::kOpenNamesName, value);
+    EXPECT_TRUE(MayReadSubject(authorizer, *image_, bob, "com.Bob"));
+    EXPECT_TRUE(AuthorizeSubject(authorizer, *image_, bob, Operation::kWrite, "com.Bob").ok());
+    EXPECT_EQ(authorizer.explained, 2) << value;
+  }
 }
 
 TEST_F(GuardedRecordsTest, AWatchNoticesTheSetting) {
@@ -171,6 +193,58 @@ TEST_F(GuardedCopiesTest, ACopyIsClosedWhenTheSourceBeginsToGuardIt) {
   source_.acls = {Reading("t")};
   UpdateAcls();
   EXPECT_THAT(Here(), ElementsAre(placeholder_));
+}
+
+TEST_F(GuardedCopiesTest, OrphanedAclsLeaveAPlaceholderForAnotherTopicWithTheirName) {
+  Begin(/*copies_acls=*/true, {});
+  Topic("live", 1, {1});
+  Topic("deleted", 1, {1});
+  Topic("own", 1, {1});
+  Run(metadata::DeleteTopicCommand{.name = "deleted"});
+  ASSERT_EQ(image_->trash().size(), 1u);
+  Guard("own");
+  for (const char* name : {"live", "deleted", "own", "gone"}) {
+    metadata::Acl copied = Reading(name, "bob");
+    copied.mirror = "old";
+    Run(metadata::UpdateSecurityCommand{.add_acls = {copied}});
+  }
+  ASSERT_EQ(Compare().Acls().commands.size(), 1u);
+  UpdateAcls();
+  const auto closing = [](const char* name) {
+    return mirror::PlaceholderFor(metadata::AclResource::kTopic, name, "");
+  };
+  EXPECT_THAT(Here(), ElementsAre(closing("deleted"), closing("live"), Reading("own")));
+  EXPECT_THAT(Compare().Acls().commands, IsEmpty());
+}
+
+TEST_F(GuardedCopiesTest, ATopicThatEverybodyCanOnlyReadGetsItsAclsFirst) {
+  Begin(/*copies_acls=*/true, {Reading("t", "*")});
+  EXPECT_THAT(UpdateTopic(), HasSubstr("waits until its ACLs are copied"));
+  UpdateAcls();
+  EXPECT_EQ(UpdateTopic(), "OK");
+}
+
+TEST_F(GuardedCopiesTest, OffsetsWaitOnlyForATopicWhoseAclsCanCome) {
+  Begin(/*copies_acls=*/true, {Reading("t")});
+  mirror::Remarks remarks;
+  EXPECT_FALSE(Compare().Offsets(&remarks).has_value());
+  source_.acls.reset();
+  EXPECT_FALSE(Compare().Offsets(&remarks).has_value());
+  source_.hides_acls = true;
+  EXPECT_THAT(Compare().Offsets(&remarks).value().stopped, ElementsAre("t"));
+  source_.hides_acls = false;
+  source_.acls.emplace();
+  for (int i = 0; i <= 90'000; ++i) source_.acls->insert(Reading("t", Cat(i)));
+  EXPECT_THAT(Compare().Acls().problems.all(), ElementsAre(HasSubstr("over 90000 ACLs")));
+  EXPECT_THAT(Compare().Offsets(&remarks).value().stopped, ElementsAre("t"));
+}
+
+TEST_F(GuardedCopiesTest, OpenCopiesAreNamedWhileTheAclsToCopyAreHidden) {
+  Begin(/*copies_acls=*/true, {});
+  ASSERT_EQ(UpdateTopic(), "OK");
+  source_.acls.reset();
+  source_.hides_acls = true;
+  EXPECT_THAT(Compare().Acls().problems.all(), ElementsAre(HasSubstr("covers topic 't'")));
 }
 
 TEST_F(GuardedCopiesTest, NetworksAreCopiedUnlessTheUpgradeHasTurnedThatOff) {
