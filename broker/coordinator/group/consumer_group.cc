@@ -131,7 +131,8 @@ absl::Status ConsumerGroup::CheckSubscription(const std::string& group,
   CATAMARAN_RETURN_IF_ERROR(CheckPattern(*this, group, wanted.topic_pattern));
   size_t names = wanted.topics.size();
   for (const auto& [id, member] : members) {
-    if (id != member_id) names += member.subscription.topics.size();
+    // Classic clients send a pattern as names. kClassicGroupBytesMax limits those.
+    if (id != member_id && !member.classic) names += member.subscription.topics.size();
   }
   const auto before = members.find(member_id);
   const bool more =
@@ -144,12 +145,19 @@ absl::Status ConsumerGroup::CheckSubscription(const std::string& group,
                    {{"group", group}, {"max", absl::StrCat(kSubscribedTopicsPerGroupMax)}});
 }
 
+// Before a downgrade, only classic members are left. Their first assignors then decide, so that
+// partitions with the same number stay together.
 AssignorKind ConsumerGroup::Assignor() const {
+  const bool classic_votes = HasOnlyClassic();
   size_t votes = 0;
   size_t range = 0;
   for (const auto& [id, member] : members) {
-    if (!member.classic.has_value()) ++votes;
-    if (member.subscription.assignor == AssignorKind::kRange) ++range;
+    if (member.classic.has_value() && !classic_votes) continue;
+    ++votes;
+    const bool wants_range = classic_votes
+                                 ? member.classic->profile.protocols.front().name == "range"
+                                 : member.subscription.assignor == AssignorKind::kRange;
+    if (wants_range) ++range;
   }
   return range * 2 > votes ? AssignorKind::kRange : AssignorKind::kUniform;
 }

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "base/varint.h"
+#include "broker/coordinator/group/reported_partitions.h"
 #include "metadata/image/commands.h"
 
 namespace catamaran::broker {
@@ -41,16 +42,14 @@ void SkipPartitionList(ByteReader& in) {
   ReadPartitionList(in, [](const std::string&, const std::vector<int32_t>&) {});
 }
 
-void AppendExistingPartitions(ByteReader& in, const metadata::MetadataImage& image,
-                              PartitionSet* set) {
-  ReadPartitionList(in, [&](const std::string& name, const std::vector<int32_t>& indexes) {
-    const metadata::TopicRef topic = image.FindTopic(name);
-    if (topic == nullptr) return;
-    for (const int32_t index : indexes) {
-      const TopicPartitionId partition{topic->id, PartitionIndex(index)};
-      if (image.FindPartition(partition) != nullptr) set->push_back(partition);
-    }
-  });
+void AppendExistingPartitions(const std::string& name, const std::vector<int32_t>& indexes,
+                              const metadata::MetadataImage& image, PartitionSet* set) {
+  const metadata::TopicRef topic = image.FindTopic(name);
+  if (topic == nullptr) return;
+  for (const int32_t index : indexes) {
+    const TopicPartitionId partition{topic->id, PartitionIndex(index)};
+    if (image.FindPartition(partition) != nullptr) set->push_back(partition);
+  }
 }
 
 // Reads a subscription up to the partitions that the member owns, and returns its version.
@@ -107,7 +106,9 @@ PartitionSet ParseConsumerAssignment(std::string_view assignment,
   ByteReader in(assignment);
   PartitionSet set;
   in.ReadBigEndian<int16_t>();  // the version
-  AppendExistingPartitions(in, image, &set);
+  ReadPartitionList(in, [&](const std::string& name, const std::vector<int32_t>& indexes) {
+    AppendExistingPartitions(name, indexes, image, &set);
+  });
   return in.ok() ? AsPartitionSet(std::move(set)) : PartitionSet();
 }
 
@@ -139,11 +140,23 @@ std::optional<Subscription> ConsumerSubscriptionOf(const ClassicProfile& profile
 }
 
 // Some clients report their partitions only in the metadata of their cooperative assignors.
-PartitionSet ConsumerOwnedOf(const ClassicProfile& profile, const metadata::MetadataImage& image) {
-  PartitionSet owned;
+std::map<std::string, std::vector<int32_t>> ReportedPartitions(const ClassicProfile& profile) {
+  std::map<std::string, std::vector<int32_t>> reported;
   for (const ClassicProtocol& protocol : profile.protocols) {
     ByteReader in(protocol.metadata);
-    if (SkipToOwned(in) >= kVersionOfOwned) AppendExistingPartitions(in, image, &owned);
+    if (SkipToOwned(in) < kVersionOfOwned) continue;
+    ReadPartitionList(in, [&](const std::string& name, const std::vector<int32_t>& indexes) {
+      std::vector<int32_t>& all = reported[name];
+      all.insert(all.end(), indexes.begin(), indexes.end());
+    });
+  }
+  return reported;
+}
+
+PartitionSet ConsumerOwnedOf(const ClassicProfile& profile, const metadata::MetadataImage& image) {
+  PartitionSet owned;
+  for (const auto& [name, indexes] : ReportedPartitions(profile)) {
+    AppendExistingPartitions(name, indexes, image, &owned);
   }
   return AsPartitionSet(std::move(owned));
 }

@@ -92,6 +92,16 @@ ClassicMemberValue Downgraded(const GroupMember& member, const metadata::Metadat
   return {member.classic->profile, EncodeConsumerAssignment(AsPartitionSet(held), image)};
 }
 
+// Members with an earlier generation than the group's owe a join (M5). One that isn't heard, and so
+// can't learn that, keeps its whole session.
+void AwaitCommonGeneration(Group& group, MonotonicTime now) {
+  for (auto& [id, member] : group.consumers()->members) {
+    MonotonicTime& deadline = member.classic->deadline;
+    if (member.epoch == group.epoch || deadline != kNever) continue;
+    deadline = std::max(member.session_end, now + member.subscription.rebalance_timeout);
+  }
+}
+
 }  // namespace
 
 absl::Status GroupCoordinator::Upgrade(Group& group, const HeartbeatCommand& join,
@@ -119,13 +129,12 @@ absl::Status GroupCoordinator::Upgrade(Group& group, const HeartbeatCommand& joi
 // The classic group begins with a rebalance, in which the members elect a leader and an assignor.
 void GroupCoordinator::MaybeDowngrade(Group& group, const Times& now) {
   const ConsumerGroup& consumers = *group.consumers();
+  if (consumers.members.empty() || !consumers.HasOnlyClassic()) return;
+  AwaitCommonGeneration(group, now.mono);
   const auto is_ready = [&](const auto& entry) {
-    return entry.second.classic.has_value() && entry.second.classic->confirmed == group.epoch;
+    return entry.second.classic->confirmed == group.epoch;
   };
-  if (consumers.members.empty() ||
-      !std::all_of(consumers.members.begin(), consumers.members.end(), is_ready)) {
-    return;
-  }
+  if (!std::all_of(consumers.members.begin(), consumers.members.end(), is_ready)) return;
   ClassicGroup classic;
   for (const auto& [id, member] : consumers.members) {
     ClassicMemberValue value = Downgraded(member, *image_);

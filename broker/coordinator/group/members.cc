@@ -43,6 +43,19 @@ std::string ReplacedBy(const HeartbeatCommand& join, const ConsumerGroup& consum
   return other == consumers.instances.end() || other->second == join.member_id ? "" : other->second;
 }
 
+// The id of the member with this instance id, in a group of any kind, or an empty string.
+std::string MemberWithInstance(const Group& group, const std::string& instance) {
+  if (instance.empty()) return "";
+  if (const ConsumerGroup* consumers = group.consumers()) {
+    const auto named = consumers->instances.find(instance);
+    return named == consumers->instances.end() ? "" : named->second;
+  }
+  for (const auto& [id, member] : group.classic()->members()) {
+    if (member.profile.instance_id == instance) return id;
+  }
+  return "";
+}
+
 bool WasReplaced(const std::string& id, const GroupMember& by) {
   return std::find(by.replaced_ids.begin(), by.replaced_ids.end(), id) != by.replaced_ids.end();
 }
@@ -119,16 +132,15 @@ void GroupCoordinator::Heartbeat(HeartbeatCommand command, const Times& now) {
   if (command.member_epoch < kJoinEpoch) return Leave(std::move(command), now);
   absl::Status refusal;
   GroupMember* member = FindMember(group, command.member_id, command.member_epoch, &refusal);
-  ConsumerGroup* const consumers = group == nullptr ? nullptr : group->consumers();
   if (member == nullptr) {
-    const bool is_replaced = consumers != nullptr &&
-                             !consumers->members.contains(command.member_id) &&
-                             consumers->instances.contains(command.instance_id);
-    if (is_replaced) {
-      refusal = InstanceTaken(command.instance_id, consumers->instances.at(command.instance_id));
+    // A replaced process must not join again, or it would fence its successor.
+    if (group != nullptr && MemberOf(*group, command.member_id) == nullptr) {
+      const std::string successor = MemberWithInstance(*group, command.instance_id);
+      if (!successor.empty()) refusal = InstanceTaken(command.instance_id, successor);
     }
     return Answer<HeartbeatAnswer>(std::move(command.reply), refusal);
   }
+  ConsumerGroup* const consumers = group->consumers();
   if (command.subscription.has_value()) {
     if (member->is_kafka) {
       command.subscription->session_timeout = member->subscription.session_timeout;

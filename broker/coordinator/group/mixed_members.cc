@@ -1,11 +1,13 @@
 // GroupCoordinator: serves the members of Kafka's classic protocol in a ConsumerGroup. README.md,
 // "Mixed groups", has the rules M1 to M6.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "broker/coordinator/group/classic_errors.h"
 #include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/coordinator/group/reported_partitions.h"
 
 namespace catamaran::broker {
 namespace {
@@ -36,6 +38,44 @@ bool SharesAssignor(const ConsumerGroup& consumers, const ClassicProfile& profil
     });
   };
   return std::any_of(profile.protocols.begin(), profile.protocols.end(), all_offer);
+}
+
+// The member's partitions that its last join has reported. A new coordinator's metadata can be
+// behind, so they needn't exist in `image`. If a topic isn't there, its name is unknown: any
+// reported partition with the same index can be the member's, unless it matches another one.
+PartitionSet KeptAtJoin(const GroupMember& member, const metadata::MetadataImage& image) {
+  PartitionSet held = PartitionsOf(member.assigned);
+  for (const Holding& holding : member.revoking) held.push_back(holding.partition);
+  held = AsPartitionSet(std::move(held));
+  PartitionSet kept;
+  std::set<PartitionIndex> unmatched;
+  for (const auto& [name, indexes] : ReportedPartitions(member.classic->profile)) {
+    const metadata::TopicRef topic = image.FindTopic(name);
+    for (const int32_t index : indexes) {
+      if (topic != nullptr && Contains(held, {topic->id, PartitionIndex(index)})) {
+        kept.push_back({topic->id, PartitionIndex(index)});
+      } else {
+        unmatched.insert(PartitionIndex(index));
+      }
+    }
+  }
+  for (const TopicPartitionId& each : held) {
+    if (unmatched.contains(each.partition) && image.FindNamedTopic(each.topic) == nullptr) {
+      kept.push_back(each);
+    }
+  }
+  return AsPartitionSet(std::move(kept));
+}
+
+// The member gets again what it didn't keep, and resumes at the committed offsets. So its earlier
+// generations must no longer commit there (M2).
+void RenewGivenUp(ConsumerGroup& consumers, GroupMember& member, const PartitionSet& kept) {
+  Holdings assigned = member.assigned;
+  for (Holding& holding : assigned) {
+    if (!Contains(kept, holding.partition)) holding.since = member.epoch;
+  }
+  if (assigned == member.assigned) return;
+  consumers.SetHoldings(member, std::move(assigned), member.revoking);
 }
 
 }  // namespace
@@ -79,7 +119,6 @@ absl::StatusOr<GroupMember*> GroupCoordinator::AdmitClassic(Group& group,
     return classic_errors::NoRoom();
   }
   const std::string known_id = known == nullptr ? "" : known->id;
-  CATAMARAN_RETURN_IF_ERROR(consumers.CheckSubscription(group.name, known_id, *wanted));
   CATAMARAN_RETURN_IF_ERROR(own_member_bytes_->Check(
       group.owner,
       growth + MemberBytes(*wanted) - (known == nullptr ? 0 : MemberBytes(known->subscription))));
@@ -91,6 +130,9 @@ absl::StatusOr<GroupMember*> GroupCoordinator::AdmitClassic(Group& group,
     member.write_member = true;
     consumers.targets_stale = true;
   }
+  // Its first assignor can be a vote.
+  consumers.targets_stale |=
+      profile.protocols.front().name != member.classic->profile.protocols.front().name;
   member.classic->write_profile |= is_new || profile != member.classic->profile;
   member.classic->profile = std::move(profile);
   return &member;
@@ -156,7 +198,9 @@ absl::StatusOr<ClassicSyncAnswer> GroupCoordinator::MixedSync(Group& group,
     return classic_errors::NoCommonProtocol();
   }
   // The member has the answer to its last join, so that join wasn't a delayed one (M2).
-  group.consumers()->ReleaseRevoked(*member, ConsumerOwnedOf(classic.profile, *image_));
+  const PartitionSet kept = KeptAtJoin(*member, *image_);
+  group.consumers()->ReleaseRevoked(*member, kept);
+  RenewGivenUp(*group.consumers(), *member, kept);
   if (!member->revoking.empty() && member->revoke_end == kNever) {
     member->revoke_end = now.mono + member->subscription.rebalance_timeout;
   }
@@ -177,7 +221,9 @@ absl::Status GroupCoordinator::MixedHeartbeat(Group& group, const ClassicSender&
     if (classic.owes_sync) return absl::OkStatus();
     // A new coordinator hasn't seen the member's sync.
     if (std::exchange(classic.confirmed, member->epoch) != member->epoch) MarkChanged(group);
-    const bool delays_downgrade = member->epoch != group.epoch && consumers.HasOnlyClassic();
+    // MaybeDowngrade gives such a member a deadline, so other heartbeats needn't visit all members.
+    const bool delays_downgrade =
+        classic.deadline != kNever && member->epoch != group.epoch && consumers.HasOnlyClassic();
     if (!delays_downgrade && !consumers.CanAdvance(*member)) {
       classic.deadline = kNever;
       return absl::OkStatus();

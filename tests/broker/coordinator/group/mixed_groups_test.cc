@@ -154,6 +154,95 @@ TEST_F(MixedGroupsTest, AnEarlierGenerationCommitsOnlyForWhatItKept) {
   }
 }
 
+TEST_F(MixedGroupsTest, AnEagerMemberKeepsNothingForItsEarlierGeneration) {
+  Found();
+  Send("new").IgnoreError();
+  const int32_t generation = Rejoin({});
+  const int32_t again = *Synced(generation).begin();
+  Load();
+  for (const bool in_transaction : {false, true}) {
+    EXPECT_EQ(RefusalOf(CommitFor(again, 1, in_transaction)), Refusal::kOtherGeneration);
+    EXPECT_TRUE(CommitFor(again, generation, in_transaction).ok());
+  }
+}
+
+TEST_F(MixedGroupsTest, AnEarlierGenerationDoesNotCommitForWhatCameBack) {
+  Found();
+  Send("new").IgnoreError();
+  const int32_t kept = *Synced(Rejoin({0, 1})).begin();
+  Ask(HeartbeatCommand{.member_id = "idle",  // so the group stays mixed
+                       .subscription = Subscription{.topics = {"other"}},
+                       .protocol = GroupProtocol::kKafkaConsumer});
+  ASSERT_TRUE(Send("new", kLeaveEpoch).ok());
+  ASSERT_EQ(Synced(Rejoin({kept})).size(), 2u);
+  for (const bool in_transaction : {false, true}) {
+    EXPECT_TRUE(CommitFor(kept, 1, in_transaction).ok());
+    EXPECT_EQ(RefusalOf(CommitFor(1 - kept, 1, in_transaction)), Refusal::kOtherGeneration);
+  }
+}
+
+TEST_F(MixedGroupsTest, MetadataThatIsBehindReleasesNoReportedPartition) {
+  // The new coordinator doesn't know the topic, its second partition, or that it was recreated.
+  for (const int lag : {0, 1, 2}) {
+    topics_ = TestTopics();
+    topics_.Finalize();
+    TestTopics behind = topics_;
+    topics_.Create("t", 1);
+    if (lag > 0) behind = topics_;
+    if (lag == 2) {
+      topics_.Delete("t");
+      topics_.Create("t", 1);
+    }
+    topics_.Grow("t", 2);
+    Found();
+    Send("new").IgnoreError();
+    std::swap(topics_, behind);
+    Load();
+    std::swap(topics_, behind);
+    Synced(Rejoin({0, 1}));
+    const GroupMember& member = group().consumers()->members.at("a");
+    EXPECT_EQ(member.assigned.size() + member.revoking.size(), 2u) << lag;
+    Synced(Rejoin({}));
+    EXPECT_TRUE(member.revoking.empty()) << lag;
+  }
+}
+
+TEST_F(MixedGroupsTest, TheWayBackKeepsEqualPartitionNumbersTogether) {
+  topics_.Grow("t", 3);
+  topics_.Create("u", 3);
+  Load();
+  ASSERT_TRUE(Send("new").ok());
+  for (const char* id : {"a", "b"}) {
+    ASSERT_TRUE(Join(id, {{"range", EncodeConsumerTopics({"t", "u"})}})->ok());
+  }
+  ASSERT_TRUE(Send("new", kLeaveEpoch).ok());
+  for (const auto& [id, member] : group().consumers()->members) {
+    std::map<TopicId, Indexes> by_topic;
+    for (const auto& each : member.target) by_topic[each.topic].insert(each.partition.value());
+    ASSERT_EQ(by_topic.size(), 2u) << id;
+    EXPECT_EQ(by_topic.begin()->second, by_topic.rbegin()->second) << id;
+  }
+}
+
+TEST_F(MixedGroupsTest, OnlyADowngradeNeedsMembersToJoinForTheGroupsGeneration) {
+  Found();
+  const auto join_idle = [this] {
+    Ask(HeartbeatCommand{.member_id = "idle",
+                         .subscription = Subscription{.topics = {"other"}},
+                         .protocol = GroupProtocol::kKafkaConsumer});
+  };
+  join_idle();
+  EXPECT_TRUE(Heartbeat(1).ok());
+  ASSERT_TRUE(Send("idle", kLeaveEpoch).ok());
+  Load();
+  Pass(10);  // longer than its rebalance timeout, but it hasn't been asked yet
+  EXPECT_EQ(RefusalOf(Heartbeat(1)), Refusal::kRebalancing);
+  join_idle();
+  EXPECT_TRUE(Heartbeat(1).ok());
+  Pass(10);
+  EXPECT_TRUE(Heartbeat(1).ok());
+}
+
 TEST_F(MixedGroupsTest, AMemberThatDoesNotFollowIsRemoved) {
   // It doesn't join, doesn't sync, or doesn't release.
   for (const int steps : {0, 1, 2}) {
@@ -183,6 +272,21 @@ TEST_F(MixedGroupsTest, AStaticMemberKeepsItsPartitionsInBothDirections) {
   EXPECT_EQ(Synced(Join("b", Joining().profile.protocols, "i")->value().generation, "b").size(),
             2u);
   EXPECT_NE(group().classic(), nullptr);
+}
+
+TEST_F(MixedGroupsTest, AReplacedProcessStaysFencedAfterTheDowngrade) {
+  const int32_t epoch = Send("old", kJoinEpoch, "i")->epoch.value();
+  Synced(Join("a", Joining().profile.protocols, "i")->value().generation);
+  ASSERT_NE(group().classic(), nullptr);
+  const auto beat = [&](const std::string& instance) {
+    return Ask(HeartbeatCommand{.member_id = "old",
+                                .member_epoch = epoch,
+                                .protocol = GroupProtocol::kKafkaConsumer,
+                                .instance_id = instance})
+        ->status();
+  };
+  EXPECT_EQ(RefusalOf(beat("i")), Refusal::kFencedInstance);
+  EXPECT_EQ(ReasonOf(beat("other")), Reason::kUnknownMember);
 }
 
 TEST_F(MixedGroupsTest, EveryPrefixOfTheRecordsKeepsTheClassicMember) {
@@ -217,6 +321,31 @@ TEST_F(MixedGroupsTest, AClassicMemberGetsOnlyTopicsThatItCanDescribe) {
   join.may_describe = [](std::string_view) { return false; };
   ASSERT_TRUE(Ask(std::move(join))->ok());
   EXPECT_TRUE(group().consumers()->members.at("a").target.empty());
+}
+
+TEST_F(MixedGroupsTest, AfterAFailoverTheNextJoinHidesTopicsAgain) {
+  ClassicJoinCommand join = Joining();
+  join.member_id = "a";
+  join.may_describe = [](std::string_view) { return false; };
+  Found(Joining(), consumer_bytes::Assigning({}));
+  Load();
+  ASSERT_TRUE(Send("new").ok());
+  EXPECT_EQ(RefusalOf(Heartbeat(1)), Refusal::kRebalancing);
+  EXPECT_TRUE(Synced(Ask(std::move(join))->value().generation).empty());
+  EXPECT_EQ(group().consumers()->members.at("new").target.size(), 2u);
+}
+
+TEST_F(MixedGroupsTest, TheTopicsOfClassicMembersDoNotCountInTheLimitOfNames) {
+  std::vector<std::string> topics;
+  for (size_t i = 0; i <= kSubscribedTopicsPerGroupMax / 200; ++i) {
+    topics.push_back("t" + std::to_string(i));
+  }
+  const std::vector<ClassicProtocol> protocols = {{"p", EncodeConsumerTopics(topics)}};
+  for (int i = 0; i < 200; ++i) Join("m" + std::to_string(i), protocols);
+  Pass(1);
+  ASSERT_TRUE(Send("new").ok());
+  EXPECT_TRUE(Join("one more", protocols)->ok());
+  EXPECT_EQ(MemberCount(group()), 202u);
 }
 
 TEST_F(MixedGroupsTest, AResetRemovesClassicMembers) {

@@ -65,7 +65,6 @@ class MixedSim : KafkaSim {
     size_t server = 0;    // it never goes back to an earlier coordinator
     MonotonicTime acts_at;
 
-    int64_t process = 0;
     bool is_classic = true;
     std::string id;
     int32_t epoch = 0;    // or generation
@@ -80,9 +79,10 @@ class MixedSim : KafkaSim {
     Indexes reported;                         // in its last join
     std::map<std::string, std::string> plan;  // as the leader
   };
-  // The process that has read a partition last, and how many have before it.
+  // The member that has read a partition last, and how often a member has begun to read it.
   struct Tenure {
-    int64_t process = 0;
+    std::string member;
+    int32_t epoch = 0;  // of the member's last assignment with the partition
     int64_t number = 0;
   };
 
@@ -144,9 +144,8 @@ class MixedSim : KafkaSim {
               .request = client.request + 1,
               .server = servers_.size() - 1,
               .acts_at = queue_.now() + delay,
-              .process = ++count_,
               .is_classic = is_classic,
-              .id = is_classic ? "" : Cat("c", count_)};
+              .id = is_classic ? "" : Cat("c", ++count_)};
   }
   // The request follows those that are under way, as on one connection.
   void Leave(const Client& client) {
@@ -208,9 +207,12 @@ class MixedSim : KafkaSim {
         if (&other == &client || !InSession(other) || !other.owned.contains(index)) continue;
         Expect(false, Cat("M1: partition ", index, " is read by ", other.id, " and ", client.id));
       }
-      client.owned.insert(index);
+      const bool gains = client.owned.insert(index).second;
       Tenure& tenure = tenures_[index];
-      if (tenure.process != client.process) tenure = {client.process, tenure.number + 1};
+      // A follower that joins a stable classic group gets the same generation again.
+      const bool resumes =
+          client.is_classic && tenure.member == client.id && tenure.epoch == client.epoch;
+      tenure = {client.id, client.epoch, tenure.number + (gains && !resumes ? 1 : 0)};
     }
   }
   // Returns false if the member is still finishing revoked partitions.
@@ -224,7 +226,9 @@ class MixedSim : KafkaSim {
     queue_.After(Ms(50, 900), [this, &client] { Live(client); });
     if (queue_.now() < client.acts_at) return;
     CheckSession(client);
-    if (!client.is_classic) return Beat(client);
+    const bool commits =
+        !client.owned.empty() && random_.OneIn(3) && queue_.now() < client.heard + kSession / 4;
+    if (!client.is_classic) return commits ? Commit(client) : Beat(client);
     if (client.next == Client::Next::kWork && client.must_join) PrepareJoin(client);
     if (client.next == Client::Next::kSync) return Sync(client);
     if (client.next == Client::Next::kJoin) {
@@ -232,9 +236,7 @@ class MixedSim : KafkaSim {
       if (Release(client)) Join(client);
       return;
     }
-    if (!client.owned.empty() && random_.OneIn(3) && queue_.now() < client.heard + kSession / 4) {
-      return Commit(client);
-    }
+    if (commits) return Commit(client);
     Send(client, ClassicHeartbeatCommand{.sender = SenderOf(client)},
          [&client](bool, MonotonicTime sent) { client.heard = sent; });
   }
@@ -331,6 +333,8 @@ class MixedSim : KafkaSim {
          });
   }
 
+  // ---- commits of both protocols ----
+
   void Commit(Client& client) {
     CommitCommand command{
         .member_id = client.id, .member_epoch = client.epoch, .instance_id = client.instance};
@@ -339,15 +343,33 @@ class MixedSim : KafkaSim {
       command.offsets.push_back({PartitionOf(index), {.offset = Offset(++count_)}});
       tenures[index] = tenures_[index].number;
     }
-    command.reply = [this, tenures](const absl::StatusOr<std::vector<absl::Status>>& stored) {
+    const ProducerId producer(++count_);
+    const bool in_transaction = random_.OneIn(3);
+    if (in_transaction) {
+      command.transaction =
+          CommitTransaction{{producer, ProducerEpoch(0)}, TransactionNumber(1), queue_.now()};
+    }
+    // The epoch that revokes a partition in the consumer protocol is still current after the
+    // release, and the current epoch can commit for any partition (README.md, "Known limits").
+    const Indexes unfenced = client.is_classic ? Indexes() : client.revoked;
+    command.reply = [=, this](const absl::StatusOr<std::vector<absl::Status>>& stored) {
+      if (in_transaction) EndTransaction(producer);
       size_t i = 0;
       for (const auto& [index, number] : tenures) {
         const bool is_stored = stored.ok() && (*stored)[i++].ok();
-        Expect(!is_stored || tenures_[index].number == number, "M2: a former owner committed");
+        Expect(!is_stored || tenures_[index].number == number || unfenced.contains(index),
+               "M2: a former owner committed");
         Expect(is_stored || !is_smooth_, "M6: a commit failed in a rolling deployment");
       }
     };
     Send(client, std::move(command), [](const std::vector<absl::Status>&, MonotonicTime) {});
+  }
+
+  void EndTransaction(ProducerId producer) {
+    queue_.After(Ms(0, 500), [this, producer] {
+      Deliver(servers_.back(), EndInGroupCommand{kName, producer, TransactionNumber(1),
+                                                 !random_.OneIn(4), [](const auto&) {}});
+    });
   }
 
   // ---- faults, and the end ----
