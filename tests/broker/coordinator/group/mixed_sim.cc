@@ -325,6 +325,11 @@ class MixedSim : KafkaSim {
     };
     Send(client, std::move(command),
          [this, &client](const ClassicSyncAnswer& answer, MonotonicTime sent) {
+           // Its session has ended since its join, and only another join can report that loss.
+           if (!std::includes(client.owned.begin(), client.owned.end(), client.reported.begin(),
+                              client.reported.end())) {
+             return PrepareJoin(client);
+           }
            const Indexes assigned = consumer_bytes::AssignedIn(answer.assignment);
            client.next = Client::Next::kWork;
            Follow(client, assigned, sent);
