@@ -10,6 +10,7 @@
 #include "base/utf8.h"
 #include "broker/config/security_config.h"
 #include "metadata/image/commands.h"
+#include "metadata/image/dynamic_config.h"
 #include "metadata/image/nearest_name.h"
 #include "metadata/image/topic_config.h"
 
@@ -182,6 +183,9 @@ const ConfigKey* FindKey(std::string_view full_name) {
 }
 
 KeyHint HintForKey(std::string_view full_name) {
+  if (metadata::FindClusterSetting(full_name) != nullptr && FindKey(full_name) == nullptr &&
+      !full_name.starts_with(metadata::kTopicDefaultPrefix))
+    return {"", "It's a setting of the cluster. Set it with 'catamaran config set cluster'."};
   std::vector<std::string> names;
   std::string of_section;
   const std::string_view section = full_name.substr(0, full_name.find('.'));

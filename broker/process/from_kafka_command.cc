@@ -135,7 +135,11 @@ absl::Status RunFromKafkaCommand(const std::vector<std::string>& words, std::FIL
   return PrintOutput(
       Cat("Start the broker with: catamarand --config=", (folder / "broker.toml").string(),
           "\nBefore clients connect, run: catamaran cluster apply ",
-          (folder / "cluster.yaml").string(), "\n"),
+          (folder / "cluster.yaml").string(), "\n",
+          translation.broker_toml.find("catamaran-admin") == std::string::npos
+              ? ""
+              : "Add to that: --tls-ca CA_FILE --user catamaran-admin --password-file "
+                "PASSWORD_FILE\n"),
       out);
 }
 

@@ -304,6 +304,15 @@ absl::Status ValidateBatch(std::string_view batch, const metadata::TopicConfig& 
     const bool is_one = header.record_count == 1;
     return BatchTooLarge(is_one ? "The record" : "The batch", std::ssize(batch), is_one, config);
   }
+  if (ReasonOf(valid) == Reason::kRecordTooLarge && header.record_count == 1) {
+    return MakeError(
+        Reason::kRecordTooLarge,
+        Cat("The record has more than ", options.decompressed_bytes_max,
+            " bytes after decompression. Send a smaller record, or raise the cluster's ",
+            metadata::kBatchLimitName, ", which lifts that limit up to 120 MiB."),
+        {{"codec", std::string(CodecName(header.codec()))},
+         {"limit", Cat(options.decompressed_bytes_max)}});
+  }
   CATAMARAN_RETURN_IF_ERROR(valid);
   if (in_transaction) return absl::OkStatus();  // its coordinator has checked the producer
   if (header.is_transactional()) {

@@ -23,6 +23,20 @@ std::string NamesCoveredBy(const client::Acl& acl) {
   return Cat(kind, Printable(acl.name), acl.pattern == client::AclPattern::kPrefixed ? "*" : "");
 }
 
+// What `acls` cover and `others` don't. Empty: nothing.
+std::string NamesOnlyIn(const std::vector<client::Acl>& acls, const CoveredNames& others) {
+  std::set<std::string> names;
+  for (const client::Acl& acl : acls) {
+    if (!others.HasAllOf(acl)) names.insert(NamesCoveredBy(acl));
+  }
+  std::vector<std::string> shown(names.begin(), names.end());
+  if (names.size() > kOpenedNamesShown) {
+    shown.resize(kOpenedNamesShown);
+    shown.push_back(Cat("and ", names.size() - kOpenedNamesShown, " more"));
+  }
+  return Join(shown, ", ");
+}
+
 }  // namespace
 
 CoveredNames::Pattern CoveredNames::PatternOf(const client::Acl& acl) {
@@ -51,20 +65,20 @@ bool CoveredNames::HasAllOf(const client::Acl& acl) const {
 
 std::string WarningOfLastAcls(const std::vector<client::Acl>& removed, const CoveredNames& left,
                               bool is_known) {
-  std::set<std::string> opened;
-  for (const client::Acl& acl : removed) {
-    if (!left.HasAllOf(acl)) opened.insert(NamesCoveredBy(acl));
-  }
+  const std::string opened = NamesOnlyIn(removed, left);
   if (opened.empty()) return "";
-  std::vector<std::string> shown(opened.begin(), opened.end());
-  if (opened.size() > kOpenedNamesShown) {
-    shown.resize(kOpenedNamesShown);
-    shown.push_back(Cat("and ", opened.size() - kOpenedNamesShown, " more"));
-  }
-  return Cat("This removes the last ACL on ", Join(shown, ", "), ". ", is_known ? "Since " : "If ",
+  return Cat("This removes the last ACL on ", opened, ". ", is_known ? "Since " : "If ",
              kOpenNamesSetting,
              " is on, everybody can then use and delete what no ACL covers. To keep a name closed, "
              "add another ACL on it.");
+}
+
+std::string WarningOfFirstAcls(const std::vector<client::Acl>& added, const CoveredNames& before) {
+  const std::string closed = NamesOnlyIn(added, before);
+  if (closed.empty()) return "";
+  return Cat("This is the first ACL on ", closed, ", which ", kOpenNamesSetting,
+             " has opened to everybody so far. From now on, each of its users needs an ACL that "
+             "allows it.");
 }
 
 }  // namespace catamaran::cli

@@ -38,5 +38,7 @@ class CoveredNames {
 // caller can't read it.
 std::string WarningOfLastAcls(const std::vector<client::Acl>& removed, const CoveredNames& left,
                               bool is_known);
+// Names what new ACLs close while the setting is on. Empty: nothing.
+std::string WarningOfFirstAcls(const std::vector<client::Acl>& added, const CoveredNames& before);
 
 }  // namespace catamaran::cli

@@ -2,6 +2,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
+#include "base/batch/batch.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "base/utf8.h"

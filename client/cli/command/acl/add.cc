@@ -1,6 +1,9 @@
+#include <algorithm>
+
 #include "client/cli/acl_check.h"
 #include "client/cli/command/acl/acl_command.h"
 #include "client/cli/command/user/user_command.h"
+#include "client/cli/open_names.h"
 
 namespace catamaran::cli {
 
@@ -17,7 +20,9 @@ class AclAdd : public AclCommand {
     for (client::Acl& acl : acls) {
       if (acl.host.empty()) acl.host = "*";
     }
+    const std::string warning = WarningOfClosing(acls);
     CATAMARAN_ASSIGN_OR_RETURN(const int32_t created, admin_->CreateAcls(acls));
+    if (!warning.empty()) console_->Warn(warning);
     if (const std::string& who = acls.front().principal; who.starts_with("User:")) {
       WarnIfNotStored(*admin_, *console_, who.substr(who.find(':') + 1));
     }
@@ -27,6 +32,21 @@ class AclAdd : public AclCommand {
     report.Append({.table = Cat("Added ", Plural(created, "ACL"),
                                 old > 0 ? Cat("; ", old, " existed already") : "", ".\n")});
     return Show(report);
+  }
+
+  // Empty also if the caller can't read the settings or the ACLs.
+  std::string WarningOfClosing(const std::vector<client::Acl>& added) {
+    const auto config = admin_->DescribeClusterConfig();
+    const auto opens = [](const client::ConfigValue& each) {
+      return each.name == kOpenNamesSetting && each.value == "true";
+    };
+    if (!config.ok() || std::none_of(config->settings.begin(), config->settings.end(), opens))
+      return "";
+    const auto all = admin_->ListAcls();
+    if (!all.ok()) return "";
+    CoveredNames before;
+    before.AddAll(*all);
+    return WarningOfFirstAcls(added, before);
   }
 };
 
