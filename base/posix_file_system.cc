@@ -193,11 +193,14 @@ class PosixFile : public File {
   }
 
   absl::StatusOr<size_t> ReadAt(uint64_t position, char* into, size_t length) override {
+    // Some kernels let no other thread onto the core until a read of cached pages has ended.
+    constexpr size_t kBytesPerCallMax = 2 << 20;
     const RunningReads::Entry running(*reads_);
     size_t got = 0;
     while (got < length) {
+      const size_t wanted = std::min(length - got, kBytesPerCallMax);
       ssize_t done = Retrying([&] {
-        return ::pread(fd_.get(), into + got, length - got, static_cast<off_t>(position + got));
+        return ::pread(fd_.get(), into + got, wanted, static_cast<off_t>(position + got));
       });
       if (done < 0) return ErrnoError("read", path_, errno);
       if (done == 0) break;

@@ -46,6 +46,27 @@ absl::StatusOr<Buffer> RestOfGap(const Buffer& batch, Offset next) {
   return Buffer::FromString(MakeGapBatch(next, gap.next_offset(), gap.leader_epoch));
 }
 
+// All logs of a broker share their syncs, so each would wait for one that has a large batch to
+// write. This leaves that sync nothing to do, and keeps the disk's queue short.
+absl::Status WriteSyncedInPieces(File& file, uint64_t position,
+                                 const std::vector<std::string_view>& parts) {
+  constexpr size_t kPieceBytes = 1 << 20;
+  size_t unsynced = 0;
+  for (std::string_view rest : parts) {
+    while (!rest.empty()) {
+      const std::string_view piece = rest.substr(0, kPieceBytes);
+      CATAMARAN_RETURN_IF_ERROR(file.WriteAt(position, piece));
+      rest.remove_prefix(piece.size());
+      position += piece.size();
+      unsynced += piece.size();
+      if (unsynced < kPieceBytes) continue;
+      CATAMARAN_RETURN_IF_ERROR(file.SyncData());
+      unsynced = 0;
+    }
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch epoch,
@@ -251,6 +272,7 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
   }
   WriteJob::State::Extent& extent = job.extents.back();
   extent.bytes += bytes.size();
+  job.has_large |= std::ssize(bytes) > kUsualBatchBytesMax;
   std::optional<SealedHead> head;
   if (state.key.seals()) {
     head = SealBatch(state.key, {plan->files->name, plan->bytes}, header,
@@ -485,7 +507,9 @@ absl::Status WriteJob::State::WriteExtent(Extent& extent) {
     // Syncs the names before anything in the files can count as durable.
     CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
   }
-  CATAMARAN_RETURN_IF_ERROR(extent.files->log.WriteAt(extent.position, extent.parts));
+  PooledFile& log = extent.files->log;
+  CATAMARAN_RETURN_IF_ERROR(has_large ? WriteSyncedInPieces(log, extent.position, extent.parts)
+                                      : log.WriteAt(extent.position, extent.parts));
   if (extent.bind.empty()) return absl::OkStatus();
   return extent.files->bind.WriteAt(extent.bind_position, extent.bind);
 }

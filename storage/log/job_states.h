@@ -66,6 +66,7 @@ struct WriteJob::State {
   bool create_directory = false;
   bool unmark_clean = false;
   bool check_batches = false;                // copied from another broker: Run() checks their CRCs
+  bool has_large = false;                    // a batch above kUsualBatchBytesMax
   std::shared_ptr<SegmentFiles> must_exist;  // set once a second
   Predecessor predecessor;
   std::unique_ptr<HistoryWrite> history;  // null: it stays as it is

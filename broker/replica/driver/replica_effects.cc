@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -165,7 +166,12 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
   } else if (running->job.is_first()) {
     disk_->Submit(&running->job, std::move(run), executor_, std::move(done));
   } else {
-    seams_.pool->Submit(IoLane::kWrite, std::move(run), executor_, std::move(done));
+    // A large batch takes a thread for as long as an old read does, and no usual write must wait.
+    const bool is_long =
+        std::cmp_greater(running->job.bytes(), kUsualBatchBytesMax) &&
+        metadata::BatchLimitOf(seams_.metadata->image()->configs()) > kUsualBatchBytesMax;
+    seams_.pool->Submit(is_long ? IoLane::kOldRead : IoLane::kWrite, std::move(run), executor_,
+                        std::move(done));
   }
 }
 
