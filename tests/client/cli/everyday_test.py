@@ -78,7 +78,7 @@ class Everyday(unittest.TestCase):
             self.run_cli(f"topic create {topic} {settings}")
             refusal = self.run_cli(f"produce {topic} --compression none", stdin="x" * size, code=2).stderr
             self.assertIn(advice, refusal)
-        self.assertNotIn(b"max.message.bytes", refusal)
+        self.assertNotIn(b"or raise max.message.bytes", refusal)
 
     def test_settings_have_units(self):
         self.run_cli("topic create units -c retention.ms=2d")

@@ -151,7 +151,7 @@ class OneBroker(ExamplesTest):
     def test_a_line_far_above_the_limit_fails_the_producer(self) -> None:
         self.cluster.run("topic", "create", "huge")
         producer = self.example("produce", self.cluster.addresses, "huge")
-        producer.finish(["x" * (40 << 20)], code=1)
+        producer.finish(["x" * (110 << 20)], code=1)
         self.assertIn("larger than max", producer.notes())
 
     def test_a_line_keeps_all_its_bytes(self) -> None:

@@ -230,12 +230,13 @@ class KafkaAuthorizationTest : public KafkaTest {
   }
 
   // `hides_id`: the caller has the right on other topics, and can't describe this one. Its id then
-  // looks like one that the broker doesn't know yet, which clients must retry.
+  // looks like one that the broker doesn't know yet, which clients must retry. Except to a
+  // producer.
   void ExpectRefused(const Api& api, const Case& one, ErrorCode expected, bool hides_names,
                      bool hides_id = false) {
     const std::string before = StoredStateOf(broker());
     const Buffer request = EncodeRequestOf(api, 1, one.version, one.request);
-    if (hides_id && expected == kTopicAuthorizationFailed &&
+    if (hides_id && api.name != "Produce" && expected == kTopicAuthorizationFailed &&
         request.view().find(id_.ToBytes()) != std::string::npos) {
       expected = kUnknownTopicId;
     }
