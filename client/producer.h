@@ -81,7 +81,7 @@ struct ProducerOptions {
   // Maximum size of one request, 1 KiB to 64 MiB. It always has at least one batch.
   size_t request_bytes_max = 4u << 20;
   // Maximum bytes of all records that are accepted but not delivered yet, 1 MiB to 4 GiB. From the
-  // default on, a larger record waits until the buffer is empty, and goes alone.
+  // default on, one larger record can come on top of that.
   size_t buffer_bytes_max = kBufferBytesDefault;
   // How long Send waits while the buffer is full. Then it rejects the record (kOverloaded).
   Duration block_max = std::chrono::seconds(60);

@@ -400,7 +400,7 @@ StreamCredit Admission::TakeCredit(const Sender& peer, int64_t bytes, Work work,
     MutexLock lock(&stripe->mu);
     number = ++stripe->last_answer;
     const MonotonicTime now = clock_->Now();
-    const Duration time = kAnswerTakenWithin * (large ? 1 + bytes / options_.usual_bytes_max : 1);
+    const Duration time = kAnswerTakenWithin * (1 + (bytes - 1) / options_.usual_bytes_max);
     stripe->untaken.emplace(number, Answer{now, now + time, peer, *answer});
   }
   return StreamCredit(this, [self = shared_from_this(), stripe, key = peer.key, bytes, work, large,

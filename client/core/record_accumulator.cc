@@ -76,7 +76,9 @@ RecordAccumulator::Accepted RecordAccumulator::Append(const ProducerRecord& reco
         {{"bytes", absl::StrCat(bytes)}, {"limit", absl::StrCat(limit)}});
     return accepted;
   }
-  if (buffered_bytes_ > 0 && buffered_bytes_ + bytes > options_.buffer_bytes_max) {
+  // A record that can never fit comes on top of a full buffer, or others might keep it out forever.
+  const size_t needed = bytes > options_.buffer_bytes_max ? 0 : bytes;
+  if (buffered_bytes_ + needed > options_.buffer_bytes_max) {
     accepted.status = MakeError(
         Reason::kOverloaded,
         "The producer's buffer is full, because records are added faster than the brokers accept "

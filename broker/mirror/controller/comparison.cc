@@ -53,8 +53,10 @@ metadata::UpdateSecurityCommand RemoveOrphanedAcls(const Comparison& now) {
     if (is_ours(topic) || (has_open_names && can_come)) continue;
     std::copy_if(first, next, std::back_inserter(command.remove_acls), is_copied);
     const bool has_records = topic != nullptr || deleted != in_trash.end();
-    if (has_open_names && has_records && std::all_of(first, next, is_copied) &&
-        metadata::IsOpenPrefix(here, kTopic, name))
+    // Another mirror might remove its own in the same moment.
+    const auto can_go = [](const metadata::Acl& acl) { return !acl.mirror.empty(); };
+    if (has_open_names && has_records && std::any_of(first, next, is_copied) &&
+        std::all_of(first, next, can_go) && metadata::IsOpenPrefix(here, kTopic, name))
       command.add_acls.push_back(PlaceholderFor(kTopic, name, /*mirror=*/""));
   }
   return command;

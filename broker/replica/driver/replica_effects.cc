@@ -161,17 +161,20 @@ void ReplicaShard::StartWrite(const ReplicaRef& replica, storage::WriteJob write
     replica->core.OnWriteDone(std::move(running->job), self->Now());
     self->Drain(replica);
   };
+  // A large batch takes a thread for as long as an old read does, and no usual write must wait for
+  // that. Only a leader gathers as many bytes of usual batches.
+  const bool is_long =
+      std::cmp_greater(running->job.bytes(), kUsualBatchBytesMax) &&
+      (!replica->core.leading() ||
+       metadata::BatchLimitOf(seams_.metadata->image()->configs()) > kUsualBatchBytesMax);
   if (running->job.is_quick()) {
     seams_.pool->SubmitQuickWrite(std::move(run), executor_, std::move(done));
+  } else if (is_long) {
+    seams_.pool->Submit(IoLane::kOldRead, std::move(run), executor_, std::move(done));
   } else if (running->job.is_first()) {
     disk_->Submit(&running->job, std::move(run), executor_, std::move(done));
   } else {
-    // A large batch takes a thread for as long as an old read does, and no usual write must wait.
-    const bool is_long =
-        std::cmp_greater(running->job.bytes(), kUsualBatchBytesMax) &&
-        metadata::BatchLimitOf(seams_.metadata->image()->configs()) > kUsualBatchBytesMax;
-    seams_.pool->Submit(is_long ? IoLane::kOldRead : IoLane::kWrite, std::move(run), executor_,
-                        std::move(done));
+    seams_.pool->Submit(IoLane::kWrite, std::move(run), executor_, std::move(done));
   }
 }
 

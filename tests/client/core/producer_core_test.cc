@@ -342,6 +342,16 @@ TEST_F(ProducerCoreTest, ATopicThatReturnsTakesNoNewBatchForADuplicate) {
   EXPECT_EQ(cluster->Values("t", 0), std::vector<std::string>{"meanwhile"});
 }
 
+TEST_F(ProducerCoreTest, OneRecordAboveTheDefaultBufferComesOnTopOfOthers) {
+  Start(ProducerOptions());
+  const std::string large(kBufferBytesDefault + 1, 'x');
+  ASSERT_TRUE(driver->Send(RecordOf("t", "small", 0), nullptr).ok());
+  ASSERT_TRUE(driver->Send(RecordOf("t", large, 0), nullptr).ok());
+  EXPECT_EQ(ReasonOf(driver->Send(RecordOf("t", large, 0), nullptr)), Reason::kOverloaded);
+  RunFor(seconds(30));
+  EXPECT_EQ(cluster->Values("t", 0).size(), 2u);
+}
+
 TEST_F(ProducerCoreTest, TheBufferIsBoundedAndRoomComesBack) {
   ProducerOptions options;
   options.buffer_bytes_max = 1 << 20;
