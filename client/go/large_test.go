@@ -47,23 +47,73 @@ func TestABrokerWithALayoutDecidesAboutALargeRecord(t *testing.T) {
 	}
 }
 
-func TestSmallRecordsWaitBehindALargeOne(t *testing.T) {
-	b := buffer{limit: 10, used: 1, timeout: time.Hour, freed: make(chan struct{})}
-	ctx, giveUp := context.WithCancel(testContext(t))
-	ended := make(chan error)
-	go func() { ended <- b.take(ctx, ctx, 11) }()
-	for waits := false; !waits; runtime.Gosched() {
+// lineUp returns when a record waits in the buffer's line. The channel gets the result of its wait.
+func lineUp(ctx context.Context, b *buffer, size int64) <-chan error {
+	waiters := func() (count int) {
 		b.mu.Lock()
-		waits = b.waits
-		b.mu.Unlock()
+		defer b.mu.Unlock()
+		for _, turn := range b.line {
+			count += turn.waiters
+		}
+		return count
 	}
-	impatient, cancel := context.WithCancel(ctx)
-	if cancel(); b.take(impatient, ctx, 1) == nil {
-		t.Error("a small record has passed the large one")
+	before, ended := waiters(), make(chan error, 1)
+	go func() { ended <- b.take(ctx, ctx, size) }()
+	for waiters() == before && len(ended) == 0 {
+		runtime.Gosched()
+	}
+	return ended
+}
+
+func TestSmallRecordsWaitBehindALargeOne(t *testing.T) {
+	b := buffer{limit: 10, used: 6, timeout: time.Hour, freed: make(chan struct{})}
+	ctx, giveUp := context.WithCancel(testContext(t))
+	large, small := lineUp(ctx, &b, 11), lineUp(testContext(t), &b, 1)
+	if len(large)+len(small) > 0 {
+		t.Fatal("a record hasn't waited")
 	}
 	giveUp()
-	<-ended
-	wantNoError(t, b.take(impatient, ctx, 1))
+	wantNoError(t, <-small)
+}
+
+func TestRecordsGetRoomInTheOrderOfTheirArrival(t *testing.T) {
+	b := buffer{limit: 10, used: 10, timeout: time.Hour, freed: make(chan struct{})}
+	sizes := []int64{11, 5, 5, 12, 13, 1}
+	var ended []<-chan error
+	for _, size := range sizes {
+		ended = append(ended, lineUp(testContext(t), &b, size))
+	}
+	used := b.used
+	for _, together := range [][]int{{0}, {1, 2}, {3}, {4}, {5}} {
+		b.give(used)
+		used = 0
+		for _, i := range together {
+			wantNoError(t, <-ended[i])
+			used += sizes[i]
+		}
+	}
+}
+
+func TestOneRecordOfAnySizeFitsIntoAHalfEmptyBuffer(t *testing.T) {
+	ended, cancel := context.WithCancel(testContext(t))
+	cancel()
+	for _, size := range []int64{6, 10, 100} {
+		b := buffer{limit: 10, used: 5, timeout: time.Hour, freed: make(chan struct{})}
+		wantNoError(t, b.take(ended, ended, size))
+		if b.give(5); b.take(ended, ended, size) == nil {
+			t.Errorf("the buffer has taken two records of %d bytes", size)
+		}
+	}
+}
+
+func TestALargeRequestHasItsTransferTimeWithSeveralBrokers(t *testing.T) {
+	route := newRoute(newTestAdmin(t, nil, (&fakeCluster{}).serve(t), (&fakeCluster{}).serve(t)).connections)
+	route.transferTime = 20 * time.Minute
+	ctx, cancel := context.WithTimeout(context.Background(), time.Hour)
+	defer cancel()
+	if limit := route.attemptLimit(ctx); limit.Round(10*time.Minute) != 50*time.Minute {
+		t.Errorf("an attempt has %v", limit)
+	}
 }
 
 func TestAStreamIsNotSilentWhileBytesArrive(t *testing.T) {

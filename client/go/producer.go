@@ -2,6 +2,7 @@ package catamaran
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -196,24 +197,35 @@ type buffer struct {
 	used  int64
 	freed chan struct{} // Closed and replaced when room becomes free.
 	waits bool          // Whether a call to take waits for that.
-	large int           // So many calls to take have a record above half the limit.
+	line  []*turn       // Of the calls to take that wait, in the order of their arrival.
 }
 
-// take waits for room. A record that is larger than the limit is accepted alone. Small records wait behind a large one, or
-// it might never get room.
+// turn is a place in the line: for one large record, or for small ones that have arrived in a row.
+type turn struct {
+	isLarge bool // Above half the limit.
+	waiters int
+}
+
+// take waits for room. While at most half the limit is used, there is room for a record of any size. So a stalled partition
+// with a few records keeps none out, and the limit is exceeded by only one record.
 func (b *buffer) take(ctx, closed context.Context, size int64) error {
 	isLarge := size > b.limit/2
-	if isLarge {
-		b.countLarge(1)
-		defer b.countLarge(-1)
-	}
+	var own *turn
+	defer func() {
+		if own != nil {
+			b.leave(own)
+		}
+	}()
 	var timeout <-chan time.Time
 	for {
 		b.mu.Lock()
-		if (isLarge || b.large == 0) && (b.used == 0 || b.used+size <= b.limit) {
+		if (b.used+size <= b.limit || b.used <= b.limit/2) && b.isDue(own, isLarge) {
 			b.used += size
 			b.mu.Unlock()
 			return nil
+		}
+		if own == nil {
+			own = b.join(isLarge)
 		}
 		b.waits = true
 		freed := b.freed
@@ -241,10 +253,34 @@ func (b *buffer) give(size int64) {
 	b.wake()
 }
 
-func (b *buffer) countLarge(change int) {
+// isDue says whether a record with this turn, or without one, can go. Only a small one passes, and only small ones:
+// otherwise a series of one kind could keep the other out.
+func (b *buffer) isDue(own *turn, isLarge bool) bool {
+	for _, earlier := range b.line {
+		if earlier == own {
+			break
+		}
+		if isLarge || earlier.isLarge {
+			return false
+		}
+	}
+	return true
+}
+
+func (b *buffer) join(isLarge bool) *turn {
+	if isLarge || len(b.line) == 0 || b.line[len(b.line)-1].isLarge {
+		b.line = append(b.line, &turn{isLarge: isLarge})
+	}
+	last := b.line[len(b.line)-1]
+	last.waiters++
+	return last
+}
+
+func (b *buffer) leave(own *turn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.large += change; b.large == 0 {
+	if own.waiters--; own.waiters == 0 {
+		b.line = slices.DeleteFunc(b.line, func(t *turn) bool { return t == own })
 		b.wake()
 	}
 }

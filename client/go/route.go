@@ -84,7 +84,7 @@ type unaryAttempt func(context.Context, *grpc.ClientConn, grpc.CallOption) error
 func (r *route) attemptLimit(ctx context.Context) time.Duration {
 	deadline, _ := ctx.Deadline()
 	if len(r.connections.list()) > 1 {
-		return time.Until(deadline) / 2 // A broker that hangs must leave time for another one.
+		return time.Until(deadline)/2 + r.transferTime // A broker that hangs must leave time for another one.
 	}
 	return time.Until(deadline)
 }

@@ -117,7 +117,10 @@ export interface ProducerOptions extends ConnectionOptions {
    * forwards them. Default: true.
    */
   writeToLeaders?: boolean;
-  /** The size of all records without a result at which `send` fails with OVERLOADED. Default: 64 MiB. */
+  /**
+   * The size of all records without a result at which `send` fails with OVERLOADED. A record counts as at most a quarter
+   * of it. Default: 64 MiB.
+   */
   bufferBytes?: number;
   /** The longest time from `send` to the record's result. Default: 120,000. */
   deliveryTimeoutMs?: number;

@@ -42,6 +42,7 @@ export class Producer {
   #sent = 0;
   #pending = 0;
   #pendingBytes = 0;
+  #chargedBytes = 0; // see #chargeOf
   #busySince = Infinity; // when the first record came in this turn of the event loop
   /** @type {(() => void)[]} */
   #awaitingRoom = [];
@@ -105,13 +106,14 @@ export class Producer {
     const keyHash = partition === undefined ? hashOfKey(measured.key) : undefined;
     const number = this.#sent++;
     const delivery = { number, size, weight, partition, keyHash, slab: NO_SLAB, start: 0, promise, resolve, reject };
-    if (this.#pendingBytes >= this.#bufferBytes) {
+    if (this.#chargedBytes >= this.#bufferBytes) {
       const advice = "The record wasn't sent. Await ready() before each send().";
       this.#fail(topic, delivery, new CatamaranError('OVERLOADED', `The producer's buffer is full. ${advice}`));
       return promise;
     }
     if (this.#pending++ === 0) this.#ticker?.ref();
     this.#pendingBytes += size + RECORD_OVERHEAD_BYTES;
+    this.#chargedBytes += this.#chargeOf(size);
     const now = performance.now();
     if (this.#busySince === Infinity) {
       this.#busySince = now;
@@ -148,6 +150,14 @@ export class Producer {
     return this.#pendingBytes < this.#bufferBytes / 2;
   }
 
+  /**
+   * What a record counts for OVERLOADED. A large one mustn't fail the callers that have passed `ready` with it.
+   * @param {number} size
+   */
+  #chargeOf(size) {
+    return Math.min(size + RECORD_OVERHEAD_BYTES, Math.ceil(this.#bufferBytes / 4));
+  }
+
   /** @param {string} topic */
   #start(topic) {
     /** @type {Sender<Delivery>} */
@@ -178,6 +188,7 @@ export class Producer {
     if (result instanceof CatamaranError) this.#fail(topic, delivery, result);
     else delivery.resolve(result);
     this.#pendingBytes -= delivery.size + RECORD_OVERHEAD_BYTES;
+    this.#chargedBytes -= this.#chargeOf(delivery.size);
     if (--this.#pending === 0) this.#ticker?.unref();
     if (this.#awaitingRoom.length > 0 && this.#hasRoom) for (const resolve of this.#awaitingRoom.splice(0)) resolve();
     if (this.#flushes.size === 0) return;

@@ -110,7 +110,12 @@ export class Router {
       route.isNeeded = (this.#layout.get(partition) ?? route).isNeeded = true;
       if (reserved?.has(route) || !this.#belongsTo(lane, route)) continue;
       if (!route.session.hasRoomFor(batch)) {
-        if (route.session.isLarge(batch) && !route.session.holds(partition)) (reserved ??= new Set()).add(route);
+        // While a stalled partition keeps the large batch out, it gains nothing if the others wait.
+        const until = route.session.isLarge(batch) && !route.session.holds(partition) ? route.session.stalledAt(now) : now;
+        if (until > now) {
+          (reserved ??= new Set()).add(route);
+          nextAt = Math.min(nextAt, until);
+        }
         continue;
       }
       const filledAt = idle.has(route) ? now : this.#backlog.dueAt(lane, route.session.unanswered(partition));

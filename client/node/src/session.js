@@ -30,6 +30,7 @@ const UNANSWERED_MAX = 1_000; // the broker reads no more messages than that
 const PARTITION_UNANSWERED_MAX = 100;
 const MESSAGE_OVERHEAD_BYTES = 64; // of a message, beside its records
 const RAISED_MESSAGE_BYTES_MAX = 104 << 20; // what the cluster's limits.batch_bytes can raise a broker's limit to
+const STALL_MS = 5_000; // the oldest message has no answer for so long: its partition is probably stalled
 const UNKNOWN_TOPIC_MS = 1_000; // a topic that was just created might not be known to every broker yet
 
 // Of one record: the other records of its batch are sent without it.
@@ -78,6 +79,8 @@ export class Session {
   /** @type {Map<number, { messages: number, bytes: number }>} what each partition has in `#sent`, if anything */
   #loads = new Map();
   #windowBytes = 0;
+  /** @type {{ id: number | undefined, stalledAt: number } | undefined} the oldest message that `stalledAt` has seen */
+  #oldest;
   #messageBytesMax = Infinity;
   /** @type {Set<number> | undefined} from the broker's last notice */
   #maybeStored;
@@ -131,6 +134,16 @@ export class Session {
    */
   isLarge({ bytes }) {
     return this.#stage === 'open' && bytes > this.#windowBytes / 2;
+  }
+
+  /**
+   * When the session counts as stalled, unless its oldest message gets an answer. The first call for a message starts the time.
+   * @param {number} now
+   */
+  stalledAt(now) {
+    const id = this.#sent[0]?.id;
+    if (!this.#oldest || this.#oldest.id !== id) this.#oldest = { id, stalledAt: now + STALL_MS };
+    return this.#oldest.stalledAt;
   }
 
   /** @param {Batch<E>} batch for which it has room */

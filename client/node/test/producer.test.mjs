@@ -78,7 +78,7 @@ describe('a producer', { timeout: 120_000 }, () => {
   it('bounds its buffer, and flushes only what was sent before', async (test) => {
     const { broker, producer } = await start(test, { bufferBytes: 1_000 });
     const events = [];
-    producer.send('t', { value: Buffer.alloc(1_000) });
+    for (let i = 0; i < 4; i++) producer.send('t', { value: Buffer.alloc(10) });
     await assert.rejects(producer.send('t', {}), { reason: 'OVERLOADED', outcome: 'rejected', retriable: true });
     const ready = producer.ready().then(() => events.push('ready') && void producer.send('t', {}));
     const flushed = producer.flush();
@@ -88,6 +88,16 @@ describe('a producer', { timeout: 120_000 }, () => {
     stream.store(message, 0);
     await Promise.all([ready, flushed]);
     assert.deepEqual(events, ['stored', 'ready']);
+  });
+
+  it('takes a small record after `ready` although another task has sent a large one', async (test) => {
+    const { producer } = await start(test, { bufferBytes: 10_000 });
+    const results = await Promise.all([20_000, 1].map(async (size) => {
+      await producer.ready();
+      return { place: producer.send('t', { value: Buffer.alloc(size) }) };
+    }));
+    await producer.close({ timeoutMs: 0 });
+    for (const { place } of results) await assert.rejects(place, { reason: 'DEADLINE_EXCEEDED' });
   });
 
   it('sends while a loop awaits nothing but `ready`', async (test) => {

@@ -289,6 +289,21 @@ it('lets another partition pass a large record that waits for the window only on
   assert.deepEqual(outcomes([large, small]), ['REQUEST_TOO_LARGE', 0]);
 });
 
+it('lets other partitions pass a large record that waits for a stalled one', () => {
+  const { client } = started({ writeToLeaders: false });
+  const [, large, ...small] = [{ partition: 0 }, { partition: 1, size: 400, weight: 400 }, { partition: 0 }, { partition: 0 }].map((fields) => {
+    const record = client.add(fields);
+    client.run(0);
+    return record;
+  });
+  assert.equal(small[1].via, undefined);
+  client.now += 5_000;
+  client.run(0);
+  assert.deepEqual([large.via, large.result, small[1].via], [undefined, undefined, ANY]);
+  client.run();
+  assert.deepEqual(outcomes([large]), ['REQUEST_TOO_LARGE']);
+});
+
 it('lets a partition rest that has ended the stream, and names that cause at the delivery timeout', () => {
   const { cluster, client } = started({ writeToLeaders: false, deliveryTimeoutMs: 20 });
   const refused = client.add({ partition: 0 });

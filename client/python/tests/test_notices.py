@@ -117,6 +117,15 @@ class NoticesTest(unittest.TestCase):
                 self.end(reason, None)
         self.assertEqual(["REQUEST_TOO_LARGE", "OUTCOME_UNKNOWN", None], self.reasons())
 
+    def test_a_message_that_the_notice_lists_is_not_refused(self) -> None:
+        self.one.send(b"a")
+        self.open()
+        self.take_all()
+        self.end("REQUEST_TOO_LARGE", [0])
+        self.assertEqual([None], self.reasons())
+        self.one.note(self.session.expire(100))
+        self.assertEqual(["OUTCOME_UNKNOWN"], self.reasons())
+
     def test_a_rejected_record_is_not_sent_just_before_its_timeout(self) -> None:
         self.one.send(b"a")
         self.open()

@@ -202,9 +202,19 @@ class ProducerTest(unittest.TestCase):
                         raise future.exception(WAIT_SECONDS) or AssertionError
             self.assertIn(raised.exception.reason, ("OVERLOADED", "DEADLINE_EXCEEDED"))
 
-    def test_small_records_wait_behind_one_that_is_larger_than_the_buffer(self) -> None:
-        with Producer(self.broker.address, buffer_bytes=1000) as producer:
-            producer.send("cars", b"first")
+    def test_one_record_of_any_size_fits_into_a_half_empty_buffer(self) -> None:
+        producer = Producer(self.broker.address, buffer_bytes=1000)
+        self.addCleanup(producer.close, 0)
+        with mock.patch.object(producer._completed, "wait", lambda attempt, _: attempt()):  # no time to wait
+            producer.send("cars", b"s" * 400)
+            producer.send("cars", b"x" * 2000)
+            with self.assertRaisesRegex(CatamaranError, "is full"):
+                producer.send("cars", b"y" * 2000)
+
+    def test_records_get_space_in_the_order_of_their_arrival(self) -> None:
+        values = (b"x" * 2000, b"small", b"y" * 2000, b"z" * 2000, b"last")
+        with Producer(self.broker.address, buffer_bytes=1000, batch_bytes=1) as producer:
+            producer.send("cars", b"f" * 600)
             stream = self.broker.next_stream()
             open_session(stream)
             request = stream.receive()
@@ -216,14 +226,14 @@ class ProducerTest(unittest.TestCase):
                 return wait(attempt, timeout)
 
             with mock.patch.object(producer._completed, "wait", note):
-                for value in (b"x" * 2000, b"small"):
+                for value in values:
                     start_thread("test", partial(producer.send, "cars", value))
                     self.assertTrue(waits.acquire(timeout=WAIT_SECONDS))
-            for offset, value in enumerate((b"x" * 2000, b"small")):
+            for offset, value in enumerate(values):
                 acknowledge(stream, request, offset)
                 request = stream.receive()
                 self.assertEqual([value], [record.value for record in request.send.records])
-            acknowledge(stream, request, 2)
+            acknowledge(stream, request, len(values))
 
     def test_close_gives_every_record_a_result(self) -> None:
         producer = Producer(self.broker.address)

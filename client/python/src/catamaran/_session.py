@@ -279,7 +279,7 @@ class Session:
         opened, maybe_stored = self.opened, self._maybe_stored
         if error is not None and self._sent and opened is not None and not opened.alive_interval_ms:
             maybe_stored = self._infer_end(error)
-        elif error is not None and error.reason == "REQUEST_TOO_LARGE" and len(self._sent) == 1:
+        elif error is not None and error.reason == "REQUEST_TOO_LARGE" and len(self._sent) == 1 and not maybe_stored:
             self._conclude(min(self._sent), error)  # a message that the broker doesn't read gets no answer or notice
             error = None  # it isn't about the other records
         for message_id, batch in self._sent.items():

@@ -61,6 +61,13 @@ def to_compression(name: str | None) -> int:
     return _COMPRESSIONS[name]
 
 
+class _Waiter:
+    """A thread that waits for space in the buffer."""
+
+    def __init__(self, is_large: bool) -> None:
+        self.is_large = is_large  # its record is above half of the buffer
+
+
 class BaseProducer:
     """All of a producer but its waits, which differ between threads and asyncio."""
 
@@ -92,7 +99,7 @@ class BaseProducer:
         self._lock = threading.Lock()
         self._completed = Signal()
         self._senders: dict[str, Sender] = {}
-        self._large_waiters = 0  # so many threads wait with a record above half of the buffer
+        self._waiters: list[_Waiter] = []  # in the order of their arrival
         self._is_closed = False
         self._fork = self._brokers.fork
         self._stopped = threading.Event()
@@ -107,11 +114,13 @@ class BaseProducer:
         headers: Headers,
         partition: int | None,
         timestamp_ms: int | None,
+        waiter: _Waiter | None = None,
         can_pass: bool = False,
     ) -> DeliveryFuture | None:
-        """None if the buffer is full. A record that is larger than the buffer is accepted when the buffer is empty.
+        """None if the buffer is full, or if it isn't the record's turn and it can't pass.
 
-        can_pass: the record needn't wait behind a large one.
+        While at most half of the buffer is used, it has space for a record of any size. So a stalled partition with a
+        few records keeps none out, and the limit is exceeded by only one record.
         """
         if value.__class__ is not bytes:
             value = to_bytes(value, "value")
@@ -125,13 +134,23 @@ class BaseProducer:
             if self._is_closed:
                 raise RuntimeError("the producer is closed")
             used = self._limits.buffered_bytes
-            if (used + size > self._buffer_bytes and used) or (self._large_waiters and not can_pass):
+            if used + size > self._buffer_bytes and used > self._buffer_bytes // 2:
+                return None
+            if self._waiters and not can_pass and not self._is_due(waiter, size):
                 return None
             sender = self._senders.get(topic) or self._start(topic)
             future, is_news = sender.router.add(time.monotonic(), pieces, size, key, partition)
             if is_news:
                 sender.wake()
         return future
+
+    def _is_large(self, size: int) -> bool:
+        return size > self._buffer_bytes // 2
+
+    def _is_due(self, waiter: _Waiter | None, size: int) -> bool:
+        """Only a small record passes, and only small ones. Otherwise a series of one kind could keep the other out."""
+        earlier = self._waiters[: self._waiters.index(waiter)] if waiter else self._waiters
+        return not earlier if self._is_large(size) else not any(one.is_large for one in earlier)
 
     def _overloaded(self) -> CatamaranError:
         return make_error("OVERLOADED", f"The buffer of {self._buffer_bytes} bytes is full: the record wasn't sent.")
@@ -238,26 +257,27 @@ class Producer(BaseProducer):
         future = self._offer(topic, value, key, pairs, partition, timestamp_ms)
         if future is None:
             value, key = to_bytes(value, "value"), to_bytes(key, "key")  # once, not for each attempt
-            is_large = size_of(key, value, pairs) > self._buffer_bytes // 2
             is_callback = threading.current_thread() in [self._watch, *self._threads()]  # then no space can become free
-            offer = partial(self._offer, topic, value, key, pairs, partition, timestamp_ms, is_large or is_callback)
-            with self._going_first() if is_large else contextlib.nullcontext():
+            with self._in_turn(size_of(key, value, pairs)) as waiter:
+                offer = partial(self._offer, topic, value, key, pairs, partition, timestamp_ms, waiter, is_callback)
                 future = self._completed.wait(offer, 0 if is_callback else self._limits.delivery_timeout)
             if future is None:
                 raise self._overloaded()
         return future
 
     @contextlib.contextmanager
-    def _going_first(self) -> Iterator[None]:
-        """Small records of other threads wait meanwhile. Otherwise a large one might never get space."""
+    def _in_turn(self, size: int) -> Iterator[_Waiter]:
+        waiter = _Waiter(self._is_large(size))
         with self._lock:
-            self._large_waiters += 1
+            self._waiters.append(waiter)
         try:
-            yield
+            yield waiter
         finally:
             with self._lock:
-                self._large_waiters -= 1
-            self._completed.notify()
+                self._waiters.remove(waiter)
+                is_news = self._waiters and (waiter.is_large or self._waiters[0].is_large)
+            if is_news:
+                self._completed.notify()
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits until every record that was sent before has its result. Raises TimeoutError after `timeout` seconds.

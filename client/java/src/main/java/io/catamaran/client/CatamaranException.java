@@ -104,8 +104,7 @@ public final class CatamaranException extends RuntimeException {
     if (error != null) return error;
     Status status = Status.fromThrowable(failure);
     if (status.getCause() instanceof CatamaranException) return (CatamaranException) status.getCause(); // of the login
-    if (status.getCode() == Status.Code.RESOURCE_EXHAUSTED) {
-      // The broker's gRPC library doesn't read messages that are far above the limit.
+    if (isTooLarge(status)) {
       return new CatamaranException("REQUEST_TOO_LARGE", status.getDescription(), Map.of(), failure);
     }
     if (status.getCode() == Status.Code.UNAUTHENTICATED || status.getCode() == Status.Code.PERMISSION_DENIED) {
@@ -143,6 +142,16 @@ public final class CatamaranException extends RuntimeException {
   /** The message without the reason. */
   String text() {
     return getMessage().substring((reason + ": ").length());
+  }
+
+  /**
+   * The broker's gRPC library doesn't read a message that is far above the limit. With other words, the same code ends
+   * a stream for lack of memory, and its messages might be stored.
+   */
+  private static boolean isTooLarge(Status status) {
+    String text = status.getDescription();
+    return status.getCode() == Status.Code.RESOURCE_EXHAUSTED && text != null
+        && (text.contains("larger than max") || text.contains("exceeds maximum size"));
   }
 
   /** Other SSLExceptions are about timeouts and broken connections. */

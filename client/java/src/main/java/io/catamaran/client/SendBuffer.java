@@ -1,5 +1,6 @@
 package io.catamaran.client;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +23,7 @@ final class SendBuffer {
   // Guarded by this.
   private List<PendingRecord> incoming = new ArrayList<>();
   private long bytes;
-  private int largeWaiters; // threads that wait with a record above half of `bytesMax`
+  private final ArrayDeque<PendingRecord> line = new ArrayDeque<>(); // those that wait, in the order of their arrival
   private boolean isDrainDue;
   private boolean isClosed;
 
@@ -35,27 +36,12 @@ final class SendBuffer {
     this.drain = drain;
   }
 
-  /**
-   * Waits for room, and adds the record. Returns why there is no room, or null. A record that is larger than the buffer
-   * goes alone. Small records of other threads wait behind a large one, or it might never get room.
-   */
+  /** Waits for room, and adds the record. Returns why there is no room, or null. */
   synchronized String add(PendingRecord record) {
     if (loop.isCurrentThread()) publishRoom();
-    boolean isLarge = record.bufferBytes() > bytesMax / 2;
-    while (!isClosed && (bytes > 0 && bytes + record.bufferBytes() > bytesMax
-        || largeWaiters > 0 && !isLarge && !loop.isCurrentThread())) {
-      long waitMs = TimeUnit.NANOSECONDS.toMillis(record.deadline - System.nanoTime());
-      if (waitMs <= 0) return "nothing was stored within the delivery timeout";
-      if (loop.isCurrentThread()) return "a callback can't wait for room";
-      if (isLarge) largeWaiters++;
-      try {
-        wait(waitMs);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        return "the thread was interrupted";
-      } finally {
-        if (isLarge && --largeWaiters == 0) notifyAll();
-      }
+    if (mustWait(record)) {
+      String problem = waitInLine(record);
+      if (problem != null) return problem;
     }
     if (isClosed) throw new IllegalStateException("the producer is closed");
     bytes += record.bufferBytes();
@@ -63,6 +49,45 @@ final class SendBuffer {
     if (!isDrainDue) loop.execute(drain);
     isDrainDue = true;
     return null;
+  }
+
+  /**
+   * While at most half of the buffer is used, it has room for a record of any size. So a stalled partition with a few
+   * records keeps none out, and the limit is exceeded by only one record. In the line, only a small record passes, and
+   * only small ones: otherwise a series of one kind could keep the other out.
+   */
+  private boolean mustWait(PendingRecord record) {
+    if (isClosed) return false;
+    if (bytes + record.bufferBytes() > bytesMax && bytes > bytesMax / 2) return true;
+    if (line.isEmpty() || loop.isCurrentThread()) return false;
+    for (PendingRecord earlier : line) {
+      if (earlier == record) break;
+      if (isLarge(record) || isLarge(earlier)) return true;
+    }
+    return false;
+  }
+
+  private String waitInLine(PendingRecord record) {
+    line.add(record);
+    try {
+      do {
+        long waitMs = TimeUnit.NANOSECONDS.toMillis(record.deadline - System.nanoTime());
+        if (waitMs <= 0) return "nothing was stored within the delivery timeout";
+        if (loop.isCurrentThread()) return "a callback can't wait for room";
+        wait(waitMs);
+      } while (mustWait(record));
+      return null;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return "the thread was interrupted";
+    } finally {
+      line.remove(record);
+      if (!line.isEmpty() && (isLarge(record) || isLarge(line.getFirst()))) notifyAll();
+    }
+  }
+
+  private boolean isLarge(PendingRecord record) {
+    return record.bufferBytes() > bytesMax / 2;
   }
 
   /** On the loop: the records that were added since the last call. */

@@ -36,13 +36,15 @@ final class WriterCalls {
    */
   <T> T call(int requestBytes, Function<TransactionServiceBlockingStub, T> request) {
     long deadline = System.nanoTime() + timeoutNanos;
-    long limit = ATTEMPT_NANOS_MIN + TimeUnit.SECONDS.toNanos(requestBytes / TRANSFER_BYTES_PER_SECOND);
+    long transferNanos = TimeUnit.SECONDS.toNanos(requestBytes / TRANSFER_BYTES_PER_SECOND);
+    long limit = ATTEMPT_NANOS_MIN + transferNanos;
     isInDoubt = false;
     CatamaranException last = null;
     for (int failures = 1;; failures++) {
       if (channel == null) channel = brokers.connect(broker);
       // A broker that hangs must leave time for another one.
-      long left = Math.min(deadline - System.nanoTime(), timeoutNanos / Math.min(brokers.count(), 2));
+      long left = deadline - System.nanoTime();
+      if (brokers.count() > 1) left = Math.min(left, timeoutNanos / 2 + transferNanos);
       Attempt attempt = new Attempt();
       try {
         T answer = request.apply(TransactionServiceGrpc.newBlockingStub(channel).withInterceptors(attempt)

@@ -27,6 +27,20 @@ class ErrorsTest {
   }
 
   @Test
+  void blameTheSizeOnlyIfGrpcDoes() {
+    for (String text : new String[] {"Received message larger than max (9 vs. 8)", "gRPC message exceeds maximum size 8: 9"}) {
+      assertEquals("REQUEST_TOO_LARGE", exhausted(text).reason());
+    }
+    for (String text : new String[] {"RST_STREAM closed stream. HTTP/2 error code: ENHANCE_YOUR_CALM", null}) {
+      assertEquals("OUTCOME_UNKNOWN", exhausted(text).reason());
+    }
+  }
+
+  private static CatamaranException exhausted(String text) {
+    return CatamaranException.from(Status.RESOURCE_EXHAUSTED.withDescription(text).asRuntimeException());
+  }
+
+  @Test
   void sayWhyAConnectionFailed() {
     Status status = Status.UNAVAILABLE.withDescription("io exception")
         .withCause(new ConnectException("Connection refused: /127.0.0.1:7400"));

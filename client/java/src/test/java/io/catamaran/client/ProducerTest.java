@@ -275,10 +275,10 @@ class ProducerTest {
   }
 
   @Test
-  void smallRecordsWaitBehindOneThatIsLargerThanTheBuffer() throws Exception {
-    startWith(new ProducerOptions().bufferBytes(1_000));
-    send("first");
-    List<String> values = List.of("x".repeat(2_000), "small");
+  void recordsGetRoomInTheOrderOfTheirArrival() throws Exception {
+    startWith(new ProducerOptions().bufferBytes(10_000));
+    send("f".repeat(6_000));
+    List<String> values = List.of("x".repeat(20_000), "small", "y".repeat(20_000), "z".repeat(20_000), "last");
     for (String value : values) {
       Thread sender = new Thread(() -> send(value));
       sender.start();
@@ -286,10 +286,21 @@ class ProducerTest {
     }
     var session = accept(null);
     assertEquals(1, session.next().getSend().getRecordsCount());
-    for (int id = 0; id < values.size(); id++) {
-      session.answer(stored(id, id));
-      assertEquals(values.get(id), session.next().getSend().getRecords(0).getValue().toStringUtf8());
+    for (int id = 0, arrived = 0; arrived < values.size(); id++) {
+      session.answer(stored(id, arrived));
+      for (var record : session.next().getSend().getRecordsList()) {
+        assertEquals(values.get(arrived++).charAt(0), (char) record.getValue().byteAt(0));
+      }
     }
+  }
+
+  @Test
+  void oneRecordOfAnySizeFitsIntoAHalfEmptyBuffer() {
+    startWith(new ProducerOptions().bufferBytes(10_000));
+    send("s".repeat(4_000));
+    Thread.currentThread().interrupt(); // a wait would fail at once
+    assertFalse(send("x".repeat(20_000)).isDone());
+    assertTrue(send("y".repeat(20_000)).isCompletedExceptionally());
   }
 
   @Test

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -230,5 +231,14 @@ class WriterTest {
         last.toBuilder().setIncomplete(Error.newBuilder().setReason("LEADER_UNKNOWN")).build()));
     assertEquals(List.of(summary, summary), admin.listTransactions(true));
     assertEquals("LEADER_UNKNOWN", assertThrows(CatamaranException.class, () -> admin.listTransactions(true)).reason());
+  }
+
+  @Test
+  void aLargeRequestHasItsTransferTimeWithSeveralBrokers() {
+    Brokers two = new Brokers("a:1,b:1", InProcessChannelBuilder::forName);
+    WriterCalls calls = new WriterCalls(two, Duration.ofSeconds(300));
+    long seconds = calls.call(1_600 << 20, stub -> stub.getCallOptions().getDeadline().timeRemaining(TimeUnit.SECONDS));
+    calls.close();
+    assertTrue(seconds > 150 && seconds <= 205, "an attempt has " + seconds + " s");
   }
 }
