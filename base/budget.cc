@@ -45,6 +45,8 @@ constexpr BudgetWords kBudgetWords[] = {
      "Let workers finish the records that wait for a retry, or reset or delete unused queues."},
     {"queue_member_bytes", "bytes for the members of queues at one coordinator",
      "Stop members, or subscribe to fewer topics."},
+    {"scheduled_records", "scheduled records of queues at this broker",
+     "Let workers finish them when they are due, or reset or delete unused queues."},
     {"group_settings", "groups and queues with settings",
      "Delete unused queues, or reset the settings of unused groups."},
     {"schema_ids", "ids of schemas", "An id is never given twice."},

@@ -37,6 +37,7 @@ enum class BudgetKind : uint8_t {
   kQueues,
   kQueueBytes,
   kQueueMemberBytes,
+  kScheduledRecords,
   kGroupSettings,
   kSchemaIds,
   kSchemaVersions,

@@ -37,7 +37,7 @@ class Executor {
 
 // The kind of a job on an IoPool. Each lane has its own queue, so that a slow sync never delays a
 // read, and background deletion delays nothing else. Jobs of kCompute don't use the disk. kOldRead
-// is for data that is unlikely to be in the page cache, so that recent reads don't wait behind it.
+// is for what short jobs must not wait behind: reads of old data, and large batches' own I/O.
 enum class IoLane : uint8_t { kWrite, kSync, kRead, kBackground, kCompute, kOldRead };
 inline constexpr int kIoLanes = 6;
 

@@ -43,11 +43,12 @@ catamaran_library(
   GRPC)
 catamaran_library(
   NAME catamaran_queue
-  SOURCES queue/leader/dead_letters.cc queue/leader/led_delivery.cc queue/leader/led_loading.cc
-          queue/leader/led_partition.cc queue/leader/led_queue.cc queue/leader/led_reading.cc
-          queue/leader/partition_core.cc queue/leader/partition_log.cc queue/leader/partition_pages.cc
-          queue/leader/run_table.cc queue/leader/window.cc
-  DEPS catamaran_broker_base catamaran_metadata catamaran_replica)
+  SOURCES queue/leader/dead_letters.cc queue/leader/judge.cc queue/leader/led_delivery.cc queue/leader/led_jobs.cc
+          queue/leader/led_loading.cc queue/leader/led_partition.cc queue/leader/led_queue.cc
+          queue/leader/led_reading.cc queue/leader/partition_core.cc queue/leader/partition_jobs.cc
+          queue/leader/partition_log.cc queue/leader/partition_pages.cc queue/leader/run_table.cc
+          queue/leader/window.cc
+  DEPS absl::btree catamaran_broker_base catamaran_metadata catamaran_replica)
 # What brokers say to each other. The opening uses Asio, which needs exceptions.
 catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net EXCEPTIONS)
 catamaran_library(

@@ -138,8 +138,9 @@ enum class HealthFindingKind : uint8_t {
   kSettingsDiffer = 41,
   kDataSkewed = 42,
   kNoRoomForMoves = 43,
+  kJobsAtRisk = 44,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kNoRoomForMoves;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kJobsAtRisk;
 
 struct PartitionHealth {
   std::string topic;

@@ -36,6 +36,19 @@ struct QueueCounts {
   int64_t accepted_last_minute = 0;
   int64_t failed_last_minute = 0;  // attempts
   int64_t died_last_minute = 0;
+  int64_t scheduled = 0;                     // wait for their time
+  std::optional<TimestampMs> next_due = {};  // of the first of those
+  Duration longest_wait{0};                  // a lower retention can delete one before it's due
+  int64_t dropped_expired = 0;               // without a dead letter, since the last reset
+  int64_t dropped_invalid = 0;               // likewise, for an invalid time
+};
+
+// The part of a partition's position beyond its start: the records below `below` are finished,
+// unless their header catamaran.deliver-at is `before` or later.
+struct FinishedJobs {
+  Offset below{0};
+  TimestampMs before{0};
+  bool operator==(const FinishedJobs&) const = default;
 };
 
 struct QueueSummary {
@@ -48,6 +61,7 @@ struct QueueSummary {
   std::string owner = {};                    // the principal whose budget it counts in; empty: none
   std::optional<int32_t> worker_count = {};  // without Kafka's clients; nullopt: not known
   std::string held_up = {};  // why its work is held up, and what to do; empty: no cause is known
+  std::string jobs_at_risk = {};  // why jobs with times are at risk or were dropped; empty: none is
 };
 
 struct QueuePartition {
@@ -58,6 +72,7 @@ struct QueuePartition {
   absl::Status status;              // not OK: the values above aren't known
   absl::Status dead_letter_status;  // why dead letters can't be written at present
   std::optional<OpenTransaction> open_transaction = {};  // of QueueCounts::behind_transactions
+  std::optional<FinishedJobs> finished_jobs = {};        // only while jobs are scheduled
 };
 
 // A QueueConsumer, or another client of QueueService.
@@ -116,6 +131,12 @@ class QueueAdmin {
   // delivered. kGroupNotEmpty, as above.
   absl::Status ResetQueue(const std::string& queue, const std::map<TopicPartition, Offset>& starts,
                           bool validate_only = false);
+  // Like ResetQueue, but for some of the partitions the jobs in `finished` are finished, too. So it
+  // restores the positions that DescribeQueue has shown. Any `finished` needs feature level 23.
+  absl::Status ResetQueueToPositions(const std::string& queue,
+                                     const std::map<TopicPartition, Offset>& starts,
+                                     const std::map<TopicPartition, FinishedJobs>& finished,
+                                     bool validate_only = false);
   // Makes dead records wait again, with all their attempts. `validate_only` counts them.
   absl::StatusOr<RedriveResult> RedriveQueue(const std::string& queue,
                                              const DeadRecords& which = {},

@@ -45,7 +45,8 @@ void ClockJudge::OnRound(std::vector<int64_t> ahead_ms, size_t others, Monotonic
 }
 
 ClockVerdict ClockJudge::VerdictAt(MonotonicTime now) const {
-  ClockVerdict verdict{.asked = asked_, .agreeing = agreeing_, .ahead_ms = ahead_ms_};
+  ClockVerdict verdict{
+      .asked = asked_, .agreeing = agreeing_, .ahead_ms = ahead_ms_, .is_compared = asked_yet_};
   if (trusted_) {
     verdict.state = ClockState::kConfirmedByOperator;
     return verdict;

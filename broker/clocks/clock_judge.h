@@ -42,6 +42,10 @@ struct ClockVerdict {
   int32_t agreeing = 1;
   int64_t ahead_ms = 0;  // relative to the median of the other clocks
 
+  bool is_compared = false;  // a round has ended since the start, and since the clock was set
+
+  // Whether queues can go by this clock. Unlike may_age(), it doesn't wait for the clock to settle.
+  bool is_trusted() const { return may_age() || (is_compared && state == ClockState::kSettling); }
   bool may_age() const {
     return state == ClockState::kConfirmed || state == ClockState::kConfirmedByOperator;
   }

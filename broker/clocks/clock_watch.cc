@@ -66,11 +66,19 @@ std::optional<TimestampMs> DecodeBelievedTime(std::string_view file) {
 
 // ---- any thread ----
 
-bool ClockWatch::MayAge(MonotonicTime now, TimestampMs wall) const {
+bool ClockWatch::WasSet(MonotonicTime now, TimestampMs wall) const {
   const int64_t ahead = wall.value() - ToMillis(now.since_start);
   const int64_t step = ahead - wall_ahead_ms_.load(std::memory_order_acquire);
-  return now.since_start.count() < may_age_until_ns_.load(std::memory_order_relaxed) &&
-         std::abs(step) <= ToMillis(options_.limits.tolerance);
+  return std::abs(step) > ToMillis(options_.limits.tolerance);
+}
+
+bool ClockWatch::IsTrusted(MonotonicTime now, TimestampMs wall) const {
+  return !WasSet(now, wall) && is_trusted_.load(std::memory_order_relaxed);
+}
+
+bool ClockWatch::MayAge(MonotonicTime now, TimestampMs wall) const {
+  return !WasSet(now, wall) &&
+         now.since_start.count() < may_age_until_ns_.load(std::memory_order_relaxed);
 }
 
 ClockReport ClockWatch::Report() const {
@@ -185,6 +193,7 @@ void ClockWatch::Publish() {
     const MonotonicTime until = now + options_.limits.round_kept;
     may_age_until_ns_.store(verdict.may_age() ? until.since_start.count() : 0,
                             std::memory_order_relaxed);
+    is_trusted_.store(verdict.is_trusted(), std::memory_order_relaxed);
     // Set last, so that a thread that sees it also sees the result.
     wall_ahead_ms_.store(wall.value() - ToMillis(now.since_start), std::memory_order_release);
     if (verdict.state != told_) news = NewsOf(verdict, told_).value_or(news);

@@ -59,12 +59,15 @@ class ClockWatch : public std::enable_shared_from_this<ClockWatch> {
   // Returns whether data can be deleted because of its age at `wall`, a time that was just read.
   // False also if the clock was set since the last verdict. Fast.
   bool MayAge(MonotonicTime now, TimestampMs wall) const;
+  // Like MayAge, for ClockVerdict::is_trusted().
+  bool IsTrusted(MonotonicTime now, TimestampMs wall) const;
   ClockReport Report() const;
   // An operator confirms that the clock is right.
   void Confirm();
 
  private:
   struct Round;
+  bool WasSet(MonotonicTime now, TimestampMs wall) const;  // since the last verdict
   void Begin(std::optional<TimestampMs> believed);
   void Ask();
   void OnRound(std::vector<int64_t> ahead_ms, size_t others);
@@ -76,6 +79,7 @@ class ClockWatch : public std::enable_shared_from_this<ClockWatch> {
   // much the wall clock was ahead of the monotonic clock.
   std::atomic<int64_t> may_age_until_ns_{0};
   std::atomic<int64_t> wall_ahead_ms_{0};
+  std::atomic<bool> is_trusted_{false};  // from the same verdict
   mutable Mutex mu_;
   std::optional<ClockJudge> judge_ ABSL_GUARDED_BY(mu_);  // set once the believed time was read
   ClockState told_ ABSL_GUARDED_BY(mu_) = ClockState::kSettling;

@@ -97,6 +97,11 @@ namespace catamaran::broker {
     "Dead records that queues without a topic for dead letters dropped")                           \
   X(kQueueDeleted, "queue_deleted_total", "",                                                      \
     "Records that were deleted before a queue had finished them")                                  \
+  X(kQueueJobsExpired, "queue_expired_records_total", "",                                          \
+    "Records of queues that expired before a worker finished them")                                \
+  X(kQueueInvalidTimes, "queue_invalid_times_total", "",                                           \
+    "Records of queues that died because a header had an invalid time")                            \
+  X(kQueueFiltered, "queue_filtered_total", "", "Records that the filters of queues left out")     \
   X(kSegmentsDeleted, "log_segments_deleted_total", "",                                            \
     "Segments that were deleted by retention or by delete-records")                                \
   X(kCompactionRuns, "compaction_runs_total", "", "Finished compactions of partition logs")        \

@@ -373,6 +373,12 @@ static void AddQueueTables(const QueueWatch& watch, std::vector<MetricTable>* ta
       count(&QueueCounts::locked));
   add("queue_delayed_records", "Records of a queue that wait for the end of their backoff",
       count(&QueueCounts::delayed));
+  add("queue_scheduled_records", "Records of a queue that wait for their time",
+      count(&QueueCounts::scheduled));
+  add("queue_jobs_at_risk",
+      "1 while jobs of a queue wait for a limit or a clock, can be deleted before they are due, or "
+      "were dropped for an invalid time in the last day",
+      [](const Sample& queue) { return !queue.jobs_at_risk.empty(); });
   add("queue_dying_records", "Dead records of a queue whose dead letters aren't written yet",
       count(&QueueCounts::dying));
   add("queue_dead_records", "Records of a queue that have a dead letter and can be redriven",
@@ -389,7 +395,8 @@ static void AddQueueTables(const QueueWatch& watch, std::vector<MetricTable>* ta
   add("queue_held_up", "1 while the work of a queue is held up for a cause that brokers know",
       [](const Sample& queue) { return !queue.held_up.empty(); });
   add("queue_oldest_age_seconds",
-      "Age in seconds of the oldest record of a queue that is waiting, locked or delayed",
+      "Age in seconds of the oldest record of a queue that is waiting, locked or delayed, counted "
+      "from when it was due",
       [](const Sample& queue) { return static_cast<double>(queue.counts.oldest_age_ms) / 1'000; });
   add("queue_counts_complete",
       "1 if the gauges of a queue cover all its partitions, 0 if a leader didn't answer",

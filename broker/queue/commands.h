@@ -146,6 +146,11 @@ struct QueueCounts {
   int64_t accepted_last_minute = 0;
   int64_t failed_last_minute = 0;
   int64_t died_last_minute = 0;
+  int64_t scheduled = 0;
+  int64_t next_due_ms = 0;
+  int64_t longest_wait_ms = 0;
+  int64_t dropped_expired = 0;
+  int64_t dropped_invalid = 0;
   bool operator==(const QueueCounts&) const = default;
 };
 
@@ -159,7 +164,9 @@ struct QueueReport {
   // With QueueCounts::behind_transactions: the transaction that begins at `end`, and its age.
   ProducerId unstable_producer = kNoProducerId;
   int64_t unstable_age_ms = 0;
-  absl::Status limit = {};  // a limit that keeps records from being delivered
+  absl::Status limit = {};          // a limit that keeps records from being delivered
+  FinishedJobs finished_jobs = {};  // with `start`, the partition's position
+  std::string jobs_at_risk = {};    // catamaran.v1.QueueSummary.jobs_at_risk
 };
 using QueueReports = std::vector<absl::StatusOr<QueueReport>>;
 

@@ -12,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "base/clock.h"
 #include "base/ids.h"
+#include "base/job_times.h"
 
 namespace catamaran::broker {
 
@@ -41,7 +42,7 @@ using Holder = StrongId<HolderTag, uint64_t>;
 
 // Persisted: never renumber.
 enum class Fate : uint8_t {
-  kWaiting = 0,  // also while it's delayed or locked
+  kWaiting = 0,  // also while it's scheduled, delayed or locked
   kDying = 1,    // its dead letter isn't written yet
   kDead = 2,     // kept for a redrive
 };
@@ -54,15 +55,35 @@ struct StoredRun {
   int32_t attempts = 0;  // failed delivery attempts
   TimestampMs due{0};    // only with a delay or a holder
   int64_t delay_ms = 0;
-  std::string reason = {};  // only with Fate::kDying
-  Holder holder{0};         // of a lock in a last write, which had `delay_ms` left until `due`
+  std::string reason = {};   // only with Fate::kDying
+  Holder holder{0};          // of a lock in a last write, which had `delay_ms` left until `due`
+  TimestampMs scheduled{0};  // its header's time, if it had to wait for that. Only with kWaiting
   bool operator==(const StoredRun&) const = default;
 };
 
 struct QueuePage {
   int64_t index = 0;                 // its first offset / kQueuePageOffsets
   std::vector<StoredRun> runs = {};  // ascending, without overlaps. Empty: the page is removed
+  int64_t longest_wait_ms = 0;       // QueueCounts::longest_wait_ms, if a run has a schedule
   bool operator==(const QueuePage&) const = default;
+};
+
+// The part of a queue's position beyond its start: the records below `below` are finished, unless
+// their header schedules them for `before` or later. So one job for next week doesn't make a copy
+// of the queue repeat a week's jobs. The default value says nothing.
+struct FinishedJobs {
+  Offset below{0};
+  TimestampMs before{0};
+  bool operator==(const FinishedJobs&) const = default;
+};
+
+// Records that a queue without a topic for dead letters has dropped because of their times.
+struct DroppedJobs {
+  int64_t expired = 0;
+  int64_t invalid = 0;
+  TimestampMs invalid_at{0};           // when the last invalid one was dropped,
+  TimeFault fault = TimeFault::kNone;  // and why
+  bool operator==(const DroppedJobs&) const = default;
 };
 
 // Loads a partition's state, or creates it, and begins a session that ends the previous one. The
@@ -92,10 +113,13 @@ struct LoadedQueue {
   std::vector<QueuePage> pages = {};       // ascending; nothing at or past `end`
   // Another broker's lease might last this long. The leader does nothing until then.
   Duration quiet{0};
+  FinishedJobs finished_jobs = {};  // for the records from `end` on
+  DroppedJobs dropped_jobs = {};
+  std::string owner = {};  // of the queue (base/budget.h)
 };
 
-// Replaces `end`, `deleted` and these pages. Error: kFencedEpoch, if another session has begun, the
-// state was reset or removed, or a write with a higher number is stored.
+// Replaces these pages, and all fields from `end` on. Error: kFencedEpoch, if another session has
+// begun, the state was reset or removed, or a write with a higher number is stored.
 struct QueueWrite {
   TopicPartitionId partition;
   uint64_t session = 0;
@@ -104,6 +128,8 @@ struct QueueWrite {
   Offset end{0};
   int64_t deleted = 0;
   std::vector<QueuePage> pages = {};  // nothing at or past `end`
+  FinishedJobs finished_jobs = {};
+  DroppedJobs dropped_jobs = {};
 };
 
 struct StoreQueueAnswer {

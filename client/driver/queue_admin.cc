@@ -19,17 +19,23 @@ absl::StatusOr<Response> ChangeQueue(Admin& admin, Request request, const std::s
 QueueCounts QueueCountsOf(const v1::QueueCounts& counts) {
   // A record's timestamp can be any number.
   constexpr int64_t kAgeMsMax = kForever / std::chrono::milliseconds(1);
-  return {counts.waiting(),
-          counts.locked(),
-          counts.delayed(),
-          counts.dying(),
-          counts.dead(),
-          counts.deleted(),
-          std::chrono::milliseconds(std::clamp<int64_t>(counts.oldest_age_ms(), 0, kAgeMsMax)),
-          counts.behind_transactions(),
-          counts.accepted_last_minute(),
-          counts.failed_last_minute(),
-          counts.died_last_minute()};
+  return {
+      counts.waiting(),
+      counts.locked(),
+      counts.delayed(),
+      counts.dying(),
+      counts.dead(),
+      counts.deleted(),
+      std::chrono::milliseconds(std::clamp<int64_t>(counts.oldest_age_ms(), 0, kAgeMsMax)),
+      counts.behind_transactions(),
+      counts.accepted_last_minute(),
+      counts.failed_last_minute(),
+      counts.died_last_minute(),
+      counts.scheduled(),
+      counts.next_due_ms() > 0 ? std::optional(TimestampMs(counts.next_due_ms())) : std::nullopt,
+      std::chrono::milliseconds(std::clamp<int64_t>(counts.longest_wait_ms(), 0, kAgeMsMax)),
+      counts.dropped_expired(),
+      counts.dropped_invalid()};
 }
 
 QueueSummary QueueSummaryOf(const v1::QueueSummary& queue) {
@@ -41,12 +47,15 @@ QueueSummary QueueSummaryOf(const v1::QueueSummary& queue) {
           queue.dead_letter_topic(),
           queue.owner(),
           queue.has_worker_count() ? std::optional(queue.worker_count()) : std::nullopt,
-          queue.held_up()};
+          queue.held_up(),
+          queue.jobs_at_risk()};
 }
 
 QueuePartition QueuePartitionOf(const v1::QueuePartition& each) {
   const OpenTransaction open = {ProducerId(each.open_transaction().producer_id()),
                                 Offset(each.open_transaction().first_offset())};
+  const FinishedJobs finished = {Offset(each.finished_jobs().below_offset()),
+                                 TimestampMs(each.finished_jobs().before_ms())};
   return {{each.topic(), PartitionIndex(each.partition())},
           Offset(each.start_offset()),
           Offset(each.end_offset()),
@@ -54,7 +63,8 @@ QueuePartition QueuePartitionOf(const v1::QueuePartition& each) {
           each.has_error() ? rpc::FromProtoError(each.error()) : absl::OkStatus(),
           each.has_dead_letter_error() ? rpc::FromProtoError(each.dead_letter_error())
                                        : absl::OkStatus(),
-          each.has_open_transaction() ? std::optional(open) : std::nullopt};
+          each.has_open_transaction() ? std::optional(open) : std::nullopt,
+          each.has_finished_jobs() ? std::optional(finished) : std::nullopt};
 }
 
 }  // namespace
@@ -116,12 +126,22 @@ absl::Status QueueAdmin::DeleteQueue(const std::string& queue, bool validate_onl
 absl::Status QueueAdmin::ResetQueue(const std::string& queue,
                                     const std::map<TopicPartition, Offset>& starts,
                                     bool validate_only) {
+  return ResetQueueToPositions(queue, starts, {}, validate_only);
+}
+
+absl::Status QueueAdmin::ResetQueueToPositions(
+    const std::string& queue, const std::map<TopicPartition, Offset>& starts,
+    const std::map<TopicPartition, FinishedJobs>& finished, bool validate_only) {
   v1::ResetQueueRequest request;
   for (const auto& [partition, offset] : starts) {
     v1::QueueStart* start = request.add_starts();
     start->set_topic(partition.topic);
     start->set_partition(partition.partition.value());
     start->set_offset(offset.value());
+    if (const auto jobs = finished.find(partition); jobs != finished.end()) {
+      start->mutable_finished_jobs()->set_below_offset(jobs->second.below.value());
+      start->mutable_finished_jobs()->set_before_ms(jobs->second.before.value());
+    }
   }
   return ChangeQueue<v1::ResetQueueResponse>(*admin_, request, queue, validate_only).status();
 }

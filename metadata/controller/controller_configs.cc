@@ -43,6 +43,9 @@ std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command
   }
   if (!command.group) return {kFeatureLevelOfConfigs, "at run time"};
   for (const auto& [name, value] : command.set) {
+    if (IsJobSetting(name)) return {kFeatureLevelOfJobs, "of delays, expiry and filters in queues"};
+  }
+  for (const auto& [name, value] : command.set) {
     if (IsQueueSetting(name)) return {kFeatureLevelOfQueues, "of queues"};
   }
   return {kFeatureLevelOfGroupConfigs, "of groups"};

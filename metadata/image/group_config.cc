@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "base/error.h"
+#include "base/job_times.h"
 #include "base/text.h"
 #include "base/utf8.h"
 #include "metadata/image/commands.h"
@@ -26,6 +27,8 @@ constexpr char kQueueBackoffName[] = "share.retry.backoff.ms";
 constexpr int64_t kTwelveHoursMs = 12 * 3'600'000;
 constexpr size_t kBackoffStepsMax = 32;
 constexpr size_t kQueueTopicsMax = 100;
+constexpr size_t kFilterValuesMax = 32;
+constexpr size_t kFilterBytesMax = 4'096;
 
 constexpr ConfigDefinition kGroupDefinitions[] = {
     {"consumer.assignment.interval.ms", ConfigType::kInt, "0", 0, INT32_MAX, "", false,
@@ -51,8 +54,16 @@ constexpr ConfigDefinition kGroupDefinitions[] = {
      "Where a queue begins to read a topic: earliest, latest, or by_duration: and an age in "
      "ISO 8601, such as by_duration:PT1H. Partitions that are added later start at their first "
      "record."},
+    {kQueueDelayName, ConfigType::kLong, "0", 0, kJobWaitMsMax, "", true,
+     "A queue delivers no record until this long after its timestamp, in milliseconds."},
     {"share.delivery.count.limit", ConfigType::kInt, "5", 1, 1'000, "", true,
      "Number of attempts for each record of a queue. After the last one the record is dead."},
+    {kQueueExpiryName, ConfigType::kLong, "0", 0, kJobWaitMsMax, "", true,
+     "A record of a queue expires this long after it was due, in milliseconds. It's then dead, "
+     "unless a worker has it. 0: never."},
+    {kQueueFilterName, ConfigType::kString, "", 0, 0, "", true,
+     "With NAME=A,B a queue delivers only records whose header NAME is A or B. Other records count "
+     "as finished, also after a change of the filter. At most 32 values. Empty: all records."},
     {kQueueHeartbeatName, ConfigType::kInt, "5000", 100, 600'000, "", true,
      "How often one of Kafka's clients in a queue sends heartbeats, in milliseconds. It's at most "
      "a third of the session timeout."},
@@ -76,6 +87,9 @@ constexpr ConfigDefinition kGroupDefinitions[] = {
     {kQueueSessionName, ConfigType::kInt, "45000", 1'000, 1'800'000, "", true,
      "One of Kafka's clients that sends no heartbeat for this long is removed from its queue, in "
      "milliseconds."},
+    {kQueueTimesName, ConfigType::kString, "off", 0, 0, "off|headers", true,
+     "With headers, a queue delivers no record before its header catamaran.deliver-at, or after "
+     "its header catamaran.expire-at."},
     {kQueueTopicsName, ConfigType::kList, "", 0, 0, "", true,
      "The topics of a queue, for workers that name none. At most 100."},
 };
@@ -155,6 +169,23 @@ std::optional<int64_t> ParseStartAge(std::string_view value) {
   return std::llround(std::min(seconds, kSecondsMax) * 1'000);
 }
 
+// "NAME=A,B", as the filter of JobRules. Returns nullopt if it's invalid.
+std::optional<JobRules> ParseFilter(std::string_view text) {
+  JobRules rules;
+  if (StripSpaces(text).empty()) return rules;
+  const size_t equals = text.find('=');
+  if (equals == std::string_view::npos || text.size() > kFilterBytesMax) return std::nullopt;
+  rules.filter_header = StripSpaces(text.substr(0, equals));
+  for (std::string_view value : ListItems(text.substr(equals + 1))) {
+    if (value.empty()) return std::nullopt;
+    rules.filter_values.emplace_back(value);
+  }
+  const size_t count = rules.filter_values.size();
+  if (rules.filter_header.empty() || count == 0 || count > kFilterValuesMax) return std::nullopt;
+  std::sort(rules.filter_values.begin(), rules.filter_values.end());
+  return rules;
+}
+
 // What is wrong with a value that has the right type. Empty: nothing.
 std::string FaultOfQueueSetting(std::string_view name, std::string_view value) {
   if (name == kQueueStartName && value != "earliest" && value != "latest" &&
@@ -165,6 +196,11 @@ std::string FaultOfQueueSetting(std::string_view name, std::string_view value) {
   if (name == kQueueBackoffName && !ParseBackoff(value).has_value()) {
     return Cat("use at most ", kBackoffStepsMax, " whole numbers of milliseconds from 0 to ",
                kTwelveHoursMs, ", separated by commas.");
+  }
+  if (name == kQueueFilterName && !ParseFilter(value).has_value()) {
+    return Cat("use a header's name, '=', and 1 to ", kFilterValuesMax,
+               " values separated by commas, such as type=mail,sms. The limit is ", kFilterBytesMax,
+               " bytes.");
   }
   if (name == kDeadLetterTopicName && !value.empty()) {
     if (value.starts_with("__")) return "use a topic whose name doesn't start with '__'.";
@@ -251,6 +287,10 @@ QueueConfig EffectiveQueueConfig(const ConfigValues& configs) {
       config.topics.emplace_back(topic);
     }
   }
+  config.jobs = ParseFilter(text(kQueueFilterName)).value_or(JobRules());
+  config.jobs.obeys_headers = text(kQueueTimesName) == "headers";
+  config.jobs.delay_ms = ParseNumber<int64_t>(text(kQueueDelayName)).value_or(0);
+  config.jobs.expiry_ms = ParseNumber<int64_t>(text(kQueueExpiryName)).value_or(0);
   return config;
 }
 

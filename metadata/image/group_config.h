@@ -43,6 +43,32 @@ inline bool IsQueueSetting(std::string_view name) {
   return name.starts_with("share.") || name.starts_with("errors.deadletterqueue.");
 }
 
+// From this level on, queues have JobRules, their pages have times, and their positions can say
+// which jobs are finished.
+inline constexpr int32_t kFeatureLevelOfJobs = 23;
+inline constexpr char kQueueTimesName[] = "share.times";
+inline constexpr char kQueueDelayName[] = "share.delay.ms";
+inline constexpr char kQueueExpiryName[] = "share.expiry.ms";
+inline constexpr char kQueueFilterName[] = "share.filter";
+inline bool IsJobSetting(std::string_view name) {
+  return name == kQueueTimesName || name == kQueueDelayName || name == kQueueExpiryName ||
+         name == kQueueFilterName;
+}
+
+// Which records a queue delivers, and when.
+struct JobRules {
+  bool obeys_headers = false;              // share.times
+  int64_t delay_ms = 0;                    // share.delay.ms
+  int64_t expiry_ms = 0;                   // share.expiry.ms; 0: never
+  std::string filter_header;               // share.filter; empty: all records
+  std::vector<std::string> filter_values;  // sorted
+  // Whether the queue must look at each record.
+  bool any() const {
+    return obeys_headers || delay_ms > 0 || expiry_ms > 0 || !filter_header.empty();
+  }
+  bool operator==(const JobRules&) const = default;
+};
+
 struct QueueConfig {
   Duration lock_duration{0};    // share.record.lock.duration.ms
   int32_t attempts_max = 0;     // share.delivery.count.limit
@@ -60,6 +86,7 @@ struct QueueConfig {
   std::vector<Duration> backoff;    // share.retry.backoff.ms: after each attempt; the last repeats
   bool orders_by_key = false;       // share.ordering
   std::vector<std::string> topics;  // share.topics: for workers that name none
+  JobRules jobs;
   bool operator==(const QueueConfig&) const = default;
 };
 QueueConfig EffectiveQueueConfig(const ConfigValues& configs);

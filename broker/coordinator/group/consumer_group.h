@@ -103,9 +103,10 @@ struct ConsumerGroup {
   void ComputeTargets(const metadata::MetadataImage& image);
 
   // Returns kLimitExceeded if the group has no room for the subscription. `group` is its name.
+  // The topics of the other classic members don't count, since kClassicGroupBytesMax limits them.
   absl::Status CheckSubscription(const std::string& group, const std::string& member_id,
                                  const Subscription& wanted) const;
-  // The choice of most members. Classic members have no vote.
+  // The choice of most members. Classic members vote only if the group has no others.
   AssignorKind Assignor() const;
   bool HasOnlyClassic() const;
 

@@ -131,7 +131,8 @@ inline constexpr size_t kOffsetMetadataBytesMax = 4'096;
 inline constexpr size_t kOffsetsPerCommitMax = 10'000;
 inline constexpr size_t kSubscribedTopicsMax = 1'000;
 inline constexpr size_t kMembersPerGroupMax = 5'000;
-// The topics of all members' subscriptions together. Bounds a group's size and its description.
+// The topics of all members' subscriptions together, except those of classic members. Bounds a
+// group's size and its description.
 inline constexpr size_t kSubscribedTopicsPerGroupMax = 100'000;
 // The distinct patterns in a group. Each is matched against every topic of the cluster.
 inline constexpr size_t kPatternsPerGroupMax = 50;

@@ -84,6 +84,8 @@ struct ResetQueueCommand {
   bool validate_only = false;
   QueueReply<QueueOutline> reply = {};
   std::string owner = {};
+  // For some of `starts`. Needs metadata::kFeatureLevelOfJobs.
+  std::map<TopicPartitionId, FinishedJobs> finished = {};
 };
 
 // Replies with the queue as it was. Errors: kUnknownQueue, kGroupNotEmpty.

@@ -193,7 +193,10 @@ absl::StatusOr<QueueOutline> QueueKeeper::Decide(const ResetQueueCommand& comman
   if (is_new || !topics.empty()) WriteQueue(*queue);
   NextStateEpoch(now);
   for (const auto& [partition, start] : command.starts) {
-    if (queue->value.topics.contains(partition.topic)) Restart(*queue, partition, start);
+    if (!queue->value.topics.contains(partition.topic)) continue;
+    const auto finished = command.finished.find(partition);
+    Restart(*queue, partition, start,
+            finished == command.finished.end() ? FinishedJobs() : finished->second);
   }
   return OutlineOf(*queue);
 }

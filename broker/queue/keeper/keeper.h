@@ -93,8 +93,9 @@ class QueueKeeper {
   void TickQueue(const std::string& name, Duration unheard, const Times& now);
 
   bool Has(const std::string& name) const { return queues_.contains(name); }
-  // Whether all records before `start` are finished, and none after it was delivered.
-  bool StartsAt(const std::string& name, const TopicPartitionId& partition, Offset start) const;
+  // Whether the partition is as a reset to this position leaves it.
+  bool StartsAt(const std::string& name, const TopicPartitionId& partition, Offset start,
+                const FinishedJobs& finished = {}) const;
   // What a mirror has brought last. Not stored. Null: the partition has no state.
   struct CopiedStart {
     int64_t stamp = 0;  // 0: nothing
@@ -200,7 +201,8 @@ class QueueKeeper {
   void NextStateEpoch(const Times& now);
   // Returns the partition's state, and adds one if the partition has none.
   State& AddState(Queue& queue, const TopicPartitionId& partition);
-  void Restart(Queue& queue, const TopicPartitionId& partition, Offset start);
+  void Restart(Queue& queue, const TopicPartitionId& partition, Offset start,
+               const FinishedJobs& finished);
   // Removes the states without a head, and the states of topics that the queue doesn't have.
   void RemoveVoidStates(Queue& queue);
   void WriteHead(const Queue& queue, const TopicPartitionId& partition, const State& state);

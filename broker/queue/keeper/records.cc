@@ -4,7 +4,6 @@
 #include <functional>
 #include <utility>
 
-#include "base/utf8.h"
 #include "broker/coordinator/group/record_parts.h"
 #include "broker/queue/page_codec.h"
 #include "catamaran/internal/v1/queues.pb.h"
@@ -156,6 +155,7 @@ std::string EncodeQueueHead(const QueueHead& value) {
   record.set_end(value.end.value());
   record.set_end_epoch(value.end_epoch.value());
   record.set_deleted(value.deleted);
+  EncodeJobsOf(value, &record);
   return record.SerializeAsString();
 }
 
@@ -165,42 +165,29 @@ absl::StatusOr<QueueHead> ParseQueueHead(std::string_view bytes) {
       record.state_epoch() > kStateEpochMax) {
     return BadQueueValue();
   }
-  return QueueHead{.state_epoch = record.state_epoch(),
-                   .leader_epoch = LeaderEpoch(record.leader_epoch()),
-                   .session = record.session(),
-                   .number = record.number(),
-                   .end = Offset(record.end()),
-                   .end_epoch = LeaderEpoch(record.end_epoch()),
-                   .deleted = record.deleted()};
-}
-
-bool IsStorable(const QueuePage& page) {
-  if (page.index < 0 || page.index >= INT64_MAX / kQueuePageOffsets) return false;
-  Offset at(page.index * kQueuePageOffsets);
-  const Offset end = at + kQueuePageOffsets;
-  for (const StoredRun& run : page.runs) {
-    const bool is_in_place = at <= run.first && run.first < run.end && run.end <= end;
-    const bool fits = run.fate <= Fate::kDead && run.attempts >= 0 && run.attempts <= INT16_MAX &&
-                      run.delay_ms >= 0 && run.delay_ms <= UINT32_MAX &&
-                      run.reason.size() <= kDeathReasonBytesMax;
-    if (!is_in_place || !fits || !IsUtf8(run.reason)) return false;
-    at = run.end;
-  }
-  return true;
+  QueueHead head{.state_epoch = record.state_epoch(),
+                 .leader_epoch = LeaderEpoch(record.leader_epoch()),
+                 .session = record.session(),
+                 .number = record.number(),
+                 .end = Offset(record.end()),
+                 .end_epoch = LeaderEpoch(record.end_epoch()),
+                 .deleted = record.deleted()};
+  if (!ParseJobsOf(record, &head)) return BadQueueValue();
+  return head;
 }
 
 std::string EncodeQueuePage(int64_t state_epoch, const QueuePage& page) {
   internal::v1::QueuePageRecord record;
   record.set_state_epoch(state_epoch);
-  EncodeRuns(page, record.mutable_runs());
+  EncodePage(page, &record);
   return record.SerializeAsString();
 }
 
 absl::StatusOr<QueuePageValue> ParseQueuePage(int64_t index, std::string_view bytes) {
   internal::v1::QueuePageRecord record;
-  if (!ParseQueueMessage(bytes, &record) || record.runs().empty()) return BadQueueValue();
-  std::optional<QueuePage> page = ParseRuns(index, record.runs());
-  if (!page.has_value()) return BadQueueValue();
+  if (!ParseQueueMessage(bytes, &record)) return BadQueueValue();
+  std::optional<QueuePage> page = ParsePage(index, record);
+  if (!page.has_value() || page->runs.empty()) return BadQueueValue();
   return QueuePageValue{record.state_epoch(), *std::move(page)};
 }
 

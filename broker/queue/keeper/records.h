@@ -73,6 +73,8 @@ struct QueueHead {
   Offset end{0};
   LeaderEpoch end_epoch = kNoLeaderEpoch;
   int64_t deleted = 0;
+  FinishedJobs finished_jobs = {};
+  DroppedJobs dropped_jobs = {};
   bool operator==(const QueueHead&) const = default;
 };
 
@@ -85,10 +87,8 @@ struct QueuePageValue {
 std::string EncodeQueue(const QueueValue& value);
 std::string EncodeQueueMember(const QueueMemberValue& value);
 std::string EncodeQueueHead(const QueueHead& value);
-// Requires IsStorable(page), and a run.
+// Requires IsStorable(page) of page_codec.h, and a run.
 std::string EncodeQueuePage(int64_t state_epoch, const QueuePage& page);
-// Whether the page is the same after it was encoded and parsed.
-bool IsStorable(const QueuePage& page);
 
 // The parsers return kCorruptLog for a value that no version writes.
 absl::StatusOr<QueueValue> ParseQueue(std::string_view bytes);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "broker/queue/keeper/keeper.h"
+#include "broker/queue/page_codec.h"
 
 namespace catamaran::broker {
 namespace {
@@ -30,6 +31,11 @@ bool HasSoundPages(const QueueWrite& write) {
   return std::all_of(write.pages.begin(), write.pages.end(), [&](const QueuePage& page) {
     return IsStorable(page) && (page.runs.empty() || page.runs.back().end <= write.end);
   });
+}
+
+// What `finished` adds to a start.
+FinishedJobs JobsBeyond(Offset start, const FinishedJobs& finished) {
+  return finished.below > start ? finished : FinishedJobs();
 }
 
 }  // namespace
@@ -87,6 +93,7 @@ absl::Status QueueKeeper::ApplyWrite(Queue& queue, BrokerId broker, const QueueW
   if (write.end < head.end) {
     // Before any page changes: below the old `end`, a missing entry would be a finished record.
     head.end = write.end;
+    head.finished_jobs = write.finished_jobs;
     WriteHead(queue, write.partition, state);
     Trim(queue, write.partition, state);
   }
@@ -95,6 +102,8 @@ absl::Status QueueKeeper::ApplyWrite(Queue& queue, BrokerId broker, const QueueW
   head.end = write.end;
   head.end_epoch = head.leader_epoch;
   head.deleted = write.deleted;
+  head.finished_jobs = write.finished_jobs;
+  head.dropped_jobs = write.dropped_jobs;
   WriteHead(queue, write.partition, state);
   return absl::OkStatus();
 }
@@ -152,6 +161,9 @@ absl::StatusOr<LoadedQueue> QueueKeeper::ApplyLoad(Queue& queue, BrokerId broker
   WriteHead(queue, load.partition, state);
   LoadedQueue loaded{head.state_epoch, head.end, head.end_epoch, head.deleted};
   for (const auto& [index, page] : state.pages) loaded.pages.push_back(Decoded(index, page));
+  loaded.finished_jobs = head.finished_jobs;
+  loaded.dropped_jobs = head.dropped_jobs;
+  loaded.owner = queue.value.owner;
   loaded.quiet = state.leases.Grant(broker, now.mono);
   return loaded;
 }
@@ -168,9 +180,13 @@ QueueKeeper::State& QueueKeeper::AddState(Queue& queue, const TopicPartitionId& 
 }
 
 // With the new head, the pages are void.
-void QueueKeeper::Restart(Queue& queue, const TopicPartitionId& partition, Offset start) {
+void QueueKeeper::Restart(Queue& queue, const TopicPartitionId& partition, Offset start,
+                          const FinishedJobs& finished) {
   State& state = AddState(queue, partition);
-  state.head = {.state_epoch = state_epoch_, .leader_epoch = state.head.leader_epoch, .end = start};
+  state.head = {.state_epoch = state_epoch_,
+                .leader_epoch = state.head.leader_epoch,
+                .end = start,
+                .finished_jobs = JobsBeyond(start, finished)};
   WriteHead(queue, partition, state);
   RemoveVoidPages(queue, partition, state);
 }
@@ -238,11 +254,12 @@ QueuePage QueueKeeper::Decoded(int64_t index, const Page& page) {
   return std::move(value->page);
 }
 
-bool QueueKeeper::StartsAt(const std::string& name, const TopicPartitionId& partition,
-                           Offset start) const {
+bool QueueKeeper::StartsAt(const std::string& name, const TopicPartitionId& partition, Offset start,
+                           const FinishedJobs& finished) const {
   if (!Has(name) || !queues_.at(name).states.contains(partition)) return false;
   const State& state = queues_.at(name).states.at(partition);
-  return state.head.end == start && state.pages.empty();
+  return state.head.end == start && state.pages.empty() &&
+         state.head.finished_jobs == JobsBeyond(start, finished);
 }
 
 QueueKeeper::CopiedStart* QueueKeeper::LastCopy(const std::string& name,

@@ -9,6 +9,11 @@ namespace {
 
 constexpr std::string_view kDeadLetterPrefix = "__dlq.errors.";
 
+std::string_view NameInLetter(std::string_view header) {
+  if (header == kDeliverAtHeader) return "__dlq.errors.deliver-at";
+  return header == kExpireAtHeader ? "__dlq.errors.expire-at" : header;
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> EncodeDeadLetters(const DeadLetters& dead,
@@ -27,7 +32,8 @@ absl::StatusOr<std::vector<std::string>> EncodeDeadLetters(const DeadLetters& de
     const size_t own = headers.size();
     for (const auto& [key, value] : letter.record.headers) {
       // Those of an earlier death, or of a producer, would be taken for ours.
-      if (!key.starts_with(kDeadLetterPrefix)) headers.push_back({key, value});
+      if (key.starts_with(kDeadLetterPrefix)) continue;
+      headers.push_back({dead.renames_times ? NameInLetter(key) : std::string_view(key), value});
     }
     std::optional<std::string_view> key = letter.record.key;
     std::optional<std::string_view> value = letter.record.value;

@@ -20,6 +20,8 @@ struct DeadLetters {
   std::string topic;
   PartitionIndex partition{0};
   std::vector<DeadLetter> letters = {};
+  // The headers with a copy's times get other names, or a queue on the letters would obey them.
+  bool renames_times = false;
 };
 
 // Returns record batches. A letter that doesn't fit into a batch of `bytes_max` leaves out the copy

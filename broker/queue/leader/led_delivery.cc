@@ -42,14 +42,19 @@ const LogWindow* LedPartition::FindDeliverable(bool decoded, Offset* offset) {
   QueuePartitionCore& core = *session_.core;
   while (core.can_lock()) {
     LearnFromWindows();
-    const std::optional<RecordRun> ready = core.runs().FindReady(*offset);
+    std::optional<RecordRun> ready = core.runs().FindReady(*offset);
     if (!ready.has_value()) break;
     session_.wants_lease |= now_.mono + kQueueLease / 2 >= session_.lease_until;
     const LogWindow* const window = WindowAt(*offset = ready->first, decoded);
     // Not `now_`: the process might have been paused since.
     if (window == nullptr || home_->clock->Now() >= session_.lease_until) break;
-    if (window->Has(*offset)) return window;
-    core.Verify(window->extents());  // it was locked when the window came
+    const Extent* const extent = window->ExtentAt(*offset);
+    if (extent == nullptr) {
+      core.Verify(window->extents());  // it was locked when the window came
+      continue;
+    }
+    ready->end = std::min(ready->end, extent->end);
+    if (core.Screen(window->extents(), &*ready)) return window;
   }
   return nullptr;
 }
@@ -96,10 +101,11 @@ void LedPartition::LockRecords(const LogWindow& window, Offset offset, PendingAc
   pending.bytes += bytes;
   if (before > 0 && pending.bytes > pending.request.bytes_max) return;
   // Compaction can have removed records that were locked when the window came.
-  if (!record && !has_batch && window.has_gaps()) session_.core->Verify(window.ExtentsOf(batch));
-  session_.core->Acquire(pending.request.holder, offset,
-                         record ? offset + 1 : batch.header.next_offset(), now_.mono,
-                         &pending.allowance, &out->ranges);
+  const LogExtents log = record ? window.extents() : window.ExtentsOf(batch);
+  if (!record && (!has_batch || window.is_narrow()) && window.has_gaps())
+    session_.core->Verify(log);
+  session_.core->Acquire(pending.request.holder, log, offset, record ? offset + 1 : log.to,
+                         now_.mono, &pending.allowance, &out->ranges);
   if (pending.allowance.taken == before) return;
   if (!record.has_value()) {
     if (!has_batch) AppendBatch(batch.bytes, &out->batches);
@@ -116,6 +122,7 @@ void LedPartition::WriteDeadLetters() {
   if (now_.mono < session_.dead_letter_pause.until())
     return WakeBy(session_.dead_letter_pause.until());
   DeadLetters dead = {config_->dead_letter_topic, queue_->name(), topic_, id_.partition};
+  dead.renames_times = config_->jobs.obeys_headers;
   // The principal that turned on the copies might not be allowed to read other topics.
   const bool is_named = config_->topics.empty() || absl::c_count(config_->topics, topic_) > 0;
   std::vector<Offset> offsets;

@@ -102,6 +102,7 @@ void LedPartition::OnEnd(LoadedQueue loaded, const absl::StatusOr<OffsetAnswer>&
     log_end = std::min(log_end, answer->end_of_epoch.start_offset);
   }
   session_.state_epoch = loaded.state_epoch;
+  session_.owner = loaded.owner;
   session_.core.emplace(config_, loaded, now_);
   session_.core->Truncate(log_end);
   session_.core->DeleteBefore(answer->view.log_start);

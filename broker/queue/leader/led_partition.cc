@@ -74,10 +74,16 @@ bool LedPartition::FollowMetadata() {
     return false;
   }
   const QueueConfigRef before = std::exchange(config_, queue_->ConfigIn(*image));
+  if (config_->jobs.any()) retention_ms_ = home_->seams->RetentionOf(id_);
+  is_mirrored_ = named->mirror && named->mirror->follows();
   if (before == config_ || stage_ != Stage::kServing) return true;
   if (before->read_committed == config_->read_committed) {
     session_.core->Configure(config_);
-  } else {  // it has learned the wrong records
+    if (DecodeAlike(*before, *config_)) return true;
+    DropWindows(/*all=*/true);
+    session_.probed = Offset(-1);
+    WakeBy(now_.mono);  // records can be due now
+  } else {              // it has learned the wrong records
     StartOver(MakeError(Reason::kLeaderUnknown, "The queue's isolation level has changed."));
   }
   return true;
@@ -87,6 +93,7 @@ void LedPartition::Close(const absl::Status& reason) {
   if (std::exchange(stage_, Stage::kClosed) == Stage::kClosed) return;
   ++generation_;
   DropWindows(/*all=*/true);
+  HoldScheduleRoom(0);
   session_ = {};
   if (timer_ != kNoTimer) home_->executor->Cancel(timer_);
   FailWaiters(reason);
@@ -176,7 +183,7 @@ void LedPartition::Inspect(PendingInspection pending) {
 
 void LedPartition::Advance(PendingAcquire* incoming) {
   if (!FollowMetadata()) return;
-  if (stage_ == Stage::kServing) session_.core->Tick(now_);
+  if (stage_ == Stage::kServing) Tick();
   AnswerPendingSettles();
   AnswerPendingInspections();
   const bool is_wanted =
@@ -192,7 +199,9 @@ void LedPartition::Advance(PendingAcquire* incoming) {
     const QueuePartitionCore& core = *session_.core;
     const bool is_stored = core.stored_number() >= core.needed_number();
     if (!is_stored || session_.wants_lease || session_.wants_check) queue_->OnDue(id_);
+    HoldScheduleRoom(core.runs().scheduled_count());
     WakeBy(core.next_tick());
+    WakeForJobs(is_wanted);
     if (is_wanted || core.runs().count(RecordPhase::kLocked) > 0) used_at_ = now_.mono;
   } else if (stage_ == Stage::kUnloaded && is_wanted) {
     now_.mono >= pause_.until() ? Load() : WakeBy(pause_.until());
@@ -276,11 +285,16 @@ QueueReport LedPartition::Report() {
                         .leader_epoch = epoch_,
                         .counts = core.Count(readable_end()),
                         .dead_letter_error = session_.dead_letter_error,
-                        .limit = Limit()};
+                        .limit = Limit(),
+                        .finished_jobs = core.finished_jobs()};
   QueueCounts& counts = report.counts;
-  if (report.start < report.end) {
+  const bool has_unscheduled = core.first_without_schedule() < report.end;
+  if (has_unscheduled) {
     counts.oldest_age_ms = age_of(session_.probed_timestamp.value_or(kNoTimestamp));
   }
+  counts.oldest_age_ms =
+      std::max(counts.oldest_age_ms, age_of(core.runs().EarliestSchedule().value_or(kNoTimestamp)));
+  report.jobs_at_risk = WhyJobsAreAtRisk(counts);
   UpdateCounters();
   outcomes_.AddTo(now_.mono, &counts);
   counts.behind_transactions = behind_transactions();
@@ -290,7 +304,7 @@ QueueReport LedPartition::Report() {
   if (!knows_unstable()) return report;
   const int64_t age_ms = age_of(session_.unstable_timestamp);
   const int64_t seen_ms = (now_.mono - session_.unstable_seen_at) / std::chrono::milliseconds(1);
-  if (report.start == report.end) counts.oldest_age_ms = age_ms;
+  if (!has_unscheduled) counts.oldest_age_ms = std::max(counts.oldest_age_ms, age_ms);
   report.unstable_age_ms = seen_ms < kUnstableSeenMs ? seen_ms : std::max(seen_ms, age_ms);
   return report;
 }
@@ -335,6 +349,8 @@ absl::Status LedPartition::Limit() const {
                  " that wait for their dead letters, and delivers no more. "
                  "'catamaran queue describe' shows the cause.");
   }
+  if (std::string why = WhyJobsWait(); !why.empty())
+    return MakeError(Reason::kOverloaded, std::move(why));
   if (session_.core->next() >= readable_end() && runs.ready_count() == 0) return absl::OkStatus();
   if (!session_.core->can_lock()) {
     return limit(config_->locks_max, " locked, which is its share.partition.max.record.locks.");
@@ -368,7 +384,10 @@ void LedPartition::UpdateCounters() {
                                        {Counter::kQueueReleased, tally.released},
                                        {Counter::kQueueExpired, tally.expired},
                                        {Counter::kQueueDropped, tally.dropped},
-                                       {Counter::kQueueDeleted, tally.deleted}}) {
+                                       {Counter::kQueueDeleted, tally.deleted},
+                                       {Counter::kQueueJobsExpired, tally.jobs_expired},
+                                       {Counter::kQueueInvalidTimes, tally.invalid_times},
+                                       {Counter::kQueueFiltered, tally.filtered}}) {
     if (count > 0) home_->counters->Add(counter, count);
   }
 }
@@ -396,6 +415,7 @@ void LedPartition::StartOver(const absl::Status& why) {
   if (std::exchange(stage_, Stage::kUnloaded) != Stage::kServing) pause_.OnFailure(now_.mono);
   last_error_ = why;
   DropWindows(/*all=*/true);
+  HoldScheduleRoom(0);
   session_ = {};
   std::erase_if(settles_, [&why](PendingSettle& pending) {
     if (pending.outcomes.empty()) return false;

@@ -68,7 +68,9 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
 
  private:
   enum class Stage : uint8_t { kUnloaded, kLoading, kServing, kClosed };
-  enum class Purpose : uint8_t { kDelivery, kProbe, kDeadLetters, kBounds, kUnstable };
+  // Of a read. kDueJob is a delivery from a single batch.
+  enum class Purpose : uint8_t { kDelivery, kDueJob, kProbe, kDeadLetters, kBounds, kUnstable };
+  static bool IsForDelivery(Purpose purpose) { return purpose <= Purpose::kDueJob; }
   struct KeptWindow {
     std::unique_ptr<LogWindow> window;
     MonotonicTime used_at;
@@ -113,6 +115,20 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   // it's needed, or closed if the error is permanent.
   void StartOver(const absl::Status& why);
 
+  // ---- led_jobs.cc ----
+  void Tick();
+  // Sets the timer for the next record that waits for the wall clock.
+  void WakeForJobs(bool is_wanted);
+  // Makes the broker count so many scheduled records for this partition.
+  void HoldScheduleRoom(int64_t records);
+  // Whether the core can learn records although no worker asks.
+  bool learns_without_workers() const { return !config_->jobs.any() || !is_mirrored_; }
+  // These two return sentences, or nothing. The first is a part of the second.
+  std::string WhyJobsWait() const;
+  std::string WhyJobsAreAtRisk(const QueueCounts& counts) const;
+  // The fullest of the limits for scheduled records, if it's at least so full.
+  std::string FullestScheduleLimit(int64_t percent) const;
+
   // ---- led_delivery.cc ----
   void ServeWaiters();
   void FillAnswer(PendingAcquire& pending);
@@ -126,18 +142,24 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
 
   // ---- led_reading.cc ----
   void MaybeRead();
+  void MaybeReadForDelivery();
+  // The first ready run that no window has. It looks past a few windows of due jobs.
+  std::optional<RecordRun> FirstReadyWithoutWindow();
   void MaybeReadBounds();
   void Read(Offset offset, Purpose purpose);
   void OnRead(Offset offset, Purpose purpose, const absl::Status& status, ReadOutcome outcome);
   void OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogWindow> window);
+  void OnProbed(Offset offset, const LogWindow& window);
   void OnReadFailed(Offset offset, Purpose purpose, const absl::Status& status);
   const LogWindow* WindowAt(Offset offset, bool decoded);
   // Lets the core learn from the windows until a record is ready.
   void LearnFromWindows();
   void DropWindows(bool all);
+  bool IsWorthKeeping(const LogWindow& window) const;
   bool knows_bounds() const { return session_.is_watched && !session_.is_reading; }
   Offset readable_end() const;
-  // Whether the bounds and the oldest record's timestamp are known without a read.
+  bool IsReadable(Offset offset) const { return !knows_bounds() || offset < readable_end(); }
+  // Whether the bounds and the age of the first record without a schedule are known without a read.
   bool knows_oldest() const;
   // The offsets that an open transaction keeps from the queue.
   int64_t behind_transactions() const;
@@ -152,6 +174,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   uint64_t last_session_;          // rises, so that the coordinator can refuse a late load
   MetadataRevision revision_{-1};  // of the metadata that was last applied
   QueueConfigRef config_;
+  int64_t retention_ms_ = -1;  // as in Circumstances; only with JobRules
+  bool is_mirrored_ = false;   // the topic follows a mirror, which also sets the queue's position
   Times now_;
   Stage stage_ = Stage::kUnloaded;
   uint64_t generation_ = 0;  // rises in StartOver and Close, to void older callbacks
@@ -184,6 +208,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
     std::optional<int64_t> writing;  // the number of the write in flight
     bool is_over_memory_limit = false;
     int64_t unreported_deleted = 0;
+    std::string owner;          // of the queue
+    int64_t schedule_held = 0;  // in QueueHome::schedule_room
 
     std::shared_ptr<ReadWatch> watch;
     PartitionView view;       // of the last read
@@ -194,9 +220,9 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
     absl::Status blocked_by;
     MonotonicTime blocked_until;
     std::vector<KeptWindow> windows;
-    Offset probed{-1};  // the offset that `probed_timestamp` was read for
-    std::optional<TimestampMs> probed_timestamp;
-    Offset unstable{-1};  // the first record of an open transaction
+    Offset probed{-1};                            // the offset that `probed_timestamp` was read for
+    std::optional<TimestampMs> probed_timestamp;  // from which its age counts
+    Offset unstable{-1};                          // the first record of an open transaction
     TimestampMs unstable_timestamp = kNoTimestamp;
     MonotonicTime unstable_seen_at;
 

@@ -11,6 +11,13 @@ namespace {
 
 // One window is for new records, the others for retries and dead letters.
 constexpr size_t kWindowsMax = 4;
+// Jobs that are due lie all over the log, so each has a narrow window. These limit them, and so
+// how many such jobs one request can get from a partition.
+constexpr size_t kNarrowWindowsMax = 32;
+constexpr int64_t kNarrowWindowBytesMax = 16 << 20;
+// With so many ready records among so many offsets, one read for all of them is faster.
+constexpr int64_t kDenseRecords = 16;
+constexpr int64_t kDenseOffsets = 256;
 constexpr size_t kSmallReadBytes = 64 << 10;
 constexpr size_t kLargeReadBytes = 1 << 20;
 // Large reads of all partitions of a queue together.
@@ -21,6 +28,24 @@ constexpr Duration kBoundsInterval = std::chrono::milliseconds(100);
 // Without workers, no read shows that its cause has ended.
 constexpr Duration kFailedReadKnownFor = std::chrono::seconds(30);
 
+bool IsLoneJob(const RunTable& runs, const RecordRun& ready) {
+  if (ready.state.scheduled == TimestampMs(0)) return false;
+  const Offset end = ready.first + kDenseOffsets;
+  int64_t near = 0;
+  for (auto run = runs.FindReady(ready.first, end); run && near < kDenseRecords;
+       run = runs.FindReady(run->end, end)) {
+    near += run->size();
+  }
+  return near < kDenseRecords;
+}
+
+// The offset after the last ready record of the range, but at least after `from`.
+Offset EndOfReady(const RunTable& runs, Offset from, Offset to) {
+  Offset end = from + 1;
+  while (const std::optional<RecordRun> run = runs.FindReady(end, to)) end = run->end;
+  return end;
+}
+
 }  // namespace
 
 Offset LedPartition::readable_end() const {
@@ -28,8 +53,8 @@ Offset LedPartition::readable_end() const {
 }
 
 bool LedPartition::knows_oldest() const {
-  const Offset start = session_.core->start();
-  return knows_bounds() && (session_.probed == start || start >= readable_end());
+  const Offset oldest = session_.core->first_without_schedule();
+  return knows_bounds() && (session_.probed == oldest || oldest >= readable_end());
 }
 
 int64_t LedPartition::behind_transactions() const {
@@ -65,7 +90,7 @@ void LedPartition::LearnFromWindows() {
   QueuePartitionCore& core = *session_.core;
   while (core.runs().ready_count() == 0) {
     const std::optional<Offset> next = core.NextToLearn(!session_.is_over_memory_limit);
-    const LogWindow* const window = next ? WindowAt(*next, config_->orders_by_key) : nullptr;
+    const LogWindow* const window = next ? WindowAt(*next, /*decoded=*/false) : nullptr;
     if (window == nullptr) return;
     core.Learn(window->extents(), !session_.is_over_memory_limit);
   }
@@ -75,13 +100,10 @@ void LedPartition::MaybeRead() {
   if (session_.is_reading) return;
   if (now_.mono < pause_.until()) return WakeBy(pause_.until());
   QueuePartitionCore& core = *session_.core;
-  const auto is_readable = [this](Offset offset) {
-    return !knows_bounds() || offset < readable_end();
-  };
   if (absl::c_any_of(inspections_,
                      [](const PendingInspection& each) { return !each.has_probed; }) &&
       !knows_oldest()) {
-    return Read(core.start(), Purpose::kProbe);
+    return Read(core.first_without_schedule(), Purpose::kProbe);
   }
   if (absl::c_any_of(inspections_,
                      [](const PendingInspection& each) { return !each.has_probed_unstable; }) &&
@@ -90,23 +112,49 @@ void LedPartition::MaybeRead() {
   }
   if (!session_.is_writing_letters && now_.mono >= session_.dead_letter_pause.until()) {
     const std::optional<RecordRun> dying = core.FindDying();
-    if (dying.has_value() && is_readable(dying->first))
+    if (dying.has_value() && IsReadable(dying->first))
       return Read(dying->first, Purpose::kDeadLetters);
   }
+  MaybeReadForDelivery();
+}
+
+void LedPartition::MaybeReadForDelivery() {
+  QueuePartitionCore& core = *session_.core;
   // Without room for windows, it reads only what it can deliver at once.
   const bool has_room = home_->window_bytes <= home_->window_bytes_max;
-  if (!HasWaiters() && !(has_room && now_.mono < demand_until_)) return;
+  // Up to its first ready record, so that its counts and its position show what is scheduled.
+  const bool reads_ahead =
+      config_->jobs.any() && learns_without_workers() && core.runs().ready_count() == 0;
+  if (!HasWaiters() && !(has_room && (now_.mono < demand_until_ || reads_ahead))) return;
   LearnFromWindows();
-  const std::optional<RecordRun> ready = core.runs().FindReady();
-  if (ready.has_value() && !has_room && (!core.can_lock() || now_.mono >= session_.lease_until)) {
+  if (core.runs().ready_count() == 0) {
+    const std::optional<Offset> next = core.NextToLearn(!session_.is_over_memory_limit);
+    if (next.has_value() && IsReadable(*next)) Read(*next, Purpose::kDelivery);
     return;
   }
-  const std::optional<Offset> next =
-      ready ? ready->first : core.NextToLearn(!session_.is_over_memory_limit);
-  if (next.has_value() && is_readable(*next) &&
-      WindowAt(*next, demands_records_ || (!ready && config_->orders_by_key)) == nullptr) {
-    Read(*next, Purpose::kDelivery);
+  if (!has_room && (!core.can_lock() || now_.mono >= session_.lease_until)) return;
+  const std::optional<RecordRun> ready = FirstReadyWithoutWindow();
+  if (!ready.has_value() || !IsReadable(ready->first)) return;
+  Read(ready->first, IsLoneJob(core.runs(), *ready) ? Purpose::kDueJob : Purpose::kDelivery);
+}
+
+std::optional<RecordRun> LedPartition::FirstReadyWithoutWindow() {
+  size_t count = 1;
+  int64_t bytes = 0;
+  for (const KeptWindow& kept : session_.windows) {
+    count += kept.window->is_narrow();
+    bytes += kept.window->is_narrow() ? kept.window->bytes() : 0;
   }
+  const bool can_look_past = count < kNarrowWindowsMax && bytes < kNarrowWindowBytesMax &&
+                             home_->window_bytes < home_->window_bytes_max / 2;
+  std::optional<RecordRun> ready = session_.core->runs().FindReady();
+  while (ready.has_value()) {
+    const LogWindow* const window = WindowAt(ready->first, demands_records_);
+    if (window == nullptr) break;
+    if (!window->is_narrow() || !can_look_past) return std::nullopt;
+    ready = session_.core->runs().FindReady(window->extents().to);
+  }
+  return ready;
 }
 
 // Rereads the log's bounds, so that the windows don't keep delivering deleted records.
@@ -124,6 +172,7 @@ void LedPartition::Read(Offset offset, Purpose purpose) {
   session_.is_reading = session_.is_watched = true;
   const size_t large =
       std::clamp(kQueueReadBytes / queue_->partition_count(), kSmallReadBytes, kLargeReadBytes);
+  // A read of a single batch doesn't wait for the pace of old reads.
   const bool is_look = purpose != Purpose::kDelivery && purpose != Purpose::kDeadLetters;
   const size_t bytes = is_look ? 1 : demands_many_ ? large : kSmallReadBytes;
   home_->seams->Read(
@@ -153,20 +202,28 @@ void LedPartition::OnRead(Offset offset, Purpose purpose, const absl::Status& st
     return;
   }
   auto window = std::make_unique<LogWindow>(offset, outcome.data);
-  const bool decodes = window->has_gaps() || config_->orders_by_key ||
-                       purpose == Purpose::kDeadLetters ||
-                       (purpose == Purpose::kDelivery && demands_records_);
+  if (purpose == Purpose::kDueJob)
+    window->Narrow(offset, EndOfReady(session_.core->runs(), offset, window->extents().to));
+  const bool keeps_records =
+      purpose == Purpose::kDeadLetters || (IsForDelivery(purpose) && demands_records_);
+  const bool decodes = keeps_records || window->has_gaps() || window->is_narrow() ||
+                       config_->orders_by_key || config_->jobs.any();
   if (!decodes) return OnWindow(offset, purpose, std::move(window));
   struct Decoding {
     std::unique_ptr<LogWindow> window;
     absl::Status status = {};
   };
   const auto job = std::make_shared<Decoding>(Decoding{std::move(window)});
-  const auto decode = [job, limit = home_->decompressed_bytes_max] {
-    job->status = job->window->Decode(limit);
+  const auto decode = [job, config = config_, keeps_records,
+                       limit = home_->decompressed_bytes_max] {
+    job->status = job->window->Decode(*config, keeps_records, limit);
   };
-  const auto decoded = [this, job, offset, purpose] {
+  const auto decoded = [this, job, offset, purpose, config = config_] {
     if (!job->status.ok()) return OnReadFailed(offset, purpose, job->status);
+    if (!DecodeAlike(*config, *config_)) {  // it's read again
+      session_.is_reading = session_.is_watched = false;
+      return;
+    }
     OnWindow(offset, purpose, std::move(job->window));
   };
   if (job->window->is_quick_to_decode()) {
@@ -181,25 +238,14 @@ void LedPartition::OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogW
   session_.is_reading = false;
   pause_.OnSuccess();
   if (!session_.writing.has_value()) last_error_ = absl::OkStatus();
-  if (purpose == Purpose::kDelivery || window->Covers(session_.blocked_at))
+  if (IsForDelivery(purpose) || window->Covers(session_.blocked_at))
     session_.blocked_at = Offset(-1);
   core.Verify(window->extents());
   const std::optional<Offset> next = core.NextToLearn(!session_.is_over_memory_limit);
-  // The settings can have changed during the read.
-  if (next && window->Covers(*next) && (window->is_decoded() || !config_->orders_by_key)) {
+  if (next && window->Covers(*next) && (purpose != Purpose::kProbe || learns_without_workers())) {
     core.Learn(window->extents(), !session_.is_over_memory_limit);
   }
-  if (purpose == Purpose::kProbe) {
-    const LogWindow::Batch* const batch = window->BatchFrom(offset);
-    if (batch != nullptr) {
-      session_.probed = offset;
-      session_.probed_timestamp = batch->header.max_timestamp;
-    }
-    // If it has only passed offsets without records, it reads on.
-    if (batch != nullptr || core.start() <= offset) {
-      for (PendingInspection& pending : inspections_) pending.has_probed = true;
-    }
-  }
+  if (purpose == Purpose::kProbe) OnProbed(offset, *window);
   if (!window->Covers(offset)) {
     // Below the end, only a deletion explains an empty answer. This keeps it from spinning.
     if (offset >= session_.view.log_start && offset < readable_end()) pause_.OnFailure(now_.mono);
@@ -207,6 +253,26 @@ void LedPartition::OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogW
   }
   home_->window_bytes += window->bytes();
   session_.windows.insert(session_.windows.begin(), {std::move(window), now_.mono});
+}
+
+void LedPartition::OnProbed(Offset offset, const LogWindow& window) {
+  const Offset oldest = session_.core->first_without_schedule();
+  const bool has_batch = window.BatchFrom(offset) != nullptr;
+  // If it has only passed offsets without records, it reads on.
+  if (has_batch || oldest <= offset) {
+    for (PendingInspection& pending : inspections_) pending.has_probed = true;
+  }
+  if (!has_batch) return;
+  // The core can just have scheduled or left out the first records.
+  const Offset probed = config_->jobs.any() ? std::max(offset, oldest) : offset;
+  const std::span<const Extent> extents = window.extents().From(probed);
+  session_.probed = extents.empty() ? Offset(-1) : probed;
+  session_.probed_timestamp.reset();
+  if (extents.empty()) return;
+  const JobTerms& terms = extents.front().terms;
+  const TimestampMs timestamp = window.BatchFrom(probed)->header.max_timestamp;
+  const TimestampMs due = std::max(terms.scheduled, terms.delayed);
+  session_.probed_timestamp = due > TimestampMs(0) ? std::max(timestamp, due) : timestamp;
 }
 
 void LedPartition::OnReadFailed(Offset offset, Purpose purpose, const absl::Status& status) {
@@ -224,8 +290,7 @@ void LedPartition::OnReadFailed(Offset offset, Purpose purpose, const absl::Stat
     }
     if (absl::c_all_of(inspections_, std::mem_fn(&PendingInspection::has_probed))) return;
   }
-  if (purpose == Purpose::kDelivery &&
-      (reason == Reason::kOverloaded || reason == Reason::kCorruptLog)) {
+  if (IsForDelivery(purpose) && (reason == Reason::kOverloaded || reason == Reason::kCorruptLog)) {
     session_.blocked_at = offset;
     session_.blocked_by = status;
     session_.blocked_until = now_.mono + kFailedReadKnownFor;
@@ -233,10 +298,20 @@ void LedPartition::OnReadFailed(Offset offset, Purpose purpose, const absl::Stat
   last_error_ = status;
   pause_.OnFailure(now_.mono);
   if (IsRetriable(reason)) return;
-  if (purpose == Purpose::kDelivery) FailWaiters(status);
+  if (IsForDelivery(purpose)) FailWaiters(status);
   if (purpose == Purpose::kProbe) {
     for (PendingInspection& pending : inspections_) pending.has_probed = true;
   }
+}
+
+bool LedPartition::IsWorthKeeping(const LogWindow& window) const {
+  const QueuePartitionCore& core = *session_.core;
+  const LogExtents log = window.extents();
+  const auto has = [&](RecordPhase phase) {
+    return core.runs().Find(phase, log.from, log.to).has_value();
+  };
+  if (has(RecordPhase::kWaiting) || has(RecordPhase::kDying)) return true;
+  return !window.is_narrow() && (window.Covers(core.next()) || has(RecordPhase::kLocked));
 }
 
 void LedPartition::DropWindows(bool all) {
@@ -245,17 +320,15 @@ void LedPartition::DropWindows(bool all) {
   const bool has_demand = now_.mono < demand_until_;
   all = all || home_->window_bytes > home_->window_bytes_max || !(has_demand || HasWaiters());
   absl::c_stable_sort(windows, [](const auto& a, const auto& b) { return a.used_at > b.used_at; });
-  size_t count = 0;
+  size_t wide = 0;
+  size_t narrow = 0;
   std::erase_if(windows, [&](const KeptWindow& kept) {
-    if (!all && count < kWindowsMax) {
-      const QueuePartitionCore& core = *session_.core;
-      const LogExtents log = kept.window->extents();
-      const auto has = [&](RecordPhase phase) { return core.runs().Find(phase, log.from, log.to); };
-      if (kept.window->Covers(core.next()) || has(RecordPhase::kWaiting) ||
-          has(RecordPhase::kLocked) || has(RecordPhase::kDying)) {
-        ++count;
-        return false;
-      }
+    const bool is_narrow = kept.window->is_narrow();
+    size_t& count = is_narrow ? narrow : wide;
+    if (!all && count < (is_narrow ? kNarrowWindowsMax : kWindowsMax) &&
+        IsWorthKeeping(*kept.window)) {
+      ++count;
+      return false;
     }
     home_->window_bytes -= kept.window->bytes();
     return true;

@@ -21,7 +21,8 @@ int32_t DeliverySizeMax(int32_t attempts, int32_t attempts_max, int32_t asked) {
 }  // namespace
 
 void QueuePartitionCore::Configure(QueueConfigRef config) {
-  config_ = std::move(config);
+  const QueueConfigRef before = std::exchange(config_, std::move(config));
+  if (before->jobs != config_->jobs) FollowJobRules();
   if (config_->orders_by_key != runs_.orders_by_key()) ForgetKeys();
 }
 
@@ -30,18 +31,22 @@ bool QueuePartitionCore::can_lock() const {
          runs_.count(RecordPhase::kDying) < kDyingRecordsMax;
 }
 
-void QueuePartitionCore::Acquire(Holder holder, Offset from, Offset to, MonotonicTime now,
-                                 Allowance* allowance, std::vector<AcquiredRange>* acquired) {
+void QueuePartitionCore::Acquire(Holder holder, const LogExtents& log, Offset from, Offset to,
+                                 MonotonicTime now, Allowance* allowance,
+                                 std::vector<AcquiredRange>* acquired) {
   for (std::optional<RecordRun> run; can_lock() && (run = runs_.FindReady(from, to));) {
     const int32_t attempts = run->state.attempts;
     allowance->cap = std::min(allowance->cap,
                               DeliverySizeMax(attempts, config_->attempts_max, allowance->asked));
     const int32_t most =
         allowance->fills_batch ? allowance->cap : std::min(allowance->cap, allowance->asked);
-    const int64_t count = std::min({run->size(), int64_t{most - allowance->taken},
-                                    config_->locks_max - runs_.count(RecordPhase::kLocked)});
-    if (count <= 0) return;
-    from = run->end = run->first + count;
+    const int64_t room = std::min({run->size(), int64_t{most - allowance->taken},
+                                   config_->locks_max - runs_.count(RecordPhase::kLocked)});
+    if (room <= 0) return;
+    run->end = run->first + room;
+    if (!Screen(log, &*run)) continue;
+    const int64_t count = run->size();
+    from = run->end;
     if (!acquired->empty() && acquired->back().end == run->first &&
         acquired->back().delivery_count == attempts + 1) {
       acquired->back().end = run->end;
@@ -74,6 +79,7 @@ bool QueuePartitionCore::Settle(const SettledRange& range, bool is_repeatable, c
   const auto has = [&](RecordPhase phase) { return runs_.Find(phase, range.first, range.end); };
   return repeats && range.end <= next_ && !has(RecordPhase::kWaiting) &&
          !has(RecordPhase::kLocked) && !has(RecordPhase::kDelayed) &&
+         !has(RecordPhase::kScheduled) &&
          (rejects || (!has(RecordPhase::kDying) && !has(RecordPhase::kDead)));
 }
 
@@ -100,7 +106,7 @@ void QueuePartitionCore::SettleHeld(RecordRun run, const SettledRange& range, co
       run.state.until = now.mono + range.duration.value_or(config_->lock_duration);
       return runs_.Change(std::move(run));
     case Verdict::kReturn:
-      run.state = {.attempts = run.state.attempts, .key = run.state.key};
+      run.state = run.state.Waiting();
       return runs_.Change(std::move(run));
   }
 }
@@ -139,7 +145,14 @@ void QueuePartitionCore::DeadLetterOrDrop(RecordRun run, std::string reason) {
         {.phase = RecordPhase::kDying, .write = taken_ + 1, .reason = std::move(reason)});
 }
 
-void QueuePartitionCore::Tick(const Times& now) {
+void QueuePartitionCore::Tick(const Times& now, const JobSurroundings& surroundings) {
+  circumstances_ = {now.wall, surroundings.trusts_clock, surroundings.retention_ms};
+  broker_room_ = surroundings.room;
+  EndLocksAndDelays(now);
+  WakeDueRecords();
+}
+
+void QueuePartitionCore::EndLocksAndDelays(const Times& now) {
   for (std::optional<RecordRun> run;
        (run = runs_.FindEarliest()) && run->state.until <= now.mono;) {
     // An unclaimed record might never have left the former leader's broker.
@@ -147,7 +160,7 @@ void QueuePartitionCore::Tick(const Times& now) {
       tally_.expired += run->size();
       Fail(*std::move(run), std::nullopt, "The lock of its last attempt expired.", now);
     } else {
-      run->state = {.attempts = run->state.attempts, .key = run->state.key};
+      run->state = run->state.Waiting();
       runs_.Change(*std::move(run));
     }
   }
@@ -204,20 +217,24 @@ int64_t QueuePartitionCore::DiscardDead(Offset first, Offset end, bool validate_
 
 Offset QueuePartitionCore::start() const {
   Offset start = next_;
-  for (const RecordPhase phase :
-       {RecordPhase::kWaiting, RecordPhase::kLocked, RecordPhase::kDelayed}) {
+  for (const RecordPhase phase : {RecordPhase::kWaiting, RecordPhase::kLocked,
+                                  RecordPhase::kDelayed, RecordPhase::kScheduled}) {
     if (const std::optional<RecordRun> run = runs_.Find(phase)) start = std::min(start, run->first);
   }
   return start;
 }
 
 QueueCounts QueuePartitionCore::Count(Offset log_end) const {
-  return {.waiting = runs_.count(RecordPhase::kWaiting) + std::max<int64_t>(log_end - next_, 0),
-          .locked = runs_.count(RecordPhase::kLocked),
-          .delayed = runs_.count(RecordPhase::kDelayed),
-          .dying = runs_.count(RecordPhase::kDying),
-          .dead = runs_.count(RecordPhase::kDead),
-          .deleted = deleted_};
+  QueueCounts counts = {.waiting = runs_.count(RecordPhase::kWaiting),
+                        .locked = runs_.count(RecordPhase::kLocked),
+                        .delayed = runs_.count(RecordPhase::kDelayed),
+                        .dying = runs_.count(RecordPhase::kDying),
+                        .dead = runs_.count(RecordPhase::kDead),
+                        .deleted = deleted_};
+  CountJobs(&counts);
+  const bool is_delayed = obstacle() != nullptr && obstacle()->kind == Obstacle::Kind::kDelay;
+  (is_delayed ? counts.scheduled : counts.waiting) += std::max<int64_t>(log_end - next_, 0);
+  return counts;
 }
 
 void QueuePartitionCore::CheckInvariants() const {

@@ -2,10 +2,12 @@
 // stored. A core without threads, clock or I/O. docs/invariants.md has its rules.
 //
 //   core.Verify(...); core.Learn(...);     what the log has
-//   core.Acquire(...); core.Settle(...);   what workers do; Tick(now) comes first
+//   core.Acquire(...); core.Settle(...);   what workers do
+//   core.Tick(now, surroundings);          comes before all these
 //   write = core.TakeWrite();              ... core.OnStored(write.number);
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,7 +15,9 @@
 #include <vector>
 
 #include "base/times.h"
+#include "broker/queue/leader/judge.h"
 #include "broker/queue/leader/run_table.h"
+#include "broker/queue/leader/schedule_room.h"
 #include "metadata/image/group_config.h"
 
 namespace catamaran::broker {
@@ -30,12 +34,13 @@ inline constexpr int64_t kDeadRecordsMax = 100'000;
 
 using QueueConfigRef = std::shared_ptr<const metadata::QueueConfig>;
 
-// Consecutive offsets that each have a record for the queue. An extent with a real key has one
-// record.
+// Consecutive offsets that each have a record for the queue, all with the same terms. An extent
+// with a real key has one record.
 struct Extent {
   Offset first{0};
   Offset end{0};
   KeyHash key = KeyHash::kUnknown;
+  JobTerms terms = {};
 };
 
 // All records that the log has for the queue from `from` to before `to`.
@@ -43,6 +48,13 @@ struct LogExtents {
   Offset from{0};
   Offset to{0};
   std::span<const Extent> extents;  // ascending
+
+  // The extents that end after `offset`.
+  std::span<const Extent> From(Offset offset) const {
+    return {std::partition_point(extents.begin(), extents.end(),
+                                 [offset](const Extent& extent) { return extent.end <= offset; }),
+            extents.end()};
+  }
 };
 
 // How many records one request can still get, from all of its partitions.
@@ -64,6 +76,27 @@ struct QueueTally {
   int64_t died = 0;
   int64_t dropped = 0;
   int64_t deleted = 0;
+  int64_t jobs_expired = 0;  // `expired` is of locks
+  int64_t invalid_times = 0;
+  int64_t filtered = 0;
+};
+
+// What the core needs to know of its broker for jobs with times.
+struct JobSurroundings {
+  bool trusts_clock = true;   // as in Circumstances
+  int64_t retention_ms = -1;  // likewise
+  int64_t room = INT64_MAX;   // ScheduleRoom::RoomOf
+};
+
+// Why the core can't learn its next record yet.
+struct Obstacle {
+  enum class Kind : uint8_t {
+    kDelay,  // share.delay.ms hasn't passed. The later records have later timestamps, as a rule
+    kRoom,   // it's to be scheduled, and a limit is reached
+  };
+  Kind kind = Kind::kDelay;
+  Offset offset{0};
+  TimestampMs due{0};  // ends either kind
 };
 
 class QueuePartitionCore {
@@ -79,24 +112,35 @@ class QueuePartitionCore {
   // Finishes the offsets without a record: markers, aborted records, compaction's gaps.
   void Verify(const LogExtents& log);
   // The offset where Learn can continue. Returns nullopt if only new records are left to learn, and
-  // a limit is reached or `begins_new` is false.
+  // a limit is reached, there is an obstacle, or `begins_new` is false.
   std::optional<Offset> NextToLearn(bool begins_new) const;
   // Starts to track records of `log`, which must contain NextToLearn(), and must have keys if the
-  // queue orders by key.
+  // queue orders by key. It schedules records and leaves out filtered ones, but lets none die: that
+  // needs a worker, so that a new queue can be reset before it writes dead letters.
   void Learn(const LogExtents& log, bool begins_new);
 
   // ---- workers ----
   // Whether no limit forbids another lock.
   bool can_lock() const;
-  // Locks ready records from `from` to before `to`, and appends them to `acquired`.
-  void Acquire(Holder holder, Offset from, Offset to, MonotonicTime now, Allowance* allowance,
-               std::vector<AcquiredRange>* acquired);
+  // Judges the records of `run`, which wait and are in `log`. Cuts the run before the first one
+  // that can't be delivered now. If that is its first one, it's scheduled, dies or is finished, and
+  // the result is false.
+  bool Screen(const LogExtents& log, RecordRun* run);
+  // Screens and locks the ready records of `log` from `from` to before `to`, and appends them to
+  // `acquired`. So a stored time only says when to look, and no record is locked without a
+  // judgment.
+  void Acquire(Holder holder, const LogExtents& log, Offset from, Offset to, MonotonicTime now,
+               Allowance* allowance, std::vector<AcquiredRange>* acquired);
   // Returns false if the holder has no lock on some of the records. See SettleRequest.
   bool Settle(const SettledRange& range, bool is_repeatable, const Times& now);
   void Leave(Holder holder, Verdict verdict, const Times& now);
-  // Ends the locks and delays that have expired.
-  void Tick(const Times& now);
+  // Ends the locks and delays that have expired, and makes scheduled records wait once they are
+  // due.
+  void Tick(const Times& now, const JobSurroundings& surroundings = {});
+  // The two times when Tick has something to do, by each clock. The second is absent if nothing
+  // waits for the wall clock.
   MonotonicTime next_tick() const;
+  std::optional<TimestampMs> next_due() const;
 
   // ---- dead records ----
   // The first dying run from `from` on that is stored as dying.
@@ -122,8 +166,16 @@ class QueuePartitionCore {
   void OnStored(int64_t number);
 
   const RunTable& runs() const { return runs_; }
-  // The first offset that waits, is locked or is delayed.
+  // The first offset that waits, or is locked, delayed or scheduled.
   Offset start() const;
+  // Like start(), without the records that have a schedule.
+  Offset first_without_schedule() const { return runs_.FirstWithoutSchedule().value_or(next_); }
+  // The rest of the partition's position, beyond start().
+  FinishedJobs finished_jobs() const;
+  const DroppedJobs& dropped_jobs() const { return dropped_jobs_; }
+  // Null: there is none.
+  const Obstacle* obstacle() const;
+  const Circumstances& circumstances() const { return circumstances_; }
   // The first offset that the core hasn't learned.
   Offset next() const { return next_; }
   // Doesn't set `oldest_age_ms`. `log_end` is the end of the log that the queue can read.
@@ -135,7 +187,9 @@ class QueuePartitionCore {
   void SettleHeld(RecordRun run, const SettledRange& range, const Times& now);
   void Fail(RecordRun run, std::optional<Duration> delay, std::string reason, const Times& now);
   void DeadLetterOrDrop(RecordRun run, std::string reason);
-  // Changes the run's state, but not its key and attempts, and marks it for the next write.
+  void EndLocksAndDelays(const Times& now);
+  // Changes the run's state, and marks it for the next write. It keeps its key and attempts, and
+  // its schedule while it's open.
   void Store(RecordRun run, RunState state);
   // Removes a run that needs no delivery any more.
   void Discard(const RecordRun& run);
@@ -145,6 +199,20 @@ class QueuePartitionCore {
   void SetKeys(Offset from, Offset to, KeyHash key);
   std::optional<Offset> FirstWithoutKey() const;
   QueuePage PageAt(int64_t index);
+
+  // ---- partition_jobs.cc ----
+  // Learns the first records of `run`, which have these terms. Returns the offset after them, which
+  // is the run's first if a limit or an obstacle stops it.
+  Offset LearnRun(RecordRun run, const JobTerms& terms);
+  // Returns the state of `run` while it waits for `due`, and notes how long that is.
+  RunState Postponed(const RecordRun& run, const JobTerms& terms, TimestampMs due);
+  void Refuse(RecordRun run, const JobTerms& terms, const Judgment& judgment);
+  void WakeDueRecords();
+  // When to look at a record that is known only by its stored time.
+  TimestampMs DueOf(TimestampMs scheduled) const;
+  void FollowJobRules();
+  int64_t schedule_room() const;
+  void CountJobs(QueueCounts* counts) const;
 
   QueueConfigRef config_;
   RunTable runs_;
@@ -158,6 +226,13 @@ class QueuePartitionCore {
   int64_t stored_ = 0;
   int64_t needed_ = 0;  // Invariant: needed_ <= taken_ + 1
   QueueTally tally_;
+
+  Circumstances circumstances_;       // of the last Tick
+  int64_t broker_room_ = 0;           // of the last Tick, minus what was scheduled since
+  std::optional<Obstacle> obstacle_;  // the last one, which might have ended
+  FinishedJobs finished_jobs_;        // from a reset; for the records from `next_` on
+  DroppedJobs dropped_jobs_;
+  std::map<int64_t, int64_t> longest_waits_;  // page -> QueuePage::longest_wait_ms
 };
 
 }  // namespace catamaran::broker

@@ -6,21 +6,19 @@
 namespace catamaran::broker {
 namespace {
 
-std::span<const Extent> ExtentsFrom(std::span<const Extent> extents, Offset from) {
-  return {std::partition_point(extents.begin(), extents.end(),
-                               [from](const Extent& extent) { return extent.end <= from; }),
-          extents.end()};
-}
-
 // Whether no settlement, write or dead letter is pending for a record in this phase.
 bool IsIdle(RecordPhase phase) {
   return phase == RecordPhase::kWaiting || phase == RecordPhase::kDelayed ||
-         phase == RecordPhase::kDead;
+         phase == RecordPhase::kScheduled || phase == RecordPhase::kDead;
 }
 
 }  // namespace
 
 void QueuePartitionCore::Truncate(Offset end) {
+  if (end < finished_jobs_.below) {
+    finished_jobs_.below = end;
+    needed_ = taken_ + 1;
+  }
   if (end >= next_) return;
   runs_.ForEach(end, kEndOfOffsets, [this](const RecordRun& run) { Discard(run); });
   end_ = std::min(end_, end);
@@ -71,14 +69,14 @@ std::optional<Offset> QueuePartitionCore::NextToLearn(bool begins_new) const {
   if (const std::optional<Offset> offset = FirstWithoutKey()) return offset;
   const bool has_room = runs_.count(RecordPhase::kWaiting) < kWaitingRecordsMax &&
                         runs_.count(RecordPhase::kDelayed) < kDelayedRecordsMax;
-  return begins_new && has_room ? std::optional(next_) : std::nullopt;
+  return begins_new && has_room && obstacle() == nullptr ? std::optional(next_) : std::nullopt;
 }
 
 void QueuePartitionCore::Learn(const LogExtents& log, bool begins_new) {
   const bool has_keys = runs_.orders_by_key();
   if (const std::optional<Offset> from = FirstWithoutKey()) {
     keyed_end_ = std::min(log.to, next_);
-    for (const Extent& extent : ExtentsFrom(log.extents, *from)) {
+    for (const Extent& extent : log.From(*from)) {
       if (extent.first >= keyed_end_) break;
       SetKeys(extent.first, extent.end, extent.key);
     }
@@ -86,13 +84,15 @@ void QueuePartitionCore::Learn(const LogExtents& log, bool begins_new) {
   }
   if (NextToLearn(begins_new) != next_ || next_ < log.from || next_ >= log.to) return;
   Offset learned = log.to;
-  for (const Extent& extent : ExtentsFrom(log.extents, next_)) {
-    const Offset first = std::max(extent.first, next_);
-    const int64_t room = kWaitingRecordsMax - runs_.count(RecordPhase::kWaiting);
-    const Offset end = std::min(extent.end, first + room);
-    if (end > first) runs_.Add({first, end, {.key = has_keys ? extent.key : KeyHash::kUnknown}});
-    if (end < extent.end) {
-      learned = end;
+  for (const Extent& extent : log.From(next_)) {
+    RecordRun rest = {std::max(extent.first, next_),
+                      extent.end,
+                      {.key = has_keys ? extent.key : KeyHash::kUnknown}};
+    for (Offset end; rest.first < rest.end && (end = LearnRun(rest, extent.terms)) > rest.first;) {
+      rest.first = end;
+    }
+    if (rest.first < rest.end) {
+      learned = rest.first;
       break;
     }
   }

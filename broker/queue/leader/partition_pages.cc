@@ -14,10 +14,10 @@ RunState HandedOver(const StoredRun& run, const Times& now) {
   const int64_t left_ms = std::min(run.delay_ms, run.due + kHandoverGraceMs - now.wall);
   if (left_ms <= 0) return {.attempts = run.attempts};
   return {.phase = RecordPhase::kLocked,
-          .attempts = run.attempts,
-          .holder = run.holder,
           .is_portable = true,
           .is_unclaimed = true,
+          .attempts = run.attempts,
+          .holder = run.holder,
           .until = now.mono + std::chrono::milliseconds(left_ms)};
 }
 
@@ -37,23 +37,24 @@ RunState StateOf(const StoredRun& run, const Times& now) {
           .delay_ms = run.delay_ms};
 }
 
-StoredRun StoredFormOf(RecordRun run) {
-  const RecordPhase phase = run.state.phase;
-  return {.first = run.first,
-          .end = run.end,
-          .fate = phase == RecordPhase::kDying  ? Fate::kDying
-                  : phase == RecordPhase::kDead ? Fate::kDead
-                                                : Fate::kWaiting,
-          .attempts = run.state.attempts,
-          .due = run.state.due,
-          .delay_ms = run.state.delay_ms,
-          .reason = std::move(run.state.reason),
-          .holder = run.state.delay_ms > 0 ? run.state.holder : Holder(0)};
+StoredRun StoredFormOf(Offset first, Offset end, const RunState& state) {
+  return {.first = first,
+          .end = end,
+          .fate = state.phase == RecordPhase::kDying  ? Fate::kDying
+                  : state.phase == RecordPhase::kDead ? Fate::kDead
+                                                      : Fate::kWaiting,
+          .attempts = state.attempts,
+          .due = state.delay_ms > 0 ? state.due : TimestampMs(0),
+          .delay_ms = state.delay_ms,
+          .reason = state.reason,
+          .holder = state.delay_ms > 0 ? state.holder : Holder(0),
+          .scheduled = state.scheduled};
 }
 
 bool Continues(const StoredRun& before, const StoredRun& run) {
-  return before.end == run.first && before.fate == run.fate && before.attempts == run.attempts &&
-         before.due == run.due && before.delay_ms == run.delay_ms && before.reason == run.reason &&
+  return before.end == run.first && before.scheduled == run.scheduled && before.fate == run.fate &&
+         before.attempts == run.attempts && before.due == run.due &&
+         before.delay_ms == run.delay_ms && before.reason == run.reason &&
          before.holder == run.holder;
 }
 
@@ -65,10 +66,19 @@ QueuePartitionCore::QueuePartitionCore(QueueConfigRef config, const LoadedQueue&
       runs_(config_->orders_by_key),
       end_(loaded.end),
       next_(loaded.end),
-      deleted_(loaded.deleted) {
+      deleted_(loaded.deleted),
+      finished_jobs_(loaded.finished_jobs),
+      dropped_jobs_(loaded.dropped_jobs) {
   for (const QueuePage& page : loaded.pages) {
+    if (page.longest_wait_ms > 0) longest_waits_[page.index] = page.longest_wait_ms;
     for (const StoredRun& run : page.runs) {
-      runs_.Add({run.first, run.end, StateOf(run, now)});
+      RunState state = StateOf(run, now);
+      if (IsOpen(state.phase)) state.scheduled = run.scheduled;
+      if (state.phase == RecordPhase::kWaiting && run.scheduled > TimestampMs(0)) {
+        state.phase = RecordPhase::kScheduled;  // the first Tick ends that if it's due
+        state.due = DueOf(run.scheduled);
+      }
+      runs_.Add({run.first, run.end, std::move(state)});
       // Or a later leader could bring back a lock that has ended here.
       if (run.holder != Holder(0)) MarkPages(run.first, run.end);
     }
@@ -99,6 +109,7 @@ void QueuePartitionCore::Store(RecordRun run, RunState state) {
   MarkPages(run.first, run.end);
   state.attempts = run.state.attempts;
   state.key = run.state.key;
+  state.scheduled = IsOpen(state.phase) ? run.state.scheduled : TimestampMs(0);
   runs_.Change({run.first, run.end, std::move(state)});
 }
 
@@ -110,15 +121,20 @@ void QueuePartitionCore::Discard(const RecordRun& run) {
 QueuePage QueuePartitionCore::PageAt(int64_t index) {
   QueuePage page = {.index = index};
   const Offset first(index * kQueuePageOffsets);
-  runs_.ForEach(first, std::min(first + kQueuePageOffsets, end_), [&page](RecordRun run) {
-    if (run.state.phase == RecordPhase::kDone) return;
-    StoredRun stored = StoredFormOf(std::move(run));
+  const Offset end = std::min(first + kQueuePageOffsets, end_);
+  bool has_schedule = false;
+  runs_.Scan(first, end, [&](Offset from, Offset to, const RunState& state) {
+    if (state.phase == RecordPhase::kDone) return;
+    has_schedule |= state.scheduled > TimestampMs(0);
+    StoredRun stored = StoredFormOf(from, to, state);
     if (!page.runs.empty() && Continues(page.runs.back(), stored)) {
       page.runs.back().end = stored.end;
     } else {
       page.runs.push_back(std::move(stored));
     }
   });
+  if (!has_schedule) longest_waits_.erase(index);
+  if (longest_waits_.contains(index)) page.longest_wait_ms = longest_waits_.at(index);
   return page;
 }
 
@@ -126,13 +142,18 @@ QueueWrite QueuePartitionCore::TakeWrite() {
   // Passes markers, or they would count as deleted records one day.
   const std::optional<RecordRun> unchanged = runs_.Find(end_);
   end_ = unchanged.has_value() ? unchanged->first : next_;
-  QueueWrite write = {.number = ++taken_, .end = end_, .deleted = deleted_};
+  if (finished_jobs_.below <= end_) finished_jobs_ = {};
+  QueueWrite write = {.number = ++taken_,
+                      .end = end_,
+                      .deleted = deleted_,
+                      .finished_jobs = finished_jobs_,
+                      .dropped_jobs = dropped_jobs_};
   for (const auto& [index, number] : changed_pages_) write.pages.push_back(PageAt(index));
   return write;
 }
 
 QueueWrite QueuePartitionCore::TakeLastWrite(const Times& now) {
-  Tick(now);
+  EndLocksAndDelays(now);
   runs_.ForEach(RecordPhase::kLocked, Offset(0), kEndOfOffsets, [&](RecordRun run) {
     if (!run.state.is_portable) return;
     RunState state = run.state;

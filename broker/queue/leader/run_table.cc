@@ -26,11 +26,19 @@ bool RunTable::IsReady(const RecordRun& run) const {
   return !IsChained(key) || chains_.lower_bound({key, Offset(0)})->second == run.first;
 }
 
+void RunTable::Count(const RunState& state, int64_t records) {
+  counts_[static_cast<size_t>(state.phase)] += records;
+  if (state.scheduled > TimestampMs(0) || state.phase == RecordPhase::kScheduled)
+    scheduled_count_ += records;
+}
+
 void RunTable::Insert(RecordRun run) {
-  const auto phase = static_cast<size_t>(run.state.phase);
-  by_phase_[phase].insert(run.first);
-  counts_[phase] += run.size();
-  if (IsTimed(run.state)) by_time_.emplace(run.state.until, run.first);
+  const RunState& state = run.state;
+  by_phase_[static_cast<size_t>(state.phase)].insert(run.first);
+  Count(state, run.size());
+  if (IsTimed(state)) by_time_.emplace(state.until, run.first);
+  if (state.phase == RecordPhase::kScheduled) by_due_.emplace(state.due, run.first);
+  if (IsOpen(state.phase)) by_schedule_.emplace(state.scheduled, run.first);
   if (orders_by_key_ && IsReady(run)) ready_.insert(run.first);
   const Offset first = run.first;
   runs_.emplace(first, std::move(run));
@@ -39,10 +47,12 @@ void RunTable::Insert(RecordRun run) {
 RecordRun RunTable::Extract(Runs::iterator it) {
   RecordRun run = std::move(it->second);
   runs_.erase(it);
-  const auto phase = static_cast<size_t>(run.state.phase);
-  by_phase_[phase].erase(run.first);
-  counts_[phase] -= run.size();
-  if (IsTimed(run.state)) by_time_.erase({run.state.until, run.first});
+  const RunState& state = run.state;
+  by_phase_[static_cast<size_t>(state.phase)].erase(run.first);
+  Count(state, -run.size());
+  if (IsTimed(state)) by_time_.erase({state.until, run.first});
+  if (state.phase == RecordPhase::kScheduled) by_due_.erase({state.due, run.first});
+  if (IsOpen(state.phase)) by_schedule_.erase({state.scheduled, run.first});
   ready_.erase(run.first);
   return run;
 }
@@ -53,7 +63,7 @@ void RunTable::Add(RecordRun run) {
   } else if (const auto next = runs_.lower_bound(run.first); next != runs_.begin()) {
     RecordRun& before = std::prev(next)->second;
     if (before.end == run.first && before.state == run.state) {
-      counts_[static_cast<size_t>(run.state.phase)] += run.size();
+      Count(run.state, run.size());
       before.end = run.end;
       return;
     }
@@ -82,13 +92,17 @@ void RunTable::Change(RecordRun part) {
 
 void RunTable::Remove(const RecordRun& part) { Unchain(Cut(part), part.first); }
 
+RunTable::Runs::const_iterator RunTable::RunFrom(Offset from) const {
+  const auto it = runs_.upper_bound(from);
+  return it != runs_.begin() && std::prev(it)->second.end > from ? std::prev(it) : it;
+}
+
 std::optional<RecordRun> RunTable::Find(Offset from, Offset to) const {
-  auto it = runs_.upper_bound(from);
-  if (it != runs_.begin() && std::prev(it)->second.end > from) --it;
+  const auto it = RunFrom(from);
   return it == runs_.end() ? std::nullopt : PartWithin(it->second, from, to);
 }
 
-std::optional<RecordRun> RunTable::FindAmong(const std::set<Offset>& firsts, Offset from,
+std::optional<RecordRun> RunTable::FindAmong(const Index<Offset>& firsts, Offset from,
                                              Offset to) const {
   const auto next = firsts.upper_bound(from);
   if (next != firsts.begin()) {
@@ -111,11 +125,27 @@ std::optional<RecordRun> RunTable::FindEarliest() const {
   return runs_.at(by_time_.begin()->second);
 }
 
+std::optional<RecordRun> RunTable::FindFirstDue() const {
+  if (by_due_.empty()) return std::nullopt;
+  return runs_.at(by_due_.begin()->second);
+}
+
+std::optional<Offset> RunTable::FirstWithoutSchedule() const {
+  if (by_schedule_.empty() || by_schedule_.begin()->first > TimestampMs(0)) return std::nullopt;
+  return by_schedule_.begin()->second;
+}
+
+std::optional<TimestampMs> RunTable::EarliestSchedule() const {
+  const auto it = by_schedule_.upper_bound({TimestampMs(0), kEndOfOffsets});
+  return it == by_schedule_.end() ? std::nullopt : std::optional(it->first);
+}
+
 void RunTable::CheckInvariants() const {
   RunTable rebuilt(orders_by_key_);
   Offset end(0);
   for (const auto& [first, run] : runs_) {
     CATAMARAN_CHECK(first == run.first && end <= first && first < run.end, "runs are apart");
+    CATAMARAN_CHECK(IsOpen(run.state.phase) || run.state.scheduled == TimestampMs(0), "schedules");
     end = run.end;
     if (IsChained(run.state.key)) {
       CATAMARAN_CHECK(orders_by_key_ && run.size() == 1, "a key is that of one record");
@@ -124,7 +154,10 @@ void RunTable::CheckInvariants() const {
     rebuilt.Insert(run);
   }
   CATAMARAN_CHECK(rebuilt.by_phase_ == by_phase_ && rebuilt.counts_ == counts_, "phases");
-  CATAMARAN_CHECK(rebuilt.by_time_ == by_time_, "times");
+  CATAMARAN_CHECK(rebuilt.by_time_ == by_time_ && rebuilt.by_due_ == by_due_, "times");
+  CATAMARAN_CHECK(
+      rebuilt.by_schedule_ == by_schedule_ && rebuilt.scheduled_count_ == scheduled_count_,
+      "schedules");
   CATAMARAN_CHECK(rebuilt.chains_ == chains_ && rebuilt.ready_ == ready_, "keys");
 }
 

@@ -7,10 +7,10 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 
+#include "absl/container/btree_set.h"
 #include "broker/queue/commands.h"
 
 namespace catamaran::broker {
@@ -19,30 +19,38 @@ enum class RecordPhase : uint8_t {
   kWaiting,
   kLocked,
   kDelayed,
-  kDone,  // finished, but that isn't stored yet: later records of its key still wait
+  kScheduled,  // it isn't looked at before a time of the wall clock
+  kDone,       // finished, but that isn't stored yet: later records of its key still wait
   kDying,
   kDead,
 };
-inline constexpr size_t kRecordPhases = 6;
+inline constexpr size_t kRecordPhases = 7;
+// Whether a worker has the record, or might still get it.
+inline constexpr bool IsOpen(RecordPhase phase) { return phase <= RecordPhase::kScheduled; }
 
 // A hash of a record's key. Two keys with one hash only wait for each other needlessly.
 enum class KeyHash : uint64_t { kUnknown = 0, kNone = 1 };
 
 inline constexpr Offset kEndOfOffsets{INT64_MAX};
 
+// Each scheduled record can be a run, so its size matters.
 struct RunState {
   RecordPhase phase = RecordPhase::kWaiting;
-  int32_t attempts = 0;             // failed delivery attempts
-  KeyHash key = KeyHash::kUnknown;  // Invariant: a run with a real key has one record
-  Holder holder{0};                 // kLocked
   bool is_portable = false;         // kLocked: as in Allowance
   bool is_unclaimed = false;        // kLocked: handed over, and its holder hasn't shown up since
+  int32_t attempts = 0;             // failed delivery attempts
+  KeyHash key = KeyHash::kUnknown;  // Invariant: a run with a real key has one record
+  TimestampMs scheduled{0};         // as in StoredRun. Invariant: 0 unless the phase is open
+  Holder holder{0};                 // kLocked
   MonotonicTime until = {};         // kLocked, kDelayed
   MonotonicTime promised = {};      // kLocked: `until` before Verdict::kLinger
-  TimestampMs due{0};               // kDelayed
+  TimestampMs due{0};               // kDelayed, kScheduled
   int64_t delay_ms = 0;             // kDelayed
   int64_t write = 0;                // kDone, kDying: the number of the write that stores this
   std::string reason = {};          // kDying
+
+  // The same record, waiting for a worker.
+  RunState Waiting() const { return {.attempts = attempts, .key = key, .scheduled = scheduled}; }
   bool operator==(const RunState&) const = default;
 };
 
@@ -72,6 +80,20 @@ class RunTable {
   std::optional<RecordRun> FindReady(Offset from = Offset(0), Offset to = kEndOfOffsets) const;
   // The run whose lock or delay ends first.
   std::optional<RecordRun> FindEarliest() const;
+  // The run in RecordPhase::kScheduled that is due first.
+  std::optional<RecordRun> FindFirstDue() const;
+  // Among the open runs: the first offset without RunState::scheduled, and the earliest such time.
+  std::optional<Offset> FirstWithoutSchedule() const;
+  std::optional<TimestampMs> EarliestSchedule() const;
+
+  // Like ForEach, but faster, and `visit` must not change the table.
+  template <class Visit>
+  void Scan(Offset from, Offset to, Visit visit) const {
+    if (from >= to) return;
+    for (auto it = RunFrom(from); it != runs_.end() && it->first < to; ++it) {
+      visit(std::max(it->first, from), std::min(it->second.end, to), it->second.state);
+    }
+  }
 
   // Calls `visit` with each run in the range, clipped and in order. `visit` can change or remove
   // it.
@@ -90,6 +112,8 @@ class RunTable {
 
   bool orders_by_key() const { return orders_by_key_; }
   int64_t count(RecordPhase phase) const { return counts_[static_cast<size_t>(phase)]; }
+  // The open records that have a schedule, or wait in RecordPhase::kScheduled.
+  int64_t scheduled_count() const { return scheduled_count_; }
   // A lower bound for the number of ready records. At least 1 if any record is ready.
   int64_t ready_count() const {
     return orders_by_key_ ? std::ssize(ready_) : count(RecordPhase::kWaiting);
@@ -99,7 +123,12 @@ class RunTable {
  private:
   using Runs = std::map<Offset, RecordRun>;  // by RecordRun::first
 
-  std::optional<RecordRun> FindAmong(const std::set<Offset>& firsts, Offset from, Offset to) const;
+  template <class Key>
+  using Index = absl::btree_set<Key>;  // half the memory of a std::set, or less
+
+  Runs::const_iterator RunFrom(Offset from) const;  // the first that ends after `from`
+  std::optional<RecordRun> FindAmong(const Index<Offset>& firsts, Offset from, Offset to) const;
+  void Count(const RunState& state, int64_t records);
   void Insert(RecordRun run);
   RecordRun Extract(Runs::iterator it);
   // Takes the offsets of `part` out of their run, and returns their key.
@@ -110,11 +139,14 @@ class RunTable {
   bool orders_by_key_;
   Runs runs_;  // Invariant: none is empty, and none overlap
   // Indexes. Invariant: each has exactly the runs that it describes.
-  std::array<std::set<Offset>, kRecordPhases> by_phase_;
+  std::array<Index<Offset>, kRecordPhases> by_phase_;
   std::array<int64_t, kRecordPhases> counts_ = {};
-  std::set<std::pair<MonotonicTime, Offset>> by_time_;  // locked and delayed
-  std::set<std::pair<KeyHash, Offset>> chains_;         // the records with a real key
-  std::set<Offset> ready_;                              // only with `orders_by_key_`
+  int64_t scheduled_count_ = 0;
+  Index<std::pair<MonotonicTime, Offset>> by_time_;    // locked and delayed
+  Index<std::pair<TimestampMs, Offset>> by_due_;       // RecordPhase::kScheduled
+  Index<std::pair<TimestampMs, Offset>> by_schedule_;  // open; those without a schedule first
+  Index<std::pair<KeyHash, Offset>> chains_;           // the records with a real key
+  Index<Offset> ready_;                                // only with `orders_by_key_`
 };
 
 }  // namespace catamaran::broker

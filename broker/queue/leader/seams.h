@@ -36,6 +36,9 @@ class QueueSeams {
   virtual void Refresh(absl::AnyInvocable<void(bool current)> done) = 0;
   // The partition's topic. Errors: those of FindLedPartition.
   virtual absl::StatusOr<metadata::TopicRef> FindLed(const TopicPartitionId& partition) = 0;
+  // These two are as in Circumstances, and fast.
+  virtual int64_t RetentionOf(const TopicPartitionId& partition) = 0;
+  virtual bool TrustsClock(const Times& now) const = 0;
   virtual void Read(const TopicPartitionId& partition, ReadCommand command) = 0;
   virtual void ListOffset(const TopicPartitionId& partition, OffsetCommand command) = 0;
   // Sends the command to the queue's coordinator.
@@ -59,6 +62,7 @@ struct QueueHome {
   // While `window_bytes` is above this limit, a window is dropped as soon as it was used.
   int64_t window_bytes_max = 64 << 20;
   int64_t window_bytes = 0;
+  std::shared_ptr<ScheduleRoom> schedule_room = {};  // of the whole broker; never null
   RecentLeaders recent_leaders = {};
   int handovers = 0;       // last writes with locks that have no answer yet
   bool has_ended = false;  // no last write is sent any more

@@ -42,45 +42,71 @@ LogWindow::LogWindow(Offset from, const storage::ReadResult& data)
       has_gaps_ |= header.record_count <= header.last_offset_delta;
       is_compressed_ |= header.codec() != Codec::kNone;
       batches_.push_back({header, run.Sub(begin, header.size_bytes())});
-      Extend(header.base_offset, header.next_offset(), KeyHash::kUnknown);
+      Extend({header.base_offset, header.next_offset()});
     }
   }
 }
 
-void LogWindow::Extend(Offset first, Offset end, KeyHash key) {
-  if (key <= KeyHash::kNone && !extents_.empty() && extents_.back().end == first &&
-      extents_.back().key == key) {
-    extents_.back().end = end;
+void LogWindow::Extend(const Extent& extent) {
+  Extent* const last = extents_.empty() ? nullptr : &extents_.back();
+  if (last != nullptr && extent.key <= KeyHash::kNone && last->end == extent.first &&
+      last->key == extent.key && last->terms == extent.terms) {
+    last->end = extent.end;
   } else {
-    extents_.push_back({first, end, key});
+    extents_.push_back(extent);
   }
+}
+
+void LogWindow::Narrow(Offset from, Offset to) {
+  is_narrow_ = true;
+  from_ = std::clamp(from, from_, to_);
+  to_ = std::clamp(to, from_, to_);
 }
 
 bool LogWindow::is_quick_to_decode() const {
   return !is_compressed_ && bytes_ <= kQuickWindowBytesMax;
 }
 
-absl::Status LogWindow::Decode(size_t decompressed_bytes_max) {
+absl::Status LogWindow::Decode(const metadata::QueueConfig& config, bool keeps_records,
+                               size_t decompressed_bytes_max) {
   extents_.clear();
-  is_decoded_ = true;
+  is_decoded_ = keeps_records;
   int64_t decoded = 0;
   for (auto batch = batches_.begin(); batch != batches_.end(); ++batch) {
     if (decoded >= kDecodedWindowBytesMax) {
-      to_ = batch->header.base_offset;
+      to_ = std::min(to_, batch->header.base_offset);
       batches_.erase(batch, batches_.end());
       break;
     }
-    CATAMARAN_ASSIGN_OR_RETURN(BatchRecords opened,
-                               BatchRecords::Open(batch->bytes.view(), decompressed_bytes_max));
-    batch->opened = std::make_unique<BatchRecords>(std::move(opened));
-    CATAMARAN_ASSIGN_OR_RETURN(batch->records, batch->opened->ReadAll());
-    for (const Record& record : batch->records) {
-      decoded += MemoryOf(record);
-      Extend(record.offset, record.offset + 1, HashOfKey(record.key));
-    }
+    CATAMARAN_ASSIGN_OR_RETURN(const int64_t memory,
+                               DecodeBatch(config, decompressed_bytes_max, &*batch));
+    decoded += memory;
   }
-  bytes_ += decoded;
+  bytes_ += keeps_records ? decoded : std::ssize(extents_) * int64_t{sizeof(Extent)};
   return absl::OkStatus();
+}
+
+absl::StatusOr<int64_t> LogWindow::DecodeBatch(const metadata::QueueConfig& config,
+                                               size_t decompressed_bytes_max, Batch* batch) {
+  CATAMARAN_ASSIGN_OR_RETURN(BatchRecords opened,
+                             BatchRecords::Open(batch->bytes.view(), decompressed_bytes_max));
+  batch->opened = std::make_unique<BatchRecords>(std::move(opened));
+  const bool has_rules = config.jobs.any();
+  const bool holds_all = batch->header.codec() != Codec::kNone;
+  int64_t memory = 0;
+  RecordIterator records = batch->opened->begin_reading();
+  for (Record record; records.Next(&record);) {
+    if (holds_all || Covers(record.offset)) memory += MemoryOf(record);
+    if (record.offset >= to_ && !holds_all) break;
+    if (!Covers(record.offset)) continue;
+    Extend({record.offset, record.offset + 1,
+            config.orders_by_key ? HashOfKey(record.key) : KeyHash::kUnknown,
+            has_rules ? TermsOf(record, config.jobs) : JobTerms()});
+    if (is_decoded_) batch->records.push_back(std::move(record));
+  }
+  CATAMARAN_RETURN_IF_ERROR(records.status());
+  if (!is_decoded_) batch->opened.reset();
+  return memory;
 }
 
 const LogWindow::Batch* LogWindow::BatchFrom(Offset offset) const {
@@ -108,10 +134,9 @@ LogExtents LogWindow::ExtentsOf(const Batch& batch) const {
   return {from, to, {first, end}};
 }
 
-bool LogWindow::Has(Offset offset) const {
-  const auto it = std::partition_point(extents_.begin(), extents_.end(),
-                                       [offset](const Extent& e) { return e.end <= offset; });
-  return it != extents_.end() && it->first <= offset;
+const Extent* LogWindow::ExtentAt(Offset offset) const {
+  const std::span<const Extent> rest = extents().From(offset);
+  return !rest.empty() && rest.front().first <= offset ? &rest.front() : nullptr;
 }
 
 QueueRecord CopyOf(const Record& record) {

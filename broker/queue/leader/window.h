@@ -29,8 +29,14 @@ class LogWindow {
   bool has_gaps() const { return has_gaps_; }
   bool is_decoded() const { return is_decoded_; }
   bool is_quick_to_decode() const;
-  // Ends the window early if its records need much memory. Errors: those of BatchRecords.
-  absl::Status Decode(size_t decompressed_bytes_max);
+  // Before Decode: leaves out all records but those from `from` to before `to`.
+  void Narrow(Offset from, Offset to);
+  bool is_narrow() const { return is_narrow_; }
+  // Gives extents() the keys and terms that `config` needs. Only with `keeps_records` is the window
+  // decoded afterwards. Ends the window early if its records need much memory. Errors: those of
+  // BatchRecords.
+  absl::Status Decode(const metadata::QueueConfig& config, bool keeps_records,
+                      size_t decompressed_bytes_max);
 
   LogExtents extents() const { return {from_, to_, extents_}; }
   LogExtents ExtentsOf(const Batch& batch) const;
@@ -39,11 +45,16 @@ class LogWindow {
   const Batch* BatchFrom(Offset offset) const;
   // Returns null if the queue has no record at `offset`. Needs a decoded window.
   const Record* RecordAt(Offset offset) const;
-  bool Has(Offset offset) const;
+  // Returns null if the queue has no record at `offset`.
+  const Extent* ExtentAt(Offset offset) const;
+  bool Has(Offset offset) const { return ExtentAt(offset) != nullptr; }
   int64_t bytes() const { return bytes_; }
 
  private:
-  void Extend(Offset first, Offset end, KeyHash key);
+  void Extend(const Extent& extent);
+  // Returns the memory that the batch's records need.
+  absl::StatusOr<int64_t> DecodeBatch(const metadata::QueueConfig& config,
+                                      size_t decompressed_bytes_max, Batch* batch);
 
   Offset from_;
   Offset to_;
@@ -53,7 +64,13 @@ class LogWindow {
   bool has_gaps_ = false;
   bool is_compressed_ = false;
   bool is_decoded_ = false;
+  bool is_narrow_ = false;
 };
+
+// Whether a window that was decoded for one of them also serves the other.
+inline bool DecodeAlike(const metadata::QueueConfig& a, const metadata::QueueConfig& b) {
+  return a.jobs == b.jobs && a.orders_by_key == b.orders_by_key;
+}
 
 QueueRecord CopyOf(const Record& record);
 

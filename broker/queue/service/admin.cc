@@ -357,6 +357,8 @@ void QueueAdmin::Reset(const CallContext& call, ResetQueueCommand command) {
   PartitionSet changed = started;
   for (const TopicId& topic : command.forgotten) changed.push_back({topic, PartitionIndex(0)});
   if (allowed.ok()) allowed = AuthorizeTopics(*context_, call.caller, Operation::kRead, changed);
+  if (allowed.ok() && !command.finished.empty())
+    allowed = CheckJobsAvailable(image->feature_level(), "A position with scheduled jobs");
   if (!allowed.ok()) return command.reply(allowed);
   command.reply =
       AuditedQueueChange(*context_, call.caller, "reset_queue", command.group,

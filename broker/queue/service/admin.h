@@ -38,6 +38,7 @@ struct QueueTotals {
   absl::Status dead_letter_error;  // from the first partition that has such an error
   std::optional<int32_t> workers;  // without Kafka's members
   std::string held_up;             // catamaran.v1.QueueSummary.held_up
+  std::string jobs_at_risk;        // likewise, from the first partition that has some
 };
 QueueTotals TotalsOf(const InspectedQueue& queue);
 

@@ -51,7 +51,8 @@ absl::StatusOr<int64_t> CheckSources(const ServiceContext& context, const Caller
 }
 
 absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
-                                                          const metadata::ConfigValues& before) {
+                                                          const metadata::ConfigValues& before,
+                                                          int32_t feature_level) {
   metadata::ConfigValues values = queue.configs;
   for (const auto& [name, value] : values) {
     CATAMARAN_RETURN_IF_ERROR(metadata::FindGroupConfigDefinition(name).status());
@@ -72,7 +73,14 @@ absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
                  {"share.retry.backoff.ms", "1000,5000,30000,120000"},
                  {metadata::kDeadLetterTopicName, Cat("dlq.", queue.name)},
                  {"errors.deadletterqueue.copy.record.enable", "true"}});
+  if (feature_level >= metadata::kFeatureLevelOfJobs)
+    values.insert({metadata::kQueueTimesName, "headers"});
   CATAMARAN_RETURN_IF_ERROR(metadata::ValidateGroupConfigs(values));
+  // The controller would refuse it, too, but only after the topic for dead letters is created.
+  for (const auto& [name, value] : queue.configs) {
+    if (metadata::IsJobSetting(name))
+      CATAMARAN_RETURN_IF_ERROR(CheckJobsAvailable(feature_level, Cat("The setting ", name)));
+  }
   return values;
 }
 
@@ -104,7 +112,9 @@ absl::StatusOr<QueuePlan> PlanQueue(const ServiceContext& context, const Caller&
                                     const NewQueue& queue, const metadata::ScopedConfigs& before) {
   CATAMARAN_ASSIGN_OR_RETURN(const int64_t bytes_max, CheckSources(context, caller, queue));
   QueuePlan plan{.settings = {.expected_version = before.version, .group = queue.name}};
-  CATAMARAN_ASSIGN_OR_RETURN(plan.settings.set, SettingsOfNewQueue(queue, before.values));
+  CATAMARAN_ASSIGN_OR_RETURN(
+      plan.settings.set,
+      SettingsOfNewQueue(queue, before.values, context.metadata->image()->feature_level()));
   const metadata::QueueConfig config = metadata::EffectiveQueueConfig(plan.settings.set);
   const std::string& target = config.dead_letter_topic;
   if (target.empty()) return plan;
@@ -148,6 +158,14 @@ void StoreQueueSettings(const ServiceContext& context, const Caller& caller,
 }
 
 }  // namespace
+
+absl::Status CheckJobsAvailable(int32_t feature_level, std::string_view what) {
+  if (feature_level >= metadata::kFeatureLevelOfJobs) return absl::OkStatus();
+  return MakeError(Reason::kUnsupportedVersion,
+                   Cat(what, " needs feature level ", metadata::kFeatureLevelOfJobs,
+                       ", and the cluster has level ", feature_level,
+                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
+}
 
 void PrepareQueue(const ServiceContext& context, const CallContext& call, const NewQueue& queue,
                   const metadata::ScopedConfigs& before, Reply<metadata::ConfigValues> reply) {

@@ -5,6 +5,9 @@
 
 namespace catamaran::broker {
 
+// kUnsupportedVersion below metadata::kFeatureLevelOfJobs. `what`: the subject of a sentence.
+absl::Status CheckJobsAvailable(int32_t feature_level, std::string_view what);
+
 // Creates the dead-letter topic and stores the settings, for a queue that doesn't exist yet.
 // `before` has the group's settings, read before the caller checked that the queue doesn't exist.
 // Replies with the new settings. Each step can be repeated. Checks the rights on topics.

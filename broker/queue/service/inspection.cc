@@ -86,6 +86,13 @@ QueueTotals TotalsOf(const InspectedQueue& queue) {
     sum.accepted_last_minute += counts.accepted_last_minute;
     sum.failed_last_minute += counts.failed_last_minute;
     sum.died_last_minute += counts.died_last_minute;
+    sum.scheduled += counts.scheduled;
+    if (counts.next_due_ms > 0 && (sum.next_due_ms == 0 || counts.next_due_ms < sum.next_due_ms))
+      sum.next_due_ms = counts.next_due_ms;
+    sum.longest_wait_ms = std::max(sum.longest_wait_ms, counts.longest_wait_ms);
+    sum.dropped_expired += counts.dropped_expired;
+    sum.dropped_invalid += counts.dropped_invalid;
+    if (totals.jobs_at_risk.empty()) totals.jobs_at_risk = partition.report->jobs_at_risk;
   }
   if (queue.workers.has_value()) {
     totals.workers = queue.workers->streams + static_cast<int32_t>(queue.workers->pullers.size());

@@ -6,12 +6,14 @@
 #include "base/error.h"
 #include "base/join.h"
 #include "base/text.h"
+#include "broker/clocks/clock_watch.h"
 #include "broker/coordinator/group_coordinators.h"
 #include "broker/queue/leader/led_queue.h"
 #include "broker/queue/service/author.h"
 #include "broker/queue/service/peer_calls.h"
 #include "broker/queue/service/settlements.h"
 #include "broker/replica/driver/read_window.h"
+#include "broker/security/budgets.h"
 #include "broker/service/append.h"
 #include "broker/service/produce/leader_append.h"
 
@@ -90,6 +92,9 @@ void StoreDeadLetters(const ServiceContext& context, const DeadLetters& letters,
 QueueManager::QueueManager(const ServiceContext* context, const std::vector<Executor*>& shards,
                            std::shared_ptr<GroupCoordinators> coordinators, Random random)
     : context_(context), coordinators_(std::move(coordinators)), random_(random.Fork()) {
+  const Budgets* const budgets = context->security.budgets;
+  const auto schedule_room = std::make_shared<ScheduleRoom>(
+      budgets != nullptr ? *budgets->book : *std::make_shared<BudgetBook>());
   for (Executor* const executor : shards) {
     shards_.push_back({std::make_shared<QueueHome>(
         QueueHome{.self = context->self,
@@ -100,7 +105,8 @@ QueueManager::QueueManager(const ServiceContext* context, const std::vector<Exec
                   .seams = this,
                   .random = random.Fork(),
                   .decompressed_bytes_max = context->limits.stored_decompressed_bytes_max(),
-                  .window_bytes_max = kQueueWindowBytesMax / std::ssize(shards)})});
+                  .window_bytes_max = kQueueWindowBytesMax / std::ssize(shards),
+                  .schedule_room = schedule_room})});
   }
 }
 
@@ -111,8 +117,11 @@ void QueueManager::Start() {
                                   const metadata::ImageRef& current,
                                   const std::shared_ptr<const metadata::MetadataDelta>& delta) {
           const auto self = weak.lock();
-          if (self == nullptr || shard.is_stopped || delta->topics_updated.empty()) return;
-          shard.home->recent_leaders.Add(shard.home->clock->Now(), current);
+          if (self == nullptr || shard.is_stopped ||
+              (delta->topics_updated.empty() && delta->configs == nullptr))
+            return;
+          if (!delta->topics_updated.empty())
+            shard.home->recent_leaders.Add(shard.home->clock->Now(), current);
           for (const auto& [name, queue] : shard.queues) queue->FollowMetadata();
         });
   }
@@ -312,6 +321,15 @@ absl::StatusOr<metadata::TopicRef> QueueManager::FindLed(const TopicPartitionId&
   CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef topic, FindSource(*context_, partition));
   CATAMARAN_RETURN_IF_ERROR(context_->catalog->CheckLeader(*topic, partition.partition));
   return topic->topic;
+}
+
+int64_t QueueManager::RetentionOf(const TopicPartitionId& partition) {
+  const absl::StatusOr<CatalogTopicRef> topic = FindSource(*context_, partition);
+  return topic.ok() && (*topic)->config.delete_old_segments ? (*topic)->config.retention_ms : -1;
+}
+
+bool QueueManager::TrustsClock(const Times& now) const {
+  return context_->clock_watch == nullptr || context_->clock_watch->IsTrusted(now.mono, now.wall);
 }
 
 void QueueManager::Read(const TopicPartitionId& partition, ReadCommand command) {

@@ -69,6 +69,8 @@ class QueueManager final : private QueueSeams, public std::enable_shared_from_th
   metadata::ImageRef image() const override { return context_->metadata->image(); }
   void Refresh(absl::AnyInvocable<void(bool current)> done) override;
   absl::StatusOr<metadata::TopicRef> FindLed(const TopicPartitionId& partition) override;
+  int64_t RetentionOf(const TopicPartitionId& partition) override;
+  bool TrustsClock(const Times& now) const override;
   void Read(const TopicPartitionId& partition, ReadCommand command) override;
   void ListOffset(const TopicPartitionId& partition, OffsetCommand command) override;
   void AskCoordinator(StoreQueueCommand command) override;

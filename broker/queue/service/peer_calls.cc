@@ -17,8 +17,8 @@ void MapPlace(FieldMap<internal::v1::QueuePlace> map, TopicPartitionId& id) {
 // Pages are also stored, and their codec checks them.
 void MapPage(FieldMap<internal::v1::QueuePage> map, QueuePage& page) {
   map(page.index, CATAMARAN_FIELD(index));
-  if (!map.reads()) return EncodeRuns(page, map.message().mutable_runs());
-  std::optional<QueuePage> parsed = ParseRuns(page.index, map.message().runs());
+  if (!map.reads()) return EncodePage(page, &map.message());
+  std::optional<QueuePage> parsed = ParsePage(page.index, map.message());
   map.Require(parsed.has_value());
   if (parsed.has_value()) page = *std::move(parsed);
 }
@@ -30,6 +30,8 @@ void MapState(FieldMap<Message> map, State& state) {
   map(state.deleted, CATAMARAN_FIELD(deleted));
   map(state.pages, CATAMARAN_FIELD(pages), MapPage);
   map.Require(state.end >= Offset(0));
+  map.reads() ? map.Require(ParseJobsOf(map.message(), &state))
+              : EncodeJobsOf(state, &map.message());
   for (size_t i = 0; i < state.pages.size(); ++i) {
     const QueuePage& page = state.pages[i];
     map.Require((i == 0 || state.pages[i - 1].index < page.index) &&
@@ -65,6 +67,7 @@ void MapLoaded(FieldMap<internal::v1::StoreQueueResponse::Loaded> map,
   map(loaded->state_epoch, CATAMARAN_FIELD(state_epoch));
   map(loaded->end_epoch, CATAMARAN_FIELD(end_epoch));
   map(loaded->quiet, CATAMARAN_FIELD(quiet_ms));
+  map(loaded->owner, CATAMARAN_FIELD(owner));
   MapState(map, *loaded);
   map.Require(loaded->quiet <= kQueueDurationMax);
 }
@@ -114,6 +117,11 @@ void MapInspection(FieldMap<internal::v1::InspectQueuesRequest::Inspection> map,
               inspection.redrive_end >= Offset(0));
 }
 
+void MapFinishedJobs(FieldMap<v1::FinishedJobs> map, FinishedJobs& jobs) {
+  map(jobs.below, CATAMARAN_FIELD(below_offset));
+  map(jobs.before, CATAMARAN_FIELD(before_ms));
+}
+
 void MapReport(FieldMap<internal::v1::InspectQueuesResponse::Report> map,
                absl::StatusOr<QueueReport>& outcome) {
   QueueReport* const report = MapOutcome(map, outcome);
@@ -129,6 +137,9 @@ void MapReport(FieldMap<internal::v1::InspectQueuesResponse::Report> map,
     map(report->unstable_age_ms, CATAMARAN_FIELD(unstable_age_ms));
   }
   if (map.reads() || !report->limit.ok()) map(report->limit, CATAMARAN_FIELD(limit), MapError);
+  if (map.reads() || report->finished_jobs != FinishedJobs())
+    map(report->finished_jobs, CATAMARAN_FIELD(finished_jobs), MapFinishedJobs);
+  map(report->jobs_at_risk, CATAMARAN_FIELD(jobs_at_risk));
 }
 
 void MapWorkers(FieldMap<internal::v1::ListQueueWorkersResponse::Queue> map,

@@ -43,6 +43,11 @@ void MapQueueCounts(FieldMap<Message> map, QueueCounts& counts) {
   map(counts.accepted_last_minute, CATAMARAN_FIELD(accepted_last_minute));
   map(counts.failed_last_minute, CATAMARAN_FIELD(failed_last_minute));
   map(counts.died_last_minute, CATAMARAN_FIELD(died_last_minute));
+  map(counts.scheduled, CATAMARAN_FIELD(scheduled));
+  map(counts.next_due_ms, CATAMARAN_FIELD(next_due_ms));
+  map(counts.longest_wait_ms, CATAMARAN_FIELD(longest_wait_ms));
+  map(counts.dropped_expired, CATAMARAN_FIELD(dropped_expired));
+  map(counts.dropped_invalid, CATAMARAN_FIELD(dropped_invalid));
 }
 
 }  // namespace catamaran::broker

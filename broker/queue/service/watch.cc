@@ -43,7 +43,8 @@ void QueueWatch::Inspect(std::vector<Sample> found) {
           QueueTotals totals = TotalsOf(queue);
           if (totals.workers) *totals.workers += queue.description.outline.member_count;
           found.push_back({queue.description.outline.name, totals.counts, totals.error.ok(),
-                           totals.dead_letter_error, totals.workers, std::move(totals.held_up)});
+                           totals.dead_letter_error, totals.workers, std::move(totals.held_up),
+                           std::move(totals.jobs_at_risk)});
         }
         if (listing.has_more) return self->Inspect(std::move(found));
         {

@@ -25,6 +25,7 @@ class QueueWatch : public std::enable_shared_from_this<QueueWatch> {
     absl::Status dead_letter_error;       // from any one partition
     std::optional<int32_t> workers = {};  // with Kafka's members. Absent: not known
     std::string held_up = {};             // catamaran.v1.QueueSummary.held_up
+    std::string jobs_at_risk = {};        // likewise
   };
 
   // `context` and `executor` must outlive the watch. Its timer runs on `executor`.

@@ -60,11 +60,13 @@ enum class HealthKind : uint8_t {
   kSettingsDiffer,
   kDataSkewed,
   kNoRoomForMoves,
+  kJobsAtRisk,
 };
 // Such findings leave the cluster's status as it is, since rolling restarts wait for that.
 constexpr bool LeavesStatus(HealthKind kind) {
   return (kind >= HealthKind::kQueueHeldUp && kind <= HealthKind::kTransactionOpenLong) ||
-         (kind >= HealthKind::kMirrorStopped && kind <= HealthKind::kSettingsDiffer);
+         (kind >= HealthKind::kMirrorStopped && kind <= HealthKind::kSettingsDiffer) ||
+         kind == HealthKind::kJobsAtRisk;
 }
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 

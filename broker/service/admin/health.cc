@@ -76,6 +76,7 @@ const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kRecordsUnreadable) return "Some records are damaged, and can't be read.";
   if (kind == HealthKind::kDeadLettersStuck) return "Some queues can't write their dead letters.";
   if (kind == HealthKind::kQueueHeldUp) return "Some queues are held up.";
+  if (kind == HealthKind::kJobsAtRisk) return "Some queues have jobs that are at risk.";
   if (kind == HealthKind::kTransactionOpenLong) return "An open transaction holds up readers.";
   if (kind == HealthKind::kTierStalled) return "Some tiered partitions can't use the bucket.";
   if (kind == HealthKind::kTierDamaged) return "Some objects in the bucket are missing or damaged.";

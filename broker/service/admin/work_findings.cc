@@ -37,6 +37,11 @@ std::string HeldUpSentences(const QueueWatch::Sample& queue) {
   return Cat("Queue '", Shown(queue.queue), "' is held up. ", queue.held_up);
 }
 
+std::string JobsAtRiskSentences(const QueueWatch::Sample& queue) {
+  if (queue.jobs_at_risk.empty()) return "";
+  return Cat("Queue '", Shown(queue.queue), "' has jobs at risk. ", queue.jobs_at_risk);
+}
+
 std::string DeadRecordsSentence(const QueueWatch::Sample& queue) {
   if (queue.counts.dead == 0) return "";
   return Cat("Queue '", Shown(queue.queue), "' has ", Plural(queue.counts.dead, "dead record"),
@@ -89,6 +94,10 @@ void AddWorkFindings(const std::vector<QueueWatch::Sample>& queues,
                       "Fix the cause, and then run 'catamaran queue redrive QUEUE'. If they "
                       "were rightly rejected, run 'catamaran queue discard QUEUE', after which "
                       "they can't be redriven."));
+  add(HealthKind::kJobsAtRisk,
+      FindingOfQueues(queues, &QueueCounts::scheduled, JobsAtRiskSentences,
+                      "'catamaran queue describe QUEUE' shows the scheduled jobs of each "
+                      "partition."));
   add(HealthKind::kTransactionOpenLong, FindingOfTransactions(transactions, image));
 }
 

@@ -51,6 +51,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   std::shared_ptr<LedQueue> NewLeader(int32_t broker) {
     home_ = std::make_shared<QueueHome>(QueueHome{BrokerId(broker), executor_.get(), &node_.clock(),
                                                   pool_.get(), &counters_, this, random_.Fork()});
+    home_->schedule_room = schedule_room_;
     return std::make_shared<LedQueue>(home_, "q", [] {});
   }
   // The first leader stops, and broker 2 leads.
@@ -148,6 +149,8 @@ class LedQueueTest : public ImageTest, public QueueSeams {
     if (metadata::TopicRef topic = image_->FindNamedTopic(id.topic)) return topic;
     return MakeError(Reason::kUnknownTopic, "It's gone.");
   }
+  int64_t RetentionOf(const TopicPartitionId&) override { return retention_ms_; }
+  bool TrustsClock(const Times&) const override { return trusts_clock_; }
   PartitionView View() const {
     PartitionView view = {start_, open_at_.value_or(end_), end_, end_};
     if (open_at_.has_value()) view.unstable_producer = ProducerId(7);
@@ -203,6 +206,10 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   Counters counters_;
   std::vector<GroupLogRecord> records_;
   QueueKeeper keeper_{128 << 20, &records_, *std::make_shared<BudgetBook>()};
+  std::shared_ptr<BudgetBook> budgets_ = std::make_shared<BudgetBook>();
+  std::shared_ptr<ScheduleRoom> schedule_room_ = std::make_shared<ScheduleRoom>(*budgets_);
+  int64_t retention_ms_ = -1;
+  bool trusts_clock_ = true;
   bool has_coordinator_ = true;
   bool is_coordinator_silent_ = false;
   bool is_over_memory_limit_ = false;

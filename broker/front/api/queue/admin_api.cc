@@ -9,6 +9,7 @@
 #include "broker/front/api/group/group_convert.h"
 #include "broker/front/api/handlers.h"
 #include "broker/front/api/pages.h"
+#include "broker/queue/page_codec.h"
 #include "broker/queue/service/admin.h"
 #include "broker/queue/service/peer_calls.h"
 #include "broker/queue/service/queues.h"
@@ -68,6 +69,8 @@ absl::Status CheckAdminRequest(const v1::ResetQueueRequest& request) {
   std::set<std::pair<std::string_view, int32_t>> named;
   for (const v1::QueueStart& start : request.starts()) {
     CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(start.topic(), /*internal=*/true));
+    if (!ParseJobs(start.finished_jobs()).has_value())
+      return InvalidField("starts", "has finished_jobs with a negative offset or time.");
     if (named.emplace(start.topic(), start.partition()).second) continue;
     return InvalidField("starts",
                         Cat("has ", PartitionName(start.topic(), PartitionIndex(start.partition())),
@@ -132,6 +135,8 @@ void SetQueuePartition(const InspectedPartition& partition, v1::QueuePartition* 
   out->set_start_offset(report.start.value());
   out->set_end_offset(report.end.value());
   SetQueueCounts(report.counts, out->mutable_counts());
+  if (report.finished_jobs != FinishedJobs())
+    EncodeJobs(report.finished_jobs, out->mutable_finished_jobs());
   if (report.counts.behind_transactions > 0) {
     out->mutable_open_transaction()->set_producer_id(report.unstable_producer.value());
     out->mutable_open_transaction()->set_first_offset(report.end.value());
@@ -151,6 +156,7 @@ void SetQueueSummary(const ServiceContext& context, const Caller& caller,
   SetQueueCounts(totals.counts, out->mutable_counts());
   if (totals.workers.has_value()) out->set_worker_count(*totals.workers);
   out->set_held_up(totals.held_up);
+  out->set_jobs_at_risk(totals.jobs_at_risk);
   if (!totals.error.ok()) ToProto(totals.error, out->mutable_error());
   const metadata::QueueConfig config = metadata::EffectiveQueueConfig(
       context.metadata->image()->configs().OfGroup(outline.name).values);
@@ -294,6 +300,8 @@ void ResetQueueHere(const ServiceContext& context, const CallContext& call,
     if (!partition.ok()) return reply(partition.status());
     if (!forgets) {
       command.starts.emplace_back(*partition, Offset(std::max<int64_t>(start.offset(), 0)));
+      if (start.has_finished_jobs())
+        command.finished[*partition] = *ParseJobs(start.finished_jobs());
     } else if (std::find(listed.begin(), listed.end(), start.topic()) == listed.end()) {
       command.forgotten.push_back(partition->topic);
     } else {

@@ -1,0 +1,166 @@
+// QueuePartitionCore: records that wait for their times, expire, or aren't for this queue.
+#include <algorithm>
+#include <utility>
+
+#include "broker/queue/leader/partition_core.h"
+
+namespace catamaran::broker {
+
+int64_t QueuePartitionCore::schedule_room() const {
+  return std::min(broker_room_, kScheduledPerPartitionMax - runs_.scheduled_count());
+}
+
+const Obstacle* QueuePartitionCore::obstacle() const {
+  if (!obstacle_.has_value() || obstacle_->offset != next_ ||
+      circumstances_.HasReached(obstacle_->due)) {
+    return nullptr;
+  }
+  return obstacle_->kind == Obstacle::Kind::kRoom && schedule_room() > 0 ? nullptr : &*obstacle_;
+}
+
+Offset QueuePartitionCore::LearnRun(RecordRun run, const JobTerms& terms) {
+  const bool is_before_position = config_->jobs.obeys_headers && run.first < finished_jobs_.below;
+  if (is_before_position) run.end = std::min(run.end, finished_jobs_.below);
+  if (terms.is_filtered || (is_before_position && terms.scheduled < finished_jobs_.before)) {
+    if (terms.is_filtered) tally_.filtered += run.size();
+    RaiseEnd(run.end);  // so that neither other settings nor retention count them again
+    return run.end;
+  }
+  if (!circumstances_.HasReached(terms.delayed)) {
+    obstacle_ = {Obstacle::Kind::kDelay, run.first, terms.delayed};
+    return run.first;
+  }
+  // With its schedule, a record that is due by now doesn't make the position fall back to it.
+  if (is_before_position) run.state.scheduled = terms.scheduled;
+  const Judgment judgment = Judge(terms, circumstances_);
+  const bool waits = judgment.kind == Judgment::Kind::kLater;
+  const int64_t room =
+      waits ? schedule_room() : kWaitingRecordsMax - runs_.count(RecordPhase::kWaiting);
+  if (room <= 0) {
+    if (waits) obstacle_ = {Obstacle::Kind::kRoom, run.first, judgment.due};
+    return run.first;
+  }
+  run.end = run.first + std::min(run.size(), room);
+  if (waits) {
+    run.state = Postponed(run, terms, judgment.due);
+    broker_room_ -= run.size();
+  }
+  const Offset end = run.end;
+  runs_.Add(std::move(run));
+  if (waits) RaiseEnd(end);
+  return end;
+}
+
+RunState QueuePartitionCore::Postponed(const RecordRun& run, const JobTerms& terms,
+                                       TimestampMs due) {
+  RunState state = run.state.Waiting();
+  state.phase = RecordPhase::kScheduled;
+  state.due = due;
+  // Otherwise it's stored as it was, and a new leader judges it again.
+  if (due != terms.scheduled) return state;
+  state.scheduled = due;
+  const int64_t wait_ms = terms.timestamp >= TimestampMs(0) ? due - terms.timestamp : 0;
+  for (int64_t page = run.first.value() / kQueuePageOffsets;
+       page * kQueuePageOffsets < run.end.value(); ++page) {
+    int64_t& longest = longest_waits_[page];
+    longest = std::max(longest, wait_ms);
+  }
+  return state;
+}
+
+bool QueuePartitionCore::Screen(const LogExtents& log, RecordRun* run) {
+  if (!config_->jobs.any()) return true;
+  for (const Extent& extent : log.From(run->first)) {
+    if (extent.first >= run->end) break;
+    const Judgment judgment = Judge(extent.terms, circumstances_);
+    if (judgment.kind == Judgment::Kind::kReady) continue;
+    if (extent.first > run->first) {
+      run->end = extent.first;
+      break;
+    }
+    run->end = std::min(run->end, extent.end);
+    Refuse(*run, extent.terms, judgment);
+    return false;
+  }
+  return true;
+}
+
+void QueuePartitionCore::Refuse(RecordRun run, const JobTerms& terms, const Judgment& judgment) {
+  const int64_t dropped = config_->dead_letter_topic.empty() ? run.size() : 0;
+  switch (judgment.kind) {
+    case Judgment::Kind::kReady:
+      return;
+    case Judgment::Kind::kLater:
+      run.state = Postponed(run, terms, judgment.due);
+      return Store(run, run.state);
+    case Judgment::Kind::kFiltered:
+      tally_.filtered += run.size();
+      return Store(std::move(run), {.phase = RecordPhase::kDone, .write = taken_ + 1});
+    case Judgment::Kind::kExpired:
+      tally_.jobs_expired += run.size();
+      dropped_jobs_.expired += dropped;
+      break;
+    case Judgment::Kind::kInvalid:
+      tally_.invalid_times += run.size();
+      if (dropped == 0) break;
+      dropped_jobs_.invalid += dropped;
+      dropped_jobs_.invalid_at = circumstances_.now;
+      dropped_jobs_.fault = judgment.fault;
+      break;
+  }
+  DeadLetterOrDrop(std::move(run), DeathReasonOf(terms, judgment));
+}
+
+// Their stored form stays as it is.
+void QueuePartitionCore::WakeDueRecords() {
+  for (std::optional<RecordRun> run;
+       (run = runs_.FindFirstDue()) && circumstances_.HasReached(run->state.due);) {
+    run->state = run->state.Waiting();
+    runs_.Change(*std::move(run));
+  }
+}
+
+std::optional<TimestampMs> QueuePartitionCore::next_due() const {
+  std::optional<TimestampMs> due;
+  if (const std::optional<RecordRun> run = runs_.FindFirstDue()) due = run->state.due;
+  if (obstacle() != nullptr) due = std::min(obstacle()->due, due.value_or(obstacle()->due));
+  return due;
+}
+
+TimestampMs QueuePartitionCore::DueOf(TimestampMs scheduled) const {
+  return config_->jobs.obeys_headers ? scheduled : TimestampMs(0);
+}
+
+// No other rule can bring a record before the time in its header.
+void QueuePartitionCore::FollowJobRules() {
+  obstacle_.reset();
+  runs_.ForEach(RecordPhase::kScheduled, Offset(0), kEndOfOffsets, [this](RecordRun run) {
+    const TimestampMs due = DueOf(run.state.scheduled);
+    if (std::exchange(run.state.due, due) != due) runs_.Change(std::move(run));
+  });
+}
+
+// Below the result's offset, each open record has a schedule, and each record that isn't learned is
+// finished or scheduled by `finished_jobs_`. The result's time is the earliest of all these.
+FinishedJobs QueuePartitionCore::finished_jobs() const {
+  if (!config_->jobs.obeys_headers) return {};
+  FinishedJobs jobs = finished_jobs_;
+  if (jobs.below <= next_) jobs = {next_, TimestampMs(INT64_MAX)};
+  jobs.below = std::min(jobs.below, runs_.FirstWithoutSchedule().value_or(jobs.below));
+  jobs.before = std::min(jobs.before, runs_.EarliestSchedule().value_or(jobs.before));
+  return jobs.below > start() ? jobs : FinishedJobs();
+}
+
+void QueuePartitionCore::CountJobs(QueueCounts* counts) const {
+  counts->scheduled = runs_.count(RecordPhase::kScheduled);
+  const TimestampMs due = next_due().value_or(TimestampMs(0));
+  counts->next_due_ms = due > kOnceClockIsTrusted ? due.value() : 0;
+  counts->longest_wait_ms = config_->jobs.delay_ms;
+  for (const auto& [page, wait_ms] : longest_waits_) {
+    counts->longest_wait_ms = std::max(counts->longest_wait_ms, wait_ms);
+  }
+  counts->dropped_expired = dropped_jobs_.expired;
+  counts->dropped_invalid = dropped_jobs_.invalid;
+}
+
+}  // namespace catamaran::broker
