@@ -50,6 +50,7 @@ nav:
       - HTTP and curl: docs/develop/http.md
       - Consumer groups: docs/develop/consuming.md
       - Queues: docs/develop/queues.md
+      - Jobs for later: docs/develop/jobs.md
       - Transactions: docs/develop/transactions.md
       - Schemas: docs/develop/schemas.md
       - Recipes without Java: docs/develop/recipes.md

@@ -1,5 +1,5 @@
 // Decides whether this broker's wall clock is accurate enough to delete by age. A core without
-// clocks and timers: README.md has its rules, C1 to C5.
+// clocks and timers: README.md has its rules, C1 to C6.
 //
 // Owner: a ClockWatch, on its executor.
 #pragma once

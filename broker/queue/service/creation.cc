@@ -50,40 +50,6 @@ absl::StatusOr<int64_t> CheckSources(const ServiceContext& context, const Caller
                    {{"max", Cat(kPartitionsPerQueueMax)}});
 }
 
-absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
-                                                          const metadata::ConfigValues& before,
-                                                          int32_t feature_level) {
-  metadata::ConfigValues values = queue.configs;
-  for (const auto& [name, value] : values) {
-    CATAMARAN_RETURN_IF_ERROR(metadata::FindGroupConfigDefinition(name).status());
-    if (name == metadata::kQueueTopicsName) {
-      return InvalidQueueSetting(
-          name, Cat("The topics of a new queue become its setting ", name, ". Leave it out."));
-    }
-    if (!metadata::IsQueueSetting(name)) {
-      return InvalidQueueSetting(
-          name, Cat(name, " is a setting of consumer groups, not of queues. Leave it out."));
-    }
-  }
-  values[metadata::kQueueTopicsName] = absl::StrJoin(queue.topics, ",");
-  // An insertion replaces nothing.
-  values.insert(before.begin(), before.end());
-  values.insert({{"share.auto.offset.reset", "earliest"},
-                 {"share.isolation.level", "read_committed"},
-                 {"share.retry.backoff.ms", "1000,5000,30000,120000"},
-                 {metadata::kDeadLetterTopicName, Cat("dlq.", queue.name)},
-                 {"errors.deadletterqueue.copy.record.enable", "true"}});
-  if (feature_level >= metadata::kFeatureLevelOfJobs)
-    values.insert({metadata::kQueueTimesName, "headers"});
-  CATAMARAN_RETURN_IF_ERROR(metadata::ValidateGroupConfigs(values));
-  // The controller would refuse it, too, but only after the topic for dead letters is created.
-  for (const auto& [name, value] : queue.configs) {
-    if (metadata::IsJobSetting(name))
-      CATAMARAN_RETURN_IF_ERROR(CheckJobsAvailable(feature_level, Cat("The setting ", name)));
-  }
-  return values;
-}
-
 // kUnknownTopic: it has to be created.
 absl::Status CheckDeadLetterTopic(const ServiceContext& context, const Caller& caller,
                                   const std::string& name) {
@@ -165,6 +131,40 @@ absl::Status CheckJobsAvailable(int32_t feature_level, std::string_view what) {
                    Cat(what, " needs feature level ", metadata::kFeatureLevelOfJobs,
                        ", and the cluster has level ", feature_level,
                        ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
+}
+
+absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
+                                                          const metadata::ConfigValues& before,
+                                                          int32_t feature_level) {
+  metadata::ConfigValues values = queue.configs;
+  for (const auto& [name, value] : values) {
+    CATAMARAN_RETURN_IF_ERROR(metadata::FindGroupConfigDefinition(name).status());
+    if (name == metadata::kQueueTopicsName) {
+      return InvalidQueueSetting(
+          name, Cat("The topics of a new queue become its setting ", name, ". Leave it out."));
+    }
+    if (!metadata::IsQueueSetting(name)) {
+      return InvalidQueueSetting(
+          name, Cat(name, " is a setting of consumer groups, not of queues. Leave it out."));
+    }
+  }
+  values[metadata::kQueueTopicsName] = absl::StrJoin(queue.topics, ",");
+  // An insertion replaces nothing.
+  values.insert(before.begin(), before.end());
+  values.insert({{"share.auto.offset.reset", "earliest"},
+                 {"share.isolation.level", "read_committed"},
+                 {"share.retry.backoff.ms", "1000,5000,30000,120000"},
+                 {metadata::kDeadLetterTopicName, Cat("dlq.", queue.name)},
+                 {"errors.deadletterqueue.copy.record.enable", "true"}});
+  if (feature_level >= metadata::kFeatureLevelOfJobs)
+    values.insert({metadata::kQueueTimesName, "headers"});
+  CATAMARAN_RETURN_IF_ERROR(metadata::ValidateGroupConfigs(values));
+  // The controller would refuse it, too, but only after the topic for dead letters is created.
+  for (const auto& [name, value] : queue.configs) {
+    if (metadata::IsJobSetting(name))
+      CATAMARAN_RETURN_IF_ERROR(CheckJobsAvailable(feature_level, Cat("The setting ", name)));
+  }
+  return values;
 }
 
 void PrepareQueue(const ServiceContext& context, const CallContext& call, const NewQueue& queue,

@@ -8,6 +8,11 @@ namespace catamaran::broker {
 // kUnsupportedVersion below metadata::kFeatureLevelOfJobs. `what`: the subject of a sentence.
 absl::Status CheckJobsAvailable(int32_t feature_level, std::string_view what);
 
+// The settings that the request names, then those that were set `before`, then safe defaults.
+absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
+                                                          const metadata::ConfigValues& before,
+                                                          int32_t feature_level);
+
 // Creates the dead-letter topic and stores the settings, for a queue that doesn't exist yet.
 // `before` has the group's settings, read before the caller checked that the queue doesn't exist.
 // Replies with the new settings. Each step can be repeated. Checks the rights on topics.

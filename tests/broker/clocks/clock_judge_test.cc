@@ -1,4 +1,4 @@
-// Rules C1 to C5 of broker/clocks/README.md, one by one.
+// Rules C1 to C6 of broker/clocks/README.md, one by one.
 #include "broker/clocks/clock_judge.h"
 
 #include "gtest/gtest.h"
@@ -42,6 +42,21 @@ TEST_F(ClockJudgeTest, AStartTakesTenMinutes) {
   EXPECT_EQ(judge_->VerdictAt(now_).settles_in, minutes(1));
   Pass(minutes(1));
   EXPECT_EQ(state(), ClockState::kConfirmed);
+}
+
+TEST_F(ClockJudgeTest, QueuesWaitForAComparisonButNotForTheClockToSettle) {
+  const auto is_trusted = [this] { return judge_->VerdictAt(now_).is_trusted(); };
+  Begin(kStart);
+  EXPECT_FALSE(is_trusted());
+  Pass(seconds(30), {0, 0}, 2);
+  EXPECT_TRUE(is_trusted());
+  wall_ = wall_ + 6 * kMinute;
+  judge_->Look(now_, wall_);
+  EXPECT_FALSE(is_trusted());
+  Pass(minutes(20), {6 * kMinute, 6 * kMinute}, 2);
+  EXPECT_FALSE(is_trusted());
+  judge_->OnOperatorsWord();
+  EXPECT_TRUE(is_trusted());
 }
 
 TEST_F(ClockJudgeTest, AStartThatIsADayLaterOrKnowsNothingTakesAnHour) {

@@ -75,10 +75,12 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   void Write(const std::vector<std::string>& keys, BatchBuilderOptions options = {}) {
     BatchBuilder builder(options);
     for (const std::string& key : keys) builder.Add(Now().wall, key, Cat("value of ", key));
-    std::string batch = *builder.Build();
+    Append(*builder.Build(), std::ssize(keys));
+  }
+  void Append(std::string batch, int64_t records) {
     PatchBaseOffset(batch.data(), end_);
     PatchLeaderEpoch(batch.data(), image_->FindPartition(id_)->leader_epoch);
-    end_ += std::ssize(keys);
+    end_ += records;
     batches_[end_] = Buffer::FromString(std::move(batch));
     FireWatch();
   }
@@ -179,6 +181,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
       outcome.data.next_offset = it->first;
     }
     ++reads_;
+    wide_reads_ += command.bytes_max > 1 && outcome.data.bytes > 0;
     command.reply(absl::OkStatus(), std::move(outcome));
   }
   void ListOffset(const TopicPartitionId&, OffsetCommand command) override {
@@ -223,6 +226,7 @@ class LedQueueTest : public ImageTest, public QueueSeams {
   std::shared_ptr<BoundsWatch> watch_;
   std::map<Offset, absl::Status> read_errors_;
   int reads_ = 0;
+  int wide_reads_ = 0;  // that have found records, and that the pace of old reads can delay
   bool takes_letters_ = true;
   std::vector<DeadLetter> letters_;
   std::shared_ptr<QueueHome> home_;

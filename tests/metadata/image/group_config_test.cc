@@ -94,6 +94,45 @@ TEST(QueueConfigTest, RefusesWhatIsOutOfBounds) {
   }
 }
 
+TEST(QueueConfigTest, HasRulesForJobsOnlyIfTheyAreSet) {
+  EXPECT_FALSE(EffectiveQueueConfig({}).jobs.any());
+  const ConfigValues values = {{kQueueTimesName, "headers"},
+                               {kQueueDelayName, "31622400000"},
+                               {kQueueExpiryName, "5"},
+                               {kQueueFilterName, " type = sms, a=b ,mail"}};
+  ASSERT_TRUE(ValidateGroupConfigs(values).ok());
+  EXPECT_TRUE(EffectiveQueueConfig(values).jobs ==
+              (JobRules{true, 31'622'400'000, 5, "type", {"a=b", "mail", "sms"}}));
+
+  std::string many = "type=0";
+  for (int i = 1; i < 32; ++i) many += ",x";
+  EXPECT_TRUE(ValidateGroupConfigs({{kQueueFilterName, many}}).ok());
+  const std::pair<std::string, std::string> refused[] = {
+      {kQueueTimesName, "on"},
+      {kQueueDelayName, "31622400001"},
+      {kQueueExpiryName, "-1"},
+      {kQueueFilterName, "type"},
+      {kQueueFilterName, "type="},
+      {kQueueFilterName, "=a"},
+      {kQueueFilterName, "t=a,"},
+      {kQueueFilterName, many + ",y"},
+      {kQueueFilterName, "t=" + std::string(5'000, 'a')}};
+  for (const auto& [name, value] : refused) {
+    EXPECT_EQ(ReasonOf(ValidateGroupConfigs({{name, value}})), Reason::kInvalidConfig) << value;
+  }
+}
+
+TEST(QueueConfigTest, RulesForJobsNeedTheirFeatureLevel) {
+  Machine machine;
+  machine.RegisterBroker(1);
+  ASSERT_TRUE(machine.Run(RaiseFeatureLevelCommand{kFeatureLevelOfJobs - 1}).ok());
+  const UpdateConfigCommand command{
+      .set = {{"share.delivery.count.limit", "2"}, {kQueueTimesName, "headers"}}, .group = "q"};
+  EXPECT_EQ(ReasonIn(machine.Run(command)), Reason::kUnsupportedVersion);
+  ASSERT_TRUE(machine.Run(RaiseFeatureLevelCommand{kFeatureLevelOfJobs}).ok());
+  EXPECT_TRUE(machine.Run(command).ok());
+}
+
 TEST(QueueConfigTest, NeedsItsFeatureLevel) {
   Machine machine;
   machine.RegisterBroker(1);

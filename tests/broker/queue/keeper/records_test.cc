@@ -4,7 +4,9 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "base/random.h"
 #include "broker/coordinator/group/coordinator.h"
+#include "broker/queue/page_codec.h"
 #include "tests/docs/format_example.h"
 
 namespace catamaran::broker {
@@ -50,6 +52,64 @@ TEST_F(QueueRecordsTest, ValuesAreAsThePageShows) {
   EXPECT_EQ(EncodeQueuePage(7, page), FormatExample("queue-page-value"));
   EXPECT_TRUE(ParseQueuePage(1, FormatExample("queue-page-value")).value() ==
               (QueuePageValue{7, page}));
+}
+
+StoredRun ScheduledRun(int64_t offset, int64_t time_ms, int32_t attempts = 0) {
+  return {.first = Offset(offset),
+          .end = Offset(offset + 1),
+          .attempts = attempts,
+          .scheduled = TimestampMs(time_ms)};
+}
+
+TEST_F(QueueRecordsTest, AScheduleIsAsThePageShows) {
+  constexpr int64_t kTime = 1'700'000'000'000;
+  const QueuePage page{1,
+                       {ScheduledRun(1'025, kTime), ScheduledRun(1'026, kTime - 1'000),
+                        ScheduledRun(1'028, kTime - 5'000, 1), ScheduledRun(1'033, kTime + 500)},
+                       60'000};
+  EXPECT_EQ(EncodeQueuePage(7, page), FormatExample("queue-schedule-value"));
+  EXPECT_TRUE(ParseQueuePage(1, FormatExample("queue-schedule-value")).value() ==
+              (QueuePageValue{7, page}));
+
+  const QueueHead head{.state_epoch = 7,
+                       .finished_jobs = {Offset(9), TimestampMs(kTime)},
+                       .dropped_jobs = {2, 3, TimestampMs(kTime), TimeFault::kNoZone}};
+  EXPECT_TRUE(ParseQueueHead(EncodeQueueHead(head)).value() == head);
+}
+
+TEST_F(QueueRecordsTest, AScheduledRecordTakesAtMostSixBytes) {
+  Random random(1);
+  for (const auto& [span_ms, bytes] : {std::pair(kJobWaitMsMax, 6), {3'600'000, 4}, {0, 2}}) {
+    QueuePage page;
+    for (int64_t offset = 0; offset < kQueuePageOffsets; ++offset) {
+      page.runs.push_back(ScheduledRun(offset, 1'800'000'000'000 + random.Between(0, span_ms)));
+    }
+    const std::string value = EncodeQueuePage(7, page);
+    EXPECT_LE(value.size(), bytes * kQueuePageOffsets);
+    if (span_ms == 0)
+      page.runs = {{.end = Offset(kQueuePageOffsets), .scheduled = page.runs[0].scheduled}};
+    EXPECT_TRUE(ParseQueuePage(0, value).value().page == page);
+  }
+}
+
+TEST_F(QueueRecordsTest, AScheduleThatNoBrokerWritesIsRefused) {
+  const auto parses = [](const std::string& offsets, const std::vector<int64_t>& steps,
+                         bool has_run = false) {
+    internal::v1::QueuePageRecord record;
+    record.mutable_schedule()->set_offsets(offsets);
+    for (const int64_t step : steps) record.mutable_schedule()->add_time_steps_ms(step);
+    if (has_run) record.add_runs();  // offset 0
+    return ParsePage(0, record).has_value();
+  };
+  EXPECT_TRUE(parses("\x06", {5, -4}, /*has_run=*/true));
+  EXPECT_FALSE(parses("\x03", {5, -4}, /*has_run=*/true));
+  EXPECT_FALSE(parses("\x03", {5}));
+  EXPECT_FALSE(parses("\x01", {5, 1}));
+  EXPECT_FALSE(parses("\x01", {0}));
+  EXPECT_FALSE(parses("\x03", {5, -5}));
+  EXPECT_FALSE(parses("\x03", {5, INT64_MAX}));
+  EXPECT_FALSE(parses("\x03", {5, INT64_MIN}));
+  EXPECT_FALSE(parses(std::string(128, '\0') + "\x01", {5}));
 }
 
 TEST_F(QueueRecordsTest, DamageStopsALoad) {
