@@ -20,7 +20,7 @@ bool ClockJudge::Look(MonotonicTime now, TimestampMs wall) {
       settled_, now + (step > ToMillis(limits_.gap) ? limits_.settle_after_gap : limits_.settle));
   trusted_ = false;
   // The readings are from before the clock was changed.
-  asked_yet_ = false;
+  asked_yet_ = is_compared_ = false;
   return true;
 }
 
@@ -28,6 +28,7 @@ void ClockJudge::OnRound(std::vector<int64_t> ahead_ms, size_t others, Monotonic
   round_ = now;
   const bool contradicted = asked_yet_ && agreeing_ * 2 <= asked_;
   asked_yet_ = true;
+  is_compared_ |= others == 0 || !ahead_ms.empty();
   const auto reached = 1 + static_cast<int32_t>(ahead_ms.size());
   // C4 in README.md: a broker's last answer stays valid while it doesn't answer.
   const int32_t known = contradicted ? std::min(asked_, 1 + static_cast<int32_t>(others)) : 0;
@@ -46,7 +47,7 @@ void ClockJudge::OnRound(std::vector<int64_t> ahead_ms, size_t others, Monotonic
 
 ClockVerdict ClockJudge::VerdictAt(MonotonicTime now) const {
   ClockVerdict verdict{
-      .asked = asked_, .agreeing = agreeing_, .ahead_ms = ahead_ms_, .is_compared = asked_yet_};
+      .asked = asked_, .agreeing = agreeing_, .ahead_ms = ahead_ms_, .is_compared = is_compared_};
   if (trusted_) {
     verdict.state = ClockState::kConfirmedByOperator;
     return verdict;

@@ -29,6 +29,7 @@ struct ClockLimits {
   Duration gap = std::chrono::hours(24);
   // How often the other brokers are asked, and how long their answers count.
   Duration round_interval = std::chrono::seconds(30);
+  Duration first_round_interval = std::chrono::seconds(1);  // while no other broker has answered
   Duration round_kept = std::chrono::minutes(5);
 };
 
@@ -42,7 +43,8 @@ struct ClockVerdict {
   int32_t agreeing = 1;
   int64_t ahead_ms = 0;  // relative to the median of the other clocks
 
-  bool is_compared = false;  // a round has ended since the start, and since the clock was set
+  // Since the start, and since the clock was set, another broker has answered, or there is none.
+  bool is_compared = false;
 
   // Whether queues can go by this clock. Unlike may_age(), it doesn't wait for the clock to settle.
   bool is_trusted() const { return may_age() || (is_compared && state == ClockState::kSettling); }
@@ -76,6 +78,7 @@ class ClockJudge {
   bool trusted_ = false;
   MonotonicTime round_;  // end of the last round
   bool asked_yet_ = false;
+  bool is_compared_ = false;
   int32_t asked_ = 1;
   int32_t agreeing_ = 1;  // Invariant: 1 <= agreeing_ <= asked_
   int64_t ahead_ms_ = 0;

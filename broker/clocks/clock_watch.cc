@@ -167,13 +167,16 @@ void ClockWatch::Ask() {
 void ClockWatch::OnRound(std::vector<int64_t> ahead_ms, size_t others) {
   if (stopped_.load(std::memory_order_relaxed)) return;
   const MonotonicTime now = options_.clock->Now();
+  Duration pause = options_.limits.round_interval;
   {
     MutexLock lock(&mu_);
     judge_->OnRound(std::move(ahead_ms), others, now);
+    const ClockVerdict verdict = judge_->VerdictAt(now);
+    if (!verdict.is_compared && verdict.state == ClockState::kSettling)
+      pause = std::min(pause, options_.limits.first_round_interval);
   }
   Publish();
-  options_.executor->PostAt(now + options_.limits.round_interval,
-                            [self = shared_from_this()] { self->Ask(); });
+  options_.executor->PostAt(now + pause, [self = shared_from_this()] { self->Ask(); });
 }
 
 void ClockWatch::Publish() {

@@ -59,7 +59,13 @@ Judgment Judge(const JobTerms& terms, const Circumstances& circumstances) {
   if (terms.fault != TimeFault::kNone) return {.kind = Kind::kInvalid, .fault = terms.fault};
   const TimestampMs due = std::max(terms.scheduled, terms.delayed);
   if (due == kNoJobTime && terms.expires == kNoJobTime) return {Kind::kReady};
-  if (!circumstances.trusts_clock) return {Kind::kLater, kOnceClockIsTrusted};
+  if (!circumstances.trusts_clock) {
+    // The record's own timestamp shows whether its time is one to wait for.
+    const bool is_sound = terms.scheduled > terms.timestamp && terms.timestamp > kNoJobTime &&
+                          CheckJobWait(terms.scheduled, terms.timestamp, terms.timestamp,
+                                       circumstances.retention_ms) == TimeFault::kNone;
+    return {Kind::kLater, is_sound ? terms.scheduled : kOnceClockIsTrusted};
+  }
   if (terms.expires != kNoJobTime && terms.expires <= circumstances.now) return {Kind::kExpired};
   if (due <= circumstances.now) return {Kind::kReady};
   const TimeFault fault =

@@ -288,12 +288,12 @@ QueueReport LedPartition::Report() {
                         .limit = Limit(),
                         .finished_jobs = core.finished_jobs()};
   QueueCounts& counts = report.counts;
-  const bool has_unscheduled = core.first_without_schedule() < report.end;
+  const bool has_unscheduled = core.oldest_due().unscheduled < report.end;
   if (has_unscheduled) {
     counts.oldest_age_ms = age_of(session_.probed_timestamp.value_or(kNoTimestamp));
   }
   counts.oldest_age_ms =
-      std::max(counts.oldest_age_ms, age_of(core.runs().EarliestSchedule().value_or(kNoTimestamp)));
+      std::max(counts.oldest_age_ms, age_of(core.oldest_due().earliest.value_or(kNoTimestamp)));
   report.jobs_at_risk = WhyJobsAreAtRisk(counts);
   UpdateCounters();
   outcomes_.AddTo(now_.mono, &counts);

@@ -159,7 +159,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   bool knows_bounds() const { return session_.is_watched && !session_.is_reading; }
   Offset readable_end() const;
   bool IsReadable(Offset offset) const { return !knows_bounds() || offset < readable_end(); }
-  // Whether the bounds and the age of the first record without a schedule are known without a read.
+  // Whether the bounds and the age of the first due record without a schedule are known without a
+  // read.
   bool knows_oldest() const;
   // The offsets that an open transaction keeps from the queue.
   int64_t behind_transactions() const;

@@ -53,7 +53,7 @@ Offset LedPartition::readable_end() const {
 }
 
 bool LedPartition::knows_oldest() const {
-  const Offset oldest = session_.core->first_without_schedule();
+  const Offset oldest = session_.core->oldest_due().unscheduled;
   return knows_bounds() && (session_.probed == oldest || oldest >= readable_end());
 }
 
@@ -103,7 +103,7 @@ void LedPartition::MaybeRead() {
   if (absl::c_any_of(inspections_,
                      [](const PendingInspection& each) { return !each.has_probed; }) &&
       !knows_oldest()) {
-    return Read(core.first_without_schedule(), Purpose::kProbe);
+    return Read(core.oldest_due().unscheduled, Purpose::kProbe);
   }
   if (absl::c_any_of(inspections_,
                      [](const PendingInspection& each) { return !each.has_probed_unstable; }) &&
@@ -256,7 +256,7 @@ void LedPartition::OnWindow(Offset offset, Purpose purpose, std::unique_ptr<LogW
 }
 
 void LedPartition::OnProbed(Offset offset, const LogWindow& window) {
-  const Offset oldest = session_.core->first_without_schedule();
+  const Offset oldest = session_.core->oldest_due().unscheduled;
   const bool has_batch = window.BatchFrom(offset) != nullptr;
   // If it has only passed offsets without records, it reads on.
   if (has_batch || oldest <= offset) {

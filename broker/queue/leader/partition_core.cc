@@ -153,8 +153,7 @@ void QueuePartitionCore::Tick(const Times& now, const JobSurroundings& surroundi
 }
 
 void QueuePartitionCore::EndLocksAndDelays(const Times& now) {
-  for (std::optional<RecordRun> run;
-       (run = runs_.FindEarliest()) && run->state.until <= now.mono;) {
+  while (std::optional<RecordRun> run = runs_.FindEnded(now.mono)) {
     // An unclaimed record might never have left the former leader's broker.
     if (run->state.phase == RecordPhase::kLocked && !run->state.is_unclaimed) {
       tally_.expired += run->size();
@@ -164,11 +163,6 @@ void QueuePartitionCore::EndLocksAndDelays(const Times& now) {
       runs_.Change(*std::move(run));
     }
   }
-}
-
-MonotonicTime QueuePartitionCore::next_tick() const {
-  const std::optional<RecordRun> run = runs_.FindEarliest();
-  return run.has_value() ? run->state.until : kNever;
 }
 
 std::optional<RecordRun> QueuePartitionCore::FindDying(Offset from) const {
@@ -242,7 +236,8 @@ void QueuePartitionCore::CheckInvariants() const {
   CATAMARAN_CHECK(end_ <= next_ && !runs_.Find(next_).has_value(), "it has learned its runs");
   CATAMARAN_CHECK(stored_ <= taken_ && needed_ <= taken_ + 1, "the numbers of writes");
   for (std::optional<RecordRun> run = runs_.Find(end_); run; run = runs_.Find(run->end)) {
-    CATAMARAN_CHECK(run->state.attempts == 0 && run->state.phase <= RecordPhase::kLocked,
+    CATAMARAN_CHECK(run->state.attempts == 0 &&
+                        (run->state.phase <= RecordPhase::kLocked || run->state.is_parked()),
                     "nothing past the end needs to be stored");
   }
 }

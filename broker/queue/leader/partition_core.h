@@ -96,7 +96,7 @@ struct Obstacle {
   };
   Kind kind = Kind::kDelay;
   Offset offset{0};
-  TimestampMs due{0};  // ends either kind
+  TimestampMs due{0};  // ends either kind; can be kBehindItsKey
 };
 
 class QueuePartitionCore {
@@ -139,7 +139,7 @@ class QueuePartitionCore {
   void Tick(const Times& now, const JobSurroundings& surroundings = {});
   // The two times when Tick has something to do, by each clock. The second is absent if nothing
   // waits for the wall clock.
-  MonotonicTime next_tick() const;
+  MonotonicTime next_tick() const { return runs_.first_end(); }
   std::optional<TimestampMs> next_due() const;
 
   // ---- dead records ----
@@ -168,8 +168,9 @@ class QueuePartitionCore {
   const RunTable& runs() const { return runs_; }
   // The first offset that waits, or is locked, delayed or scheduled.
   Offset start() const;
-  // Like start(), without the records that have a schedule.
-  Offset first_without_schedule() const { return runs_.FirstWithoutSchedule().value_or(next_); }
+  // The ages of due records count from the timestamp of the first one, or from the earliest time
+  // that one was scheduled for. The offset is at most next().
+  RunTable::Front oldest_due() const;
   // The rest of the partition's position, beyond start().
   FinishedJobs finished_jobs() const;
   const DroppedJobs& dropped_jobs() const { return dropped_jobs_; }

@@ -15,7 +15,11 @@ const Obstacle* QueuePartitionCore::obstacle() const {
       circumstances_.HasReached(obstacle_->due)) {
     return nullptr;
   }
-  return obstacle_->kind == Obstacle::Kind::kRoom && schedule_room() > 0 ? nullptr : &*obstacle_;
+  if (obstacle_->kind == Obstacle::Kind::kDelay) return &*obstacle_;
+  // Nothing is parked in a partition without scheduled records.
+  const bool needs_room =
+      obstacle_->due != kBehindItsKey || runs_.count(RecordPhase::kScheduled) > 0;
+  return needs_room && schedule_room() <= 0 ? &*obstacle_ : nullptr;
 }
 
 Offset QueuePartitionCore::LearnRun(RecordRun run, const JobTerms& terms) {
@@ -34,17 +38,17 @@ Offset QueuePartitionCore::LearnRun(RecordRun run, const JobTerms& terms) {
   if (is_before_position) run.state.scheduled = terms.scheduled;
   const Judgment judgment = Judge(terms, circumstances_);
   const bool waits = judgment.kind == Judgment::Kind::kLater;
+  const bool takes_room = waits || runs_.WouldPark(run.state.key, run.first);
   const int64_t room =
-      waits ? schedule_room() : kWaitingRecordsMax - runs_.count(RecordPhase::kWaiting);
+      takes_room ? schedule_room() : kWaitingRecordsMax - runs_.count(RecordPhase::kWaiting);
   if (room <= 0) {
-    if (waits) obstacle_ = {Obstacle::Kind::kRoom, run.first, judgment.due};
+    if (takes_room)
+      obstacle_ = {Obstacle::Kind::kRoom, run.first, waits ? judgment.due : kBehindItsKey};
     return run.first;
   }
   run.end = run.first + std::min(run.size(), room);
-  if (waits) {
-    run.state = Postponed(run, terms, judgment.due);
-    broker_room_ -= run.size();
-  }
+  if (waits) run.state = Postponed(run, terms, judgment.due);
+  if (takes_room) broker_room_ -= run.size();
   const Offset end = run.end;
   runs_.Add(std::move(run));
   if (waits) RaiseEnd(end);
@@ -113,16 +117,14 @@ void QueuePartitionCore::Refuse(RecordRun run, const JobTerms& terms, const Judg
 
 // Their stored form stays as it is.
 void QueuePartitionCore::WakeDueRecords() {
-  for (std::optional<RecordRun> run;
-       (run = runs_.FindFirstDue()) && circumstances_.HasReached(run->state.due);) {
-    run->state = run->state.Waiting();
-    runs_.Change(*std::move(run));
+  while (runs_.first_due().has_value() && circumstances_.HasReached(*runs_.first_due())) {
+    const RecordRun& run = runs_.FirstDue();
+    runs_.Change({run.first, run.end, run.state.Waiting()});
   }
 }
 
 std::optional<TimestampMs> QueuePartitionCore::next_due() const {
-  std::optional<TimestampMs> due;
-  if (const std::optional<RecordRun> run = runs_.FindFirstDue()) due = run->state.due;
+  std::optional<TimestampMs> due = runs_.first_due();
   if (obstacle() != nullptr) due = std::min(obstacle()->due, due.value_or(obstacle()->due));
   return due;
 }
@@ -135,6 +137,7 @@ TimestampMs QueuePartitionCore::DueOf(TimestampMs scheduled) const {
 void QueuePartitionCore::FollowJobRules() {
   obstacle_.reset();
   runs_.ForEach(RecordPhase::kScheduled, Offset(0), kEndOfOffsets, [this](RecordRun run) {
+    if (run.state.is_parked()) return;
     const TimestampMs due = DueOf(run.state.scheduled);
     if (std::exchange(run.state.due, due) != due) runs_.Change(std::move(run));
   });
@@ -146,15 +149,25 @@ FinishedJobs QueuePartitionCore::finished_jobs() const {
   if (!config_->jobs.obeys_headers) return {};
   FinishedJobs jobs = finished_jobs_;
   if (jobs.below <= next_) jobs = {next_, TimestampMs(INT64_MAX)};
-  jobs.below = std::min(jobs.below, runs_.FirstWithoutSchedule().value_or(jobs.below));
-  jobs.before = std::min(jobs.before, runs_.EarliestSchedule().value_or(jobs.before));
+  for (const RunTable::Front& front : {runs_.due_front(), runs_.scheduled_front()}) {
+    jobs.below = std::min(jobs.below, front.unscheduled);
+    jobs.before = std::min(jobs.before, front.earliest.value_or(jobs.before));
+  }
   return jobs.below > start() ? jobs : FinishedJobs();
+}
+
+RunTable::Front QueuePartitionCore::oldest_due() const {
+  RunTable::Front front = runs_.due_front();
+  // Their times no longer count.
+  if (!config_->jobs.obeys_headers && front.earliest.has_value()) front = {start()};
+  front.unscheduled = std::min(front.unscheduled, next_);
+  return front;
 }
 
 void QueuePartitionCore::CountJobs(QueueCounts* counts) const {
   counts->scheduled = runs_.count(RecordPhase::kScheduled);
   const TimestampMs due = next_due().value_or(TimestampMs(0));
-  counts->next_due_ms = due > kOnceClockIsTrusted ? due.value() : 0;
+  counts->next_due_ms = due > kOnceClockIsTrusted && due != kBehindItsKey ? due.value() : 0;
   counts->longest_wait_ms = config_->jobs.delay_ms;
   for (const auto& [page, wait_ms] : longest_waits_) {
     counts->longest_wait_ms = std::max(counts->longest_wait_ms, wait_ms);

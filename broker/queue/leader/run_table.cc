@@ -1,5 +1,6 @@
 #include "broker/queue/leader/run_table.h"
 
+#include "absl/algorithm/container.h"
 #include "base/check.h"
 
 namespace catamaran::broker {
@@ -32,16 +33,17 @@ void RunTable::Count(const RunState& state, int64_t records) {
     scheduled_count_ += records;
 }
 
-void RunTable::Insert(RecordRun run) {
+void RunTable::Insert(RecordRun added) {
+  const Offset first = added.first;
+  const RecordRun& run = runs_.emplace(first, std::move(added)).first->second;
   const RunState& state = run.state;
-  by_phase_[static_cast<size_t>(state.phase)].insert(run.first);
+  by_phase_[static_cast<size_t>(state.phase)].emplace(first, &run);
   Count(state, run.size());
   if (IsTimed(state)) by_time_.emplace(state.until, run.first);
-  if (state.phase == RecordPhase::kScheduled) by_due_.emplace(state.due, run.first);
-  if (IsOpen(state.phase)) by_schedule_.emplace(state.scheduled, run.first);
-  if (orders_by_key_ && IsReady(run)) ready_.insert(run.first);
-  const Offset first = run.first;
-  runs_.emplace(first, std::move(run));
+  if (state.phase == RecordPhase::kScheduled && !state.is_parked())
+    by_due_.emplace(state.due, run.first);
+  if (IsOpen(state.phase)) BySchedule(state.phase).emplace(state.scheduled, run.first);
+  if (orders_by_key_ && IsReady(run)) ready_.emplace(first, &run);
 }
 
 RecordRun RunTable::Extract(Runs::iterator it) {
@@ -51,14 +53,27 @@ RecordRun RunTable::Extract(Runs::iterator it) {
   by_phase_[static_cast<size_t>(state.phase)].erase(run.first);
   Count(state, -run.size());
   if (IsTimed(state)) by_time_.erase({state.until, run.first});
-  if (state.phase == RecordPhase::kScheduled) by_due_.erase({state.due, run.first});
-  if (IsOpen(state.phase)) by_schedule_.erase({state.scheduled, run.first});
+  if (state.phase == RecordPhase::kScheduled && !state.is_parked())
+    by_due_.erase({state.due, run.first});
+  if (IsOpen(state.phase)) BySchedule(state.phase).erase({state.scheduled, run.first});
   ready_.erase(run.first);
   return run;
 }
 
+bool RunTable::WouldPark(KeyHash key, Offset offset) const {
+  if (!IsChained(key) || count(RecordPhase::kScheduled) == 0) return false;
+  auto before = chains_.lower_bound({key, offset});
+  if (before == chains_.begin() || (--before)->first != key) return false;
+  return runs_.at(before->second).state.phase == RecordPhase::kScheduled;
+}
+
 void RunTable::Add(RecordRun run) {
+  if (run.state.is_parked()) run.state = run.state.Waiting();
   if (IsChained(run.state.key)) {
+    if (run.state.phase == RecordPhase::kWaiting && WouldPark(run.state.key, run.first)) {
+      run.state.phase = RecordPhase::kScheduled;
+      run.state.due = kBehindItsKey;
+    }
     chains_.emplace(run.state.key, run.first);
   } else if (const auto next = runs_.lower_bound(run.first); next != runs_.begin()) {
     RecordRun& before = std::prev(next)->second;
@@ -82,7 +97,13 @@ KeyHash RunTable::Cut(const RecordRun& part) {
 void RunTable::Unchain(KeyHash key, Offset offset) {
   if (!IsChained(key)) return;
   const auto next = chains_.erase(chains_.find({key, offset}));
-  if (next != chains_.end() && IsReady(runs_.at(next->second))) ready_.insert(next->second);
+  if (next == chains_.end() || next->first != key) return;
+  const auto run = runs_.find(next->second);
+  if (run->second.state.is_parked()) {
+    Add(Extract(run));  // it stays parked only behind another scheduled one
+  } else if (IsReady(run->second)) {
+    ready_.emplace(run->first, &run->second);
+  }
 }
 
 void RunTable::Change(RecordRun part) {
@@ -102,14 +123,10 @@ std::optional<RecordRun> RunTable::Find(Offset from, Offset to) const {
   return it == runs_.end() ? std::nullopt : PartWithin(it->second, from, to);
 }
 
-std::optional<RecordRun> RunTable::FindAmong(const Index<Offset>& firsts, Offset from,
-                                             Offset to) const {
-  const auto next = firsts.upper_bound(from);
-  if (next != firsts.begin()) {
-    const RecordRun& before = runs_.at(*std::prev(next));
-    if (before.end > from) return PartWithin(before, from, to);
-  }
-  return next == firsts.end() ? std::nullopt : PartWithin(runs_.at(*next), from, to);
+std::optional<RecordRun> RunTable::FindAmong(const ByOffset& runs, Offset from, Offset to) {
+  auto it = runs.upper_bound(from);
+  if (it != runs.begin() && std::prev(it)->second->end > from) --it;
+  return it == runs.end() || it->first >= to ? std::nullopt : PartWithin(*it->second, from, to);
 }
 
 std::optional<RecordRun> RunTable::Find(RecordPhase phase, Offset from, Offset to) const {
@@ -120,24 +137,21 @@ std::optional<RecordRun> RunTable::FindReady(Offset from, Offset to) const {
   return orders_by_key_ ? FindAmong(ready_, from, to) : Find(RecordPhase::kWaiting, from, to);
 }
 
-std::optional<RecordRun> RunTable::FindEarliest() const {
-  if (by_time_.empty()) return std::nullopt;
+std::optional<RecordRun> RunTable::FindEnded(MonotonicTime now) const {
+  if (by_time_.empty() || first_end() > now) return std::nullopt;
   return runs_.at(by_time_.begin()->second);
 }
 
-std::optional<RecordRun> RunTable::FindFirstDue() const {
-  if (by_due_.empty()) return std::nullopt;
-  return runs_.at(by_due_.begin()->second);
+std::optional<TimestampMs> RunTable::first_due() const {
+  return by_due_.empty() ? std::nullopt : std::optional(by_due_.begin()->first);
 }
 
-std::optional<Offset> RunTable::FirstWithoutSchedule() const {
-  if (by_schedule_.empty() || by_schedule_.begin()->first > TimestampMs(0)) return std::nullopt;
-  return by_schedule_.begin()->second;
-}
-
-std::optional<TimestampMs> RunTable::EarliestSchedule() const {
-  const auto it = by_schedule_.upper_bound({TimestampMs(0), kEndOfOffsets});
-  return it == by_schedule_.end() ? std::nullopt : std::optional(it->first);
+RunTable::Front RunTable::FrontOf(const ByWallTime& by_schedule) {
+  Front front;
+  const auto timed = by_schedule.upper_bound({TimestampMs(0), kEndOfOffsets});
+  if (timed != by_schedule.begin()) front.unscheduled = by_schedule.begin()->second;
+  if (timed != by_schedule.end()) front.earliest = timed->first;
+  return front;
 }
 
 void RunTable::CheckInvariants() const {
@@ -146,6 +160,9 @@ void RunTable::CheckInvariants() const {
   for (const auto& [first, run] : runs_) {
     CATAMARAN_CHECK(first == run.first && end <= first && first < run.end, "runs are apart");
     CATAMARAN_CHECK(IsOpen(run.state.phase) || run.state.scheduled == TimestampMs(0), "schedules");
+    CATAMARAN_CHECK(
+        !run.state.is_parked() || chains_.lower_bound({run.state.key, Offset(0)})->second < first,
+        "a parked record follows another one of its key");
     end = run.end;
     if (IsChained(run.state.key)) {
       CATAMARAN_CHECK(orders_by_key_ && run.size() == 1, "a key is that of one record");
@@ -153,12 +170,20 @@ void RunTable::CheckInvariants() const {
     }
     rebuilt.Insert(run);
   }
-  CATAMARAN_CHECK(rebuilt.by_phase_ == by_phase_ && rebuilt.counts_ == counts_, "phases");
-  CATAMARAN_CHECK(rebuilt.by_time_ == by_time_ && rebuilt.by_due_ == by_due_, "times");
+  const auto has_same = [this](const ByOffset& ours, const ByOffset& theirs) {
+    return absl::c_equal(ours, theirs, [this](const auto& a, const auto& b) {
+      return a.first == b.first && a.second == &runs_.at(a.first);
+    });
+  };
   CATAMARAN_CHECK(
-      rebuilt.by_schedule_ == by_schedule_ && rebuilt.scheduled_count_ == scheduled_count_,
-      "schedules");
-  CATAMARAN_CHECK(rebuilt.chains_ == chains_ && rebuilt.ready_ == ready_, "keys");
+      absl::c_equal(by_phase_, rebuilt.by_phase_, has_same) && rebuilt.counts_ == counts_,
+      "phases");
+  CATAMARAN_CHECK(rebuilt.by_time_ == by_time_ && rebuilt.by_due_ == by_due_, "times");
+  CATAMARAN_CHECK(rebuilt.due_by_schedule_ == due_by_schedule_ &&
+                      rebuilt.scheduled_by_schedule_ == scheduled_by_schedule_ &&
+                      rebuilt.scheduled_count_ == scheduled_count_,
+                  "schedules");
+  CATAMARAN_CHECK(rebuilt.chains_ == chains_ && has_same(ready_, rebuilt.ready_), "keys");
 }
 
 }  // namespace catamaran::broker

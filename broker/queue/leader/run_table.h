@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "broker/queue/commands.h"
 
@@ -33,6 +34,10 @@ enum class KeyHash : uint64_t { kUnknown = 0, kNone = 1 };
 
 inline constexpr Offset kEndOfOffsets{INT64_MAX};
 
+// As RunState::due: the record is *parked* behind a scheduled one of its key. So it can wait for a
+// year without looking like a backlog, or using up the room for waiting records.
+inline constexpr TimestampMs kBehindItsKey{INT64_MAX};
+
 // Each scheduled record can be a run, so its size matters.
 struct RunState {
   RecordPhase phase = RecordPhase::kWaiting;
@@ -49,6 +54,7 @@ struct RunState {
   int64_t write = 0;                // kDone, kDying: the number of the write that stores this
   std::string reason = {};          // kDying
 
+  bool is_parked() const { return phase == RecordPhase::kScheduled && due == kBehindItsKey; }
   // The same record, waiting for a worker.
   RunState Waiting() const { return {.attempts = attempts, .key = key, .scheduled = scheduled}; }
   bool operator==(const RunState&) const = default;
@@ -61,9 +67,14 @@ struct RecordRun {
   int64_t size() const { return end - first; }
 };
 
+// It parks a waiting record if the one before it with its key is in RecordPhase::kScheduled, and
+// makes it wait again when it's the first of its key.
 class RunTable {
  public:
   explicit RunTable(bool orders_by_key) : orders_by_key_(orders_by_key) {}
+  // Its indexes point into it, so it can't be copied.
+  RunTable(RunTable&&) = default;
+  RunTable& operator=(RunTable&&) = default;
 
   // The offsets of `run` must not be in the table.
   void Add(RecordRun run);
@@ -78,13 +89,24 @@ class RunTable {
                                 Offset to = kEndOfOffsets) const;
   // Like Find, for the waiting runs that no earlier record with the same key blocks.
   std::optional<RecordRun> FindReady(Offset from = Offset(0), Offset to = kEndOfOffsets) const;
-  // The run whose lock or delay ends first.
-  std::optional<RecordRun> FindEarliest() const;
-  // The run in RecordPhase::kScheduled that is due first.
-  std::optional<RecordRun> FindFirstDue() const;
-  // Among the open runs: the first offset without RunState::scheduled, and the earliest such time.
-  std::optional<Offset> FirstWithoutSchedule() const;
-  std::optional<TimestampMs> EarliestSchedule() const;
+  // When the first lock or delay ends, and its run if that is at or before `now`.
+  MonotonicTime first_end() const { return by_time_.empty() ? kNever : by_time_.begin()->first; }
+  std::optional<RecordRun> FindEnded(MonotonicTime now) const;
+  // When the first run in RecordPhase::kScheduled is due, unless all are parked, and that run.
+  std::optional<TimestampMs> first_due() const;
+  const RecordRun& FirstDue() const { return runs_.at(by_due_.begin()->second); }
+  // Whether a waiting record with this key and offset would be parked.
+  bool WouldPark(KeyHash key, Offset offset) const;
+
+  // Of some runs: the first offset without RunState::scheduled, and the earliest such time.
+  struct Front {
+    Offset unscheduled = kEndOfOffsets;
+    std::optional<TimestampMs> earliest = {};
+  };
+  // Of those that wait, or are locked or delayed.
+  Front due_front() const { return FrontOf(due_by_schedule_); }
+  // Of those in RecordPhase::kScheduled.
+  Front scheduled_front() const { return FrontOf(scheduled_by_schedule_); }
 
   // Like ForEach, but faster, and `visit` must not change the table.
   template <class Visit>
@@ -126,8 +148,16 @@ class RunTable {
   template <class Key>
   using Index = absl::btree_set<Key>;  // half the memory of a std::set, or less
 
+  // With the runs themselves, since a search among many scheduled ones is slow.
+  using ByOffset = absl::btree_map<Offset, const RecordRun*>;
+  using ByWallTime = Index<std::pair<TimestampMs, Offset>>;
+
+  static Front FrontOf(const ByWallTime& by_schedule);
+  ByWallTime& BySchedule(RecordPhase open) {
+    return open == RecordPhase::kScheduled ? scheduled_by_schedule_ : due_by_schedule_;
+  }
   Runs::const_iterator RunFrom(Offset from) const;  // the first that ends after `from`
-  std::optional<RecordRun> FindAmong(const Index<Offset>& firsts, Offset from, Offset to) const;
+  static std::optional<RecordRun> FindAmong(const ByOffset& runs, Offset from, Offset to);
   void Count(const RunState& state, int64_t records);
   void Insert(RecordRun run);
   RecordRun Extract(Runs::iterator it);
@@ -139,14 +169,15 @@ class RunTable {
   bool orders_by_key_;
   Runs runs_;  // Invariant: none is empty, and none overlap
   // Indexes. Invariant: each has exactly the runs that it describes.
-  std::array<Index<Offset>, kRecordPhases> by_phase_;
+  std::array<ByOffset, kRecordPhases> by_phase_;
   std::array<int64_t, kRecordPhases> counts_ = {};
   int64_t scheduled_count_ = 0;
-  Index<std::pair<MonotonicTime, Offset>> by_time_;    // locked and delayed
-  Index<std::pair<TimestampMs, Offset>> by_due_;       // RecordPhase::kScheduled
-  Index<std::pair<TimestampMs, Offset>> by_schedule_;  // open; those without a schedule first
-  Index<std::pair<KeyHash, Offset>> chains_;           // the records with a real key
-  Index<Offset> ready_;                                // only with `orders_by_key_`
+  Index<std::pair<MonotonicTime, Offset>> by_time_;  // locked and delayed
+  ByWallTime by_due_;                                // RecordPhase::kScheduled, unless parked
+  ByWallTime due_by_schedule_;                       // the other open phases
+  ByWallTime scheduled_by_schedule_;
+  Index<std::pair<KeyHash, Offset>> chains_;  // the records with a real key
+  ByOffset ready_;                            // only with `orders_by_key_`
 };
 
 }  // namespace catamaran::broker

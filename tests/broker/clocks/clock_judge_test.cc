@@ -48,7 +48,9 @@ TEST_F(ClockJudgeTest, QueuesWaitForAComparisonButNotForTheClockToSettle) {
   const auto is_trusted = [this] { return judge_->VerdictAt(now_).is_trusted(); };
   Begin(kStart);
   EXPECT_FALSE(is_trusted());
-  Pass(seconds(30), {0, 0}, 2);
+  Pass(seconds(30), {}, 2);
+  EXPECT_FALSE(is_trusted()) << "it has started before the others";
+  Pass(seconds(30), {0}, 2);
   EXPECT_TRUE(is_trusted());
   wall_ = wall_ + 6 * kMinute;
   judge_->Look(now_, wall_);

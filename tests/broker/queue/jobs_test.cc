@@ -150,6 +150,16 @@ TEST_F(JobsTest, WhileTheClockIsInDoubtJobsWithTimesWaitAndNoneDies) {
   EXPECT_EQ(Inspect().counts.dropped_expired, 0);
 }
 
+TEST_F(JobsTest, AJobThatIsLearnedWhileTheClockIsInDoubtKeepsItsTime) {
+  trusts_clock_ = false;
+  const TimestampMs due = WallIn(1h);
+  WriteJobs({DueAt(due)});
+  Settled();
+  trusts_clock_ = true;
+  FailOver();
+  EXPECT_EQ(Settled().counts.next_due_ms, due.value());
+}
+
 // ---- expiry and invalid times ----
 
 // Pulsar 23739: a delayed record escapes its expiry.
@@ -321,6 +331,37 @@ TEST_F(JobsTest, WithOrderByKeyAJobHoldsBackOnlyItsKey) {
   EXPECT_THAT(WorkOff(), ElementsAre(0, 1, 3));
 }
 
+TEST_F(JobsTest, AnyBacklogBehindAScheduledKeyCountsAsScheduled) {
+  Configure({{"share.ordering", "key"}});
+  WriteJobs({DueIn(24h, "a")});
+  WriteJobs(std::vector<Job>(kWaitingRecordsMax + 1, {.key = "a"}));
+  WriteJobs({{.key = "b"}});
+  for (const bool has_failed_over : {false, true}) {
+    EXPECT_EQ(Get(1, 9), Cat(kWaitingRecordsMax + 2)) << has_failed_over;
+    EXPECT_EQ(Inspect().counts.scheduled, kWaitingRecordsMax + 2);
+    if (!has_failed_over) FailOver();
+  }
+  EXPECT_EQ(Settle(1, kWaitingRecordsMax + 2, kWaitingRecordsMax + 2, Verdict::kAccept), "OK");
+  node_.clock().JumpWall(1h);
+  EXPECT_EQ(Inspect().counts.oldest_age_ms, 0);
+  Reconfigure({{"share.ordering", "none"}});
+  EXPECT_EQ(Get(2, 3), "1-3");
+}
+
+TEST_F(JobsTest, TheRecordsOfAKeyComeOnceItsScheduledJobIsDeleted) {
+  Configure({{"share.ordering", "key"}});
+  WriteJobs({DueIn(24h, "a")});
+  WriteJobs({{.key = "a"}, DueIn(1s, "a"), DueIn(1h, "a"), {.key = "a"}});
+  Settled();
+  EXPECT_THAT(WorkOff(), IsEmpty());
+  start_ = Offset(1);
+  FireWatch();
+  Settled();
+  EXPECT_THAT(WorkOff(), ElementsAre(1, 2));
+  node_.clock().JumpWall(1h);
+  EXPECT_THAT(WorkOff(), ElementsAre(3, 4));
+}
+
 // ---- many jobs ----
 
 TEST_F(JobsTest, AtALimitDueAndPlainJobsContinueUpToTheNextScheduledOne) {
@@ -388,6 +429,13 @@ TEST_F(JobsTest, AnAgeCountsFromWhenAJobIsDue) {
   node_.clock().JumpWall(3min);
   EXPECT_NEAR(Inspect().counts.oldest_age_ms, 120'000, 5'000);
   WriteJobs({{}}, WallIn(-5min));
+  EXPECT_NEAR(Settled().counts.oldest_age_ms, 300'000, 5'000);
+}
+
+TEST_F(JobsTest, AJobWhoseTimeNoLongerCountsHasTheAgeOfItsTimestamp) {
+  WriteJobs({DueIn(24h)}, WallIn(-5min));
+  EXPECT_EQ(Settled().counts.oldest_age_ms, 0);
+  Reconfigure({{"share.times", "off"}});
   EXPECT_NEAR(Settled().counts.oldest_age_ms, 300'000, 5'000);
 }
 
