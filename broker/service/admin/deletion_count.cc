@@ -52,6 +52,16 @@ double BytesPerRecord(const metadata::TierRef& tier, int64_t disk_bytes, int64_t
   return static_cast<double>(disk_bytes) / static_cast<double>(std::max<int64_t>(records, 1));
 }
 
+// Rounded up, so that a retention of that length is enough.
+std::string WaitAsRetention(int64_t wait_ms) {
+  using Unit = std::pair<const char*, int64_t>;
+  for (const auto& [unit, ms] :
+       {Unit{"d", 86'400'000}, {"h", 3'600'000}, {"m", 60'000}, {"s", 1'000}}) {
+    if (wait_ms >= 2 * ms) return Cat((wait_ms - 1) / ms + 1, unit);
+  }
+  return Cat(wait_ms, "ms");
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<PlannedDeletion>> PlanDeletions(
@@ -117,6 +127,38 @@ std::optional<PartitionDeletion> CountDeletion(const PlannedDeletion& plan, Part
   found.bytes = static_cast<int64_t>(size * static_cast<double>(found.records()));
   found.bucket_bytes = static_cast<int64_t>(size * static_cast<double>(found.bucket_records));
   return found;
+}
+
+std::string ReasonOfJobs(const PlannedDeletion& plan,
+                         const std::map<int32_t, PartitionDeletion>& deletions,
+                         std::string_view queue, const std::map<int32_t, PartitionJobs>& jobs) {
+  int64_t scheduled = 0, deleted = 0, longest_wait_ms = 0;
+  for (const auto& [partition, each] : jobs) {
+    scheduled += each.scheduled;
+    longest_wait_ms = std::max(longest_wait_ms, each.longest_wait_ms);
+    // Which records are scheduled isn't known, only that none is before the start.
+    if (const auto deletion = deletions.find(partition); deletion != deletions.end())
+      deleted += std::min(std::max<int64_t>(deletion->second.cut - each.start, 0), each.scheduled);
+  }
+  const std::string has = Cat("queue ", queue, " has ", scheduled, " scheduled job",
+                              scheduled == 1 ? "" : "s", " in ", plan.topic->name);
+  const metadata::RetentionCut& cut = plan.cut;
+  if (cut.age_ms != metadata::kNoRetentionLimit && longest_wait_ms > cut.age_ms) {
+    return Cat(scheduled > 0
+                   ? Cat(has, ", with waits of")
+                   : Cat("queue ", queue, " delays the jobs in ", plan.topic->name, " by"),
+               " up to ", WaitAsRetention(longest_wait_ms),
+               ", so the new retention can delete them before they are due");
+  }
+  if (scheduled == 0) return "";
+  if (cut.partition_bytes != metadata::kNoRetentionLimit)
+    return Cat(has, ", and retention.bytes can delete jobs before they are due");
+  if (cut.compacts_more)
+    return Cat(has, ", and compaction can delete a job whose key has a later record");
+  if (plan.change.deletes_topic) return Cat(has, ", and can't deliver jobs of a deleted topic");
+  // Jobs that are due within a new age aren't older than it.
+  if (deleted == 0 || (plan.change.before_offsets.empty() && !cut.ends_tier)) return "";
+  return Cat(has, ", and this deletes up to ", deleted, " of them");
 }
 
 }  // namespace catamaran::broker

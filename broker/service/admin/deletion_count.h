@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -61,5 +62,18 @@ struct PartitionDeletion {
 // nullopt: a needed fact is missing.
 std::optional<PartitionDeletion> CountDeletion(const PlannedDeletion& plan, PartitionIndex index,
                                                const PartitionFacts& facts);
+
+// What a queue has scheduled in one partition, as in catamaran.v1.QueuePartition.
+struct PartitionJobs {
+  Offset start{0};
+  int64_t scheduled = 0;
+  int64_t longest_wait_ms = 0;  // at least the queue's share.delay.ms, also without records
+};
+// For a person: how the plan can delete a queue's jobs before they are due, now or later. Empty: it
+// can't. It begins with "queue ", by which the command line tells it from the causes of a deletion.
+// Both maps are by partition.
+std::string ReasonOfJobs(const PlannedDeletion& plan,
+                         const std::map<int32_t, PartitionDeletion>& deletions,
+                         std::string_view queue, const std::map<int32_t, PartitionJobs>& jobs);
 
 }  // namespace catamaran::broker

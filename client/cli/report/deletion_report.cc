@@ -21,6 +21,9 @@ std::vector<const T*> HeaviestFirst(const google::protobuf::RepeatedPtrField<T>&
   return sorted;
 }
 
+// The broker ends a topic's reasons with those about scheduled jobs, which begin with their queue.
+bool IsAboutJobs(const std::string& reason) { return reason.starts_with("queue "); }
+
 std::string SizeInParentheses(int64_t bytes) {
   return bytes > 0 ? Cat(" (", FormatBytes(static_cast<double>(bytes)), ")") : "";
 }
@@ -85,8 +88,11 @@ std::string SentenceOfDeadLetters(const Preview& preview, Deleted deleted) {
 
 std::vector<std::string> DescribeDeletion(const Preview& preview, Deleted deleted) {
   std::vector<std::string> sentences = {AmountOfLoss(preview, deleted)};
-  if (deleted == Deleted::kRecords)
-    sentences[0] += ": " + Join({preview.reasons().begin(), preview.reasons().end()}, "; ");
+  std::vector<std::string> causes;
+  for (const std::string& reason : preview.reasons()) {
+    if (!IsAboutJobs(reason)) causes.push_back(reason);
+  }
+  if (deleted == Deleted::kRecords) sentences[0] += ": " + Join(causes, "; ");
   sentences[0] += ".";
   if (preview.bucket_records() > 0) {
     sentences.push_back(Cat("The bucket has ", FormatCount(preview.bucket_records()),
@@ -99,6 +105,9 @@ std::vector<std::string> DescribeDeletion(const Preview& preview, Deleted delete
                             preview.incomplete().ends_with('.') ? "" : "."));
   }
   AddSentencesOfReaders(preview, &sentences);
+  for (const std::string& reason : preview.reasons()) {
+    if (IsAboutJobs(reason)) sentences.push_back(Cat("Q", reason.substr(1), "."));
+  }
   if (!preview.dead_letters_of().empty())
     sentences.push_back(SentenceOfDeadLetters(preview, deleted));
   if (preview.is_protected())
@@ -113,8 +122,11 @@ std::vector<std::string> DescribeDeletions(const v1::PreviewDeletionResponse& pr
   int topics = 0;
   int64_t other_records = 0, other_bytes = 0;
   bool is_complete = true;
-  for (const Preview* each :
-       HeaviestFirst(previews.topics(), [](const Preview& topic) { return topic.records(); })) {
+  const auto weight = [](const Preview& topic) {
+    return std::pair(std::any_of(topic.reasons().begin(), topic.reasons().end(), IsAboutJobs),
+                     topic.records());
+  };
+  for (const Preview* each : HeaviestFirst(previews.topics(), weight)) {
     if (++topics <= kPreviewedTopicsMax) {
       for (std::string& sentence : DescribeDeletion(*each))
         sentences.push_back(std::move(sentence));

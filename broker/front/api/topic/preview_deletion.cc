@@ -23,6 +23,7 @@ constexpr int kPreviewedTopicsMax = 10'000;
 constexpr Duration kPreviewTime = std::chrono::seconds(3);
 constexpr Duration kPreviewTimePerTopic = std::chrono::milliseconds(1);
 constexpr int32_t kPreviewedReadersAtOnce = 50;
+constexpr int kQueuesWithJobsNamedMax = 10;  // of a topic
 
 // Gathers the facts about the topics that would lose records, and answers when it has all, or when
 // its time is over. Owned by its open calls. Thread-safe.
@@ -66,6 +67,7 @@ class DeletionPreview : public std::enable_shared_from_this<DeletionPreview> {
     int32_t members = 0;
     std::map<int32_t, Offset> next;         // by partition: where it continues, if it's stored
     std::map<int32_t, int64_t> unfinished;  // of a queue
+    std::map<int32_t, PartitionJobs> jobs;  // likewise
     bool is_known = true;
   };
   struct TopicFacts {
@@ -285,7 +287,9 @@ class DeletionPreview : public std::enable_shared_from_this<DeletionPreview> {
       progress.next[partition.partition()] = Offset(partition.start_offset());
       const v1::QueueCounts& counts = partition.counts();
       progress.unfinished[partition.partition()] =
-          counts.waiting() + counts.locked() + counts.delayed();
+          counts.waiting() + counts.locked() + counts.delayed() + counts.scheduled();
+      progress.jobs[partition.partition()] = {Offset(partition.start_offset()), counts.scheduled(),
+                                              counts.longest_wait_ms()};
     }
   }
 
@@ -320,6 +324,11 @@ class DeletionPreview : public std::enable_shared_from_this<DeletionPreview> {
       out->set_bucket_bytes(out->bucket_bytes() + found->bucket_bytes);
       out->set_total_records(out->total_records() + (found->end - found->start));
       if (found->is_upper_limit) out->set_is_upper_limit(true);
+    }
+    int named = 0;
+    for (const auto& [name, progress] : facts.queues) {
+      const std::string reason = ReasonOfJobs(plan, deletions, name, progress.jobs);
+      if (!reason.empty() && ++named <= kQueuesWithJobsNamedMax) out->add_reasons(reason);
     }
     const size_t uncounted = facts.partitions.size() - deletions.size();
     for (const auto* readers : {&facts.queues, &facts.groups}) {

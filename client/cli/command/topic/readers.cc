@@ -22,7 +22,8 @@ std::optional<int64_t> UnfinishedIn(const client::QueueDescription& queue,
   for (const client::QueuePartition& each : queue.partitions) {
     if (each.partition.topic != topic) continue;
     if (!each.status.ok()) return std::nullopt;
-    unfinished += each.counts.waiting + each.counts.locked + each.counts.delayed;
+    unfinished +=
+        each.counts.waiting + each.counts.locked + each.counts.delayed + each.counts.scheduled;
   }
   return unfinished;
 }
