@@ -165,6 +165,12 @@ DASHBOARDS = {
         ("Outcomes of deliveries", "cps", [(f"sum({rate(f'queue_{end}_total')})", end.replace("_", " "))
                                            for end in ("accepted", "released", "locks_expired", "dead_letters")]),
         ("Time to store settlements", "s", quantiles("queue_store_duration")),
+        ("Scheduled records", "short", by_queue("scheduled_records")),
+        ("Queues with jobs at risk", "short", by_queue("jobs_at_risk")),
+        ("Records that weren't delivered", "cps", [
+            (f"sum({rate(f'queue_{metric}_total')})", cause)
+            for metric, cause in (("expired_records", "expired"), ("invalid_times", "invalid time"),
+                                  ("filtered", "filtered out"))]),
         ("Transactions",),
         ("Ended transactions", "cps", [(f"sum({rate(f'transactions_{end}_total')})", end.replace("_", " "))
                                        for end in ("committed", "aborted", "timed_out")]),

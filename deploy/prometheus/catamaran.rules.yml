@@ -261,7 +261,8 @@ groups:
           description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarangroupfallsbehind
       - alert: CatamaranQueueFallsBehind
-        # As in the cluster's health, an old record in a long job or backoff is no backlog.
+        # As in the cluster's health, an old record in a long job or backoff is no backlog. A scheduled record
+        # doesn't count as waiting, and its age begins when it's due.
         expr: >-
           catamaran_queue_oldest_age_seconds > 900 and delta(catamaran_queue_oldest_age_seconds[15m]) > 0
           and catamaran_queue_waiting_records - catamaran_queue_behind_transactions_records
@@ -282,13 +283,22 @@ groups:
           summary: 'The work of queue {{ $labels.queue }} is held up'
           description: 'catamaran queue describe shows the cause and what to do.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamaranqueueheldup
+      - alert: CatamaranQueueJobsAtRisk
+        expr: catamaran_queue_jobs_at_risk == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Queue {{ $labels.queue }} has jobs that might be late or lost'
+          description: 'catamaran queue describe shows the cause and what to do.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamaranqueuejobsatrisk
       - alert: CatamaranQueueRecordsDied
         expr: max_over_time(catamaran_queue_died_last_minute[15m]) > 0
         labels:
           severity: warning
         annotations:
           summary: 'Queue {{ $labels.queue }} has new dead records'
-          description: 'In the last 15 minutes, up to {{ $value | humanize }} a minute were rejected or failed their last attempt.'
+          description: 'In the last 15 minutes, up to {{ $value | humanize }} a minute were rejected, failed their last attempt, expired or had an invalid time.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamaranqueuerecordsdied
       - alert: CatamaranDeadLettersStuck
         expr: increase(catamaran_queue_dead_letter_errors_total[5m]) > 0

@@ -442,6 +442,8 @@ tests:
         values: 0x60
       - series: 'catamaran_queue_accepted_last_minute{instance="a:7401", job="catamaran", queue="mail"}'
         values: 100x60
+      - series: 'catamaran_queue_scheduled_records{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 100000x60  # they hide no backlog
       - series: 'catamaran_queue_oldest_age_seconds{instance="a:7401", job="catamaran", queue="catching-up"}'
         values: 9000-60x60
       - series: 'catamaran_queue_waiting_records{instance="a:7401", job="catamaran", queue="catching-up"}'
@@ -504,6 +506,25 @@ tests:
           - labels: 'ALERTS{alertname="CatamaranQueueHeldUp", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", queue="mail"}'
             value: 1
       - expr: ALERTS{alertname="CatamaranQueueHeldUp", alertstate="firing"}
+        eval_time: 25m
+        exp_samples: []
+  - name: CatamaranQueueJobsAtRisk
+    interval: 1m
+    input_series:
+      - series: 'catamaran_queue_jobs_at_risk{instance="a:7401", job="catamaran", queue="mail"}'
+        values: 1x20 0x20
+      - series: 'catamaran_queue_jobs_at_risk{instance="a:7401", job="catamaran", queue="other"}'
+        values: 0x7 1x3 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranQueueJobsAtRisk", alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranQueueJobsAtRisk", alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranQueueJobsAtRisk", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", queue="mail"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranQueueJobsAtRisk", alertstate="firing"}
         eval_time: 25m
         exp_samples: []
   - name: CatamaranQueueRecordsDied
