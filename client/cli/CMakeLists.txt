@@ -3,10 +3,10 @@ catamaran_alone(contexts.cc)
 # The parts that need no broker.
 catamaran_library(
   NAME catamaran_cli_text
-  SOURCES record/deliveries.cc record/input_notes.cc record/latency.cc record/offset_expression.cc
-          record/printed_positions.cc record/record_decoder.cc record/record_json.cc record/record_printer.cc
-          record/record_reader.cc record/record_template.cc report/json_reader.cc standard_output.cc text.cc
-          time_text.cc
+  SOURCES record/deliveries.cc record/input_notes.cc record/job_stamps.cc record/latency.cc
+          record/offset_expression.cc record/printed_positions.cc record/record_decoder.cc record/record_json.cc
+          record/record_printer.cc record/record_reader.cc record/record_template.cc report/json_reader.cc
+          standard_output.cc text.cc time_text.cc
   COLD acl_check.cc bundle/archive.cc bundle/metrics.cc console.cc contexts.cc dev/dev_cluster.cc dev/dev_directory.cc
        dev/dev_secrets.cc dev/port_claims.cc dev/process.cc doctor/handshake.cc doctor/local_ports.cc doctor/machine.cc
        doctor/prober.cc failure.cc interrupts.cc open_names.cc record/record_program.cc registry/import_plan.cc
@@ -45,8 +45,8 @@ catamaran_alone(command/commands.cc)
 catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
-          command/group_consume.cc command/last_records.cc command/produce.cc command/record_encoder.cc
-          command/sending.cc
+          command/group_consume.cc command/job_scheduling.cc command/last_records.cc command/produce.cc
+          command/record_encoder.cc command/sending.cc
   COLD command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
        command/backup/copies.cc command/backup/create.cc command/backup/restore.cc command/backup/verify.cc
        command/broker/check_restart.cc command/broker/confirm_clock.cc command/broker/decommission.cc

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "client/cli/command/job_scheduling.h"
 #include "client/cli/command/record_encoder.h"
 #include "client/cli/command/sending.h"
 #include "client/cli/command/template_flag.h"
@@ -37,6 +38,7 @@ class Produce : public SendingCommand {
         "  echo '{\"key\":\"car-1\",\"value_base64\":\"AP8=\"}' | catamaran produce cars --json\n"
         "  echo '{\"plate\":\"B-1\"}' | catamaran produce cars --value-subject cars-value\n"
         "  catamaran produce cars --key photo --value-file car.jpg -H type=image/jpeg\n"
+        "  catamaran produce orders --value remind --deliver-at +3d --expire-at +4d\n"
         "  catamaran produce log --keep-delimiter < /var/log/dpkg.log   # consume log -f %v "
         "prints\n"
         "                                                              # the same bytes back");
@@ -70,6 +72,7 @@ class Produce : public SendingCommand {
                                         "deletes its key from a compacted topic");
     flags.Plain("-k,--key", "TEXT", &key_, "Key of every record");
     flags.Plain("-H,--header", "NAME=VALUE", &header_words_, "A header of every record");
+    scheduling_.Define(flags);
     value_encoder_.Define(flags);
     key_encoder_.Define(flags);
     DefinePartition(flags, "Store all records in this partition. Default: chosen by key");
@@ -95,6 +98,7 @@ class Produce : public SendingCommand {
       return WrongUsage(Cat("\"", Printable(word),
                             "\" isn't a valid header: use NAME=VALUE with a name in UTF-8."));
     }
+    CATAMARAN_RETURN_IF_ERROR(scheduling_.Validate(headers_));
     if (format_.has_value()) {
       CATAMARAN_RETURN_IF_ERROR(ValidateReadable(*format_));
       reader_.mode = RecordReaderOptions::Mode::kTemplate;
@@ -118,6 +122,7 @@ class Produce : public SendingCommand {
     }
     deliveries_ = std::make_shared<Deliveries>(receipts_);
     CATAMARAN_RETURN_IF_ERROR(OpenProducer());
+    CATAMARAN_RETURN_IF_ERROR(scheduling_.Open(global_, described_, headers_, console_));
     CATAMARAN_RETURN_IF_ERROR(key_encoder_.Open(global_, topic_, console_));
     CATAMARAN_RETURN_IF_ERROR(value_encoder_.Open(global_, topic_, console_));
     SetInterruptMode(InterruptMode::kFinish);
@@ -128,12 +133,15 @@ class Produce : public SendingCommand {
     absl::Status failure = single ? Send({.value = value_}) : SendInput();
     Drain();
     WarnOfNotes();
+    scheduling_.WarnOfInput(console_);
     return Conclude(failure);
   }
 
   absl::Status Send(const InputRecord& record) {
     std::vector<RecordHeader> headers = headers_;
     headers.insert(headers.end(), record.headers.begin(), record.headers.end());
+    const int64_t number = accepted_ + 1;
+    CATAMARAN_RETURN_IF_ERROR(scheduling_.Apply(record, number, &headers));
     client::ProducerRecord out;
     out.topic = topic_;
     out.partition = record.partition;
@@ -143,7 +151,6 @@ class Produce : public SendingCommand {
     out.value = record.value;
     out.headers = headers;
     out.timestamp = record.timestamp;
-    int64_t number = accepted_ + 1;
     const int64_t line = record.line;
     CATAMARAN_RETURN_IF_ERROR(key_encoder_.Encode(&out.key, headers, number, line));
     CATAMARAN_RETURN_IF_ERROR(value_encoder_.Encode(&out.value, headers, number, line));
@@ -366,6 +373,7 @@ class Produce : public SendingCommand {
   std::optional<std::string> value_file_;
   bool tombstone_ = false;
   bool receipts_ = false;
+  JobScheduling scheduling_;
   RecordEncoder key_encoder_{"key", schema::kKeyHeader};
   RecordEncoder value_encoder_{"value", schema::kValueHeader};
 

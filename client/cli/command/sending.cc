@@ -46,10 +46,10 @@ absl::Status SendingCommand::OpenProducer() {
         absl::StrReplaceAll(found.status().message(), {{"to describe topic", "to write to topic"}}),
         {{"operation", "write"}, {"resource", "topic"}});
   }
-  CATAMARAN_ASSIGN_OR_RETURN(const client::TopicDescription topic, std::move(found));
+  CATAMARAN_ASSIGN_OR_RETURN(described_, std::move(found));
   admin_.reset();
   if (partition_.has_value())
-    CATAMARAN_RETURN_IF_ERROR(SelectPartitions(topic, {*partition_}).status());
+    CATAMARAN_RETURN_IF_ERROR(SelectPartitions(described_, {*partition_}).status());
   options_.delivery_timeout = global_.timeout;
   options_.block_max = global_.timeout;
   options_.request_bytes_max = std::max(options_.request_bytes_max, options_.batch_bytes);

@@ -10,11 +10,12 @@ class SendingCommand : public Command {
  protected:
   void DefinePartition(Flags& flags, const std::string& about);
   void DefineSending(Flags& flags);
-  // Sets producer_. Checks the topic first, so that the user learns of a misspelled one before
-  // anything is typed or read.
+  // Sets producer_ and described_. Checks the topic first, so that the user learns of a misspelled
+  // one before anything is typed or read.
   absl::Status OpenProducer();
 
   std::string topic_;
+  client::TopicDescription described_;
   std::optional<int32_t> partition_;
   client::ProducerOptions options_;  // on_batch moves into the producer
   std::unique_ptr<client::Producer> producer_;

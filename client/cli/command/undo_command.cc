@@ -27,11 +27,13 @@ std::string FlagWithValue(std::string_view flag, std::string_view value) {
   return Cat(flag, value.starts_with('-') ? "=" : " ", ExactShellWord(value));
 }
 
-std::vector<std::string> OffsetFlagsOf(const std::vector<PositionMove>& moves) {
+std::vector<std::string> OffsetFlagsOf(const UndoneReset& reset,
+                                       const std::vector<PositionMove>& moves) {
   std::map<std::string, std::vector<std::string>> lists;  // by topic
   std::map<std::string, size_t> counts;
   for (const PositionMove& move : moves) {
-    if (move.from == (move.removes ? std::nullopt : std::optional(move.to))) continue;
+    const bool stays = move.from == (move.removes ? std::nullopt : std::optional(move.to));
+    if (stays && !reset.finished_jobs.contains(move.partition)) continue;
     const std::string& topic = move.partition.topic;
     if (counts[topic]++ % kOffsetsPerWordMax == 0) lists[topic].emplace_back();
     std::string& list = lists[topic].back();
@@ -43,6 +45,11 @@ std::vector<std::string> OffsetFlagsOf(const std::vector<PositionMove>& moves) {
     for (const std::string& list : words) {
       flags.push_back(FlagWithValue("--offsets", Cat(topic, ":", list)));
     }
+  }
+  for (const auto& [partition, jobs] : reset.finished_jobs) {
+    flags.push_back(
+        FlagWithValue("--finished-jobs", Cat(partition.topic, ":", partition.partition.value(), "=",
+                                             jobs.below.value(), "@", jobs.before.value())));
   }
   return flags;
 }
@@ -73,7 +80,7 @@ absl::StatusOr<TopicOffsets> ParseTopicOffsets(std::string_view text) {
 }
 
 std::string UndoCommandOf(const UndoneReset& reset, const std::vector<PositionMove>& moves) {
-  const std::vector<std::string> offsets = OffsetFlagsOf(moves);
+  const std::vector<std::string> offsets = OffsetFlagsOf(reset, moves);
   if (offsets.empty()) return "";
   std::vector<std::string> words;
   for (const auto& [name, value] : reset.variables) {

@@ -1,12 +1,14 @@
 // The command line that undoes a reset of offsets, for a POSIX shell, and its flag --offsets. Pure.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "client/cli/contexts.h"
 #include "client/cli/report/group_report.h"
+#include "client/queue_admin.h"
 
 namespace catamaran::cli {
 
@@ -25,6 +27,8 @@ struct UndoneReset {
   // What chose the cluster: variables by name, and the flags of contexts.h.
   Context variables;
   Context typed;
+  // Of a queue: the rest of its former positions. These partitions count as moved.
+  std::map<client::TopicPartition, client::FinishedJobs> finished_jobs = {};
 };
 
 // Sets each partition that has moved back to its `from`. Empty: none has moved. Many partitions

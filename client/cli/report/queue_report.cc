@@ -37,6 +37,43 @@ Row WithCounts(Row row, const client::QueueCounts& counts, bool known) {
   return row;
 }
 
+// Rounded to one unit, so that a job for "+3d" isn't "in 2 d" a moment later.
+std::string NextDueText(std::optional<TimestampMs> due, TimestampMs now) {
+  if (!due.has_value()) return "";
+  const int64_t left_ms = *due - now;
+  if (left_ms <= 0) return "now";
+  using Unit = std::pair<const char*, int64_t>;
+  for (const auto& [unit, ms] : {Unit{" d", 86'400'000}, {" h", 3'600'000}, {" min", 60'000}}) {
+    if (left_ms >= ms + ms / 2) return Cat("in ", (left_ms - ms / 2) / ms + 1, unit);
+  }
+  return Cat("in ", (left_ms + 999) / 1'000, " s");
+}
+
+struct JobColumns {
+  TimestampMs now{0};
+  bool is_shown = false;  // also in a table that isn't wide
+};
+
+// They come last, since scripts count columns.
+Row WithJobs(Row row, const client::QueueCounts& counts, bool known, const JobColumns& columns) {
+  for (Cell cell : {Count("SCHEDULED", "scheduled", counts.scheduled),
+                    Column("NEXT", "next_due_ms", counts.next_due)
+                        .As(NextDueText(counts.next_due, columns.now)),
+                    Field("longest_wait_ms", InMilliseconds(counts.longest_wait)),
+                    Field("dropped_expired", counts.dropped_expired),
+                    Field("dropped_invalid", counts.dropped_invalid)}) {
+    cell.wide_only = !columns.is_shown;
+    if (!known) cell.value = Value();
+    row.push_back(known ? std::move(cell) : std::move(cell).As("?"));
+  }
+  return row;
+}
+
+Value FinishedJobsDocument(const std::optional<client::FinishedJobs>& jobs) {
+  if (!jobs.has_value()) return Value();
+  return Members({{"below_offset", jobs->below}, {"before_ms", jobs->before}});
+}
+
 // Including Kafka's clients.
 std::string WorkersText(const client::QueueSummary& queue) {
   if (queue.worker_count.has_value())
@@ -49,7 +86,7 @@ std::string OutcomesText(const client::QueueSummary& queue, int64_t count) {
   return queue.worker_count.has_value() || count > 0 ? FormatCount(count) : "?";
 }
 
-Row QueueRow(const client::QueueSummary& queue) {
+Row QueueRow(const client::QueueSummary& queue, const JobColumns& jobs) {
   Row row =
       WithCounts({Column("QUEUE", "queue", queue.name), Column("TOPICS", "topics", queue.topics)},
                  queue.counts, /*known=*/true);
@@ -63,13 +100,14 @@ Row QueueRow(const client::QueueSummary& queue) {
   row.push_back(Column("KAFKA-MEMBERS", "member_count", queue.member_count).Wide());
   row.push_back(Column("OWNER", "owner", queue.owner).Wide());
   row.push_back(Field("error", QueueErrorOf(queue.incomplete)));
-  return row;
+  row.push_back(Field("jobs_at_risk", queue.jobs_at_risk));
+  return WithJobs(std::move(row), counts, /*known=*/true, jobs);
 }
 
 Row QueuePartitionRow(const client::QueuePartition& each,
-                      const TransactionsByProducer& transactions) {
+                      const TransactionsByProducer& transactions, const JobColumns& jobs) {
   const bool known = each.status.ok();
-  return WithCounts(
+  Row row = WithCounts(
       {Column("PARTITION", QueuePartitionName(each)), Field("topic", each.partition.topic),
        Field("partition", each.partition.partition),
        Column("START", "start_offset", known ? each.start_offset : Value()).Right(),
@@ -78,6 +116,8 @@ Row QueuePartitionRow(const client::QueuePartition& each,
        Field("dead_letter_error", QueueErrorOf(each.dead_letter_status)),
        Field("open_transaction", OpenTransactionDocument(each.open_transaction, transactions))},
       each.counts, known);
+  row.push_back(Field("finished_jobs", FinishedJobsDocument(each.finished_jobs)));
+  return WithJobs(std::move(row), each.counts, known, jobs);
 }
 
 Row QueueMemberRow(const client::QueueMember& member) {
@@ -96,7 +136,22 @@ Row QueueWorkerRow(const client::QueueWorkerDescription& worker) {
       Column("UNSETTLED", "unsettled", worker.pulls ? Value() : Value(worker.unsettled)).Right()};
 }
 
-Report QueueOverview(const client::QueueSummary& queue) {
+std::string ScheduledText(const client::QueueCounts& counts, TimestampMs now) {
+  if (!counts.next_due.has_value()) return FormatCount(counts.scheduled);
+  return Cat(FormatCount(counts.scheduled), ", the next is due ", NextDueText(counts.next_due, now),
+             " (", FormatTimestamp(*counts.next_due), ")");
+}
+
+std::string DroppedText(const client::QueueCounts& counts) {
+  std::vector<std::string> parts;
+  if (counts.dropped_expired > 0)
+    parts.push_back(Cat(FormatCount(counts.dropped_expired), " expired"));
+  if (counts.dropped_invalid > 0)
+    parts.push_back(Cat(FormatCount(counts.dropped_invalid), " with an invalid time"));
+  return Join(parts, ", ");
+}
+
+Report QueueOverview(const client::QueueSummary& queue, TimestampMs now) {
   const client::QueueCounts& counts = queue.counts;
   const std::string behind =
       counts.behind_transactions == 0
@@ -106,6 +161,7 @@ Report QueueOverview(const client::QueueSummary& queue) {
   return Itemize(
       {Column("Queue", queue.name), Column("Topics", Join(queue.topics, ", ")),
        Column("Held up", queue.held_up).If(!queue.held_up.empty()),
+       Column("Jobs at risk", queue.jobs_at_risk).If(!queue.jobs_at_risk.empty()),
        Column("Incomplete", std::string(queue.incomplete.message())).If(!queue.incomplete.ok()),
        Column("Workers", WorkersText(queue)),
        Column("Last minute", Cat(OutcomesText(queue, counts.accepted_last_minute), " accepted, ",
@@ -113,11 +169,13 @@ Report QueueOverview(const client::QueueSummary& queue) {
                                  OutcomesText(queue, counts.died_last_minute), " died")),
        Column("Waiting", Cat(FormatCount(counts.waiting), behind)),
        Count("Locked", "", counts.locked), Count("Delayed", "", counts.delayed),
+       Column("Scheduled", ScheduledText(counts, now)).If(counts.scheduled > 0),
        Count("Dead", "", counts.dead),
        Column("Dying", Cat(FormatCount(counts.dying), " without a dead letter yet"))
            .If(counts.dying > 0),
        Column("Deleted", Cat(FormatCount(counts.deleted), " before they were finished"))
            .If(counts.deleted > 0),
+       Column("Dropped", DroppedText(counts)).If(!DroppedText(counts).empty()),
        Column("Oldest", FormatDuration(counts.oldest_age)).If(counts.oldest_age > Duration(0)),
        Column("Dead letters", drops ? "none: dead records are dropped" : queue.dead_letter_topic)});
 }
@@ -142,20 +200,25 @@ std::string QueueProblems(const std::vector<client::QueuePartition>& partitions)
 
 }  // namespace
 
-Report QueueListReport(const std::vector<client::QueueSummary>& queues) {
-  Report report = Tabulate(queues, QueueRow);
+Report QueueListReport(const std::vector<client::QueueSummary>& queues, TimestampMs now) {
+  JobColumns jobs = {now};
+  for (const client::QueueSummary& queue : queues) jobs.is_shown |= queue.counts.scheduled > 0;
+  Report report =
+      Tabulate(queues, [&](const client::QueueSummary& queue) { return QueueRow(queue, jobs); });
   if (queues.empty()) report.next = "catamaran queue create NAME --topic TOPIC";
   return Within("queues", report);
 }
 
 Report QueueReport(const client::QueueDescription& description,
-                   std::vector<client::ConfigValue> settings,
+                   std::vector<client::ConfigValue> settings, TimestampMs now,
                    const TransactionsByProducer& transactions) {
+  const JobColumns jobs = {now, description.queue.counts.scheduled > 0};
   std::erase_if(settings, [](const auto& each) { return each.name.starts_with("consumer."); });
   const Report config = ConfigListReport({.group = description.queue.name}, {std::move(settings)});
-  const Report partitions = Tabulate(
-      description.partitions,
-      [&](const client::QueuePartition& each) { return QueuePartitionRow(each, transactions); });
+  const Report partitions =
+      Tabulate(description.partitions, [&](const client::QueuePartition& each) {
+        return QueuePartitionRow(each, transactions, jobs);
+      });
   const Report workers = Tabulate(description.workers, QueueWorkerRow);
   const Report members = Tabulate(description.members, QueueMemberRow);
   HeldPartitions held;
@@ -166,8 +229,8 @@ Report QueueReport(const client::QueueDescription& description,
   const std::string problems =
       OpenTransactionsText(held, transactions) + QueueProblems(description.partitions);
 
-  Report report = QueueOverview(description.queue);
-  report.document = DocumentOf(QueueRow(description.queue));
+  Report report = QueueOverview(description.queue, now);
+  report.document = DocumentOf(QueueRow(description.queue, jobs));
   report.document.Add("partitions", partitions.document);
   report.document.Add("workers", workers.document);
   report.document.Add("members", members.document);

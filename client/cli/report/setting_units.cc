@@ -40,8 +40,9 @@ std::optional<int64_t> TakeQuantity(std::string_view* text, const FactorOf& fact
   return *whole * *factor + hundredths / 100;
 }
 
-// "7d", "1W", "1.5h", or "1h30m" as Kubernetes writes it.
-std::optional<int64_t> ParseMilliseconds(std::string_view text) {
+}  // namespace
+
+std::optional<int64_t> ParseTimeWithUnit(std::string_view text) {
   const auto nanoseconds_of = [](std::string_view typed) -> std::optional<int64_t> {
     // M could be a month.
     if (typed.empty() || typed == "M") return std::nullopt;
@@ -58,8 +59,6 @@ std::optional<int64_t> ParseMilliseconds(std::string_view text) {
   constexpr int64_t kNsPerMs = 1'000'000;
   return sum % kNsPerMs == 0 ? std::optional(sum / kNsPerMs) : std::nullopt;
 }
-
-}  // namespace
 
 std::optional<int64_t> ParseSizeWithUnit(std::string_view text) {
   const std::optional<int64_t> bytes = TakeQuantity(&text, [](std::string_view unit) {
@@ -81,7 +80,7 @@ absl::StatusOr<std::string> WithoutUnit(std::string_view name, std::string_view 
   if (digits == 0 || digits == value.npos || !(IsTimeSetting(name) || IsSizeSetting(name)))
     return std::string(value);
   const std::optional<int64_t> number =
-      IsTimeSetting(name) ? ParseMilliseconds(value) : ParseSizeWithUnit(value);
+      IsTimeSetting(name) ? ParseTimeWithUnit(value) : ParseSizeWithUnit(value);
   if (number.has_value()) return Cat(*number);
   return MakeError(Reason::kInvalidConfig,
                    Cat("\"", Printable(value), "\" isn't a valid value for ", Printable(name),

@@ -10,6 +10,9 @@
 
 namespace catamaran::cli {
 
+// "7d", "1W", "1.5h", or "1h30m" as Kubernetes writes it, in milliseconds. An empty text is 0.
+std::optional<int64_t> ParseTimeWithUnit(std::string_view text);
+
 // As ParseByteSize, and also as Kubernetes writes a size: "10Gi", "1.5Gi".
 std::optional<int64_t> ParseSizeWithUnit(std::string_view text);
 

@@ -3,9 +3,12 @@
 #include <gmock/gmock.h>
 
 #include "base/error.h"
+#include "base/text.h"
 
 namespace catamaran::cli {
 namespace {
+
+constexpr TimestampMs kQueueReportedAt{1'700'000'000'000};
 
 client::QueueDescription TroubledQueue() {
   const client::QueueCounts counts{
@@ -19,9 +22,11 @@ client::QueueDescription TroubledQueue() {
 }
 
 TEST(QueueReport, SaysWhatIsStuckOrUnknown) {
-  const Report report = QueueReport(
-      TroubledQueue(), {{"consumer.session.timeout.ms", "45000", client::ConfigOrigin::kDefault},
-                        {"share.retry.backoff.ms", "0,1000,120000", client::ConfigOrigin::kGroup}});
+  const Report report =
+      QueueReport(TroubledQueue(),
+                  {{"consumer.session.timeout.ms", "45000", client::ConfigOrigin::kDefault},
+                   {"share.retry.backoff.ms", "0,1000,120000", client::ConfigOrigin::kGroup}},
+                  kQueueReportedAt);
   for (const char* line :
        {"Waiting: +1,200\n", "Dying: +4 without a dead letter yet\n", "Oldest: +12.0 s\n",
         "orders-2 +- +- +\\? ", "0,1000,120000 +group +0s,1s,2m\n",
@@ -37,7 +42,7 @@ TEST(QueueReport, SaysWhatIsStuckOrUnknown) {
 
 TEST(QueueReport, ShowsWorkersOutcomesAndTheTransactionThatHoldsItUp) {
   client::QueueDescription description = TroubledQueue();
-  EXPECT_THAT(QueueListReport({description.queue}).table,
+  EXPECT_THAT(QueueListReport({description.queue}, kQueueReportedAt).table,
               testing::ContainsRegex(" s +\\? +\\? +\\?\n"));
   client::QueueSummary& queue = description.queue;
   queue.worker_count = 2;
@@ -50,8 +55,9 @@ TEST(QueueReport, ShowsWorkersOutcomesAndTheTransactionThatHoldsItUp) {
   description.workers.push_back({"mailer", "10.0.0.7", BrokerId(2), false, 5});
   TransactionsByProducer known;
   known[ProducerId(17)] = {.id = "import", .age = std::chrono::minutes(16)};
-  EXPECT_THAT(QueueListReport({queue}).table, testing::ContainsRegex(" s +3 +60 +7\n"));
-  const Report report = QueueReport(description, {}, known);
+  EXPECT_THAT(QueueListReport({queue}, kQueueReportedAt).table,
+              testing::ContainsRegex(" s +3 +60 +7\n"));
+  const Report report = QueueReport(description, {}, kQueueReportedAt, known);
   for (const char* line :
        {"Held up: +It waits.\n", "Incomplete: +There is no leader.\n", "Workers: +3\n",
         "Last minute: +60 accepted, 7 failed, 0 died\n",
@@ -60,6 +66,25 @@ TEST(QueueReport, ShowsWorkersOutcomesAndTheTransactionThatHoldsItUp) {
         "of import, begun 16 min ago, holds back readers of orders-0 at offset 111.\n"}) {
     EXPECT_THAT(report.table, testing::ContainsRegex(line));
   }
+}
+
+TEST(QueueReport, RoundsTheTimeUntilTheNextJob) {
+  client::QueueDescription description = TroubledQueue();
+  client::QueueCounts& counts = description.queue.counts;
+  counts.scheduled = 1'500;
+  using Case = std::pair<int64_t, const char*>;
+  for (const auto& [left_ms, text] : {Case{-5, "now"},
+                                      {1, "in 1 s"},
+                                      {89'000, "in 89 s"},
+                                      {1'799'000, "in 30 min"},
+                                      {86'399'000, "in 24 h"},
+                                      {259'199'000, "in 3 d"}}) {
+    counts.next_due = kQueueReportedAt + left_ms;
+    EXPECT_THAT(QueueListReport({description.queue, {"plain"}}, kQueueReportedAt).table,
+                testing::ContainsRegex(Cat(" 1,500 +", text, "\nplain .* 0 +-\n")));
+  }
+  const Report report = QueueReport(description, {}, kQueueReportedAt);
+  EXPECT_TRUE(report.document.Find("partitions")->array()->back().Find("scheduled")->is_null());
 }
 
 }  // namespace

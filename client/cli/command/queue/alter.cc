@@ -12,6 +12,8 @@ class QueueAlter : public QueueCommand<> {
     flags.Help("Change the settings of a queue",
                "  catamaran queue alter mails --attempts 10 --backoff 10s,1m,1h\n"
                "  catamaran queue alter mails --dead-letters failed-mails --dry-run\n"
+               "  catamaran queue alter mails --times headers --expiry 1d\n"
+               "  catamaran queue alter mails --delay none --filter none\n"
                "  catamaran queue alter mails --unset share.record.lock.duration.ms");
     DefineQueue(flags);
     flags
@@ -21,6 +23,9 @@ class QueueAlter : public QueueCommand<> {
     setting_flags_.Define(flags, /*is_new=*/false);
     flags.Plain("--unset", "NAME", &change_.remove,
                 "Reset a setting to Kafka's default, which can differ from that of 'queue create'");
+    flags.Switch("-y,--yes", &yes_,
+                 "Don't ask before a change that delivers scheduled jobs at once. Without a "
+                 "terminal, the command only warns of it");
     flags.DryRun(&dry_run_);
   }
 
@@ -37,10 +42,26 @@ class QueueAlter : public QueueCommand<> {
     for (const std::string& topic : topics_) {
       CATAMARAN_RETURN_IF_ERROR(admin_->DescribeTopic(topic).status());
     }
+    CATAMARAN_RETURN_IF_ERROR(CheckDelayFitsRetention(
+        admin_.get(), topics_.empty() ? description.queue.topics : topics_, change_.set));
+    CATAMARAN_RETURN_IF_ERROR(ReviewTimes(description.queue));
     CATAMARAN_RETURN_IF_ERROR(PrepareDeadLetters(description.queue));
     CATAMARAN_ASSIGN_OR_RETURN(const auto config,
                                admin_->AlterGroupConfig(queue_, change_, dry_run_));
     return Show(ConfigSetReport({{.group = queue_}, change_, dry_run_}, config));
+  }
+
+  absl::Status ReviewTimes(const client::QueueSummary& queue) {
+    const auto times = change_.set.find(kQueueTimesSetting);
+    const bool turns_off = times != change_.set.end()
+                               ? times->second == "off"
+                               : IsIn(change_.remove, std::string(kQueueTimesSetting));
+    if (!turns_off || queue.counts.scheduled == 0) return absl::OkStatus();
+    console_->Warn(Cat("Queue ", Printable(queue_), " has ",
+                       Plural(queue.counts.scheduled, "scheduled job"),
+                       ". With share.times=off, it delivers jobs without waiting for the times in "
+                       "their headers."));
+    return console_->can_ask() ? Confirm("Change the settings?") : absl::OkStatus();
   }
 
   absl::Status PrepareDeadLetters(const client::QueueSummary& queue) {

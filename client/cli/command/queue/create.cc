@@ -7,7 +7,9 @@ class QueueCreate : public QueueCommand<> {
     flags.Help("Create a queue for existing topics, and its topic for dead letters",
                "  catamaran queue create mails --topic orders\n"
                "  catamaran queue create mails -t orders --attempts 10 --backoff 10s,1m,1h\n"
-               "  catamaran queue create sync -t cars --order-by-key --from latest");
+               "  catamaran queue create sync -t cars --order-by-key --from latest\n"
+               "  catamaran queue create unpaid -t orders --delay 30m --expiry 1d\n"
+               "  catamaran queue create texts -t orders --filter type=mail,sms");
     flags.Argument("QUEUE", &queue_);
     flags.Plain("-t,--topic", "TOPIC", &topics_, "A topic whose records the queue delivers")
         .Completes(Names::kTopics)
@@ -21,6 +23,7 @@ class QueueCreate : public QueueCommand<> {
   absl::Status Validate() override { return setting_flags_.Read(&settings_); }
 
   Outcome Run() override {
+    CATAMARAN_RETURN_IF_ERROR(CheckDelayFitsRetention(admin_.get(), topics_, settings_));
     auto created = queues_->CreateQueue({queue_, topics_, settings_}, dry_run_);
     if (if_not_exists_ && ReasonOf(created.status()) == Reason::kQueueExists) {
       return Show({.document = Members({{"queue", queue_}, {"outcome", "exists"}}),

@@ -7,8 +7,8 @@ namespace catamaran::cli {
 class QueueDescribe : public QueueCommand<> {
   void Define(Flags& flags) override {
     flags.Help(
-        "Show the waiting, locked, delayed and dead records of a queue, the age of the oldest, its "
-        "workers and settings, and what holds it up",
+        "Show the waiting, locked, delayed, scheduled and dead records of a queue, the age of the "
+        "oldest, its workers and settings, and what holds it up",
         "  catamaran queue describe mails\n"
         "  catamaran queue describe mails -o json");
     DefineQueue(flags);
@@ -26,7 +26,7 @@ class QueueDescribe : public QueueCommand<> {
       if (each.open_transaction.has_value()) producers.insert(each.open_transaction->producer_id);
     }
     Report report = QueueReport(description, config.value_or(client::ConfigDescription()).settings,
-                                TryTransactions(global_, producers));
+                                SystemClock().WallNow(), TryTransactions(global_, producers));
     const client::QueueSummary& queue = description.queue;
     if (queue.counts.dead > 0 && !queue.dead_letter_topic.empty()) {
       report.next = Cat("catamaran consume ", queue.dead_letter_topic,

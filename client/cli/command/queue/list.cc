@@ -7,14 +7,15 @@ class QueueList : public QueueCommand<> {
   void Define(Flags& flags) override {
     flags.Help(
         "List queues with their waiting, locked, delayed and dead records, their workers, and the "
-        "outcomes of the last minute",
+        "outcomes of the last minute. If jobs are scheduled, also their number and when the next "
+        "is due",
         "  catamaran queue list\n"
         "  catamaran queue list -o wide");
   }
 
   Outcome Run() override {
     CATAMARAN_ASSIGN_OR_RETURN(const auto queues, queues_->ListQueues());
-    Show(QueueListReport(queues));
+    Show(QueueListReport(queues, SystemClock().WallNow()));
     for (const client::QueueSummary& queue : queues) {
       if (global_.output == OutputFormat::kName) break;
       if (!queue.held_up.empty()) {
@@ -23,6 +24,10 @@ class QueueList : public QueueCommand<> {
         console_->Note(Printable(
             Cat("Queue ", queue.name, " has ", Plural(queue.counts.behind_transactions, "record"),
                 " behind an open transaction. 'catamaran queue describe' names it.")));
+      }
+      if (!queue.jobs_at_risk.empty()) {
+        console_->Warn(
+            Printable(Cat("Queue ", queue.name, " has jobs at risk. ", queue.jobs_at_risk)));
       }
       if (queue.counts.dying > 0) {
         console_->Warn(Printable(Cat(

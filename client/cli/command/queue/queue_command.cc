@@ -1,9 +1,13 @@
 #include "client/cli/command/queue/queue_command.h"
 
+#include "base/job_times.h"
 #include "client/cli/command/settings.h"
+#include "client/cli/report/setting_units.h"
 
 namespace catamaran::cli {
 namespace {
+
+constexpr char kQueueDelaySetting[] = "share.delay.ms";
 
 std::optional<std::string> ParseAsMilliseconds(std::string_view word) {
   const std::optional<int64_t> ms = InMilliseconds(ParseDuration(word));
@@ -31,7 +35,38 @@ std::optional<std::string> ParseQueueStart(std::string_view word) {
   return Cat("by_duration:PT", std::chrono::ceil<std::chrono::seconds>(*age).count(), "S");
 }
 
+// A number alone could mean seconds, as in --lock, or milliseconds, as in the setting.
+std::optional<std::string> ParseJobWait(std::string_view word) {
+  if (word == "none" || word == "0") return "0";
+  const std::optional<int64_t> ms = word.empty() ? std::nullopt : ParseTimeWithUnit(word);
+  return ms.has_value() && *ms <= kJobWaitMsMax ? std::optional(Cat(*ms)) : std::nullopt;
+}
+
+// The broker checks the rest.
+std::optional<std::string> ParseJobFilter(std::string_view word) {
+  if (word == "none") return "";
+  return word.find('=') != word.npos ? std::optional(std::string(word)) : std::nullopt;
+}
+
 }  // namespace
+
+absl::Status CheckDelayFitsRetention(client::Admin* admin, const std::vector<std::string>& topics,
+                                     const std::map<std::string, std::string>& settings) {
+  const auto delay = settings.find(kQueueDelaySetting);
+  const int64_t delay_ms = delay == settings.end() ? 0 : ParseInt64(delay->second).value_or(0);
+  if (delay_ms <= 0) return absl::OkStatus();
+  for (const std::string& name : topics) {
+    const auto topic = admin->DescribeTopic(name);
+    if (!topic.ok() || !topic->retention.has_value()) continue;
+    const int64_t age_ms = topic->retention->age_ms;
+    if (age_ms < 0 || delay_ms <= age_ms) continue;
+    return WrongUsage(Cat("With a delay of ", WithUnit(kQueueDelaySetting, delay->second),
+                          ", topic ", name, " would delete records before they are due: it has ",
+                          "retention.ms=", age_ms,
+                          ". Raise that, or use a shorter delay. Nothing was changed."));
+  }
+  return absl::OkStatus();
+}
 
 void QueueSettingFlags::Define(Flags& flags, bool is_new) {
   const auto about = [is_new](std::string_view text, std::string_view usual) {
@@ -63,6 +98,24 @@ void QueueSettingFlags::Define(Flags& flags, bool is_new) {
                     "earliest"),
               "start: use earliest, latest, or a time before now such as -1h")
       .Completes(std::vector<std::string>{"earliest", "latest"});
+  constexpr char kWaitExpected[] =
+      "duration: use a number with a unit (ms, s, m, h or d) of at most 366d, such as 30m, or none";
+  flags.Parsed("--delay", "DURATION", &delay_, ParseJobWait,
+               about("Deliver no record until this long after its timestamp, or none", "none"),
+               kWaitExpected);
+  flags.Parsed(
+      "--expiry", "DURATION", &expiry_, ParseJobWait,
+      about("A record that is unfinished this long after it was due is dead, or none", "none"),
+      kWaitExpected);
+  flags.Parsed("--filter", "NAME=A,B", &filter_, ParseJobFilter,
+               about("Deliver only records whose header NAME is A or B, or none. Other records "
+                     "count as finished, also after a change of the filter",
+                     "none"),
+               "filter: use a header's name and its values, such as type=mail,sms, or none");
+  flags.Choice<std::string>(
+      "--times", &times_, {{"headers", "headers"}, {"off", "off"}},
+      about("Whether the queue obeys the headers that 'produce --deliver-at' and --expire-at set",
+            "headers, from feature level 23 on"));
   flags.Plain(is_new ? "-c,--config" : "-c,--set,--config", "NAME=VALUE", &others_,
               "Another setting, such as share.partition.max.record.locks=500");
 }
@@ -78,6 +131,10 @@ absl::Status QueueSettingFlags::Read(std::map<std::string, std::string>* setting
     words.push_back(Cat(kDeadLetterTopicSetting, "=", dead_letters_.value_or("")));
   }
   if (from_.has_value()) words.push_back("share.auto.offset.reset=" + *from_);
+  if (delay_.has_value()) words.push_back(Cat(kQueueDelaySetting, "=", *delay_));
+  if (expiry_.has_value()) words.push_back("share.expiry.ms=" + *expiry_);
+  if (filter_.has_value()) words.push_back("share.filter=" + *filter_);
+  if (!times_.empty()) words.push_back(Cat(kQueueTimesSetting, "=", times_));
   return ParseSettings(words, settings);
 }
 

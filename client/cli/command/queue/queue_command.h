@@ -7,6 +7,7 @@
 namespace catamaran::cli {
 
 inline constexpr char kQueueTopicsSetting[] = "share.topics";
+inline constexpr char kQueueTimesSetting[] = "share.times";
 inline constexpr char kDeadLetterTopicSetting[] = "errors.deadletterqueue.topic.name";
 
 // A command about the queue queue_. It's connected when it runs.
@@ -32,6 +33,11 @@ class QueueCommand : public Base {
   }
 };
 
+// A usage error if `settings` delay records for longer than one of `topics` keeps them. It passes
+// over topics whose settings it can't read.
+absl::Status CheckDelayFitsRetention(client::Admin* admin, const std::vector<std::string>& topics,
+                                     const std::map<std::string, std::string>& settings);
+
 // The flags of `create` and `alter` for settings.
 class QueueSettingFlags {
  public:
@@ -49,6 +55,10 @@ class QueueSettingFlags {
   std::optional<std::string> dead_letters_;
   bool no_dead_letters_ = false;
   std::optional<std::string> from_;
+  std::optional<std::string> delay_;
+  std::optional<std::string> expiry_;
+  std::optional<std::string> filter_;
+  std::string times_;  // empty: not given
   std::vector<std::string> others_;
 };
 

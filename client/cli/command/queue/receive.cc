@@ -52,8 +52,8 @@ class QueueReceive : public Command {
     };
     constexpr char kExpected[] = "duration: use one from 1ms to 12h, such as 30s";
     flags.Parsed("--wait", "DURATION", &wait_, parse,
-                 "Stop when there was no record for this long. If the queue can't deliver its "
-                 "records, fail after the global --timeout",
+                 "Stop when there was no record for this long, even if jobs are scheduled for "
+                 "later. If the queue can't deliver its records, fail after the global --timeout",
                  kExpected);
     const Flag format =
         DefineTemplate(flags, &format_, "Format of a printed record. Default: '%v\\n'");
