@@ -300,6 +300,9 @@ const (
 	HealthFindingKind_HEALTH_FINDING_KIND_DATA_SKEWED HealthFindingKind = 42
 	// A broker is being decommissioned, but no other disk has room for some of its partitions.
 	HealthFindingKind_HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES HealthFindingKind = 43
+	// A queue's jobs with times wait for a limit or a clock, retention can delete them before they
+	// are due, or some were dropped for an invalid time.
+	HealthFindingKind_HEALTH_FINDING_KIND_JOBS_AT_RISK HealthFindingKind = 44
 )
 
 // Enum value maps for HealthFindingKind.
@@ -349,6 +352,7 @@ var (
 		41: "HEALTH_FINDING_KIND_SETTINGS_DIFFER",
 		42: "HEALTH_FINDING_KIND_DATA_SKEWED",
 		43: "HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES",
+		44: "HEALTH_FINDING_KIND_JOBS_AT_RISK",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -395,6 +399,7 @@ var (
 		"HEALTH_FINDING_KIND_SETTINGS_DIFFER":             41,
 		"HEALTH_FINDING_KIND_DATA_SKEWED":                 42,
 		"HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES":           43,
+		"HEALTH_FINDING_KIND_JOBS_AT_RISK":                44,
 	}
 )
 
@@ -2831,7 +2836,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xde\x0e\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\x84\x0f\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2877,7 +2882,8 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\"HEALTH_FINDING_KIND_MIRROR_DIFFERS\x10(\x12'\n" +
 	"#HEALTH_FINDING_KIND_SETTINGS_DIFFER\x10)\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_DATA_SKEWED\x10*\x12)\n" +
-	"%HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES\x10+*\xa3\x01\n" +
+	"%HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES\x10+\x12$\n" +
+	" HEALTH_FINDING_KIND_JOBS_AT_RISK\x10,*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -861,7 +861,7 @@ func (x *SettleResponse) GetFailures() []*SettleFailure {
 type QueueCounts struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Wait for a worker, or for the end of a transaction. Among those that the queue hasn't read yet,
-	// offsets without a record count, too.
+	// offsets without a record count, too, as do records that will be scheduled or filtered out.
 	Waiting int64 `protobuf:"varint,1,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	// Are with a worker.
 	Locked int64 `protobuf:"varint,2,opt,name=locked,proto3" json:"locked,omitempty"`
@@ -874,7 +874,8 @@ type QueueCounts struct {
 	// Were deleted before they were finished, since the last reset.
 	Deleted int64 `protobuf:"varint,6,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	// Age of the first record that is waiting, locked or delayed, in milliseconds by its timestamp.
-	// For a queue, the highest of its partitions. 0 without such a record.
+	// If it had to wait for its time, the age counts from then. For a queue, the highest of its
+	// partitions. 0 without such a record.
 	OldestAgeMs int64 `protobuf:"varint,7,opt,name=oldest_age_ms,json=oldestAgeMs,proto3" json:"oldest_age_ms,omitempty"`
 	// Those of `waiting` that no worker can get until an open transaction ends.
 	BehindTransactions int64 `protobuf:"varint,8,opt,name=behind_transactions,json=behindTransactions,proto3" json:"behind_transactions,omitempty"`
@@ -882,8 +883,19 @@ type QueueCounts struct {
 	AcceptedLastMinute int64 `protobuf:"varint,9,opt,name=accepted_last_minute,json=acceptedLastMinute,proto3" json:"accepted_last_minute,omitempty"`
 	// Attempts in the last minute that were released, or whose locks expired.
 	FailedLastMinute int64 `protobuf:"varint,10,opt,name=failed_last_minute,json=failedLastMinute,proto3" json:"failed_last_minute,omitempty"`
-	// Were rejected in the last minute, or failed their last attempt.
+	// Were rejected in the last minute, failed their last attempt, expired, or had an invalid time.
 	DiedLastMinute int64 `protobuf:"varint,11,opt,name=died_last_minute,json=diedLastMinute,proto3" json:"died_last_minute,omitempty"`
+	// Wait for their header catamaran.deliver-at, or for the end of share.delay.ms.
+	Scheduled int64 `protobuf:"varint,12,opt,name=scheduled,proto3" json:"scheduled,omitempty"`
+	// When the first of those is due, in milliseconds since 1970. 0: none is, or it isn't known.
+	NextDueMs int64 `protobuf:"varint,13,opt,name=next_due_ms,json=nextDueMs,proto3" json:"next_due_ms,omitempty"`
+	// At least the longest time from the timestamp of a scheduled record until it's due, in
+	// milliseconds. A lower retention.ms can delete the record before that.
+	LongestWaitMs int64 `protobuf:"varint,14,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
+	// Expired since the last reset, and were dropped, since the queue has no topic for dead letters.
+	DroppedExpired int64 `protobuf:"varint,15,opt,name=dropped_expired,json=droppedExpired,proto3" json:"dropped_expired,omitempty"`
+	// Had an invalid time, and were dropped likewise.
+	DroppedInvalid int64 `protobuf:"varint,16,opt,name=dropped_invalid,json=droppedInvalid,proto3" json:"dropped_invalid,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -995,6 +1007,98 @@ func (x *QueueCounts) GetDiedLastMinute() int64 {
 	return 0
 }
 
+func (x *QueueCounts) GetScheduled() int64 {
+	if x != nil {
+		return x.Scheduled
+	}
+	return 0
+}
+
+func (x *QueueCounts) GetNextDueMs() int64 {
+	if x != nil {
+		return x.NextDueMs
+	}
+	return 0
+}
+
+func (x *QueueCounts) GetLongestWaitMs() int64 {
+	if x != nil {
+		return x.LongestWaitMs
+	}
+	return 0
+}
+
+func (x *QueueCounts) GetDroppedExpired() int64 {
+	if x != nil {
+		return x.DroppedExpired
+	}
+	return 0
+}
+
+func (x *QueueCounts) GetDroppedInvalid() int64 {
+	if x != nil {
+		return x.DroppedInvalid
+	}
+	return 0
+}
+
+// Which records after a partition's start are finished, although scheduled jobs before them aren't:
+// those below `below_offset`, unless their header catamaran.deliver-at is `before_ms` or later. It
+// applies while the queue has share.times=headers.
+type FinishedJobs struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The first unfinished record that wasn't scheduled.
+	BelowOffset int64 `protobuf:"varint,1,opt,name=below_offset,json=belowOffset,proto3" json:"below_offset,omitempty"`
+	// The earliest time of an unfinished scheduled record, in milliseconds since 1970.
+	BeforeMs      int64 `protobuf:"varint,2,opt,name=before_ms,json=beforeMs,proto3" json:"before_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinishedJobs) Reset() {
+	*x = FinishedJobs{}
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinishedJobs) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinishedJobs) ProtoMessage() {}
+
+func (x *FinishedJobs) ProtoReflect() protoreflect.Message {
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinishedJobs.ProtoReflect.Descriptor instead.
+func (*FinishedJobs) Descriptor() ([]byte, []int) {
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *FinishedJobs) GetBelowOffset() int64 {
+	if x != nil {
+		return x.BelowOffset
+	}
+	return 0
+}
+
+func (x *FinishedJobs) GetBeforeMs() int64 {
+	if x != nil {
+		return x.BeforeMs
+	}
+	return 0
+}
+
 // A queue in a list.
 type QueueSummary struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1016,14 +1120,16 @@ type QueueSummary struct {
 	// Absent: not known, since a broker didn't answer, or the feature level is below 14.
 	WorkerCount *int32 `protobuf:"varint,8,opt,name=worker_count,json=workerCount,proto3,oneof" json:"worker_count,omitempty"`
 	// Why its work is held up, and what to do, as sentences. Empty: no cause is known.
-	HeldUp        string `protobuf:"bytes,9,opt,name=held_up,json=heldUp,proto3" json:"held_up,omitempty"`
+	HeldUp string `protobuf:"bytes,9,opt,name=held_up,json=heldUp,proto3" json:"held_up,omitempty"`
+	// Why jobs with times are at risk or were dropped, and what to do, as sentences. Empty: none is.
+	JobsAtRisk    string `protobuf:"bytes,10,opt,name=jobs_at_risk,json=jobsAtRisk,proto3" json:"jobs_at_risk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueSummary) Reset() {
 	*x = QueueSummary{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1035,7 +1141,7 @@ func (x *QueueSummary) String() string {
 func (*QueueSummary) ProtoMessage() {}
 
 func (x *QueueSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[11]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1048,7 +1154,7 @@ func (x *QueueSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueSummary.ProtoReflect.Descriptor instead.
 func (*QueueSummary) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{11}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *QueueSummary) GetName() string {
@@ -1114,6 +1220,13 @@ func (x *QueueSummary) GetHeldUp() string {
 	return ""
 }
 
+func (x *QueueSummary) GetJobsAtRisk() string {
+	if x != nil {
+		return x.JobsAtRisk
+	}
+	return ""
+}
+
 // One partition of a queue.
 type QueuePartition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1133,13 +1246,15 @@ type QueuePartition struct {
 	DeadLetterError *Error `protobuf:"bytes,7,opt,name=dead_letter_error,json=deadLetterError,proto3" json:"dead_letter_error,omitempty"`
 	// The transaction that QueueCounts.behind_transactions wait for. Absent: none do.
 	OpenTransaction *OpenTransaction `protobuf:"bytes,8,opt,name=open_transaction,json=openTransaction,proto3" json:"open_transaction,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Together with `start_offset`, its position for ResetQueue. Absent: the start alone is.
+	FinishedJobs  *FinishedJobs `protobuf:"bytes,9,opt,name=finished_jobs,json=finishedJobs,proto3" json:"finished_jobs,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueuePartition) Reset() {
 	*x = QueuePartition{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1151,7 +1266,7 @@ func (x *QueuePartition) String() string {
 func (*QueuePartition) ProtoMessage() {}
 
 func (x *QueuePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[12]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1164,7 +1279,7 @@ func (x *QueuePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueuePartition.ProtoReflect.Descriptor instead.
 func (*QueuePartition) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{12}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *QueuePartition) GetTopic() string {
@@ -1223,6 +1338,13 @@ func (x *QueuePartition) GetOpenTransaction() *OpenTransaction {
 	return nil
 }
 
+func (x *QueuePartition) GetFinishedJobs() *FinishedJobs {
+	if x != nil {
+		return x.FinishedJobs
+	}
+	return nil
+}
+
 // A worker that uses this service: an open Receive, or a client that has called Pull in the last
 // minute or still waits in it.
 type QueueWorker struct {
@@ -1243,7 +1365,7 @@ type QueueWorker struct {
 
 func (x *QueueWorker) Reset() {
 	*x = QueueWorker{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1255,7 +1377,7 @@ func (x *QueueWorker) String() string {
 func (*QueueWorker) ProtoMessage() {}
 
 func (x *QueueWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[13]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1268,7 +1390,7 @@ func (x *QueueWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueWorker.ProtoReflect.Descriptor instead.
 func (*QueueWorker) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{13}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *QueueWorker) GetClientId() string {
@@ -1323,7 +1445,7 @@ type QueueMember struct {
 
 func (x *QueueMember) Reset() {
 	*x = QueueMember{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1335,7 +1457,7 @@ func (x *QueueMember) String() string {
 func (*QueueMember) ProtoMessage() {}
 
 func (x *QueueMember) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[14]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1348,7 +1470,7 @@ func (x *QueueMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueMember.ProtoReflect.Descriptor instead.
 func (*QueueMember) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{14}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *QueueMember) GetMemberId() string {
@@ -1387,8 +1509,9 @@ type CreateQueueRequest struct {
 	// 1 to 100 topics that exist. They become its setting share.topics.
 	Topics []string `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
 	// Its settings. Unless they are set here or were set before, it reads committed records from the
-	// earliest on, has a backoff, and writes whole dead letters to the topic dlq.NAME. Set
-	// errors.deadletterqueue.topic.name to "" to drop dead records.
+	// earliest on, has a backoff, and writes whole dead letters to the topic dlq.NAME. From feature
+	// level 23 on, it also has share.times=headers. Set errors.deadletterqueue.topic.name to "" to
+	// drop dead records.
 	Configs map[string]string `protobuf:"bytes,3,rep,name=configs,proto3" json:"configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Only checks the request.
 	ValidateOnly  bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
@@ -1398,7 +1521,7 @@ type CreateQueueRequest struct {
 
 func (x *CreateQueueRequest) Reset() {
 	*x = CreateQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1410,7 +1533,7 @@ func (x *CreateQueueRequest) String() string {
 func (*CreateQueueRequest) ProtoMessage() {}
 
 func (x *CreateQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[15]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1423,7 +1546,7 @@ func (x *CreateQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateQueueRequest.ProtoReflect.Descriptor instead.
 func (*CreateQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{15}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CreateQueueRequest) GetQueue() string {
@@ -1465,7 +1588,7 @@ type CreateQueueResponse struct {
 
 func (x *CreateQueueResponse) Reset() {
 	*x = CreateQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1477,7 +1600,7 @@ func (x *CreateQueueResponse) String() string {
 func (*CreateQueueResponse) ProtoMessage() {}
 
 func (x *CreateQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[16]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1490,7 +1613,7 @@ func (x *CreateQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateQueueResponse.ProtoReflect.Descriptor instead.
 func (*CreateQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{16}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CreateQueueResponse) GetConfigs() map[string]string {
@@ -1513,7 +1636,7 @@ type ListQueuesRequest struct {
 
 func (x *ListQueuesRequest) Reset() {
 	*x = ListQueuesRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1525,7 +1648,7 @@ func (x *ListQueuesRequest) String() string {
 func (*ListQueuesRequest) ProtoMessage() {}
 
 func (x *ListQueuesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[17]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1538,7 +1661,7 @@ func (x *ListQueuesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQueuesRequest.ProtoReflect.Descriptor instead.
 func (*ListQueuesRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{17}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ListQueuesRequest) GetPageSize() int32 {
@@ -1568,7 +1691,7 @@ type ListQueuesResponse struct {
 
 func (x *ListQueuesResponse) Reset() {
 	*x = ListQueuesResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1580,7 +1703,7 @@ func (x *ListQueuesResponse) String() string {
 func (*ListQueuesResponse) ProtoMessage() {}
 
 func (x *ListQueuesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[18]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1593,7 +1716,7 @@ func (x *ListQueuesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListQueuesResponse.ProtoReflect.Descriptor instead.
 func (*ListQueuesResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{18}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ListQueuesResponse) GetQueues() []*QueueSummary {
@@ -1621,7 +1744,7 @@ type DescribeQueueRequest struct {
 
 func (x *DescribeQueueRequest) Reset() {
 	*x = DescribeQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1633,7 +1756,7 @@ func (x *DescribeQueueRequest) String() string {
 func (*DescribeQueueRequest) ProtoMessage() {}
 
 func (x *DescribeQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[19]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1646,7 +1769,7 @@ func (x *DescribeQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQueueRequest.ProtoReflect.Descriptor instead.
 func (*DescribeQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{19}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DescribeQueueRequest) GetQueue() string {
@@ -1673,7 +1796,7 @@ type DescribeQueueResponse struct {
 
 func (x *DescribeQueueResponse) Reset() {
 	*x = DescribeQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1685,7 +1808,7 @@ func (x *DescribeQueueResponse) String() string {
 func (*DescribeQueueResponse) ProtoMessage() {}
 
 func (x *DescribeQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[20]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1698,7 +1821,7 @@ func (x *DescribeQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQueueResponse.ProtoReflect.Descriptor instead.
 func (*DescribeQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{20}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DescribeQueueResponse) GetQueue() *QueueSummary {
@@ -1742,7 +1865,7 @@ type DeleteQueueRequest struct {
 
 func (x *DeleteQueueRequest) Reset() {
 	*x = DeleteQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1754,7 +1877,7 @@ func (x *DeleteQueueRequest) String() string {
 func (*DeleteQueueRequest) ProtoMessage() {}
 
 func (x *DeleteQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[21]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1767,7 +1890,7 @@ func (x *DeleteQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteQueueRequest.ProtoReflect.Descriptor instead.
 func (*DeleteQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{21}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteQueueRequest) GetQueue() string {
@@ -1793,7 +1916,7 @@ type DeleteQueueResponse struct {
 
 func (x *DeleteQueueResponse) Reset() {
 	*x = DeleteQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1805,7 +1928,7 @@ func (x *DeleteQueueResponse) String() string {
 func (*DeleteQueueResponse) ProtoMessage() {}
 
 func (x *DeleteQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[22]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1818,7 +1941,7 @@ func (x *DeleteQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteQueueResponse.ProtoReflect.Descriptor instead.
 func (*DeleteQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{22}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{23}
 }
 
 // Where a partition of a queue starts.
@@ -1830,14 +1953,17 @@ type QueueStart struct {
 	// That needs the right to delete the queue.
 	Partition int32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The first record to deliver. One outside of the partition counts as its nearer end.
-	Offset        int64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Offset int64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Later records that are finished, too: QueuePartition.finished_jobs. Needs feature level 23.
+	// Brokers of version 0.4.0 ignore it, and so deliver those records again.
+	FinishedJobs  *FinishedJobs `protobuf:"bytes,4,opt,name=finished_jobs,json=finishedJobs,proto3" json:"finished_jobs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *QueueStart) Reset() {
 	*x = QueueStart{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1975,7 @@ func (x *QueueStart) String() string {
 func (*QueueStart) ProtoMessage() {}
 
 func (x *QueueStart) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[23]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1988,7 @@ func (x *QueueStart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueStart.ProtoReflect.Descriptor instead.
 func (*QueueStart) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{23}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *QueueStart) GetTopic() string {
@@ -1886,6 +2012,13 @@ func (x *QueueStart) GetOffset() int64 {
 	return 0
 }
 
+func (x *QueueStart) GetFinishedJobs() *FinishedJobs {
+	if x != nil {
+		return x.FinishedJobs
+	}
+	return nil
+}
+
 // New starts of some partitions.
 type ResetQueueRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1901,7 +2034,7 @@ type ResetQueueRequest struct {
 
 func (x *ResetQueueRequest) Reset() {
 	*x = ResetQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1913,7 +2046,7 @@ func (x *ResetQueueRequest) String() string {
 func (*ResetQueueRequest) ProtoMessage() {}
 
 func (x *ResetQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[24]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1926,7 +2059,7 @@ func (x *ResetQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetQueueRequest.ProtoReflect.Descriptor instead.
 func (*ResetQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{24}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ResetQueueRequest) GetQueue() string {
@@ -1959,7 +2092,7 @@ type ResetQueueResponse struct {
 
 func (x *ResetQueueResponse) Reset() {
 	*x = ResetQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2104,7 @@ func (x *ResetQueueResponse) String() string {
 func (*ResetQueueResponse) ProtoMessage() {}
 
 func (x *ResetQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[25]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2117,7 @@ func (x *ResetQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetQueueResponse.ProtoReflect.Descriptor instead.
 func (*ResetQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{25}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{26}
 }
 
 // Chooses dead records.
@@ -2006,7 +2139,7 @@ type RedriveQueueRequest struct {
 
 func (x *RedriveQueueRequest) Reset() {
 	*x = RedriveQueueRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2018,7 +2151,7 @@ func (x *RedriveQueueRequest) String() string {
 func (*RedriveQueueRequest) ProtoMessage() {}
 
 func (x *RedriveQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[26]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2031,7 +2164,7 @@ func (x *RedriveQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveQueueRequest.ProtoReflect.Descriptor instead.
 func (*RedriveQueueRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{26}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RedriveQueueRequest) GetQueue() string {
@@ -2082,7 +2215,7 @@ type RedriveQueueResponse struct {
 
 func (x *RedriveQueueResponse) Reset() {
 	*x = RedriveQueueResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2094,7 +2227,7 @@ func (x *RedriveQueueResponse) String() string {
 func (*RedriveQueueResponse) ProtoMessage() {}
 
 func (x *RedriveQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[27]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2107,7 +2240,7 @@ func (x *RedriveQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveQueueResponse.ProtoReflect.Descriptor instead.
 func (*RedriveQueueResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{27}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *RedriveQueueResponse) GetRecords() int64 {
@@ -2143,7 +2276,7 @@ type DiscardDeadRecordsRequest struct {
 
 func (x *DiscardDeadRecordsRequest) Reset() {
 	*x = DiscardDeadRecordsRequest{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2288,7 @@ func (x *DiscardDeadRecordsRequest) String() string {
 func (*DiscardDeadRecordsRequest) ProtoMessage() {}
 
 func (x *DiscardDeadRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[28]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2301,7 @@ func (x *DiscardDeadRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardDeadRecordsRequest.ProtoReflect.Descriptor instead.
 func (*DiscardDeadRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{28}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DiscardDeadRecordsRequest) GetQueue() string {
@@ -2219,7 +2352,7 @@ type DiscardDeadRecordsResponse struct {
 
 func (x *DiscardDeadRecordsResponse) Reset() {
 	*x = DiscardDeadRecordsResponse{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2231,7 +2364,7 @@ func (x *DiscardDeadRecordsResponse) String() string {
 func (*DiscardDeadRecordsResponse) ProtoMessage() {}
 
 func (x *DiscardDeadRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[29]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2244,7 +2377,7 @@ func (x *DiscardDeadRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardDeadRecordsResponse.ProtoReflect.Descriptor instead.
 func (*DiscardDeadRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{29}
+	return file_catamaran_v1_queue_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *DiscardDeadRecordsResponse) GetRecords() int64 {
@@ -2285,7 +2418,7 @@ type ReceiveRequest_Open struct {
 
 func (x *ReceiveRequest_Open) Reset() {
 	*x = ReceiveRequest_Open{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2297,7 +2430,7 @@ func (x *ReceiveRequest_Open) String() string {
 func (*ReceiveRequest_Open) ProtoMessage() {}
 
 func (x *ReceiveRequest_Open) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[30]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2368,7 +2501,7 @@ type ReceiveRequest_Held struct {
 
 func (x *ReceiveRequest_Held) Reset() {
 	*x = ReceiveRequest_Held{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2380,7 +2513,7 @@ func (x *ReceiveRequest_Held) String() string {
 func (*ReceiveRequest_Held) ProtoMessage() {}
 
 func (x *ReceiveRequest_Held) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[31]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2421,7 +2554,7 @@ type ReceiveRequest_Credit struct {
 
 func (x *ReceiveRequest_Credit) Reset() {
 	*x = ReceiveRequest_Credit{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2433,7 +2566,7 @@ func (x *ReceiveRequest_Credit) String() string {
 func (*ReceiveRequest_Credit) ProtoMessage() {}
 
 func (x *ReceiveRequest_Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[32]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2469,7 +2602,7 @@ type ReceiveRequest_Settle struct {
 
 func (x *ReceiveRequest_Settle) Reset() {
 	*x = ReceiveRequest_Settle{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2614,7 @@ func (x *ReceiveRequest_Settle) String() string {
 func (*ReceiveRequest_Settle) ProtoMessage() {}
 
 func (x *ReceiveRequest_Settle) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[33]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2658,7 @@ type ReceiveResponse_Alive struct {
 
 func (x *ReceiveResponse_Alive) Reset() {
 	*x = ReceiveResponse_Alive{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2537,7 +2670,7 @@ func (x *ReceiveResponse_Alive) String() string {
 func (*ReceiveResponse_Alive) ProtoMessage() {}
 
 func (x *ReceiveResponse_Alive) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[34]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2578,7 +2711,7 @@ type ReceiveResponse_Deliveries struct {
 
 func (x *ReceiveResponse_Deliveries) Reset() {
 	*x = ReceiveResponse_Deliveries{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2590,7 +2723,7 @@ func (x *ReceiveResponse_Deliveries) String() string {
 func (*ReceiveResponse_Deliveries) ProtoMessage() {}
 
 func (x *ReceiveResponse_Deliveries) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[35]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2625,7 +2758,7 @@ type ReceiveResponse_Lost struct {
 
 func (x *ReceiveResponse_Lost) Reset() {
 	*x = ReceiveResponse_Lost{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[36]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2637,7 +2770,7 @@ func (x *ReceiveResponse_Lost) String() string {
 func (*ReceiveResponse_Lost) ProtoMessage() {}
 
 func (x *ReceiveResponse_Lost) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[36]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2806,7 @@ type ReceiveResponse_Settled struct {
 
 func (x *ReceiveResponse_Settled) Reset() {
 	*x = ReceiveResponse_Settled{}
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[37]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2685,7 +2818,7 @@ func (x *ReceiveResponse_Settled) String() string {
 func (*ReceiveResponse_Settled) ProtoMessage() {}
 
 func (x *ReceiveResponse_Settled) ProtoReflect() protoreflect.Message {
-	mi := &file_catamaran_v1_queue_service_proto_msgTypes[37]
+	mi := &file_catamaran_v1_queue_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2808,7 +2941,7 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12:\n" +
 	"\vsettlements\x18\x02 \x03(\v2\x18.catamaran.v1.SettlementR\vsettlements\"I\n" +
 	"\x0eSettleResponse\x127\n" +
-	"\bfailures\x18\x01 \x03(\v2\x1b.catamaran.v1.SettleFailureR\bfailures\"\xfc\x02\n" +
+	"\bfailures\x18\x01 \x03(\v2\x1b.catamaran.v1.SettleFailureR\bfailures\"\xb4\x04\n" +
 	"\vQueueCounts\x12\x18\n" +
 	"\awaiting\x18\x01 \x01(\x03R\awaiting\x12\x16\n" +
 	"\x06locked\x18\x02 \x01(\x03R\x06locked\x12\x18\n" +
@@ -2821,7 +2954,15 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x14accepted_last_minute\x18\t \x01(\x03R\x12acceptedLastMinute\x12,\n" +
 	"\x12failed_last_minute\x18\n" +
 	" \x01(\x03R\x10failedLastMinute\x12(\n" +
-	"\x10died_last_minute\x18\v \x01(\x03R\x0ediedLastMinute\"\xcf\x02\n" +
+	"\x10died_last_minute\x18\v \x01(\x03R\x0ediedLastMinute\x12\x1c\n" +
+	"\tscheduled\x18\f \x01(\x03R\tscheduled\x12\x1e\n" +
+	"\vnext_due_ms\x18\r \x01(\x03R\tnextDueMs\x12&\n" +
+	"\x0flongest_wait_ms\x18\x0e \x01(\x03R\rlongestWaitMs\x12'\n" +
+	"\x0fdropped_expired\x18\x0f \x01(\x03R\x0edroppedExpired\x12'\n" +
+	"\x0fdropped_invalid\x18\x10 \x01(\x03R\x0edroppedInvalid\"N\n" +
+	"\fFinishedJobs\x12!\n" +
+	"\fbelow_offset\x18\x01 \x01(\x03R\vbelowOffset\x12\x1b\n" +
+	"\tbefore_ms\x18\x02 \x01(\x03R\bbeforeMs\"\xf1\x02\n" +
 	"\fQueueSummary\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12!\n" +
@@ -2831,8 +2972,11 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x11dead_letter_topic\x18\x06 \x01(\tR\x0fdeadLetterTopic\x12\x14\n" +
 	"\x05owner\x18\a \x01(\tR\x05owner\x12&\n" +
 	"\fworker_count\x18\b \x01(\x05H\x00R\vworkerCount\x88\x01\x01\x12\x17\n" +
-	"\aheld_up\x18\t \x01(\tR\x06heldUpB\x0f\n" +
-	"\r_worker_count\"\xef\x02\n" +
+	"\aheld_up\x18\t \x01(\tR\x06heldUp\x12 \n" +
+	"\fjobs_at_risk\x18\n" +
+	" \x01(\tR\n" +
+	"jobsAtRiskB\x0f\n" +
+	"\r_worker_count\"\xb0\x03\n" +
 	"\x0eQueuePartition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12!\n" +
@@ -2842,7 +2986,8 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x06counts\x18\x05 \x01(\v2\x19.catamaran.v1.QueueCountsR\x06counts\x12)\n" +
 	"\x05error\x18\x06 \x01(\v2\x13.catamaran.v1.ErrorR\x05error\x12?\n" +
 	"\x11dead_letter_error\x18\a \x01(\v2\x13.catamaran.v1.ErrorR\x0fdeadLetterError\x12H\n" +
-	"\x10open_transaction\x18\b \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransaction\"\x9c\x01\n" +
+	"\x10open_transaction\x18\b \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransaction\x12?\n" +
+	"\rfinished_jobs\x18\t \x01(\v2\x1a.catamaran.v1.FinishedJobsR\ffinishedJobs\"\x9c\x01\n" +
 	"\vQueueWorker\x12\x1b\n" +
 	"\tclient_id\x18\x01 \x01(\tR\bclientId\x12\x1f\n" +
 	"\vclient_host\x18\x02 \x01(\tR\n" +
@@ -2888,12 +3033,13 @@ const file_catamaran_v1_queue_service_proto_rawDesc = "" +
 	"\x12DeleteQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
-	"\x13DeleteQueueResponse\"X\n" +
+	"\x13DeleteQueueResponse\"\x99\x01\n" +
 	"\n" +
 	"QueueStart\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\x03R\x06offset\"\x80\x01\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12?\n" +
+	"\rfinished_jobs\x18\x04 \x01(\v2\x1a.catamaran.v1.FinishedJobsR\ffinishedJobs\"\x80\x01\n" +
 	"\x11ResetQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x120\n" +
 	"\x06starts\x18\x02 \x03(\v2\x18.catamaran.v1.QueueStartR\x06starts\x12#\n" +
@@ -2951,7 +3097,7 @@ func file_catamaran_v1_queue_service_proto_rawDescGZIP() []byte {
 }
 
 var file_catamaran_v1_queue_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_catamaran_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
+var file_catamaran_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_catamaran_v1_queue_service_proto_goTypes = []any{
 	(Settlement_Outcome)(0),            // 0: catamaran.v1.Settlement.Outcome
 	(*Delivery)(nil),                   // 1: catamaran.v1.Delivery
@@ -2965,102 +3111,105 @@ var file_catamaran_v1_queue_service_proto_goTypes = []any{
 	(*SettleRequest)(nil),              // 9: catamaran.v1.SettleRequest
 	(*SettleResponse)(nil),             // 10: catamaran.v1.SettleResponse
 	(*QueueCounts)(nil),                // 11: catamaran.v1.QueueCounts
-	(*QueueSummary)(nil),               // 12: catamaran.v1.QueueSummary
-	(*QueuePartition)(nil),             // 13: catamaran.v1.QueuePartition
-	(*QueueWorker)(nil),                // 14: catamaran.v1.QueueWorker
-	(*QueueMember)(nil),                // 15: catamaran.v1.QueueMember
-	(*CreateQueueRequest)(nil),         // 16: catamaran.v1.CreateQueueRequest
-	(*CreateQueueResponse)(nil),        // 17: catamaran.v1.CreateQueueResponse
-	(*ListQueuesRequest)(nil),          // 18: catamaran.v1.ListQueuesRequest
-	(*ListQueuesResponse)(nil),         // 19: catamaran.v1.ListQueuesResponse
-	(*DescribeQueueRequest)(nil),       // 20: catamaran.v1.DescribeQueueRequest
-	(*DescribeQueueResponse)(nil),      // 21: catamaran.v1.DescribeQueueResponse
-	(*DeleteQueueRequest)(nil),         // 22: catamaran.v1.DeleteQueueRequest
-	(*DeleteQueueResponse)(nil),        // 23: catamaran.v1.DeleteQueueResponse
-	(*QueueStart)(nil),                 // 24: catamaran.v1.QueueStart
-	(*ResetQueueRequest)(nil),          // 25: catamaran.v1.ResetQueueRequest
-	(*ResetQueueResponse)(nil),         // 26: catamaran.v1.ResetQueueResponse
-	(*RedriveQueueRequest)(nil),        // 27: catamaran.v1.RedriveQueueRequest
-	(*RedriveQueueResponse)(nil),       // 28: catamaran.v1.RedriveQueueResponse
-	(*DiscardDeadRecordsRequest)(nil),  // 29: catamaran.v1.DiscardDeadRecordsRequest
-	(*DiscardDeadRecordsResponse)(nil), // 30: catamaran.v1.DiscardDeadRecordsResponse
-	(*ReceiveRequest_Open)(nil),        // 31: catamaran.v1.ReceiveRequest.Open
-	(*ReceiveRequest_Held)(nil),        // 32: catamaran.v1.ReceiveRequest.Held
-	(*ReceiveRequest_Credit)(nil),      // 33: catamaran.v1.ReceiveRequest.Credit
-	(*ReceiveRequest_Settle)(nil),      // 34: catamaran.v1.ReceiveRequest.Settle
-	(*ReceiveResponse_Alive)(nil),      // 35: catamaran.v1.ReceiveResponse.Alive
-	(*ReceiveResponse_Deliveries)(nil), // 36: catamaran.v1.ReceiveResponse.Deliveries
-	(*ReceiveResponse_Lost)(nil),       // 37: catamaran.v1.ReceiveResponse.Lost
-	(*ReceiveResponse_Settled)(nil),    // 38: catamaran.v1.ReceiveResponse.Settled
-	nil,                                // 39: catamaran.v1.CreateQueueRequest.ConfigsEntry
-	nil,                                // 40: catamaran.v1.CreateQueueResponse.ConfigsEntry
-	(*StoredRecord)(nil),               // 41: catamaran.v1.StoredRecord
-	(*Error)(nil),                      // 42: catamaran.v1.Error
-	(*OpenTransaction)(nil),            // 43: catamaran.v1.OpenTransaction
+	(*FinishedJobs)(nil),               // 12: catamaran.v1.FinishedJobs
+	(*QueueSummary)(nil),               // 13: catamaran.v1.QueueSummary
+	(*QueuePartition)(nil),             // 14: catamaran.v1.QueuePartition
+	(*QueueWorker)(nil),                // 15: catamaran.v1.QueueWorker
+	(*QueueMember)(nil),                // 16: catamaran.v1.QueueMember
+	(*CreateQueueRequest)(nil),         // 17: catamaran.v1.CreateQueueRequest
+	(*CreateQueueResponse)(nil),        // 18: catamaran.v1.CreateQueueResponse
+	(*ListQueuesRequest)(nil),          // 19: catamaran.v1.ListQueuesRequest
+	(*ListQueuesResponse)(nil),         // 20: catamaran.v1.ListQueuesResponse
+	(*DescribeQueueRequest)(nil),       // 21: catamaran.v1.DescribeQueueRequest
+	(*DescribeQueueResponse)(nil),      // 22: catamaran.v1.DescribeQueueResponse
+	(*DeleteQueueRequest)(nil),         // 23: catamaran.v1.DeleteQueueRequest
+	(*DeleteQueueResponse)(nil),        // 24: catamaran.v1.DeleteQueueResponse
+	(*QueueStart)(nil),                 // 25: catamaran.v1.QueueStart
+	(*ResetQueueRequest)(nil),          // 26: catamaran.v1.ResetQueueRequest
+	(*ResetQueueResponse)(nil),         // 27: catamaran.v1.ResetQueueResponse
+	(*RedriveQueueRequest)(nil),        // 28: catamaran.v1.RedriveQueueRequest
+	(*RedriveQueueResponse)(nil),       // 29: catamaran.v1.RedriveQueueResponse
+	(*DiscardDeadRecordsRequest)(nil),  // 30: catamaran.v1.DiscardDeadRecordsRequest
+	(*DiscardDeadRecordsResponse)(nil), // 31: catamaran.v1.DiscardDeadRecordsResponse
+	(*ReceiveRequest_Open)(nil),        // 32: catamaran.v1.ReceiveRequest.Open
+	(*ReceiveRequest_Held)(nil),        // 33: catamaran.v1.ReceiveRequest.Held
+	(*ReceiveRequest_Credit)(nil),      // 34: catamaran.v1.ReceiveRequest.Credit
+	(*ReceiveRequest_Settle)(nil),      // 35: catamaran.v1.ReceiveRequest.Settle
+	(*ReceiveResponse_Alive)(nil),      // 36: catamaran.v1.ReceiveResponse.Alive
+	(*ReceiveResponse_Deliveries)(nil), // 37: catamaran.v1.ReceiveResponse.Deliveries
+	(*ReceiveResponse_Lost)(nil),       // 38: catamaran.v1.ReceiveResponse.Lost
+	(*ReceiveResponse_Settled)(nil),    // 39: catamaran.v1.ReceiveResponse.Settled
+	nil,                                // 40: catamaran.v1.CreateQueueRequest.ConfigsEntry
+	nil,                                // 41: catamaran.v1.CreateQueueResponse.ConfigsEntry
+	(*StoredRecord)(nil),               // 42: catamaran.v1.StoredRecord
+	(*Error)(nil),                      // 43: catamaran.v1.Error
+	(*OpenTransaction)(nil),            // 44: catamaran.v1.OpenTransaction
 }
 var file_catamaran_v1_queue_service_proto_depIdxs = []int32{
-	41, // 0: catamaran.v1.Delivery.record:type_name -> catamaran.v1.StoredRecord
+	42, // 0: catamaran.v1.Delivery.record:type_name -> catamaran.v1.StoredRecord
 	0,  // 1: catamaran.v1.Settlement.outcome:type_name -> catamaran.v1.Settlement.Outcome
-	42, // 2: catamaran.v1.SettleFailure.error:type_name -> catamaran.v1.Error
-	31, // 3: catamaran.v1.ReceiveRequest.open:type_name -> catamaran.v1.ReceiveRequest.Open
-	33, // 4: catamaran.v1.ReceiveRequest.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
-	34, // 5: catamaran.v1.ReceiveRequest.settle:type_name -> catamaran.v1.ReceiveRequest.Settle
-	35, // 6: catamaran.v1.ReceiveResponse.alive:type_name -> catamaran.v1.ReceiveResponse.Alive
-	36, // 7: catamaran.v1.ReceiveResponse.deliveries:type_name -> catamaran.v1.ReceiveResponse.Deliveries
-	38, // 8: catamaran.v1.ReceiveResponse.settled:type_name -> catamaran.v1.ReceiveResponse.Settled
+	43, // 2: catamaran.v1.SettleFailure.error:type_name -> catamaran.v1.Error
+	32, // 3: catamaran.v1.ReceiveRequest.open:type_name -> catamaran.v1.ReceiveRequest.Open
+	34, // 4: catamaran.v1.ReceiveRequest.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
+	35, // 5: catamaran.v1.ReceiveRequest.settle:type_name -> catamaran.v1.ReceiveRequest.Settle
+	36, // 6: catamaran.v1.ReceiveResponse.alive:type_name -> catamaran.v1.ReceiveResponse.Alive
+	37, // 7: catamaran.v1.ReceiveResponse.deliveries:type_name -> catamaran.v1.ReceiveResponse.Deliveries
+	39, // 8: catamaran.v1.ReceiveResponse.settled:type_name -> catamaran.v1.ReceiveResponse.Settled
 	2,  // 9: catamaran.v1.ReceiveResponse.deleted:type_name -> catamaran.v1.DeletedRecords
-	37, // 10: catamaran.v1.ReceiveResponse.lost:type_name -> catamaran.v1.ReceiveResponse.Lost
+	38, // 10: catamaran.v1.ReceiveResponse.lost:type_name -> catamaran.v1.ReceiveResponse.Lost
 	1,  // 11: catamaran.v1.PullResponse.deliveries:type_name -> catamaran.v1.Delivery
 	2,  // 12: catamaran.v1.PullResponse.deleted:type_name -> catamaran.v1.DeletedRecords
 	3,  // 13: catamaran.v1.SettleRequest.settlements:type_name -> catamaran.v1.Settlement
 	4,  // 14: catamaran.v1.SettleResponse.failures:type_name -> catamaran.v1.SettleFailure
 	11, // 15: catamaran.v1.QueueSummary.counts:type_name -> catamaran.v1.QueueCounts
-	42, // 16: catamaran.v1.QueueSummary.error:type_name -> catamaran.v1.Error
+	43, // 16: catamaran.v1.QueueSummary.error:type_name -> catamaran.v1.Error
 	11, // 17: catamaran.v1.QueuePartition.counts:type_name -> catamaran.v1.QueueCounts
-	42, // 18: catamaran.v1.QueuePartition.error:type_name -> catamaran.v1.Error
-	42, // 19: catamaran.v1.QueuePartition.dead_letter_error:type_name -> catamaran.v1.Error
-	43, // 20: catamaran.v1.QueuePartition.open_transaction:type_name -> catamaran.v1.OpenTransaction
-	39, // 21: catamaran.v1.CreateQueueRequest.configs:type_name -> catamaran.v1.CreateQueueRequest.ConfigsEntry
-	40, // 22: catamaran.v1.CreateQueueResponse.configs:type_name -> catamaran.v1.CreateQueueResponse.ConfigsEntry
-	12, // 23: catamaran.v1.ListQueuesResponse.queues:type_name -> catamaran.v1.QueueSummary
-	12, // 24: catamaran.v1.DescribeQueueResponse.queue:type_name -> catamaran.v1.QueueSummary
-	13, // 25: catamaran.v1.DescribeQueueResponse.partitions:type_name -> catamaran.v1.QueuePartition
-	15, // 26: catamaran.v1.DescribeQueueResponse.members:type_name -> catamaran.v1.QueueMember
-	14, // 27: catamaran.v1.DescribeQueueResponse.workers:type_name -> catamaran.v1.QueueWorker
-	24, // 28: catamaran.v1.ResetQueueRequest.starts:type_name -> catamaran.v1.QueueStart
-	13, // 29: catamaran.v1.RedriveQueueResponse.failed:type_name -> catamaran.v1.QueuePartition
-	13, // 30: catamaran.v1.DiscardDeadRecordsResponse.failed:type_name -> catamaran.v1.QueuePartition
-	33, // 31: catamaran.v1.ReceiveRequest.Open.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
-	32, // 32: catamaran.v1.ReceiveRequest.Open.held:type_name -> catamaran.v1.ReceiveRequest.Held
-	3,  // 33: catamaran.v1.ReceiveRequest.Settle.settlements:type_name -> catamaran.v1.Settlement
-	42, // 34: catamaran.v1.ReceiveResponse.Alive.delay:type_name -> catamaran.v1.Error
-	1,  // 35: catamaran.v1.ReceiveResponse.Deliveries.deliveries:type_name -> catamaran.v1.Delivery
-	4,  // 36: catamaran.v1.ReceiveResponse.Settled.failures:type_name -> catamaran.v1.SettleFailure
-	5,  // 37: catamaran.v1.QueueService.Receive:input_type -> catamaran.v1.ReceiveRequest
-	7,  // 38: catamaran.v1.QueueService.Pull:input_type -> catamaran.v1.PullRequest
-	9,  // 39: catamaran.v1.QueueService.Settle:input_type -> catamaran.v1.SettleRequest
-	16, // 40: catamaran.v1.QueueService.CreateQueue:input_type -> catamaran.v1.CreateQueueRequest
-	18, // 41: catamaran.v1.QueueService.ListQueues:input_type -> catamaran.v1.ListQueuesRequest
-	20, // 42: catamaran.v1.QueueService.DescribeQueue:input_type -> catamaran.v1.DescribeQueueRequest
-	22, // 43: catamaran.v1.QueueService.DeleteQueue:input_type -> catamaran.v1.DeleteQueueRequest
-	25, // 44: catamaran.v1.QueueService.ResetQueue:input_type -> catamaran.v1.ResetQueueRequest
-	27, // 45: catamaran.v1.QueueService.RedriveQueue:input_type -> catamaran.v1.RedriveQueueRequest
-	29, // 46: catamaran.v1.QueueService.DiscardDeadRecords:input_type -> catamaran.v1.DiscardDeadRecordsRequest
-	6,  // 47: catamaran.v1.QueueService.Receive:output_type -> catamaran.v1.ReceiveResponse
-	8,  // 48: catamaran.v1.QueueService.Pull:output_type -> catamaran.v1.PullResponse
-	10, // 49: catamaran.v1.QueueService.Settle:output_type -> catamaran.v1.SettleResponse
-	17, // 50: catamaran.v1.QueueService.CreateQueue:output_type -> catamaran.v1.CreateQueueResponse
-	19, // 51: catamaran.v1.QueueService.ListQueues:output_type -> catamaran.v1.ListQueuesResponse
-	21, // 52: catamaran.v1.QueueService.DescribeQueue:output_type -> catamaran.v1.DescribeQueueResponse
-	23, // 53: catamaran.v1.QueueService.DeleteQueue:output_type -> catamaran.v1.DeleteQueueResponse
-	26, // 54: catamaran.v1.QueueService.ResetQueue:output_type -> catamaran.v1.ResetQueueResponse
-	28, // 55: catamaran.v1.QueueService.RedriveQueue:output_type -> catamaran.v1.RedriveQueueResponse
-	30, // 56: catamaran.v1.QueueService.DiscardDeadRecords:output_type -> catamaran.v1.DiscardDeadRecordsResponse
-	47, // [47:57] is the sub-list for method output_type
-	37, // [37:47] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	43, // 18: catamaran.v1.QueuePartition.error:type_name -> catamaran.v1.Error
+	43, // 19: catamaran.v1.QueuePartition.dead_letter_error:type_name -> catamaran.v1.Error
+	44, // 20: catamaran.v1.QueuePartition.open_transaction:type_name -> catamaran.v1.OpenTransaction
+	12, // 21: catamaran.v1.QueuePartition.finished_jobs:type_name -> catamaran.v1.FinishedJobs
+	40, // 22: catamaran.v1.CreateQueueRequest.configs:type_name -> catamaran.v1.CreateQueueRequest.ConfigsEntry
+	41, // 23: catamaran.v1.CreateQueueResponse.configs:type_name -> catamaran.v1.CreateQueueResponse.ConfigsEntry
+	13, // 24: catamaran.v1.ListQueuesResponse.queues:type_name -> catamaran.v1.QueueSummary
+	13, // 25: catamaran.v1.DescribeQueueResponse.queue:type_name -> catamaran.v1.QueueSummary
+	14, // 26: catamaran.v1.DescribeQueueResponse.partitions:type_name -> catamaran.v1.QueuePartition
+	16, // 27: catamaran.v1.DescribeQueueResponse.members:type_name -> catamaran.v1.QueueMember
+	15, // 28: catamaran.v1.DescribeQueueResponse.workers:type_name -> catamaran.v1.QueueWorker
+	12, // 29: catamaran.v1.QueueStart.finished_jobs:type_name -> catamaran.v1.FinishedJobs
+	25, // 30: catamaran.v1.ResetQueueRequest.starts:type_name -> catamaran.v1.QueueStart
+	14, // 31: catamaran.v1.RedriveQueueResponse.failed:type_name -> catamaran.v1.QueuePartition
+	14, // 32: catamaran.v1.DiscardDeadRecordsResponse.failed:type_name -> catamaran.v1.QueuePartition
+	34, // 33: catamaran.v1.ReceiveRequest.Open.credit:type_name -> catamaran.v1.ReceiveRequest.Credit
+	33, // 34: catamaran.v1.ReceiveRequest.Open.held:type_name -> catamaran.v1.ReceiveRequest.Held
+	3,  // 35: catamaran.v1.ReceiveRequest.Settle.settlements:type_name -> catamaran.v1.Settlement
+	43, // 36: catamaran.v1.ReceiveResponse.Alive.delay:type_name -> catamaran.v1.Error
+	1,  // 37: catamaran.v1.ReceiveResponse.Deliveries.deliveries:type_name -> catamaran.v1.Delivery
+	4,  // 38: catamaran.v1.ReceiveResponse.Settled.failures:type_name -> catamaran.v1.SettleFailure
+	5,  // 39: catamaran.v1.QueueService.Receive:input_type -> catamaran.v1.ReceiveRequest
+	7,  // 40: catamaran.v1.QueueService.Pull:input_type -> catamaran.v1.PullRequest
+	9,  // 41: catamaran.v1.QueueService.Settle:input_type -> catamaran.v1.SettleRequest
+	17, // 42: catamaran.v1.QueueService.CreateQueue:input_type -> catamaran.v1.CreateQueueRequest
+	19, // 43: catamaran.v1.QueueService.ListQueues:input_type -> catamaran.v1.ListQueuesRequest
+	21, // 44: catamaran.v1.QueueService.DescribeQueue:input_type -> catamaran.v1.DescribeQueueRequest
+	23, // 45: catamaran.v1.QueueService.DeleteQueue:input_type -> catamaran.v1.DeleteQueueRequest
+	26, // 46: catamaran.v1.QueueService.ResetQueue:input_type -> catamaran.v1.ResetQueueRequest
+	28, // 47: catamaran.v1.QueueService.RedriveQueue:input_type -> catamaran.v1.RedriveQueueRequest
+	30, // 48: catamaran.v1.QueueService.DiscardDeadRecords:input_type -> catamaran.v1.DiscardDeadRecordsRequest
+	6,  // 49: catamaran.v1.QueueService.Receive:output_type -> catamaran.v1.ReceiveResponse
+	8,  // 50: catamaran.v1.QueueService.Pull:output_type -> catamaran.v1.PullResponse
+	10, // 51: catamaran.v1.QueueService.Settle:output_type -> catamaran.v1.SettleResponse
+	18, // 52: catamaran.v1.QueueService.CreateQueue:output_type -> catamaran.v1.CreateQueueResponse
+	20, // 53: catamaran.v1.QueueService.ListQueues:output_type -> catamaran.v1.ListQueuesResponse
+	22, // 54: catamaran.v1.QueueService.DescribeQueue:output_type -> catamaran.v1.DescribeQueueResponse
+	24, // 55: catamaran.v1.QueueService.DeleteQueue:output_type -> catamaran.v1.DeleteQueueResponse
+	27, // 56: catamaran.v1.QueueService.ResetQueue:output_type -> catamaran.v1.ResetQueueResponse
+	29, // 57: catamaran.v1.QueueService.RedriveQueue:output_type -> catamaran.v1.RedriveQueueResponse
+	31, // 58: catamaran.v1.QueueService.DiscardDeadRecords:output_type -> catamaran.v1.DiscardDeadRecordsResponse
+	49, // [49:59] is the sub-list for method output_type
+	39, // [39:49] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_catamaran_v1_queue_service_proto_init() }
@@ -3083,9 +3232,9 @@ func file_catamaran_v1_queue_service_proto_init() {
 		(*ReceiveResponse_Deleted)(nil),
 		(*ReceiveResponse_Lost_)(nil),
 	}
-	file_catamaran_v1_queue_service_proto_msgTypes[11].OneofWrappers = []any{}
-	file_catamaran_v1_queue_service_proto_msgTypes[26].OneofWrappers = []any{}
-	file_catamaran_v1_queue_service_proto_msgTypes[28].OneofWrappers = []any{}
+	file_catamaran_v1_queue_service_proto_msgTypes[12].OneofWrappers = []any{}
+	file_catamaran_v1_queue_service_proto_msgTypes[27].OneofWrappers = []any{}
+	file_catamaran_v1_queue_service_proto_msgTypes[29].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		TypeRegistry: Types,
@@ -3094,7 +3243,7 @@ func file_catamaran_v1_queue_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_catamaran_v1_queue_service_proto_rawDesc), len(file_catamaran_v1_queue_service_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   40,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

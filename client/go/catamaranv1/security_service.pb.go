@@ -1175,7 +1175,7 @@ type Acl struct {
 	Pattern AclPattern `protobuf:"varint,3,opt,name=pattern,proto3,enum=catamaran.v1.AclPattern" json:"pattern,omitempty"`
 	// "User:NAME", "Group:NAME", or "User:*" for everybody.
 	Principal string `protobuf:"bytes,4,opt,name=principal,proto3" json:"principal,omitempty"`
-	// The caller's IP address. "*": any. Empty in an ACL: as "*".
+	// The caller's IP address, or a network such as 10.0.0.0/8. "*": any. Empty in an ACL: as "*".
 	Host string `protobuf:"bytes,5,opt,name=host,proto3" json:"host,omitempty"`
 	// What the principal does.
 	Operation AclOperation `protobuf:"varint,6,opt,name=operation,proto3,enum=catamaran.v1.AclOperation" json:"operation,omitempty"`

@@ -1704,6 +1704,7 @@ HEALTH_FINDING_KIND_MIRROR_DIFFERS: int
 HEALTH_FINDING_KIND_SETTINGS_DIFFER: int
 HEALTH_FINDING_KIND_DATA_SKEWED: int
 HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES: int
+HEALTH_FINDING_KIND_JOBS_AT_RISK: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -3849,6 +3850,11 @@ class QueueCounts(Message):
     accepted_last_minute: int
     failed_last_minute: int
     died_last_minute: int
+    scheduled: int
+    next_due_ms: int
+    longest_wait_ms: int
+    dropped_expired: int
+    dropped_invalid: int
     def __init__(
         self,
         *,
@@ -3863,6 +3869,21 @@ class QueueCounts(Message):
         accepted_last_minute: int | None = ...,
         failed_last_minute: int | None = ...,
         died_last_minute: int | None = ...,
+        scheduled: int | None = ...,
+        next_due_ms: int | None = ...,
+        longest_wait_ms: int | None = ...,
+        dropped_expired: int | None = ...,
+        dropped_invalid: int | None = ...,
+    ) -> None: ...
+
+class FinishedJobs(Message):
+    below_offset: int
+    before_ms: int
+    def __init__(
+        self,
+        *,
+        below_offset: int | None = ...,
+        before_ms: int | None = ...,
     ) -> None: ...
 
 class QueueSummary(Message):
@@ -3878,6 +3899,7 @@ class QueueSummary(Message):
     owner: str
     worker_count: int
     held_up: str
+    jobs_at_risk: str
     def __init__(
         self,
         *,
@@ -3890,6 +3912,7 @@ class QueueSummary(Message):
         owner: str | None = ...,
         worker_count: int | None = ...,
         held_up: str | None = ...,
+        jobs_at_risk: str | None = ...,
     ) -> None: ...
 
 class QueuePartition(Message):
@@ -3905,6 +3928,8 @@ class QueuePartition(Message):
     def dead_letter_error(self) -> Error: ...
     @property
     def open_transaction(self) -> OpenTransaction: ...
+    @property
+    def finished_jobs(self) -> FinishedJobs: ...
     def __init__(
         self,
         *,
@@ -3916,6 +3941,7 @@ class QueuePartition(Message):
         error: Error | None = ...,
         dead_letter_error: Error | None = ...,
         open_transaction: OpenTransaction | None = ...,
+        finished_jobs: FinishedJobs | None = ...,
     ) -> None: ...
 
 class QueueWorker(Message):
@@ -4049,12 +4075,15 @@ class QueueStart(Message):
     topic: str
     partition: int
     offset: int
+    @property
+    def finished_jobs(self) -> FinishedJobs: ...
     def __init__(
         self,
         *,
         topic: str | None = ...,
         partition: int | None = ...,
         offset: int | None = ...,
+        finished_jobs: FinishedJobs | None = ...,
     ) -> None: ...
 
 class ResetQueueRequest(Message):
