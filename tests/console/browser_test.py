@@ -18,7 +18,7 @@ from browser_recipes import run_plain_grpc
 
 MARKUP = "<img src=x onerror=alert(1)>'\"$(exit 7)"
 KEY, VALUE = 2, 3  # columns of the records
-WAITING, DEAD = 1, 4  # columns of the queues; a queue's partitions have two more before them
+WAITING, DEAD = 1, 5  # columns of the queues; a queue's partitions have two more before them
 
 
 def avro(name, *fields):

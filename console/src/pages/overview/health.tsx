@@ -34,6 +34,7 @@ const SETTINGS_DIFFER: [Tone, string] = ["warning", "The cluster is healthy, but
 const SECTIONS: Partial<Record<HealthFindingKind, string>> = {
   HEALTH_FINDING_KIND_QUEUE_HELD_UP: "queues",
   HEALTH_FINDING_KIND_QUEUE_HAS_DEAD_RECORDS: "queues",
+  HEALTH_FINDING_KIND_JOBS_AT_RISK: "queues",
   HEALTH_FINDING_KIND_TRANSACTION_OPEN_LONG: "transactions",
   HEALTH_FINDING_KIND_TIER_STALLED: "topics",
   HEALTH_FINDING_KIND_TIER_DAMAGED: "topics",

@@ -8,6 +8,8 @@ import { Checkbox, Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
 
 const STARTS = { "": "Oldest record", latest: "New records" };
+/** With a unit: an expiry of "30" would end each job after 30 ms. */
+const TIME_PATTERN = " *[0-9.]+ ?(ms|s|m|h|d) *";
 
 export function CreateQueue() {
   const [form, bind] = useForm({
@@ -17,12 +19,22 @@ export function CreateQueue() {
     lock: "",
     from: "" as keyof typeof STARTS,
     isOrdered: false,
+    delay: "",
+    expiry: "",
+    filter: "",
+    ignoresTimes: false,
   });
   const { name, attempts, from, isOrdered } = form;
   const topics = form.topics.split(/[\s,]+/).filter(Boolean);
   const lock = withoutUnit("share.record.lock.duration.ms", form.lock);
   const rights = useRights("GROUP", name);
   const isAllowed = rights.isCurrent && rights.data?.canChange("ALTER_CONFIGS");
+  const jobSettings = Object.entries({
+    "share.delay.ms": withoutUnit("share.delay.ms", form.delay),
+    "share.expiry.ms": withoutUnit("share.expiry.ms", form.expiry),
+    "share.filter": form.filter.trim(),
+    "share.times": form.ignoresTimes ? "off" : "",
+  }).filter(([, value]) => value);
   const settings = Object.entries({
     "share.delivery.count.limit": attempts,
     "share.record.lock.duration.ms": lock,
@@ -34,7 +46,11 @@ export function CreateQueue() {
     <Action
       title="Create a queue"
       verb="Create"
-      request={rpc("QueueService/CreateQueue", { queue: name, topics, configs: Object.fromEntries(settings) })}
+      request={rpc("QueueService/CreateQueue", {
+        queue: name,
+        topics,
+        configs: Object.fromEntries([...settings, ...jobSettings]),
+      })}
       words={[
         ["queue", "create", name || "NAME"],
         (topics.length > 0 ? topics : ["TOPIC"]).map((topic) => ["--topic", topic]),
@@ -42,6 +58,7 @@ export function CreateQueue() {
         flag("--lock", /^\d+$/.test(form.lock.trim()) ? `${lock}ms` : form.lock.replaceAll(" ", "")),
         flag("--from", from),
         isOrdered && "--order-by-key",
+        jobSettings.map((setting) => ["--config", setting.join("=")]),
       ]}
       isBlocked={!isAllowed}
       done={() => `Created queue ${name}.`}
@@ -57,7 +74,30 @@ export function CreateQueue() {
         <Input label="Lock duration" placeholder="Default" hint="Such as 30s or 5m." {...bind("lock")} />
         <Select label="Start at" options={STARTS} {...bind("from")} />
       </div>
+      <div class="fields">
+        <Input
+          label="Delay"
+          pattern={TIME_PATTERN}
+          placeholder="None"
+          hint="Of each record, such as 30m."
+          {...bind("delay")}
+        />
+        <Input
+          label="Expiry"
+          pattern={TIME_PATTERN}
+          placeholder="Never"
+          hint="After a record is due, such as 1d."
+          {...bind("expiry")}
+        />
+        <Input
+          label="Filter"
+          placeholder="All records"
+          hint="By a header, such as type=mail,sms."
+          {...bind("filter")}
+        />
+      </div>
       <Checkbox label="Deliver the records of each key in order" {...bind("isOrdered")} />
+      <Checkbox label="Ignore the headers catamaran.deliver-at and catamaran.expire-at" {...bind("ignoresTimes")} />
     </Action>
   );
 }

@@ -64,7 +64,8 @@ export function DeadLetter(letter: Letter) {
         <a href={link(["topics", topic, "records"], { partition, from: offset, record: `${partition}-${offset}` })}>
           {topic}-{partition}, offset {offset}
         </a>{" "}
-        died in the queue <QueueLink name={queue} /> after {plural(attempts, "attempt")}.
+        died in the queue <QueueLink name={queue} />{" "}
+        {attempts === "0" ? "without an attempt" : `after ${plural(attempts, "attempt")}`}.
       </p>
       {rights?.canChange("READ") && (
         <div class="row">

@@ -14,6 +14,7 @@ import { GroupSettings } from "../settings/scopes";
 import { TransactionNames } from "../transactions/open_transactions";
 import { QueueActions } from "./queue_actions";
 import { COUNT_COLUMNS, oldestAge, workersOf } from "./queues";
+import { Dropped, Scheduled } from "./scheduled";
 import { Workers } from "./workers";
 
 const Topics = ({ names }: { names: string[] }) => (
@@ -33,6 +34,11 @@ function Problems({ queue, partitions }: DescribeQueueResponse) {
       {queue?.held_up && (
         <Notice tone="warning" title="The queue is held up">
           <p>{queue.held_up}</p>
+        </Notice>
+      )}
+      {queue?.jobs_at_risk && (
+        <Notice tone="warning" title="Jobs are at risk">
+          <p>{queue.jobs_at_risk}</p>
         </Notice>
       )}
       {queue?.error && (
@@ -67,6 +73,7 @@ function Summary({ queue, partitions, time }: { queue: QueueSummary; partitions:
           ),
           Locked: count(counts?.locked),
           Delayed: count(counts?.delayed),
+          Scheduled: <Scheduled counts={counts} />,
           Dead: <Failures of={counts?.dead} />,
           Oldest: oldestAge(counts),
           Workers: count(workersOf(queue)),
@@ -79,6 +86,8 @@ function Summary({ queue, partitions, time }: { queue: QueueSummary; partitions:
               Topics: <Topics names={topics} />,
               "Dead letters": dead_letter_topic ? <TopicLink name={dead_letter_topic} /> : "Dead records are dropped",
               "Deleted unfinished": Number(counts?.deleted) > 0 && `Up to ${plural(counts?.deleted, "record")}`,
+              "Dropped, expired": Number(counts?.dropped_expired) > 0 && <Failures of={counts?.dropped_expired} />,
+              "Dropped, invalid time": Number(counts?.dropped_invalid) > 0 && <Failures of={counts?.dropped_invalid} />,
               "Waits for": producerIds.length > 0 && <TransactionNames producerIds={producerIds} />,
             }}
           />
@@ -99,12 +108,13 @@ function Summary({ queue, partitions, time }: { queue: QueueSummary; partitions:
 }
 
 /** Links to the first record that isn't finished. */
-const PartitionLink = ({ topic, partition, start_offset, error, dead_letter_error }: QueuePartition) => (
+const PartitionLink = ({ topic, partition, start_offset, counts, error, dead_letter_error }: QueuePartition) => (
   <>
     <a href={link(["topics", topic, "records"], { partition, from: start_offset })}>
       {topic}-{partition}
     </a>
     <small>{(error ?? dead_letter_error)?.message}</small>
+    <Dropped counts={counts} />
   </>
 );
 

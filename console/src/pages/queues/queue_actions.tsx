@@ -1,4 +1,4 @@
-import type { DescribeQueueResponse } from "catamaran/v1";
+import type { DescribeQueueResponse, QueuePartition } from "catamaran/v1";
 import { rpc } from "../../api/client";
 import type { Rights } from "../../api/rights";
 import { count, plural, sum } from "../../lib/format";
@@ -30,6 +30,9 @@ const DeleteQueue = (queue: Queue) => (
     next={link(["queues"])}
   >
     <p>This deletes the queue, its progress and its settings permanently. Its topics and its dead letters stay.</p>
+    {Number(queue.queue?.counts?.scheduled) > 0 && (
+      <Notice tone="bad" title={`This discards ${plural(queue.queue?.counts?.scheduled, "scheduled job")}`} />
+    )}
     <StopMembers {...queue} />
   </Action>
 );
@@ -54,6 +57,24 @@ const NewStarts = ({ moves }: { moves: Move[] }) => (
   </>
 );
 
+/** The counts don't say where the scheduled jobs are, so the number is exact only for a new start at the end. */
+function DiscardedJobs({ moves, partitions }: { moves: Move[]; partitions: QueuePartition[] }) {
+  const scheduled = new Map(partitions.map((each) => [`${each.topic}-${each.partition}`, each.counts?.scheduled]));
+  const losses = moves
+    .map(({ committed: { topic, partition, offset }, to, end }) => ({
+      jobs: Math.min(Number(scheduled.get(`${topic}-${partition}`) ?? 0), to - Number(offset)),
+      isExact: to === end,
+    }))
+    .filter(({ jobs }) => jobs > 0);
+  if (losses.length === 0) return null;
+  const jobs = plural(sum(losses.map((each) => each.jobs)), "scheduled job");
+  return (
+    <Notice tone="bad" title={`This discards ${losses.every(({ isExact }) => isExact) ? "" : "up to "}${jobs}`}>
+      <p>No worker gets a job before the new start, even if the job isn't due yet.</p>
+    </Notice>
+  );
+}
+
 function ResetQueue(queue: Queue) {
   const { fields, words, plan, moves, offsets } = useResetForm(
     queue.partitions.map(({ topic, partition, start_offset, error }) => ({
@@ -75,6 +96,7 @@ function ResetQueue(queue: Queue) {
     >
       {fields}
       <StopMembers {...queue} />
+      <DiscardedJobs moves={moves} partitions={queue.partitions} />
       {plan && <Loaded from={plan}>{(planned) => <NewStarts moves={planned} />}</Loaded>}
     </Action>
   );

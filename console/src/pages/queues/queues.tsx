@@ -13,6 +13,7 @@ import { Empty, Loaded } from "../../ui/states";
 import { type Column, PAGE_ROWS, Table } from "../../ui/table";
 import { QueueLink } from "../links";
 import { CreateQueue } from "./create_queue";
+import { Dropped, Scheduled } from "./scheduled";
 
 /** A queue without unfinished records has no age. */
 export const oldestAge = (counts?: QueueCounts) => duration(Number(counts?.oldest_age_ms) || undefined);
@@ -21,23 +22,25 @@ export const oldestAge = (counts?: QueueCounts) => duration(Number(counts?.oldes
 export const workersOf = ({ worker_count, member_count }: QueueSummary) =>
   worker_count === undefined ? undefined : worker_count + member_count;
 
-export const needsAttention = ({ held_up, counts }: QueueSummary) =>
-  held_up !== "" || Number(counts?.dead) > 0 || Number(counts?.dying) > 0;
+export const needsAttention = ({ held_up, jobs_at_risk, counts }: QueueSummary) =>
+  held_up !== "" || jobs_at_risk !== "" || Number(counts?.dead) > 0 || Number(counts?.dying) > 0;
 
 /** For the rows of queues and of their partitions. */
 export const COUNT_COLUMNS: Column<{ counts?: QueueCounts }>[] = [
   { title: "Waiting", style: "number", cell: ({ counts }) => count(counts?.waiting) },
   { title: "Locked", style: "number minor", cell: ({ counts }) => count(counts?.locked) },
   { title: "Delayed", style: "number minor", cell: ({ counts }) => count(counts?.delayed) },
+  { title: "Scheduled", style: "number minor", cell: Scheduled },
   { title: "Dead", style: "number", cell: ({ counts }) => <Failures of={counts?.dead} /> },
   { title: "Oldest", style: "number", cell: ({ counts }) => oldestAge(counts) },
 ];
 
-export const QueueName = ({ name, counts, error, held_up }: QueueSummary) => (
+export const QueueName = ({ name, counts, error, held_up, jobs_at_risk }: QueueSummary) => (
   <>
     <QueueLink name={name} /> {held_up && <Badge tone="warning">held up</Badge>}{" "}
-    {error && <Badge tone="warning">incomplete</Badge>}
+    {jobs_at_risk && <Badge tone="warning">jobs at risk</Badge>} {error && <Badge tone="warning">incomplete</Badge>}
     {Number(counts?.dying) > 0 && <small>{plural(counts?.dying, "unwritten dead letter")}</small>}
+    <Dropped counts={counts} />
   </>
 );
 

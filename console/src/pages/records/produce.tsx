@@ -150,7 +150,12 @@ export function Produce({ topic, subjects }: { topic: Topic; subjects: TopicSubj
         />
       )}
       <div class="fields uneven">
-        <TextArea label="Headers" rows={2} hint="One name=value per line." {...bind("headers")} />
+        <TextArea
+          label="Headers"
+          rows={2}
+          hint="One name=value per line. To schedule a job, set catamaran.deliver-at to an RFC 3339 time."
+          {...bind("headers")}
+        />
         <Input
           label="Partition"
           type="number"

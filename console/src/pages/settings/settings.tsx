@@ -42,6 +42,10 @@ const ORIGINS: Record<ConfigOrigin, string> = {
 const CHOICES: [RegExp, Record<string, string>][] = [
   [/^protected$/, { true: "true: refuse what deletes the topic or its records", false: "false: no protection" }],
   [
+    /^share\.times$/,
+    { off: "off: ignore times in headers", headers: "headers: obey catamaran.deliver-at and catamaran.expire-at" },
+  ],
+  [
     /^schema\.validation\.(key|value)$/,
     {
       off: "off: no check",

@@ -15,11 +15,21 @@ const NAMES_MAX = 5;
 
 type Preview = PreviewDeletionResponse;
 
-/** Whether `now` has a topic that `shown` lacks, or one that loses more than twice as many records. */
+/** Among the reasons, those about scheduled jobs begin with their queue. The others name the change. */
+const isAboutJobs = (reason: string) => reason.startsWith("queue ");
+const causesOf = ({ reasons }: TopicDeletionPreview) => reasons.filter((reason) => !isAboutJobs(reason)).join("; ");
+const jobReasonsOf = (topics: TopicDeletionPreview[] = []) =>
+  topics.flatMap(({ reasons }) => reasons.filter(isAboutJobs));
+
+/**
+ * Whether `now` has a topic that `shown` lacks, one that loses more than twice as many records, or more queues that lose
+ * scheduled jobs.
+ */
 export function isWorse(now: Preview, shown?: Preview): boolean {
   const records = new Map(shown?.topics.map((each) => [each.topic, Number(each.records)]));
   return (
     now.unlisted_topic_count > (shown?.unlisted_topic_count ?? 0) ||
+    jobReasonsOf(now.topics).length > jobReasonsOf(shown?.topics).length ||
     now.topics.some((each) => Number(each.records) > 2 * (records.get(each.topic) ?? -1))
   );
 }
@@ -53,6 +63,20 @@ function Amount({ topics }: { topics: TopicDeletionPreview[] }) {
       )}
       {isUpperLimit && <p>Compaction keeps the last record of each key.</p>}
       {gaps.length > 0 && <p>The numbers might be too low. {gaps.slice(0, NAMES_MAX).join(" ")}</p>}
+    </Notice>
+  );
+}
+
+/** A lower retention can delete a job while it waits, even if it deletes no records now. */
+function LostJobs({ topics }: { topics: TopicDeletionPreview[] }) {
+  const reasons = jobReasonsOf(topics);
+  if (reasons.length === 0) return null;
+  return (
+    <Notice tone="bad" title="This can delete scheduled jobs">
+      {reasons.slice(0, NAMES_MAX).map((reason) => (
+        <p key={reason}>The {reason}.</p>
+      ))}
+      {reasons.length > NAMES_MAX && <p>More queues or topics are affected.</p>}
     </Notice>
   );
 }
@@ -114,7 +138,8 @@ export function TopicLoss({ preview: { topics }, hasReasons }: { preview: Previe
   return (
     <>
       <Amount topics={topics} />
-      {hasReasons && <p>From now on, the topic keeps fewer records: {topic.reasons.join("; ")}.</p>}
+      <LostJobs topics={topics} />
+      {hasReasons && <p>From now on, the topic keeps fewer records: {causesOf(topic)}.</p>}
       <OneTopic topic={topic} />
     </>
   );
@@ -150,6 +175,7 @@ export function ClusterLoss({ preview: { topics, unlisted_topic_count } }: { pre
       {topics.length > 0 && (
         <>
           <Amount topics={topics} />
+          <LostJobs topics={topics} />
           <p>
             From now on, {plural(topics.length, "topic")} will keep fewer records.
             {topics.length > ROWS_MAX && ` These ${ROWS_MAX} lose the most:`}

@@ -49,7 +49,9 @@ async function describeQueue(topic: string, queue: QueueSummary, signal: AbortSi
   const partitions = described?.partitions.filter((each) => each.topic === topic);
   const reader = { name: queue.name, kind: "Queue", clients: workersOf(queue) } as const;
   if (!partitions || partitions.some(({ error }) => error)) return reader;
-  const records = sum(partitions.flatMap(({ counts }) => [counts?.waiting, counts?.locked, counts?.delayed]));
+  const records = sum(
+    partitions.flatMap(({ counts }) => [counts?.waiting, counts?.locked, counts?.delayed, counts?.scheduled]),
+  );
   return { ...reader, records, ageMs: highest(partitions.map(({ counts }) => counts?.oldest_age_ms)) };
 }
 
