@@ -23,7 +23,8 @@ type QueueInfo struct {
 	DeadLetterTopic string // Empty: dead records are dropped.
 	MemberCount     int    // Only Kafka's clients are members.
 	Counts          QueueCounts
-	Err             error // Why a partition is missing in Counts.
+	Err             error  // Why a partition is missing in Counts.
+	JobsAtRisk      string // Why jobs with times are at risk or were dropped, and what to do. Empty: none is.
 
 	// Only from DescribeQueue.
 	Partitions []QueuePartition
@@ -39,6 +40,12 @@ type QueueCounts struct {
 	Dead      int64         // They have a dead letter, and can be redriven.
 	Deleted   int64         // Before they were finished, since the last reset.
 	OldestAge time.Duration // Of the first record that is waiting, locked or delayed. 0: there is none.
+
+	Scheduled      int64         // Until their header catamaran.deliver-at, or the end of share.delay.ms.
+	NextDue        time.Time     // Of the first scheduled record. Zero: there is none, or it isn't known.
+	LongestWait    time.Duration // A lower retention can delete a scheduled record before it's due.
+	DroppedExpired int64         // Expired without a dead letter, since the last reset.
+	DroppedInvalid int64         // Likewise, for an invalid time.
 }
 
 // QueuePartition describes one partition of a queue.
@@ -146,13 +153,20 @@ func queueFromProto(queue *v1.QueueSummary) QueueInfo {
 	return QueueInfo{
 		Name: queue.GetName(), Topics: queue.GetTopics(), DeadLetterTopic: queue.GetDeadLetterTopic(),
 		MemberCount: int(queue.GetMemberCount()), Counts: countsFromProto(queue.GetCounts()), Err: optionalError(queue.GetError()),
+		JobsAtRisk: queue.GetJobsAtRisk(),
 	}
 }
 
 func countsFromProto(c *v1.QueueCounts) QueueCounts {
+	var nextDue time.Time
+	if c.GetNextDueMs() != 0 {
+		nextDue = time.UnixMilli(c.GetNextDueMs())
+	}
 	return QueueCounts{
 		Waiting: c.GetWaiting(), Locked: c.GetLocked(), Delayed: c.GetDelayed(), Dying: c.GetDying(), Dead: c.GetDead(),
 		Deleted: c.GetDeleted(), OldestAge: time.Duration(c.GetOldestAgeMs()) * time.Millisecond,
+		Scheduled: c.GetScheduled(), NextDue: nextDue, LongestWait: time.Duration(c.GetLongestWaitMs()) * time.Millisecond,
+		DroppedExpired: c.GetDroppedExpired(), DroppedInvalid: c.GetDroppedInvalid(),
 	}
 }
 

@@ -293,6 +293,16 @@ export interface QueueCounts {
   deleted: number;
   /** Of the first record that is waiting, locked or delayed. 0: there is none. */
   oldestAgeMs: number;
+  /** They wait for their header catamaran.deliver-at, or for the end of share.delay.ms. */
+  scheduled: number;
+  /** Of the first scheduled record. Null: there is none, or it isn't known. */
+  nextDue: Date | null;
+  /** A lower retention.ms can delete a scheduled record before it's due. */
+  longestWaitMs: number;
+  /** They expired since the last reset, and got no dead letter. */
+  droppedExpired: number;
+  /** Likewise, for an invalid time. */
+  droppedInvalid: number;
 }
 
 export interface QueueSummary {
@@ -303,6 +313,8 @@ export interface QueueSummary {
   /** Only Kafka's clients are members. */
   memberCount: number;
   counts: QueueCounts;
+  /** Why jobs with times are at risk or were dropped, and what to do. Null: none is. */
+  jobsAtRisk: string | null;
   /** Why a partition is missing in the counts. */
   error: CatamaranError | null;
 }

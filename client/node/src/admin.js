@@ -37,8 +37,15 @@ const checkOffset = (offset) => integer('offset', offset, 0, Number.MAX_SAFE_INT
 
 /** @type {(counts: messages.QueueCounts | null) => QueueCounts} */
 function toCounts(counts) {
-  const { waiting = 0, locked = 0, delayed = 0, dying = 0, dead = 0, deleted = 0 } = counts ?? {};
-  return { waiting, locked, delayed, dying, dead, deleted, oldestAgeMs: counts?.oldest_age_ms ?? 0 };
+  const { waiting = 0, locked = 0, delayed = 0, dying = 0, dead = 0, deleted = 0, scheduled = 0 } = counts ?? {};
+  return {
+    waiting, locked, delayed, dying, dead, deleted, scheduled,
+    oldestAgeMs: counts?.oldest_age_ms ?? 0,
+    nextDue: counts?.next_due_ms ? new Date(counts.next_due_ms) : null,
+    longestWaitMs: counts?.longest_wait_ms ?? 0,
+    droppedExpired: counts?.dropped_expired ?? 0,
+    droppedInvalid: counts?.dropped_invalid ?? 0,
+  };
 }
 
 /** @type {(queue: messages.QueueSummary) => QueueSummary} */
@@ -47,6 +54,7 @@ const toQueueSummary = ({ name, topics, counts, error, ...more }) => ({
   topics,
   deadLetterTopic: more.dead_letter_topic || null,
   memberCount: more.member_count,
+  jobsAtRisk: more.jobs_at_risk || null,
   counts: toCounts(counts),
   error: error && fromMessage(error),
 });

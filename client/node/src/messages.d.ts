@@ -161,7 +161,11 @@ export interface ReceiveResponse {
   deleted?: { topic: string; partition: number; before_offset: number; records: number };
 }
 
-export type QueueCounts = Record<'waiting' | 'locked' | 'delayed' | 'dying' | 'dead' | 'deleted' | 'oldest_age_ms', number>;
+export type QueueCounts = Record<
+  | 'waiting' | 'locked' | 'delayed' | 'dying' | 'dead' | 'deleted' | 'oldest_age_ms'
+  | 'scheduled' | 'next_due_ms' | 'longest_wait_ms' | 'dropped_expired' | 'dropped_invalid',
+  number
+>;
 
 export interface QueueSummary {
   name: string;
@@ -170,6 +174,7 @@ export interface QueueSummary {
   counts: QueueCounts | null;
   error: ErrorMessage | null;
   dead_letter_topic: string;
+  jobs_at_risk: string;
 }
 
 export interface QueuePartition {

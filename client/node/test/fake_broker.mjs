@@ -66,7 +66,7 @@ export class FakeBroker {
     const unary = checked(({ request }, answer) => arrive({ request, answer }));
     server.addService(services['catamaran.v1.ProducerService'], { ProduceSession: stream, Produce: unary });
     server.addService(services['catamaran.v1.GroupService'], { Consume: stream });
-    server.addService(services['catamaran.v1.QueueService'], { Receive: stream, RedriveQueue: unary });
+    server.addService(services['catamaran.v1.QueueService'], { Receive: stream, RedriveQueue: unary, DescribeQueue: unary });
     server.addService(services['catamaran.v1.TopicService'], { CreateTopic: unary, ListTopics: unary });
     server.addService(services['catamaran.v1.TransactionService'], {
       Transact: unary, GetWriter: unary, ListTransactions: unary, DescribeTransaction: unary, AbortTransaction: unary,

@@ -249,4 +249,19 @@ describe('the admin calls of queues', { timeout: 120_000 }, () => {
     await assert.rejects(admin.listQueues(), { reason: 'NOT_SUPPORTED' });
     await admin.close();
   });
+
+  it('describe the jobs with times', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const admin = new Admin(broker.address);
+    const result = admin.describeQueue('q');
+    const counts = { scheduled: 1, next_due_ms: 1_800_000_000_123, longest_wait_ms: 2, dropped_expired: 3, dropped_invalid: 4 };
+    (await broker.accept()).answer(null, { queue: { counts, jobs_at_risk: 'why' }, partitions: [{ counts: {} }] });
+    const queue = await result;
+    assert.deepEqual(queue.counts, {
+      ...queue.partitions[0].counts,
+      scheduled: 1, nextDue: new Date(1_800_000_000_123), longestWaitMs: 2, droppedExpired: 3, droppedInvalid: 4,
+    });
+    assert.deepEqual([queue.jobsAtRisk, queue.partitions[0].counts.nextDue], ['why', null]);
+    await admin.close();
+  });
 });

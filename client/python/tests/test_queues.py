@@ -26,6 +26,7 @@ from catamaran import (
     aio,
 )
 from catamaran._ledger import SETTLEMENTS_MAX, Held, Ledger
+from catamaran.queues import QueueCounts, to_queue
 
 Response = _proto.ReceiveResponse
 Outcomes = _proto.Settlement
@@ -182,6 +183,12 @@ class QueueTest(unittest.TestCase):
         with QueueConsumer(self.broker.address, "q") as consumer, Admin(self.broker.address) as admin:
             for call in (consumer.poll, admin.list_queues):
                 self.assertRaisesRegex(CatamaranError, r"too old for queues.*NOT_SUPPORTED", call)
+
+    def test_a_description_has_the_jobs_with_times(self) -> None:
+        jobs = {"scheduled": 1, "next_due_ms": 2, "longest_wait_ms": 3, "dropped_expired": 4, "dropped_invalid": 5}
+        summary = _proto.QueueSummary(counts=_proto.QueueCounts(**jobs), jobs_at_risk="why")
+        described = to_queue(_proto.DescribeQueueResponse(queue=summary))
+        self.assertEqual((described.counts, described.jobs_at_risk), (QueueCounts(0, 0, 0, 0, 0, 0, 0, **jobs), "why"))
 
     def test_logs_deleted_records_and_delays(self) -> None:
         consumer = QueueConsumer(self.broker.address, "q")

@@ -256,7 +256,7 @@ class Admin:
     ) -> dict[str, str]:
         """Creates a queue of existing topics, and its topic for dead letters. Returns the settings that are set for it.
 
-        The keywords are the flags of `catamaran queue create`. A duration is a number of seconds, or a timedelta.
+        The keywords are flags of `catamaran queue create`. A duration is a number of seconds, or a timedelta.
 
         configs: other settings, with values as in `create_topic`.
         attempts: how often a record is delivered before it's dead. Default: 5.

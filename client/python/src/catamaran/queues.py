@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, fields
-from typing import Literal
+from dataclasses import dataclass, field, fields
+from typing import Literal, TypeVar
 
 from catamaran import _proto
 from catamaran._settings import Seconds, Setting, to_configs, to_duration
@@ -20,6 +20,10 @@ class QueueCounts:
     dying: dead, and their dead letters aren't written yet. dead: they have a dead letter, and can be redriven.
     deleted: before they were finished, since the last reset.
     oldest_age_ms: of the first record that is waiting, locked or delayed. 0: there is none.
+    scheduled: until their header catamaran.deliver-at, or the end of share.delay.ms.
+    next_due_ms: of the first scheduled record, since 1970. 0: there is none, or it isn't known.
+    longest_wait_ms: a lower retention.ms can delete a scheduled record before it's due.
+    dropped_expired, dropped_invalid: expired or had an invalid time, and got no dead letter. Since the last reset.
     """
 
     waiting: int
@@ -29,11 +33,19 @@ class QueueCounts:
     dead: int
     deleted: int
     oldest_age_ms: int
+    scheduled: int = 0
+    next_due_ms: int = 0
+    longest_wait_ms: int = 0
+    dropped_expired: int = 0
+    dropped_invalid: int = 0
 
 
 @dataclass(frozen=True)
 class QueueSummary:
-    """`member_count` counts only Kafka's clients. `error` says why a partition is missing in `counts`."""
+    """`member_count` counts only Kafka's clients. `error` says why a partition is missing in `counts`.
+
+    `jobs_at_risk` says why jobs with times are at risk or were dropped, and what to do. It's empty if none is.
+    """
 
     name: str
     topics: list[str]
@@ -41,6 +53,8 @@ class QueueSummary:
     member_count: int
     counts: QueueCounts
     error: CatamaranError | None
+    # Not an argument, which would come before those of Queue and so break callers. `kw_only` needs Python 3.10.
+    jobs_at_risk: str = field(default="", init=False)
 
 
 @dataclass(frozen=True)
@@ -70,6 +84,9 @@ class QueueMember:
 class Queue(QueueSummary):
     partitions: list[QueuePartition]
     members: list[QueueMember]
+
+
+_Summary = TypeVar("_Summary", bound=QueueSummary)
 
 
 def to_queue_configs(
@@ -113,14 +130,7 @@ def _to_start(start: str | Seconds) -> str:
 
 
 def to_queue_summary(queue: _proto.QueueSummary) -> QueueSummary:
-    return QueueSummary(
-        queue.name,
-        list(queue.topics),
-        queue.dead_letter_topic or None,
-        queue.member_count,
-        _counts(queue.counts),
-        _error(queue.error),
-    )
+    return _described(QueueSummary, queue)
 
 
 def to_queue(answer: _proto.DescribeQueueResponse) -> Queue:
@@ -137,11 +147,26 @@ def to_queue(answer: _proto.DescribeQueueResponse) -> Queue:
         for one in answer.partitions
     ]
     members = [QueueMember(one.member_id, one.client_id, one.client_host, list(one.topics)) for one in answer.members]
-    return Queue(**vars(to_queue_summary(answer.queue)), partitions=partitions, members=members)
+    return _described(Queue, answer.queue, partitions, members)
+
+
+def _described(kind: type[_Summary], queue: _proto.QueueSummary, *more: object) -> _Summary:
+    """`more` are the fields that `kind` adds to those of a summary."""
+    described = kind(
+        queue.name,
+        list(queue.topics),
+        queue.dead_letter_topic or None,
+        queue.member_count,
+        _counts(queue.counts),
+        _error(queue.error),
+        *more,
+    )
+    object.__setattr__(described, "jobs_at_risk", queue.jobs_at_risk)
+    return described
 
 
 def _counts(counts: _proto.QueueCounts) -> QueueCounts:
-    return QueueCounts(*(getattr(counts, field.name) for field in fields(QueueCounts)))
+    return QueueCounts(*(getattr(counts, one.name) for one in fields(QueueCounts)))
 
 
 def _error(error: _proto.Error) -> CatamaranError | None:
