@@ -32,6 +32,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strconv"
 	"time"
 
 	_ "example.com/program/own"
@@ -46,7 +47,7 @@ var producer, _ = catamaran.NewProducer(catamaran.ProducerOptions{Brokers: []str
 
 func main() {
 	defer producer.Close(context.Background())
-	for _, example := range []func(context.Context) error{Manage, Store, Read, Any, Write, Process, Work, A} {
+	for _, example := range []func(context.Context) error{Manage, Store, Read, Any, Write, Process, Work, Schedule, A} {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 		if err := example(ctx); err != nil && !errors.Is(err, context.Canceled) {
 			panic(err)
@@ -136,6 +137,8 @@ for way in from_checkout from_proxy_folder from_git; do
   catamaran topic create invoices
   run_program $((++runs))
   [[ $(catamaran consume cars --offset start:end --grep TX-7) == '{"plate":"TX-7"}' ]]
+  catamaran consume invoices --offset start:end --output json |
+    grep -E 'catamaran.deliver-at"[^0-9]*[0-9]{13}"' >/dev/null
   catamaran queue delete billing-jobs --yes
   for topic in cars invoices dlq.billing-jobs; do catamaran topic delete "$topic" --yes; done
   catamaran group delete sales --yes

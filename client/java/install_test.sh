@@ -59,6 +59,20 @@ END
   for index in "${!programs[@]}"; do
     block java $((index + 1)) | sed "$own" >"src/main/java/${programs[index]}.java"
   done
+  sed "$own" >src/main/java/Schedule.java <<END
+import io.catamaran.client.Producer;
+import io.catamaran.client.Record;
+import java.nio.charset.StandardCharsets;
+import java.time.*;
+
+public class Schedule {
+  public static void main(String[] args) throws Exception {
+    try (Producer producer = new Producer("$address")) {
+      $(block java 6)
+    }
+  }
+}
+END
   sed "$own" >src/main/java/WithSchema.java <<END
 import io.catamaran.client.Admin;
 import io.catamaran.client.Producer;
@@ -70,12 +84,12 @@ public class WithSchema {
   public static void main(String[] args) throws Exception {
     Admin admin = new Admin("$address");
     try (Producer producer = new Producer("$address")) {
-      $(block java 6)
+      $(block java 7)
     }
   }
 }
 END
-  programs+=(WithSchema)
+  programs+=(Schedule WithSchema)
   maven compile org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies
   cmp target/dependency/catamaran-client-*.jar "$2"/target/catamaran-client-*.jar
   ls target/dependency/protobuf-java-"$3".*.jar
@@ -88,6 +102,7 @@ END
   grep -qx 'transaction 1 ended at line 2' output
   grep -qx 'washed a car in attempt 1' output
   [[ $(catamaran consume "$1-invoices" --offset start --num 1) == sold ]]
+  catamaran consume "$1" --offset start:end --output json | grep -E 'catamaran.deliver-at"[^0-9]*[0-9]{13}"' >/dev/null
   [[ $(catamaran consume "$1" --offset start:end --grep TX-7) == '{"plate":"TX-7"}' ]]
 )
 

@@ -56,17 +56,20 @@ try() {
   wait $!
   expect 4 "$open" '^the order is confirmed$'
   expect 5 "$open" '^washed car-[0-9]* in attempt 1$'
-  expect 6 "$open" '^a car was sold$'
-  expect 7 "$open" '^stored a car with schema 1$'
+  expect 6 "$open" '^scheduled for 2'
+  "$catamaran" --quiet --brokers "$open" consume cars --offset start:end --output json |
+    grep -E 'catamaran.deliver-at"[^0-9]*[0-9]{13}"' >/dev/null
+  expect 7 "$open" '^a car was sold$'
+  expect 8 "$open" '^stored a car with schema 1$'
   [[ $("$catamaran" --quiet --brokers "$open" consume plates --offset start:end) == '{"plate":"TX-7"}' ]]
-  expect 8 "$closed" '^logged in, and found 0 topics$'
+  expect 9 "$closed" '^logged in, and found 0 topics$'
   "$catamaran" --quiet --brokers "$open" queue delete wash --yes >/dev/null
   for topic in cars dlq.wash plates; do
     "$catamaran" --quiet --brokers "$open" topic delete "$topic" --yes >/dev/null
   done
 }
 
-if [[ $(grep -c '^```js$' "$package/README.md") -ne 8 ]]; then
+if [[ $(grep -c '^```js$' "$package/README.md") -ne 9 ]]; then
   echo "This test must run each example of README.md." >&2
   exit 1
 fi

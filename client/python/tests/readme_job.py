@@ -20,6 +20,7 @@ OUTPUTS = [
     "b'sold'",
     "attempt 1",
     "washed b'car-2'",
+    "scheduled at offset",
     "b'charging'",
     "topic='plates'",
     None,
