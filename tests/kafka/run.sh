@@ -3,7 +3,7 @@
 #
 #   tests/kafka/run.sh [--build DIR] [PART ...]
 #
-# The parts are: clients stored defaults undelete kill protocols transactions queues tools connect streams mirror
+# The parts are: clients stored defaults undelete kill protocols transactions queues jobs tools connect streams mirror
 # oidc security identity schemas schemas_kill tier sources manual moving moving_schemas failback large versions.
 # Without one, all run. A part can name a class or a test: clients:Sarama, tools:Tools.test_topics.
 # DIR is the build tree: build/release.
@@ -16,8 +16,9 @@ if [[ ${1:-} == --build && $# -ge 2 ]]; then
   build=$2
   shift 2
 fi
-[[ $# -gt 0 ]] || set -- clients stored defaults undelete kill protocols transactions queues tools connect streams \
-  mirror oidc security identity schemas schemas_kill tier sources manual moving moving_schemas failback large versions
+[[ $# -gt 0 ]] || set -- clients stored defaults undelete kill protocols transactions queues jobs tools connect \
+  streams mirror oidc security identity schemas schemas_kill tier sources manual moving moving_schemas failback large \
+  versions
 for part; do
   if [[ ! -e $here/${part%%:*}_test.py ]]; then
     sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' "${BASH_SOURCE[0]}" >&2
