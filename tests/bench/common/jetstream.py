@@ -68,21 +68,33 @@ def fetch() -> str:
     return str(program)
 
 
-def create_stream(port: int, name: str, **more: object) -> int:
-    """Retries until the servers have found each other. Returns the number of the server that leads the stream."""
-    settings = json.dumps({"name": name, "subjects": [name], "storage": "file", "num_replicas": SERVERS, **more})
+def create(port: int, kind: str, name: str, settings: dict[str, object]) -> int:
+    """Retries until the servers have found each other. Returns the number of the server that leads what it made."""
+    subject = f"$JS.API.{kind.upper()}.CREATE.{name}"
     deadline = time.monotonic() + READY_SECONDS_MAX
     answer: Any = None
     while time.monotonic() < deadline:
         time.sleep(0.2)
         try:
             with contextlib.closing(Connection(port)) as connection:
-                answer = json.loads(connection.request(f"$JS.API.STREAM.CREATE.{name}", settings.encode()))
+                answer = json.loads(connection.request(subject, json.dumps(settings).encode()))
             if leader := answer.get("cluster", {}).get("leader"):
                 return int(leader)
         except OSError as error:
             answer = error
-    raise machine.Failure(f"JetStream created no stream within {READY_SECONDS_MAX} s. Last answer: {answer}")
+    raise machine.Failure(f"JetStream created no {kind} within {READY_SECONDS_MAX} s. Last answer: {answer}")
+
+
+def create_stream(port: int, name: str, **more: object) -> int:
+    """In files, with a replica on each server. Returns the number of its leader."""
+    return create(port, "stream", name,
+                  {"name": name, "subjects": [name], "storage": "file", "num_replicas": SERVERS, **more})
+
+
+def create_consumer(port: int, stream: str, name: str, **more: object) -> int:
+    """A durable pull consumer with acknowledgments and the stream's replicas. Returns the number of its leader."""
+    return create(port, "consumer", f"{stream}.{name}",
+                  {"stream_name": stream, "config": {"durable_name": name, "ack_policy": "explicit", **more}})
 
 
 @contextlib.contextmanager

@@ -59,12 +59,12 @@ def java_with_library(source: pathlib.Path, *words: str) -> contextlib.AbstractC
     return asking(source.name, ["java", "-cp", classes, source, *words])
 
 
-def build_go(program: pathlib.Path, source: pathlib.Path) -> None:
-    """Builds a file or a folder with the modules of libraries/go."""
+def build_go(program: pathlib.Path, *sources: pathlib.Path) -> None:
+    """Builds files or a folder with the modules of libraries/go."""
     machine.need("go")
     machine.fetch("tests/tools/fetch.sh", "go")
     machine.fetch("build/tools/go/bin/go", "-C", str(machine.ROOT / "tests/bench/libraries/go"), "build",
-                  "-buildvcs=false", "-o", str(program), str(source))
+                  "-buildvcs=false", "-o", str(program), *map(str, sources))
 
 
 def in_turns(items: Iterable[T], rounds: int) -> list[T]:
