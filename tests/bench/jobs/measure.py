@@ -1,6 +1,7 @@
 """Measures a queue with a million scheduled jobs, beside the message schedules of NATS JetStream.
 
-One system runs at a time, with three servers. A topic has six partitions, three replicas and min.insync.replicas=2.
+It takes about 13 minutes, and needs Go. One system runs at a time, with three servers.
+A topic has six partitions, three replicas and min.insync.replicas=2.
 NATS has a stream and a pull consumer for each partition, both with three replicas. Values have 100 bytes. The jobs are
 written in random order, so those that are due together lie far apart. One worker accepts each job: franz-go's share
 consumer, or NATS's protocol without a library. It asks for a new leader after 100 ms. Each system first delivers the
@@ -10,7 +11,8 @@ jobs of a smaller queue, to get warm.
              Memory is the growth of anonymous resident memory from before the jobs were written until just before the
              first one is due. Catamaran's queue is created after they are written, which shows the queue's own part.
   plain      the rate at which the worker gets a backlog of jobs without times: in the smaller queue before any job is
-             scheduled, and then, while jobs fall due, in their queue and in the smaller one
+             scheduled, and then, while jobs fall due, in their queue and in the smaller one. One transaction writes
+             the backlog, so the producer is done when the worker begins. The lateness is that of the scheduled jobs.
   failover   from kill -9 until each partition has ended its longest pause, if that is above 0.5 s. One victim leads
              partitions of the topic. The other one also is the queue's coordinator.
   settings   the rate of a backlog without any scheduled job: with share.times=off, with headers, and with --old
@@ -54,6 +56,7 @@ ROWS = {
     "queue_memory": "of that, for the queue: all three servers, bytes",
     "queue_memory_max": "at the server with the most",
     "fill_rate": "jobs written per second", "read_seconds": "seconds until a new queue and its worker are ready"}
+BESIDE_PLAIN = ("median_ms", "p99_ms", "missing")
 
 Runs = dict[str, list[float]]  # by the names of figures
 
@@ -77,11 +80,12 @@ def add_options(parser: arguments.Parser) -> None:
                              "sync_interval=always in NATS. Catamaran always syncs a queue's state. Default: fsync")
     parser.option("jobs", number(1000, 1_400_000), 1_000_000, "scheduled jobs. They must last for all runs")
     parser.option("rate", number(100, 100_000), 1000, "jobs that are due each second")
-    parser.option("backlog", number(10_000, 5_000_000), 1_000_000, "jobs of a run of `plain` and `settings`")
+    parser.option("backlog", number(10_000, 5_000_000), 800_000,
+                  "jobs of a run of `plain` and `settings`. Above 900,000, their reads are paced as old ones")
     parser.option("batch-bytes", number(512, 10**6), 16384, "of the producer's batches")
     parser.option("warm-up", number(1, 90), 10, "seconds of due jobs in the smaller queue")
-    parser.option("fill-seconds", number(1, 240), 15, "time for Catamaran to store the jobs")
-    parser.option("nats-fill-seconds", number(1, 240), 150, "time for NATS to store the jobs")
+    parser.option("fill-seconds", number(1, 240), 20, "time for Catamaran to store the jobs")
+    parser.option("nats-fill-seconds", number(1, 240), 120, "time for NATS to store the jobs")
 
 
 def now_ms() -> int:
@@ -176,7 +180,7 @@ def drain(options: argparse.Namespace, client: Client, scheduled: Client | None 
     """With the lateness of the scheduled jobs that were due meanwhile."""
     run = client("drain", jobs=options.backlog)
     due = arrivals(scheduled, run["from"], run["to"] + 10) if scheduled else {}
-    return {"rate": run["rate"]} | {name: due[name] for name in ("median_ms", "p99_ms") if due}
+    return {"rate": run["rate"]} | {name: due[name] for name in BESIDE_PLAIN if due}
 
 
 def print_rates(heading: str, cases: dict[str, Runs], more: tuple[str, ...] = ()) -> None:
@@ -192,7 +196,7 @@ def plain(options: argparse.Namespace, client: Client, small: Client, before: Ru
     cases: dict[str, Runs] = {"before any job is scheduled": before} | {name: {} for name in clients}
     for name in loads.in_turns(clients, options.rounds):
         add(cases[name], name, drain(options, clients[name], client))
-    print_rates("plain jobs", cases, ("median_ms", "p99_ms"))
+    print_rates("plain jobs", cases, BESIDE_PLAIN)
 
 
 def failover(options: argparse.Namespace, holder: holders.Catamaran, client: Client) -> None:
