@@ -24,6 +24,7 @@ kafka_check(kafka_stored stored_test.py Compression Confluent)
 kafka_check(kafka_broker_kill kill_test.py Confluent)
 kafka_check(kafka_transactions transactions_test.py Confluent)
 kafka_check(kafka_queues queues_test.py Confluent.test_accepts_releases_and_rejects)
+kafka_check(kafka_jobs jobs_test.py InvalidTimes)
 if(NOT CATAMARAN_SANITIZE)
   # Java 4 uses the second protocol of transactions.
   kafka_check(kafka_java_transactions transactions_test.py Java.test_commits_and_aborts
