@@ -145,7 +145,7 @@ class Jobs(ConsoleTest):
         tab.open("topics/soon/settings")
         tab.click("Change retention.ms")
         self.try_setting("2d")
-        tab.see(WARNING, "The queue both has 3 scheduled jobs in soon, with waits of up to 4d", "from 7d to 2d.")
+        tab.see(WARNING, "Queue both has 3 scheduled jobs in soon, with waits of up to 4d", "from 7d to 2d.")
         self.assertEqual(tab.accessibility_problems(), [])
         self.try_setting("5d")
         self.assertNotIn("scheduled job", tab.text(), "only the job in the other topic waits so long")
@@ -160,7 +160,7 @@ class Jobs(ConsoleTest):
         tab.open("settings?q=topic.retention.ms")
         tab.click("Change topic.retention.ms")
         self.try_setting("1h")
-        tab.see(WARNING, "The queue both has 4 scheduled jobs in soon")
+        tab.see(WARNING, "Queue both has 4 scheduled jobs in soon")
 
     def test_warns_before_jobs_are_deleted_or_discarded(self) -> None:
         tab = self.tab
@@ -168,7 +168,7 @@ class Jobs(ConsoleTest):
         self.create_queue("planner", ["plans"], 4)
         tab.open("topics/plans/settings")
         tab.click("Empty")
-        tab.see(WARNING, "The queue planner has 4 scheduled jobs in plans, and this deletes up to 4 of them.")
+        tab.see(WARNING, "Queue planner has 4 scheduled jobs in plans, and this deletes up to 4 of them.")
         tab.fill("Partition", "1")
         tab.see("this deletes up to 1 of them.")
         tab.press("Escape")

@@ -129,9 +129,9 @@ std::optional<PartitionDeletion> CountDeletion(const PlannedDeletion& plan, Part
   return found;
 }
 
-std::string ReasonOfJobs(const PlannedDeletion& plan,
-                         const std::map<int32_t, PartitionDeletion>& deletions,
-                         std::string_view queue, const std::map<int32_t, PartitionJobs>& jobs) {
+std::string RiskOfJobs(const PlannedDeletion& plan,
+                       const std::map<int32_t, PartitionDeletion>& deletions,
+                       std::string_view queue, const std::map<int32_t, PartitionJobs>& jobs) {
   int64_t scheduled = 0, deleted = 0, longest_wait_ms = 0;
   for (const auto& [partition, each] : jobs) {
     scheduled += each.scheduled;
@@ -140,25 +140,25 @@ std::string ReasonOfJobs(const PlannedDeletion& plan,
     if (const auto deletion = deletions.find(partition); deletion != deletions.end())
       deleted += std::min(std::max<int64_t>(deletion->second.cut - each.start, 0), each.scheduled);
   }
-  const std::string has = Cat("queue ", queue, " has ", scheduled, " scheduled job",
+  const std::string has = Cat("Queue ", queue, " has ", scheduled, " scheduled job",
                               scheduled == 1 ? "" : "s", " in ", plan.topic->name);
   const metadata::RetentionCut& cut = plan.cut;
   if (cut.age_ms != metadata::kNoRetentionLimit && longest_wait_ms > cut.age_ms) {
     return Cat(scheduled > 0
                    ? Cat(has, ", with waits of")
-                   : Cat("queue ", queue, " delays the jobs in ", plan.topic->name, " by"),
+                   : Cat("Queue ", queue, " delays the jobs in ", plan.topic->name, " by"),
                " up to ", WaitAsRetention(longest_wait_ms),
-               ", so the new retention can delete them before they are due");
+               ", so the new retention can delete them before they are due.");
   }
   if (scheduled == 0) return "";
   if (cut.partition_bytes != metadata::kNoRetentionLimit)
-    return Cat(has, ", and retention.bytes can delete jobs before they are due");
+    return Cat(has, ", and retention.bytes can delete jobs before they are due.");
   if (cut.compacts_more)
-    return Cat(has, ", and compaction can delete a job whose key has a later record");
-  if (plan.change.deletes_topic) return Cat(has, ", and can't deliver jobs of a deleted topic");
+    return Cat(has, ", and compaction can delete a job whose key has a later record.");
+  if (plan.change.deletes_topic) return Cat(has, ", and can't deliver jobs of a deleted topic.");
   // Jobs that are due within a new age aren't older than it.
   if (deleted == 0 || (plan.change.before_offsets.empty() && !cut.ends_tier)) return "";
-  return Cat(has, ", and this deletes up to ", deleted, " of them");
+  return Cat(has, ", and this deletes up to ", deleted, " of them.");
 }
 
 }  // namespace catamaran::broker

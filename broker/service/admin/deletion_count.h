@@ -69,11 +69,10 @@ struct PartitionJobs {
   int64_t scheduled = 0;
   int64_t longest_wait_ms = 0;  // at least the queue's share.delay.ms, also without records
 };
-// For a person: how the plan can delete a queue's jobs before they are due, now or later. Empty: it
-// can't. It begins with "queue ", by which the command line tells it from the causes of a deletion.
-// Both maps are by partition.
-std::string ReasonOfJobs(const PlannedDeletion& plan,
-                         const std::map<int32_t, PartitionDeletion>& deletions,
-                         std::string_view queue, const std::map<int32_t, PartitionJobs>& jobs);
+// A sentence: how the plan can delete a queue's jobs before they are due, now or later. Empty: it
+// can't. Both maps are by partition.
+std::string RiskOfJobs(const PlannedDeletion& plan,
+                       const std::map<int32_t, PartitionDeletion>& deletions,
+                       std::string_view queue, const std::map<int32_t, PartitionJobs>& jobs);
 
 }  // namespace catamaran::broker

@@ -144,16 +144,17 @@ Value LossesDocument(const Losses& losses) {
                    {"unread_records",
                     each.has_unread_records() ? Value(each.unread_records()) : Value()}}));
     }
-    topics.push_back(
-        Members({{"topic", topic.topic()},
-                 {"reasons", Value::Array(topic.reasons().begin(), topic.reasons().end())},
-                 {"records", topic.records()},
-                 {"bytes", topic.bytes()},
-                 {"bucket_records", topic.bucket_records()},
-                 {"bucket_bytes", topic.bucket_bytes()},
-                 {"is_upper_limit", topic.is_upper_limit()},
-                 {"incomplete", topic.incomplete()},
-                 {"readers", std::move(readers)}}));
+    topics.push_back(Members(
+        {{"topic", topic.topic()},
+         {"reasons", Value::Array(topic.reasons().begin(), topic.reasons().end())},
+         {"jobs_at_risk", Value::Array(topic.jobs_at_risk().begin(), topic.jobs_at_risk().end())},
+         {"records", topic.records()},
+         {"bytes", topic.bytes()},
+         {"bucket_records", topic.bucket_records()},
+         {"bucket_bytes", topic.bucket_bytes()},
+         {"is_upper_limit", topic.is_upper_limit()},
+         {"incomplete", topic.incomplete()},
+         {"readers", std::move(readers)}}));
   }
   return topics;
 }

@@ -21,9 +21,6 @@ std::vector<const T*> HeaviestFirst(const google::protobuf::RepeatedPtrField<T>&
   return sorted;
 }
 
-// The broker ends a topic's reasons with those about scheduled jobs, which begin with their queue.
-bool IsAboutJobs(const std::string& reason) { return reason.starts_with("queue "); }
-
 std::string SizeInParentheses(int64_t bytes) {
   return bytes > 0 ? Cat(" (", FormatBytes(static_cast<double>(bytes)), ")") : "";
 }
@@ -88,11 +85,8 @@ std::string SentenceOfDeadLetters(const Preview& preview, Deleted deleted) {
 
 std::vector<std::string> DescribeDeletion(const Preview& preview, Deleted deleted) {
   std::vector<std::string> sentences = {AmountOfLoss(preview, deleted)};
-  std::vector<std::string> causes;
-  for (const std::string& reason : preview.reasons()) {
-    if (!IsAboutJobs(reason)) causes.push_back(reason);
-  }
-  if (deleted == Deleted::kRecords) sentences[0] += ": " + Join(causes, "; ");
+  if (deleted == Deleted::kRecords)
+    sentences[0] += ": " + Join({preview.reasons().begin(), preview.reasons().end()}, "; ");
   sentences[0] += ".";
   if (preview.bucket_records() > 0) {
     sentences.push_back(Cat("The bucket has ", FormatCount(preview.bucket_records()),
@@ -105,9 +99,7 @@ std::vector<std::string> DescribeDeletion(const Preview& preview, Deleted delete
                             preview.incomplete().ends_with('.') ? "" : "."));
   }
   AddSentencesOfReaders(preview, &sentences);
-  for (const std::string& reason : preview.reasons()) {
-    if (IsAboutJobs(reason)) sentences.push_back(Cat("Q", reason.substr(1), "."));
-  }
+  sentences.insert(sentences.end(), preview.jobs_at_risk().begin(), preview.jobs_at_risk().end());
   if (!preview.dead_letters_of().empty())
     sentences.push_back(SentenceOfDeadLetters(preview, deleted));
   if (preview.is_protected())
@@ -123,8 +115,7 @@ std::vector<std::string> DescribeDeletions(const v1::PreviewDeletionResponse& pr
   int64_t other_records = 0, other_bytes = 0;
   bool is_complete = true;
   const auto weight = [](const Preview& topic) {
-    return std::pair(std::any_of(topic.reasons().begin(), topic.reasons().end(), IsAboutJobs),
-                     topic.records());
+    return std::pair(!topic.jobs_at_risk().empty(), topic.records());
   };
   for (const Preview* each : HeaviestFirst(previews.topics(), weight)) {
     if (++topics <= kPreviewedTopicsMax) {

@@ -87,7 +87,7 @@ TEST(DeletionReport, NamesOnlyTheLargestOfMany) {
 TEST(DeletionReport, JobsAtRiskAreNamedAmongManyTopics) {
   v1::PreviewDeletionResponse previews;
   for (int i = 12; i >= 0; --i) *previews.add_topics() = LossOf(i, Cat("t", i));
-  previews.mutable_topics(12)->add_reasons("queue mails has 1 scheduled job in t0");
+  previews.mutable_topics(12)->add_jobs_at_risk("Queue mails has 1 scheduled job in t0.");
   const std::vector<std::string> sentences = DescribeDeletions(previews);
   EXPECT_THAT(sentences[0], EndsWith("later: retention.ms falls from 7d to 1h."));
   EXPECT_EQ(sentences[1], "Queue mails has 1 scheduled job in t0.");

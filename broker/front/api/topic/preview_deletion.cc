@@ -325,10 +325,10 @@ class DeletionPreview : public std::enable_shared_from_this<DeletionPreview> {
       out->set_total_records(out->total_records() + (found->end - found->start));
       if (found->is_upper_limit) out->set_is_upper_limit(true);
     }
-    int named = 0;
     for (const auto& [name, progress] : facts.queues) {
-      const std::string reason = ReasonOfJobs(plan, deletions, name, progress.jobs);
-      if (!reason.empty() && ++named <= kQueuesWithJobsNamedMax) out->add_reasons(reason);
+      const std::string risk = RiskOfJobs(plan, deletions, name, progress.jobs);
+      if (!risk.empty() && out->jobs_at_risk_size() < kQueuesWithJobsNamedMax)
+        out->add_jobs_at_risk(risk);
     }
     const size_t uncounted = facts.partitions.size() - deletions.size();
     for (const auto* readers : {&facts.queues, &facts.groups}) {

@@ -15,11 +15,7 @@ const NAMES_MAX = 5;
 
 type Preview = PreviewDeletionResponse;
 
-/** Among the reasons, those about scheduled jobs begin with their queue. The others name the change. */
-const isAboutJobs = (reason: string) => reason.startsWith("queue ");
-const causesOf = ({ reasons }: TopicDeletionPreview) => reasons.filter((reason) => !isAboutJobs(reason)).join("; ");
-const jobReasonsOf = (topics: TopicDeletionPreview[] = []) =>
-  topics.flatMap(({ reasons }) => reasons.filter(isAboutJobs));
+const jobsAtRiskOf = (topics: TopicDeletionPreview[] = []) => topics.flatMap((each) => each.jobs_at_risk);
 
 /**
  * Whether `now` has a topic that `shown` lacks, one that loses more than twice as many records, or more queues that lose
@@ -29,7 +25,7 @@ export function isWorse(now: Preview, shown?: Preview): boolean {
   const records = new Map(shown?.topics.map((each) => [each.topic, Number(each.records)]));
   return (
     now.unlisted_topic_count > (shown?.unlisted_topic_count ?? 0) ||
-    jobReasonsOf(now.topics).length > jobReasonsOf(shown?.topics).length ||
+    jobsAtRiskOf(now.topics).length > jobsAtRiskOf(shown?.topics).length ||
     now.topics.some((each) => Number(each.records) > 2 * (records.get(each.topic) ?? -1))
   );
 }
@@ -69,12 +65,12 @@ function Amount({ topics }: { topics: TopicDeletionPreview[] }) {
 
 /** A lower retention can delete a job while it waits, even if it deletes no records now. */
 function LostJobs({ topics }: { topics: TopicDeletionPreview[] }) {
-  const reasons = jobReasonsOf(topics);
+  const reasons = jobsAtRiskOf(topics);
   if (reasons.length === 0) return null;
   return (
     <Notice tone="bad" title="This can delete scheduled jobs">
       {reasons.slice(0, NAMES_MAX).map((reason) => (
-        <p key={reason}>The {reason}.</p>
+        <p key={reason}>{reason}</p>
       ))}
       {reasons.length > NAMES_MAX && <p>More queues or topics are affected.</p>}
     </Notice>
@@ -139,7 +135,7 @@ export function TopicLoss({ preview: { topics }, hasReasons }: { preview: Previe
     <>
       <Amount topics={topics} />
       <LostJobs topics={topics} />
-      {hasReasons && <p>From now on, the topic keeps fewer records: {causesOf(topic)}.</p>}
+      {hasReasons && <p>From now on, the topic keeps fewer records: {topic.reasons.join("; ")}.</p>}
       <OneTopic topic={topic} />
     </>
   );
