@@ -20,8 +20,9 @@ catamaran_library(
   GRPC)
 catamaran_library(
   NAME catamaran_sim_queues
-  COLD queues/checker.cc queues/chronicle.cc queues/kafka_worker.cc queues/operator.cc queues/plan.cc queues/trial.cc
-       queues/wiretap.cc queues/worker.cc queues/writer.cc
+  COLD queues/checker.cc queues/chronicle.cc queues/job_trial.cc queues/jobs.cc queues/kafka_worker.cc
+       queues/operator.cc queues/outlooks.cc queues/plan.cc queues/trial.cc queues/wiretap.cc queues/worker.cc
+       queues/writer.cc
   DEPS catamaran_sim_scenario
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)

@@ -118,6 +118,7 @@ struct Flags {
   bool moves = false;
   bool transactions = false;
   bool queues = false;
+  bool jobs = false;
   bool tier = false;
   Sabotage sabotage = Sabotage::kNone;
 
@@ -134,10 +135,12 @@ struct Flags {
     }
     moves |= flag == "--moves";
     transactions |= flag == "--transactions";
-    queues |= flag == "--queues";
+    jobs |= flag == "--jobs";
+    queues |= flag == "--queues" || jobs;
     tier |= flag == "--tier";
     if (transactions && queues) return false;
-    return flag == "--moves" || flag == "--transactions" || flag == "--queues" || flag == "--tier";
+    return flag == "--moves" || flag == "--transactions" || flag == "--queues" ||
+           flag == "--jobs" || flag == "--tier";
   }
 
   RunResult Run(uint64_t seed, RunOptions options) const {
@@ -148,7 +151,7 @@ struct Flags {
       PlanTransactions(&plan);
       options.make_trial = MakeTransactionTrial;
     } else if (queues) {
-      PlanQueues(&plan);
+      PlanQueues(&plan, jobs || seed % 2 == 0);
       options.make_trial = MakeQueueTrial;
     }
     if (tier) PlanTier(&plan);
@@ -162,6 +165,8 @@ std::string Usage() {
       "  --moves           reassign partitions\n"
       "  --transactions    run transactions of all kinds, and no other clients\n"
       "  --queues          run a queue with workers of all kinds, and no other clients\n"
+      "  --jobs            like --queues, with jobs for later in all seeds, not only the even "
+      "ones\n"
       "  --tier            tier the topics, in a bucket with faults of its own\n"
       "  --sabotage=NAME   plant one of these bugs:\n";
   for (int s = 1; s < kSabotages; ++s) {

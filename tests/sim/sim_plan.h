@@ -166,6 +166,7 @@ struct Plan {
   TransactionPlan transactions;
   bool is_source = false;                   // of a mirror
   bool has_queues = false;                  // queues/plan.h has their part
+  bool has_jobs = false;                    // with times, in that queue
   std::optional<broker::TierOptions> tier;  // tier/trial.h
   std::map<std::string, std::string> tier_configs;
 

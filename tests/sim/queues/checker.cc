@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <string>
 
 #include "absl/algorithm/container.h"
@@ -99,6 +100,27 @@ bool MightHideRecord(const Partition& partition, int64_t offset) {
          absl::c_none_of(partition.jobs, [&](const Job* job) { return job->offset == offset; });
 }
 
+// What was before a revival doesn't count, unless a reset to an earlier position has undone that.
+Span SinceLastRevival(const Job& job) {
+  const std::deque<Revival>& revivals = job.partition->revivals;
+  Span span;
+  for (const Revival& each : revivals) {
+    if (!each.is_sure || job.offset < each.first || job.offset >= each.end) continue;
+    const auto undoes = [&](const Revival& other) {
+      return other.is_to_position && other.span.Meets(each.span);
+    };
+    if (absl::c_none_of(revivals, undoes)) span.from = std::max(span.from, each.span.from);
+  }
+  return span;
+}
+
+// Records of a partition that have died without a worker, in a queue without dead letters.
+struct Drops {
+  int64_t expired = 0;
+  int64_t invalid = 0;
+  int64_t all = 0;
+};
+
 class Checker {
  public:
   explicit Checker(Chronicle* chronicle) : chronicle_(*chronicle), plan_(chronicle->plan) {}
@@ -107,8 +129,14 @@ class Checker {
   void CheckOrder(const Partition& partition);
   void CheckLetter(const DeadLetter& letter);
   void CheckEnds(const Partition& partition);
+  std::string WhatIsHeldUp(const Partition& partition, const Rules& rules, int64_t now);
 
  private:
+  Chances ChancesOf(const Job& job, const Span& span) const;
+  void CheckTime(const Job& job, const Delivery& delivery);
+  void CheckDrops(const Partition& partition, const Drops& least);
+  bool HasHeadersOf(const Job& job, const v1::StoredRecord& letter) const;
+  bool MightBeGone(const Job& job) const;
   void CheckPair(const Job& job, const Delivery& first, const Delivery& second);
   void CheckAfter(const Job& job, const Delivery& settled, const Settlement& settlement,
                   const Delivery& next);
@@ -124,10 +152,31 @@ class Checker {
   std::map<const Job*, int64_t> guessed_;  // the offsets that letters have given to unseen records
 };
 
+Chances Checker::ChancesOf(const Job& job, const Span& span) const {
+  const MonotonicTime known_from = plan_.read_committed ? job.commit_sent_at : job.sent_at;
+  const MonotonicTime from = std::max(span.from, known_from);
+  if (from == kNever || from > span.to) return {};
+  return chronicle_.outlooks.ChancesOf(job.label, job.partition->id, from, span.to);
+}
+
+void Checker::CheckTime(const Job& job, const Delivery& delivery) {
+  const Chances chances = ChancesOf(job, delivery.locked);
+  if (chances.lock) return;
+  const char* const how = chances.is_early      ? "before its time"
+                          : chances.expire      ? "after its expiry"
+                          : chances.refuse      ? "with an invalid time"
+                          : chances.filter      ? "that the filter leaves out"
+                          : chances.is_in_doubt ? "by a leader that doubts its clock"
+                                                : "without a leader";
+  chronicle_.Blame(
+      job, absl::StrCat("Q8: a record is locked ", how, delivery.count > 1 ? ", in a retry" : ""));
+}
+
 // A new leader takes due times by its own wall clock.
 bool Checker::MightBeEarly(const Job& job, const Span& span) const {
   const FaultPlan& faults = chronicle_.world.plan->faults;
-  const bool clocks_differ = faults.wall_jump != Duration(0) || faults.wrong_clock != Duration(0);
+  const bool clocks_differ = faults.wall_jump != Duration(0) || faults.wrong_clock != Duration(0) ||
+                             plan_.jobs.step_mean != Duration(0);
   return WasRevived(job, span) || (clocks_differ && !HasOneLeader(job, span));
 }
 
@@ -156,8 +205,12 @@ void Checker::CheckDeliveries(const Job& job) {
       return chronicle_.Blame(job, "Q4: a delivery count is outside of its limits");
     }
     if (!MightHaveHad(job, delivery.count - 1, delivery.locked.to)) {
-      chronicle_.Blame(job, "Q4: a delivery count includes an attempt that nobody has made");
+      const bool has_waited = ChancesOf(job, {job.sent_at, job.sent_at}).is_early;
+      chronicle_.Blame(job,
+                       absl::StrCat(has_waited ? "Q10" : "Q4",
+                                    ": a delivery count includes an attempt that nobody has made"));
     }
+    if (chronicle_.world.plan->has_jobs) CheckTime(job, delivery);
     for (const Delivery& other : job.deliveries) {
       if (&other != &delivery) CheckPair(job, delivery, other);
     }
@@ -242,7 +295,7 @@ void Checker::CheckOrder(const Job& earlier, const Job& later) {
     const Span until{MonotonicTime(), delivery.locked.to};
     if (MightBeDeleted(earlier, until.to)) continue;
     const bool is_finished = MightHaveGot(earlier, kAccept, until) || MightBeDead(earlier, until) ||
-                             MightBeSkipped(earlier, until);
+                             MightBeSkipped(earlier, until) || ChancesOf(earlier, until).end();
     const bool comes_again = absl::c_any_of(earlier.deliveries, [&](const Delivery& again) {
       return again.locked.from > delivery.locked.to &&
              !WasRevived(earlier, {delivery.locked.from, again.locked.to});
@@ -257,6 +310,12 @@ void Checker::CheckOrder(const Job& earlier, const Job& later) {
 
 // Whether the record might have died at this count, with this message.
 bool Checker::Explains(const Job& job, int32_t count, const std::string& message) const {
+  const bool has_expired = message.starts_with("It expired before");
+  if (has_expired || message.starts_with("Its header ")) {
+    const Chances chances = ChancesOf(job, {});
+    return count >= 0 && count < plan_.attempts && MightHaveHad(job, count, kNever) &&
+           (has_expired ? chances.expire : chances.refuse && message.starts_with(job.label.fault));
+  }
   const bool is_ours = message.starts_with("reason ");
   if (is_ours && message != job.reason()) return false;
   if (count == plan_.attempts && MightHaveHad(job, count, kNever)) return true;
@@ -265,6 +324,24 @@ bool Checker::Explains(const Job& job, int32_t count, const std::string& message
              return each.verdict == kReject && !each.is_refused && each.reason.empty() != is_ours;
            });
   });
+}
+
+// A queue that obeys the two headers renames them.
+bool Checker::HasHeadersOf(const Job& job, const v1::StoredRecord& letter) const {
+  constexpr int kOwnHeaders = 6;
+  constexpr std::string_view kOurs = "catamaran.";
+  std::vector<std::pair<std::string, std::string>> copied;
+  for (int i = kOwnHeaders; i < letter.headers_size(); ++i) {
+    copied.emplace_back(letter.headers(i).key(), letter.headers(i).value());
+  }
+  if (job.label.headers.empty()) return copied.empty();
+  auto renamed = job.label.headers;
+  for (auto& [name, value] : renamed) {
+    if (name.starts_with(kOurs)) name.replace(0, kOurs.size(), "__dlq.errors.");
+  }
+  const Outlooks& outlooks = chronicle_.outlooks;
+  return (copied == renamed && outlooks.HasHad(/*obeys_headers=*/true)) ||
+         (copied == job.label.headers && outlooks.HasHad(/*obeys_headers=*/false));
 }
 
 void Checker::CheckLetter(const DeadLetter& letter) {
@@ -276,7 +353,12 @@ void Checker::CheckLetter(const DeadLetter& letter) {
   };
   const Partition* partition =
       chronicle_.FindPartition(headers["__dlq.errors.topic"], number("partition"));
-  const std::string wrong = "Q3: a dead letter is wrong: " + letter.record.ShortDebugString();
+  const std::string& message = headers["__dlq.errors.message"];
+  const bool has_expired = message.starts_with("It expired before");
+  const bool is_invalid = message.starts_with("Its header ");
+  const std::string wrong =
+      absl::StrCat(has_expired || is_invalid ? "Q12" : "Q3",
+                   ": a dead letter is wrong: ", letter.record.ShortDebugString());
   if (partition == nullptr || number("offset") < 0 || headers["__dlq.errors.group"] != kQueue ||
       letter.partition != partition->index % plan_.dead_letter_topic.partitions) {
     return chronicle_.Violate(wrong);
@@ -285,13 +367,13 @@ void Checker::CheckLetter(const DeadLetter& letter) {
   const v1::StoredRecord& record = letter.record;
   const auto fits = [&](const Job& job) {
     const bool is_copy = record.value() == job.value && record.key() == job.key.value_or("") &&
-                         record.has_key() == job.key.has_value();
+                         record.has_key() == job.key.has_value() && HasHeadersOf(job, record);
     const bool is_bare = !record.has_key() && !record.has_value();
     // The log might have dropped the record before it was copied.
     const bool might_be_bare =
         !plan_.copies_dead_records || !job.is_in_log || MightBeCompacted(job);
     return ((is_copy && plan_.copies_dead_records) || (is_bare && might_be_bare)) &&
-           Explains(job, number("delivery.count"), headers["__dlq.errors.message"]);
+           Explains(job, number("delivery.count"), message);
   };
   const Job* candidate = nullptr;
   bool is_right = false;
@@ -301,6 +383,12 @@ void Checker::CheckLetter(const DeadLetter& letter) {
     if (!fits(*job)) continue;
     is_right = true;
     if (std::exchange(job->has_dead_letter, true)) chronicle_.Count("second dead letter");
+  }
+  if (is_invalid) chronicle_.Count("letter of an invalid time");
+  if (has_expired) {
+    chronicle_.Count(number("delivery.count") == 0
+                         ? "letter of an expired job"
+                         : "letter of a job that expired after an attempt");
   }
   if (is_right) return chronicle_.Count("dead letter");
   // A record that nobody has seen can have died in fetches whose answers were lost, at one offset.
@@ -315,27 +403,45 @@ void Checker::CheckLetter(const DeadLetter& letter) {
 
 void Checker::CheckEnds(const Partition& partition) {
   int64_t deleted = 0;
+  Drops drops;
+  // A position passes records that wait for their letters.
+  const bool might_lack_letters =
+      absl::c_any_of(partition.revivals, std::mem_fn(&Revival::is_to_position));
   for (const Job* job : partition.jobs) {
     const bool is_deleted = job->is_stored && job->offset < partition.log_start &&
                             partition.topic->sync && !partition.topic->compacted &&
                             job->sent_at > partition.has_state_at;
     if (!job->is_in_log && !is_deleted) continue;
-    // What was before a revival doesn't count.
-    Span span;
-    for (const Revival& each : partition.revivals) {
-      const bool has_it = each.first <= job->offset && job->offset < each.end;
-      if (each.is_sure && has_it) span.from = std::max(span.from, each.span.from);
+    const Span span = SinceLastRevival(*job);
+    const Chances chances = ChancesOf(*job, span);
+    if (!job->deliveries.empty()) {
+      const Chances at_first = ChancesOf(*job, {job->sent_at, job->sent_at});
+      if (at_first.is_early) chronicle_.Count("job delivered after its wait");
+      if (chances.expire) chronicle_.Count("job delivered before its expiry");
+    } else if (chances.filter) {
+      chronicle_.Count("job filtered out");
     }
+    const bool has_letter = job->has_dead_letter || might_lack_letters;
     const auto is_within = [&](const Delivery& each) { return each.locked.Meets(span); };
     const bool was_tried =
         absl::c_any_of(job->deliveries, is_within) || !partition.blind_fetches.empty();
     const bool is_dead =
-        was_tried && MightBeDead(*job, span) && (job->has_dead_letter || !plan_.has_dead_letters);
+        was_tried && MightBeDead(*job, span) && (has_letter || !plan_.has_dead_letters);
     if (MightHaveGot(*job, kAccept, span) || is_dead || MightBeSkipped(*job, span)) continue;
-    if (MightBeCompacted(*job)) continue;
+    if (MightBeCompacted(*job) || chances.filter) continue;
+    if (chances.die() && !plan_.has_dead_letters) {
+      if (is_deleted) continue;  // it's in either count
+      drops = {drops.expired + !chances.refuse, drops.invalid + !chances.expire, drops.all + 1};
+      continue;
+    }
+    if (chances.die() && has_letter) continue;
+    if (chances.die() && !is_deleted) {
+      return chronicle_.Blame(*job, "Q12: a record that has expired or is invalid has no letter");
+    }
     if (!is_deleted) return chronicle_.Blame(*job, "Q3: the queue has lost a record");
     ++deleted;
   }
+  CheckDrops(partition, drops);
   const int64_t counted = partition.report.counts().deleted();
   const bool was_reset = absl::c_any_of(partition.revivals, std::mem_fn(&Revival::is_reset));
   if (deleted > 0) chronicle_.Count("deleted before it was finished");
@@ -346,7 +452,102 @@ void Checker::CheckEnds(const Partition& partition) {
   }
 }
 
+void Checker::CheckDrops(const Partition& partition, const Drops& least) {
+  const bool was_reset = absl::c_any_of(partition.revivals, std::mem_fn(&Revival::is_reset));
+  Drops most;
+  for (const Job* job : partition.jobs) {
+    if (plan_.has_dead_letters) break;
+    // An accept also succeeds for a record that was dropped before.
+    Span unfinished;
+    for (const Delivery& delivery : job->deliveries) {
+      for (const Settlement& each : delivery.settlements) {
+        if (each.verdict != kAccept || was_reset) continue;
+        unfinished.to = std::min(unfinished.to, each.span.to);
+      }
+    }
+    const Chances chances = ChancesOf(*job, unfinished);
+    most = {most.expired + chances.expire, most.invalid + chances.refuse, most.all + chances.die()};
+  }
+  const v1::QueueCounts& counts = partition.report.counts();
+  const Drops counted = {counts.dropped_expired(), counts.dropped_invalid(),
+                         counts.dropped_expired() + counts.dropped_invalid()};
+  if (counted.expired > 0) chronicle_.Count("expired job dropped");
+  if (counted.invalid > 0) chronicle_.Count("invalid time dropped");
+  for (const auto& [what, field] : {std::pair("expired", &Drops::expired),
+                                    {"invalid", &Drops::invalid},
+                                    {"expired or invalid", &Drops::all}}) {
+    if ((counted.*field >= least.*field || was_reset) && counted.*field <= most.*field) continue;
+    return chronicle_.Violate(absl::StrCat("Q12: ", least.*field, " to ", most.*field, " ", what,
+                                           " records of ", partition.name(),
+                                           " were dropped, and the queue counts ", counted.*field));
+  }
+}
+
+// Whether the log or the queue might not have the record any more.
+bool Checker::MightBeGone(const Job& job) const {
+  return !job.is_stored || !job.partition->topic->sync || MightBeDeleted(job, kNever) ||
+         MightBeSkipped(job, {}) || MightHaveGot(job, kAccept, {}) || MightBeDead(job, {}) ||
+         ChancesOf(job, {}).end() || MightBeCompacted(job);
+}
+
+std::string Checker::WhatIsHeldUp(const Partition& partition, const Rules& rules, int64_t now) {
+  const auto is_far = [&](const Job& job) {
+    if (!rules.obeys_headers || !job.label.is_far()) return false;
+    // A job that was scheduled before a change of the filter is judged again only when it's due.
+    return TermsUnder(rules, job.label).is_wanted() || ChancesOf(job, {}).is_early;
+  };
+  std::set<std::string> held_keys;
+  int64_t far_most = 0;
+  int64_t far_least = 0;
+  int64_t first_due = INT64_MAX;  // of those that are surely left
+  for (const Job* job : partition.jobs) {
+    if (!is_far(*job)) continue;
+    if (plan_.orders_by_key && job->key.has_value()) held_keys.insert(*job->key);
+    ++far_most;
+    if (MightBeGone(*job)) continue;
+    ++far_least;
+    first_due = std::min(first_due, job->label.deliver_at);
+  }
+  int64_t held_most = 0;
+  for (const Job* job : partition.jobs) {
+    const bool is_held = job->key.has_value() && held_keys.contains(*job->key);
+    held_most += is_held;
+    if (is_held || is_far(*job) || MightBeGone(*job)) continue;
+    return absl::StrCat("offset ", job->offset, " of ", partition.name(), " isn't finished: {",
+                        partition.report.ShortDebugString(), "}");
+  }
+  const v1::QueuePartition& report = partition.report;
+  const v1::QueueCounts& counts = report.counts();
+  const bool is_idle = !report.topic().empty() && !report.has_error() && counts.locked() == 0 &&
+                       counts.delayed() == 0 && counts.dying() == 0 &&
+                       (!partition.topic->sync || report.end_offset() >= partition.known_end);
+  // A record behind another one of its key isn't judged again before its turn, so it can be
+  // waiting.
+  const bool has_counts = counts.waiting() <= held_most && counts.scheduled() <= far_most &&
+                          counts.scheduled() + counts.waiting() >= far_least;
+  const bool has_next = counts.scheduled() == 0
+                            ? counts.next_due_ms() == 0
+                            : counts.next_due_ms() > now + kFarMs &&
+                                  (counts.next_due_ms() <= first_due || counts.waiting() > 0);
+  if (is_idle && has_counts && has_next) {
+    if (far_least > 0) chronicle_.Count("far job counted as scheduled");
+    return "";
+  }
+  return absl::StrCat(
+      partition.name(), " has ", far_least, " to ", far_most, " far jobs and up to ", held_most,
+      " records of their keys, and is described as {", report.ShortDebugString(), "}");
+}
+
 }  // namespace
+
+std::string WhatIsHeldUp(Chronicle* chronicle, const Rules& rules, int64_t now) {
+  Checker checker(chronicle);
+  for (const Partition& partition : chronicle->partitions) {
+    std::string what = checker.WhatIsHeldUp(partition, rules, now);
+    if (!what.empty()) return what;
+  }
+  return "";
+}
 
 void CheckDeliveries(Chronicle* chronicle) {
   Checker checker(chronicle);

@@ -1,4 +1,4 @@
-// The checker of queues takes a dead letter for that of an unseen record only where one can be.
+// The checker of queues excuses no more than it must.
 #include "tests/sim/queues/checker.h"
 
 #include <gtest/gtest.h>
@@ -48,6 +48,29 @@ TEST(QueueCheckerTest, AnUnseenRecordExplainsOnlyOneOffsetThatItCanHaveHad) {
   EXPECT_FALSE(TakesBareLetters({0, 1})) << "one record has one offset";
   EXPECT_FALSE(TakesBareLetters({2})) << "that is another record";
   EXPECT_FALSE(TakesBareLetters({3})) << "the last reader would have seen it";
+}
+
+TEST(QueueCheckerTest, ALockIsJudgedByTheLeadersClockToTheMillisecond) {
+  const TopicPartitionId id{TopicId{Uuid::FromRandom(1, 2)}, PartitionIndex(0)};
+  const auto at = [](int ms) { return MonotonicTime{std::chrono::milliseconds(ms)}; };
+  Outlooks outlooks;
+  const Rules rules{.obeys_headers = true};
+  outlooks.Begin(0, {rules, {id}});
+  outlooks.Begin(1, {rules, {}});
+  for (int ms = 0; ms < 10; ++ms) {
+    outlooks.Note(0, at(ms), 100 + ms);
+    outlooks.Note(1, at(ms), 105);  // it doesn't lead
+  }
+  const Label label{.timestamp = 100, .deliver_at = 105, .expire_at = 107};
+  const auto between = [&](int from, int to) {
+    return outlooks.ChancesOf(label, id, at(from), at(to));
+  };
+  EXPECT_FALSE(between(0, 4).lock);
+  EXPECT_TRUE(between(0, 5).lock);
+  EXPECT_TRUE(between(6, 9).lock);
+  EXPECT_FALSE(between(7, 9).lock);
+  EXPECT_FALSE(between(0, 6).expire);
+  EXPECT_TRUE(between(0, 7).expire);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
@@ -39,6 +40,10 @@ void Chronicle::Blame(const Job& job, const std::string& what) {
   std::string text = absl::StrCat(what, ": record ", job.number, " at offset ", job.offset, " of ",
                                   partition.name(), ", sent and committed ",
                                   ToString(Span{job.sent_at, job.commit_sent_at}));
+  if (job.label.timestamp != 0) absl::StrAppend(&text, "\n  timestamp ", job.label.timestamp);
+  for (const auto& [name, value] : job.label.headers) {
+    absl::StrAppend(&text, ", ", name, "=", absl::CHexEscape(value));
+  }
   for (const Delivery& delivery : job.deliveries) {
     absl::StrAppend(&text, "\n  delivery ", delivery.count, " by ", delivery.way, ", ",
                     ToString(delivery.locked));
@@ -49,7 +54,7 @@ void Chronicle::Blame(const Job& job, const std::string& what) {
   for (const Revival& revival : partition.revivals) {
     if (!revival.is_reset && (job.offset < revival.first || job.offset >= revival.end)) continue;
     absl::StrAppend(&text, "\n  ", revival.is_reset ? "reset to " : "redrive from ", revival.first,
-                    ", ", ToString(revival.span));
+                    revival.is_to_position ? " or its position, " : ", ", ToString(revival.span));
   }
   for (const Span& span : partition.unrest) {
     absl::StrAppend(&text, "\n  no steady leader, ", ToString(span));
@@ -102,6 +107,17 @@ Job* Chronicle::NewJob(Partition* partition, Random& random) {
   job.sent_at = Now();
   partition->jobs.push_back(&job);
   return &job;
+}
+
+Job* Chronicle::NewJob(Partition* partition, Random& random, TimestampMs now) {
+  Job* const job = NewJob(partition, random);
+  if (!world.plan->has_jobs) return job;
+  job->label = AnyLabel(plan.jobs, now.value(), job_random);
+  // Otherwise far jobs would soon hold back all keys.
+  if (job->key.has_value() && (job->label.is_far() || job_random.OneIn(30))) {
+    job->key = absl::StrCat("far", job_random.Between(1, plan.keys));
+  }
+  return job;
 }
 
 Job* Chronicle::JobOf(std::string_view value) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "catamaran/v1/queue_service.pb.h"
+#include "tests/sim/queues/outlooks.h"
 #include "tests/sim/queues/plan.h"
 #include "tests/sim/sim_clients.h"
 
@@ -57,6 +58,8 @@ struct Revival {
   int64_t end = INT64_MAX;
   Span span = {};
   bool is_sure = false;  // it has made all of its records wait
+  // A reset to what the queue has shown after `span.from`. It may finish no open record.
+  bool is_to_position = false;
 };
 
 struct Job;
@@ -88,6 +91,7 @@ struct Job {
   Partition* partition = nullptr;
   std::optional<std::string> key = {};
   std::string value = {};
+  Label label = {};  // empty in a seed without jobs
   bool is_poisoned = false;
   MonotonicTime sent_at = {};
   MonotonicTime commit_sent_at = kNever;  // `sent_at` outside of a transaction
@@ -103,7 +107,8 @@ struct Job {
 
 class Chronicle {
  public:
-  explicit Chronicle(const ClientWorld& clients) : world(clients), plan(*clients.plan) {}
+  explicit Chronicle(const ClientWorld& clients)
+      : world(clients), plan(*clients.plan), job_random(clients.plan->seed ^ 0x71e5) {}
 
   MonotonicTime Now() const { return world.world->Now(); }
   void Count(const std::string& what) { ++(*world.coverage)["queues: " + what]; }
@@ -120,6 +125,8 @@ class Chronicle {
   Partition* FindPartition(std::string_view topic, int32_t index);
 
   Job* NewJob(Partition* partition, Random& random);
+  // With a label, if the seed has jobs. `now` is by the writer's clock.
+  Job* NewJob(Partition* partition, Random& random, TimestampMs now);
   Job* JobOf(std::string_view value);  // null: nobody has written it
   // A broker shows the record. Null after a violation.
   Job* OnSeen(const Partition* partition, const v1::StoredRecord& record);
@@ -131,8 +138,11 @@ class Chronicle {
   const QueuePlan plan;
   std::deque<Partition> partitions;
   std::deque<Job> jobs;  // by number
+  Random job_random;     // for all choices about jobs with times
+  Outlooks outlooks;     // empty in a seed without jobs
   bool has_queue = false;
-  bool is_calm = false;  // the faults have ended, and workers cause no more trouble
+  bool is_calm = false;    // the faults have ended, and workers cause no more trouble
+  bool is_silent = false;  // workers only wait, with as few requests as they can
 };
 
 }  // namespace catamaran::sim::queues

@@ -114,11 +114,12 @@ class KafkaWorker final : public Worker, public KafkaClient {
       renews |= held.due <= Now() && held.verdict == kExtend;
     }
     const bool closes = session.epoch > 0 && !chronicle_.is_calm && random_.OneIn(60);
-    if (closes || (is_due && (renews || wanted.empty() || random_.OneIn(3)))) {
+    if (closes ||
+        (is_due && (renews || wanted.empty() || chronicle_.is_silent || random_.OneIn(3)))) {
       if (closes) session.epoch = -1;
       return Ask(broker, kafka::ShareAcknowledgeRequest{.is_renew_ack = renews}, {});
     }
-    if (wanted.empty()) return;
+    if (wanted.empty() || chronicle_.is_silent) return;
     const int64_t most = chronicle_.is_calm ? 200 : 2 * chronicle_.plan.burst_max;
     kafka::ShareFetchRequest request{.max_wait_ms = static_cast<int32_t>(random_.Between(0, 500)),
                                      .min_bytes = 1,

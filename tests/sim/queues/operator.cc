@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/queue/state.h"
+#include "catamaran/v1/config_service.pb.h"
 #include "catamaran/v1/consumer_service.pb.h"
 #include "catamaran/v1/producer_service.pb.h"
 #include "catamaran/v1/topic_service.pb.h"
@@ -26,6 +27,7 @@ TopicId IdOf(const v1::Topic& topic) { return TopicId{*Uuid::FromBytes(topic.top
 
 Operator::Operator(Chronicle* chronicle)
     : SimClient(chronicle->world, "operator", {}), chronicle_(*chronicle), plan_(chronicle->plan) {
+  has_first_rules_ = !plan_.awaits_upgrade || !world_.plan->has_jobs;
   executor_->Post([this] { CreateTopics(0); });
 }
 
@@ -93,20 +95,37 @@ void Operator::Produce() {
   if (chronicle_.is_calm && Now() >= produces_until_) return;
   After(chronicle_.has_queue ? 700 : 3'000, [this] { Produce(); });
   Partition* const partition = chronicle_.AnyPartition(random_);
+  v1::Compression compression = {};
+  if (random_.OneIn(3)) {
+    compression =
+        static_cast<v1::Compression>(random_.Between(v1::COMPRESSION_GZIP, v1::COMPRESSION_ZSTD));
+  }
+  std::vector<Job*> jobs(static_cast<size_t>(random_.Between(1, plan_.burst_max)));
+  for (Job*& job : jobs) job = chronicle_.NewJob(partition, random_, node_.clock().WallNow());
+  Send(jobs, compression);
+}
+
+void Operator::Write(Job* job) {
+  executor_->Post([this, job] { Send({job}, {}); });
+}
+
+void Operator::Send(const std::vector<Job*>& jobs, v1::Compression compression) {
+  Partition* const partition = jobs.front()->partition;
   v1::ProduceRequest request;
   request.set_topic(partition->topic->name);
   request.set_partition(partition->index);
-  if (random_.OneIn(3)) {
-    request.set_compression(
-        static_cast<v1::Compression>(random_.Between(v1::COMPRESSION_GZIP, v1::COMPRESSION_ZSTD)));
-  }
-  std::vector<Job*> jobs(static_cast<size_t>(random_.Between(1, plan_.burst_max)));
-  for (Job*& job : jobs) {
-    job = chronicle_.NewJob(partition, random_);
+  request.set_compression(compression);
+  for (Job* job : jobs) {
     job->commit_sent_at = job->sent_at;
     v1::Record* record = request.add_records();
     if (job->key.has_value()) record->set_key(*job->key);
     record->set_value(job->value);
+    if (job->label.timestamp != 0) record->set_timestamp_ms(job->label.timestamp);
+    for (const auto& [name, value] : job->label.headers) {
+      v1::RecordHeader* const header = record->add_headers();
+      header->set_key(name);
+      header->set_value(value);
+    }
   }
   carrier_->Call<v1::ProduceResponse>(
       AnyBroker(), Method::kProduce, request, kOperatorTimeout,
@@ -132,6 +151,12 @@ void Operator::Act() {
   if (chronicle_.is_calm) return;
   After(2'000, [this] { Act(); });
   Partition* const partition = chronicle_.AnyPartition(random_);
+  Random& job_random = chronicle_.job_random;
+  if (!has_first_rules_ || (plan_.jobs.changes_rules && job_random.OneIn(4))) ChangeRules();
+  // An async topic can give the offsets of a position to other records.
+  if (plan_.jobs.resets_to_positions && partition->topic->sync && job_random.OneIn(2)) {
+    return ResetToPosition(partition);
+  }
   if (partition->topic->delete_records && random_.OneIn(3)) return DeleteRecords(partition);
   if (partition->topic->grow && random_.OneIn(8)) return Grow(*partition->topic);
   if (plan_.redrives && random_.OneIn(3)) return Redrive(partition);
@@ -200,7 +225,7 @@ void Operator::Redrive(Partition* partition) {
 
 void Operator::Reset(Partition* partition) {
   const auto resets = absl::c_count_if(partition->revivals, std::mem_fn(&Revival::is_reset));
-  if (static_cast<size_t>(resets) == kResetsMax) return;
+  if (static_cast<size_t>(resets) >= kResetsMax) return;
   v1::ResetQueueRequest request;
   request.set_queue(kQueue);
   v1::QueueStart* start = request.add_starts();
@@ -216,6 +241,52 @@ void Operator::Reset(Partition* partition) {
                                            if (response.ok()) return chronicle_.Count("reset");
                                            chronicle_.OnError("ResetQueue", response.status());
                                          });
+}
+
+void Operator::ResetToPosition(Partition* partition) {
+  Describe([this, partition, since = chronicle_.Now()] {
+    const v1::QueuePartition& report = partition->report;
+    if (report.topic().empty() || report.has_error() || chronicle_.is_calm) return;
+    v1::ResetQueueRequest request;
+    request.set_queue(kQueue);
+    v1::QueueStart* start = request.add_starts();
+    start->set_topic(report.topic());
+    start->set_partition(report.partition());
+    start->set_offset(report.start_offset());
+    const bool has_jobs = report.has_finished_jobs();
+    if (has_jobs) *start->mutable_finished_jobs() = report.finished_jobs();
+    world_.world->Trace("! reset to " + start->ShortDebugString());
+    Revival* const revival = &partition->revivals.emplace_back(
+        Revival{.is_reset = true, .span = {since}, .is_to_position = true});
+    carrier_->Call<v1::ResetQueueResponse>(
+        AnyBroker(), Method::kResetQueue, request, kInspectionTimeout,
+        [this, revival, has_jobs](const auto& response) {
+          EndRevival(revival, response.status());
+          if (!response.ok()) return chronicle_.OnError("ResetQueue", response.status());
+          if (has_jobs) chronicle_.Count("reset to a position with finished jobs");
+        });
+  });
+}
+
+// The checker goes by what each leader knows, so the outcome doesn't matter.
+void Operator::ChangeRules() {
+  const Rules rules = has_first_rules_ ? AnyRules(chronicle_.job_random) : plan_.jobs.rules;
+  v1::UpdateGroupConfigRequest request;
+  request.set_group_id(kQueue);
+  for (const auto& [name, value] : rules.Configs()) {
+    (*request.mutable_set_configs())[name] = value;
+    world_.world->Trace("! " + name + "=" + value);
+  }
+  carrier_->Call<v1::UpdateGroupConfigResponse>(
+      AnyBroker(), Method::kUpdateGroupConfig, request, kOperatorTimeout,
+      [this](const auto& response) {
+        if (response.ok()) {
+          chronicle_.Count(std::exchange(has_first_rules_, true) ? "rules changed"
+                                                                 : "rules set after an upgrade");
+        } else if (!plan_.awaits_upgrade) {
+          chronicle_.OnError("UpdateGroupConfig", response.status());
+        }
+      });
 }
 
 // One with an unknown outcome can take effect at any later time.
@@ -255,13 +326,21 @@ void Operator::Describe(Then then) {
 
 // ---- the end ----
 
+void Operator::Inspect(Then then) {
+  executor_->Post([this, then] {
+    if (chronicle_.has_queue && !is_growing_) return Describe(then);
+    After(1'000, [this, then] { Inspect(then); });
+  });
+}
+
 std::string Operator::Unfinished() const {
   if (is_growing_) return "a partition isn't added";
   for (const Partition& partition : chronicle_.partitions) {
     const v1::QueuePartition& report = partition.report;
     const v1::QueueCounts& counts = report.counts();
     const bool is_empty = counts.waiting() == 0 && counts.locked() == 0 && counts.delayed() == 0 &&
-                          counts.dying() == 0 && counts.oldest_age_ms() == 0 &&
+                          counts.dying() == 0 && counts.scheduled() == 0 &&
+                          counts.oldest_age_ms() == 0 &&
                           report.start_offset() >= report.end_offset();
     // An open transaction can hold the end back.
     const bool has_all = !partition.topic->sync || report.end_offset() >= partition.known_end;

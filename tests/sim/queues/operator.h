@@ -1,5 +1,6 @@
 // Creates the topics and the queue. While the faults last, it writes records, deletes some, adds
-// partitions, and describes, redrives and resets the queue. At the end, it reads everything.
+// partitions, and describes, redrives, resets and changes the queue. At the end, it reads
+// everything.
 #pragma once
 
 #include <functional>
@@ -14,6 +15,8 @@ namespace catamaran::sim::queues {
 
 class Operator final : public SimClient {
  public:
+  using Then = std::function<void()>;
+
   // `chronicle` must outlive it.
   explicit Operator(Chronicle* chronicle);
 
@@ -24,9 +27,11 @@ class Operator final : public SimClient {
   const std::vector<DeadLetter>& letters() const { return letters_; }
   // Writes records again, after the faults have ended.
   void ProduceFor(Duration time);
+  // Each makes one request. Inspect fills the partitions' reports, or clears them.
+  void Write(Job* job);
+  void Inspect(Then then);
 
  private:
-  using Then = std::function<void()>;
   using OnFetched = std::function<void(const v1::FetchResponse&)>;
 
   template <class Response, class Request>
@@ -36,11 +41,14 @@ class Operator final : public SimClient {
   void CreateTopics(size_t created);
   void CreateQueue();
   void Produce();
+  void Send(const std::vector<Job*>& jobs, v1::Compression compression);
   void Act();
   void DeleteRecords(Partition* partition);
   void Grow(const TopicPlan& topic);
   void Redrive(Partition* partition);
   void Reset(Partition* partition);
+  void ResetToPosition(Partition* partition);
+  void ChangeRules();
   void EndRevival(Revival* revival, const absl::Status& status);
   void Describe(Then then);
 
@@ -53,6 +61,7 @@ class Operator final : public SimClient {
   Chronicle& chronicle_;
   const QueuePlan& plan_;
   bool is_growing_ = false;
+  bool has_first_rules_ = false;
   MonotonicTime produces_until_;
   std::string awaited_ = "the queue isn't created";
   std::vector<DeadLetter> letters_;

@@ -75,21 +75,34 @@ QueuePlan::QueuePlan(const Plan& plan) {
     isolation_mean = milliseconds(random.Between(6'000, 20'000));
   }
   if (random.OneIn(2)) hold_chance = random.Unit() * 0.02;
+
+  awaits_upgrade = plan.feature_level.has_value();
+  if (!plan.has_jobs) return;
+  jobs = JobPlan(plan, is_large);
+  for (TopicPlan& topic : topics) topic.configs["retention.ms"] = absl::StrCat(jobs.retention_ms);
+  // Only these kinds can wait in silence. Kafka's clients would also prevent a reset.
+  for (WorkerKind& kind : workers) {
+    if (kind != WorkerKind::kKafka) continue;
+    if (jobs.resets_to_positions || &kind == &workers.front()) kind = WorkerKind::kPull;
+  }
 }
 
 std::map<std::string, std::string> QueuePlan::Configs() const {
   const auto append_ms = [](std::string* out, Duration delay) {
     absl::StrAppend(out, delay / milliseconds(1));
   };
-  return {{"share.record.lock.duration.ms", absl::StrCat(lock / milliseconds(1))},
-          {"share.delivery.count.limit", absl::StrCat(attempts)},
-          {"share.partition.max.record.locks", absl::StrCat(locks)},
-          {"share.retry.backoff.ms", absl::StrJoin(backoff, ",", append_ms)},
-          {"share.ordering", orders_by_key ? "key" : "none"},
-          {"share.isolation.level", read_committed ? "read_committed" : "read_uncommitted"},
-          {"share.auto.offset.reset", starts_at_latest ? "latest" : "earliest"},
-          {"errors.deadletterqueue.topic.name", has_dead_letters ? kDeadLetterTopic : ""},
-          {"errors.deadletterqueue.copy.record.enable", copies_dead_records ? "true" : "false"}};
+  std::map<std::string, std::string> configs = {
+      {"share.record.lock.duration.ms", absl::StrCat(lock / milliseconds(1))},
+      {"share.delivery.count.limit", absl::StrCat(attempts)},
+      {"share.partition.max.record.locks", absl::StrCat(locks)},
+      {"share.retry.backoff.ms", absl::StrJoin(backoff, ",", append_ms)},
+      {"share.ordering", orders_by_key ? "key" : "none"},
+      {"share.isolation.level", read_committed ? "read_committed" : "read_uncommitted"},
+      {"share.auto.offset.reset", starts_at_latest ? "latest" : "earliest"},
+      {"errors.deadletterqueue.topic.name", has_dead_letters ? kDeadLetterTopic : ""},
+      {"errors.deadletterqueue.copy.record.enable", copies_dead_records ? "true" : "false"}};
+  if (!awaits_upgrade) configs.merge(jobs.rules.Configs());
+  return configs;
 }
 
 Duration QueuePlan::Backoff(int32_t count) const {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/queues/jobs.h"
 #include "tests/sim/sim_plan.h"
 
 namespace catamaran::sim::queues {
@@ -31,6 +32,8 @@ struct QueuePlan {
   bool starts_at_latest = false;
   bool has_dead_letters = false;
   bool copies_dead_records = false;
+  bool awaits_upgrade = false;  // the settings for jobs are refused at first
+  JobPlan jobs;
 
   std::vector<TopicPlan> topics;
   TopicPlan dead_letter_topic;

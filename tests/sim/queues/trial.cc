@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "tests/sim/queues/checker.h"
+#include "tests/sim/queues/job_trial.h"
 #include "tests/sim/queues/operator.h"
 #include "tests/sim/queues/wiretap.h"
 #include "tests/sim/queues/worker.h"
@@ -50,6 +51,24 @@ constexpr std::string_view kMustBeSeen[] = {
     "queues: leader waited out a lease",
     "queues: deposed leader refused",
     "queues: held StoreQueue",
+    "queues: job delivered after its wait",
+    "queues: job delivered before its expiry",
+    "queues: job filtered out",
+    "queues: job in silence",
+    "queues: job in silence after a step",
+    "queues: far job counted as scheduled",
+    "queues: letter of an expired job",
+    "queues: letter of a job that expired after an attempt",
+    "queues: letter of an invalid time",
+    "queues: expired job dropped",
+    "queues: invalid time dropped",
+    "queues: rules changed",
+    "queues: reset to a position with finished jobs",
+    "queues: leader doubts its clock",
+    "queues: small step of a clock forward",
+    "queues: small step of a clock backward",
+    "queues: large step of a clock forward",
+    "queues: large step of a clock backward",
 };
 
 class QueueTrial final : public Trial {
@@ -80,6 +99,7 @@ class QueueTrial final : public Trial {
   Wiretap wiretap_{&chronicle_};
   Operator operator_{&chronicle_};
   std::unique_ptr<Writer> writer_;  // null: the seed has no transactions
+  std::unique_ptr<JobTrial> jobs_;  // null: the seed has no jobs with times
   std::vector<std::unique_ptr<Worker>> workers_;
   std::vector<std::string> hosts_;
   std::map<TopicPartitionId, Leaders> leaders_;
@@ -101,6 +121,9 @@ QueueTrial::QueueTrial(const ClientWorld& world, const Brokers* brokers, RunUnti
     workers_.push_back(kMakers[static_cast<size_t>(kind)](&chronicle_, hosts_.back()));
   }
   if (plan.has_transactions) writer_ = std::make_unique<Writer>(&chronicle_);
+  if (world.plan->has_jobs) {
+    jobs_ = std::make_unique<JobTrial>(&chronicle_, &operator_, brokers, run_until_);
+  }
   for (const auto& broker : *brokers) {
     broker->Tap(&wiretap_);
     broker->BeforeCalls([this, caller = broker.get()](Method method) {
@@ -115,6 +138,7 @@ QueueTrial::QueueTrial(const ClientWorld& world, const Brokers* brokers, RunUnti
 }
 
 void QueueTrial::Observe() {
+  if (jobs_ != nullptr) jobs_->Observe();
   if (world_.events_run() % kLeadersEvery == 0) NoteLeaders();
   if (world_.events_run() % kInvariantsEvery != 0) return;
   for (const auto& broker : *brokers_) {
@@ -209,12 +233,14 @@ void QueueTrial::MaybeHold(Method method) {
 
 void QueueTrial::Settle() {
   chronicle_.is_calm = true;
+  if (jobs_ != nullptr) jobs_->SetClocksRight();
   NoteLeaders();
   CheckDeliveries(&chronicle_);
 }
 
 void QueueTrial::Finish() {
   if (brokers_->size() > 2 && chronicle_.has_queue) DeposeLeader();
+  if (jobs_ != nullptr) jobs_->Finish();
   operator_.Conclude();
   const bool has_concluded =
       run_until_([this] { return operator_.awaited().empty(); }, kConcludedWithin);
@@ -229,8 +255,11 @@ void QueueTrial::Finish() {
 }  // namespace
 }  // namespace queues
 
-void PlanQueues(Plan* plan) {
+void PlanQueues(Plan* plan, bool has_jobs) {
   plan->has_queues = true;
+  plan->has_jobs = has_jobs;
+  // Jobs have to wait for the end of an upgrade, so fewer of these seeds begin with one.
+  if (has_jobs && plan->seed % 9 != 0) plan->feature_level.reset();
   plan->safety = std::chrono::milliseconds(Random(plan->seed ^ 0x5afe).Between(12'000, 30'000));
   plan->slow_disk = {};
   plan->topics.clear();

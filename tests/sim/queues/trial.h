@@ -10,7 +10,7 @@
 namespace catamaran::sim {
 
 // Gives `plan` a queue, and takes all other load away.
-void PlanQueues(Plan* plan);
+void PlanQueues(Plan* plan, bool has_jobs);
 
 std::unique_ptr<Trial> MakeQueueTrial(const ClientWorld& world, const Trial::Brokers* brokers,
                                       Trial::RunUntil run_until);

@@ -16,6 +16,7 @@ using std::chrono::milliseconds;
 constexpr Duration kWorkerTimeout = std::chrono::seconds(3);
 constexpr Duration kStreamSilenceMax = std::chrono::seconds(7);
 constexpr int32_t kCalmCredit = 200;
+constexpr int32_t kSilentWaitMs = 30'000;
 
 // Handles deliveries, and sends each settlement until it has an answer.
 class NativeWorker : public Worker, public SimClient {
@@ -153,6 +154,7 @@ class PullWorker final : public NativeWorker {
     request.set_max_records(credit);
     // Short waits show more exactly when a record was locked.
     request.set_max_wait_ms(Troubles(4) ? 0 : static_cast<int32_t>(random_.Between(1, 1'000)));
+    if (chronicle_.is_silent) request.set_max_wait_ms(kSilentWaitMs);
     carrier_->Call<v1::PullResponse>(broker_, Method::kPull, request,
                                      kWorkerTimeout + milliseconds(request.max_wait_ms()),
                                      [this, credit](absl::StatusOr<v1::PullResponse> response) {
@@ -188,7 +190,7 @@ class StreamWorker final : public NativeWorker {
     } else if (Troubles(40)) {
       is_closing_ = true;
       Write(FrameKind::kStreamEnd, "");
-    } else if (random_.OneIn(8)) {
+    } else if (chronicle_.is_silent ? !std::exchange(is_silent_, true) : random_.OneIn(8)) {
       v1::ReceiveRequest request;
       request.mutable_credit()->set_records(Troubles(4) ? 0 : AnyCredit());
       Write(FrameKind::kMessage, request.SerializeAsString());
@@ -264,6 +266,7 @@ class StreamWorker final : public NativeWorker {
   std::unique_ptr<Connection> connection_;
   MonotonicTime heard_at_;
   bool is_closing_ = false;
+  bool is_silent_ = false;  // it has given its last credit before the silence
   int64_t last_settle_id_ = 0;
   std::map<int64_t, Settlements> unanswered_;
 };

@@ -71,9 +71,13 @@ void Writer::Produce() {
                         .base_sequence = Sequence(sequence),
                         .transactional = true});
   std::vector<Job*> jobs(static_cast<size_t>(random_.Between(1, 4)));
+  const TimestampMs now = node_.clock().WallNow();
   for (Job*& job : jobs) {
-    job = written_.emplace_back(chronicle_.NewJob(partition, random_));
-    builder.Add(node_.clock().WallNow(), job->key, job->value);
+    job = written_.emplace_back(chronicle_.NewJob(partition, random_, now));
+    std::vector<RecordHeader> headers;
+    for (const auto& [name, value] : job->label.headers) headers.push_back({name, value});
+    builder.Add(job->label.timestamp != 0 ? TimestampMs(job->label.timestamp) : now, job->key,
+                job->value, headers);
     ++sequence;
   }
   kafka::ProduceRequest request{kTransactionalId, -1, kTransactionTimeoutMs};
