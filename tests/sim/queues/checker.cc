@@ -511,7 +511,7 @@ std::string Checker::WhatIsHeldUp(const Partition& partition, const Rules& rules
   int64_t held_most = 0;
   for (const Job* job : partition.jobs) {
     const bool is_held = job->key.has_value() && held_keys.contains(*job->key);
-    held_most += is_held;
+    held_most += is_held && !is_far(*job);
     if (is_held || is_far(*job) || MightBeGone(*job)) continue;
     return absl::StrCat("offset ", job->offset, " of ", partition.name(), " isn't finished: {",
                         partition.report.ShortDebugString(), "}");
@@ -521,14 +521,14 @@ std::string Checker::WhatIsHeldUp(const Partition& partition, const Rules& rules
   const bool is_idle = !report.topic().empty() && !report.has_error() && counts.locked() == 0 &&
                        counts.delayed() == 0 && counts.dying() == 0 &&
                        (!partition.topic->sync || report.end_offset() >= partition.known_end);
-  // A record behind another one of its key isn't judged again before its turn, so it can be
-  // waiting.
-  const bool has_counts = counts.waiting() <= held_most && counts.scheduled() <= far_most &&
-                          counts.scheduled() + counts.waiting() >= far_least;
+  // Behind another one of its key, a record counts as scheduled or waiting, and has no time.
+  const int64_t left = counts.scheduled() + counts.waiting();
+  const bool has_counts = left >= far_least && left <= far_most + held_most &&
+                          (counts.waiting() == 0 || plan_.orders_by_key);
   const bool has_next = counts.scheduled() == 0
                             ? counts.next_due_ms() == 0
                             : counts.next_due_ms() > now + kFarMs &&
-                                  (counts.next_due_ms() <= first_due || counts.waiting() > 0);
+                                  (counts.next_due_ms() <= first_due || plan_.orders_by_key);
   if (is_idle && has_counts && has_next) {
     if (far_least > 0) chronicle_.Count("far job counted as scheduled");
     return "";
