@@ -35,7 +35,9 @@ Offset QueuePartitionCore::LearnRun(RecordRun run, const JobTerms& terms) {
     return run.first;
   }
   // With its schedule, a record that is due by now doesn't make the position fall back to it.
-  if (is_before_position) run.state.scheduled = terms.scheduled;
+  // A later time might be invalid, so only Postponed stores it.
+  if (is_before_position && terms.scheduled <= circumstances_.now)
+    run.state.scheduled = terms.scheduled;
   const Judgment judgment = Judge(terms, circumstances_);
   const bool waits = judgment.kind == Judgment::Kind::kLater;
   const bool takes_room = waits || runs_.WouldPark(run.state.key, run.first);

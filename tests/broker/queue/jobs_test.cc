@@ -474,6 +474,16 @@ TEST_F(JobsTest, APositionPassesNoJobInProgress) {
   EXPECT_THAT(WorkOff(), ElementsAre(2, 4, 5));
 }
 
+TEST_F(JobsTest, APositionSchedulesNoInvalidTime) {
+  WriteJobs({DueIn(24h * 400), DueIn(1h)});
+  ResetTo(Offset(0), {Offset(2), WallIn(1min)});
+  Settled();
+  FailOver();
+  EXPECT_THAT(WorkOff(), IsEmpty());
+  EXPECT_EQ(Inspect().counts.dropped_invalid, 1);
+  EXPECT_EQ(Inspect().counts.scheduled, 1);
+}
+
 TEST_F(JobsTest, APositionBeyondTheLogPassesNoLaterRecord) {
   WriteJobs({DueIn(1h), {}});
   ResetTo(Offset(0), {Offset(100), WallIn(1min)});

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -140,6 +141,8 @@ class Chronicle {
   std::deque<Job> jobs;  // by number
   Random job_random;     // for all choices about jobs with times
   Outlooks outlooks;     // empty in a seed without jobs
+  // Each Pull and Receive that a broker serves has a copy, until it ends or the broker dies.
+  const std::shared_ptr<void> open_request = std::make_shared<bool>();
   bool has_queue = false;
   bool is_calm = false;    // the faults have ended, and workers cause no more trouble
   bool is_silent = false;  // workers only wait, with as few requests as they can

@@ -201,6 +201,9 @@ void JobTrial::TryInSilence(bool steps) {
   if (run_until_([job] { return !job->deliveries.empty(); }, most)) {
     return chronicle_.Count(steps ? "job in silence after a step" : "job in silence");
   }
+  // The faults can have left a worker's connection dead. Then it waits at no broker until its
+  // timeout.
+  if (chronicle_.open_request.use_count() == 1) return chronicle_.Count("silence without a worker");
   // A spike has made the cluster change, which is a fault, or the job's expiry was very short.
   if (images_seen_ != images_before || EarliestWall() >= terms.expires) return;
   chronicle_.Blame(*job, absl::StrCat("Q9: no waiting worker gets a due job within ",

@@ -18,7 +18,8 @@ TopicPartitionId IdOf(const internal::v1::QueuePlace& place) {
 
 class Wiretap::Stream final : public StreamTap {
  public:
-  explicit Stream(Wiretap* tap) : tap_(*tap), opened_at_(tap->chronicle_.Now()) {}
+  explicit Stream(Wiretap* tap)
+      : tap_(*tap), opened_at_(tap->chronicle_.Now()), open_(tap->chronicle_.open_request) {}
 
   void OnRequest(std::string_view bytes) override {
     const auto request = ParseOrDie<v1::ReceiveRequest>(bytes);
@@ -43,6 +44,7 @@ class Wiretap::Stream final : public StreamTap {
   }
 
   void OnEnd() override {
+    open_.reset();
     ended_at_ = std::min(ended_at_, tap_.chronicle_.Now());
     for (Delivery* delivery : deliveries_) delivery->let_go = ended_at_;
   }
@@ -50,6 +52,7 @@ class Wiretap::Stream final : public StreamTap {
  private:
   Wiretap& tap_;
   const MonotonicTime opened_at_;
+  std::shared_ptr<void> open_;
   MonotonicTime ended_at_ = kNever;
   std::vector<Delivery*> deliveries_;
   std::map<int64_t, Settlements> unanswered_;
@@ -63,7 +66,9 @@ ServerTap::OnAnswer Wiretap::OnCall(Method method, std::string_view request) {
   const MonotonicTime asked_at = chronicle_.Now();
   switch (method) {
     case Method::kPull:
-      return [this, asked_at](const absl::StatusOr<std::string_view>& bytes) {
+      return [this, asked_at, open = std::shared_ptr<void>(chronicle_.open_request)](
+                 const absl::StatusOr<std::string_view>& bytes) mutable {
+        open.reset();
         if (!bytes.ok()) return;
         const auto response = ParseOrDie<v1::PullResponse>(*bytes);
         for (const v1::Delivery& each : response.deliveries()) OnDelivery(each, "Pull", asked_at);
