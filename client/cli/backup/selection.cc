@@ -17,7 +17,10 @@ void AddQueuesOf(const Source& source, const cluster_file::Model& now, cluster_f
     if (!IsIn(saved.topics, source.name)) continue;
     const cluster_file::Queue* const here = now.queues ? Lookup(*now.queues, name) : nullptr;
     cluster_file::Queue& queue =
-        out->queues->emplace(name, here ? *here : cluster_file::Queue{{}, saved.settings})
+        out->queues
+            ->emplace(name, here
+                                ? *here
+                                : cluster_file::Queue{{}, saved.settings, {}, saved.predates_times})
             .first->second;
     if (!IsIn(queue.topics, source.name)) queue.topics.push_back(source.name);
   }
@@ -36,6 +39,15 @@ void AddDeadLetterTopic(const Source& source, cluster_file::Model* out) {
   }
 }
 
+// Only an incomplete copy ends before a saved position. New records can get the offsets from `end`
+// on, and must not count as finished (Q13 in docs/invariants.md).
+cluster_file::Position PositionWithin(const cluster_file::Position& saved, Offset end) {
+  cluster_file::Position position{std::min(saved.offset, end), saved.metadata};
+  if (saved.finished.has_value() && position.offset < end)
+    position.finished = {std::min(saved.finished->below, end), saved.finished->before};
+  return position;
+}
+
 void AddOffsetsOf(const Source& source, const cluster_file::Model& now, cluster_file::Model* out) {
   if (!source.file->offsets) return;
   for (const auto& [reader, positions] : *source.file->offsets) {
@@ -45,9 +57,8 @@ void AddOffsetsOf(const Source& source, const cluster_file::Model& now, cluster_
          it != positions.end() && it->first.topic == source.copy->topic; ++it) {
       const auto index = static_cast<size_t>(it->first.partition.value());
       if (index >= source.copy->partitions.size()) continue;
-      // Only an incomplete copy ends before it.
-      (*out->offsets)[reader][{source.name, it->first.partition}] = {
-          std::min(it->second.offset, source.copy->partitions[index].end), it->second.metadata};
+      (*out->offsets)[reader][{source.name, it->first.partition}] =
+          PositionWithin(it->second, source.copy->partitions[index].end);
     }
     const cluster_file::Scope* const settings =
         source.file->groups ? Lookup(*source.file->groups, reader.name) : nullptr;

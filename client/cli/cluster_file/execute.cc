@@ -151,9 +151,13 @@ struct Performer {
     const std::string& name = set.reader.name;
     if (set.reader.is_queue) {
       std::map<client::TopicPartition, Offset> starts;
-      for (const auto& [partition, position] : set.positions) starts[partition] = position.offset;
+      std::map<client::TopicPartition, client::FinishedJobs> finished;
+      for (const auto& [partition, position] : set.positions) {
+        starts[partition] = position.offset;
+        if (position.finished.has_value()) finished[partition] = *position.finished;
+      }
       CATAMARAN_RETURN_IF_ERROR(UnlessCreatedEarlier(CheckNoWorkers(&admin, name)));
-      return UnlessCreatedEarlier(queues.ResetQueue(name, starts, checks));
+      return UnlessCreatedEarlier(queues.ResetQueueToPositions(name, starts, finished, checks));
     }
     client::GroupPositionChange change;
     for (const auto& [partition, position] : set.positions) {

@@ -2,6 +2,7 @@
 // Model. A section that is absent isn't managed.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -12,6 +13,7 @@
 #include <tuple>
 #include <vector>
 
+#include "client/queue_admin.h"
 #include "client/schema_registry.h"
 
 namespace catamaran::cli::cluster_file {
@@ -55,6 +57,8 @@ struct Queue {
   std::vector<std::string> topics;
   Settings settings;  // without kQueueTopics
   Place place;
+  // It was exported from a cluster that didn't have kQueueTimes yet, so it's created with `off`.
+  bool predates_times = false;
 };
 
 struct Version {
@@ -136,6 +140,7 @@ struct Position {
   Offset offset{0};
   std::string metadata;
   Line line = {};
+  std::optional<client::FinishedJobs> finished = {};  // of a queue. Only beyond `offset`
 };
 using Positions = std::map<client::TopicPartition, Position>;
 
@@ -167,16 +172,23 @@ inline constexpr std::pair<const char*, client::AclResource> kAclResources[] = {
 
 inline constexpr char kQueueTopics[] = "share.topics";
 inline constexpr char kDeadLetterTopic[] = "errors.deadletterqueue.topic.name";
+inline constexpr char kQueueTimes[] = "share.times";
+// From this level on, a cluster has kQueueTimes and client::FinishedJobs.
+inline constexpr int32_t kFeatureLevelOfJobs = 23;
 inline bool IsOfQueues(std::string_view setting) {
   return setting.starts_with("share.") || setting.starts_with("errors.deadletterqueue.");
 }
 
+// The exports of all versions have these for each queue.
+inline constexpr const char* kSettingsOfEachQueue[] = {
+    "share.auto.offset.reset", "share.isolation.level", "share.retry.backoff.ms", kDeadLetterTopic,
+    "errors.deadletterqueue.copy.record.enable"};
+
 // The cluster itself sets these when it creates a topic or a queue. So a file that leaves one out
 // doesn't reset it.
 inline bool IsSetAtCreation(std::string_view setting) {
-  return setting == "durability" || setting == "share.auto.offset.reset" ||
-         setting == "share.isolation.level" || setting == "share.retry.backoff.ms" ||
-         setting == kDeadLetterTopic || setting == "errors.deadletterqueue.copy.record.enable";
+  return setting == "durability" || setting == kQueueTimes ||
+         std::count(std::begin(kSettingsOfEachQueue), std::end(kSettingsOfEachQueue), setting) > 0;
 }
 
 inline constexpr char kProtected[] = "protected";  // a setting of topics

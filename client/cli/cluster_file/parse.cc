@@ -203,6 +203,11 @@ class Parser : public ValueReader {
       if (!IsOfQueues(name)) FailAt(line.number, Cat(Quoted(name), " isn't a setting of queues."));
     }
     Queue queue{.settings = std::move(scope.settings), .place = std::move(scope.place)};
+    // A queue that a person has added to an export hardly has them all.
+    queue.predates_times =
+        might_be_export_ && !queue.settings.contains(kQueueTimes) &&
+        std::all_of(std::begin(kSettingsOfEachQueue), std::end(kSettingsOfEachQueue),
+                    [&queue](const char* name) { return queue.settings.contains(name); });
     const Node& listed = Required(node, "topics");
     std::set<std::string> topics;
     for (const Node& each : Texts(listed)) {
@@ -377,16 +382,26 @@ class Parser : public ValueReader {
     return mirror;
   }
 
+  client::FinishedJobs ReadFinishedJobs(const Node& node) {
+    Keys(node, {"below_offset", "before_ms"});
+    return {Offset(Number(Required(node, "below_offset"), 0, INT64_MAX)),
+            TimestampMs(Number(Required(node, "before_ms"), 0, INT64_MAX))};
+  }
+
   void ReadOffsets(const Node& node, std::map<Reader, Positions>* offsets) {
     for (const Node& each : Items(node)) {
       const bool is_queue = Child(each, "queue") != nullptr;
-      is_queue ? Keys(each, {"queue", "topic", "partition", "offset"})
+      is_queue ? Keys(each, {"queue", "topic", "partition", "offset", "finished_jobs"})
                : Keys(each, {"group", "queue", "topic", "partition", "offset", "metadata"});
       const Reader reader{is_queue, Text(Required(each, is_queue ? "queue" : "group"))};
       const client::TopicPartition partition{
           Text(Required(each, "topic")), PartitionIndex(Number32(Required(each, "partition"), 0))};
-      const Position position{Offset(Number(Required(each, "offset"), 0, INT64_MAX)),
-                              TextOr(each, "metadata", ""), LineOf(each)};
+      Position position{Offset(Number(Required(each, "offset"), 0, INT64_MAX)),
+                        TextOr(each, "metadata", ""), LineOf(each)};
+      if (const Node* jobs = is_queue ? Child(each, "finished_jobs") : nullptr) {
+        const client::FinishedJobs finished = ReadFinishedJobs(*jobs);
+        if (finished.below > position.offset) position.finished = finished;
+      }
       const auto [first, is_new] = (*offsets)[reader].emplace(partition, position);
       if (!is_new) FailTwice(each, "An offset for this reader and partition", first->second.line);
     }

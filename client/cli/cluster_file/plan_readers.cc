@@ -86,16 +86,26 @@ std::vector<std::string> WhatIsLeftOf(const std::string& name, const Snapshot& n
   for (const client::QueueSummary& queue : now.queues) {
     if (queue.name != name) continue;
     const int64_t workers = queue.worker_count.value_or(0) + queue.member_count;
-    const int64_t records = queue.counts.waiting + queue.counts.locked + queue.counts.delayed;
+    const client::QueueCounts& counts = queue.counts;
+    const int64_t records = counts.waiting + counts.locked + counts.delayed + counts.scheduled;
     if (workers > 0) left.push_back(Cat("workers: ", workers));
     if (records > 0) left.push_back(Cat("unfinished records: ", records));
   }
   return left;
 }
 
-void PlanQueue(const std::string& name, const Queue& wanted, const Model& file, const Snapshot& now,
+// A queue that has ignored the headers with times keeps doing so in a cluster of any level.
+Queue WithTimesFor(const Snapshot& now, Queue queue, bool is_new) {
+  if (is_new && queue.predates_times) queue.settings[kQueueTimes] = "off";
+  const std::string* const times = Lookup(queue.settings, kQueueTimes);
+  if (!now.has_jobs && times != nullptr && *times == "off") queue.settings.erase(kQueueTimes);
+  return queue;
+}
+
+void PlanQueue(const std::string& name, const Queue& listed, const Model& file, const Snapshot& now,
                Plan* plan) {
   const Queue* const queue = Lookup(*now.model.queues, name);
+  const Queue wanted = WithTimesFor(now, listed, /*is_new=*/queue == nullptr);
   const Scope* const group = Lookup(*now.model.groups, name);
   // A new queue inherits what was set for its name.
   Settings before = queue ? queue->settings : group ? group->settings : Settings();
@@ -169,10 +179,34 @@ void PlanGroups(const Model& file, const Snapshot& now, Plan* plan) {
   }
 }
 
+// False only if it's known that the queue won't obey the headers with times after the plan.
+bool UsesFinishedJobs(const std::string& name, const Model& file, const Snapshot& now) {
+  for (const auto* const queues : {&file.queues, &now.model.queues}) {
+    const Queue* const queue = queues->has_value() ? Lookup(**queues, name) : nullptr;
+    if (const std::string* times = queue ? Lookup(queue->settings, kQueueTimes) : nullptr)
+      return now.has_jobs && *times != "off";
+  }
+  return now.has_jobs;
+}
+
+// A position without FinishedJobs says nothing about them. A queue gets its own by reading ahead.
+bool IsStoredPosition(const Position* stored, const Position& wanted) {
+  return stored != nullptr && stored->offset == wanted.offset &&
+         stored->metadata == wanted.metadata &&
+         (!wanted.finished.has_value() || stored->finished == wanted.finished);
+}
+
+std::string PositionText(const Position& position) {
+  if (!position.finished.has_value()) return Cat(position.offset.value());
+  return Cat(position.offset.value(), " with finished jobs below ",
+             position.finished->below.value());
+}
+
 // nullopt: it's refused.
-std::optional<Offset> CheckedOffset(const Reader& reader, const client::TopicPartition& partition,
-                                    const Position& wanted, const Model& file, const Snapshot& now,
-                                    Plan* plan) {
+std::optional<Position> CheckedPosition(const Reader& reader,
+                                        const client::TopicPartition& partition,
+                                        const Position& wanted, const Model& file,
+                                        const Snapshot& now, Plan* plan) {
   const std::string name = Cat(Printable(partition.topic), "-", partition.partition.value());
   if (partition.partition.value() >= PartitionsAfter(file, now, partition.topic)) {
     plan->refusals.push_back(Impossible(
@@ -181,17 +215,22 @@ std::optional<Offset> CheckedOffset(const Reader& reader, const client::TopicPar
   }
   const Bounds* const known = Lookup(now.bounds, partition);
   const Bounds bounds = known != nullptr ? *known : Bounds();
-  if (wanted.offset > bounds.end) {
+  // Q13 in docs/invariants.md: records that are written later must not count as finished.
+  const Offset furthest = wanted.finished.has_value() ? wanted.finished->below : wanted.offset;
+  if (furthest > bounds.end) {
     plan->refusals.push_back(
         Impossible(wanted.line,
-                   Cat("Offset ", wanted.offset.value(), " is past the end of ", name,
-                       ", which is ", bounds.end.value(), "."),
+                   Cat("Offset ", furthest.value(), " is past the end of ", name, ", which is ",
+                       bounds.end.value(), "."),
                    "Apply the file without --offsets, restore the records, and then apply the "
                    "offsets. Records that were written again can have other offsets: see "
                    "docs/operate/backup.md."));
     return std::nullopt;
   }
-  return reader.is_queue ? std::max(wanted.offset, bounds.start) : wanted.offset;
+  Position checked = wanted;
+  if (reader.is_queue) checked.offset = std::max(wanted.offset, bounds.start);
+  if (furthest <= checked.offset) checked.finished.reset();
+  return checked;
 }
 
 }  // namespace
@@ -223,18 +262,16 @@ void PlanOffsets(const Model& file, const Snapshot& now, Plan* plan) {
     SetOffsets action{reader};
     Change change{Change::Verb::kChange, reader.is_queue ? "offsets of queue" : "offsets of group",
                   reader.name};
-    for (const auto& [partition, wanted] : positions) {
+    for (auto [partition, wanted] : positions) {
       const Position* const before = stored ? Lookup(*stored, partition) : nullptr;
-      const auto is_stored = [before, &metadata = wanted.metadata](Offset offset) {
-        return before != nullptr && before->offset == offset && before->metadata == metadata;
-      };
-      if (is_stored(wanted.offset)) continue;
-      const auto offset = CheckedOffset(reader, partition, wanted, file, now, plan);
-      if (!offset.has_value() || is_stored(*offset)) continue;
-      action.positions[partition] = {*offset, wanted.metadata};
+      if (wanted.finished && !UsesFinishedJobs(reader.name, file, now)) wanted.finished.reset();
+      if (IsStoredPosition(before, wanted)) continue;
+      const auto position = CheckedPosition(reader, partition, wanted, file, now, plan);
+      if (!position.has_value() || IsStoredPosition(before, *position)) continue;
+      action.positions[partition] = *position;
       change.details.push_back(Cat(partition.topic, "-", partition.partition.value(), ": ",
-                                   before ? Cat(before->offset.value(), " -> ") : "",
-                                   offset->value()));
+                                   before ? Cat(PositionText(*before), " -> ") : "",
+                                   PositionText(*position)));
     }
     if (action.positions.empty()) continue;
     if (reader.is_queue && stored) change.details.push_back("forgets attempts and dead records");

@@ -41,6 +41,10 @@ class ClusterReader {
     if (has({"topics", "queues", "groups", "offsets"})) {
       CATAMARAN_ASSIGN_OR_RETURN(now_.queues, clients_.queues->ListQueues());
     }
+    if (!now_.queues.empty() || (file_ != nullptr && file_->queues)) {
+      CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
+      now_.has_jobs = cluster.feature_level >= kFeatureLevelOfJobs;
+    }
     // Topics need the cluster's settings only where the caller can read them.
     if (const absl::Status status = ReadSettings(); has({"settings"})) {
       CATAMARAN_RETURN_IF_ERROR(UnlessDenied("settings", status));
@@ -240,7 +244,8 @@ class ClusterReader {
                                              std::string(summary->incomplete.message()))));
       }
       for (const client::ConfigValue& each : all) {
-        if (!IsOfQueues(each.name)) continue;
+        // Before the upgrade is finalized, an export must also suit the older version.
+        if (!IsOfQueues(each.name) || (each.name == kQueueTimes && !now_.has_jobs)) continue;
         const bool is_own = own.erase(each.name) > 0;
         if (each.name == kQueueTopics) {
           if (!each.value.empty()) queue.topics = cli::Split(each.value, ',');
@@ -308,7 +313,7 @@ class ClusterReader {
       CATAMARAN_ASSIGN_OR_RETURN(const auto queue, clients_.queues->DescribeQueue(reader.name));
       for (const client::QueuePartition& each : queue.partitions) {
         CATAMARAN_RETURN_IF_ERROR(each.status);
-        (*positions)[each.partition] = {each.start_offset};
+        (*positions)[each.partition] = {each.start_offset, "", {}, each.finished_jobs};
       }
       return absl::OkStatus();
     }

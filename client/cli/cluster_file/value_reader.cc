@@ -36,6 +36,7 @@ constexpr const char* kSettingWords[] = {"true",
                                          "CreateTime",
                                          "LogAppendTime",
                                          "key",
+                                         "headers",
                                          "earliest",
                                          "latest",
                                          "debug",
@@ -227,8 +228,8 @@ std::string ValueReader::SettingValue(const std::string& name, const Node& node)
   } else {
     items = cli::Split(Text(node), ',');
   }
-  const bool is_free_text =
-      name.ends_with(".name") || name == kQueueTopics || name == "message.format.version";
+  const bool is_free_text = name.ends_with(".name") || name == kQueueTopics ||
+                            name == "share.filter" || name == "message.format.version";
   if (!is_free_text) std::transform(items.begin(), items.end(), items.begin(), InBrokersSpelling);
   const absl::StatusOr<std::string> value = WithoutUnit(name, Join(items, ","));
   if (!value.ok()) Fail(node, FromAbsl(value.status().message()));

@@ -104,6 +104,11 @@ Value UserDocument(const User& user) {
                        {"password_hashes", std::move(hashes)}});
 }
 
+Value FinishedJobsDocument(const std::optional<client::FinishedJobs>& jobs) {
+  if (!jobs.has_value()) return Value();
+  return Members({{"below_offset", jobs->below}, {"before_ms", jobs->before.value()}});
+}
+
 Value OffsetsDocument(const std::map<Reader, Positions>& offsets) {
   Value::Array all;
   for (const auto& [reader, positions] : offsets) {
@@ -112,7 +117,8 @@ Value OffsetsDocument(const std::map<Reader, Positions>& offsets) {
                                   {"topic", partition.topic},
                                   {"partition", partition.partition},
                                   {"offset", position.offset},
-                                  {"metadata", position.metadata}}));
+                                  {"metadata", position.metadata},
+                                  {"finished_jobs", FinishedJobsDocument(position.finished)}}));
     }
   }
   return all;

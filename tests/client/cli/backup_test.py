@@ -195,6 +195,30 @@ class RestoreTest(Case):
         side.cli("backup restore FOLDER --yes")
         self.assertEqual(side.ask("cluster export")["queues"], before)
 
+    def test_scheduled_jobs_come_back_and_finished_ones_do_not(self) -> None:  # Q13
+        old, new = Side(self), Side(self)
+        old.cli("topic create orders -c retention.ms=3d")
+        old.cli("queue create mails --topic orders")
+        old.cli("queue create plain --topic orders")
+        old.cli("config unset group/plain share.times")
+        now = int(time.time() * 1000)
+        later = {"value": "b", "timestamp_ms": now - 4 * DAY_MS}  # so the restore holds the retention back
+        old.add("orders", "a")
+        old.add("orders", "s", f"-H catamaran.deliver-at={now + DAY_MS}")
+        old.add("orders", [json.dumps(later)], "--json")
+        self.assertEqual(old.run("queue receive mails --num 2").stdout, b"a\nb\n")
+        old.add("orders", "c")
+        old.cli("backup create FOLDER")
+        self.assertIn("retention.ms", new.cli("backup restore FOLDER --yes"))
+        self.assertEqual(new.ask("cluster export")["queues"], old.ask("cluster export")["queues"])
+        new.add("orders", "d")
+        self.assertEqual(new.run("queue receive mails --num 2").stdout, b"c\nd\n")
+        self.assertEqual(new.run("queue receive plain --num 5").stdout, b"a\ns\nb\nc\nd\n")
+        position = next(each for each in new.ask("cluster export --offsets")["offsets"] if each["queue"] == "mails")
+        self.assertEqual((position["offset"], position["finished_jobs"]["before_ms"]), (1, now + DAY_MS))
+        new.cli("config set group/mails share.times=off")
+        self.assertEqual(new.run("queue receive mails --num 1").stdout, b"s\n")
+
     def test_no_default_of_the_new_cluster_takes_records(self):  # K6
         old = Side(self, "--topic.retention.ms=-1")
         new = Side(self, "--topic.cleanup.policy=compact,delete", "--topic.retention.bytes=1MiB")

@@ -10,6 +10,7 @@ import pathlib
 import pty
 import subprocess
 import sys
+import time
 import unittest
 from typing import Any
 
@@ -408,6 +409,36 @@ class OpenClusterTest(Case):
                          ["change topic cars", "change settings"])
         self.assertEqual(self.converges(file(month), "--delete-records"), ["change topic cars"])
         self.assertEqual(self.converges(file(month), "--delete"), ["change settings"])
+
+    def test_a_queue_keeps_its_rules_for_jobs(self) -> None:
+        self.do("topic create cars", "queue create plain -t cars", "config unset group/plain share.times",
+                "queue create timed -t cars",
+                "config set group/timed share.delay.ms=5 share.expiry.ms=9000 share.filter=level=ERROR,Yes")
+        file = self.restores()
+        self.assertEqual([file["queues"][name]["settings"]["share.times"] for name in ("plain", "timed")],
+                         ["off", "headers"])
+        # As version 0.4.0 exports it. A queue that a person adds gets the cluster's default.
+        del file["queues"]["plain"]["settings"]["share.times"]
+        file["queues"]["added"] = {"topics": ["cars"]}
+        self.start()
+        self.converges(file)
+        self.assertEqual({name: queue["settings"]["share.times"] for name, queue in self.export()["queues"].items()},
+                         {"added": "headers", "plain": "off", "timed": "headers"})
+
+    def test_offsets_of_a_queue_with_scheduled_jobs(self) -> None:  # Q13
+        header = f"catamaran.deliver-at={int(time.time() * 1000) + 3_600_000}"
+        self.do("topic create cars", "queue create jobs -t cars", f"produce cars --value 0 -H {header}",
+                "produce cars --value 1", "queue receive jobs --num 1", "produce cars --value 2")
+        file = self.export("--offsets")
+        self.assertEqual((file["offsets"][0]["offset"], file["offsets"][0]["finished_jobs"]["below_offset"]), (0, 2))
+        self.assertEqual(self.apply(file, "--offsets"), [])
+        self.start()
+        self.apply(file)
+        self.do(f"produce cars --value 0 -H {header}")
+        self.refuses(file, "Offset 2 is past the end of cars-0, which is 1", "--offsets", code=4)
+        self.cli("produce", "cars", stdin="1\n2\n")
+        self.assertEqual(self.converges(file, "--offsets"), ["change offsets of queue jobs"])
+        self.assertEqual(self.cli("queue", "receive", "jobs", "--num", 1), "2\n")
 
     def test_offsets(self) -> None:
         self.do("topic create cars", "queue create jobs -t cars")
