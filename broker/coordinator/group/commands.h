@@ -172,7 +172,8 @@ struct CopiedOffset {
   TopicPartitionId partition;
   Offset offset{0};
   std::string metadata;
-  bool is_queue = false;  // then it's the first unfinished record
+  bool is_queue = false;       // then it's the first unfinished record
+  FinishedJobs finished = {};  // of a queue. Needs metadata::kFeatureLevelOfJobs
 };
 
 // What a mirror brings to one coordinator. It replaces no offset that a client has committed here.

@@ -43,6 +43,16 @@ void AddOnce(std::string text, std::vector<std::string>* texts) {
   if (texts->empty() || texts->back() != text) texts->push_back(std::move(text));
 }
 
+ResetQueueCommand ResetToCopies(const std::string& queue,
+                                const std::vector<const CopiedOffset*>& positions) {
+  ResetQueueCommand command{.group = queue, .creates = true};
+  for (const CopiedOffset* const copy : positions) {
+    command.starts.emplace_back(copy->partition, copy->offset);
+    command.finished[copy->partition] = copy->finished;
+  }
+  return command;
+}
+
 // Adds to an answer what no mirror has stored, up to a limit. Beyond that, it adds a problem.
 class OwnOffsetList {
  public:
@@ -107,7 +117,7 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
     const metadata::TopicRef topic = image_->FindTopic(id);
     return topic != nullptr && !(topic->mirror && topic->mirror->follows());
   };
-  std::map<std::string, std::vector<std::pair<TopicPartitionId, Offset>>> queues;
+  std::map<std::string, std::vector<const CopiedOffset*>> queues;
   for (const CopiedOffset& copy : copies.offsets) {
     if (is_promoted(copy.partition.topic)) {
       // A comparison names the groups that have read further at the source.
@@ -124,23 +134,22 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
       const QueueKeeper::CopiedStart* const last = queues_->LastCopy(copy.group, copy.partition);
       if (last != nullptr && last->stamp > copies.stamp) continue;
       // Each round would give its workers here their jobs again.
-      const bool is_used = last != nullptr && last->stamp > 0 &&
-                           !queues_->StartsAt(copy.group, copy.partition, last->start);
-      is_used && !is_same && !copies.is_last
-          ? AddOnce(copy.group, &answer.kept)
-          : queues[copy.group].push_back({copy.partition, copy.offset});
+      const bool is_used =
+          last != nullptr && last->stamp > 0 &&
+          !queues_->StartsAt(copy.group, copy.partition, last->start, last->finished);
+      is_used && !is_same && !copies.is_last ? AddOnce(copy.group, &answer.kept)
+                                             : queues[copy.group].push_back(&copy);
     } else if (stored == nullptr ||
                (stored->sequence >= -copies.stamp && (!is_same || copies.is_last))) {
       note(copy.group, StoreCopy(copy.group, copy, copies.stamp, now));
     }
   }
-  for (const auto& [name, starts] : queues) {
-    const absl::Status stored =
-        StoreQueueStarts({.group = name, .starts = starts, .creates = true}, now);
+  for (const auto& [name, positions] : queues) {
+    const absl::Status stored = StoreQueueStarts(ResetToCopies(name, positions), now);
     note(name, stored);
-    for (const auto& [partition, start] : starts) {
-      if (auto* last = queues_->LastCopy(name, partition); last && stored.ok())
-        *last = {copies.stamp, start};
+    for (const CopiedOffset* const copy : positions) {
+      if (auto* last = queues_->LastCopy(name, copy->partition); last && stored.ok())
+        *last = {copies.stamp, copy->offset, copy->finished};
     }
   }
   if (copies.listed.empty() && copies.starts.empty())
@@ -173,7 +182,8 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
 }
 
 bool GroupCoordinator::HasCopy(const CopiedOffset& copy) const {
-  if (copy.is_queue) return queues_->StartsAt(copy.group, copy.partition, copy.offset);
+  if (copy.is_queue)
+    return queues_->StartsAt(copy.group, copy.partition, copy.offset, copy.finished);
   const auto group = groups_.find(copy.group);
   const StoredOffset* const stored =
       group == groups_.end() ? nullptr : OffsetIn(&group->second, copy.partition);
@@ -186,7 +196,7 @@ absl::Status GroupCoordinator::StoreQueueStarts(ResetQueueCommand command, const
   for (const auto& [partition, start] : command.starts)
     CATAMARAN_RETURN_IF_ERROR(CheckKnown(*image_, partition));
   std::erase_if(command.starts, [&](const auto& one) {
-    return queues_->StartsAt(command.group, one.first, one.second);
+    return queues_->StartsAt(command.group, one.first, one.second, command.finished[one.first]);
   });
   return command.starts.empty() ? absl::OkStatus() : queues_->Decide(command, now).status();
 }

@@ -197,6 +197,53 @@ bool AddEnds(const Comparison& now, OffsetSet* set, Remarks* remarks) {
   return true;
 }
 
+// Whether the group is a queue of a topic that follows.
+bool IsCopiedQueue(const Comparison& now, const std::string& name) {
+  const SourceGroup& theirs = now.source.groups.at(name);
+  const auto follows = [&now](const auto& topic) { return now.CopyOf(topic.first) != nullptr; };
+  return theirs.is_queue && IsPrintableName(name) && absl::c_any_of(theirs.offsets, follows);
+}
+
+bool HasJobs(const metadata::MetadataImage& image) {
+  return image.feature_level() >= metadata::kFeatureLevelOfJobs;
+}
+
+// What the copy of a queue's position has beyond its start (Q13 in docs/invariants.md). The set
+// waits for the records up to `end`, which was read later. So only a source that has lost records
+// is past that, and other records can have taken their offsets.
+FinishedJobs FinishedJobsToCopy(const SourceGroup& theirs, const std::string& topic,
+                                int32_t partition, Offset end) {
+  const auto all = theirs.finished.find(topic);
+  if (all == theirs.finished.end() || !all->second.contains(partition)) return {};
+  const auto [below, before] = all->second.at(partition);
+  return below <= end ? FinishedJobs{below, before} : FinishedJobs();
+}
+
+// Adds a remark if the queue lacks settings here. False: its offsets aren't copied either. With its
+// offsets, a promotion by force at least skips none of its jobs.
+bool ReviewQueue(const Comparison& now, const std::string& name, Remarks* remarks) {
+  const SourceGroup& theirs = now.source.groups.at(name);
+  const bool has_rules =
+      IsCopiedQueue(now, name) && metadata::EffectiveQueueConfig(theirs.settings).jobs.any();
+  const auto lacking = now.PlanQueue(name);
+  if (absl::IsAlreadyExists(lacking.status())) {
+    remarks->Add(Cat("Queue '", name, "' isn't copied. ", lacking.status().message()));
+    return false;
+  }
+  if (!lacking.ok() || !lacking->empty())
+    remarks->Add(Cat("Queue '", name, "' lacks its settings, so it might drop jobs that fail",
+                     has_rules ? ", and ignores their times and its filter. " : ". ",
+                     lacking.ok() ? "They aren't stored yet." : lacking.status().message()));
+  if (has_rules && !HasJobs(*now.image))
+    remarks->Add(Cat("Queue '", name,
+                     "' would deliver all its jobs at once here. Its times and its filter need "
+                     "feature level ",
+                     metadata::kFeatureLevelOfJobs, ", and this cluster has level ",
+                     now.image->feature_level(),
+                     ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
+  return true;
+}
+
 }  // namespace
 
 void OffsetSet::DropStopped(const MirrorReport& report, const metadata::MetadataImage& image) {
@@ -322,10 +369,7 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopi
 }
 
 absl::StatusOr<metadata::ConfigValues> Comparison::PlanQueue(const std::string& name) const {
-  const SourceGroup& theirs = source.groups.at(name);
-  const auto follows = [this](const auto& topic) { return CopyOf(topic.first) != nullptr; };
-  if (!theirs.is_queue || !IsPrintableName(name) || absl::c_none_of(theirs.offsets, follows))
-    return metadata::ConfigValues();
+  if (!IsCopiedQueue(*this, name)) return metadata::ConfigValues();
   const auto is_local = [this](const std::string& topic) {
     const metadata::TopicRef found = image->FindTopic(topic);
     return found != nullptr && !(found->mirror && found->mirror->IsOf(mirror));
@@ -335,7 +379,10 @@ absl::StatusOr<metadata::ConfigValues> Comparison::PlanQueue(const std::string& 
     return absl::AlreadyExistsError(
         "A queue with that name reads this cluster's own topics. Delete it, or leave it out with "
         "'!NAME' in --groups.");
-  CATAMARAN_ASSIGN_OR_RETURN(const auto set, FollowQueueSettings(theirs.settings, ours));
+  CATAMARAN_ASSIGN_OR_RETURN(auto set, FollowQueueSettings(source.groups.at(name).settings, ours));
+  // The controller would refuse the other settings with them. Offsets() has the remark.
+  if (!HasJobs(*image))
+    std::erase_if(set, [](const auto& one) { return metadata::IsJobSetting(one.first); });
   if (absl::c_any_of(metadata::EffectiveQueueConfig(set).topics, is_local))
     return absl::PermissionDeniedError(
         "Its share.topics would name a topic that isn't this mirror's. Leave the queue out of "
@@ -363,14 +410,11 @@ std::optional<OffsetSet> Comparison::Offsets(Remarks* remarks) const {
   OffsetSet set;
   if (!source.has_all_topics || !AddEnds(*this, &set, remarks)) return std::nullopt;
   for (const auto& [group, theirs] : source.groups) {
-    if (const auto lacking = PlanQueue(group); !lacking.ok() || !lacking->empty()) {
-      const bool is_local = absl::IsAlreadyExists(lacking.status());
-      remarks->Add(Cat(
-          "Queue '", group,
-          is_local ? "' isn't copied. " : "' lacks its settings, so it might drop jobs that fail. ",
-          lacking.ok() ? "They aren't stored yet." : lacking.status().message()));
-      if (is_local) continue;
-    }
+    if (!ReviewQueue(*this, group, remarks)) continue;
+    // Without share.times, which needs their feature level, a leader here would read past them.
+    const bool copies_finished =
+        !theirs.finished.empty() &&
+        metadata::EffectiveQueueConfig(image->configs().OfGroup(group).values).jobs.obeys_headers;
     const size_t before = set.offsets.size();
     for (const auto& [name, offsets] : theirs.offsets) {
       const metadata::TopicRef ours = CopyOf(name);
@@ -381,6 +425,9 @@ std::optional<OffsetSet> Comparison::Offsets(Remarks* remarks) const {
         if (IsPrintableName(group) && offset.second.size() <= kOffsetMetadataBytesMax) {
           set.offsets.push_back({group, end->first, std::min(offset.first, end->second.start),
                                  offset.second, theirs.is_queue});
+          if (copies_finished)
+            set.offsets.back().finished =
+                FinishedJobsToCopy(theirs, name, partition, end->second.start);
         } else {
           remarks->Add(Cat("Group '", Shown(group.substr(0, kGroupNameBytesMax)),
                            "' has a name or metadata that isn't valid here. Delete it, or select "

@@ -49,7 +49,7 @@ struct Comparison {
   // Whether a topic of the source that lacks partitions here gets them only after a person acts.
   bool NeedsPerson(const std::string& name) const;
   // nullopt, with a remark: some end isn't known, or its partition is yet to be created here. An
-  // offset past the end of its partition becomes that end.
+  // offset past the end of its partition becomes that end, and such FinishedJobs are left out.
   std::optional<OffsetSet> Offsets(Remarks* remarks) const;
   // For the topics that follow, and their groups. `foresees`: also for topics that aren't here yet,
   // and as if there were no ACLs. With open names, a topic gets its ACLs before it's created, and a

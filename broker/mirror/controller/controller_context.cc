@@ -14,7 +14,7 @@ constexpr int kCopyRetriesMax = 6;
 
 // The calls for each coordinator.
 std::vector<std::deque<OffsetCopies>> SplitCopies(const OffsetCopies& all, int32_t coordinators) {
-  constexpr size_t kBytesOfNumbers = 40;
+  constexpr size_t kBytesOfNumbers = 60;
   std::vector<std::deque<OffsetCopies>> calls(static_cast<size_t>(coordinators));
   std::vector<size_t> bytes(calls.size(), kCopyCallBytes);
   const auto with_room = [&](PartitionIndex coordinator, size_t more) -> OffsetCopies& {

@@ -136,7 +136,8 @@ void Obstacles::OfChanges(const SourceSnapshot& before) const {
        {std::pair(&before, &now.source), std::pair(&now.source, &before)}) {
     for (const auto& [name, group] : one->groups) {
       for (const auto& [topic, offsets] : group.offsets) {
-        if (!HasOffsets(*other, name, topic, offsets))
+        if (!HasOffsets(*other, name, topic, offsets) ||
+            group.finished != other->groups.at(name).finished)
           found->Add(Cat(ShownGroup(name),
                          " has just changed its offsets at the source. Stop its clients."));
       }

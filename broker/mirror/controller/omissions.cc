@@ -99,10 +99,12 @@ void Omissions::OfRecords(const MirrorReport& report) const {
 void Omissions::OfClients() const {
   for (const auto& [name, group] : now.source.groups) {
     if (group.is_queue && !group.offsets.empty())
-      notes->Add(Cat("Queue ", ListOfNames({name}),
-                     " continues at its first unfinished records, so later ones can come again. "
-                     "Its earlier dead records can't be redriven here. The source can't show "
-                     "whether its gRPC workers have stopped."));
+      notes->Add(
+          Cat("Queue ", ListOfNames({name}), " continues at its first unfinished records",
+              group.finished.empty() ? "" : " that aren't scheduled, and keeps its scheduled jobs",
+              ", so later ones can come again. "
+              "Its earlier dead records can't be redriven here. The source can't show "
+              "whether its gRPC workers have stopped."));
   }
   std::set<std::string> without_members;
   for (const auto& [name, group] : now.source.groups) {

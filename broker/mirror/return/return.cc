@@ -128,9 +128,9 @@ class Return : public PolledWork {
     question.done = [this](absl::StatusOr<LocalGroups> groups) {
       if (!groups.ok()) {
         obstacles_.Add(Cat("The groups can't be read here. ", groups.status().message()));
-      } else if (!groups_.has_value()) {
+      } else if (!groups_.has_value() || *groups_ == *groups) {
         groups_ = *std::move(groups);
-      } else if (*groups_ != *groups) {
+      } else {
         obstacles_.Add("A group has changed here during the return. Stop its clients.");
       }
       Next();
@@ -150,8 +150,15 @@ class Return : public PolledWork {
     survey_.emplace(&*client_, life_, scope, life_.Bind([this](SourceSnapshot snapshot) {
       source_before_ = std::exchange(source_, std::move(snapshot));
       FindReturnObstacles(topics_, *groups_, source_, context_.clock->WallNow(), &obstacles_);
+      if (!request_.allows_scheduled_jobs) RefuseScheduledJobs();
       Next();
     }));
+  }
+
+  void RefuseScheduledJobs() {
+    for (const std::string& fact : DescribeScheduledJobs(*groups_, source_, *image()))
+      obstacles_.Add(
+          Cat(fact, " Let its workers finish them here, or pass --allow-scheduled-jobs."));
   }
 
   void CheckPartitions() { AskLeaders(/*only_checks=*/true); }
@@ -167,6 +174,7 @@ class Return : public PolledWork {
 
   void Note() {
     const Remarks lesser = std::exchange(result_.notes, {});
+    result_.notes.AddAll(DescribeScheduledJobs(*groups_, source_, *image()));
     NoteWhatStays(topics_, *groups_, source_, *image(), &result_.notes);
     result_.notes.AddAll(lesser.all());
     Next();

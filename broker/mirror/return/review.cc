@@ -2,8 +2,10 @@
 
 #include "absl/strings/str_join.h"
 #include "absl/types/span.h"
+#include "base/offset_point.h"
 #include "base/text.h"
 #include "broker/mirror/rules/settings.h"
+#include "metadata/image/group_config.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::broker::mirror {
@@ -52,6 +54,17 @@ bool IsPastTheEnd(const SourceSnapshot& source, const std::string& topic, int32_
     return false;
   const Bounds& bounds = found->second.partitions[static_cast<size_t>(partition)];
   return bounds.status.ok() && offset > bounds.end;
+}
+
+// Whether the source's queue would deliver no record earlier than ours.
+bool SourceKeepsTimes(const std::string& queue, const SourceSnapshot& source,
+                      const metadata::MetadataImage& image) {
+  using metadata::EffectiveQueueConfig, metadata::JobRules;
+  const JobRules ours = EffectiveQueueConfig(image.configs().OfGroup(queue).values).jobs;
+  const auto found = source.groups.find(queue);
+  const JobRules theirs =
+      found == source.groups.end() ? JobRules() : EffectiveQueueConfig(found->second.settings).jobs;
+  return (theirs.obeys_headers || !ours.obeys_headers) && theirs.delay_ms >= ours.delay_ms;
 }
 
 }  // namespace
@@ -104,6 +117,33 @@ void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups
                          group.has_members ? "here" : "at the source",
                          ". Stop them, and wait until their sessions have ended."));
   }
+}
+
+std::vector<std::string> DescribeScheduledJobs(const LocalGroups& groups,
+                                               const SourceSnapshot& source,
+                                               const metadata::MetadataImage& image) {
+  std::vector<std::string> facts;
+  for (const auto& [name, group] : groups) {
+    if (!group.is_queue) continue;
+    const OpenJobs& jobs = group.jobs;
+    const bool keeps_times = SourceKeepsTimes(name, source, image);
+    if (jobs.scheduled > 0) {
+      facts.push_back(Cat("Queue '", name, "' has ", jobs.scheduled,
+                          jobs.scheduled == 1 ? " scheduled job" : " scheduled jobs",
+                          jobs.next_due_ms > 0 ? Cat(", and the next is due at ",
+                                                     FormatTimestamp(TimestampMs(jobs.next_due_ms)))
+                                               : "",
+                          keeps_times ? ". The source obeys their times, but repeats"
+                                      : ". The source runs them at once, and repeats",
+                          " the finished jobs that were written after them."));
+    } else if (jobs.waiting > 0 && !keeps_times) {
+      facts.push_back(Cat("Queue '", name, "' has ", jobs.waiting,
+                          jobs.waiting == 1 ? " waiting record" : " waiting records",
+                          ", which can include scheduled jobs that it hasn't read yet. The source "
+                          "runs those at once."));
+    }
+  }
+  return facts;
 }
 
 void KeepSourceOffsets(const SourceSnapshot& before, const SourceSnapshot& now, LocalGroups* groups,

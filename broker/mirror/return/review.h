@@ -18,6 +18,10 @@ struct TopicFence {
 
 void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups,
                          const SourceSnapshot& source, TimestampMs now, Remarks* obstacles);
+// For each queue that has or might have scheduled jobs: what the source would do with them.
+std::vector<std::string> DescribeScheduledJobs(const LocalGroups& groups,
+                                               const SourceSnapshot& source,
+                                               const metadata::MetadataImage& image);
 void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups,
                    const SourceSnapshot& source, const metadata::MetadataImage& image,
                    Remarks* notes);

@@ -51,7 +51,8 @@ absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValu
                                                       const metadata::ConfigValues& ours,
                                                       metadata::TopicMirror* state);
 
-// The settings of a queue to change. Without them, it would drop the jobs that fail.
+// The settings of a queue to change. Without them, it would drop the jobs that fail. A setting
+// that the source doesn't know, as Kafka those of metadata::JobRules, stays as it is here.
 absl::StatusOr<metadata::ConfigValues> FollowQueueSettings(const metadata::ConfigValues& theirs,
                                                            metadata::ConfigValues ours);
 

@@ -37,6 +37,9 @@ void MapCopiedOffset(FieldMap<internal::v1::SourceOffset> map, CopiedOffset& cop
   map(copy.offset, CATAMARAN_FIELD(offset));
   map(copy.metadata, CATAMARAN_FIELD(metadata));
   map(copy.is_queue, CATAMARAN_FIELD(is_queue));
+  map(copy.finished.below, CATAMARAN_FIELD(finished_below_offset));
+  map(copy.finished.before, CATAMARAN_FIELD(finished_before_ms));
+  map.Require(copy.finished.below >= Offset(0) && copy.finished.before >= TimestampMs(0));
   map.Require(copy.offset >= Offset(0) && copy.metadata.size() <= kOffsetMetadataBytesMax &&
               IsUtf8(copy.metadata));
 }

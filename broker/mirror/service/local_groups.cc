@@ -88,6 +88,14 @@ class LocalGroupsReader : public std::enable_shared_from_this<LocalGroupsReader>
     if (is_copied) groups_[group].copied.emplace(topic, partition);
   }
 
+  void AddJobs(const std::string& queue, const OpenJobs& more) {
+    OpenJobs& jobs = groups_[queue].jobs;
+    jobs.scheduled += more.scheduled;
+    jobs.waiting += more.waiting;
+    if (more.next_due_ms > 0 && (jobs.next_due_ms == 0 || more.next_due_ms < jobs.next_due_ms))
+      jobs.next_due_ms = more.next_due_ms;
+  }
+
   // ---- this broker ----
 
   void ListGroupsHere(const std::string& topic) {
@@ -141,6 +149,8 @@ class LocalGroupsReader : public std::enable_shared_from_this<LocalGroupsReader>
         if (!question_.topics.contains(one.topic)) continue;
         CATAMARAN_RETURN_IF_ERROR(one.report.status());
         AddOffset(outline.name, one.topic, one.id.partition.value(), one.report->start, "");
+        const QueueCounts& counts = one.report->counts;
+        AddJobs(outline.name, {counts.scheduled, counts.next_due_ms, counts.waiting});
       }
     }
     if (listing.has_more) ListQueuesHere(listing.queues.back().description.outline.name);
@@ -218,6 +228,8 @@ class LocalGroupsReader : public std::enable_shared_from_this<LocalGroupsReader>
         if (!question_.topics.contains(one.topic())) continue;
         if (one.has_error()) return FromProto(one.error());
         AddOffset(name, one.topic(), one.partition(), Offset(one.start_offset()), "");
+        const v1::QueueCounts& counts = one.counts();
+        AddJobs(name, {counts.scheduled(), counts.next_due_ms(), counts.waiting()});
       }
       return absl::OkStatus();
     };

@@ -14,6 +14,7 @@ struct ReturnRequest {
   std::set<std::string> topics;     // empty: all that are promoted
   std::vector<std::string> groups;  // valid names and patterns
   bool only_checks = false;
+  bool allows_scheduled_jobs = false;
   auto operator<=>(const ReturnRequest&) const = default;
 };
 struct ReturnResult {
@@ -42,6 +43,13 @@ struct PartitionOutcome {
   std::vector<std::string> notes;
 };
 
+// The open jobs of a queue in the returned topics, as in catamaran.v1.QueueCounts.
+struct OpenJobs {
+  int64_t scheduled = 0;
+  int64_t next_due_ms = 0;
+  int64_t waiting = 0;  // those that the queue hasn't read yet can be scheduled, too
+};
+
 // A group or queue of this cluster.
 struct LocalGroup {
   using Offsets = std::map<int32_t, std::pair<Offset, std::string>>;  // with their metadata
@@ -51,7 +59,13 @@ struct LocalGroup {
   // The topics and partitions of those offsets that a mirror has copied, and no client has
   // committed here.
   std::set<std::pair<std::string, int32_t>> copied;
-  bool operator==(const LocalGroup&) const = default;
+  OpenJobs jobs = {};
+
+  // Without `jobs`, which change with time alone.
+  bool operator==(const LocalGroup& other) const {
+    return std::tie(offsets, is_queue, has_members, copied) ==
+           std::tie(other.offsets, other.is_queue, other.has_members, other.copied);
+  }
 };
 using LocalGroups = std::map<std::string, LocalGroup>;
 

@@ -230,6 +230,19 @@ void Survey::OnStarts(const std::string& name,
       }
     }
     OnOffsets(name, offsets);
+    for (const auto& topic : queue.topics) TakeFinishedJobs(name, topic);
+  }
+}
+
+void Survey::TakeFinishedJobs(const std::string& name,
+                              const kafka::DescribeShareGroupOffsetsResponse::Topic& topic) {
+  SourceGroup& group = snapshot_.groups[name];
+  const auto starts = group.offsets.find(topic.topic_name);
+  if (starts == group.offsets.end()) return;
+  for (const auto& one : topic.partitions) {
+    const auto [below, before] = one.finished_jobs;
+    if (below > 0 && before > 0 && starts->second.contains(one.partition_index) && HasRoom(0))
+      group.finished[topic.topic_name][one.partition_index] = {Offset(below), TimestampMs(before)};
   }
 }
 

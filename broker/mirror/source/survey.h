@@ -29,6 +29,9 @@ struct SourceGroup {
   bool has_offsets = false;                                           // in any topic
   bool is_queue = false;            // its offsets are the first unfinished records
   metadata::ConfigValues settings;  // of a queue
+  // The rest of a queue's positions, as in FinishedJobs, for some of `offsets`. Only a Catamaran
+  // has them. They can change while the offsets stay, since a scheduled job keeps the start.
+  std::map<std::string, std::map<int32_t, std::pair<Offset, TimestampMs>>> finished;
   bool has_consumers = false;
   bool has_no_protocol = false;  // its clients assign partitions themselves, so it seems empty
   std::vector<std::string> subscriptions;  // of its members, if a thorough survey can get them
@@ -93,6 +96,8 @@ class Survey {
   void OnOffsets(const std::string& name, const kafka::OffsetFetchResponse& response);
   void ReadQueue(int32_t broker, const std::string& name);
   void OnStarts(const std::string& name, const kafka::DescribeShareGroupOffsetsResponse& response);
+  void TakeFinishedJobs(const std::string& name,
+                        const kafka::DescribeShareGroupOffsetsResponse::Topic& topic);
   void ReadAcls();
   void TakeAcls(const kafka::DescribeAclsResponse& response);
   void ListTopics();

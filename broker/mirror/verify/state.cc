@@ -118,8 +118,9 @@ class StateVerification : public Verification {
     for (const std::string& name : std::set(compared.kept.begin(), compared.kept.end())) {
       --result_.groups;
       if (named.contains(name)) continue;
-      if (do_offsets_follow &&
-          snapshots_.front().groups[name].offsets != snapshots_.back().groups[name].offsets) {
+      const SourceGroup& first = snapshots_.front().groups[name];
+      const SourceGroup& last = snapshots_.back().groups[name];
+      if (do_offsets_follow && (first.offsets != last.offsets || first.finished != last.finished)) {
         result_.is_partial = true;
         result_.notes.Add(
             Cat("Group '", name, "' is committing at the source, so its offsets aren't compared."));

@@ -100,6 +100,7 @@ class QueueKeeper {
   struct CopiedStart {
     int64_t stamp = 0;  // 0: nothing
     Offset start{0};
+    FinishedJobs finished = {};
   };
   CopiedStart* LastCopy(const std::string& name, const TopicPartitionId& partition);
   bool has_members() const { return !live_.empty(); }

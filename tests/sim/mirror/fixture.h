@@ -16,9 +16,10 @@ using testing::HasSubstr;
 
 class MirroringFixture : public testing::Test, public TwoClusters {
  protected:
-  explicit MirroringFixture(int sources = 1, int targets = 1, std::optional<int32_t> level = {})
-      : TwoClusters({.seed = 1, .brokers = sources, .snapshot_after_bytes = 4 << 10},
-                    {.seed = 100,
+  explicit MirroringFixture(int sources = 1, int targets = 1, std::optional<int32_t> level = {},
+                            uint64_t seed = 1)
+      : TwoClusters({.seed = seed, .brokers = sources, .snapshot_after_bytes = 4 << 10},
+                    {.seed = seed + 99,
                      .brokers = targets,
                      .snapshot_after_bytes = 1 << 10,
                      .feature_level = level,

@@ -20,7 +20,8 @@ void ServeReturnMirror(const mirror::MirrorChange& change, const v1::ReturnMirro
                        Reply<v1::ReturnMirrorResponse> reply) {
   mirror::ReturnRequest asked{{request.topics().begin(), request.topics().end()},
                               {request.groups().begin(), request.groups().end()},
-                              request.validate_only()};
+                              request.validate_only(),
+                              request.allow_scheduled_jobs()};
   change.Return(request.source(), std::move(asked),
                 MirrorReply<mirror::ReturnResult>(std::move(reply), ReturnedOf));
 }

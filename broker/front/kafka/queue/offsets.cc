@@ -34,6 +34,7 @@ QueueOffsets::Partition ToStart(const InspectedPartition& partition) {
   out.start_offset = report->start.value();
   out.leader_epoch = report->leader_epoch.value();
   out.lag = report->counts.waiting + report->counts.locked + report->counts.delayed;
+  out.finished_jobs = {report->finished_jobs.below.value(), report->finished_jobs.before.value()};
   return out;
 }
 

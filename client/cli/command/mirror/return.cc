@@ -15,6 +15,10 @@ class MirrorReturn : public MirrorCommand {
     flags.Plain("--groups", "NAME,...", &groups_,
                 "Groups and queues whose offsets to write. A * matches any text, and !NAME leaves "
                 "one out. Default: all that read the topics");
+    flags.Switch(
+        "--allow-scheduled-jobs", &allows_scheduled_jobs_,
+        "Return although a queue has scheduled jobs. The source runs them at once, unless "
+        "it obeys their times, and repeats the finished jobs that were written after them");
     flags.DryRun(&dry_run_);
     flags.Yes(&yes_);
   }
@@ -37,6 +41,7 @@ class MirrorReturn : public MirrorCommand {
     request.set_source(source_);
     request.mutable_topics()->Assign(topics_.begin(), topics_.end());
     request.set_validate_only(only_checks);
+    request.set_allow_scheduled_jobs(allows_scheduled_jobs_);
     v1::SourceSelection selection;
     Select(&selection);
     *request.mutable_groups() = selection.groups();
@@ -78,6 +83,8 @@ class MirrorReturn : public MirrorCommand {
     }
     return Show(report, is_clear ? ExitCode::kOk : ExitCode::kUnhealthy);
   }
+
+  bool allows_scheduled_jobs_ = false;
 };
 
 template std::unique_ptr<Command> New<MirrorReturn>();
