@@ -39,7 +39,7 @@ void LedPartition::WakeForJobs(bool is_wanted) {
   if (is_wanted) WakeBy(NextPeriod(now_.mono, kWallClockLookInterval));
   if (!session_.core->circumstances().trusts_clock) return;
   const int64_t left_ms = std::clamp<int64_t>(*due - now_.wall, 0, kJobTimerMsMax);
-  WakeBy(now_.mono + std::chrono::milliseconds(left_ms));
+  WakeBy(std::max(now_.mono + std::chrono::milliseconds(left_ms), session_.core->wakes_from()));
 }
 
 void LedPartition::HoldScheduleRoom(int64_t records) {

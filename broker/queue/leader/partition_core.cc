@@ -149,7 +149,7 @@ void QueuePartitionCore::Tick(const Times& now, const JobSurroundings& surroundi
   circumstances_ = {now.wall, surroundings.trusts_clock, surroundings.retention_ms};
   broker_room_ = surroundings.room;
   EndLocksAndDelays(now);
-  WakeDueRecords();
+  WakeDueRecords(now.mono);
 }
 
 void QueuePartitionCore::EndLocksAndDelays(const Times& now) {

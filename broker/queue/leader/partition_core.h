@@ -32,6 +32,10 @@ inline constexpr int64_t kDyingRecordsMax = 10'000;
 // Above this many dead records, the lowest offsets are forgotten, and can't be redriven.
 inline constexpr int64_t kDeadRecordsMax = 100'000;
 
+// Records that fall due within this period of others wait for its end. Then they share a delivery
+// and a write, which otherwise each would need for itself. A lone record comes at once.
+inline constexpr Duration kDueRecordsPeriod = std::chrono::milliseconds(25);
+
 using QueueConfigRef = std::shared_ptr<const metadata::QueueConfig>;
 
 // Consecutive offsets that each have a record for the queue, all with the same terms. An extent
@@ -141,6 +145,8 @@ class QueuePartitionCore {
   // waits for the wall clock.
   MonotonicTime next_tick() const { return runs_.first_end(); }
   std::optional<TimestampMs> next_due() const;
+  // No scheduled record is made to wait before this time (kDueRecordsPeriod).
+  MonotonicTime wakes_from() const { return wakes_from_; }
 
   // ---- dead records ----
   // The first dying run from `from` on that is stored as dying.
@@ -208,7 +214,7 @@ class QueuePartitionCore {
   // Returns the state of `run` while it waits for `due`, and notes how long that is.
   RunState Postponed(const RecordRun& run, const JobTerms& terms, TimestampMs due);
   void Refuse(RecordRun run, const JobTerms& terms, const Judgment& judgment);
-  void WakeDueRecords();
+  void WakeDueRecords(MonotonicTime now);
   // When to look at a record that is known only by its stored time.
   TimestampMs DueOf(TimestampMs scheduled) const;
   void FollowJobRules();
@@ -233,6 +239,7 @@ class QueuePartitionCore {
   std::optional<Obstacle> obstacle_;  // the last one, which might have ended
   FinishedJobs finished_jobs_;        // from a reset; for the records from `next_` on
   DroppedJobs dropped_jobs_;
+  MonotonicTime wakes_from_;
   std::map<int64_t, int64_t> longest_waits_;  // page -> QueuePage::longest_wait_ms
 };
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/periodic.h"
 #include "broker/queue/leader/partition_core.h"
 
 namespace catamaran::broker {
@@ -118,10 +119,12 @@ void QueuePartitionCore::Refuse(RecordRun run, const JobTerms& terms, const Judg
 }
 
 // Their stored form stays as it is.
-void QueuePartitionCore::WakeDueRecords() {
+void QueuePartitionCore::WakeDueRecords(MonotonicTime now) {
+  if (now < wakes_from_) return;
   while (runs_.first_due().has_value() && circumstances_.HasReached(*runs_.first_due())) {
     const RecordRun& run = runs_.FirstDue();
     runs_.Change({run.first, run.end, run.state.Waiting()});
+    wakes_from_ = NextPeriod(now, kDueRecordsPeriod);  // the same for all partitions of a broker
   }
 }
 

@@ -123,6 +123,7 @@ QueuePage QueuePartitionCore::PageAt(int64_t index) {
   const Offset first(index * kQueuePageOffsets);
   const Offset end = std::min(first + kQueuePageOffsets, end_);
   bool has_schedule = false;
+  if (longest_waits_.contains(index)) page.runs.reserve(kQueuePageOffsets);
   runs_.Scan(first, end, [&](Offset from, Offset to, const RunState& state) {
     if (state.phase == RecordPhase::kDone) return;
     has_schedule |= state.scheduled > TimestampMs(0);
@@ -133,6 +134,7 @@ QueuePage QueuePartitionCore::PageAt(int64_t index) {
       page.runs.push_back(std::move(stored));
     }
   });
+  if (page.runs.size() < kQueuePageOffsets / 4) page.runs.shrink_to_fit();
   if (!has_schedule) longest_waits_.erase(index);
   if (longest_waits_.contains(index)) page.longest_wait_ms = longest_waits_.at(index);
   return page;

@@ -2357,9 +2357,12 @@ type ReturnMirrorRequest struct {
 	// Only looks for obstacles, and changes nothing on either side.
 	ValidateOnly bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
 	// Names and patterns of the groups whose offsets are written. Empty: all in these topics.
-	Groups        []string `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Groups []string `protobuf:"bytes,4,rep,name=groups,proto3" json:"groups,omitempty"`
+	// A queue with scheduled jobs is no obstacle. The source runs them at once, unless it obeys their
+	// times, and repeats the finished jobs after the first of them. A note says which of these apply.
+	AllowScheduledJobs bool `protobuf:"varint,5,opt,name=allow_scheduled_jobs,json=allowScheduledJobs,proto3" json:"allow_scheduled_jobs,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ReturnMirrorRequest) Reset() {
@@ -2418,6 +2421,13 @@ func (x *ReturnMirrorRequest) GetGroups() []string {
 		return x.Groups
 	}
 	return nil
+}
+
+func (x *ReturnMirrorRequest) GetAllowScheduledJobs() bool {
+	if x != nil {
+		return x.AllowScheduledJobs
+	}
+	return false
 }
 
 // The result.
@@ -3069,12 +3079,13 @@ const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\x15PromoteMirrorResponse\x12\x1a\n" +
 	"\bfinished\x18\x01 \x01(\bR\bfinished\x12\x1c\n" +
 	"\tobstacles\x18\x02 \x03(\tR\tobstacles\x12\x14\n" +
-	"\x05notes\x18\x03 \x03(\tR\x05notes\"\x82\x01\n" +
+	"\x05notes\x18\x03 \x03(\tR\x05notes\"\xb4\x01\n" +
 	"\x13ReturnMirrorRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12\x16\n" +
 	"\x06topics\x18\x02 \x03(\tR\x06topics\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\x12\x16\n" +
-	"\x06groups\x18\x04 \x03(\tR\x06groups\"\xcb\x01\n" +
+	"\x06groups\x18\x04 \x03(\tR\x06groups\x120\n" +
+	"\x14allow_scheduled_jobs\x18\x05 \x01(\bR\x12allowScheduledJobs\"\xcb\x01\n" +
 	"\x14ReturnMirrorResponse\x12\x1a\n" +
 	"\bfinished\x18\x01 \x01(\bR\bfinished\x12\x1c\n" +
 	"\tobstacles\x18\x02 \x03(\tR\tobstacles\x12\x14\n" +

@@ -1786,7 +1786,10 @@ type TopicDeletionPreview struct {
 	// and the readers are complete. If it isn't empty, `records` can be too low.
 	Incomplete string `protobuf:"bytes,11,opt,name=incomplete,proto3" json:"incomplete,omitempty"`
 	// Whether the topic is protected, so that the cluster would refuse the change.
-	IsProtected   bool `protobuf:"varint,12,opt,name=is_protected,json=isProtected,proto3" json:"is_protected,omitempty"`
+	IsProtected bool `protobuf:"varint,12,opt,name=is_protected,json=isProtected,proto3" json:"is_protected,omitempty"`
+	// For a person: a sentence for each queue whose scheduled jobs the change can delete before they
+	// are due. At most 10, of the queues that the caller can describe.
+	JobsAtRisk    []string `protobuf:"bytes,13,rep,name=jobs_at_risk,json=jobsAtRisk,proto3" json:"jobs_at_risk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1903,6 +1906,13 @@ func (x *TopicDeletionPreview) GetIsProtected() bool {
 		return x.IsProtected
 	}
 	return false
+}
+
+func (x *TopicDeletionPreview) GetJobsAtRisk() []string {
+	if x != nil {
+		return x.JobsAtRisk
+	}
+	return nil
 }
 
 // The records to delete.
@@ -2320,7 +2330,7 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x87\x01\n" +
 	"\x17PreviewDeletionResponse\x12:\n" +
 	"\x06topics\x18\x01 \x03(\v2\".catamaran.v1.TopicDeletionPreviewR\x06topics\x120\n" +
-	"\x14unlisted_topic_count\x18\x02 \x01(\x05R\x12unlistedTopicCount\"\xd7\x04\n" +
+	"\x14unlisted_topic_count\x18\x02 \x01(\x05R\x12unlistedTopicCount\"\xf9\x04\n" +
 	"\x14TopicDeletionPreview\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x18\n" +
 	"\areasons\x18\x02 \x03(\tR\areasons\x12\x18\n" +
@@ -2336,7 +2346,9 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\n" +
 	"incomplete\x18\v \x01(\tR\n" +
 	"incomplete\x12!\n" +
-	"\fis_protected\x18\f \x01(\bR\visProtected\x1a\x99\x01\n" +
+	"\fis_protected\x18\f \x01(\bR\visProtected\x12 \n" +
+	"\fjobs_at_risk\x18\r \x03(\tR\n" +
+	"jobsAtRisk\x1a\x99\x01\n" +
 	"\x06Reader\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\bis_queue\x18\x02 \x01(\bR\aisQueue\x12!\n" +

@@ -14,7 +14,7 @@ using testing::IsEmpty;
 
 // Pulsar 10169: milliseconds early. 25996: a lost timer stalls a quiet topic.
 TEST_F(JobsTest, AWaitingWorkerGetsEachJobInItsMillisecond) {
-  const TimestampMs times[] = {WallIn(95'001ms), WallIn(7'003ms), WallIn(7'004ms), WallIn(10min)};
+  const TimestampMs times[] = {WallIn(95'001ms), WallIn(7'003ms), WallIn(7'054ms), WallIn(10min)};
   WriteJobs({DueAt(times[0]), DueAt(times[1]), DueAt(times[2]), DueAt(times[3])});
   for (const int64_t offset : {1, 2, 0, 3}) {
     ASSERT_EQ(Arrival(StartWaiting(), 1h), offset);
@@ -22,6 +22,21 @@ TEST_F(JobsTest, AWaitingWorkerGetsEachJobInItsMillisecond) {
     EXPECT_LE(Now().wall, times[offset] + 10);
     ASSERT_EQ(Settle(9, offset, offset, Verdict::kAccept), "OK");
   }
+}
+
+TEST_F(JobsTest, JobsThatFallDueInQuickSuccessionComeTogether) {
+  const TimestampMs first = WallIn(10s);
+  std::vector<Job> jobs;
+  for (int i = 0; i < 100; ++i) jobs.push_back(DueAt(first + i));
+  WriteJobs(jobs);
+  int deliveries = 0;
+  for (int64_t got = 0; got < 100; ++deliveries) {
+    const auto worker = StartWaiting();
+    ASSERT_EQ(Arrival(worker, 11s), got);
+    EXPECT_LE(Now().wall, first + got + 30);
+    got += std::ssize((**worker)->partitions[0].records);
+  }
+  EXPECT_LE(deliveries, 6);
 }
 
 TEST_F(JobsTest, AScheduledJobUsesNoAttemptOrLockAndDelaysNoOther) {

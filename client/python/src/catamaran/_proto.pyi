@@ -1608,6 +1608,8 @@ class TopicDeletionPreview(Message):
     def dead_letters_of(self) -> RepeatedScalarFieldContainer[str]: ...
     incomplete: str
     is_protected: bool
+    @property
+    def jobs_at_risk(self) -> RepeatedScalarFieldContainer[str]: ...
     def __init__(
         self,
         *,
@@ -1623,6 +1625,7 @@ class TopicDeletionPreview(Message):
         dead_letters_of: Iterable[str] | None = ...,
         incomplete: str | None = ...,
         is_protected: bool | None = ...,
+        jobs_at_risk: Iterable[str] | None = ...,
     ) -> None: ...
 
 class DeleteRecordsRequest(Message):
@@ -3154,6 +3157,7 @@ class ReturnMirrorRequest(Message):
     validate_only: bool
     @property
     def groups(self) -> RepeatedScalarFieldContainer[str]: ...
+    allow_scheduled_jobs: bool
     def __init__(
         self,
         *,
@@ -3161,6 +3165,7 @@ class ReturnMirrorRequest(Message):
         topics: Iterable[str] | None = ...,
         validate_only: bool | None = ...,
         groups: Iterable[str] | None = ...,
+        allow_scheduled_jobs: bool | None = ...,
     ) -> None: ...
 
 class ReturnMirrorResponse(Message):
