@@ -56,12 +56,13 @@ std::string_view ExplainTimeFault(TimeFault fault) {
       return "isn't a valid time. Use text: milliseconds since 1970, or RFC 3339 such as "
              "2030-05-17T09:00:00Z.";
     case TimeFault::kNoZone:
-      return "has no time zone. End it with Z or an offset, as in 2030-05-17T09:00:00+02:00.";
+      return "has no time zone. Give a time of day, and end it with Z or an offset, as in "
+             "2030-05-17T09:00:00+02:00.";
     case TimeFault::kTooEarly:
       return "is before the year 2000. Use milliseconds since 1970, not seconds.";
     case TimeFault::kTooFar:
-      return "is more than 366 days ahead. Use an earlier time. A number must be in milliseconds, "
-             "not microseconds.";
+      return "is more than 366 days ahead. Use an earlier time. If it's a number, it must be in "
+             "milliseconds, not microseconds.";
     case TimeFault::kBeyondRetention:
       return "is after the topic's retention would delete the record. Raise the topic's "
              "retention.ms, or use an earlier time.";

@@ -17,7 +17,8 @@ constexpr int64_t kJobTimerMsMax = 3'600'000;
 // Producers' clocks can be a little ahead.
 constexpr int64_t kFutureTimestampMs = 60'000;
 constexpr int64_t kScheduleWarningPercent = 80;
-constexpr int64_t kDropsNamedForMs = 24 * 3'600'000;
+constexpr int64_t kOneDayMs = 86'400'000;
+constexpr int64_t kDropsNamedForMs = kOneDayMs;
 
 std::string WaitInWords(int64_t ms) {
   constexpr int64_t kCenturyMs = 100 * kJobWaitMsMax;
@@ -108,7 +109,8 @@ std::string LedPartition::WhyJobsAreAtRisk(const QueueCounts& counts) const {
   if (retention_ms_ >= 0 && counts.longest_wait_ms > retention_ms_) {
     add(Cat("Records of ", name, " wait for up to ", WaitInWords(counts.longest_wait_ms),
             ", but the topic can delete them after ", WaitInWords(retention_ms_),
-            ". Raise its retention.ms above ", counts.longest_wait_ms, "."));
+            ". Run 'catamaran topic alter ", topic_,
+            " --set retention.ms=", counts.longest_wait_ms / kOneDayMs + 2, "d'."));
   }
   const DroppedJobs& dropped = session_.core->dropped_jobs();
   if (dropped.invalid > 0 && dropped.invalid_at + kDropsNamedForMs > now_.wall) {

@@ -101,6 +101,7 @@ struct Obstacle {
   Kind kind = Kind::kDelay;
   Offset offset{0};
   TimestampMs due{0};  // ends either kind; can be kBehindItsKey
+  KeyHash key = KeyHash::kUnknown;
 };
 
 class QueuePartitionCore {

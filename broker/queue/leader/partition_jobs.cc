@@ -17,9 +17,7 @@ const Obstacle* QueuePartitionCore::obstacle() const {
     return nullptr;
   }
   if (obstacle_->kind == Obstacle::Kind::kDelay) return &*obstacle_;
-  // Nothing is parked in a partition without scheduled records.
-  const bool needs_room =
-      obstacle_->due != kBehindItsKey || runs_.count(RecordPhase::kScheduled) > 0;
+  const bool needs_room = obstacle_->due != kBehindItsKey || runs_.WouldPark(obstacle_->key, next_);
   return needs_room && schedule_room() <= 0 ? &*obstacle_ : nullptr;
 }
 
@@ -46,7 +44,8 @@ Offset QueuePartitionCore::LearnRun(RecordRun run, const JobTerms& terms) {
       takes_room ? schedule_room() : kWaitingRecordsMax - runs_.count(RecordPhase::kWaiting);
   if (room <= 0) {
     if (takes_room)
-      obstacle_ = {Obstacle::Kind::kRoom, run.first, waits ? judgment.due : kBehindItsKey};
+      obstacle_ = {Obstacle::Kind::kRoom, run.first, waits ? judgment.due : kBehindItsKey,
+                   run.state.key};
     return run.first;
   }
   run.end = run.first + std::min(run.size(), room);

@@ -69,13 +69,15 @@ bool RunTable::WouldPark(KeyHash key, Offset offset) const {
 
 void RunTable::Add(RecordRun run) {
   if (run.state.is_parked()) run.state = run.state.Waiting();
-  if (IsChained(run.state.key)) {
-    if (run.state.phase == RecordPhase::kWaiting && WouldPark(run.state.key, run.first)) {
-      run.state.phase = RecordPhase::kScheduled;
-      run.state.due = kBehindItsKey;
-    }
-    chains_.emplace(run.state.key, run.first);
-  } else if (const auto next = runs_.lower_bound(run.first); next != runs_.begin()) {
+  if (const KeyHash key = run.state.key; IsChained(key)) {
+    const Offset offset = run.first;
+    if (run.state.phase == RecordPhase::kWaiting && WouldPark(key, offset))
+      run.state = run.state.Parked();
+    chains_.emplace(key, offset);
+    Insert(std::move(run));
+    return ParkOrUnparkAfter(key, offset);
+  }
+  if (const auto next = runs_.lower_bound(run.first); next != runs_.begin()) {
     RecordRun& before = std::prev(next)->second;
     if (before.end == run.first && before.state == run.state) {
       Count(run.state, run.size());
@@ -84,6 +86,20 @@ void RunTable::Add(RecordRun run) {
     }
   }
   Insert(std::move(run));
+}
+
+void RunTable::ParkOrUnparkAfter(KeyHash key, Offset offset) {
+  if (count(RecordPhase::kScheduled) == 0) return;
+  for (auto next = chains_.upper_bound({key, offset}); next != chains_.end() && next->first == key;
+       ++next) {
+    const auto it = runs_.find(next->second);
+    const RunState& state = it->second.state;
+    const bool parks = WouldPark(key, next->second);
+    if (parks ? state.phase != RecordPhase::kWaiting : !state.is_parked()) return;
+    RecordRun run = Extract(it);
+    run.state = parks ? run.state.Parked() : run.state.Waiting();
+    Insert(std::move(run));
+  }
 }
 
 KeyHash RunTable::Cut(const RecordRun& part) {
@@ -98,12 +114,8 @@ void RunTable::Unchain(KeyHash key, Offset offset) {
   if (!IsChained(key)) return;
   const auto next = chains_.erase(chains_.find({key, offset}));
   if (next == chains_.end() || next->first != key) return;
-  const auto run = runs_.find(next->second);
-  if (run->second.state.is_parked()) {
-    Add(Extract(run));  // it stays parked only behind another scheduled one
-  } else if (IsReady(run->second)) {
-    ready_.emplace(run->first, &run->second);
-  }
+  if (const RecordRun& run = runs_.at(next->second); IsReady(run)) ready_.emplace(run.first, &run);
+  ParkOrUnparkAfter(key, offset);
 }
 
 void RunTable::Change(RecordRun part) {
@@ -160,9 +172,8 @@ void RunTable::CheckInvariants() const {
   for (const auto& [first, run] : runs_) {
     CATAMARAN_CHECK(first == run.first && end <= first && first < run.end, "runs are apart");
     CATAMARAN_CHECK(IsOpen(run.state.phase) || run.state.scheduled == TimestampMs(0), "schedules");
-    CATAMARAN_CHECK(
-        !run.state.is_parked() || chains_.lower_bound({run.state.key, Offset(0)})->second < first,
-        "a parked record follows another one of its key");
+    if (run.state.is_parked() || run.state.phase == RecordPhase::kWaiting)
+      CATAMARAN_CHECK(run.state.is_parked() == WouldPark(run.state.key, first), "parking");
     end = run.end;
     if (IsChained(run.state.key)) {
       CATAMARAN_CHECK(orders_by_key_ && run.size() == 1, "a key is that of one record");

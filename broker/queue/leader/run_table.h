@@ -57,6 +57,13 @@ struct RunState {
   bool is_parked() const { return phase == RecordPhase::kScheduled && due == kBehindItsKey; }
   // The same record, waiting for a worker.
   RunState Waiting() const { return {.attempts = attempts, .key = key, .scheduled = scheduled}; }
+  RunState Parked() const {
+    return {.phase = RecordPhase::kScheduled,
+            .attempts = attempts,
+            .key = key,
+            .scheduled = scheduled,
+            .due = kBehindItsKey};
+  }
   bool operator==(const RunState&) const = default;
 };
 
@@ -67,8 +74,8 @@ struct RecordRun {
   int64_t size() const { return end - first; }
 };
 
-// It parks a waiting record if the one before it with its key is in RecordPhase::kScheduled, and
-// makes it wait again when it's the first of its key.
+// Invariant: a record that would wait is parked exactly if the one before it with its key is in
+// RecordPhase::kScheduled. The table sees to that at each change.
 class RunTable {
  public:
   explicit RunTable(bool orders_by_key) : orders_by_key_(orders_by_key) {}
@@ -163,6 +170,8 @@ class RunTable {
   RecordRun Extract(Runs::iterator it);
   // Takes the offsets of `part` out of their run, and returns their key.
   KeyHash Cut(const RecordRun& part);
+  // Restores that invariant after a change at `offset`.
+  void ParkOrUnparkAfter(KeyHash key, Offset offset);
   void Unchain(KeyHash key, Offset offset);
   bool IsReady(const RecordRun& run) const;
 

@@ -159,8 +159,11 @@ absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
   if (feature_level >= metadata::kFeatureLevelOfJobs)
     values.insert({metadata::kQueueTimesName, "headers"});
   CATAMARAN_RETURN_IF_ERROR(metadata::ValidateGroupConfigs(values));
+  if (feature_level < metadata::kFeatureLevelOfJobs &&
+      !metadata::EffectiveQueueConfig(values).jobs.any())
+    std::erase_if(values, [](const auto& each) { return metadata::IsJobSetting(each.first); });
   // The controller would refuse it, too, but only after the topic for dead letters is created.
-  for (const auto& [name, value] : queue.configs) {
+  for (const auto& [name, value] : values) {
     if (metadata::IsJobSetting(name))
       CATAMARAN_RETURN_IF_ERROR(CheckJobsAvailable(feature_level, Cat("The setting ", name)));
   }

@@ -17,27 +17,33 @@ bool HasSettingWithValue(const std::vector<client::ConfigValue>& settings, std::
   });
 }
 
-// A queue of the topic with share.times=headers. Empty: the user can see none. nullopt: not known.
-std::optional<std::string> FindObeyingQueue(const GlobalOptions& global,
-                                            const client::TopicDescription& topic) {
+// The queues of a topic that the user can see, by their setting share.times.
+struct QueuesOfTopic {
+  std::vector<std::string> obeying;
+  std::vector<std::string> ignoring;
+  bool is_whole = false;  // the topic has no others that the user can see
+};
+
+QueuesOfTopic FindQueuesOf(const GlobalOptions& global, const client::TopicDescription& topic) {
   const MonotonicTime deadline = DeadlineIn(kQueueSearchPatience);
   const auto admin = OpenImpatientAdmin(global, kQueueSearchPatience);
-  if (!admin.ok()) return std::nullopt;
+  if (!admin.ok()) return {};
   v1::ListQueuesRequest request;
   request.set_page_size(kQueuesSearchedMax);
   const auto page = (*admin)->Call<v1::ListQueuesResponse>(request);
-  if (!page.ok()) return std::nullopt;
+  if (!page.ok()) return {};
   // A user who can't see the topic's settings usually can't see its queues either.
-  bool is_known = page->next_page_token().empty() && !topic.configs.empty();
+  QueuesOfTopic found = {.is_whole = page->next_page_token().empty() && !topic.configs.empty()};
   for (const v1::QueueSummary& queue : page->queues()) {
     if (!absl::c_linear_search(queue.topics(), topic.name)) continue;
-    if (SystemClock().Now() >= deadline) return std::nullopt;
+    if (SystemClock().Now() >= deadline) return {found.obeying, found.ignoring};
     const auto config = (*admin)->DescribeGroupConfig(queue.name());
-    is_known &= config.ok();
-    if (config.ok() && HasSettingWithValue(config->settings, "share.times", "headers"))
-      return queue.name();
+    found.is_whole &= config.ok();
+    if (!config.ok()) continue;
+    const bool obeys = HasSettingWithValue(config->settings, "share.times", "headers");
+    (obeys ? found.obeying : found.ignoring).push_back(queue.name());
   }
-  return is_known ? std::optional(std::string()) : std::nullopt;
+  return found;
 }
 
 }  // namespace
@@ -76,17 +82,21 @@ absl::Status JobScheduling::Open(const GlobalOptions& global, const client::Topi
   stamps_.Stamp(context.now, &headers);
   const std::string fault = FaultOfJobHeaders(headers, context);
   if (fault.empty() && global.quiet) return absl::OkStatus();
-  const std::optional<std::string> queue = FindObeyingQueue(global, topic);
-  if (!fault.empty() && !queue.value_or("").empty()) {
-    return WrongUsage(Cat(fault, " Queue ", Printable(*queue),
+  const QueuesOfTopic queues = FindQueuesOf(global, topic);
+  if (!fault.empty() && !queues.obeying.empty()) {
+    return WrongUsage(Cat(fault, " Queue ", Printable(queues.obeying.front()),
                           " would never deliver such a record. Nothing was stored."));
   }
   if (!fault.empty()) {
     console->Warn(Cat(fault, " A queue with share.times=headers never delivers such a record."));
-  } else if (queue == "") {
-    console->Note(Cat("No queue of ", topic.name,
-                      " that you can see has share.times=headers. Other queues, consumers and "
-                      "groups ignore the times, and get each record at once."));
+  } else if (!queues.ignoring.empty()) {
+    console->Warn(Cat(
+        "These queues ignore the times, and deliver each record at once: ",
+        PrintableCut(Join(queues.ignoring, ", "), 200),
+        ". From feature level 23 on, 'catamaran queue alter QUEUE --times headers' changes that."));
+  } else if (queues.obeying.empty() && queues.is_whole) {
+    console->Note(Cat("You can see no queue of ", topic.name,
+                      ". Consumers and groups ignore the times, and get each record at once."));
   }
   return absl::OkStatus();
 }

@@ -363,6 +363,30 @@ TEST_F(JobsTest, AnyBacklogBehindAScheduledKeyCountsAsScheduled) {
   EXPECT_EQ(Get(2, 3), "1-3");
 }
 
+TEST_F(JobsTest, RecordsAreParkedExactlyWhileAJobOfTheirKeyIsScheduled) {
+  Configure({{"share.ordering", "key"}, {"share.times", "off"}});
+  WriteJobs({DueIn(1h, "a"), {.key = "a"}, {.key = "a"}, DueIn(2h, "a"), {.key = "a"}});
+  ASSERT_EQ(Settled().counts.waiting, 5);
+  Reconfigure({{"share.times", "headers"}});
+  EXPECT_THAT(WorkOff(), IsEmpty());
+  EXPECT_EQ(Inspect().counts.scheduled, 5);
+  node_.clock().JumpWall(1h);
+  EXPECT_EQ(Inspect().counts.waiting, 5);
+  EXPECT_THAT(WorkOff(), ElementsAre(0, 1, 2));
+  EXPECT_EQ(Inspect().counts.scheduled, 2);
+}
+
+TEST_F(JobsTest, ARecordThatFoundNoRoomBehindItsKeyComesAfterThatJob) {
+  Configure({{"share.ordering", "key"}});
+  WriteJobs({DueIn(24h, "b"), DueIn(1min, "a")});
+  Settled();
+  schedule_room_->Add("", kScheduledPerBrokerMax);
+  WriteJobs({{.key = "a"}, {.key = "c"}});
+  EXPECT_THAT(WorkOff(), IsEmpty());
+  world_.RunFor(1min);
+  EXPECT_THAT(WorkOff(), testing::UnorderedElementsAre(1, 2, 3));
+}
+
 TEST_F(JobsTest, TheRecordsOfAKeyComeOnceItsScheduledJobIsDeleted) {
   Configure({{"share.ordering", "key"}});
   WriteJobs({DueIn(24h, "a")});

@@ -106,13 +106,13 @@ class Jobs(unittest.TestCase):
         self.assertEqual(self.headers(), [])
 
     def test_without_a_queue_that_obeys_headers(self) -> None:
-        self.assertIn("No queue of", self.produce("a", "--deliver-at", "+1h"))
+        self.assertIn("no queue of", self.produce("a", "--deliver-at", "+1h"))
         self.create("--times", "off")
-        self.assertIn("No queue of", self.produce("b", "--deliver-at", "+1h"))
+        self.assertIn(f"each record at once: {self.name}.", self.produce("b", "--deliver-at", "+1h"))
         self.assertRegex(self.produce("c", "-H", f"{DELIVER}=17"), "warning: .* not seconds")
         self.assertEqual(self.queue("receive", "-n", "3"), "a\nb\nc\n")
         self.queue("alter", "--times", "headers")
-        self.assertNotIn("No queue of", self.produce("d", "--deliver-at", "+1h"))
+        self.assertNotIn("at once", self.produce("d", "--deliver-at", "+1h"))
 
     def test_copies_of_records_stay_exact(self) -> None:
         self.create()
@@ -136,9 +136,22 @@ class Jobs(unittest.TestCase):
         self.assertEqual(settings(), ["headers", "1800000", "86400000", "type=mail,sms"])
         self.assertRegex(self.queue("describe"), r"\nshare.delay.ms +1800000 +group +30m\n")
         self.assertIn("before they are due", self.queue("alter", "--delay", "8d", code=USAGE))
-        self.assertIn("type=mail,sms", self.queue("alter", "--filter", "type=", code=USAGE))
+        for mistake in ("type=", "type==mail", "type!=mail", "type=mail|sms", "type=mail,region=eu"):
+            self.assertIn("type=mail,sms", self.queue("alter", "--filter", mistake, code=USAGE))
+        self.assertIn("stay finished", self.queue("alter", "--filter", "type=fax", "--dry-run"))
         self.queue("alter", "--times", "off", "--delay", "none", "--expiry", "none", "--filter", "none")
         self.assertEqual(settings(), ["off", "0", "0", ""])
+
+    def test_a_shorter_delay_or_an_expiry_says_what_it_does_to_jobs(self) -> None:
+        record = json.dumps({"value": "old", "timestamp_ms": now_ms() - DAY_MS})
+        self.cli("produce", self.name, "--json", stdin=record)
+        self.create()
+        self.assertIn("are dead when a worker next asks", self.queue("alter", "--expiry", "1h", "--dry-run"))
+        self.assertNotIn("warning", self.queue("alter", "--expiry", "2d", "--dry-run"))
+        self.queue("delete", "--yes")
+        self.create("--delay", "3d")
+        self.assertIn("1 scheduled job. With a shorter delay", self.queue("alter", "--delay", "none", "--dry-run"))
+        self.assertNotIn("warning", self.queue("alter", "--delay", "4d", "--dry-run"))
 
     def test_scheduled_jobs_are_shown_and_are_no_backlog(self) -> None:
         self.create()

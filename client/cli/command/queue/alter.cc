@@ -23,9 +23,10 @@ class QueueAlter : public QueueCommand<> {
     setting_flags_.Define(flags, /*is_new=*/false);
     flags.Plain("--unset", "NAME", &change_.remove,
                 "Reset a setting to Kafka's default, which can differ from that of 'queue create'");
-    flags.Switch("-y,--yes", &yes_,
-                 "Don't ask before a change that delivers scheduled jobs at once. Without a "
-                 "terminal, the command only warns of it");
+    flags.Switch(
+        "-y,--yes", &yes_,
+        "Don't ask before a change that delivers jobs earlier, or lets them expire. Without a "
+        "terminal, the command only warns of it");
     flags.DryRun(&dry_run_);
   }
 
@@ -44,23 +45,66 @@ class QueueAlter : public QueueCommand<> {
     }
     CATAMARAN_RETURN_IF_ERROR(CheckDelayFitsRetention(
         admin_.get(), topics_.empty() ? description.queue.topics : topics_, change_.set));
-    CATAMARAN_RETURN_IF_ERROR(ReviewTimes(description.queue));
+    CATAMARAN_RETURN_IF_ERROR(ReviewJobs(description.queue));
     CATAMARAN_RETURN_IF_ERROR(PrepareDeadLetters(description.queue));
     CATAMARAN_ASSIGN_OR_RETURN(const auto config,
                                admin_->AlterGroupConfig(queue_, change_, dry_run_));
     return Show(ConfigSetReport({{.group = queue_}, change_, dry_run_}, config));
   }
 
-  absl::Status ReviewTimes(const client::QueueSummary& queue) {
-    const auto times = change_.set.find(kQueueTimesSetting);
-    const bool turns_off = times != change_.set.end()
-                               ? times->second == "off"
-                               : IsIn(change_.remove, std::string(kQueueTimesSetting));
-    if (!turns_off || queue.counts.scheduled == 0) return absl::OkStatus();
-    console_->Warn(Cat("Queue ", Printable(queue_), " has ",
-                       Plural(queue.counts.scheduled, "scheduled job"),
-                       ". With share.times=off, it delivers jobs without waiting for the times in "
-                       "their headers."));
+  // The value that the change gives the setting. nullopt: it stays.
+  std::optional<std::string> NewValueOf(const std::string& name, std::string usual) const {
+    if (change_.set.contains(name)) return change_.set.at(name);
+    return IsIn(change_.remove, name) ? std::optional(std::move(usual)) : std::nullopt;
+  }
+
+  // What the change does to jobs at once, as sentences. Empty: nothing.
+  std::string EffectOnJobs(const client::QueueCounts& counts,
+                           const std::map<std::string, std::string>& before) const {
+    const auto value_before = [&before](const char* name) {
+      return before.contains(name) ? before.at(name) : std::string();
+    };
+    const auto number = [](const std::optional<std::string>& text) {
+      return ParseInt64(text.value_or(""));
+    };
+    const std::string has = Cat("Queue ", Printable(queue_), " has ");
+    if (counts.scheduled > 0 && NewValueOf(kQueueTimesSetting, "off") == "off") {
+      return Cat(has, Plural(counts.scheduled, "scheduled job"),
+                 ". With share.times=off, it delivers jobs without waiting for the times in their "
+                 "headers.");
+    }
+    const std::optional<int64_t> delay = number(NewValueOf(kQueueDelaySetting, "0"));
+    if (counts.scheduled > 0 && delay.has_value() &&
+        delay < number(value_before(kQueueDelaySetting))) {
+      return Cat(has, Plural(counts.scheduled, "scheduled job"),
+                 ". With a shorter delay, it delivers them earlier.");
+    }
+    const int64_t expiry = number(NewValueOf(kQueueExpirySetting, "0")).value_or(0);
+    if (expiry > 0 && InMilliseconds(counts.oldest_age) > expiry) {
+      return Cat(has, "records that have been due for up to ", FormatDuration(counts.oldest_age),
+                 ". Those above the new expiry are dead when a worker next asks.");
+    }
+    return "";
+  }
+
+  absl::Status ReviewJobs(const client::QueueSummary& queue) {
+    const auto changes = [this](const char* name) { return NewValueOf(name, "").has_value(); };
+    if (!changes(kQueueTimesSetting) && !changes(kQueueDelaySetting) &&
+        !changes(kQueueExpirySetting) && !changes(kQueueFilterSetting)) {
+      return absl::OkStatus();
+    }
+    std::map<std::string, std::string> before;
+    if (const auto config = admin_->DescribeGroupConfig(queue_); config.ok()) {
+      for (const client::ConfigValue& each : config->settings) before[each.name] = each.value;
+    }
+    if (changes(kQueueFilterSetting) && !before[kQueueFilterSetting].empty()) {
+      console_->Note(
+          "Records that the former filter has left out stay finished. 'catamaran queue reset' "
+          "brings them back, with all other records after the new start.");
+    }
+    const std::string effect = EffectOnJobs(queue.counts, before);
+    if (effect.empty()) return absl::OkStatus();
+    console_->Warn(effect);
     return console_->can_ask() ? Confirm("Change the settings?") : absl::OkStatus();
   }
 

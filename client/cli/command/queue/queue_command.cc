@@ -7,8 +7,6 @@
 namespace catamaran::cli {
 namespace {
 
-constexpr char kQueueDelaySetting[] = "share.delay.ms";
-
 std::optional<std::string> ParseAsMilliseconds(std::string_view word) {
   const std::optional<int64_t> ms = InMilliseconds(ParseDuration(word));
   return ms.has_value() ? std::optional(Cat(*ms)) : std::nullopt;
@@ -42,10 +40,14 @@ std::optional<std::string> ParseJobWait(std::string_view word) {
   return ms.has_value() && *ms <= kJobWaitMsMax ? std::optional(Cat(*ms)) : std::nullopt;
 }
 
-// The broker checks the rest.
+// Refuses what other tools' filters would read otherwise, such as a!=b, a=b|c and a=b,c=d, since
+// the records that a filter leaves out are finished. The broker checks the rest.
 std::optional<std::string> ParseJobFilter(std::string_view word) {
   if (word == "none") return "";
-  return word.find('=') != word.npos ? std::optional(std::string(word)) : std::nullopt;
+  const size_t equals = word.find('=');
+  const bool is_plain = equals != word.npos && word.find_first_of("!<>|*") == word.npos &&
+                        word.find('=', equals + 1) == word.npos;
+  return is_plain ? std::optional(std::string(word)) : std::nullopt;
 }
 
 }  // namespace
@@ -111,7 +113,8 @@ void QueueSettingFlags::Define(Flags& flags, bool is_new) {
                about("Deliver only records whose header NAME is A or B, or none. Other records "
                      "count as finished, also after a change of the filter",
                      "none"),
-               "filter: use a header's name and its values, such as type=mail,sms, or none");
+               "filter: use a header's name and its values, such as type=mail,sms, or none. For "
+               "names or values with one of !<>|*=, use --config share.filter=NAME=A,B");
   flags.Choice<std::string>(
       "--times", &times_, {{"headers", "headers"}, {"off", "off"}},
       about("Whether the queue obeys the headers that 'produce --deliver-at' and --expire-at set",
@@ -132,8 +135,8 @@ absl::Status QueueSettingFlags::Read(std::map<std::string, std::string>* setting
   }
   if (from_.has_value()) words.push_back("share.auto.offset.reset=" + *from_);
   if (delay_.has_value()) words.push_back(Cat(kQueueDelaySetting, "=", *delay_));
-  if (expiry_.has_value()) words.push_back("share.expiry.ms=" + *expiry_);
-  if (filter_.has_value()) words.push_back("share.filter=" + *filter_);
+  if (expiry_.has_value()) words.push_back(Cat(kQueueExpirySetting, "=", *expiry_));
+  if (filter_.has_value()) words.push_back(Cat(kQueueFilterSetting, "=", *filter_));
   if (!times_.empty()) words.push_back(Cat(kQueueTimesSetting, "=", times_));
   return ParseSettings(words, settings);
 }

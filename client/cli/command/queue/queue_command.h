@@ -8,6 +8,9 @@ namespace catamaran::cli {
 
 inline constexpr char kQueueTopicsSetting[] = "share.topics";
 inline constexpr char kQueueTimesSetting[] = "share.times";
+inline constexpr char kQueueDelaySetting[] = "share.delay.ms";
+inline constexpr char kQueueExpirySetting[] = "share.expiry.ms";
+inline constexpr char kQueueFilterSetting[] = "share.filter";
 inline constexpr char kDeadLetterTopicSetting[] = "errors.deadletterqueue.topic.name";
 
 // A command about the queue queue_. It's connected when it runs.
