@@ -75,7 +75,7 @@ void RunTable::Add(RecordRun run) {
       run.state = run.state.Parked();
     chains_.emplace(key, offset);
     Insert(std::move(run));
-    return ParkOrUnparkAfter(key, offset);
+    return ParkAfter(key, offset);
   }
   if (const auto next = runs_.lower_bound(run.first); next != runs_.begin()) {
     RecordRun& before = std::prev(next)->second;
@@ -88,16 +88,14 @@ void RunTable::Add(RecordRun run) {
   Insert(std::move(run));
 }
 
-void RunTable::ParkOrUnparkAfter(KeyHash key, Offset offset) {
+void RunTable::ParkAfter(KeyHash key, Offset offset) {
   if (count(RecordPhase::kScheduled) == 0) return;
   for (auto next = chains_.upper_bound({key, offset}); next != chains_.end() && next->first == key;
        ++next) {
     const auto it = runs_.find(next->second);
-    const RunState& state = it->second.state;
-    const bool parks = WouldPark(key, next->second);
-    if (parks ? state.phase != RecordPhase::kWaiting : !state.is_parked()) return;
+    if (it->second.state.phase != RecordPhase::kWaiting || !WouldPark(key, it->first)) return;
     RecordRun run = Extract(it);
-    run.state = parks ? run.state.Parked() : run.state.Waiting();
+    run.state = run.state.Parked();
     Insert(std::move(run));
   }
 }
@@ -114,8 +112,10 @@ void RunTable::Unchain(KeyHash key, Offset offset) {
   if (!IsChained(key)) return;
   const auto next = chains_.erase(chains_.find({key, offset}));
   if (next == chains_.end() || next->first != key) return;
-  if (const RecordRun& run = runs_.at(next->second); IsReady(run)) ready_.emplace(run.first, &run);
-  ParkOrUnparkAfter(key, offset);
+  const auto run = runs_.find(next->second);
+  if (run->second.state.is_parked()) return Add(Extract(run));  // which decides anew
+  if (IsReady(run->second)) ready_.emplace(run->first, &run->second);
+  ParkAfter(key, offset);
 }
 
 void RunTable::Change(RecordRun part) {
@@ -172,8 +172,11 @@ void RunTable::CheckInvariants() const {
   for (const auto& [first, run] : runs_) {
     CATAMARAN_CHECK(first == run.first && end <= first && first < run.end, "runs are apart");
     CATAMARAN_CHECK(IsOpen(run.state.phase) || run.state.scheduled == TimestampMs(0), "schedules");
-    if (run.state.is_parked() || run.state.phase == RecordPhase::kWaiting)
-      CATAMARAN_CHECK(run.state.is_parked() == WouldPark(run.state.key, first), "parking");
+    CATAMARAN_CHECK(run.state.phase != RecordPhase::kWaiting || !WouldPark(run.state.key, first),
+                    "no record waits behind a scheduled one of its key");
+    CATAMARAN_CHECK(
+        !run.state.is_parked() || chains_.lower_bound({run.state.key, Offset(0)})->second < first,
+        "a parked record follows another one of its key");
     end = run.end;
     if (IsChained(run.state.key)) {
       CATAMARAN_CHECK(orders_by_key_ && run.size() == 1, "a key is that of one record");

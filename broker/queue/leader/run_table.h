@@ -74,8 +74,9 @@ struct RecordRun {
   int64_t size() const { return end - first; }
 };
 
-// Invariant: a record that would wait is parked exactly if the one before it with its key is in
-// RecordPhase::kScheduled. The table sees to that at each change.
+// Invariants: a record that would wait is parked if the one before it with its key is in
+// RecordPhase::kScheduled, and the first record of a key is never parked. In between, parked
+// records stay so. They would otherwise fill the room for waiting records when their job is due.
 class RunTable {
  public:
   explicit RunTable(bool orders_by_key) : orders_by_key_(orders_by_key) {}
@@ -170,8 +171,8 @@ class RunTable {
   RecordRun Extract(Runs::iterator it);
   // Takes the offsets of `part` out of their run, and returns their key.
   KeyHash Cut(const RecordRun& part);
-  // Restores that invariant after a change at `offset`.
-  void ParkOrUnparkAfter(KeyHash key, Offset offset);
+  // Parks the waiting records that a change at `offset` has put behind a scheduled one.
+  void ParkAfter(KeyHash key, Offset offset);
   void Unchain(KeyHash key, Offset offset);
   bool IsReady(const RecordRun& run) const;
 

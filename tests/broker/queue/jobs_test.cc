@@ -363,7 +363,19 @@ TEST_F(JobsTest, AnyBacklogBehindAScheduledKeyCountsAsScheduled) {
   EXPECT_EQ(Get(2, 3), "1-3");
 }
 
-TEST_F(JobsTest, RecordsAreParkedExactlyWhileAJobOfTheirKeyIsScheduled) {
+TEST_F(JobsTest, TheBacklogBehindADueJobHoldsUpNoOtherKeyAndKeepsItsRoom) {
+  Configure({{"share.ordering", "key"}});
+  WriteJobs({DueIn(1h, "a")});
+  WriteJobs(std::vector<Job>(kWaitingRecordsMax + 1, {.key = "a"}));
+  EXPECT_THAT(WorkOff(), IsEmpty());
+  node_.clock().JumpWall(1h);
+  EXPECT_EQ(Get(1, 9), "0");
+  WriteJobs({{.key = "b"}});
+  EXPECT_EQ(Get(2, 9), Cat(kWaitingRecordsMax + 2));
+  EXPECT_EQ(Inspect().counts.scheduled, kWaitingRecordsMax + 1);
+}
+
+TEST_F(JobsTest, WaitingRecordsAreParkedOnceAJobOfTheirKeyIsScheduled) {
   Configure({{"share.ordering", "key"}, {"share.times", "off"}});
   WriteJobs({DueIn(1h, "a"), {.key = "a"}, {.key = "a"}, DueIn(2h, "a"), {.key = "a"}});
   ASSERT_EQ(Settled().counts.waiting, 5);
@@ -371,7 +383,7 @@ TEST_F(JobsTest, RecordsAreParkedExactlyWhileAJobOfTheirKeyIsScheduled) {
   EXPECT_THAT(WorkOff(), IsEmpty());
   EXPECT_EQ(Inspect().counts.scheduled, 5);
   node_.clock().JumpWall(1h);
-  EXPECT_EQ(Inspect().counts.waiting, 5);
+  EXPECT_EQ(Inspect().counts.waiting, 1);
   EXPECT_THAT(WorkOff(), ElementsAre(0, 1, 2));
   EXPECT_EQ(Inspect().counts.scheduled, 2);
 }

@@ -521,10 +521,9 @@ std::string Checker::WhatIsHeldUp(const Partition& partition, const Rules& rules
   const bool is_idle = !report.topic().empty() && !report.has_error() && counts.locked() == 0 &&
                        counts.delayed() == 0 && counts.dying() == 0 &&
                        (!partition.topic->sync || report.end_offset() >= partition.known_end);
-  // Behind another one of its key, a record counts as scheduled or waiting, and has no time.
-  const int64_t left = counts.scheduled() + counts.waiting();
-  const bool has_counts = left >= far_least && left <= far_most + held_most &&
-                          (counts.waiting() == 0 || plan_.orders_by_key);
+  // Behind another one of its key, a record counts as scheduled, and has no time.
+  const bool has_counts = counts.scheduled() >= far_least &&
+                          counts.scheduled() <= far_most + held_most && counts.waiting() == 0;
   const bool has_next = counts.scheduled() == 0
                             ? counts.next_due_ms() == 0
                             : counts.next_due_ms() > now + kFarMs &&
