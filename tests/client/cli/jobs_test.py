@@ -237,8 +237,8 @@ class Jobs(unittest.TestCase):
                              ("oldest_age_seconds", 0)):
             self.assertIn(f'catamaran_queue_{gauge}{{queue="{self.name}"}} {value}\n', metrics)
         self.assertIn(f"warning: Queue {self.name} has jobs at risk.", self.cli("queue", "list"))
-        (needed,) = re.findall(r"Jobs at risk: .* retention.ms above (\d+)", self.queue("describe"))
-        self.cli("topic", "alter", self.name, "--set", f"retention.ms={int(needed) + DAY_MS}")
+        (needed,) = re.findall(r"Jobs at risk: .* --set (retention.ms=\d+d)'", self.queue("describe"))
+        self.cli("topic", "alter", self.name, "--set", needed)
         brokers.wait_for("the end of the finding", lambda: not is_named())
         self.await_counts(scheduled=2, deleted=0)
 

@@ -23,7 +23,9 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-// Gives each field a value that follows from its name.
+constexpr uint32_t kOwnTag = 51834;  // of FinishedJobs, which Kafka's client doesn't know
+
+// Gives each of Kafka's fields a value that follows from its name.
 class Filler final : public Wire {
  public:
   Filler(int16_t version, bool full) : Wire(version, true), full_(full) {}
@@ -38,7 +40,7 @@ class Filler final : public Wire {
 
   void EndStruct(std::initializer_list<Tag> tags) override {
     for (const Tag& tag : tags) {
-      if (full_ && tag.exists) tag.transfer();
+      if (full_ && tag.exists && tag.number != kOwnTag) tag.transfer();
     }
   }
   bool IsNull(Prefix, bool) override { return !full_; }
