@@ -135,9 +135,9 @@ class Losses(TierCase):
 
         tab.expect_errors("net::ERR_| 503 ")
         backup = self.bucket.with_name("backup")
-        self.restart(lambda data: shutil.copytree(data, backup))
-        catalogs = set(self.bucket.glob("*/catalog/*"))
-        self.api.create_topic("later", configs={"remote.storage.enable": "true"})
+        catalogs = set()
+        # Each start stores a catalog, and the next one comes only minutes later.
+        self.restart(lambda data: (shutil.copytree(data, backup), catalogs.update(self.bucket.glob("*/catalog/*"))))
         brokers.wait_for("a new catalog", lambda: set(self.bucket.glob("*/catalog/*")) - catalogs)
         self.restart(lambda data: (shutil.rmtree(data), backup.rename(data)))
         tab.see("The bucket has a second history")
