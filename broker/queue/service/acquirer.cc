@@ -142,9 +142,12 @@ void Acquirer::FailIfPermanent(const absl::Status& status) {
   const Reason reason = ReasonOf(status);
   if (absl::IsPermissionDenied(status) || absl::IsUnauthenticated(status) ||
       absl::IsInvalidArgument(status) || reason == Reason::kUnknownQueue ||
-      reason == Reason::kWrongGroupType || reason == Reason::kUnsupportedVersion ||
-      context_->activity->stopping) {
+      reason == Reason::kWrongGroupType || reason == Reason::kUnsupportedVersion) {
     failure_.Update(status);
+  } else if (context_->activity->stopping) {
+    // Not the leader's error: if that isn't retriable, a stream would release its worker's records.
+    failure_.Update(MakeError(Reason::kShuttingDown,
+                              "The broker is stopping. Send the request to another broker."));
   }
 }
 

@@ -131,6 +131,18 @@ TEST_F(ReceiveTest, ReceiptsOfAStoppingBrokerAreValidOnAnotherStream) {
   EXPECT_THAT(second.settled, ElementsAre(""));
 }
 
+TEST_F(ReceiveTest, AStoppingBrokerThatLosesALeaderReleasesNoRecord) {
+  CreateQueue({2, 3});
+  Produce(0, 1);
+  StreamWorker worker = Open(1, 9, Holding());
+  ASSERT_EQ(Shape(worker.Read()), "0x1");
+  At(1).broker_node()->context().activity->stopping = true;
+  At(3).Die(SimBroker::Death::kProcessOnly);
+  Run(2);
+  EXPECT_EQ(worker.End(), "SHUTTING_DOWN");
+  EXPECT_EQ(Shape(Pull(2, 9)), "");
+}
+
 TEST_F(ReceiveTest, JobsKeepTheirLocksThroughARollingRestart) {
   CreateQueue({1, 2, 3});
   for (const int32_t partition : {0, 1, 2}) Produce(partition, 1);
