@@ -133,7 +133,8 @@ void Checker::CheckChange(const TopicState& topic, size_t index, const Partition
                     !before.last_known_eligible.empty();
   const bool knows = !after.in_sync_replicas.empty() || !after.eligible_leader_replicas.empty() ||
                      !after.last_known_eligible.empty();
-  const bool lost = std::any_of(after.replicas.begin(), after.replicas.end(), [&](BrokerId id) {
+  // A move can drop the emptied replica in the same step.
+  const bool lost = std::any_of(before.replicas.begin(), before.replicas.end(), [&](BrokerId id) {
     return HasLostDirectory(id, *step.before, *step.after);
   });
   if (knew && !knows && !lost) {
