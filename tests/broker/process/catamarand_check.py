@@ -194,7 +194,9 @@ class CatamarandTest(unittest.TestCase):
         broker = self.start()
         for flag, name, address in (("--listen", "client", broker.client), ("--http", "http", broker.http)):
             other = {"--listen": "--http", "--http": "--listen"}[flag]
-            second = run(f"--data={self.folder / name}", f"{flag}={address}", f"{other}=127.0.0.1:0")
+            # By default the other ports follow the client's, and anyone might have those.
+            second = run(f"--data={self.folder / name}", f"{flag}={address}", f"{other}=127.0.0.1:0",
+                         "--listen.peer=127.0.0.1:0", "--listen.replication=127.0.0.1:0")
             self.assertEqual(second.returncode, 4, second.stderr)
             self.assertIn(address.split(":")[1], second.stderr)
 

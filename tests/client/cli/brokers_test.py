@@ -245,7 +245,9 @@ class TwoBrokers(WithBroker):
         listed = {b["broker_id"]: b for b in self.json_of("broker", "list")["brokers"]}
         self.assertEqual((listed[1]["leader_count"], listed[2]["leader_count"]), (4, 0))
         self.run_cli("broker", "undrain", "2")
-        self.assertEqual(self.json_of("cluster", "health")["findings"], [])
+        # The controller finds the uneven spread at its next survey of sizes, which can be now or later.
+        findings = self.json_of("cluster", "health")["findings"]
+        self.assertEqual([f for f in findings if f["kind"] != "data_skewed"], [])
 
 
 if __name__ == "__main__":
