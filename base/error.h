@@ -90,7 +90,9 @@ enum class Outcome : uint8_t {
   X(kUnknownQueue, "UNKNOWN_QUEUE", kNotFound, false, kRejected)                                  \
   X(kQueueExists, "QUEUE_EXISTS", kAlreadyExists, false, kRejected)                               \
   X(kWrongGroupType, "WRONG_GROUP_TYPE", kFailedPrecondition, false, kRejected)                   \
-  X(kLockLost, "LOCK_LOST", kFailedPrecondition, false, kRejected)
+  X(kLockLost, "LOCK_LOST", kFailedPrecondition, false, kRejected)                                \
+  X(kNotATable, "NOT_A_TABLE", kFailedPrecondition, false, kRejected)                             \
+  X(kKeyAmbiguous, "KEY_AMBIGUOUS", kFailedPrecondition, false, kRejected)
 
 enum class Reason : uint8_t {
 #define X(enumerator, name, code, retriable, outcome) enumerator,

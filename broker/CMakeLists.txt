@@ -49,6 +49,10 @@ catamaran_library(
           queue/leader/partition_log.cc queue/leader/partition_pages.cc queue/leader/run_table.cc
           queue/leader/window.cc
   DEPS absl::btree catamaran_broker_base catamaran_metadata catamaran_replica)
+catamaran_library(
+  NAME catamaran_table
+  SOURCES table/core.cc table/key_map.cc table/records.cc table/request_ids.cc table/round.cc
+  DEPS absl::btree catamaran_batch)
 # What brokers say to each other. The opening uses Asio, which needs exceptions.
 catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net EXCEPTIONS)
 catamaran_library(
@@ -122,7 +126,7 @@ catamaran_library(
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
-       catamaran_mirror catamaran_tier catamaran_transaction catamaran_versions
+       catamaran_mirror catamaran_table catamaran_tier catamaran_transaction catamaran_versions
   GRPC)
 # The node's services and its API. Only the API's parts include all generated messages.
 catamaran_part(
@@ -149,7 +153,7 @@ catamaran_part(
   service/admin/partitions.cc service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc
   service/admin/size_survey.cc
   service/admin/deletion_count.cc service/admin/settings.cc service/admin/settings_finding.cc
-  service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
+  service/admin/table_findings.cc service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
   service/schemas/registry.cc service/schemas/schema_cache.cc service/schemas/schema_reader.cc
   service/schemas/subject_rights.cc service/schemas/verdicts.cc service/transactions/manager.cc
   service/transactions/peer_calls.cc service/transactions/peer_service.cc service/transactions/permitted.cc
@@ -179,6 +183,10 @@ catamaran_part(
   front/api/message_sizes.cc front/api/peer/peer_api.cc front/api/producer/produce_api.cc
   front/api/producer/produce_message.cc front/api/queue/queue_api.cc
   front/api/waiting_read.cc)
+catamaran_part(
+  catamaran_broker_node tables HOT
+  front/api/table/get_key.cc front/api/table/table_api.cc table/service/led_reading.cc table/service/led_table.cc
+  table/service/led_writing.cc table/service/tables.cc table/service/write_check.cc)
 catamaran_part(
   catamaran_broker_node mirrors COLD
   mirror/feed/feed.cc mirror/feed/feeds.cc mirror/feed/fetcher.cc mirror/feed/key_check.cc

@@ -139,8 +139,10 @@ enum class HealthFindingKind : uint8_t {
   kDataSkewed = 42,
   kNoRoomForMoves = 43,
   kJobsAtRisk = 44,
+  kTableFull = 45,
+  kTableKeysMisplaced = 46,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kJobsAtRisk;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kTableKeysMisplaced;
 
 struct PartitionHealth {
   std::string topic;

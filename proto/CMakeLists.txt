@@ -67,7 +67,7 @@ endfunction()
 
 catamaran_proto_library(catamaran_proto
   HOT catamaran/v1/common catamaran/v1/records catamaran/v1/producer_service catamaran/v1/consumer_service
-      catamaran/v1/batch_service catamaran/v1/group_service catamaran/v1/queue_service
+      catamaran/v1/batch_service catamaran/v1/group_service catamaran/v1/queue_service catamaran/v1/table_service
   COLD catamaran/v1/topic_service catamaran/v1/cluster_service catamaran/v1/broker_service catamaran/v1/quorum
        catamaran/v1/config_service catamaran/v1/partition_service catamaran/v1/security_service
        catamaran/v1/activity_service catamaran/v1/transaction_service catamaran/v1/schema_service

@@ -237,6 +237,7 @@ void ApplySizing(const Machine& machine, LoadedConfig* loaded) {
   config.inflight_bytes = sizing.inflight_bytes;
   config.connection_inflight_bytes = sizing.connection_inflight_bytes;
   config.tier_cache_bytes = sizing.tier_cache_bytes;
+  config.table_bytes = sizing.table_bytes;
   for (LoadedConfig::Value& value : loaded->values) {
     const ConfigKey* key = FindKey(value.key);
     if (key == nullptr || key->number == nullptr || asked.*key->number == config.*key->number)

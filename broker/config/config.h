@@ -129,6 +129,7 @@ struct BrokerConfig {
   int64_t partitions = 0;
   int64_t metadata_watches = 0;
   int64_t decompressed_bytes = 0;
+  int64_t table_bytes = 0;
   // threads
   int64_t cores = 0;
   int64_t shards = 0;

@@ -319,6 +319,11 @@ constexpr ConfigKey kKeys[] = {
            "cluster's limits.batch_bytes is above 8 MiB, a batch can also have eight times that, "
            "up to 120 MiB.",
            &Config::decompressed_bytes),
+    Number("limits", "table_bytes", kBytes, "auto", kMiB, 1024 * kGiB,
+           "Memory for the keys, values and request ids of all tables' partitions that this broker "
+           "leads. Past it, write tables refuse growth, and read tables refuse look-ups. auto: a "
+           "sixteenth of the memory, at most 512 MiB.",
+           &Config::table_bytes),
     Number(
         "threads", "cores", kInteger, "auto", 1, 64,
         "The processor cores that the broker sizes its threads for. auto: those that it can use, "

@@ -56,6 +56,7 @@ void SizeMemory(const BrokerConfig& config, Sizing* sizing) {
   sizing->index_cache_bytes = part(128, 4 * kMiB, 512 * kMiB);
   sizing->compaction_map_bytes = part(32, 8 * kMiB, 2 * kGiB);
   sizing->tier_cache_bytes = SetOr(config.tier_cache_bytes, part(8, 32 * kMiB, 256 * kMiB));
+  sizing->table_bytes = SetOr(config.table_bytes, part(16, 16 * kMiB, 512 * kMiB));
 }
 
 std::string RoundedBytes(int64_t bytes) {
@@ -79,7 +80,8 @@ Sizing SizeFor(const Machine& machine, const BrokerConfig& config) {
 // and forwarded calls.
 int64_t BytesOfAllBudgets(const Sizing& sizing) {
   return 5 * sizing.inflight_bytes + 2 * sizing.copies_in_flight_bytes + sizing.tail_cache_bytes +
-         sizing.index_cache_bytes + 2 * sizing.compaction_map_bytes + sizing.tier_cache_bytes;
+         sizing.index_cache_bytes + 2 * sizing.compaction_map_bytes + sizing.tier_cache_bytes +
+         sizing.table_bytes;
 }
 
 std::string SizingInWords(const Sizing& sizing) {

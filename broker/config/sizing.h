@@ -37,6 +37,7 @@ struct Sizing {
   int64_t index_cache_bytes = 0;
   int64_t compaction_map_bytes = 0;  // of one run. All runs together have twice as much
   int64_t tier_cache_bytes = 0;
+  int64_t table_bytes = 0;
 };
 
 // Pure. A key of `config` that isn't "auto" wins, and the sizes that depend on it follow it.

@@ -180,6 +180,11 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   X(MirrorService, ReturnMirror, Unary, mirrors, Together, kAlter, kCluster)      \
   X(MirrorService, RestoreBackup, Unary, mirrors, Together, kAlter, kCluster)     \
   X(MirrorService, RestoreBatches, Unary, mirrors, Together, kAlter, kCluster)
+// A condition of WriteKeys also needs the right to read the topic.
+#define CATAMARAN_TABLE_SERVICE(X)                               \
+  X(TableService, GetKey, Unary, tables, Alone, kRead, kTopic)   \
+  X(TableService, ListKeys, Unary, tables, Alone, kRead, kTopic) \
+  X(TableService, WriteKeys, Unary, tables, Alone, kWrite, kTopic)
 // Only for brokers, on their own port (transactions.proto, queues.proto and mirrors.proto in
 // proto/catamaran/internal/v1).
 #define CATAMARAN_PEER_SERVICE(X)                                            \
@@ -215,6 +220,7 @@ constexpr Work WorkOf(Operation operation, Resource resource) {
   CATAMARAN_QUEUE_SERVICE(X)       \
   CATAMARAN_TIER_SERVICE(X)        \
   CATAMARAN_MIRROR_SERVICE(X)      \
+  CATAMARAN_TABLE_SERVICE(X)       \
   CATAMARAN_PEER_SERVICE(X)
 
 enum class Method : uint8_t {

@@ -102,6 +102,13 @@ namespace catamaran::broker {
   X(kQueueInvalidTimes, "queue_invalid_times_total", "",                                           \
     "Records of queues that died because a header had an invalid time")                            \
   X(kQueueFiltered, "queue_filtered_total", "", "Records that the filters of queues left out")     \
+  X(kTableWrites, "table_writes_total", "", "Requests whose changes tables have stored")           \
+  X(kTableConflicts, "table_conflicts_total", "",                                                  \
+    "Writes to tables that were rejected because a condition didn't hold")                         \
+  X(kTableRefusals, "table_refusals_total", "",                                                    \
+    "Calls that tables refused because of a limit of their memory")                                \
+  X(kTableLeasesExpired, "table_leases_expired_total", "",                                         \
+    "Leases that tables deleted because nobody had renewed them")                                  \
   X(kSegmentsDeleted, "log_segments_deleted_total", "",                                            \
     "Segments that were deleted by retention or by delete-records")                                \
   X(kCompactionRuns, "compaction_runs_total", "", "Finished compactions of partition logs")        \

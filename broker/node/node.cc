@@ -9,6 +9,7 @@
 #include "broker/queue/service/watch.h"
 #include "broker/service/admin/other_brokers.h"
 #include "broker/service/transactions/watch.h"
+#include "broker/table/service/tables.h"
 #include "broker/tier/tier.h"
 #include "storage/log/recovery_budget.h"
 
@@ -147,7 +148,9 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
       group_metrics_(
           std::make_shared<GroupMetrics>(&context_, groups_, GroupExecutor(options, shards))),
       mirrors_(std::make_shared<Mirrors>(&context_, groups_.get(), GroupExecutor(options, shards),
-                                         seams.warn)) {
+                                         seams.warn)),
+      tables_(std::make_shared<Tables>(&context_)) {
+  context_.tables = tables_.get();
   context_.mirrors = mirrors_.get();
   context_.queue_admin = queue_admin_.get();
 }
@@ -172,6 +175,7 @@ ApiHandlers BrokerNode::handlers() {
           .queues = &queue_api_,
           .tier = &tier_api_,
           .mirrors = &mirror_api_,
+          .tables = &table_api_,
           .peers = &peer_api_};
 }
 
@@ -186,6 +190,7 @@ void BrokerNode::Start(absl::AnyInvocable<void(absl::Status)> ready) {
   queue_watch_->Start();
   group_metrics_->Start();
   mirrors_->Start();
+  tables_->Start();
 }
 
 // Stops the coordinators first, while the logs for their writes are still open.
@@ -193,6 +198,7 @@ void BrokerNode::Stop(absl::AnyInvocable<void(bool clean)> done) {
   context_.activity->stopping = true;
   clocks_->Stop();
   tier_->Stop();
+  tables_->Stop();
   group_metrics_->Stop();
   queue_watch_->Stop();
   transaction_watch_->Stop();

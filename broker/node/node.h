@@ -125,6 +125,7 @@ class BrokerNode {
   Groups group_service_{&context_, groups_.get()};
   const std::shared_ptr<GroupMetrics> group_metrics_;
   const std::shared_ptr<Mirrors> mirrors_;
+  const std::shared_ptr<Tables> tables_;
 
   ProduceApi produce_api_{&context_};
   FetchApi fetch_api_{&context_};
@@ -143,6 +144,7 @@ class BrokerNode {
   QueueApi queue_api_{&context_};
   TierApi tier_api_{&context_};
   MirrorApi mirror_api_{&context_};
+  TableApi table_api_{&context_};
   PeerApi peer_api_{context_.self, transaction_manager_.get(), queue_manager_.get(),
                     mirrors_.get()};
 };

@@ -18,6 +18,7 @@
 #include "broker/service/admin/brokers.h"
 #include "broker/service/admin/cluster_tally.h"
 #include "broker/service/transactions/transactions.h"
+#include "broker/table/service/tables.h"
 #include "metadata/image/agreed_settings.h"
 
 namespace catamaran::broker {
@@ -411,6 +412,43 @@ static void AddQueueTables(const QueueWatch& watch, std::vector<MetricTable>* ta
   tables->push_back(std::move(workers));
 }
 
+// By topic, for the partitions that this broker leads.
+static void AddGaugesOfTables(const ServiceContext& context, std::vector<MetricTable>* tables) {
+  const std::vector<TableSample> samples = context.tables->samples();
+  const auto add = [&](const char* name, const char* help, const auto& value_of) {
+    std::map<std::string, int64_t> sums;
+    for (const TableSample& table : samples) sums[table.topic] += value_of(table);
+    MetricTable& gauge =
+        tables->emplace_back(MetricTable{.name = name, .help = help, .series = {}});
+    for (const auto& [topic, sum] : sums)
+      gauge.series.push_back({{{"topic", topic}}, static_cast<double>(sum)});
+  };
+  add("table_keys", "Keys in the partitions of a table that this broker leads",
+      [](const TableSample& table) { return table.counts.keys; });
+  add("table_leases", "Keys of a table that are leases, in the same partitions",
+      [](const TableSample& table) { return table.counts.leases; });
+  add("table_misplaced_keys",
+      "Keys and tombstones of a table that murmur2 places in another partition, in the same "
+      "partitions",
+      [](const TableSample& table) { return table.counts.misplaced; });
+  add("table_bytes", "Memory of a table's keys and values in bytes, in the same partitions",
+      [](const TableSample& table) { return table.counts.bytes; });
+  add("table_request_ids", "Request ids that a table remembers, in the same partitions",
+      [](const TableSample& table) { return table.request_ids; });
+  add("table_partitions_loading", "Partitions of a table that this broker leads, and hasn't loaded",
+      [](const TableSample& table) { return table.is_loaded ? 0 : 1; });
+  add("table_partitions_full",
+      "Partitions of a table that refuse look-ups, or have refused growth in the last 5 minutes, "
+      "because of a limit of memory",
+      [](const TableSample& table) { return table.reached != TableSample::Limit::kNone ? 1 : 0; });
+  tables->push_back({.name = "table_memory_bytes",
+                     .help = "Memory of all tables on this broker in bytes, with their request ids",
+                     .series = {{{}, static_cast<double>(context.tables->bytes())}}});
+  tables->push_back({.name = "table_memory_limit_bytes",
+                     .help = "The broker's limits.table_bytes",
+                     .series = {{{}, static_cast<double>(context.limits.table_bytes_max)}}});
+}
+
 std::vector<MetricTable> ProcessTables(const GaugeSources& sources) {
   MetricTable lag{
       .name = "quorum_follower_lag_entries",
@@ -441,6 +479,7 @@ std::vector<MetricTable> ProcessTables(const GaugeSources& sources) {
                   .series = {{{}, CpuSeconds()}}};
   std::vector<MetricTable> tables = GroupTables(sources.node->group_metrics());
   AddQueueTables(sources.node->queue_watch(), &tables);
+  AddGaugesOfTables(sources.node->context(), &tables);
   tables.push_back(std::move(lag));
   tables.push_back(std::move(commands));
   tables.push_back(std::move(cpu));

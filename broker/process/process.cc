@@ -55,8 +55,10 @@
 #include "broker/runtime/logging.h"
 #include "broker/service/admin/loss_findings.h"
 #include "broker/service/admin/size_survey.h"
+#include "broker/service/admin/table_findings.h"
 #include "broker/service/admin/tier_findings.h"
 #include "broker/service/admin/work_findings.h"
+#include "broker/table/service/tables.h"
 #include "broker/tier/tier.h"
 #include "metadata/image/budgets.h"
 #include "storage/data_directory.h"
@@ -290,6 +292,7 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
   const std::vector<QueueWatch::Sample> queues = broker_->node().queue_watch().samples();
   AddStuckDeadLetters(queues, self, &trouble);
   AddWorkFindings(queues, broker_->node().context().transactions->stats(), *image, self, &trouble);
+  AddTableFindings(broker_->node().context().tables->samples(), self, &trouble);
   AddTierFindings(*broker_->node().context().tier->status(), *image, self, &trouble);
   broker_->node().context().mirrors->AddFindings(&trouble);
   AddCertificateFinding(StatesOf(security_.certificates()), SystemClock().WallNow(), self,

@@ -42,6 +42,7 @@ NodeOptions MakeNodeOptions(const BrokerConfig& config) {
   options.limits.decompressed_bytes_max = static_cast<size_t>(config.decompressed_bytes);
   options.tier.object_bytes = config.tier_object_bytes;
   options.tier.upload_after = std::chrono::milliseconds(config.tier_upload_after_ms);
+  options.limits.table_bytes_max = config.table_bytes;
   options.tier.cache_bytes = config.tier_cache_bytes;
   options.groups.offsets_retention = std::chrono::milliseconds(config.groups_offsets_retention_ms);
   return options;

@@ -36,6 +36,7 @@ struct AppendRequest {
     std::string bytes;  // one record batch (docs/formats.md)
     // Only Transactions sets this field. Without it, a transactional batch is rejected.
     std::optional<storage::TransactionTerms> transaction = std::nullopt;
+    std::optional<Offset> expected_offset = std::nullopt;  // as in StageRequest
   };
   std::vector<Batch> batches;
   AckPolicy policy;

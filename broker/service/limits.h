@@ -52,6 +52,8 @@ struct ApiLimits {
   // A producer that sends so many batches in one request collects them anyway. So they can wait for
   // a shared write (ProduceCommand::can_wait).
   size_t wide_request_batches = 16;
+  // The memory of all tables' partitions that this broker leads.
+  int64_t table_bytes_max = 512 << 20;
 };
 static_assert(kFetchBatchesBytesDefault <= kFetchStreamCreditMax);
 

@@ -80,6 +80,13 @@ void ReadPartition(const ServiceContext& context, std::shared_ptr<const Caller> 
 ReadReply CheckedReply(const ServiceContext& context, std::shared_ptr<const Caller> caller,
                        const CatalogTopicRef& topic, PartitionIndex partition, ReadReply unchecked);
 
+// OK if the metadata, which was just confirmed, shows this broker as the leader in `epoch`.
+absl::Status CheckStillLeads(TopicCatalog& catalog, TopicId topic, PartitionIndex partition,
+                             LeaderEpoch epoch);
+// Authorizes a read again after it has waited.
+absl::Status CheckStillMayRead(const Authorizer& authorizer, const Caller& caller,
+                               const CatalogTopic& topic);
+
 void CountRead(Counters& counters, const absl::Status& status, size_t bytes);
 
 }  // namespace catamaran::broker

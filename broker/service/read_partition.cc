@@ -7,9 +7,7 @@
 #include "broker/service/read.h"
 
 namespace catamaran::broker {
-namespace {
 
-// OK if the metadata, which was just confirmed, shows this broker as the leader in `epoch`.
 absl::Status CheckStillLeads(TopicCatalog& catalog, TopicId topic, PartitionIndex partition,
                              LeaderEpoch epoch) {
   CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef now, catalog.FindById(topic));
@@ -32,8 +30,6 @@ absl::Status CheckStillMayRead(const Authorizer& authorizer, const Caller& calle
   return absl::IsPermissionDenied(refusal) ? Denial(caller, Operation::kRead, {Resource::kTopic})
                                            : refusal;
 }
-
-}  // namespace
 
 ReadReply CheckedReply(const ServiceContext& context, std::shared_ptr<const Caller> caller,
                        const CatalogTopicRef& topic, PartitionIndex partition,

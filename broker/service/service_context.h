@@ -35,6 +35,7 @@ class Quorum;
 class SchemaCache;
 class SchemaWork;
 class Sources;
+class Tables;
 class TallyCache;
 class Tier;
 class Transactions;
@@ -76,6 +77,7 @@ struct ServiceContext {
   Transactions* transactions = nullptr;
   Queues* queues = nullptr;
   QueueAdmin* queue_admin = nullptr;
+  Tables* tables = nullptr;
   SchemaCache* schemas = nullptr;
   SchemaWork* schema_work = nullptr;
   Counters* counters = nullptr;

@@ -2,6 +2,6 @@
 
 namespace catamaran::metadata {
 
-constinit const int32_t kFeatureLevelMax = 23;
+constinit const int32_t kFeatureLevelMax = 24;
 
 }  // namespace catamaran::metadata

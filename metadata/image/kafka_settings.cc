@@ -43,6 +43,7 @@ int32_t LevelOfSetting(std::string_view name, std::string_view value) {
     return value == "strict" ? kFeatureLevelOfForeignSchemas : kFeatureLevelOfSchemas;
   }
   if (name == kWritesName) return kFeatureLevelOfMirrors;
+  if (name == kTableName || name == kTableBytesName) return kFeatureLevelOfTables;
   if (name == kProtectedName) return kFeatureLevelOfTrash;
   if (value.size() > kOldValueBytesMax) return kFeatureLevelOfLongValues;
   return NeedsKafkaSettingsLevel(name, value) ? kFeatureLevelOfKafkaSettings : 0;

@@ -155,6 +155,14 @@ constexpr ConfigDefinition kDefinitions[] = {
      "Random part of segment.ms, in milliseconds."},
     {"segment.ms", kLong, "604800000", 1, kMaxLong, "", true,
      "Age at which a segment is closed and a new one is started, in milliseconds."},
+    {"table", kString, "off", 0, 0, "off|read|write", true,
+     "Makes a compacted topic a table, whose keys can be looked up. read: any producer writes to "
+     "it. write: only WriteKeys does, also with conditions and leases. It has no default for all "
+     "topics."},
+    {"table.bytes", kLong, "67108864", 1 << 10, kMaxLong, "", true,
+     "Memory that each partition of a table can take on its leader, in bytes. Past it, a write "
+     "table refuses growth, and a read table refuses look-ups. More than the default needs the "
+     "right to alter the cluster's settings."},
     {"unclean.leader.election.enable", kBool, "false", 0, 0, "", true,
      "Whether a replica that might lack acknowledged records can become the leader. If you enable "
      "it, partitions without a leader get one immediately."},
@@ -415,6 +423,9 @@ TopicConfig EffectiveTopicConfig(const std::map<std::string, std::string>& confi
   config.pauses_uploads = text("remote.log.copy.disable") == "true";
   config.local_retention_ms = std::max<int64_t>(number("local.retention.ms"), -1);
   config.local_retention_bytes = std::max<int64_t>(number("local.retention.bytes"), -1);
+  if (text(kTableName) != "off")
+    config.table = text(kTableName) == "read" ? TableMode::kRead : TableMode::kWrite;
+  config.table_bytes = number(kTableBytesName);
   return config;
 }
 

@@ -1,6 +1,6 @@
 // Topic settings: one table with their names, types, ranges and defaults, and whether they have an
 // effect. The names are those of Kafka (all settings of 4.4, so that tools that copy settings work)
-// and our own: `durability`, `protected`, `writes` and those for schemas.
+// and our own: `durability`, `protected`, `writes`, and those for schemas and tables.
 #pragma once
 
 #include <cstdint>
@@ -38,6 +38,9 @@ struct SchemaDemand {
   }
   bool operator==(const SchemaDemand&) const = default;
 };
+
+// Who writes to a table: any producer (kRead), or only WriteKeys (kWrite). See broker/table.
+enum class TableMode : uint8_t { kOff, kRead, kWrite };
 
 // The effective settings of a topic. The broker copies the fields that storage needs.
 struct TopicConfig {
@@ -79,6 +82,9 @@ struct TopicConfig {
   bool pauses_uploads = false;        // remote.log.copy.disable
   int64_t local_retention_ms = 0;     // local.retention.ms, -1: only retention.ms counts
   int64_t local_retention_bytes = 0;  // local.retention.bytes, likewise
+  // Tables.
+  TableMode table = TableMode::kOff;  // table
+  int64_t table_bytes = 0;            // table.bytes
 
   bool wants_tier() const { return asks_for_tier && !compact; }
   bool checks_schemas() const { return key_schema.is_on() || value_schema.is_on(); }
@@ -137,6 +143,10 @@ inline bool IsSchemaSetting(std::string_view name) {
 inline constexpr char kDurabilityName[] = "durability";
 inline constexpr char kTieredName[] = "remote.storage.enable";
 inline constexpr char kWritesName[] = "writes";
+inline constexpr char kTableName[] = "table";
+inline constexpr char kTableBytesName[] = "table.bytes";
+// From this level on, appends can expect an offset, and topics can be tables.
+inline constexpr int32_t kFeatureLevelOfTables = 24;
 // It has no default for all topics, since Kafka Streams deletes its own records.
 inline constexpr char kProtectedName[] = "protected";
 // kInvalidConfig for a setting that can't have a default.

@@ -32,6 +32,13 @@ absl::Status NotNext(const BatchHeader& header, Offset next) {
                    {{"offset", Cat(header.base_offset.value())}, {"expected", Cat(next.value())}});
 }
 
+absl::Status NotTheExpectedOffset(Offset expected, Offset end) {
+  return MakeError(Reason::kVersionMismatch,
+                   Cat("The partition's next offset is ", end.value(), ", not ", expected.value(),
+                       ". Nothing was stored. Read up to the end, and then decide again."),
+                   {{"expected_offset", Cat(expected.value())}, {"log_end", Cat(end.value())}});
+}
+
 absl::Status WrongEpoch(const BatchHeader& header, LeaderEpoch min, LeaderEpoch max) {
   return MakeError(Reason::kCorruptBatch,
                    Cat("The leader sent a batch of epoch ", header.leader_epoch.value(),
@@ -100,6 +107,10 @@ StageResult PartitionLog::Stage(std::vector<StageRequest> requests, LeaderEpoch 
         result.decisions.push_back(**known);
         continue;
       }
+    }
+    if (request.expected_offset.value_or(plan.next) != plan.next) {
+      result.decisions.push_back(NotTheExpectedOffset(*request.expected_offset, plan.next));
+      continue;
     }
     PatchBaseOffset(request.bytes.data(), plan.next);
     PatchLeaderEpoch(request.bytes.data(), epoch);

@@ -65,6 +65,8 @@ struct StableEnd {
 struct StageRequest {
   std::string bytes;  // one batch; the log sets its base offset, epoch (and log-append time)
   TransactionTerms transaction = {};
+  // The batch is rejected (kVersionMismatch) unless it begins here, or is a duplicate.
+  std::optional<Offset> expected_offset = {};
 };
 
 struct StageResult {

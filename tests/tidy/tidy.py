@@ -25,7 +25,9 @@ GROUPS = [
     *(f"broker/coordinator{part}" for part in ("", "/group", "/rules", "/transaction")), "broker/queue",
     "broker/queue/keeper"
 ]
-SERVICES = ["broker/methods", "broker/routing", "broker/service", "broker/queue/service"]
+SERVICES = [
+    "broker/methods", "broker/routing", "broker/service", "broker/queue/service", "broker/table", "broker/table/service"
+]
 MIRRORS = [f"broker/mirror{part}"
            for part in ("", "/feed", "/restore", "/return", "/schemas", "/service", "/controller", "/verify")]
 BELOW_SERVICES = [
@@ -83,6 +85,8 @@ ARROWS = {
     "broker/routing": ["broker/methods", "broker/coordinator", "broker/replica/driver", "proto", *BASE],
     "broker/service": [*SERVICES, *BELOW_SERVICES, "broker/tier", "raft/driver", "client/member"],
     "broker/queue/service": [*SERVICES, *BELOW_SERVICES, "broker/queue/leader"],
+    "broker/table": BASE,
+    "broker/table/service": [*SERVICES, *BELOW_SERVICES],
     "broker/front": ["broker/metrics", "broker/security", *SERVICES, *BASE],
     "broker/front/api": [
         *SERVICES, *REPLICA, *GROUPS, *METADATA, "storage", "client", "client/member", "broker/mirror/restore",
@@ -186,13 +190,13 @@ BANNED_INCLUDES = [
 # Their iteration order isn't the same on every platform, and these folders must replay from a seed.
 DETERMINISTIC = [
     "base/batch", "raft/core", "raft/driver", "storage", "metadata", "broker/replica", "broker/coordinator",
-    "broker/routing", "broker/service", "broker/queue", "broker/front/api", "broker/node", "broker/tier", "client",
-    "broker/mirror", "tests/sim"
+    "broker/routing", "broker/service", "broker/queue", "broker/table", "broker/front/api", "broker/node",
+    "broker/tier", "client", "broker/mirror", "tests/sim"
 ]
 
 # Requests get from a topic's name to the topic in one place, where the caller's permissions are checked.
 TOPIC_FINDERS = r"(->|\.)FindBy(Name|Id)\("
-TOPIC_FINDERS_BANNED = ["broker/service", "broker/queue/service", "broker/front"]
+TOPIC_FINDERS_BANNED = ["broker/service", "broker/queue/service", "broker/table/service", "broker/front"]
 
 # Only base/versions asks which version a library has.
 LIBRARY_VERSIONS = r"\b(GRPC_CPP_VERSION_\w+|GOOGLE_PROTOBUF_VERSION|ROCKSDB_M[A-Z]+OR|ABSL_LTS_RELEASE_\w+)\b"

@@ -25,6 +25,7 @@
 #include "catamaran/v1/quorum.pb.h"
 #include "catamaran/v1/schema_service.pb.h"
 #include "catamaran/v1/security_service.pb.h"
+#include "catamaran/v1/table_service.pb.h"
 #include "catamaran/v1/tier_service.pb.h"
 #include "catamaran/v1/topic_service.pb.h"
 #include "catamaran/v1/transaction_service.pb.h"
@@ -67,6 +68,7 @@ CATAMARAN_STATELESS_API(SchemaApi, CATAMARAN_SCHEMA_SERVICE);
 CATAMARAN_STATELESS_API(QueueApi, CATAMARAN_QUEUE_SERVICE);
 CATAMARAN_STATELESS_API(TierApi, CATAMARAN_TIER_SERVICE);
 CATAMARAN_STATELESS_API(MirrorApi, CATAMARAN_MIRROR_SERVICE);
+CATAMARAN_STATELESS_API(TableApi, CATAMARAN_TABLE_SERVICE);
 
 class ClusterApi : Handlers {
  public:
@@ -120,6 +122,7 @@ struct ApiHandlers {
   QueueApi* queues = nullptr;
   TierApi* tier = nullptr;
   MirrorApi* mirrors = nullptr;
+  TableApi* tables = nullptr;
   PeerApi* peers = nullptr;
 };
 

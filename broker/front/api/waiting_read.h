@@ -11,6 +11,7 @@
 #include "catamaran/v1/consumer_service.pb.h"
 #include "catamaran/v1/group_service.pb.h"
 #include "catamaran/v1/queue_service.pb.h"
+#include "catamaran/v1/table_service.pb.h"
 
 namespace catamaran::broker {
 
@@ -32,6 +33,11 @@ std::optional<WaitingRead> WaitingReadOf(const ServiceContext& context, const Ca
                                          const v1::FetchBatchesRequest& request);
 std::optional<WaitingRead> WaitingReadOf(const ServiceContext& context, const Caller& caller,
                                          const v1::GroupHeartbeatRequest& request);
+inline std::optional<WaitingRead> WaitingReadOf(const ServiceContext&, const Caller&,
+                                                const v1::GetKeyRequest& request) {
+  if (request.max_wait_ms() <= 0) return std::nullopt;
+  return WaitingRead{Resource::kTopic, {request.topic()}};
+}
 // The call itself watches its topics, which can change while it waits.
 inline std::optional<WaitingRead> WaitingReadOf(const ServiceContext&, const Caller&,
                                                 const v1::PullRequest& request) {

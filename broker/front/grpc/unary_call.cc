@@ -98,7 +98,8 @@ void UnaryCall::Owe(Duration pause) {
 
 void UnaryCall::Send(grpc::ByteBuffer bytes) {
   // These answers can be large, and can be withheld since the call has no effect.
-  if (method_ == Method::kFetch || method_ == Method::kFetchBatches) {
+  if (method_ == Method::kFetch || method_ == Method::kFetchBatches || method_ == Method::kGetKey ||
+      method_ == Method::kListKeys) {
     if (const absl::Status debt = CheckDebt(); !debt.ok()) return End(debt);
     untaken_ = std::make_shared<UntakenAnswer>(context_);
     absl::StatusOr<StreamCredit> held = shared_->admission->AdmitAnswer(

@@ -72,6 +72,8 @@ std::optional<WaitingRead> WaitingReadIn(const ServiceContext& context, const Ca
       return WaitingReadOf(context, caller, static_cast<const v1::FetchBatchesRequest&>(request));
     case Method::kGroupHeartbeat:
       return WaitingReadOf(context, caller, static_cast<const v1::GroupHeartbeatRequest&>(request));
+    case Method::kGetKey:
+      return WaitingReadOf(context, caller, static_cast<const v1::GetKeyRequest&>(request));
     case Method::kPull:
       return WaitingReadOf(context, caller, static_cast<const v1::PullRequest&>(request));
     default:

@@ -65,6 +65,7 @@ struct ReplicaConfig {
   // Brokers have racks, so readers might wait at a follower for the high watermark (KIP-392).
   bool followers_serve_readers = true;
   bool takes_writes = true;     // of clients; markers pass regardless
+  bool is_write_table = false;  // only its own rounds write to it, and markers
   bool follows_mirror = false;  // the topic isn't promoted
   TierConfig tier;
   bool is_deleted = false;  // the topic is in the trash. Only the shard heeds it
@@ -94,6 +95,7 @@ struct ProduceOutcome {
   int32_t replicas_written = 0;
   int32_t replicas_synced = 0;
   Offset log_start{0};
+  bool offset_checked = false;  // it's where its request expected it
 };
 using ProduceReply = absl::AnyInvocable<void(absl::StatusOr<ProduceOutcome>)>;
 
@@ -120,6 +122,8 @@ struct ProduceCommand {
   // Set by a mirror: `batch` has whole batches with these offsets and this leader's epoch.
   // kOffsetOutOfRange unless they begin at the log's end.
   std::optional<storage::Appended> mirrored = {};
+  std::optional<Offset> expected_offset = {};  // as in StageRequest
+  bool is_table_round = false;
   ProduceReply reply;
 };
 
@@ -149,6 +153,7 @@ struct ReadCommand {
   // Spares a download: the bucket's answer is one empty record with about the right timestamp.
   bool wants_only_time = false;
   bool reads_deleted = false;          // it's for uploads, which continue in the trash
+  bool is_urgent = false;              // calls wait for it, so it doesn't count as an old read
   uint64_t token = 0;                  // names it to CancelReads; 0: can't be cancelled
   std::shared_ptr<ReadBudget> budget;  // may be absent
   std::shared_ptr<ReadWatch> watch;    // can be null

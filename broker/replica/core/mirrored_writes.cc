@@ -13,6 +13,11 @@ absl::Status Produces::CheckWriter(const ProduceCommand& command) const {
   if (command.mirrored.has_value())
     return is_fed ? absl::OkStatus()
                   : MakeError(Reason::kFencedEpoch, "The partition is promoted.");
+  if (!is_fed && replica_.config.is_write_table != command.is_table_round &&
+      !ParseMarker(command.batch)) {
+    return command.is_table_round ? replica_.AboutToLead()
+                                  : WriteTableError(Cat("Partition ", replica_.name()));
+  }
   if (!is_fed && (replica_.config.takes_writes || ParseMarker(command.batch)))
     return absl::OkStatus();
   // An adopted log that waits for a rewind still ends its own transactions.

@@ -58,4 +58,12 @@ absl::Status ReadOnlyError(const std::string& subject, bool follows_mirror) {
       {{"resource", "topic"}, {"read_only", "true"}});
 }
 
+absl::Status WriteTableError(const std::string& subject) {
+  return MakeError(Reason::kPermissionDenied,
+                   subject +
+                       " belongs to a table with the setting table=write, so the records were "
+                       "rejected. Write with 'catamaran table put' or WriteKeys.",
+                   {{"resource", "topic"}, {"read_only", "true"}});
+}
+
 }  // namespace catamaran::broker

@@ -16,5 +16,7 @@ absl::Status NotLeadingError(BrokerId self, const std::string& name,
 
 // kPermissionDenied. `subject` names a topic or partition.
 absl::Status ReadOnlyError(const std::string& subject, bool follows_mirror);
+// The same for a producer of a topic with table=write.
+absl::Status WriteTableError(const std::string& subject);
 
 }  // namespace catamaran::broker

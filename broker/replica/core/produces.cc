@@ -238,7 +238,7 @@ void Produces::Stage() {
       replica_.Refuse(queue[i], status);
       continue;
     }
-    requests.push_back({std::move(queue[i].batch), queue[i].transaction});
+    requests.push_back({std::move(queue[i].batch), queue[i].transaction, queue[i].expected_offset});
     commands.push_back(&queue[i]);
   }
   storage::StageResult staged =

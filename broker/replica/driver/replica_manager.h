@@ -87,6 +87,10 @@ class ReplicaManager {
   // broker leads. Partitions without one cost nothing.
   void ListOpenTransactions(absl::AnyInvocable<void(std::vector<LedTransaction>)> reply);
 
+  // The shard that runs the partition's replica, as an index into the constructor's list.
+  size_t ShardIndexOf(const CatalogTopic& topic, PartitionIndex partition) const {
+    return ShardKey(topic.topic->directory(), partition) % shards_.size();
+  }
   // Identifies a read for CancelReads; never 0.
   uint64_t NextReadToken() { return next_token_.fetch_add(1, std::memory_order_relaxed); }
   // Whether produce requests are rejected because only the reserved disk space is left.
@@ -109,9 +113,6 @@ class ReplicaManager {
 
  private:
   struct SpaceWatch;
-  size_t ShardIndexOf(const CatalogTopic& topic, PartitionIndex partition) const {
-    return ShardKey(topic.topic->directory(), partition) % shards_.size();
-  }
   ReplicaShard& ShardOf(const CatalogTopic& topic, PartitionIndex partition) {
     return *shards_[ShardIndexOf(topic, partition)];
   }

@@ -77,6 +77,7 @@ ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
   replica.log.timestamp_type =
       config.log_append_time ? TimestampType::kLogAppendTime : TimestampType::kCreateTime;
   replica.sync = config.durability_sync;
+  replica.is_write_table = config.table == metadata::TableMode::kWrite;
   replica.takes_writes = config.takes_writes || topic.topic->internal;
   replica.follows_mirror = topic.topic->mirror && topic.topic->mirror->follows();
   replica.log.is_read_only_copy = replica.follows_mirror;

@@ -22,8 +22,9 @@ constexpr Duration kLargeReadWaitMax = std::chrono::seconds(10);
 void WaitingReads::Add(const ShardReplicaRef& replica, ReplicaCore::Output::Read read) {
   const MonotonicTime now = shard_.seams().clock->Now();
   const auto bytes_max = static_cast<int64_t>(read.command.bytes_max);
-  // Groups and transactions wait while their coordinator reads its log.
-  const bool is_old = !replica->is_internal && pace_->IsOld(read.job.bytes_behind());
+  // Groups, transactions and tables wait while their leader reads its log.
+  const bool is_old =
+      !replica->is_internal && !read.command.is_urgent && pace_->IsOld(read.job.bytes_behind());
   read.job.StopAtLargeBatch();
   Waiting next{replica, std::move(read), now, 0, is_old};
   // A queue's deliveries wait for its looks at single batches.

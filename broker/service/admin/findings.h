@@ -61,12 +61,14 @@ enum class HealthKind : uint8_t {
   kDataSkewed,
   kNoRoomForMoves,
   kJobsAtRisk,
+  kTableFull,
+  kTableKeysMisplaced,
 };
 // Such findings leave the cluster's status as it is, since rolling restarts wait for that.
 constexpr bool LeavesStatus(HealthKind kind) {
   return (kind >= HealthKind::kQueueHeldUp && kind <= HealthKind::kTransactionOpenLong) ||
          (kind >= HealthKind::kMirrorStopped && kind <= HealthKind::kSettingsDiffer) ||
-         kind == HealthKind::kJobsAtRisk;
+         (kind >= HealthKind::kJobsAtRisk && kind <= HealthKind::kTableKeysMisplaced);
 }
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 

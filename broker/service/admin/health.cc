@@ -77,6 +77,8 @@ const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kDeadLettersStuck) return "Some queues can't write their dead letters.";
   if (kind == HealthKind::kQueueHeldUp) return "Some queues are held up.";
   if (kind == HealthKind::kJobsAtRisk) return "Some queues have jobs that are at risk.";
+  if (kind == HealthKind::kTableFull) return "Some tables have reached a limit of their memory.";
+  if (kind == HealthKind::kTableKeysMisplaced) return "Some tables have misplaced keys.";
   if (kind == HealthKind::kTransactionOpenLong) return "An open transaction holds up readers.";
   if (kind == HealthKind::kTierStalled) return "Some tiered partitions can't use the bucket.";
   if (kind == HealthKind::kTierDamaged) return "Some objects in the bucket are missing or damaged.";

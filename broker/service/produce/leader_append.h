@@ -13,8 +13,9 @@ namespace catamaran::broker {
 
 struct OutgoingBatch {
   PartitionIndex partition{0};
-  std::string batch;   // exactly one, validated for the topic
-  ProduceReply reply;  // exactly once, on any thread
+  std::string batch;                                     // exactly one, validated for the topic
+  ProduceReply reply;                                    // exactly once, on any thread
+  std::optional<Offset> expected_offset = std::nullopt;  // as in StageRequest
 };
 
 // Sends each batch to its partition's leader, which can be this broker. Batches of one partition
