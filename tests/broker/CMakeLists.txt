@@ -2,6 +2,7 @@ add_subdirectory(coordinator/group)
 catamaran_test(NAME transaction_test FOLDERS coordinator/transaction DEPS catamaran_transaction GRPC)
 add_subdirectory(replica/core)
 catamaran_test(NAME queue_test FOLDERS queue queue/keeper DEPS catamaran_group catamaran_queue catamaran_sim GRPC)
+catamaran_test(NAME table_test FOLDERS table DEPS catamaran_table)
 
 catamaran_test(
   NAME broker_threads_test

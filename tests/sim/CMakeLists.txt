@@ -26,7 +26,7 @@ catamaran_library(
   DEPS catamaran_sim_scenario
   GRPC)
 catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)
-catamaran_test(NAME workers_test FOLDERS workers DEPS catamaran_sim_scenario GRPC)
+catamaran_test(NAME workers_test FOLDERS keys workers DEPS catamaran_sim_scenario GRPC)
 catamaran_test(NAME tiering_test FOLDERS tier DEPS catamaran_sim_scenario GRPC)
 catamaran_library(NAME catamaran_two_clusters COLD mirror/clusters.cc DEPS catamaran_sim_scenario GRPC)
 catamaran_test(NAME mirroring_test FOLDERS mirror DEPS catamaran_two_clusters GRPC)
