@@ -46,6 +46,8 @@ void KeyMap::Set(std::string key, KeyState state, MonotonicTime now) {
 }
 
 bool KeyMap::DropBelow(Offset log_start, Offset tombstones_from) {
+  const bool has_tombstones = std::ssize(entries_) > counts_.keys;
+  if (std::exchange(log_start_, log_start) == log_start && !has_tombstones) return false;
   const int64_t keys_before = counts_.keys;
   std::erase_if(entries_, [&](const Entries::value_type& entry) {
     const KeyState& state = entry.second.state;
@@ -81,16 +83,24 @@ const KeyState* KeyMap::Find(std::string_view key) const {
 }
 
 KeyPage KeyMap::List(const PageQuery& query) const {
+  constexpr int32_t kPassedTombstonesMax = 10'000;
   KeyPage page;
   int64_t bytes = 0;
+  int32_t tombstones = 0;
   auto it = query.after.has_value() && *query.after >= query.prefix
                 ? entries_.upper_bound(*query.after)
                 : entries_.lower_bound(query.prefix);
   for (; it != entries_.end() && it->first.starts_with(query.prefix); ++it) {
     const KeyState& state = it->second.state;
-    if (!state.value.has_value()) continue;
-    page.has_more = std::ssize(page.entries) >= query.size || bytes >= query.bytes_max;
-    if (page.has_more) break;
+    if (std::ssize(page.entries) >= query.size || bytes >= query.bytes_max ||
+        tombstones >= kPassedTombstonesMax) {
+      page.last_key = std::prev(it)->first;
+      break;
+    }
+    if (!state.value.has_value()) {
+      ++tombstones;
+      continue;
+    }
     page.entries.emplace_back(
         it->first, KeyState{query.keys_only ? std::string() : *state.value, state.version,
                             state.token, state.timestamp, state.ttl_ms});

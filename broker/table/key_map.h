@@ -43,7 +43,9 @@ struct PageQuery {
 };
 struct KeyPage {
   std::vector<std::pair<std::string, KeyState>> entries;
-  bool has_more = false;
+  // The next page begins after this key. None: there is no next page. A page can end early, even
+  // without an entry, if it has passed many tombstones.
+  std::optional<std::string> last_key;
 };
 
 // A part of TableCore.
@@ -88,6 +90,7 @@ class KeyMap {
   const TableShape shape_;
   Entries entries_;
   absl::btree_set<std::pair<MonotonicTime, std::string_view>> deadlines_;  // keys of `entries_`
+  Offset log_start_{0};                                                    // of the last DropBelow
   MonotonicTime lifetimes_from_;
   KeyCounts counts_;
 };

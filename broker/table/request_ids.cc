@@ -8,11 +8,14 @@ void RequestIds::Add(const WriteId& id, Offset offset, MonotonicTime now) {
 }
 
 void RequestIds::ForgetBelow(Offset offset) {
-  while (!in_order_.empty() && in_order_.front().offset < offset) ForgetOldest();
+  constexpr int kForEachRecord = 64;
+  for (int i = 0; i < kForEachRecord && oldest_offset().value_or(offset) < offset; ++i)
+    ForgetOldest();
 }
 
 void RequestIds::ForgetOld(MonotonicTime now) {
-  while (next_forgetting() <= now) ForgetOldest();
+  constexpr int kAtATime = 10'000;
+  for (int i = 0; i < kAtATime && next_forgetting() <= now; ++i) ForgetOldest();
 }
 
 // A request that came again after its time has the same id at a later offset, which stays.

@@ -24,6 +24,7 @@ class RequestIds {
 
   // In the order of the offsets.
   void Add(const WriteId& id, Offset offset, MonotonicTime now);
+  // Each call is short, and can leave some for the next one.
   void ForgetBelow(Offset offset);
   void ForgetOld(MonotonicTime now);
 

@@ -35,15 +35,26 @@ absl::Status ConditionFails(size_t index, const KeyCondition& condition, const K
       {{"condition", Cat(index)}, {"version", Cat(version)}, {"token", Cat(token)}});
 }
 
+// The token that the put keeps, if it's a renewal.
+std::optional<Offset> KeptTokenOf(const KeyChange& change, const TableWrite& write) {
+  for (const KeyCondition& condition : write.conditions) {
+    if (condition.kind == KeyCondition::Kind::kToken && condition.key == change.key)
+      return condition.number;
+  }
+  return std::nullopt;
+}
+
+bool OnlyRenewsOrDeletes(const TableWrite& write) {
+  return std::all_of(write.changes.begin(), write.changes.end(), [&](const KeyChange& change) {
+    return !change.value.has_value() || (change.ttl_ms > 0 && KeptTokenOf(change, write));
+  });
+}
+
 // It follows from the request alone, so a repetition gets the same one.
 WriteReceipt ReceiptAt(Offset offset, const TableWrite& write) {
   WriteReceipt receipt;
   for (const KeyChange& change : write.changes) {
-    Offset token = offset;
-    for (const KeyCondition& condition : write.conditions) {
-      if (condition.kind == KeyCondition::Kind::kToken && condition.key == change.key)
-        token = condition.number;
-    }
+    const Offset token = KeptTokenOf(change, write).value_or(offset);
     receipt.results.push_back({offset, change.value.has_value() ? token : kNoVersion});
     offset = offset + 1;
   }
@@ -97,7 +108,7 @@ absl::Status TableRound::CheckRoom(const TableWrite& write, int64_t growth) cons
   if (growth > 0 && bytes > limits_.table_bytes) {
     return MakeError(
         Reason::kLimitExceeded,
-        Cat("The table's partition would take ", bytes, " bytes of memory, and its table.bytes is ",
+        Cat("The table's partition would take more memory than its table.bytes, which is ",
             limits_.table_bytes, ". Nothing was stored. Delete keys, or raise that setting."),
         {{"config", "table.bytes"}, {"limit", Cat(limits_.table_bytes)}});
   }
@@ -108,13 +119,18 @@ absl::Status TableRound::CheckRoom(const TableWrite& write, int64_t growth) cons
                      "other brokers, or raise that setting.",
                      {{"config", "limits.table_bytes"}});
   }
-  const int64_t ids_max = limits_.broker_room > 0 ? limits_.ids : limits_.ids_without_room;
+  const int64_t ids_max = OnlyRenewsOrDeletes(write) ? limits_.ids + limits_.ids / 4
+                          : limits_.broker_room > 0
+                              ? limits_.ids
+                              : std::min(limits_.ids, limits_.ids_without_room);
   if (write.id.has_value() && core_->ids_.size() + std::ssize(ids_) >= ids_max) {
     return MakeError(
         Reason::kOverloaded,
-        Cat("The table's partition has to remember too many request ids: its limit is ", ids_max,
-            limits_.broker_room > 0 ? "" : " while limits.table_bytes is used up",
-            ". Nothing was stored. Retry after a pause, and write less often."),
+        Cat("The table's partition remembers the request ids of two minutes, and its broker's "
+            "limits.table_bytes has room for only ",
+            ids_max,
+            ". Nothing was stored. Retry after a pause, and write less often or raise that "
+            "setting."),
         {{"limit", Cat(ids_max)}});
   }
   return absl::OkStatus();
@@ -126,7 +142,7 @@ void TableRound::Add(TableRecord record) {
   records_.push_back(std::move(record));
 }
 
-absl::StatusOr<WriteReceipt> TableRound::Decide(TableWrite write) {
+absl::StatusOr<WriteReceipt> TableRound::Decide(const TableWrite& write) {
   if (const std::optional<Offset> earlier = write.id ? EarlierOffsetOf(*write.id) : std::nullopt) {
     WriteReceipt receipt = ReceiptAt(*earlier, write);
     receipt.duplicate = true;
@@ -139,10 +155,10 @@ absl::StatusOr<WriteReceipt> TableRound::Decide(TableWrite write) {
   if (write.id.has_value()) ids_.emplace(*write.id, next());
   WriteReceipt receipt = ReceiptAt(next(), write);
   for (size_t i = 0; i < write.changes.size(); ++i) {
-    KeyChange& change = write.changes[i];
+    const KeyChange& change = write.changes[i];
     const Offset token = change.value.has_value() ? receipt.results[i].token : next();
-    Add({.key = std::move(change.key),
-         .state = {std::move(change.value), next(), token, now_.wall, change.ttl_ms},
+    Add({.key = change.key,
+         .state = {change.value, next(), token, now_.wall, change.ttl_ms},
          .id = i == 0 ? write.id : std::nullopt,
          .ids_from = core_->ids_.oldest_offset().value_or(base())});
   }

@@ -19,8 +19,9 @@ struct RoundLimits {
   size_t batch_bytes = 1 << 20;     // of its records, by BatchBytesOf
   int64_t table_bytes = 64 << 20;   // table.bytes: of the partition's keys
   int64_t broker_room = INT64_MAX;  // what is left of limits.table_bytes. It can be negative
-  int64_t ids = 3'000'000;          // of the partition: 25,000 writes each second
-  // A partition can have so many ids without room at the broker. So leases and deletions go on.
+  // Of the partition's request ids, with and without room at the broker. Renewals and deletions can
+  // always have a quarter more than `ids`, so that other writes end no lease.
+  int64_t ids = INT64_MAX / 2;
   int64_t ids_without_room = 10'000;
 };
 
@@ -35,7 +36,7 @@ class TableRound {
   // False: the write must wait for the next round.
   bool HasRoomFor(const TableWrite& write) const;
   // Errors: kVersionMismatch for a condition; kLimitExceeded for growth; kOverloaded for an id.
-  absl::StatusOr<WriteReceipt> Decide(TableWrite write);
+  absl::StatusOr<WriteReceipt> Decide(const TableWrite& write);
   // Deletes the leases that have run out, and that no write of the round has renewed or replaced.
   // Call it last. Returns their number.
   int64_t AddExpiries();

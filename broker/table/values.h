@@ -17,7 +17,7 @@ inline constexpr Offset kNoVersion{-1};
 
 // Fixed by the API.
 inline constexpr size_t kKeysPerWriteMax = 128;
-inline constexpr size_t kWrittenKeyBytesMax = 4096;
+inline constexpr size_t kTableKeyBytesMax = 4096;
 inline constexpr int32_t kLeaseMsMin = 1'000;
 inline constexpr int32_t kLeaseMsMax = 600'000;
 

@@ -29,8 +29,10 @@ void AddTableFindings(const std::vector<TableSample>& tables, BrokerId self,
   HealthFinding full, misplaced;
   full.severity = HealthSeverity::kWarning;
   full.action =
-      "Delete keys, or raise the limit: the topic's table.bytes with 'catamaran topic alter', or "
-      "limits.table_bytes in the broker's configuration.";
+      "Raise the limit: the topic's table.bytes with 'catamaran topic alter', or "
+      "limits.table_bytes in the broker's configuration. Or delete keys. A table with table=read "
+      "counts deleted keys until compaction has removed their values, which max.compaction.lag.ms "
+      "hastens.";
   misplaced.severity = HealthSeverity::kInfo;
   misplaced.action =
       "Look-ups find these keys, but fail for a key that two partitions have. So all producers of "

@@ -68,7 +68,7 @@ void LedTable::MaybeLook() {
   command.bytes_max = kLookBytes;
   command.expected_epoch = epoch_;
   command.last_read_epoch = last_read_epoch_;
-  command.is_urgent = true;
+  command.is_urgent = shape_.takes_writes || reached_ == TableSample::Limit::kNone;
   command.watch = watch_;
   command.reply = lifeline_.Once(
       [this](absl::Status status, ReadOutcome outcome) { OnRead(status, std::move(outcome)); });
@@ -196,7 +196,8 @@ absl::Status LedTable::TooLarge() const {
                        is_own ? "the topic's " : "what other tables leave of its broker's ",
                        setting, ", which is ", limit,
                        ". So they can't be looked up. Producers and consumers still work. Raise "
-                       "that setting, or delete keys."),
+                       "that setting. Deleted keys count until compaction has removed their "
+                       "values, which max.compaction.lag.ms hastens."),
                    {{"partition", Name()}, {"config", setting}, {"limit", Cat(limit)}});
 }
 

@@ -13,6 +13,8 @@ namespace {
 
 // The timer looks at all waiting calls, so deadlines within this time share it.
 constexpr Duration kTableTick = std::chrono::milliseconds(10);
+// Answers can be large. After so long, the shard's other work has its turn.
+constexpr Duration kAnsweringTimeMax = std::chrono::milliseconds(2);
 
 class LogChangeWatch final : public ReadWatch {
  public:
@@ -83,6 +85,8 @@ void LedTable::Close(const absl::Status& why) {
   if (timer_ != kNoTimer) shard_->Cancel(timer_);
   FailLookUps(why);
   for (QueuedWrite& queued : std::exchange(writes_, {})) queued.reply(why);
+  if (flight_ != nullptr && !flight_->is_at_replica)
+    AnswerRound(*flight_, why, *context_->counters);
   DropCore();
 }
 
@@ -106,8 +110,10 @@ void LedTable::Advance() {
 
 void LedTable::WakeBy(MonotonicTime time) {
   if (time == kNever || time + kTableTick >= wake_at_) return;
+  time = std::max(time, Now() + kTableTick);
+  if (time >= wake_at_) return;
   if (timer_ != kNoTimer) shard_->Cancel(timer_);
-  wake_at_ = std::max(time, Now() + kTableTick);
+  wake_at_ = time;
   timer_ = shard_->PostAt(wake_at_, [this, alive = lifeline_.token()] {
     if (!alive.expired()) OnTimer();
   });
@@ -120,12 +126,12 @@ void LedTable::OnTimer() {
   for (Waiter& late : TakeIf(waiters_, [now](Waiter& each) { return each.deadline <= now; }))
     late.then(WhyNotReady());
   for (const Waiter& waiter : waiters_) WakeBy(waiter.deadline);
-  for (auto it = parked_.begin(); it != parked_.end();) {
-    const auto parked = it++;
-    const KeyQuery& query = parked->second.query;
+  while (!parked_until_.empty() && parked_until_.begin()->first.first <= now) {
+    const Parked::iterator parked = parked_until_.begin()->second;
     // "Unchanged" needs a new proof: a replaced leader would say that forever.
-    query.until <= now ? Unpark(parked, !query.stale) : WakeBy(query.until);
+    Unpark(parked, /*needs_proof=*/!parked->second.query.stale);
   }
+  if (!parked_until_.empty()) WakeBy(parked_until_.begin()->first.first);
   ExpireWrites(now);
   if (core_ != nullptr) core_->ForgetOldIds(now);
   Publish();
@@ -188,17 +194,23 @@ void LedTable::AnswerOrPark(KeyCall call) {
     return call.reply(KeyAnswer{state != nullptr ? std::optional(*state) : std::nullopt, Moment()});
   }
   WakeBy(call.query.until);
-  const ParkedKey key(call.query.key, ++parkings_);
-  const KeyCall& parked = parked_.emplace(key, std::move(call)).first->second;
-  if (parked.cancellation == nullptr) return;
-  parked.cancellation->OnCancel(lifeline_.Once([this, key] {
-    if (auto node = parked_.extract(key))
-      node.mapped().reply(MakeError(Reason::kCancelled, "The client canceled the request."));
+  const Parked::key_type key(call.query.key, ++parkings_);
+  const Parked::iterator parked = parked_.emplace(key, std::move(call)).first;
+  parked_until_.emplace(std::pair(parked->second.query.until, key.second), parked);
+  if (parked->second.cancellation == nullptr) return;
+  parked->second.cancellation->OnCancel(lifeline_.Once([this, key] {
+    if (const auto still = parked_.find(key); still != parked_.end())
+      TakeParked(still).reply(MakeError(Reason::kCancelled, "The client canceled the request."));
   }));
 }
 
-void LedTable::Unpark(std::map<ParkedKey, KeyCall>::iterator parked, bool needs_proof) {
-  AwaitKey(std::move(parked_.extract(parked).mapped()), needs_proof);
+LedTable::KeyCall LedTable::TakeParked(Parked::iterator parked) {
+  parked_until_.erase({parked->second.query.until, parked->first.second});
+  return std::move(parked_.extract(parked).mapped());
+}
+
+void LedTable::Unpark(Parked::iterator parked, bool needs_proof) {
+  AwaitKey(TakeParked(parked), needs_proof);
 }
 
 // They have had their proof, and whatever the core shows next was committed since.
@@ -212,12 +224,21 @@ void LedTable::ReleaseWaiters() {
     if (!waiter.end && waiter.look <= last_good_look_) waiter.end = core_->bounds().stable_end;
     return waiter.proof <= proofs_ended_ && waiter.end && *waiter.end <= core_->position();
   };
-  for (Waiter& ready : TakeIf(waiters_, is_ready)) ready.then(absl::OkStatus());
+  std::vector<Waiter> ready = TakeIf(waiters_, is_ready);
+  if (ready.empty()) return;
+  const MonotonicTime until = Now() + kAnsweringTimeMax;
+  auto next = ready.begin();
+  do {
+    next->then(absl::OkStatus());
+  } while (++next != ready.end() && Now() < until);
+  if (next == ready.end()) return;
+  waiters_.insert(waiters_.begin(), std::move_iterator(next), std::move_iterator(ready.end()));
+  AdvanceSoon();
 }
 
 void LedTable::FailLookUps(const absl::Status& why) {
   for (Waiter& waiter : std::exchange(waiters_, {})) waiter.then(why);
-  for (auto& [key, call] : std::exchange(parked_, {})) call.reply(why);
+  while (!parked_.empty()) TakeParked(parked_.begin()).reply(why);
 }
 
 // ---- the proof ----
@@ -286,6 +307,7 @@ void LedTable::CheckInvariants() const {
   if (core_ != nullptr) core_->keys().CheckInvariants();
   CATAMARAN_CHECK(counted_bytes_ == (core_ != nullptr ? core_->bytes() : 0), Name());
   CATAMARAN_CHECK(parked_.empty() || core_ != nullptr, Name());
+  CATAMARAN_CHECK(parked_.size() == parked_until_.size(), Name());
   const bool has_calls = !waiters_.empty() || !parked_.empty() || !writes_.empty();
   CATAMARAN_CHECK(!has_calls || timer_ != kNoTimer, Name());
 }

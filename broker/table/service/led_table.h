@@ -69,7 +69,8 @@ class LedTable {
     std::shared_ptr<CallCancellation> cancellation;  // can be null
     Reply<KeyAnswer> reply;
   };
-  using ParkedKey = std::pair<std::string, uint64_t>;
+  // By key and number.
+  using Parked = std::map<std::pair<std::string, uint64_t>, KeyCall>;
   struct QueuedWrite {
     TableWrite write;
     MonotonicTime begin_by;
@@ -77,13 +78,13 @@ class LedTable {
     Reply<WriteReceipt> reply;
   };
   struct Decided {
+    QueuedWrite call;  // its reply is null once it's answered
     absl::StatusOr<WriteReceipt> decision;
-    MonotonicTime deadline;
-    Reply<WriteReceipt> reply;  // null once it's answered
   };
   struct Flight {
     std::vector<Decided> writes;
     int64_t expiries = 0;
+    bool is_at_replica = false;
   };
   struct Decoded {
     LogStretch stretch;
@@ -103,7 +104,8 @@ class LedTable {
   void AwaitCurrent(bool needs_proof, absl::AnyInvocable<void(absl::Status)> then);
   void AwaitKey(KeyCall call, bool needs_proof);
   void AnswerOrPark(KeyCall call);
-  void Unpark(std::map<ParkedKey, KeyCall>::iterator parked, bool needs_proof);
+  KeyCall TakeParked(Parked::iterator parked);
+  void Unpark(Parked::iterator parked, bool needs_proof);
   void UnparkAll();
   void ReleaseWaiters();
   void FailLookUps(const absl::Status& why);
@@ -130,9 +132,10 @@ class LedTable {
   bool CanBeginRound() const;
   void MaybeBeginRound();
   void NoteRefusal(const absl::Status& refusal);
-  void Append(const TableRound& round, std::shared_ptr<Flight> flight);
+  void Encode(const TableRound& round);
+  void Append(Offset base, absl::StatusOr<std::string> batch);
   static void AnswerRound(Flight& flight, const absl::Status& status, Counters& counters);
-  void OnRoundEnded(std::optional<Offset> end);
+  void OnRoundEnded(const absl::StatusOr<ProduceOutcome>& outcome);
   void ExpireWrites(MonotonicTime now);
 
   const ServiceContext* const context_;
@@ -167,7 +170,8 @@ class LedTable {
   uint64_t proofs_ended_ = 0;
   uint64_t proof_wanted_ = 0;
   std::vector<Waiter> waiters_;
-  std::map<ParkedKey, KeyCall> parked_;  // they wait for a change of their key
+  Parked parked_;  // they wait for a change of their key
+  std::map<std::pair<MonotonicTime, uint64_t>, Parked::iterator> parked_until_;  // the same ones
   uint64_t parkings_ = 0;
 
   std::deque<QueuedWrite> writes_;

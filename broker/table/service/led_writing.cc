@@ -15,6 +15,8 @@ constexpr Duration kRoundTime = std::chrono::seconds(30);
 constexpr Duration kRefusalShownFor = std::chrono::minutes(5);
 // The shard decides and encodes a round in one task.
 constexpr size_t kUsualRoundBytesMax = 1 << 20;
+// One partition's request ids can take a third of the memory for all tables.
+constexpr int64_t kIdsPartOfBudget = 3;
 
 absl::Status RoundNotStored() {
   return MakeError(Reason::kLeaderUnknown,
@@ -38,6 +40,7 @@ void LedTable::Write(TableWrite write, MonotonicTime deadline, Reply<WriteReceip
                                ". The request was rejected. Retry after a pause."),
                            {{"partition", Name()}, {"limit", Cat(kTableCallsMax)}}));
   }
+  if (deadline <= Now()) return reply(WhyNotReady());
   const MonotonicTime begin_by = std::min(deadline, Now() + kTableWaitMax);
   writes_.push_back({std::move(write), begin_by, deadline, std::move(reply)});
   WakeBy(begin_by);
@@ -46,7 +49,7 @@ void LedTable::Write(TableWrite write, MonotonicTime deadline, Reply<WriteReceip
 
 // The core must show the whole log, or the batch wouldn't get the offset that it expects.
 bool LedTable::CanBeginRound() const {
-  return shape_.takes_writes && flight_ == nullptr && is_loaded() &&
+  return shape_.takes_writes && flight_ == nullptr && is_loaded() && knows_end() &&
          last_good_look_ >= round_look_ &&
          core_->position() >= std::max(round_from_, core_->bounds().end);
 }
@@ -58,20 +61,28 @@ void LedTable::MaybeBeginRound() {
   const Times now = {Now(), context_->clock->WallNow()};
   if (writes_.empty() && core_->keys().next_deadline() > now.mono)
     return WakeBy(core_->keys().next_deadline());
+  const int64_t budget = context_->limits.table_bytes_max;
   TableRound round(core_.get(),
                    {.batch_bytes = std::min(RoundBytesMax(topic_->config), kUsualRoundBytesMax),
                     .table_bytes = topic_->config.table_bytes,
-                    .broker_room = context_->limits.table_bytes_max - *broker_bytes_},
+                    .broker_room = budget - *broker_bytes_,
+                    .ids = budget / kIdsPartOfBudget / RequestIds::kBytesEach},
                    now);
   auto flight = std::make_shared<Flight>();
   for (; !writes_.empty() && round.HasRoomFor(writes_.front().write); writes_.pop_front()) {
-    QueuedWrite& queued = writes_.front();
-    flight->writes.push_back(
-        {round.Decide(std::move(queued.write)), queued.deadline, std::move(queued.reply)});
-    NoteRefusal(flight->writes.back().decision.status());
+    absl::StatusOr<WriteReceipt> decision = round.Decide(writes_.front().write);
+    NoteRefusal(decision.status());
+    if (decision.ok() && decision->results.front().version < round.base()) {
+      writes_.front().reply(std::move(decision));  // a repetition of what is committed
+    } else {
+      flight->writes.push_back({std::move(writes_.front()), std::move(decision)});
+    }
   }
   flight->expiries = round.AddExpiries();
-  if (!round.records().empty()) return Append(round, std::move(flight));
+  if (!round.records().empty()) {
+    flight_ = std::move(flight);
+    return Encode(round);
+  }
   if (!flight->writes.empty()) {
     AwaitCurrent(/*needs_proof=*/true,
                  [flight, counters = context_->counters](const absl::Status& status) {
@@ -92,42 +103,47 @@ void LedTable::NoteRefusal(const absl::Status& refusal) {
   Publish();
 }
 
-void LedTable::Append(const TableRound& round, std::shared_ptr<Flight> flight) {
-  const metadata::TopicConfig& config = topic_->config;
-  BatchBuilder builder({.codec = config.codec.value_or(Codec::kNone),
-                        .compression_level = config.compression_level});
+void LedTable::Encode(const TableRound& round) {
+  const Codec codec = topic_->config.codec.value_or(Codec::kNone);
+  BatchBuilder builder({.codec = codec, .compression_level = topic_->config.compression_level});
   for (const TableRecord& record : round.records()) AddToBatch(record, &builder);
-  absl::StatusOr<std::string> batch = builder.Build();
+  if (codec == Codec::kNone) return Append(round.base(), builder.Build());
+  lifeline_.Compute(
+      *context_->pool, [builder = std::move(builder)]() mutable { return builder.Build(); },
+      [this, base = round.base()](absl::StatusOr<std::string> batch) {
+        Append(base, std::move(batch));
+      });
+}
+
+void LedTable::Append(Offset base, absl::StatusOr<std::string> batch) {
+  if (!batch.ok()) return OnRoundEnded(batch.status());
   ProduceCommand command;
-  command.raise_to_sync = !config.durability_sync;
+  command.raise_to_sync = !topic_->config.durability_sync;
   command.deadline = Now() + kRoundTime;
-  for (const Decided& write : flight->writes)
-    command.deadline = std::max(command.deadline, write.deadline);
+  for (const Decided& write : flight_->writes)
+    command.deadline = std::max(command.deadline, write.call.deadline);
   command.expected_epoch = epoch_;
-  command.expected_offset = round.base();
+  command.expected_offset = base;
   command.is_table_round = true;
   // The replica answers on this shard, also after Close().
-  command.reply = [context = context_, flight, began = Now(),
-                   bytes = batch.ok() ? batch->size() : 0,
-                   ended = lifeline_.Once([this](std::optional<Offset> end) {
-                     OnRoundEnded(end);
-                   })](const absl::StatusOr<ProduceOutcome>& outcome) mutable {
+  command.reply = [this, alive = lifeline_.token(), context = context_, flight = flight_,
+                   began = Now(),
+                   bytes = batch->size()](const absl::StatusOr<ProduceOutcome>& outcome) {
     CountAppend(*context->counters, outcome, bytes, context->clock->Now() - began);
-    ended(outcome.ok() ? std::optional(outcome->appended.last_offset + 1) : std::nullopt);
-    AnswerRound(*flight, outcome.status(), *context->counters);
+    alive.expired() ? AnswerRound(*flight, outcome.status(), *context->counters)
+                    : OnRoundEnded(outcome);
   };
-  flight_ = std::move(flight);
-  if (!batch.ok()) return command.reply(batch.status());
   command.batch = *std::move(batch);
+  flight_->is_at_replica = true;
   context_->replicas->Produce(*topic_, shape_.partition, std::move(command));
 }
 
 // A refusal can depend on an earlier record of its round, so it stands only if the round does.
 void LedTable::AnswerRound(Flight& flight, const absl::Status& status, Counters& counters) {
   if (status.ok()) counters.Add(Counter::kTableLeasesExpired, flight.expiries);
-  for (auto& [decision, deadline, pending] : flight.writes) {
-    if (pending == nullptr) continue;
-    Reply<WriteReceipt> reply = std::exchange(pending, nullptr);
+  for (auto& [call, decision] : flight.writes) {
+    if (call.reply == nullptr) continue;
+    Reply<WriteReceipt> reply = std::exchange(call.reply, nullptr);
     if (status.ok()) {
       if (decision.ok() && !decision->duplicate) counters.Add(Counter::kTableWrites);
       if (!decision.ok() && ReasonOf(decision.status()) == Reason::kVersionMismatch)
@@ -142,16 +158,25 @@ void LedTable::AnswerRound(Flight& flight, const absl::Status& status, Counters&
   }
 }
 
-void LedTable::OnRoundEnded(std::optional<Offset> end) {
-  flight_ = nullptr;
-  if (end.has_value()) {
-    round_from_ = *end;
-  } else {
-    // Only a new look shows whether the batch is in the log.
-    look_wanted_ = round_look_ = looks_begun_ + 1;
-    if (core_ != nullptr) core_->RestartLifetimes(Now());
+void LedTable::OnRoundEnded(const absl::StatusOr<ProduceOutcome>& outcome) {
+  const std::shared_ptr<Flight> flight = std::exchange(flight_, nullptr);
+  AdvanceSoon();
+  if (outcome.ok()) {
+    round_from_ = outcome->appended.last_offset + 1;
+    return AnswerRound(*flight, absl::OkStatus(), *context_->counters);
   }
-  Advance();
+  // Only a new look shows what the log has now.
+  look_wanted_ = round_look_ = looks_begun_ + 1;
+  if (ReasonOf(outcome.status()) != Reason::kVersionMismatch) {
+    if (core_ != nullptr) core_->RestartLifetimes(Now());
+    return AnswerRound(*flight, outcome.status(), *context_->counters);
+  }
+  // A marker or an earlier round has taken the offset. The writes are decided again.
+  for (auto it = flight->writes.rbegin(); it != flight->writes.rend(); ++it) {
+    if (it->call.reply == nullptr) continue;
+    WakeBy(it->call.begin_by);
+    writes_.push_front(std::move(it->call));
+  }
 }
 
 void LedTable::ExpireWrites(MonotonicTime now) {
@@ -170,14 +195,14 @@ void LedTable::ExpireWrites(MonotonicTime now) {
     queued.reply(WhyNotReady());
   }
   if (flight_ == nullptr) return;
-  for (Decided& write : flight_->writes) {
-    if (write.reply == nullptr) continue;
-    if (write.deadline > now) {
-      WakeBy(write.deadline);
+  for (auto& [call, decision] : flight_->writes) {
+    if (call.reply == nullptr) continue;
+    if (call.deadline > now) {
+      WakeBy(call.deadline);
       continue;
     }
-    std::exchange(write.reply, nullptr)(
-        !write.decision.ok()
+    std::exchange(call.reply, nullptr)(
+        !decision.ok()
             ? RoundNotStored()
             : MakeError(Reason::kOutcomeUnknown,
                         Cat("The time was over before the replicas of ", Name(),

@@ -40,9 +40,9 @@ absl::Status CheckChanges(const std::vector<KeyChange>& changes) {
 
 // `first` is the key that has chosen the partition.
 absl::Status CheckKey(const std::string& key, const std::string& first, int32_t partition_count) {
-  if (key.empty() || key.size() > kWrittenKeyBytesMax) {
+  if (key.empty() || key.size() > kTableKeyBytesMax) {
     return InvalidField("key",
-                        Cat("has ", key.size(), " bytes. Use 1 to ", kWrittenKeyBytesMax, "."));
+                        Cat("has ", key.size(), " bytes. Use 1 to ", kTableKeyBytesMax, "."));
   }
   if (partition_count == 1 ||
       PartitionForKey(key, partition_count) == PartitionForKey(first, partition_count))

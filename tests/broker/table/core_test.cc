@@ -51,11 +51,11 @@ class TableCoreTest : public testing::Test {
     core_ = std::make_unique<TableCore>(TableShape{.takes_writes = true}, Bounds());
     for (const std::string& batch : log_) Learn(batch);
   }
-  Texts Round(std::vector<TableWrite> writes = {}) {
+  Texts Round(const std::vector<TableWrite>& writes = {}) {
     TableRound round(core_.get(), limits_, {now_, TimestampMs(1)});
     Texts answers;
-    for (TableWrite& write : writes)
-      answers.push_back(round.HasRoomFor(write) ? TextOf(round.Decide(std::move(write))) : "later");
+    for (const TableWrite& write : writes)
+      answers.push_back(round.HasRoomFor(write) ? TextOf(round.Decide(write)) : "later");
     round.AddExpiries();
     if (round.records().empty()) return answers;
     BatchBuilder builder({.base_offset = round.base()});
@@ -211,10 +211,23 @@ TEST_F(TableCoreTest, AFullTableRefusesOnlyGrowth) {
   limits_.table_bytes = 2 * core_->keys().counts().bytes;
   EXPECT_THAT(Round({PutOf("b", "1234"), PutOf("c", ""), PutOf("a", "12345"), PutOf("a", "4321")}),
               ElementsAre("1/1", "LIMIT_EXCEEDED", "LIMIT_EXCEEDED", "2/2"));
-  limits_ = {.broker_room = -1, .ids_without_room = 1};
-  EXPECT_THAT(Round({PutOf("c", ""), WithId(1, PutOf("a", "1")), WithId(2, DeletionOf("b")),
-                     DeletionOf("b")}),
-              ElementsAre("LIMIT_EXCEEDED", "3/3", "OVERLOADED", "4/-1"));
+  limits_ = {.broker_room = -1};
+  EXPECT_THAT(Round({PutOf("c", ""), PutOf("a", "1"), DeletionOf("b")}),
+              ElementsAre("LIMIT_EXCEEDED", "3/3", "4/-1"));
+}
+
+TEST_F(TableCoreTest, RenewalsAndDeletionsHaveAReserveOfIds) {
+  limits_ = {.ids = 4, .ids_without_room = 1};
+  Write(WithId(0, PutOf("lock", "ada", {}, 1000)));
+  const TableWrite renewal = PutOf("lock", "ada", {{"lock", kToken, Offset(0)}}, 1000);
+  limits_.broker_room = 0;
+  EXPECT_THAT(
+      Round({WithId(1, PutOf("lock", "bob")), WithId(2, renewal), WithId(3, DeletionOf("a"))}),
+      ElementsAre("OVERLOADED", "1/0", "2/-1"));
+  limits_.broker_room = 1 << 20;
+  EXPECT_THAT(Round({WithId(4, PutOf("a", "")), WithId(5, PutOf("a", "")), WithId(6, renewal),
+                     WithId(7, renewal), PutOf("a", "")}),
+              ElementsAre("3/3", "OVERLOADED", "4/0", "OVERLOADED", "5/5"));
 }
 
 TEST_F(TableCoreTest, RandomWritesAgreeWithAPlainMap) {
@@ -237,7 +250,7 @@ TEST_F(TableCoreTest, RandomWritesAgreeWithAPlainMap) {
       model[key] = {Cat(round), next++};
       if (deletes) model.erase(key);
     }
-    ASSERT_EQ(Round(std::move(writes)), expected) << round;
+    ASSERT_EQ(Round(writes), expected) << round;
     if (round % 50 == 0) Load();
     ASSERT_EQ(core_->keys().counts().keys, std::ssize(model));
     for (const auto& [key, last] : model) ASSERT_EQ(ValueOf(key), last.first);
@@ -319,13 +332,17 @@ TEST(KeyPages, TheyFollowThePrefixAndTheirLimits) {
     const KeyPage page = keys.List(query);
     std::string text;
     for (const auto& [key, state] : page.entries) text += Cat(key, "=", *state.value, " ");
-    return page.has_more ? text + "..." : text;
+    return page.last_key.has_value() ? text + "..." : text;
   };
   EXPECT_EQ(list({.prefix = "b", .size = 2}), "b=value b1=value ...");
   EXPECT_EQ(list({.prefix = "b", .after = "b1", .size = 2, .keys_only = true}), "b2= b\xff= ");
   EXPECT_EQ(list({.prefix = "c", .after = "a", .size = 9}), "c=value ");
   EXPECT_EQ(list({.prefix = "", .size = 9, .bytes_max = 1}), "a=value ...");
   EXPECT_EQ(list({.prefix = "d"}), "");
+  for (int i = 0; i < 15'000; ++i) keys.Set(Cat("d", 100'000 + i), {std::nullopt}, {});
+  keys.Set("dz", {"value"}, {});
+  EXPECT_EQ(list({.prefix = "d"}), "...");
+  EXPECT_EQ(list({.prefix = "d", .after = keys.List({.prefix = "d"}).last_key}), "dz=value ");
 }
 
 }  // namespace

@@ -225,6 +225,10 @@ absl::Status CompleteSearch(const ServiceContext& context, const CallContext& ca
                             v1::GetKeyRequest* request) {
   CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef topic,
                              FindSearchedTable(context, call, *request));
+  if (request->key().size() > kTableKeyBytesMax) {  // each partition gets a copy
+    return InvalidField(
+        "key", Cat("has ", request->key().size(), " bytes. The limit is ", kTableKeyBytesMax, "."));
+  }
   if (request->max_wait_ms() < 0 || request->max_wait_ms() > kFetchWaitMsMax) {
     return InvalidField("max_wait_ms",
                         Cat("is ", request->max_wait_ms(), ". Use 0 to ", kFetchWaitMsMax, "."));

@@ -63,9 +63,9 @@ v1::ListKeysResponse ToListResponse(const CatalogTopic& topic, PartitionIndex pa
                                     PageAnswer answer) {
   const TableMoment& moment = answer.moment;
   v1::ListKeysResponse response;
-  if (answer.page.has_more) {
+  if (answer.page.last_key.has_value()) {
     response.set_next_page_token(
-        Cat(partition.value(), ".", absl::WebSafeBase64Escape(answer.page.entries.back().first)));
+        Cat(partition.value(), ".", absl::WebSafeBase64Escape(*answer.page.last_key)));
   } else if (partition.value() + 1 < std::ssize(topic.topic->partitions)) {
     response.set_next_page_token(Cat(partition.value() + 1));
   }

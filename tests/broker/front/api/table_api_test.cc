@@ -132,6 +132,7 @@ TEST_F(TableApiTest, RequestsPastTheirBoundsAreRefused) {
   EXPECT_EQ(Write("changes " + PutOf("a", 9000)), "RECORD_TOO_LARGE");
   EXPECT_EQ(Get("key: 'a' max_wait_ms: 5"), "INVALID_ARGUMENT");
   EXPECT_EQ(Get("key: 'a' after_version: 0 max_wait_ms: 60001"), "INVALID_ARGUMENT");
+  EXPECT_EQ(Get(Cat("key: '", std::string(4097, 'k'), "'")), "INVALID_ARGUMENT");
   EXPECT_EQ(Get("key: 'a' partitions: 3"), "UNKNOWN_PARTITION");
   EXPECT_EQ(NameOf(Call(&TableApi::ListKeys, "page_token: 'x'").status()), "INVALID_ARGUMENT");
   EXPECT_EQ(Get("key: 'a'"), "none");
@@ -151,6 +152,40 @@ TEST_F(TableApiTest, ARequestIdCountsForOnePrincipalAndOneContentAlsoAfterACrash
   EXPECT_EQ(version("1"), 0);
   call_.caller.principal = "User:bob";
   EXPECT_EQ(version("1"), 2);
+}
+
+TEST_F(TableApiTest, ARepetitionOfWhatIsStoredSucceedsBesideAFailingWrite) {
+  Begin("write", 1, {{"compression.type", "zstd"}});
+  const std::string first = "request_id: 'x' changes { key: 'a' value: '1' }";
+  ASSERT_EQ(Write(first), "OK");
+  Set("writes", "off");
+  broker_.node().handlers().tables->WriteKeys({},
+                                              Parsed<v1::WriteKeysRequest>("changes { key: 'b' }"),
+                                              [](auto answer) { EXPECT_FALSE(answer.ok()); });
+  EXPECT_EQ(Write(first), "OK");
+  EXPECT_EQ(Get("key: 'a'"), "1");
+}
+
+TEST_F(TableApiTest, ARoundThatMissesItsOffsetIsDecidedAgainAndKeepsNoLeaseAlive) {
+  Begin("write");
+  ASSERT_EQ(Write("changes { key: 'lease' value: '1' ttl_ms: 5000 }"), "OK");
+  const CatalogTopicRef topic = broker_.node().context().catalog->FindByName("t").value();
+  for (int i = 0; i < 60; ++i) {
+    // As a former round would, whose outcome was unknown.
+    BatchBuilder late({});
+    late.Add(TimestampMs(1), Cat("late", i), "1");
+    ProduceCommand command;
+    command.batch = late.Build().value();
+    command.is_table_round = true;
+    command.reply = [](const auto& outcome) { EXPECT_TRUE(outcome.ok()); };
+    broker_.node().replicas().Produce(*topic, PartitionIndex(0), std::move(command));
+    call_.forwarded = true;  // so that the router hides nothing
+    ASSERT_EQ(Write(Cat("conditions { key: 'late", i, "' exists: false } changes { key: 'a' }")),
+              "VERSION_MISMATCH")
+        << i;
+    broker_.world.RunFor(std::chrono::milliseconds(100));
+  }
+  EXPECT_EQ(Get("key: 'lease'"), "none");
 }
 
 TEST(WriteIds, TheyStayTheSameInAllVersions) {
