@@ -8,9 +8,11 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
 #include "base/batch/filter.h"
+#include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/security/budgets.h"
+#include "broker/service/expected_offset.h"
 #include "broker/service/schemas/schema_rule.h"
 #include "metadata/image/batch_limit.h"
 
@@ -151,6 +153,20 @@ Targets FindTargets(const ServiceContext& context, const Caller& caller,
   return targets;
 }
 
+// Makes the target of a batch that can't have its expected offset an error.
+void CheckExpectedOffsets(const ServiceContext& context, const AppendRequest& request,
+                          Targets* targets) {
+  for (size_t i = 0; i < targets->size(); ++i) {
+    const AppendRequest::Batch& batch = request.batches[i];
+    if (!batch.expected_offset.has_value() || !(*targets)[i].ok()) continue;
+    // ValidateBatch rejects a client's batch that has the transactional bit.
+    CATAMARAN_CHECK(!batch.transaction.has_value(), "a transaction expects no offset");
+    const absl::Status status =
+        CheckExpectedOffset(context, *batch.expected_offset, request.policy.acks);
+    if (!status.ok()) (*targets)[i] = status;
+  }
+}
+
 ProduceCommand ToProduceCommand(const ServiceContext& context, const FoundPartition& partition,
                                 std::string batch, const AckPolicy& policy, MonotonicTime arrived,
                                 ProduceReply reply, const storage::TransactionTerms& transaction,
@@ -203,10 +219,16 @@ void Dispatch(const ServiceContext& context, Appending& appending, MonotonicTime
       gather->Set(i, partition.status());
       continue;
     }
+    auto answer = [gather, i,
+                   expected = batch.expected_offset](absl::StatusOr<ProduceOutcome> outcome) {
+      // A duplicate is elsewhere if its first attempt expected another offset, or none.
+      if (outcome.ok()) outcome->offset_checked = expected == outcome->appended.base_offset;
+      gather->Set(i, std::move(outcome));
+    };
     ProduceCommand command = ToProduceCommand(
-        context, *partition, std::move(batch.bytes), request.policy, arrived,
-        [gather, i](absl::StatusOr<ProduceOutcome> outcome) { gather->Set(i, std::move(outcome)); },
+        context, *partition, std::move(batch.bytes), request.policy, arrived, std::move(answer),
         batch.transaction.value_or(storage::TransactionTerms()), owner, budget_owner);
+    command.expected_offset = batch.expected_offset;
     produces.push_back({partition->topic.get(), partition->partition, std::move(command)});
   }
   if (!produces.empty()) context.replicas->Produce(std::move(produces));
@@ -263,6 +285,7 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
   bool quick = true;
   size_t bytes = 0;
   Targets targets = FindTargets(context, call.caller, request);
+  CheckExpectedOffsets(context, request, &targets);
   for (size_t i = 0; i < targets.size(); ++i) {
     const AppendRequest::Batch& batch = request.batches[i];
     const absl::StatusOr<FoundPartition>& target = targets[i];

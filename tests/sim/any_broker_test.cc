@@ -197,6 +197,26 @@ TEST_F(AnyBrokerTest, ARetryThroughAnotherBrokerStoresNothingTwice) {
   }
 }
 
+TEST_F(AnyBrokerTest, EveryBrokerPassesAnExpectedOffsetOnAndConfirmsIt) {
+  for (int broker = 1; broker <= 3; ++broker) {
+    const auto expecting = [&](int64_t offset) {
+      v1::ProduceRequest request;
+      request.set_topic(kTopic);
+      request.set_partition(0);
+      request.set_expected_offset(offset);
+      request.add_records()->set_value(absl::StrCat("at ", offset));
+      return Produce(broker, request).value().results(0);
+    };
+    const int64_t end = broker - 1;
+    const v1::Error early = expecting(end + 1).error();
+    EXPECT_EQ(early.reason(), "VERSION_MISMATCH");
+    EXPECT_EQ(early.metadata().at("log_end"), absl::StrCat(end));
+    EXPECT_TRUE(expecting(end).receipt().offset_checked());
+    EXPECT_EQ(expecting(0).error().reason(), "VERSION_MISMATCH");
+  }
+  EXPECT_EQ(ReadAll(1, 0), std::vector<std::string>({"at 0", "at 1", "at 2"}));
+}
+
 TEST_F(AnyBrokerTest, ALongPollWaitsAtTheLeader) {
   const int leader = LeaderOf(0);
   const int other = leader % 3 + 1;

@@ -95,6 +95,7 @@ void ToProto(const ProduceOutcome& outcome, v1::Receipt* receipt) {
   receipt->set_replicas_synced(outcome.replicas_synced);
   receipt->set_duplicate(outcome.appended.duplicate);
   receipt->set_log_append_time_ms(outcome.appended.append_time.value());
+  receipt->set_offset_checked(outcome.offset_checked);
 }
 
 void ToProto(const absl::Status& status, const ReadOutcome& outcome, v1::PartitionData* data) {

@@ -34,6 +34,7 @@ ProduceOutcome ReceiptIn(const v1::AppendResult& result) {
   outcome.replicas_written = receipt.replicas_written();
   outcome.replicas_synced = receipt.replicas_synced();
   outcome.log_start = Offset(result.log_start_offset());
+  outcome.offset_checked = receipt.offset_checked();
   return outcome;
 }
 
@@ -87,8 +88,22 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
       const bool moved = forwards && ReasonOf(outcome.status()) == Reason::kNotLeader;
       reply(moved ? MisroutedTwice(outcome.status()) : std::move(outcome));
     };
-    AppendValid(*context_, call_.caller, {.topic = topic, .partition = batch.partition},
-                std::move(batch.batch), policy_, context_->clock->Now(), std::move(reply));
+    if (!batch.expected_offset.has_value()) {
+      return AppendValid(*context_, call_.caller, {.topic = topic, .partition = batch.partition},
+                         std::move(batch.batch), policy_, context_->clock->Now(), std::move(reply));
+    }
+    // The way of a forwarded batch, so that only Append passes an offset on and confirms it.
+    AppendRequest request;
+    request.policy = policy_;
+    request.batches.push_back({.partition = {topic->topic->id, batch.partition, std::nullopt},
+                               .bytes = std::move(batch.batch),
+                               .expected_offset = batch.expected_offset});
+    Append(
+        *context_, call_, std::move(request), [] {},
+        [reply = std::move(reply)](absl::StatusOr<AppendAnswer> answer) mutable {
+          if (!answer.ok()) return reply(answer.status());
+          reply(std::move(answer->front()));
+        });
   }
 
   void AppendThere(const CatalogTopicRef& topic, Parcel parcel, bool may_try_again) {
@@ -107,6 +122,8 @@ class LeaderAppend : public std::enable_shared_from_this<LeaderAppend> {
       entry->mutable_partition()->set_topic_id(id);
       entry->mutable_partition()->set_partition(batch.partition.value());
       entry->set_batch(std::move(batch.batch));
+      if (batch.expected_offset.has_value())
+        entry->set_expected_offset(batch.expected_offset->value());
     }
     const BrokerId leader = parcel.leader;
     context_->router.Call<v1::AppendBatchesResponse>(

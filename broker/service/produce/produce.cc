@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/error.h"
+#include "broker/service/expected_offset.h"
 #include "broker/service/schemas/schema_rule.h"
 
 namespace catamaran::broker {
@@ -39,6 +40,16 @@ absl::StatusOr<std::vector<PartitionRecords>> PartsOf(const ServiceContext& cont
                                                       const ProduceRequest& request) {
   CATAMARAN_RETURN_IF_ERROR(request.policy.status());
   CATAMARAN_RETURN_IF_ERROR(request.options.status());
+  if (request.expected_offset.has_value()) {
+    CATAMARAN_RETURN_IF_ERROR(
+        CheckExpectedOffset(context, *request.expected_offset, request.policy->acks));
+    if (!request.partition.has_value()) {
+      return MakeError(Reason::kInvalidArgument,
+                       "A request with `expected_offset` needs `partition`, because each partition "
+                       "counts its own offsets.",
+                       {{"field", "partition"}});
+    }
+  }
   if (request.partition.has_value()) {
     CATAMARAN_RETURN_IF_ERROR(context.router.FindLeader(call, topic, *request.partition).status());
   }
@@ -68,6 +79,7 @@ void Produce(const ServiceContext& context, const CallContext& call, ProduceRequ
     std::vector<OutgoingBatch> batches;
     EncodeParts(context, *topic, *request.records, parts, *request.options, {}, std::move(done),
                 &batches);
+    for (OutgoingBatch& batch : batches) batch.expected_offset = request.expected_offset;
     AppendAtLeaders(context, call, topic, *request.policy, std::move(batches));
   };
   if (!knows_schemas) {

@@ -20,6 +20,8 @@ struct ProduceRequest {
   // denied.
   absl::StatusOr<AckPolicy> policy;
   absl::StatusOr<EncodeOptions> options;
+  // As in StageRequest. It needs `partition`, so all records are one batch.
+  std::optional<Offset> expected_offset = std::nullopt;
 };
 
 struct ProduceAnswer {

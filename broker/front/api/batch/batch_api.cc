@@ -22,6 +22,9 @@ absl::StatusOr<AppendRequest> ToAppend(const ServiceContext& context, const Call
   append.batches.reserve(static_cast<size_t>(request->batches_size()));
   for (auto& batch : *request->mutable_batches()) {
     append.batches.push_back({ToAddress(batch.partition()), std::move(*batch.mutable_batch())});
+    if (batch.has_expected_offset()) {
+      append.batches.back().expected_offset = Offset(batch.expected_offset());
+    }
   }
   return append;
 }

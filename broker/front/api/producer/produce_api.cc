@@ -169,6 +169,7 @@ void ProduceApi::Produce(const CallContext& call, v1::ProduceRequest request,
                           MakeAckPolicy(call, context_->clock->Now(), request.acks(),
                                         request.durability(), request.timeout_ms()),
                           MakeEncodeOptions(request)};
+  if (request.has_expected_offset()) plain.expected_offset = Offset(request.expected_offset());
   const auto fill = [](const ProduceAnswer& answer, v1::ProduceResponse* out) {
     out->set_topic_id(answer.topic.uuid.ToBytes());
     AddPartitionResults(answer.results, out);
