@@ -30,7 +30,17 @@ absl::Status ProducerCharges::Admit(const ProduceCommand& command) {
   }
   ledger_->Add(command.budget_owner, 1);
   charged_[command.budget_owner].insert(header->producer_id);
+  unconfirmed_.emplace_back(command.budget_owner, header->producer_id);
   return absl::OkStatus();
+}
+
+void ProducerCharges::ReleaseRejected() {
+  for (const auto& [owner, id] : std::exchange(unconfirmed_, {})) {
+    const auto own = charged_.find(owner);
+    if (own == charged_.end() || replica_.log->KnowsProducer(id)) continue;
+    if (own->second.erase(id) > 0) ledger_->Add(owner, -1);
+    if (own->second.empty()) charged_.erase(own);
+  }
 }
 
 void ProducerCharges::OnTick() {

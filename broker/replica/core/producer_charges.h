@@ -4,6 +4,8 @@
 
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/container/flat_hash_set.h"
 #include "base/budget.h"
@@ -21,6 +23,9 @@ class ProducerCharges {
   // Call it when no write is in flight, before the batch is staged. kLimitExceeded: its producer is
   // new here, and its owner has no room.
   absl::Status Admit(const ProduceCommand& command);
+  // Call it when the admitted batches are written or rejected. Releases the new producers of which
+  // the log has no batch.
+  void ReleaseRejected();
   // Releases the producers that the log doesn't know, now and then.
   void OnTick();
 
@@ -28,6 +33,8 @@ class ProducerCharges {
   ReplicaState& replica_;
   LedgerRef ledger_;                                                // null until the first charge
   std::map<std::string, absl::flat_hash_set<ProducerId>> charged_;  // by owner; none is empty
+  // Charged since ReleaseRejected, with their owners: at most the batches of one write.
+  std::vector<std::pair<std::string, ProducerId>> unconfirmed_;
   MonotonicTime look_at_;
 };
 

@@ -264,11 +264,13 @@ void Produces::Stage() {
     writing_ = std::move(waiters);
     replica_.StartWrite(WriteKind::kProduces, *std::move(staged.job));
   } else {
+    charges_.ReleaseRejected();
     for (PendingAck& waiter : waiters) Settle(std::move(waiter));
   }
 }
 
 void Produces::OnWriteDone(const absl::Status& status) {
+  charges_.ReleaseRejected();
   for (PendingAck& waiter : std::exchange(writing_, {})) {
     // A retry of a batch that stands since long holds, whatever became of this write.
     if (status.ok() || (waiter.appended.duplicate && waiter.appended.last_offset < log_.end())) {

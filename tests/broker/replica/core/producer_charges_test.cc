@@ -7,13 +7,15 @@ namespace {
 
 class ProducerChargesTest : public IntactCopyTest {
  protected:
-  absl::Status Write(const std::string& owner, int64_t producer) {
+  absl::Status Write(const std::string& owner, int64_t producer,
+                     std::optional<Offset> expected_offset = std::nullopt) {
     absl::Status status = absl::UnknownError("not answered");
     ProduceCommand command;
     command.batch = storage::MakeBatch({.producer = ProducerId(producer)});
     command.deadline = pair_.now().mono + seconds(5);
     command.producers = producers_.get();
     command.budget_owner = owner;
+    command.expected_offset = expected_offset;
     command.reply = [&status](absl::StatusOr<ProduceOutcome> outcome) {
       status = outcome.status();
     };
@@ -34,6 +36,14 @@ TEST_F(ProducerChargesTest, OnlyANewProducerOfAnOwnerAtItsBudgetIsRefused) {
   EXPECT_EQ(Write("User:loud", 5), absl::OkStatus());
   pair_.Lead(kSecond, /*both=*/true);
   EXPECT_EQ(producers_->Used("User:loud"), 0);
+}
+
+TEST_F(ProducerChargesTest, ARejectedBatchCostsNothing) {
+  ASSERT_EQ(Write("User:loud", 1), absl::OkStatus());
+  for (int64_t producer : {2, 3, 4}) {
+    EXPECT_EQ(ReasonOf(Write("User:loud", producer, Offset(999))), Reason::kVersionMismatch);
+  }
+  EXPECT_EQ(producers_->Used("User:loud"), 1);
 }
 
 }  // namespace
