@@ -46,7 +46,7 @@ catamaran_library(
   NAME catamaran_cli_commands
   SOURCES command/bench/consume.cc command/bench/produce.cc command/bench/report.cc command/consume.cc
           command/group_consume.cc command/job_scheduling.cc command/last_records.cc command/produce.cc
-          command/record_encoder.cc command/sending.cc
+          command/record_encoder.cc command/sending.cc command/conditional_batch.cc
   COLD command/acl/acl_command.cc command/acl/add.cc command/acl/check.cc command/acl/list.cc command/acl/remove.cc
        command/backup/copies.cc command/backup/create.cc command/backup/restore.cc command/backup/verify.cc
        command/broker/check_restart.cc command/broker/confirm_clock.cc command/broker/decommission.cc

@@ -3,6 +3,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "client/cli/command/conditional_batch.h"
 #include "client/cli/command/job_scheduling.h"
 #include "client/cli/command/record_encoder.h"
 #include "client/cli/command/sending.h"
@@ -39,6 +40,7 @@ class Produce : public SendingCommand {
         "  echo '{\"plate\":\"B-1\"}' | catamaran produce cars --value-subject cars-value\n"
         "  catamaran produce cars --key photo --value-file car.jpg -H type=image/jpeg\n"
         "  catamaran produce orders --value remind --deliver-at +3d --expire-at +4d\n"
+        "  catamaran produce ledger --value paid --partition 0 --expect-offset 42\n"
         "  catamaran produce log --keep-delimiter < /var/log/dpkg.log   # consume log -f %v "
         "prints\n"
         "                                                              # the same bytes back");
@@ -76,6 +78,11 @@ class Produce : public SendingCommand {
     value_encoder_.Define(flags);
     key_encoder_.Define(flags);
     DefinePartition(flags, "Store all records in this partition. Default: chosen by key");
+    flags.Number(
+        "--expect-offset", &expected_offset_, 0, INT64_MAX,
+        "Store all input as one batch, and only if its first record gets this offset. "
+        "Otherwise store nothing, with exit code 4. Needs --partition if the topic has several",
+        "offset: use a whole number from 0");
     flags.Switch("--receipts", &receipts_,
                  "Print the input number, partition and offset of each record when it is stored");
     time_rule_ = flags.AnyTime();
@@ -111,6 +118,10 @@ class Produce : public SendingCommand {
     reader_.encodes_value = value_encoder_.is_on();
     CATAMARAN_RETURN_IF_ERROR(key_encoder_.Validate());
     CATAMARAN_RETURN_IF_ERROR(value_encoder_.Validate());
+    if (expected_offset_.has_value() && options_.acks == client::Acks::kNone) {
+      return WrongUsage(
+          "--expect-offset can't be combined with --acks none, which wouldn't report a conflict.");
+    }
     if (!receipts_ || options_.acks != client::Acks::kNone) return absl::OkStatus();
     return WrongUsage(
         "--receipts can't be combined with --acks none: receipts need acknowledgments.");
@@ -121,7 +132,7 @@ class Produce : public SendingCommand {
       CATAMARAN_ASSIGN_OR_RETURN(value_, ReadWholeFile(*value_file_, kRecordTextBytesMax));
     }
     deliveries_ = std::make_shared<Deliveries>(receipts_);
-    CATAMARAN_RETURN_IF_ERROR(OpenProducer());
+    CATAMARAN_RETURN_IF_ERROR(expected_offset_.has_value() ? OpenBatch() : OpenProducer());
     CATAMARAN_RETURN_IF_ERROR(scheduling_.Open(global_, described_, headers_, console_));
     CATAMARAN_RETURN_IF_ERROR(key_encoder_.Open(global_, topic_, console_));
     CATAMARAN_RETURN_IF_ERROR(value_encoder_.Open(global_, topic_, console_));
@@ -131,10 +142,31 @@ class Produce : public SendingCommand {
       console_->Note("Type one record per line. Ctrl-D ends the input.");
     }
     absl::Status failure = single ? Send({.value = value_}) : SendInput();
-    Drain();
+    if (batch_ == nullptr) Drain();
     WarnOfNotes();
     scheduling_.WarnOfInput(console_);
-    return Conclude(failure);
+    return batch_ == nullptr ? Conclude(failure) : StoreBatch(failure);
+  }
+
+  absl::Status OpenBatch() {
+    CATAMARAN_RETURN_IF_ERROR(OpenTopic());
+    CATAMARAN_ASSIGN_OR_RETURN(
+        batch_, ConditionalBatch::Open(
+                    admin_.get(), {described_, partition_, Offset(*expected_offset_)}, options_));
+    return absl::OkStatus();
+  }
+
+  // Stores nothing unless the whole input was read.
+  Outcome StoreBatch(const absl::Status& reading) {
+    console_->EndProgress();
+    if (!reading.ok() || Interrupted()) {
+      console_->Warn("Nothing was stored.");
+      CATAMARAN_RETURN_IF_ERROR(reading);
+      return ExitCode::kInterrupted;
+    }
+    CATAMARAN_RETURN_IF_ERROR(WithKeyHint(batch_->Store(global_.timeout, deliveries_.get())));
+    ShowReceipts();
+    return Conclude(absl::OkStatus());
   }
 
   absl::Status Send(const InputRecord& record) {
@@ -154,11 +186,12 @@ class Produce : public SendingCommand {
     const int64_t line = record.line;
     CATAMARAN_RETURN_IF_ERROR(key_encoder_.Encode(&out.key, headers, number, line));
     CATAMARAN_RETURN_IF_ERROR(value_encoder_.Encode(&out.value, headers, number, line));
-    absl::Status status = producer_->Send(
-        out,
-        [deliveries = deliveries_, number, line](const absl::StatusOr<client::Delivery>& delivery) {
-          deliveries->Add(number, line, delivery);
-        });
+    auto on_delivery = [deliveries = deliveries_, number,
+                        line](const absl::StatusOr<client::Delivery>& delivery) {
+      deliveries->Add(number, line, delivery);
+    };
+    absl::Status status =
+        batch_ != nullptr ? batch_->Add(out, line) : producer_->Send(out, std::move(on_delivery));
     if (ReasonOf(status) == Reason::kRecordTooLarge) return NameRecord(status, number, line);
     if (!status.ok()) return status;
     accepted_ = number;
@@ -327,13 +360,17 @@ class Produce : public SendingCommand {
     if (!blank_records.empty()) console_->Note(blank_records);
   }
 
+  static absl::Status WithKeyHint(const absl::Status& status) {
+    if (ReasonOf(status) != Reason::kInvalidRecord ||
+        status.message().find("has no key,") == absl::string_view::npos) {
+      return status;
+    }
+    return WithHint(status, "Pass --key, or --key-separator if each line begins with its key.");
+  }
+
   Outcome Conclude(const absl::Status& failure) {
     absl::Status first = deliveries_->first_failure();
-    if (first.ok()) first = failure;
-    if (ReasonOf(first) == Reason::kInvalidRecord &&
-        first.message().find("has no key,") != absl::string_view::npos) {
-      first = WithHint(first, "Pass --key, or --key-separator if each line begins with its key.");
-    }
+    first = WithKeyHint(first.ok() ? failure : first);
     DeliveryCounts counts = deliveries_->counts();
     if (receipts_) {
       if (IsForPeople(console_->format())) {
@@ -373,6 +410,8 @@ class Produce : public SendingCommand {
   std::optional<std::string> value_file_;
   bool tombstone_ = false;
   bool receipts_ = false;
+  std::optional<int64_t> expected_offset_;
+  std::unique_ptr<ConditionalBatch> batch_;  // with expected_offset_, in place of producer_
   JobScheduling scheduling_;
   RecordEncoder key_encoder_{"key", schema::kKeyHeader};
   RecordEncoder value_encoder_{"value", schema::kValueHeader};

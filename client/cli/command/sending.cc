@@ -36,7 +36,7 @@ void SendingCommand::DefineSending(Flags& flags) {
                "BYTES");
 }
 
-absl::Status SendingCommand::OpenProducer() {
+absl::Status SendingCommand::OpenTopic() {
   CATAMARAN_RETURN_IF_ERROR(Connect());
   absl::StatusOr<client::TopicDescription> found = admin_->DescribeTopic(topic_);
   // The right to write includes that to describe, and is the one to ask for.
@@ -47,9 +47,13 @@ absl::Status SendingCommand::OpenProducer() {
         {{"operation", "write"}, {"resource", "topic"}});
   }
   CATAMARAN_ASSIGN_OR_RETURN(described_, std::move(found));
+  if (!partition_.has_value()) return absl::OkStatus();
+  return SelectPartitions(described_, {*partition_}).status();
+}
+
+absl::Status SendingCommand::OpenProducer() {
+  CATAMARAN_RETURN_IF_ERROR(OpenTopic());
   admin_.reset();
-  if (partition_.has_value())
-    CATAMARAN_RETURN_IF_ERROR(SelectPartitions(described_, {*partition_}).status());
   options_.delivery_timeout = global_.timeout;
   options_.block_max = global_.timeout;
   options_.request_bytes_max = std::max(options_.request_bytes_max, options_.batch_bytes);

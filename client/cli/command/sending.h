@@ -10,8 +10,10 @@ class SendingCommand : public Command {
  protected:
   void DefinePartition(Flags& flags, const std::string& about);
   void DefineSending(Flags& flags);
-  // Sets producer_ and described_. Checks the topic first, so that the user learns of a misspelled
-  // one before anything is typed or read.
+  // Sets admin_ and described_. Checks the topic and the partition, so that the user learns of a
+  // misspelled one before anything is typed or read.
+  absl::Status OpenTopic();
+  // OpenTopic, and then sets producer_ in place of admin_.
   absl::Status OpenProducer();
 
   std::string topic_;

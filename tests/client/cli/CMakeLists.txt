@@ -3,6 +3,9 @@ foreach(name end_to_end brokers groups everyday isolation queues schema_import s
         cluster_file strict_topic tier transactions undo reset_undo bundle backup open_names jobs)
   catamaran_check(NAME cli_${name}_test COMMAND python3 tests/client/cli/${name}_test.py ${programs} TIMEOUT 300)
 endforeach()
+# Debian's Python has gRPC.
+catamaran_check(NAME cli_expect_offset_test COMMAND /usr/bin/python3 tests/client/cli/expect_offset_test.py ${programs}
+                TIMEOUT 300)
 foreach(class ThreeBrokersTest OneBrokerTest)
   catamaran_check(NAME cli_dev_${class} COMMAND python3 tests/client/cli/dev_test.py ${programs} ${class} TIMEOUT 300)
 endforeach()
