@@ -1117,9 +1117,11 @@ type AppendBatchesRequest_PartitionBatch struct {
 	// The partition.
 	Partition *PartitionRef `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	// Exactly one record batch, base offset 0.
-	Batch         []byte `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Batch []byte `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
+	// As in ProduceRequest.
+	ExpectedOffset *int64 `protobuf:"varint,3,opt,name=expected_offset,json=expectedOffset,proto3,oneof" json:"expected_offset,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *AppendBatchesRequest_PartitionBatch) Reset() {
@@ -1164,6 +1166,13 @@ func (x *AppendBatchesRequest_PartitionBatch) GetBatch() []byte {
 		return x.Batch
 	}
 	return nil
+}
+
+func (x *AppendBatchesRequest_PartitionBatch) GetExpectedOffset() int64 {
+	if x != nil && x.ExpectedOffset != nil {
+		return *x.ExpectedOffset
+	}
+	return 0
 }
 
 // One partition to read.
@@ -1420,7 +1429,7 @@ const file_catamaran_v1_batch_service_proto_rawDesc = "" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12&\n" +
 	"\fleader_epoch\x18\x03 \x01(\x05H\x00R\vleaderEpoch\x88\x01\x01B\x0f\n" +
-	"\r_leader_epoch\"\xc6\x02\n" +
+	"\r_leader_epoch\"\x89\x03\n" +
 	"\x14AppendBatchesRequest\x12&\n" +
 	"\x04acks\x18\x01 \x01(\x0e2\x12.catamaran.v1.AcksR\x04acks\x128\n" +
 	"\n" +
@@ -1428,10 +1437,12 @@ const file_catamaran_v1_batch_service_proto_rawDesc = "" +
 	"durability\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x03 \x01(\x05R\ttimeoutMs\x12K\n" +
-	"\abatches\x18\x04 \x03(\v21.catamaran.v1.AppendBatchesRequest.PartitionBatchR\abatches\x1a`\n" +
+	"\abatches\x18\x04 \x03(\v21.catamaran.v1.AppendBatchesRequest.PartitionBatchR\abatches\x1a\xa2\x01\n" +
 	"\x0ePartitionBatch\x128\n" +
 	"\tpartition\x18\x01 \x01(\v2\x1a.catamaran.v1.PartitionRefR\tpartition\x12\x14\n" +
-	"\x05batch\x18\x02 \x01(\fR\x05batch\"M\n" +
+	"\x05batch\x18\x02 \x01(\fR\x05batch\x12,\n" +
+	"\x0fexpected_offset\x18\x03 \x01(\x03H\x00R\x0eexpectedOffset\x88\x01\x01B\x12\n" +
+	"\x10_expected_offset\"M\n" +
 	"\x15AppendBatchesResponse\x124\n" +
 	"\aresults\x18\x01 \x03(\v2\x1a.catamaran.v1.AppendResultR\aresults\"\x94\x01\n" +
 	"\fAppendResult\x12/\n" +
@@ -1626,6 +1637,7 @@ func file_catamaran_v1_batch_service_proto_init() {
 	file_catamaran_v1_batch_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_catamaran_v1_batch_service_proto_msgTypes[8].OneofWrappers = []any{}
 	file_catamaran_v1_batch_service_proto_msgTypes[11].OneofWrappers = []any{}
+	file_catamaran_v1_batch_service_proto_msgTypes[15].OneofWrappers = []any{}
 	file_catamaran_v1_batch_service_proto_msgTypes[16].OneofWrappers = []any{}
 	file_catamaran_v1_batch_service_proto_msgTypes[17].OneofWrappers = []any{
 		(*ListOffsetsRequest_OffsetQuery_Position)(nil),

@@ -389,8 +389,10 @@ type Receipt struct {
 	// On topics with log-append time: the broker's timestamp in milliseconds since 1970. Otherwise
 	// -1.
 	LogAppendTimeMs int64 `protobuf:"varint,7,opt,name=log_append_time_ms,json=logAppendTimeMs,proto3" json:"log_append_time_ms,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The request had an expected_offset, and the leader has stored the batch on that condition.
+	OffsetChecked bool `protobuf:"varint,8,opt,name=offset_checked,json=offsetChecked,proto3" json:"offset_checked,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Receipt) Reset() {
@@ -470,6 +472,13 @@ func (x *Receipt) GetLogAppendTimeMs() int64 {
 		return x.LogAppendTimeMs
 	}
 	return 0
+}
+
+func (x *Receipt) GetOffsetChecked() bool {
+	if x != nil {
+		return x.OffsetChecked
+	}
+	return false
 }
 
 // An error of a part of a request, or on a stream that continues. A call that fails completely has
@@ -568,7 +577,7 @@ const file_catamaran_v1_common_proto_rawDesc = "" +
 	"\x0fOpenTransaction\x12\x1f\n" +
 	"\vproducer_id\x18\x01 \x01(\x03R\n" +
 	"producerId\x12!\n" +
-	"\ffirst_offset\x18\x02 \x01(\x03R\vfirstOffset\"\x8d\x02\n" +
+	"\ffirst_offset\x18\x02 \x01(\x03R\vfirstOffset\"\xb4\x02\n" +
 	"\aReceipt\x12\x1f\n" +
 	"\vbase_offset\x18\x01 \x01(\x03R\n" +
 	"baseOffset\x12\x1f\n" +
@@ -578,7 +587,8 @@ const file_catamaran_v1_common_proto_rawDesc = "" +
 	"\x10replicas_written\x18\x04 \x01(\x05R\x0freplicasWritten\x12'\n" +
 	"\x0freplicas_synced\x18\x05 \x01(\x05R\x0ereplicasSynced\x12\x1c\n" +
 	"\tduplicate\x18\x06 \x01(\bR\tduplicate\x12+\n" +
-	"\x12log_append_time_ms\x18\a \x01(\x03R\x0flogAppendTimeMs\"\xef\x01\n" +
+	"\x12log_append_time_ms\x18\a \x01(\x03R\x0flogAppendTimeMs\x12%\n" +
+	"\x0eoffset_checked\x18\b \x01(\bR\roffsetChecked\"\xef\x01\n" +
 	"\x05Error\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\x05R\x04code\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x18\n" +

@@ -146,9 +146,13 @@ type ProduceRequest struct {
 	Producer *ProducerIdentity `protobuf:"bytes,9,opt,name=producer,proto3" json:"producer,omitempty"`
 	// Sequence number of the first record. On each partition, a producer starts at 0 and increases it
 	// by one per record. After 2147483647, it continues at 0.
-	BaseSequence  int32 `protobuf:"varint,10,opt,name=base_sequence,json=baseSequence,proto3" json:"base_sequence,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	BaseSequence int32 `protobuf:"varint,10,opt,name=base_sequence,json=baseSequence,proto3" json:"base_sequence,omitempty"`
+	// The records are stored only if the first one gets this offset. Otherwise the error is
+	// VERSION_MISMATCH, with `log_end` in its metadata. Needs `partition`, and an answer: not
+	// ACKS_NONE. A broker of 0.4.0 ignores this field, so check Receipt.offset_checked.
+	ExpectedOffset *int64 `protobuf:"varint,11,opt,name=expected_offset,json=expectedOffset,proto3,oneof" json:"expected_offset,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ProduceRequest) Reset() {
@@ -247,6 +251,13 @@ func (x *ProduceRequest) GetProducer() *ProducerIdentity {
 func (x *ProduceRequest) GetBaseSequence() int32 {
 	if x != nil {
 		return x.BaseSequence
+	}
+	return 0
+}
+
+func (x *ProduceRequest) GetExpectedOffset() int64 {
+	if x != nil && x.ExpectedOffset != nil {
+		return *x.ExpectedOffset
 	}
 	return 0
 }
@@ -1224,7 +1235,7 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\x15InitProducerIdRequest\x128\n" +
 	"\acurrent\x18\x01 \x01(\v2\x1e.catamaran.v1.ProducerIdentityR\acurrent\"T\n" +
 	"\x16InitProducerIdResponse\x12:\n" +
-	"\bproducer\x18\x01 \x01(\v2\x1e.catamaran.v1.ProducerIdentityR\bproducer\"\xc1\x03\n" +
+	"\bproducer\x18\x01 \x01(\v2\x1e.catamaran.v1.ProducerIdentityR\bproducer\"\x83\x04\n" +
 	"\x0eProduceRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12!\n" +
@@ -1239,9 +1250,11 @@ const file_catamaran_v1_producer_service_proto_rawDesc = "" +
 	"\vcompression\x18\b \x01(\x0e2\x19.catamaran.v1.CompressionR\vcompression\x12:\n" +
 	"\bproducer\x18\t \x01(\v2\x1e.catamaran.v1.ProducerIdentityR\bproducer\x12#\n" +
 	"\rbase_sequence\x18\n" +
-	" \x01(\x05R\fbaseSequenceB\f\n" +
+	" \x01(\x05R\fbaseSequence\x12,\n" +
+	"\x0fexpected_offset\x18\v \x01(\x03H\x01R\x0eexpectedOffset\x88\x01\x01B\f\n" +
 	"\n" +
-	"_partition\"\xaa\x02\n" +
+	"_partitionB\x12\n" +
+	"\x10_expected_offset\"\xaa\x02\n" +
 	"\x0fProduceResponse\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12G\n" +
 	"\aresults\x18\x02 \x03(\v2-.catamaran.v1.ProduceResponse.PartitionResultR\aresults\x1a\xb2\x01\n" +

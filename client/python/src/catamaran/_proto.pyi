@@ -50,6 +50,7 @@ class Receipt(Message):
     replicas_synced: int
     duplicate: bool
     log_append_time_ms: int
+    offset_checked: bool
     def __init__(
         self,
         *,
@@ -60,6 +61,7 @@ class Receipt(Message):
         replicas_synced: int | None = ...,
         duplicate: bool | None = ...,
         log_append_time_ms: int | None = ...,
+        offset_checked: bool | None = ...,
     ) -> None: ...
 
 class Error(Message):
@@ -939,11 +941,13 @@ class AppendBatchesRequest(Message):
         @property
         def partition(self) -> PartitionRef: ...
         batch: bytes
+        expected_offset: int
         def __init__(
             self,
             *,
             partition: PartitionRef | None = ...,
             batch: bytes | None = ...,
+            expected_offset: int | None = ...,
         ) -> None: ...
 
     acks: int
@@ -1708,6 +1712,8 @@ HEALTH_FINDING_KIND_SETTINGS_DIFFER: int
 HEALTH_FINDING_KIND_DATA_SKEWED: int
 HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES: int
 HEALTH_FINDING_KIND_JOBS_AT_RISK: int
+HEALTH_FINDING_KIND_TABLE_FULL: int
+HEALTH_FINDING_KIND_TABLE_KEYS_MISPLACED: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
@@ -3403,6 +3409,7 @@ class ProduceRequest(Message):
     @property
     def producer(self) -> ProducerIdentity: ...
     base_sequence: int
+    expected_offset: int
     def __init__(
         self,
         *,
@@ -3416,6 +3423,7 @@ class ProduceRequest(Message):
         compression: int | None = ...,
         producer: ProducerIdentity | None = ...,
         base_sequence: int | None = ...,
+        expected_offset: int | None = ...,
     ) -> None: ...
 
 class ProduceResponse(Message):
@@ -5262,6 +5270,205 @@ class ListBudgetsResponse(Message):
         *,
         budgets: Iterable[Budget] | None = ...,
         incomplete: Error | None = ...,
+    ) -> None: ...
+
+class TableEntry(Message):
+    key: bytes
+    value: bytes
+    version: int
+    token: int
+    ttl_ms: int
+    timestamp_ms: int
+    partition: int
+    def __init__(
+        self,
+        *,
+        key: bytes | None = ...,
+        value: bytes | None = ...,
+        version: int | None = ...,
+        token: int | None = ...,
+        ttl_ms: int | None = ...,
+        timestamp_ms: int | None = ...,
+        partition: int | None = ...,
+    ) -> None: ...
+
+class GetKeyRequest(Message):
+    _method: str
+    _response: type[GetKeyResponse]
+    _idempotency: str
+    topic: str
+    topic_id: bytes
+    key: bytes
+    after_version: int
+    max_wait_ms: int
+    stale: bool
+    @property
+    def partitions(self) -> RepeatedScalarFieldContainer[int]: ...
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        key: bytes | None = ...,
+        after_version: int | None = ...,
+        max_wait_ms: int | None = ...,
+        stale: bool | None = ...,
+        partitions: Iterable[int] | None = ...,
+    ) -> None: ...
+
+class GetKeyResponse(Message):
+    @property
+    def entry(self) -> TableEntry: ...
+    topic_id: bytes
+    deleted_in: int
+    misplaced: bool
+    @property
+    def holds(self) -> RepeatedCompositeFieldContainer[TableHold]: ...
+    def __init__(
+        self,
+        *,
+        entry: TableEntry | None = ...,
+        topic_id: bytes | None = ...,
+        deleted_in: int | None = ...,
+        misplaced: bool | None = ...,
+        holds: Iterable[TableHold] | None = ...,
+    ) -> None: ...
+
+class TableHold(Message):
+    partition: int
+    producer_id: int
+    first_offset: int
+    def __init__(
+        self,
+        *,
+        partition: int | None = ...,
+        producer_id: int | None = ...,
+        first_offset: int | None = ...,
+    ) -> None: ...
+
+class ListKeysRequest(Message):
+    _method: str
+    _response: type[ListKeysResponse]
+    _idempotency: str
+    topic: str
+    topic_id: bytes
+    prefix: bytes
+    page_size: int
+    page_token: str
+    keys_only: bool
+    stale: bool
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        prefix: bytes | None = ...,
+        page_size: int | None = ...,
+        page_token: str | None = ...,
+        keys_only: bool | None = ...,
+        stale: bool | None = ...,
+    ) -> None: ...
+
+class ListKeysResponse(Message):
+    @property
+    def entries(self) -> RepeatedCompositeFieldContainer[TableEntry]: ...
+    next_page_token: str
+    topic_id: bytes
+    partition: int
+    offset: int
+    tombstones_from: int
+    misplaced_keys: int
+    @property
+    def hold(self) -> TableHold: ...
+    partition_keys: int
+    partition_bytes: int
+    def __init__(
+        self,
+        *,
+        entries: Iterable[TableEntry] | None = ...,
+        next_page_token: str | None = ...,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        offset: int | None = ...,
+        tombstones_from: int | None = ...,
+        misplaced_keys: int | None = ...,
+        hold: TableHold | None = ...,
+        partition_keys: int | None = ...,
+        partition_bytes: int | None = ...,
+    ) -> None: ...
+
+class KeyCondition(Message):
+    key: bytes
+    exists: bool
+    version: int
+    token: int
+    def __init__(
+        self,
+        *,
+        key: bytes | None = ...,
+        exists: bool | None = ...,
+        version: int | None = ...,
+        token: int | None = ...,
+    ) -> None: ...
+
+class KeyChange(Message):
+    key: bytes
+    value: bytes
+    ttl_ms: int
+    def __init__(
+        self,
+        *,
+        key: bytes | None = ...,
+        value: bytes | None = ...,
+        ttl_ms: int | None = ...,
+    ) -> None: ...
+
+class WriteKeysRequest(Message):
+    _method: str
+    _response: type[WriteKeysResponse]
+    _idempotency: str
+    topic: str
+    topic_id: bytes
+    @property
+    def conditions(self) -> RepeatedCompositeFieldContainer[KeyCondition]: ...
+    @property
+    def changes(self) -> RepeatedCompositeFieldContainer[KeyChange]: ...
+    request_id: str
+    timeout_ms: int
+    def __init__(
+        self,
+        *,
+        topic: str | None = ...,
+        topic_id: bytes | None = ...,
+        conditions: Iterable[KeyCondition] | None = ...,
+        changes: Iterable[KeyChange] | None = ...,
+        request_id: str | None = ...,
+        timeout_ms: int | None = ...,
+    ) -> None: ...
+
+class WriteKeysResponse(Message):
+    class Result(Message):
+        version: int
+        token: int
+        def __init__(
+            self,
+            *,
+            version: int | None = ...,
+            token: int | None = ...,
+        ) -> None: ...
+
+    @property
+    def results(self) -> RepeatedCompositeFieldContainer[WriteKeysResponse.Result]: ...
+    topic_id: bytes
+    partition: int
+    duplicate: bool
+    def __init__(
+        self,
+        *,
+        results: Iterable[WriteKeysResponse.Result] | None = ...,
+        topic_id: bytes | None = ...,
+        partition: int | None = ...,
+        duplicate: bool | None = ...,
     ) -> None: ...
 
 BUCKET_STEP_UNSPECIFIED: int
