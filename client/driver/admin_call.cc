@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <set>
 #include <utility>
 
@@ -26,6 +27,43 @@ constexpr Duration kAttemptMin = std::chrono::milliseconds(300);
 constexpr size_t kLearnedAddressesMax = 5;
 // After so many fresh tokens that have expired, too, the caller gets that error.
 constexpr int kFreshTokensMax = 2;
+// A table remembers a request id for two minutes. A later attempt could be stored a second time.
+constexpr Duration kWriteKeysTimeMax = std::chrono::seconds(90);
+constexpr std::chrono::milliseconds kAskedWaitMax(60'000);  // brokers refuse a longer one
+
+// The time for which a request lets the broker wait for news. All attempts of a call share it.
+class AskedWait {
+ public:
+  AskedWait(const protobuf::Message& request, MonotonicTime now)
+      : request_(request),
+        field_(request.GetDescriptor()->FindFieldByName("max_wait_ms")),
+        end_(now) {
+    if (field_ == nullptr) return;
+    const std::chrono::milliseconds asked(request.GetReflection()->GetInt32(request, field_));
+    is_valid_ = asked.count() > 0 && asked <= kAskedWaitMax;
+    if (is_valid_) end_ = now + asked;
+  }
+
+  MonotonicTime end() const { return end_; }
+
+  // The request for an attempt that begins now. It's valid until the next call.
+  const protobuf::Message& RequestAt(MonotonicTime now) {
+    if (!is_valid_) return request_;
+    shortened_.reset(request_.New());
+    shortened_->CopyFrom(request_);
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(std::max(end_, now) - now);
+    shortened_->GetReflection()->SetInt32(shortened_.get(), field_,
+                                          static_cast<int32_t>(left.count()));
+    return *shortened_;
+  }
+
+ private:
+  const protobuf::Message& request_;
+  const protobuf::FieldDescriptor* const field_;
+  MonotonicTime end_;
+  bool is_valid_ = false;
+  std::unique_ptr<protobuf::Message> shortened_;
+};
 
 gpr_timespec AdminDeadlineAfter(Duration duration) {
   return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC),
@@ -82,7 +120,10 @@ absl::Status Admin::Call(const protobuf::Message& request, protobuf::Message* re
 
 absl::Status Admin::Impl::Invoke(Repeat repeat, const Message& request, Message* response,
                                  MonotonicTime deadline, bool* in_doubt) {
-  deadline = std::min(deadline, clock_.Now() + options_.request_timeout);
+  AskedWait wait(request, clock_.Now());
+  deadline = std::min(deadline, wait.end() + options_.request_timeout);
+  if (request.GetDescriptor()->name() == "WriteKeysRequest")
+    deadline = std::min(deadline, clock_.Now() + kWriteKeysTimeMax);
   bool may_be_done = false;
   int redirects = 0;
   int tokens = 0;
@@ -100,7 +141,7 @@ absl::Status Admin::Impl::Invoke(Repeat repeat, const Message& request, Message*
     if (!address.empty()) {
       // If no other attempt can follow, waiting is the only way to an answer.
       const bool can_leave = repeat != Repeat::kOnlyIfRejected && KnowsOtherThan(address);
-      status = InvokeAt(address, deadline, request, response,
+      status = InvokeAt(address, deadline, wait.RequestAt(clock_.Now()), response,
                         can_leave ? IfSilent::kGiveUp : IfSilent::kWait, in_doubt);
       if (status.ok()) {
         MaybeLearnAddresses(address, deadline);

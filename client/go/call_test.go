@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -23,5 +24,27 @@ func TestCallTakesOnlyTheMessagesOfOneCallWithoutStreams(t *testing.T) {
 		if !errors.As(err, &failure) || failure.Reason != "INVALID_ARGUMENT" {
 			t.Errorf("%T: %v", messages[0], err)
 		}
+	}
+}
+
+func TestAWriteToATableEndsWhileItsRequestIDCounts(t *testing.T) {
+	long, cancel := context.WithTimeout(context.Background(), time.Hour)
+	defer cancel()
+	for kind, isShortened := range map[callKind]bool{tableWrite: true, repeatable: false} {
+		ctx, cancel := kind.limit(long, askedWait{})
+		deadline, _ := ctx.Deadline()
+		cancel()
+		if (time.Until(deadline) <= tableWriteTimeMax) != isShortened {
+			t.Errorf("a call of kind %d has %v", kind, time.Until(deadline))
+		}
+	}
+}
+
+func TestARetryWaitsOnlyForTheRestOfTheAskedWait(t *testing.T) {
+	request := &v1.GetKeyRequest{MaxWaitMs: 60_000}
+	wait := askedWaitOf(request)
+	wait.end = wait.end.Add(-50 * time.Second)
+	if left := wait.shorten(request).(*v1.GetKeyRequest).GetMaxWaitMs(); left > 10_000 || request.GetMaxWaitMs() != 60_000 {
+		t.Errorf("the retry waits for %d ms, and the caller's request has %d", left, request.GetMaxWaitMs())
 	}
 }

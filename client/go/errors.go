@@ -49,6 +49,9 @@ const (
 	ReasonQueueExists  = "QUEUE_EXISTS"
 	ReasonUnknownQueue = "UNKNOWN_QUEUE"
 
+	ReasonKeyAmbiguous = "KEY_AMBIGUOUS"
+	ReasonNotATable    = "NOT_A_TABLE"
+
 	ReasonIncompatibleSchema = "INCOMPATIBLE_SCHEMA"
 	ReasonInvalidSchema      = "INVALID_SCHEMA"
 	ReasonSchemaConflict     = "SCHEMA_CONFLICT"

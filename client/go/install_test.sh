@@ -47,7 +47,9 @@ var producer, _ = catamaran.NewProducer(catamaran.ProducerOptions{Brokers: []str
 
 func main() {
 	defer producer.Close(context.Background())
-	for _, example := range []func(context.Context) error{Manage, Store, Read, Any, Write, Process, Work, Schedule, A} {
+	for _, example := range []func(context.Context) error{
+		Manage, Store, Read, Any, Write, Process, Work, Schedule, Tables, A,
+	} {
 		ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 		if err := example(ctx); err != nil && !errors.Is(err, context.Canceled) {
 			panic(err)
@@ -96,7 +98,7 @@ run_program() {
     [[ $line != "car-1 is parked" && $line != transaction* && $line != attempt* ]] || kill -INT "$pid"
   done
   local expected="stored in partition 0 at offset 0; car-1 is parked; group billing; "
-  if [[ $printed != "${expected}transaction $1 ended at line 2; due; attempt 1 for car-2; " ]]; then
+  if [[ $printed != "${expected}transaction $1 ended at line 2; due; attempt 1 for car-2; the limit is 80; " ]]; then
     echo "The program printed: $printed" >&2
     exit 1
   fi
@@ -121,6 +123,7 @@ git -C "$folder/repository" -c user.name=test -c user.email=test@example.com com
   --listen.peer="127.0.0.1:$peer" --listen.http="127.0.0.1:$http" >"$folder/log" 2>&1 &
 broker=$!
 catamaran cluster info --wait 60s >/dev/null
+catamaran table create config >/dev/null
 
 runs=0
 for way in from_checkout from_proxy_folder from_git; do

@@ -29,7 +29,7 @@ type route struct {
 
 	stayUntil time.Duration // See clock. Unless it's 0, moveOn keeps the broker.
 
-	transferTime time.Duration // What an attempt gets beyond the usual time, since its request is large.
+	transferTime time.Duration // What an attempt gets beyond the usual time, since its request is large or waits.
 	isConsumer   bool          // Its stream is the only one of its connections, so many bytes are a large response of that stream.
 }
 

@@ -54,7 +54,7 @@ run() (
 END
   local own="s/127.0.0.1:7400/$address/; s/\"cars\"/\"$1\"/g; s/\"billing\"/\"$1\"/"
   own+="; s/\"import\"/\"$1\"/; s/\"sales\"/\"$1-sales\"/; s/\"invoices\"/\"$1-invoices\"/"
-  own+="; s/\"wash\"/\"$1-wash\"/; s/\"cars-value\"/\"$1-value\"/"
+  own+="; s/\"wash\"/\"$1-wash\"/; s/\"cars-value\"/\"$1-value\"/; s/\"config\"/\"$1-config\"/"
   local programs=(Store Read Write Sales Wash)
   for index in "${!programs[@]}"; do
     block java $((index + 1)) | sed "$own" >"src/main/java/${programs[index]}.java"
@@ -89,16 +89,30 @@ public class WithSchema {
   }
 }
 END
-  programs+=(Schedule WithSchema)
+  sed "$own" >src/main/java/Table.java <<END
+import com.google.protobuf.ByteString;
+import io.catamaran.client.Admin;
+import io.catamaran.v1.*;
+
+public class Table {
+  public static void main(String[] args) {
+    Admin admin = new Admin("$address");
+    $(block java 8)
+  }
+}
+END
+  programs+=(Schedule WithSchema Table)
   maven compile org.apache.maven.plugins:maven-dependency-plugin:3.9.0:copy-dependencies
   cmp target/dependency/catamaran-client-*.jar "$2"/target/catamaran-client-*.jar
   ls target/dependency/protobuf-java-"$3".*.jar
   catamaran topic create "$1-invoices"
+  catamaran table create "$1-config"
   for program in "${programs[@]}"; do
     timeout 120 java -cp "target/classes:target/dependency/*" "$program"
   done | tee output
   grep -qx 'partition [01], offset 0' output
   grep -qx parked output
+  grep -qx 'the limit is 80' output
   grep -qx 'transaction 1 ended at line 2' output
   grep -qx 'washed a car in attempt 1' output
   [[ $(catamaran consume "$1-invoices" --offset start --num 1) == sold ]]

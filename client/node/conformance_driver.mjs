@@ -11,6 +11,15 @@ const SHOWN_BYTES_MAX = 1_000;
 const SLOW_MS = 3_000;
 const HOLD_MS = 20; // between two looks at whether a job can finish
 
+// Protobuf's JSON has bytes in Base64. Of the requests in the cases, only those for tables have some.
+const BYTES_FIELDS = new Set(['key', 'value', 'prefix']);
+/** @type {(request: object) => object} */
+const withBuffers = (request) => JSON.parse(JSON.stringify(request), (name, value) => (
+  BYTES_FIELDS.has(name) && typeof value === 'string' ? Buffer.from(value, 'base64') : value));
+/** @type {(response: object) => object} */
+const withBase64 = (response) => JSON.parse(JSON.stringify(response), (_, value) => (
+  value?.type === 'Buffer' ? Buffer.from(value.data).toString('base64') : value));
+
 /** @typedef {string | null | undefined | { fill: string, bytes: number }} Given */
 /** @typedef {{ key: Given, value: Given, headers?: [string, Given][] }} GivenRecord */
 
@@ -85,7 +94,7 @@ const commands = {
 
   describe_topic: async ({ topic }) => ({ partitions: (await client.admin.describeTopic(topic)).partitions.length }),
 
-  call: async ({ method, request }) => ({ response: await client.admin.call(method, request) }),
+  call: async ({ method, request }) => ({ response: withBase64(await client.admin.call(method, withBuffers(request))) }),
 
   list_topics: async () => ({ topics: (await client.admin.listTopics()).map(({ name }) => name) }),
 

@@ -62,14 +62,16 @@ try() {
   expect 7 "$open" '^a car was sold$'
   expect 8 "$open" '^stored a car with schema 1$'
   [[ $("$catamaran" --quiet --brokers "$open" consume plates --offset start:end) == '{"plate":"TX-7"}' ]]
-  expect 9 "$closed" '^logged in, and found 0 topics$'
+  "$catamaran" --quiet --brokers "$open" table create config >/dev/null
+  expect 9 "$open" '^the limit is 80$'
+  expect 10 "$closed" '^logged in, and found 0 topics$'
   "$catamaran" --quiet --brokers "$open" queue delete wash --yes >/dev/null
-  for topic in cars dlq.wash plates; do
+  for topic in cars config dlq.wash plates; do
     "$catamaran" --quiet --brokers "$open" topic delete "$topic" --yes >/dev/null
   done
 }
 
-if [[ $(grep -c '^```js$' "$package/README.md") -ne 9 ]]; then
+if [[ $(grep -c '^```js$' "$package/README.md") -ne 10 ]]; then
   echo "This test must run each example of README.md." >&2
   exit 1
 fi

@@ -9,7 +9,7 @@ from cluster import Cluster
 from day import case
 from driver import CaseFailed, Driver, Json, Library, shorten
 
-# A request that changes nothing for each service but the quorum's, and a field of its answer.
+# A request that changes nothing for each service but those of the quorum and of tables, and a field of its answer.
 READS: list[tuple[str, Json, str]] = [
     ("ActivityService/GetActivity", {}, "all_topics"),
     ("BrokerService/ListBrokers", {}, "brokers"),

@@ -28,6 +28,7 @@ import namespaces
 import queues  # noqa: F401 (it adds its cases to DAYS)
 import readers  # noqa: F401 (it adds its cases to DAYS)
 import sizes  # noqa: F401 (it adds its cases to DAYS)
+import tables  # noqa: F401 (it adds its cases to DAYS)
 import workers  # noqa: F401 (it adds its cases to DAYS)
 from closed_cluster import ClosedCluster
 from cluster import LOOPBACK, Cluster

@@ -9,6 +9,9 @@ import { integer, text } from './checks.js';
 import { fromMessage } from './errors.js';
 import { prepare } from './requests.js';
 
+// A table remembers a request id for two minutes. A later attempt could be stored a second time.
+const TABLE_WRITE_MS_MAX = 90_000;
+
 /** @type {(topic: TopicMessage) => Topic} */
 const toTopic = ({ name, partitions, configs }) => ({
   name,
@@ -93,8 +96,11 @@ export class Admin {
     if (hasId) fields.request_id ||= randomUUID();
     const changes = idempotency !== 'NO_SIDE_EFFECTS' && !fields.validate_only;
     const isRepeatable = hasId || idempotency === 'IDEMPOTENT';
-    const change = { doubt: `${method} might have made its change.`, hasId, isRepeatable };
-    return this.#call(/** @type {Method} */ (method), fields, changes ? change : undefined);
+    // A table doesn't remember its refusals, so an earlier attempt can still be stored.
+    const isTableWrite = method === 'TableService/WriteKeys';
+    const change = { doubt: `${method} might have made its change.`, hasId: hasId && !isTableWrite, isRepeatable };
+    const timeoutMs = isTableWrite ? Math.min(this.#timeoutMs, TABLE_WRITE_MS_MAX) : this.#timeoutMs;
+    return this.#call(/** @type {Method} */ (method), fields, changes ? change : undefined, timeoutMs);
   }
 
   /**
@@ -273,8 +279,8 @@ export class Admin {
    * @param {object} request
    * @param {import('./brokers.js').Change} [change]
    */
-  async #call(method, request, change) {
-    const response = await this.#brokers.call(method, request, this.#timeoutMs, change);
+  async #call(method, request, change, timeoutMs = this.#timeoutMs) {
+    const response = await this.#brokers.call(method, request, timeoutMs, change);
     this.#brokers.learn();
     return response;
   }

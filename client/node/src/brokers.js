@@ -28,6 +28,16 @@ const LOGIN_MS_MAX = 10_000;
 const LOGIN_REASONS = new Set(['LOGIN_EXPIRED', 'UNAUTHENTICATED']);
 const ACCESS_REASONS = new Set([...LOGIN_REASONS, 'PERMISSION_DENIED', 'TLS_FAILED']);
 const THROTTLING_REASONS = new Set(['OVERLOADED', 'QUOTA_EXCEEDED']);
+const WAIT_MS_MAX = 60_000; // brokers refuse a longer max_wait_ms
+
+/**
+ * The time for which a request lets the broker wait for news. It's added to a call's limit, and all attempts share it.
+ * @param {object} request
+ */
+function askedWaitMs(request) {
+  const asked = 'max_wait_ms' in request ? Number(request.max_wait_ms) : 0;
+  return asked > 0 && asked <= WAIT_MS_MAX ? asked : 0;
+}
 
 /** @param {Address[]} addresses */
 function shuffled(addresses) {
@@ -209,10 +219,12 @@ export class Brokers {
    * @returns {Promise<Responses[M]>}
    */
   async call(method, request, timeoutMs, { doubt, isRepeatable = true, hasId = true, exactlyOnce } = {}) {
-    const parts = Array.isArray(request) ? request : encode(method, request);
+    let parts = Array.isArray(request) ? request : encode(method, request);
     const { signal } = this.#closing;
     if (signal.aborted) throw new Error('the client is closed');
-    const deadline = performance.now() + timeoutMs;
+    const waitMs = askedWaitMs(request);
+    const waitEnd = performance.now() + waitMs;
+    const deadline = waitEnd + timeoutMs;
     const backoff = new Backoff();
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
     let limitMs = SILENCE_MS + 1000 * Math.floor(bytes / TRANSFER_BYTES_PER_SECOND);
@@ -222,7 +234,10 @@ export class Brokers {
     for (;;) {
       const leftMs = Math.max(1, deadline - performance.now());
       const startMs = Math.min(limitMs, leftMs);
-      const attempt = await this.#attempt(method, parts, startMs, isRepeatable ? startMs : leftMs, true);
+      const waitLeftMs = Math.max(0, Math.min(Math.ceil(waitEnd - performance.now()), waitMs));
+      if (waitMs > 0) parts = encode(method, { ...request, max_wait_ms: waitLeftMs });
+      const answerMs = isRepeatable ? Math.min(startMs + waitLeftMs, leftMs) : leftMs;
+      const attempt = await this.#attempt(method, parts, startMs, answerMs, true);
       if (attempt.response) return attempt.response;
       // Only the controller serves the quorum's calls, so the other brokers must be learned.
       if (reasonOf(attempt.failure) === 'NOT_LEADER') this.learn();
@@ -241,7 +256,7 @@ export class Brokers {
         if (await sleep(pauseMs, true, { signal }).catch(() => false)) continue;
       }
       if (doubt && isInDoubt && (exactlyOnce || error?.outcome !== 'unknown')) throw outcomeUnknown(doubt, noToken ?? failure);
-      const when = signal.aborted ? 'before the client was closed' : `within ${Math.round(timeoutMs)} ms`;
+      const when = signal.aborted ? 'before the client was closed' : `within ${Math.round(timeoutMs + waitMs)} ms`;
       const text = `No broker answered ${when}. Last error: ${failure.message}`;
       throw error ?? noToken ?? new CatamaranError('DEADLINE_EXCEEDED', text);
     }

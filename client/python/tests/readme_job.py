@@ -21,6 +21,7 @@ OUTPUTS = [
     "attempt 1",
     "washed b'car-2'",
     "scheduled at offset",
+    "the limit is 80",
     "b'charging'",
     "topic='plates'",
     None,
@@ -47,6 +48,8 @@ def main(address: str) -> None:
     readme = (pathlib.Path(__file__).resolve().parents[1] / "README.md").read_text()
     examples = re.findall(r"^```python\n(.*?)^```", readme, re.MULTILINE | re.DOTALL)
     assert len(examples) == len(OUTPUTS), "OUTPUTS needs one entry for each example"
+    with Admin(address) as admin:
+        admin.create_topic("config", partitions=1, configs={"table": "write"})
     for example, expected in zip(examples, OUTPUTS):
         if expected is not None:
             run(example.replace("localhost:7400", address), expected)
@@ -57,6 +60,7 @@ def main(address: str) -> None:
         admin.delete_topic("cars")
         admin.delete_topic("sales")
         admin.delete_topic("plates")
+        admin.delete_topic("config")
     print("The examples of the README work.")
 
 

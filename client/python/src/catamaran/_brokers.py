@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import copy
+import math
 import random
 import re
 import threading
 import time
 from collections.abc import Callable, Iterable, Iterator
-from typing import Any, NamedTuple, Protocol, TypeVar, Union
+from typing import Any, NamedTuple, Protocol, TypeVar, Union, cast
 
 import grpc
 from google.protobuf.message import Message
@@ -29,6 +31,7 @@ RETRY_SECONDS_MAX = 1.0
 SILENCE_SECONDS = 5.0  # then a call or a stream is tried at another broker
 SILENCE_SECONDS_MAX = 30.0  # the limit doubles up to this
 TRANSFER_BYTES_PER_SECOND = 8 << 20  # a call gets one more second for so many bytes
+TABLE_WRITE_SECONDS_MAX = 90.0  # a table remembers a request id for two minutes: a later attempt could be stored again
 SHUN_SECONDS = 30.0  # for so long, a broker that was silent is tried only if there is no other
 LEARN_SECONDS = 300.0  # the brokers of a cluster seldom change
 LEARN_TIMEOUT_SECONDS = 5.0  # then they are asked for again
@@ -140,6 +143,12 @@ def _is_about_the_request(error: CatamaranError) -> bool:
 def _is_from_another_cluster(error: CatamaranError) -> bool:
     """Only the metadata tells this refusal from a partition without a leader. Both lead to the next address."""
     return error.reason == "LEADER_UNKNOWN" and "other_cluster" in error.metadata
+
+
+def _with_wait(request: Request, seconds: float) -> Request:
+    shortened: Any = copy.deepcopy(request)
+    shortened.max_wait_ms = min(math.ceil(seconds * 1000), shortened.max_wait_ms)
+    return cast(Request, shortened)
 
 
 class Brokers:
@@ -306,13 +315,17 @@ class Brokers:
         timeout: float,
         changes: bool = False,
         at_most_once: bool = False,
+        wait: float = 0,
     ) -> Response:
         """Calls any broker until one answers.
 
         changes: a call without an answer might have changed something.
         at_most_once: such a call isn't sent again, since it could change something else by then.
+        wait: the request's `max_wait_ms` in seconds. It's added to `timeout`, and all attempts share it.
         """
-        deadline = time.monotonic() + timeout
+        is_table_write = method == "TableService/WriteKeys"
+        wait_end = time.monotonic() + wait
+        deadline = wait_end + (min(timeout, TABLE_WRITE_SECONDS_MAX) if is_table_write else timeout)
         backoff = Backoff(self)
         # Without an id, an overdue attempt of a change could take effect after a later change. So it's waited for.
         has_id = hasattr(request, "request_id")
@@ -320,28 +333,31 @@ class Brokers:
         in_doubt = was_sent = False  # of an attempt with an unknown outcome
         while True:
             started = time.monotonic()
-            answer = self.attempt(method, request, response, min(limit, deadline - started))
+            wait_left = max(wait_end - started, 0)
+            sent = _with_wait(request, wait_left) if wait else request
+            answer = self.attempt(method, sent, response, min(limit + wait_left, deadline - started))
             if not isinstance(answer, Failure):
                 return answer
             error = answer.error
             is_unknown = error is None or (not at_most_once and error.reason == "OUTCOME_UNKNOWN")
             refusal = error if error and not error.retriable and not is_unknown else None
             # With a request id, a refusal holds for earlier attempts, unless they changed the caller's own access.
-            leaves_doubt = refusal and was_sent and (not has_id or refusal.reason in ACCESS_REASONS)
+            # A table doesn't remember its refusals, so an earlier attempt can still be stored.
+            leaves_doubt = refusal and was_sent and (not has_id or is_table_write or refusal.reason in ACCESS_REASONS)
             if leaves_doubt or (at_most_once and answer.is_unknown):
                 raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {answer.cause}")
             if refusal:
                 raise refusal
             if changes and is_unknown:
                 in_doubt, was_sent = True, was_sent or answer.is_unknown
-            limit = max(limit, 2 * (time.monotonic() - started))
+            limit = max(limit, 2 * (time.monotonic() - started - wait_left))
             pause = backoff.seconds(error)
             if time.monotonic() + pause < deadline:
                 time.sleep(pause)
             elif in_doubt:
                 raise make_error("OUTCOME_UNKNOWN", f"The change might have been made. Last error: {answer.text}")
             else:
-                raise answer.after(timeout)
+                raise answer.after(timeout + wait)
 
     def attempt(self, method: str, request: Request, response: type[Response], timeout: float) -> Response | Failure:
         """Calls the current broker once."""

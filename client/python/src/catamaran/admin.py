@@ -23,6 +23,8 @@ from catamaran.transactions import OpenTransaction, Transaction, TransactionSumm
 Response = TypeVar("Response", bound=Message)
 Response_co = TypeVar("Response_co", bound=Message, covariant=True)
 
+_WAIT_MS_MAX = 60_000  # brokers refuse a longer max_wait_ms
+
 
 class Request(Protocol[Response_co]):
     """A request in `catamaran.api`, of a call without streams."""
@@ -129,7 +131,11 @@ class Admin:
             message.request_id = str(uuid.uuid4())
         changes = message._idempotency != "NO_SIDE_EFFECTS" and not getattr(message, "validate_only", False)
         at_most_once = changes and not has_id and message._idempotency != "IDEMPOTENT"
-        return self._brokers.call(message._method, message, request._response, self._timeout, changes, at_most_once)
+        wait_ms = getattr(message, "max_wait_ms", 0)
+        wait = wait_ms / 1000 if 0 < wait_ms <= _WAIT_MS_MAX else 0
+        return self._brokers.call(
+            message._method, message, request._response, self._timeout, changes, at_most_once, wait
+        )
 
     def create_topic(
         self,

@@ -42,6 +42,7 @@ import io.catamaran.v1.TransactionSummary;
 import io.catamaran.v1.UpdateQuotaRequest;
 import io.catamaran.v1.UpdateUserRequest;
 import io.catamaran.v1.User;
+import io.catamaran.v1.WriteKeysRequest;
 import io.catamaran.v1.UserExpectation;
 import io.grpc.CallOptions;
 import io.grpc.ClientInterceptors;
@@ -64,12 +65,16 @@ import java.util.concurrent.TimeUnit;
 public final class Admin {
   private static final long TIMEOUT_MS = 30_000;
   private static final int ATTEMPTS_MIN = 3; // fit into the timeout, also if no broker answers
+  // A table remembers a request id for two minutes. A later attempt could be stored a second time.
+  private static final long TABLE_WRITE_NANOS_MAX = TimeUnit.SECONDS.toNanos(90);
+  private static final int WAIT_MS_MAX = 60_000; // brokers refuse a longer max_wait_ms
   private static final Set<String> ACCESS_REASONS = Set.of("UNAUTHENTICATED", "PERMISSION_DENIED", "TLS_FAILED");
 
   /** What follows an attempt with an unknown outcome. */
   private enum Kind {
     READ, // another attempt, since it changes nothing
     WITH_ID, // another attempt, which decides unless the first has changed the caller's own access
+    TABLE_WRITE, // another attempt, which decides only if it succeeds: the first can still arrive
     IDEMPOTENT, // another attempt, whose refusal says nothing about the first
     ONCE // nothing: a second request could make a second change
   }
@@ -291,14 +296,23 @@ public final class Admin {
     FieldDescriptor dry = request.getDescriptorForType().findFieldByName("validate_only");
     if (method.isSafe() || dry != null && request.getField(dry).equals(true)) return retry(method, request, Kind.READ);
     if (id == null) return retry(method, request, method.isIdempotent() ? Kind.IDEMPOTENT : Kind.ONCE);
-    if (request.hasField(id)) return retry(method, request, Kind.WITH_ID);
-    @SuppressWarnings("unchecked") // a message's builder builds the same type
-    Q withId = (Q) request.toBuilder().setField(id, UUID.randomUUID().toString()).build();
-    return retry(method, withId, Kind.WITH_ID);
+    Kind kind = request instanceof WriteKeysRequest ? Kind.TABLE_WRITE : Kind.WITH_ID;
+    return retry(method, request.hasField(id) ? request : with(request, id, UUID.randomUUID().toString()), kind);
   }
 
-  private <Q, A> A retry(MethodDescriptor<Q, A> method, Q request, Kind kind) {
-    long deadline = System.nanoTime() + timeoutNanos;
+  @SuppressWarnings("unchecked") // a message's builder builds the same type
+  private static <Q extends Message> Q with(Q request, FieldDescriptor field, Object value) {
+    return (Q) request.toBuilder().setField(field, value).build();
+  }
+
+  private <Q extends Message, A> A retry(MethodDescriptor<Q, A> method, Q request, Kind kind) {
+    // The time for which the request lets the broker wait is added to the limits. All attempts share it.
+    FieldDescriptor wait = request.getDescriptorForType().findFieldByName("max_wait_ms");
+    int waitMs = wait == null ? 0 : (Integer) request.getField(wait);
+    boolean waits = waitMs > 0 && waitMs <= WAIT_MS_MAX;
+    long waitEnd = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waits ? waitMs : 0);
+    long limitNanos = kind == Kind.TABLE_WRITE ? Math.min(timeoutNanos, TABLE_WRITE_NANOS_MAX) : timeoutNanos;
+    long deadline = waitEnd + limitNanos;
     String broker = brokers.first();
     CatamaranException doubt = null; // of an attempt that might have made the change
     CatamaranException last = null;
@@ -307,9 +321,11 @@ public final class Admin {
       ManagedChannel channel = brokers.connect(broker);
       Attempt attempt = new Attempt();
       try {
-        long left = Math.min(deadline - System.nanoTime(), timeoutNanos / ATTEMPTS_MIN);
+        long waitLeft = Math.max(waitEnd - System.nanoTime(), 0);
+        long left = Math.min(deadline - System.nanoTime(), waitLeft + limitNanos / ATTEMPTS_MIN);
+        Q sent = waits ? with(request, wait, (int) Math.ceil(waitLeft / 1e6)) : request;
         A answer = ClientCalls.blockingUnaryCall(ClientInterceptors.intercept(channel, attempt), method,
-            CallOptions.DEFAULT.withDeadlineAfter(left, TimeUnit.NANOSECONDS), request);
+            CallOptions.DEFAULT.withDeadlineAfter(left, TimeUnit.NANOSECONDS), sent);
         brokers.answered(broker, channel);
         return answer;
       } catch (StatusRuntimeException e) {
@@ -321,8 +337,8 @@ public final class Admin {
         if (error.reason().equals(CatamaranException.OUTCOME_UNKNOWN)) {
           doubt = error;
         } else if (!error.isRetriable()) {
-          boolean leavesDoubt =
-              kind == Kind.IDEMPOTENT || kind == Kind.WITH_ID && ACCESS_REASONS.contains(error.reason());
+          boolean leavesDoubt = kind == Kind.IDEMPOTENT || kind == Kind.TABLE_WRITE
+              || kind == Kind.WITH_ID && ACCESS_REASONS.contains(error.reason());
           throw doubt != null && mayBeDone && leavesDoubt ? unanswered(doubt, error) : error;
         } else if (doubt != null) {
           error = unanswered(doubt, error);
