@@ -184,7 +184,8 @@ tell_brokers
 catamaran cluster health --exit-when-healthy="${READY_SECONDS_MAX}s"
 
 step "5/5 Connected cars: $CARS cars send $READINGS readings to two consumer groups"
-catamaran topic create cars --partitions 4
+# As a table, the topic also answers look-ups by key. For that it's compacted, but only readings older than a day.
+catamaran topic create cars --partitions 4 -c cleanup.policy=compact -c min.compaction.lag.ms=86400000 -c table=read
 catamaran -q topic create cars-archive --partitions 2
 # start_hot NUMBER: starts a member of the group "hot", and returns when it has partitions.
 start_hot() {
@@ -221,6 +222,8 @@ sed 's/^/  /' "$work/cold"
 [[ $(head -n 1 "$work/cold") == "$(cat "$work/drive")" ]] ||
   fail "the cars sent '$(cat "$work/drive")', but the group 'cold' read '$(head -n 1 "$work/cold")'"
 printf 'The totals match those of the cars: no reading was lost or counted twice.\n'
+printf '\nThe topic is also a table, so the present state of one car needs no consumer:\n'
+connected_cars state car-0007 | sed 's/^/  /'
 kill "${reader_pids[2]}"
 wait "${reader_pids[2]}" || fail "the member of the group 'hot' ended with exit code $?"
 reader_pids=()
@@ -234,6 +237,7 @@ The brokers are still running (processes ${broker_pids[*]}, data and logs in $wo
   catamaran quorum status
   catamaran consume cars --offset start --num 3 -f '%p %o %k %v\n'
   catamaran group describe cold
+  catamaran table get cars car-0007
   curl -s http://127.0.0.1:7401/metrics | grep ^catamaran_
 The console is at:
   http://$(value_of console 1)

@@ -1,10 +1,12 @@
 // The connected-cars pipeline on a Catamaran topic: cars send telemetry, keyed by car; two
 // independent consumer groups read the same stream. The hot path prints cars that need attention at
-// once. The cold path archives all readings and adds up the fleet's fuel.
+// once. The cold path archives all readings and adds up the fleet's fuel. If the topic is a table,
+// a car's present state can be looked up without a consumer.
 //
 //   connected_cars drive --brokers HOST:PORT --topic cars --cars 20 --readings 5000
 //   connected_cars hot   --brokers HOST:PORT --topic cars     # any number of them, until SIGTERM
 //   connected_cars cold  --brokers HOST:PORT --topic cars --readings 5000 --archive TOPIC
+//   connected_cars state --brokers HOST:PORT --topic cars car-0007   # the topic must be a table
 #include <CLI/CLI.hpp>
 #include <cstdint>
 #include <cstdio>
@@ -15,6 +17,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/error.h"
+#include "base/text.h"
+#include "catamaran/v1/table_service.pb.h"
+#include "client/admin.h"
 #include "client/examples/readers.h"
 #include "client/examples/telemetry.h"
 #include "client/producer.h"
@@ -35,6 +40,7 @@ struct Options {
   uint64_t seed = 1;
   std::string archive = "cars-archive";
   int session_seconds = 0;  // 0: the reader's default
+  std::string car;
 };
 
 client::ClientOptions ClientOptionsOf(const Options& options) {
@@ -63,6 +69,23 @@ absl::Status Drive(const Options& options) {
   // Returns OK only if every reading is acknowledged. Otherwise returns the first error.
   CATAMARAN_RETURN_IF_ERROR(producer->Close(kFlushTimeout));
   std::printf("%s\n", sent.Summary().c_str());
+  return absl::OkStatus();
+}
+
+// The table has each car's last reading, since the car is the key.
+absl::Status PrintState(const Options& options) {
+  CATAMARAN_ASSIGN_OR_RETURN(auto admin, client::Admin::Create(ClientOptionsOf(options)));
+  v1::GetKeyRequest request;
+  request.set_topic(options.topic);
+  request.set_key(options.car);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto found, admin->Call<v1::GetKeyResponse>(request));
+  if (!found.has_entry())
+    return absl::NotFoundError(
+        Cat("Topic ", options.topic, " has no reading of ", options.car, "."));
+  CATAMARAN_ASSIGN_OR_RETURN(const Reading last, FromJson(found.entry().value()));
+  std::puts(Cat(last.car, ": ", last.speed_kmh, " km/h, engine ", last.engine_celsius, " C, tyres ",
+                last.tyre_kpa, " kPa, ", NeedsAttention(last).value_or("no warning"))
+                .c_str());
   return absl::OkStatus();
 }
 
@@ -108,12 +131,15 @@ int Main(int argc, char** argv) {
   auto* drive = app.add_subcommand("drive", "Send readings and print their totals");
   auto* hot = app.add_subcommand("hot", "Print cars that need attention, until Ctrl-C");
   app.add_subcommand("cold", "Archive the readings and print the fleet's fuel consumption");
+  auto* state = app.add_subcommand("state", "Look up a car's last reading in the topic's table");
+  state->add_option("car", options.car, "The car, such as car-0007")->required();
   CLI11_PARSE(app, argc, argv);
 
-  if (!*drive) StopOnSignals();
-  absl::Status status = *drive ? Drive(options)
-                        : *hot ? RunHot(ReaderOptionsOf(options, "hot", kHotSessionSeconds))
-                               : RunCold(ReaderOptionsOf(options, "cold", kColdSessionSeconds));
+  if (!*drive && !*state) StopOnSignals();
+  absl::Status status = *drive   ? Drive(options)
+                        : *state ? PrintState(options)
+                        : *hot   ? RunHot(ReaderOptionsOf(options, "hot", kHotSessionSeconds))
+                                 : RunCold(ReaderOptionsOf(options, "cold", kColdSessionSeconds));
   if (!status.ok()) {
     std::fprintf(stderr, "connected_cars: %s\n", std::string(status.message()).c_str());
     return 1;

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""The examples of transactions in client/examples, against a real broker, while they or the broker are killed.
+"""The connected cars and the examples of transactions, against a real broker, while they or the broker are killed.
 
   CONNECTED_CARS=PATH transactions_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
 
 import contextlib
+import json
 import os
 import pathlib
 import shutil
@@ -82,6 +83,19 @@ class ExamplesTest(unittest.TestCase):
             totals = self.finish(drive)
         with running(ROOT, *cars, "cold") as cold:
             self.assertIn(totals, cold.communicate(timeout=35)[0])  # 45 s is usual
+
+    def test_the_state_of_a_car_is_its_last_reading(self) -> None:
+        cars = os.environ["CONNECTED_CARS"], "--brokers", self.cluster.addresses, "--readings", "200"
+        self.cluster.run("topic", "create", "cars", "--partitions=4", "-c", "cleanup.policy=compact",
+                         "-c", "table=read")
+        with running(ROOT, *cars, "drive") as drive:
+            self.finish(drive)
+        *_, last = (json.loads(each["value"]) for each in self.cluster.records("cars") if each["key"] == "car-0007")
+        with running(ROOT, *cars, "state", "car-0007") as state:
+            self.assertIn("car-0007: {speed_kmh} km/h, engine {engine_celsius} C, tyres {tyre_kpa} kPa".format(**last),
+                          self.finish(state))
+        with running(ROOT, *cars, "state", "car-9999") as state:
+            self.assertIn("has no reading of car-9999", self.finish(state, code=1))
 
     def test_plain_stubs_store_each_line_once_while_the_broker_is_killed(self) -> None:
         stubs, file, [broker] = self.cluster.directory, self.cluster.directory / "lines", self.cluster.brokers
