@@ -44,6 +44,11 @@ def by_queue(metric):
     return [(f"max by (queue) (catamaran_queue_{metric}{{{CLUSTER}}})", "{{queue}}")]
 
 
+def by_table(metric):
+    """Each broker reports it for the partitions that it leads."""
+    return [(f"sum by (topic) (catamaran_table_{metric}{{{CLUSTER}, {TOPIC}}})", "{{topic}}")]
+
+
 def of_cluster(*metrics):
     """Every broker reports it for the whole cluster. The panel shows the highest value."""
     return [(f"max(catamaran_{metric}{{{CLUSTER}}})", name) for metric, name in metrics]
@@ -144,6 +149,21 @@ DASHBOARDS = {
             "{{topic}}-{{partition}} at broker {{follower}}")]),
         ("Partition leaders by broker", "short", [(
             f"sum by (instance) (catamaran_partition_is_leader{{{TOPIC}}})", "{{instance}}")]),
+        ("Tables",),
+        ("Keys", "short", by_table("keys")),
+        ("Memory of keys and values", "bytes", by_table("bytes")),
+        ("Use of limits.table_bytes", "percentunit", [(
+            f"catamaran_table_memory_bytes{{{CLUSTER}}} / catamaran_table_memory_limit_bytes{{{CLUSTER}}}",
+            "{{instance}}")]),
+        ("Calls and expiries of all tables", "cps", [
+            (f"sum({rate(f'table_{metric}_total', CLUSTER)})", name)
+            for metric, name in (("writes", "stored writes"), ("conflicts", "failed conditions"),
+                                 ("refusals", "refused for memory"), ("leases_expired", "expired leases"))]),
+        ("Leases", "short", by_table("leases")),
+        ("Remembered request ids", "short", by_table("request_ids")),
+        ("Partitions that are loading", "short", by_table("partitions_loading")),
+        ("Partitions that are full", "short", by_table("partitions_full")),
+        ("Misplaced keys", "short", by_table("misplaced_keys")),
     ]),
     "groups": ("Catamaran: consumer groups", [
         ("Lag, in records", "short", by_group("group_lag_records")),

@@ -427,6 +427,50 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranGroupFallsBehind", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", group="bills"}'
             value: 1
+  - name: CatamaranTableFull
+    interval: 1m
+    input_series:
+      - series: 'catamaran_table_partitions_full{instance="a:7401", job="catamaran", topic="config"}'
+        values: 0x4 1x4 0x20
+      - series: 'catamaran_table_partitions_full{instance="b:7401", job="catamaran", topic="config"}'
+        values: 0x4 2x4 0x20
+      - series: 'catamaran_table_partitions_full{instance="a:7401", job="catamaran", topic="other"}'
+        values: 0x30
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranTableFull", alertstate="firing"}
+        eval_time: 4m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranTableFull", alertstate="firing"}
+        eval_time: 8m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranTableFull", alertstate="firing", severity="warning", job="catamaran", topic="config"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranTableFull", alertstate="firing"}
+        eval_time: 12m
+        exp_samples: []
+  - name: CatamaranTablesNearBrokerLimit
+    interval: 1m
+    input_series:
+      - series: 'catamaran_table_memory_bytes{instance="a:7401", job="catamaran"}'
+        values: 81x20 50x20
+      - series: 'catamaran_table_memory_limit_bytes{instance="a:7401", job="catamaran"}'
+        values: 100x40
+      - series: 'catamaran_table_memory_bytes{instance="b:7401", job="catamaran"}'
+        values: 79x40
+      - series: 'catamaran_table_memory_limit_bytes{instance="b:7401", job="catamaran"}'
+        values: 100x40
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranTablesNearBrokerLimit", alertstate="firing"}
+        eval_time: 10m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranTablesNearBrokerLimit", alertstate="firing"}
+        eval_time: 18m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranTablesNearBrokerLimit", alertstate="firing", severity="warning", instance="a:7401", job="catamaran"}'
+            value: 1
+      - expr: ALERTS{alertname="CatamaranTablesNearBrokerLimit", alertstate="firing"}
+        eval_time: 25m
+        exp_samples: []
   - name: CatamaranQueueFallsBehind
     interval: 1m
     input_series:

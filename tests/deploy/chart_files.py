@@ -20,7 +20,7 @@ def settings() -> dict[str, list[str]]:
         for name, values, default in re.findall(r"^\| `(\S+)` \| .*? \| (.*?) \| (.*?) \|", section, re.MULTILINE):
             has_choices = re.fullmatch(r"[\w.:]+(, [\w.:]+)+", values) and prefix + name not in LISTS
             found[prefix + name] = values.split(", ") + [""] * (default == "(empty)") if has_choices else []
-    del found["topic.protected"]  # it has no default for all topics
+    del found["topic.protected"], found["topic.table"]  # they have no default for all topics
     return found
 
 

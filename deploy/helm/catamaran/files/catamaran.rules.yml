@@ -261,6 +261,25 @@ groups:
           summary: 'The lag of consumer group {{ $labels.group }} keeps growing'
           description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarangroupfallsbehind
+      - alert: CatamaranTableFull
+        # A write table reports a refusal for 5 minutes, so a longer wait would hide single ones.
+        expr: sum by (job, topic) (catamaran_table_partitions_full) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Table {{ $labels.topic }} has reached a limit of its memory'
+          description: 'It refuses growth or look-ups. catamaran cluster health names the partitions and the limit.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarantablefull
+      - alert: CatamaranTablesNearBrokerLimit
+        expr: catamaran_table_memory_bytes / catamaran_table_memory_limit_bytes > 0.8
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The tables of broker {{ $labels.instance }} take {{ $value | humanizePercentage }} of limits.table_bytes'
+          description: 'At that limit, all tables that the broker leads refuse growth or look-ups.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarantablesnearbrokerlimit
       - alert: CatamaranQueueFallsBehind
         # As in the cluster's health, an old record in a long job or backoff is no backlog. A scheduled record
         # doesn't count as waiting, and its age begins when it's due.
