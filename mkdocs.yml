@@ -52,6 +52,7 @@ nav:
       - Queues: docs/develop/queues.md
       - Jobs for later: docs/develop/jobs.md
       - Transactions: docs/develop/transactions.md
+      - Tables: docs/develop/tables.md
       - Schemas: docs/develop/schemas.md
       - Recipes without Java: docs/develop/recipes.md
       - Producing with stubs: docs/develop/producing.md
