@@ -143,6 +143,9 @@ absl::StatusOr<Context> ChooseContext(const Context& flags) {
   Context variables = {{"password", Given({}, "", "CATAMARAN_PASSWORD")}};
   if (!is_typed) {
     variables["token"] = Given({}, "", "CATAMARAN_TOKEN");
+    // A number is the fencing token of `table lock`, which has moved the login's token.
+    if (ParseInt64(variables["token"]).has_value())
+      variables["token"] = Given({}, "", "CATAMARAN_CLIENT_TOKEN");
     for (const ContextKey& key : kContextKeys) variables[key.name] = Given({}, "", key.variable);
     FillFrom(variables, &chosen);
   }

@@ -96,6 +96,13 @@ TEST_F(ContextsTest, ALoginIsNotMixedFromTwo) {
   EXPECT_EQ(Chosen(), "USAGE");
 }
 
+TEST_F(ContextsTest, AFencingTokenIsNoLogin) {
+  Set("CATAMARAN_TOKEN", "7");
+  EXPECT_EQ(Chosen(), "a:1 ada:ada's secret");
+  Set("CATAMARAN_CLIENT_TOKEN", "t1");
+  EXPECT_EQ(Chosen(), "a:1 : t1");
+}
+
 TEST_F(ContextsTest, ATokenFileIsReadAgain) {
   Write("token", "t1\n");
   const auto global = Apply("--token-file " + PathTo("token"));
