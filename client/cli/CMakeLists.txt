@@ -9,11 +9,11 @@ catamaran_library(
           standard_output.cc text.cc time_text.cc
   COLD acl_check.cc bundle/archive.cc bundle/metrics.cc console.cc contexts.cc dev/dev_cluster.cc dev/dev_directory.cc
        dev/dev_secrets.cc dev/port_claims.cc dev/process.cc doctor/handshake.cc doctor/local_ports.cc doctor/machine.cc
-       doctor/prober.cc failure.cc interrupts.cc open_names.cc record/record_program.cc registry/import_plan.cc
-       registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc report/broker_report.cc
-       report/config_report.cc report/document.cc report/group_report.cc report/partition_report.cc
-       report/queue_report.cc report/quorum_report.cc report/report.cc report/schema_report.cc
-       report/security_report.cc report/setting_units.cc report/table.cc report/topic_report.cc
+       doctor/prober.cc failure.cc interrupts.cc open_names.cc record/find_program.cc record/record_program.cc
+       registry/import_plan.cc registry/schema_text.cc registry/source_connection.cc registry/source_reader.cc
+       report/broker_report.cc report/config_report.cc report/document.cc report/group_report.cc
+       report/partition_report.cc report/queue_report.cc report/quorum_report.cc report/report.cc
+       report/schema_report.cc report/security_report.cc report/setting_units.cc report/table.cc report/topic_report.cc
        report/transaction_report.cc report/trash_report.cc
   DEPS catamaran_http catamaran_schema re2 OpenSSL::SSL)
 # Reports that read the API's messages or the names of its values, and their users.
@@ -81,6 +81,9 @@ catamaran_library(
        command/user/delete.cc command/user/list.cc command/validation_advice.cc command/version.cc command/whoami.cc
        dev/dev_start.cc doctor/facts.cc registry/importer.cc
   DEPS catamaran_cli_backup catamaran_cli_cluster_file catamaran_cli_text catamaran_client catamaran_versions)
+catamaran_part(catamaran_cli_commands table COLD command/table/create.cc command/table/delete.cc command/table/get.cc
+               command/table/list.cc command/table/lock.cc command/table/put.cc command/table/table_command.cc
+               table/guard.cc table/key_report.cc table/key_view.cc table/lease.cc table/locked_program.cc)
 catamaran_part(catamaran_cli_commands parser COLD command/arguments.cc command/command_tree.cc command/flags.cc
                command/help.cc EXCEPTIONS)
 target_compile_definitions(catamaran_cli_commands_cold PRIVATE CATAMARAN_VERSION="${PROJECT_VERSION}")

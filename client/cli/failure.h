@@ -20,7 +20,9 @@ enum class ExitCode : int {
   kUnavailable = 6,  // no broker, no leader, overloaded, disk full
   kDeadline = 7,     // not answered in time; the outcome might be unknown
   kPartial = 8,      // some of several operations failed
+  kNoSuchKey = 9,    // the table exists, but not the key
   kUnhealthy = 10,   // a check of health, of access or of a schema says no
+  kLockLost = 11,    // the command of `table lock` has lost its lock
   kInterrupted = 130,
 };
 

@@ -37,6 +37,16 @@ const std::vector<CommandEntry> kCommands = {
     {"queue redrive", New<class QueueRedrive>},
     {"queue discard", New<class QueueDiscard>},
     {"queue receive", New<class QueueReceive>},
+    {"table", nullptr, "Read and write keys, watch them, and run a command under a lock",
+     "  catamaran table create config\n"
+     "  catamaran table put config limit 80\n"
+     "  catamaran table get config limit"},
+    {"table create", New<class TableCreate>},
+    {"table get", New<class TableGet>},
+    {"table put", New<class TablePut>},
+    {"table delete", New<class TableDelete>},
+    {"table list", New<class TableList>},
+    {"table lock", New<class TableLock>},
     {"transaction", nullptr,
      "Show transactions, abort one that holds back readers, and delete writers",
      "  catamaran transaction list\n"

@@ -15,7 +15,7 @@ struct HelpSection {
 };
 constexpr HelpSection kHelpSections[] = {
     {"Get started", "dev topic produce consume"},
-    {"Applications", "group queue transaction schema"},
+    {"Applications", "group queue table transaction schema"},
     {"Run the cluster", "cluster config broker partition quorum bench"},
     {"Copies of the data", "backup tier mirror"},
     {"Access", "user acl quota whoami token"},
@@ -137,7 +137,9 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
 | 7 | not answered in time; the outcome may be unknown |
 | 8 | some of several things failed, or `consume --require-all` might have missed records |
+| 9 | `table get`: the key doesn't exist |
 | 10 | a check says no: of health, an ACL, a schema, drift, or a `tier` or `mirror` command |
+| 11 | `table lock`: the lock was lost |
 | 130 | interrupted (Ctrl-C) |
 
 ## Logins and contexts
@@ -286,6 +288,43 @@ The dead letter has the cause as its reason. A command that fails doesn't change
 `queue receive`. The first Ctrl-C or SIGTERM lets running commands finish. The second kills them,
 and their records are released. If the broker restarts while a command runs, the record stays locked
 for one more lock duration at most. A longer command can then run a second time.
+
+## Watching a table
+
+With `--watch`, `table list` and `table get` print `put KEY VALUE` for each key, and then that or
+`delete KEY` for each change. Tabs separate the words, and control characters are escaped. `-o wide`
+has version, token, lifetime and partition before the value. `-o json` prints one exact object a
+line, with the field `event`. Bytes that aren't UTF-8 are in `key_base64` and `value_base64`.
+
+A watch continues through failovers. If records were removed before it has read them, or the topic
+was recreated or has got partitions, it warns, lists the table again, and prints the differences.
+A deletion that is found in this way, by retention or by `table get` has no version.
+
+## Holding a lock
+
+`table lock` waits until the key doesn't exist, stores it as a lease, and runs the command of
+`--exec` without a shell. It renews the lease after a third of `--ttl`. The command inherits the
+standard streams and the environment, and gets these variables:
+
+| variable | value |
+| --- | --- |
+| `CATAMARAN_TABLE`, `CATAMARAN_KEY` | the lock |
+| `CATAMARAN_TOKEN` | the fencing token, a number, which `catamaran` never takes for a login |
+| `CATAMARAN_CLIENT_TOKEN` | the login's token, if `CATAMARAN_TOKEN` had one. `catamaran` uses it |
+
+| event | effect |
+| --- | --- |
+| the command ends | the rest of its process group is killed, and the key is deleted |
+| no renewal is confirmed | SIGTERM after 80% of `--ttl`, SIGKILL after 90%, and exit code 11 |
+| the key is deleted or replaced | SIGTERM at the next renewal, then SIGKILL, and exit code 11 |
+| SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH | it's passed on; the lock stays |
+| `catamaran` is killed | SIGKILL at once. The key stays until its lease ends |
+| `catamaran` is stopped, such as by Ctrl-Z | SIGKILL after 90% of `--ttl` |
+
+These times count from when the last confirmed put was first sent. Signals go to the command's
+process group, so a process that leaves it isn't stopped. The exit code is the command's, or 128 + N
+if the signal N has ended it. After a pause of the whole machine, the command can run for a moment
+without the lock, so whatever it writes to must compare the token.
 
 ## A cluster on this machine
 

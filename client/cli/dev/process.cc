@@ -73,6 +73,7 @@ struct ChildPlan {
   int report;  // gets the errno if the program can't be run
   pid_t parent;
   bool end_with_parent;
+  const std::function<void()>& before_exec;
 };
 
 [[noreturn]] void RunChild(const ChildPlan& plan) {
@@ -81,6 +82,7 @@ struct ChildPlan {
     if (getppid() != plan.parent) _exit(kExecFailed);  // the parent ended before prctl
   }
   setsid();
+  if (plan.before_exec != nullptr) plan.before_exec();
   signal(SIGPIPE, SIG_DFL);
   sigset_t none;
   sigemptyset(&none);
@@ -147,7 +149,8 @@ absl::StatusOr<ProcessId> Spawn(const SpawnRequest& request) {
                        request.keep_fd,
                        report_out.get(),
                        getpid(),
-                       request.end_with_us};
+                       request.end_with_us,
+                       request.before_exec};
   const pid_t pid = fork();
   if (pid < 0) return SpawnFailed("fork", errno);
   if (pid == 0) RunChild(plan);

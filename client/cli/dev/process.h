@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -35,6 +36,8 @@ struct SpawnRequest {
   bool end_with_us = true;             // it is killed when this process ends for any reason
   int input_fd = -1;                   // its standard input; -1: an empty one
   std::optional<std::vector<std::string>> environment;  // "NAME=VALUE"; absent: ours
+  // Runs in the new process, which has its own group by then. It must neither allocate nor lock.
+  std::function<void()> before_exec = nullptr;
 };
 // Starts a process in its own session, so that Ctrl-C in a terminal doesn't reach it. Call it only
 // from a thread that lives as long as the child should, because end_with_us depends on that thread.

@@ -3,7 +3,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -16,16 +15,11 @@
 #include "client/cli/dev/process.h"
 #include "client/cli/failure.h"
 #include "client/cli/interrupts.h"
+#include "client/cli/record/find_program.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
 namespace {
-
-bool IsRunnableFile(const std::string& path) {
-  struct stat status {};
-  return stat(path.c_str(), &status) == 0 && S_ISREG(status.st_mode) &&
-         access(path.c_str(), X_OK) == 0;
-}
 
 // Unlike a pipe, a file blocks nobody if it isn't read, and is whole even if this process is
 // killed.
@@ -68,26 +62,12 @@ bool EndsInTime(const ProcessId& child, Duration timeout, const std::function<vo
 
 absl::StatusOr<RecordProgram> RecordProgram::Find(std::string queue,
                                                   std::vector<std::string> words) {
-  const std::string& name = words.front();
-  const bool is_path = name.find('/') != name.npos;
-  const char* const variable = std::getenv("PATH");
-  for (const std::string& folder : Split(variable != nullptr ? variable : "/usr/bin:/bin", ':')) {
-    RecordProgram program;
-    program.path_ = is_path ? name : Cat(folder.empty() ? "." : folder, "/", name);
-    if (!IsRunnableFile(program.path_)) continue;
-    program.queue_ = std::move(queue);
-    program.arguments_.assign(words.begin() + 1, words.end());
-    signal(SIGCHLD, SIG_DFL);  // if our parent ignores it, exit codes would be lost
-    return program;
-  }
-  return MakeFailure(
-      absl::StatusCode::kNotFound, "PROGRAM_NOT_FOUND",
-      Cat("\"", PrintableCut(name, 200), "\" isn't an executable file", is_path ? "" : " in PATH",
-          ". No record was received."),
-      name.find(' ') != name.npos
-          ? "--exec uses no shell. Pass the program and its arguments as separate words, or use "
-            "--exec sh -c SCRIPT."
-          : "Check the name and the file's mode. For a file in this directory, write ./NAME.");
+  RecordProgram program;
+  CATAMARAN_ASSIGN_OR_RETURN(program.path_, FindProgram(words.front(), "No record was received."));
+  program.queue_ = std::move(queue);
+  program.arguments_.assign(words.begin() + 1, words.end());
+  signal(SIGCHLD, SIG_DFL);  // if our parent ignores it, exit codes would be lost
+  return program;
 }
 
 std::vector<std::string> RecordProgram::EnvironmentFor(const client::QueueRecord& record) const {

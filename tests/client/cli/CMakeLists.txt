@@ -9,3 +9,7 @@ catamaran_check(NAME cli_expect_offset_test COMMAND /usr/bin/python3 tests/clien
 foreach(class ThreeBrokersTest OneBrokerTest)
   catamaran_check(NAME cli_dev_${class} COMMAND python3 tests/client/cli/dev_test.py ${programs} ${class} TIMEOUT 300)
 endforeach()
+# They mostly wait, for leases and for compaction.
+foreach(class Keys Watches Locks Clusters)
+  catamaran_check(NAME cli_tables_${class} COMMAND python3 tests/client/cli/tables_test.py ${programs} ${class} TIMEOUT 300)
+endforeach()

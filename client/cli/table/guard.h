@@ -1,0 +1,35 @@
+// A second process that kills a process group if this one can't. Linux only.
+#pragma once
+
+#include <memory>
+
+#include "absl/status/statusor.h"
+#include "base/clock.h"
+#include "client/cli/doctor/local_ports.h"
+
+namespace catamaran::cli {
+
+// The guard kills the group at a deadline, or when this process ends. A thread couldn't do that
+// after SIGSTOP or SIGKILL, and the parent-death signal reaches no grandchild. One thread.
+class Guard {
+ public:
+  // Call it before there are connections, of which the guard would keep copies.
+  static absl::StatusOr<std::unique_ptr<Guard>> Start();
+  ~Guard() { Dismiss(); }
+  Guard(const Guard&) = delete;
+  Guard& operator=(const Guard&) = delete;
+
+  // Replaces the last order. Never blocks, and works after fork(). Don't reap the group's leader
+  // before Dismiss(), or its number could become that of another group.
+  void KillAt(int group, MonotonicTime deadline);
+  // Ends the guard. True: it has killed the group.
+  bool Dismiss();
+
+ private:
+  Guard(int pid, Descriptor orders) : pid_(pid), orders_(std::move(orders)) {}
+
+  int pid_;  // 0: dismissed
+  Descriptor orders_;
+};
+
+}  // namespace catamaran::cli
