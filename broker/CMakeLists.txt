@@ -240,6 +240,7 @@ catamaran_library(
           front/web/url_text.cc
   COLD front/web/call_method.cc front/web/exchange.cc front/web/identity.cc front/web/origins.cc front/web/server.cc
        front/http_api/answers.cc front/http_api/api_routes.cc front/http_api/get_records.cc
+       front/http_api/key_answers.cc front/http_api/key_request.cc front/http_api/key_routes.cc
        front/http_api/post_records.cc front/http_api/record_schemas.cc front/http_api/watch_events.cc
        front/registry/registry_json.cc front/registry/registry_query.cc front/registry/registry_routes.cc
        front/console/console.cc front/console/provider_login.cc front/console/session.cc

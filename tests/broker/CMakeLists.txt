@@ -73,6 +73,11 @@ catamaran_check(
           $<TARGET_FILE:catamaran>
   TIMEOUT 300)
 catamaran_check(
+  NAME http_keys_check
+  COMMAND python3 tests/broker/front/http_api/keys_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
+          $<TARGET_FILE:catamaran>
+  TIMEOUT 300)
+catamaran_check(
   NAME http_login_check
   COMMAND python3 tests/broker/front/console/login_check.py --catamarand $<TARGET_FILE:catamarand> --catamaran
           $<TARGET_FILE:catamaran>

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "broker/front/http_api/answers.h"
+#include "broker/front/http_api/key_request.h"
 #include "broker/front/http_api/record_lines.h"
 #include "broker/front/http_api/record_query.h"
 #include "broker/front/registry/registry_json.h"
@@ -51,6 +52,19 @@ void FuzzQuery(std::string_view first, std::string_view rest) {
   if (!query.ok()) return CheckRefusal(query.status());
   const bool accepted = query->filter.Accepts({.value = rest, .headers = {{rest, std::nullopt}}});
   CATAMARAN_CHECK(accepted || !query->filter.empty(), "without a filter, all records pass");
+}
+
+void FuzzKeyRequest(std::string_view query, std::string_view text) {
+  const HttpRequest request = {.method = "PUT", .query = std::string(query)};
+  HttpRequest tagged = request;
+  tagged.headers = {{"if-match", std::string(text)}, {"if-none-match", std::string(text)}};
+  const auto write = ParseKeyWrite(request, "t", UrlEncoded(text));
+  CATAMARAN_CHECK(!write.ok() || write->changes(0).key() == text, "a key can have any bytes");
+  for (const absl::Status& error :
+       {write.status(), ParseKeyWrite(tagged, "t", "k").status(),
+        ParseKeyRead(tagged, "t", text).status(), ParseKeyListing(request, "t").status()}) {
+    if (!error.ok()) CheckRefusal(error);
+  }
 }
 
 void FuzzHeaders(std::string_view host, std::string_view origin) {
@@ -101,6 +115,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       break;
     case 1:
       FuzzQuery(first, rest);
+      FuzzKeyRequest(first, rest);
       break;
     case 2:
       FuzzHeaders(first, rest);

@@ -96,6 +96,8 @@ WebSite MakeConsoleSite(const ConsoleRef& console) {
                       {"console-reads", &console->reads}},
           .routes = {{"POST", "/api/session/*", kSessionBodyBytesMax},
                      {"POST", "/api/*", body_bytes_max, for_large_batches},
+                     {"PUT", "/api/topics/*", body_bytes_max, for_large_batches, /*is_raw=*/true},
+                     {"DELETE", "/api/topics/*"},
                      {"GET", "/*"}},
           .body_bytes_max = body_bytes_max,
           .screen =

@@ -33,7 +33,7 @@ std::string HeadOf(const HttpResponse& response, bool keep_alive, TimestampMs no
   add("Date", HttpDateOf(now));
   add("Connection", keep_alive ? "keep-alive" : "close");
   for (const auto& [name, value] : response.headers) add(name, value);
-  if (!response.status.starts_with("204")) {
+  if (!response.status.starts_with("204") && !response.status.starts_with("304")) {
     add("Content-Type", response.content_type);
     if (response.stream == nullptr) add("Content-Length", Cat(response.body.size()));
   }

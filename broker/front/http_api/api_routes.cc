@@ -4,12 +4,12 @@
 #include <memory>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/front/http_api/answers.h"
 #include "broker/front/http_api/get_records.h"
+#include "broker/front/http_api/key_routes.h"
 #include "broker/front/http_api/post_records.h"
 #include "broker/front/http_api/watch_events.h"
 #include "broker/front/web/call_method.h"
@@ -84,37 +84,78 @@ void ServeMethod(Exchange exchange) {
       open->client.leaving);
 }
 
-// Of /api/topics/NAME/records.
-std::optional<std::string> TopicOfPath(std::string_view path) {
-  const std::vector<std::string_view> parts = Split(path, '/');
-  if (parts.size() != 5 || !path.starts_with("/api/topics/") || parts[4] != "records") {
-    return std::nullopt;
+// /api/topics/NAME/REST.
+struct TopicPath {
+  std::string topic;
+  std::string rest;
+};
+
+std::optional<TopicPath> TopicPathOf(std::string_view path) {
+  constexpr std::string_view kPrefix = "/api/topics/";
+  if (!path.starts_with(kPrefix)) return std::nullopt;
+  path.remove_prefix(kPrefix.size());
+  const size_t slash = path.find('/');
+  if (slash == std::string_view::npos) return std::nullopt;
+  return TopicPath{Shown(UrlDecoded(path.substr(0, slash))), std::string(path.substr(slash + 1))};
+}
+
+void RefuseHttpMethod(Exchange exchange, std::string_view advice, const char* allowed) {
+  HttpResponse response =
+      ErrorResponse(MakeError(Reason::kInvalidArgument, advice), "405 Method Not Allowed");
+  response.headers.emplace_back("Allow", allowed);
+  exchange.reply(std::move(response));
+}
+
+// Returns false, and leaves the exchange, if the topic has no such route.
+bool RouteToTopic(const TopicPath& path, Exchange& exchange) {
+  constexpr std::string_view kKeys = "keys/";
+  WebContext& web = *exchange.web;
+  const bool is_post = exchange.request.method == "POST";
+  const bool is_get = exchange.request.method == "GET" || exchange.request.method == "HEAD";
+  const auto serve_on = [&](Mailbox& thread, void (*serve)(Exchange, const std::string&)) {
+    ServeCallerOn(thread, std::move(exchange),
+                  [serve, topic = path.topic](Exchange open) { serve(std::move(open), topic); });
+  };
+  const auto refuse = [&](const char* allowed) {
+    RefuseHttpMethod(std::move(exchange), Cat("This route has the methods ", allowed, "."),
+                     allowed);
+  };
+  if (path.rest == "records") {
+    is_get    ? serve_on(web.reads, ServeGetRecords)
+    : is_post ? serve_on(web.calls, ServePostRecords)
+              : refuse("GET, HEAD, POST");
+  } else if (path.rest == "keys" || path.rest == "table") {
+    is_get ? serve_on(web.calls, path.rest == "keys" ? ServeKeyList : ServeTableMode)
+           : refuse("GET, HEAD");
+  } else if (!path.rest.starts_with(kKeys)) {
+    return false;
+  } else if (is_post) {
+    refuse("GET, HEAD, PUT, DELETE");
+  } else {
+    ServeCallerOn(web.calls, std::move(exchange),
+                  [topic = path.topic, key = path.rest.substr(kKeys.size())](Exchange open) {
+                    ServeKey(std::move(open), topic, key);
+                  });
   }
-  return Shown(UrlDecoded(parts[3]));
+  return true;
 }
 
 }  // namespace
 
 void RouteToApi(Exchange exchange) {
   WebContext& web = *exchange.web;
-  const std::string path = exchange.request.path;
-  const bool is_post = exchange.request.method == "POST";
-  if (const std::optional<std::string> topic = TopicOfPath(path)) {
-    const auto serve = is_post ? ServePostRecords : ServeGetRecords;
-    return ServeCallerOn(is_post ? web.calls : web.reads, std::move(exchange),
-                         [serve, topic](Exchange open) { serve(std::move(open), *topic); });
-  }
-  if (path.starts_with("/api/catamaran.")) {
-    if (is_post) return ServeCallerOn(web.calls, std::move(exchange), ServeMethod);
-    HttpResponse response = ErrorResponse(
-        MakeError(Reason::kInvalidArgument, "Call a method by POST, with a JSON body."),
-        "405 Method Not Allowed");
-    response.headers.emplace_back("Allow", "POST");
-    return exchange.reply(std::move(response));
+  const std::optional<TopicPath> of_topic = TopicPathOf(exchange.request.path);
+  if (of_topic.has_value() && RouteToTopic(*of_topic, exchange)) return;
+  if (exchange.request.path.starts_with("/api/catamaran.")) {
+    if (exchange.request.method == "POST")
+      return ServeCallerOn(web.calls, std::move(exchange), ServeMethod);
+    return RefuseHttpMethod(std::move(exchange), "Call a method by POST, with a JSON body.",
+                            "POST");
   }
   exchange.reply(ErrorResponse(
       MakeError(Reason::kNotSupported,
-                "Not found. The console is at /, records are at /api/topics/NAME/records, and "
+                "Not found. The console is at /, records are at /api/topics/NAME/records, a "
+                "table's keys at /api/topics/NAME/keys, and "
                 "/api/openapi.json describes the rest."),
       "404 Not Found"));
 }

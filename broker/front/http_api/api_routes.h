@@ -1,5 +1,5 @@
-// The routes of the HTTP API (docs/develop/http.md): POST /api/catamaran.v1.Service/Method, and GET
-// and POST /api/topics/NAME/records.
+// The routes of the HTTP API (docs/develop/http.md): POST /api/catamaran.v1.Service/Method, and a
+// topic's records and keys below /api/topics/NAME.
 #pragma once
 
 #include "broker/front/web/exchange.h"

@@ -73,6 +73,14 @@ std::string HeaderOfHolds(const std::vector<ScanHold>& holds) {
   return text;
 }
 
+absl::Status MissedTombstones(const std::string& topic, const RecordScan::Read& read) {
+  return MakeError(Reason::kOffsetOutOfRange,
+                   Cat("Compaction has removed tombstones of ", topic, "-", read.partition.value(),
+                       " after offset ", read.offset.value(),
+                       ", so this watch might miss deletions. List the keys again."),
+                   {{"partition", Cat(topic, "-", read.partition.value())}});
+}
+
 // One step runs at a time, on the thread of WebContext::reads:
 //   FindBounds, CountBack, FindHolder, NameHolders, Respond,
 //   then Continue with ScanNext, Fetch or Poll, until Send has the last piece.
@@ -387,6 +395,10 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
   void ScanNext() {
     const auto [read, answer] = std::move(fetched_.front());
     fetched_.pop_front();
+    if (scan_.query().watch.has_value() && answer.ok() &&
+        answer->tombstones_from.value_or(Offset(0)) > read.offset) {
+      return OnFailure(MissedTombstones(topic_->topic->name, read), Duration(0));
+    }
     const MonotonicTime start = web_.Now();
     const int64_t scanned = scan_.scanned_bytes();
     const absl::Status status =
@@ -484,8 +496,9 @@ void ServeGetRecords(Exchange exchange, const std::string& topic) {
                                ParseRecordQuery(exchange.request, web->api->clock->WallNow()));
     CATAMARAN_RETURN_IF_ERROR(web->quotas().CheckDebt(exchange.caller, Method::kFetch));
     CATAMARAN_ASSIGN_OR_RETURN(StreamCredit credit, web->AdmitStream(exchange.caller));
+    const std::string id = query.watch.has_value() ? query.watch->ToBytes() : "";
     CATAMARAN_ASSIGN_OR_RETURN(CatalogTopicRef found,
-                               FindTopic(*web->api, exchange.caller, Operation::kRead, topic));
+                               FindTopic(*web->api, exchange.caller, Operation::kRead, topic, id));
     std::make_shared<RecordStream>(std::move(exchange), std::move(credit), std::move(found),
                                    std::move(query))
         ->Start();

@@ -60,6 +60,17 @@ absl::Status AddPosted(std::string_view json, RecordFieldOptions* options,
   return absl::OkStatus();
 }
 
+void AppendDecoded(std::string* out, const char* side, const std::optional<DecodedPart>& part,
+                   size_t cut) {
+  if (!part.has_value()) return;
+  absl::StrAppend(out, ",\"", side, "_schema_id\":", part->schema_id, ",");
+  if (part->json.ok()) return AppendBytesField(out, Cat(side, "_decoded"), *part->json, cut);
+  AppendBytesField(out, Cat(side, "_decode_error"), FromAbsl(part->json.status().message()),
+                   SIZE_MAX);
+}
+
+}  // namespace
+
 // Text stays text: it's cut between two characters.
 void AppendBytesField(std::string* out, std::string_view name,
                       std::optional<std::string_view> bytes, size_t cut) {
@@ -79,17 +90,6 @@ void AppendBytesField(std::string* out, std::string_view name,
   if (shown.size() == bytes->size()) return;
   absl::StrAppend(out, ",\"", ToAbsl(name), "_bytes\":", bytes->size());
 }
-
-void AppendDecoded(std::string* out, const char* side, const std::optional<DecodedPart>& part,
-                   size_t cut) {
-  if (!part.has_value()) return;
-  absl::StrAppend(out, ",\"", side, "_schema_id\":", part->schema_id, ",");
-  if (part->json.ok()) return AppendBytesField(out, Cat(side, "_decoded"), *part->json, cut);
-  AppendBytesField(out, Cat(side, "_decode_error"), FromAbsl(part->json.status().message()),
-                   SIZE_MAX);
-}
-
-}  // namespace
 
 absl::StatusOr<std::vector<PostedRecord>> ParseRecordLines(std::string_view text, bool encodes_key,
                                                            bool encodes_value,

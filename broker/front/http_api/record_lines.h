@@ -44,6 +44,11 @@ inline const std::string* JsonIn(const std::optional<DecodedPart>& part) {
   return part.has_value() && part->json.ok() ? &*part->json : nullptr;
 }
 
+// Appends the member `"NAME":` with text or null, or `"NAME_base64":` if the bytes aren't UTF-8.
+// More than `cut` bytes are shortened, and `"NAME_bytes":` then has their size.
+void AppendBytesField(std::string* out, std::string_view name,
+                      std::optional<std::string_view> bytes, size_t cut);
+
 struct RecordSource {
   std::string_view topic;
   PartitionIndex partition{0};

@@ -162,6 +162,10 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
     return unless(ReadQueryWhere(text, &filter),
                   "Use PATH=VALUE, such as order.items.0.id=17. There is no other comparison");
   }
+  if (name == "watch") {
+    query->watch = Uuid::FromString(text);
+    return unless(query->watch.has_value(), "Use the topic_id of a list of keys");
+  }
   if (name == "key") {
     filter.key = text;
   } else if (name == "header") {
@@ -176,7 +180,8 @@ std::string ReadQueryParameter(const std::string& name, const std::string& text,
     return unless(filter.pattern->ProgramSize() <= kPatternProgramSizeMax, "Use a simpler pattern");
   } else {
     return "Use the parameters partition, from, until, follow, limit, filter, regex, in, key, "
-           "header, where, format, decode, uncommitted, scan_bytes, cut, newest and download";
+           "header, where, format, decode, uncommitted, scan_bytes, cut, newest, watch and "
+           "download";
   }
   return "";
 }

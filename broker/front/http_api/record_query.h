@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -40,6 +41,8 @@ struct RecordQuery {
   int64_t newest = kNoQueryLimit;
   Format format = Format::kJson;
   RecordFilter filter;
+  // The watch of a table: the topic must have this id, and all tombstones from `from` on.
+  std::optional<Uuid> watch;
   std::string warning;  // about `from` and `until`: printable ASCII. Empty: none
 };
 

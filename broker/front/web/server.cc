@@ -1,6 +1,7 @@
 #include "broker/front/web/server.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -19,17 +20,21 @@ constexpr size_t kLargestBodiesMax = 4;
 constexpr Duration kWebHandlerTimeout =
     std::chrono::milliseconds(kProduceTimeoutMsMax) + 3 * kThrottleMax;
 
+bool HasContentCoding(const HttpRequest& request) {
+  const std::string codings = absl::AsciiStrToLower(ToAbsl(request.header("content-encoding")));
+  for (const char* coding : {"gzip", "deflate", "br", "zstd", "compress"}) {
+    if (codings.find(coding) != codings.npos) return true;
+  }
+  return false;
+}
+
 // Some clients put a character set into Content-Encoding, or name a coding that they don't use.
 bool HasCompressedBody(const HttpRequest& request) {
   const size_t first = request.body.find_first_not_of(" \t\r\n");
   if (first == std::string::npos || request.body[first] == '{' || request.body[first] == '[') {
     return false;
   }
-  const std::string codings = absl::AsciiStrToLower(ToAbsl(request.header("content-encoding")));
-  for (const char* coding : {"gzip", "deflate", "br", "zstd", "compress"}) {
-    if (codings.find(coding) != codings.npos) return true;
-  }
-  return request.body.starts_with("\x1f\x8b");  // gzip without the header
+  return HasContentCoding(request) || request.body.starts_with("\x1f\x8b");  // gzip's first bytes
 }
 
 }  // namespace
@@ -59,10 +64,11 @@ size_t WebServer::BodiesBytesMax() const {
 }
 
 std::vector<HttpRoute> WebServer::MakeRoutes() {
-  const auto receive = [this](const HttpCaller& client, HttpRequest request, HttpResponder reply) {
+  const auto receive = [this](bool is_raw, const HttpCaller& client, HttpRequest request,
+                              HttpResponder reply) {
     Exchange exchange = {site_.web, client, std::move(request), std::move(reply)};
     if (!site_.screen(&exchange)) return;
-    if (HasCompressedBody(exchange.request)) {
+    if (is_raw ? HasContentCoding(exchange.request) : HasCompressedBody(exchange.request)) {
       return exchange.Fail(MakeError(Reason::kInvalidArgument,
                                      "The body is compressed, which this port doesn't support. "
                                      "Send it uncompressed, and without Content-Encoding."));
@@ -71,8 +77,8 @@ std::vector<HttpRoute> WebServer::MakeRoutes() {
   };
   std::vector<HttpRoute> routes;
   for (const WebSite::Route& route : site_.routes) {
-    routes.push_back(
-        {route.method, route.path, receive, route.body_bytes_max, route.added_body_bytes});
+    routes.push_back({route.method, route.path, std::bind_front(receive, route.is_raw),
+                      route.body_bytes_max, route.added_body_bytes});
   }
   return routes;
 }

@@ -25,6 +25,7 @@ struct WebSite {
     std::string path;
     size_t body_bytes_max = 0;
     std::function<size_t()> added_body_bytes = nullptr;
+    bool is_raw = false;  // the body can be any bytes, also those of a compressed file
   };
 
   WebRef web;

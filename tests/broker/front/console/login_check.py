@@ -38,11 +38,11 @@ class Logins(unittest.TestCase):
             cls.admin.call("TopicService/CreateTopic", name=topic)
             cls.admin.post(topic, {"value": topic})
 
-    def user(self, name, operation="READ", tls=None):
-        """A browser that has logged in, with that right on the topic cars."""
+    def user(self, name, operation="READ", tls=None, topic="cars"):
+        """A browser that has logged in, with that right on the topic."""
         self.admin.call("SecurityService/UpdateUser", name=name, password=PASSWORD)
         self.admin.call("SecurityService/CreateAcls", acls=[{
-            "resource": "ACL_RESOURCE_TOPIC", "name": "cars", "principal": f"User:{name}",
+            "resource": "ACL_RESOURCE_TOPIC", "name": topic, "principal": f"User:{name}",
             "operation": f"ACL_OPERATION_{operation}"}])
         web = Web(self.broker, tls=tls)
         self.login = web.ask("/api/session/login", {"user": name, "password": PASSWORD})
@@ -76,6 +76,23 @@ class Logins(unittest.TestCase):
             for line in self.audit.read_text().splitlines()))
         web.ask("/api/session/logout", {})
         self.assertEqual(web.ask("/api/topics/cars/records").status, 401)
+
+    def test_a_table_needs_the_rights_and_has_the_quotas_of_its_calls(self) -> None:
+        self.admin.call("TopicService/CreateTopic", name="locks", partition_count=1, configs={
+            "table": "write", "cleanup.policy": "compact", "min.compaction.lag.ms": "120000"})
+        key, keys, table = (f"/api/topics/locks/{route}" for route in ("keys/k", "keys", "table"))
+        reader, writer = self.user("rita", topic="locks"), self.user("will", "WRITE", topic="locks")
+        self.assertEqual(writer.ask(key, b"v" * 10_000, method="PUT").status, 200)
+        self.assertEqual([web.ask(table).json() for web in (reader, writer)], [{"table": "write"}] * 2)
+        for answer in (reader.ask(key, b"v", method="PUT"), reader.ask(key, method="DELETE"), writer.ask(key),
+                       writer.ask(keys), writer.ask(key, b"v", {"If-None-Match": "*"}, "PUT"),
+                       reader.ask("/api/topics/cars/table"), reader.ask("/api/topics/none/keys/k")):
+            self.assertEqual((*answer.refusal(), answer.headers["ETag"]), (403, "PERMISSION_DENIED", None))
+        self.assertEqual({Web(self.broker).ask(path).status for path in (key, keys, table)}, {401})
+        self.assertEqual([reader.ask(path).status for path in (key, keys)], [200] * 2)
+        self.admin.call("SecurityService/UpdateQuota", entity={"user": "rita"}, set={"consumer_byte_rate": 10})
+        reader.values("locks", "filter=nowhere")  # a debt, without the pause of a call
+        self.assertEqual({reader.ask(path).refusal() for path in (key, keys)}, {(429, "QUOTA_EXCEEDED")})
 
     def test_streams_end_with_the_right_or_the_login(self):
         web = self.user("bob")

@@ -60,15 +60,15 @@ class Web:
         self.cookies: dict[str, str] = {}
 
     @contextlib.contextmanager
-    def open(self, path: str, body: Any = None,
-             headers: dict[str, str] | None = None) -> Iterator[http.client.HTTPResponse]:
-        """A POST if there is a body: bytes, or what becomes JSON."""
+    def open(self, path: str, body: Any = None, headers: dict[str, str] | None = None,
+             method: str = "") -> Iterator[http.client.HTTPResponse]:
+        """Without a method, a POST if there is a body: bytes, or what becomes JSON."""
         connection = (http.client.HTTPSConnection(self.address, timeout=brokers.WAIT_SECONDS_MAX, context=self.tls)
                       if self.tls else http.client.HTTPConnection(self.address, timeout=brokers.WAIT_SECONDS_MAX))
         sent = {"Content-Type": "application/json", **self.headers, **(headers or {}),
                 "Cookie": "; ".join(f"{name}={value}" for name, value in self.cookies.items() if value)}
         with contextlib.closing(connection):
-            connection.request("GET" if body is None else "POST", path,
+            connection.request(method or ("GET" if body is None else "POST"), path,
                                body if body is None or isinstance(body, bytes) else json.dumps(body), sent)
             with connection.getresponse() as response:
                 for cookie in response.headers.get_all("Set-Cookie", []):
@@ -76,8 +76,8 @@ class Web:
                     self.cookies[name] = value
                 yield response
 
-    def ask(self, path: str, body: Any = None, headers: dict[str, str] | None = None) -> Answer:
-        with self.open(path, body, headers) as response:
+    def ask(self, path: str, body: Any = None, headers: dict[str, str] | None = None, method: str = "") -> Answer:
+        with self.open(path, body, headers, method) as response:
             return Answer(response.status, response.headers, response.read())
 
     def call(self, method: str, **request: Any) -> Any:
