@@ -128,6 +128,23 @@ class Logins(unittest.TestCase):
         run_plain_grpc(self.tab, self.cluster.directory, PASSWORD)
         self.assertEqual([record["value"] for record in self.cluster.records("hello")], ["Hello, Catamaran"] * 2)
 
+    def test_a_reader_of_a_table_needs_no_right_to_its_settings(self) -> None:
+        self.api.create_topic("locks", configs={"table": "write", "cleanup.policy": "compact",
+                                                "min.compaction.lag.ms": "120000"})
+        self.addCleanup(self.api.call, "TopicService/DeleteTopic", name="locks")
+        self.addCleanup(self.tab.call, "Page.navigate", url="about:blank")  # it would poll the deleted topic
+        self.api.call("TableService/WriteKeys", topic="locks", changes=[{"key": "aw==", "value": "dg=="}])
+        self.api.call("SecurityService/UpdateUser", name="rita", password=PASSWORD)
+        self.api.call("SecurityService/CreateAcls", acls=[
+            {"principal": "User:rita", "resource": "ACL_RESOURCE_TOPIC", "name": "locks",
+             "operation": "ACL_OPERATION_READ"}])
+        self.addCleanup(self.api.call, "SecurityService/DeleteAcls", filters=[{"principal": "User:rita"}])
+        self.tab.open("topics/locks/keys")
+        self.log_in(self.tab, "rita")
+        self.tab.click("k")
+        self.tab.see("write table", "Version\n0")
+        self.assertNotRegex(self.tab.text(), "Add key|Change|Delete|Settings")
+
     def test_a_restricted_user_sees_only_what_is_allowed(self):
         admin = self.new_tab()
         admin.open("security")

@@ -22,12 +22,14 @@ export class ApiError extends Error {
     message: string,
     /** Whether the same request can succeed later, without a change by the user. */
     readonly isTransient = false,
+    /** The values in the message. */
+    readonly metadata: Record<string, string> = {},
   ) {
     super(message);
   }
 
   static from(error: ErrorMessage): ApiError {
-    return new ApiError(error.reason, error.message, TRANSIENT_CODES.includes(error.code));
+    return new ApiError(error.reason, error.message, TRANSIENT_CODES.includes(error.code), error.metadata);
   }
 
   /** What isn't an ApiError comes from a connection that failed. */

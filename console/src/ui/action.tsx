@@ -32,8 +32,8 @@ interface ActionProps<T> {
   request: Post<T> | ((signal: AbortSignal) => Promise<T>);
   /** Runs before the request. If it returns false, nothing is sent, and the dialog stays open. */
   check?: (signal: AbortSignal) => Promise<boolean>;
-  /** The same action on the command line. */
-  words: Words;
+  /** The same action on the command line. Undefined: the command line can't do it. */
+  words: Words | undefined;
   input?: string;
   /** Returns the message for the user. It can throw an ApiError that it finds in the answer. */
   done: (answer: T) => string;

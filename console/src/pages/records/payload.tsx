@@ -27,9 +27,10 @@ function payload(text?: string | null, base64?: string, fullSize?: number): Payl
   return { data, size, isCut: fullSize !== undefined, hasControls: CONTROL.test(text ?? "") };
 }
 
-export const keyOf = (record: StoredRecord) => payload(record.key, record.key_base64, record.key_bytes);
+export const keyOf = (record: Pick<StoredRecord, "key" | "key_base64" | "key_bytes">) =>
+  payload(record.key, record.key_base64, record.key_bytes);
 
-export const valueIn = (part: StoredRecord | Header) => payload(part.value, part.value_base64, part.value_bytes);
+export const valueIn = (part: Omit<Header, "key">) => payload(part.value, part.value_base64, part.value_bytes);
 
 /** The JSON that the broker has decoded with a schema. Undefined if the part has none. */
 export function decodedIn(record: StoredRecord, part: "key" | "value"): Payload | undefined {

@@ -14,7 +14,7 @@ import { DeadLetter, letterIn } from "../queues/dead_letter";
 import { useAvroSchema } from "./avro_schemas";
 import { Absent, decodedIn, formatsOf, Inline, keyOf, type Payload, valueIn } from "./payload";
 
-const SHOWN_BYTES = 64 * 1024;
+export const SHOWN_BYTES = 64 * 1024;
 
 interface PartProps {
   title: string;
@@ -24,7 +24,7 @@ interface PartProps {
   misfit?: string;
 }
 
-function Part({ title, stored, decoded, schemaId, misfit }: PartProps) {
+export function Part({ title, stored, decoded, schemaId, misfit }: PartProps) {
   const { data, size } = stored;
   const isCut = stored.isCut || decoded?.isCut;
   const formats = formatsOf(decoded ?? stored, useAvroSchema(decoded?.schemaId));

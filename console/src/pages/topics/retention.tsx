@@ -1,26 +1,30 @@
 // How long a topic keeps its records, and whether it is protected. The broker derives both from the settings.
 import type { Topic, TopicRetention } from "catamaran/v1";
 import type { ComponentChildren } from "preact";
-import { RARELY, SELDOM, useCall } from "../../api/poll";
+import { type Polled, RARELY, SELDOM, useCall } from "../../api/poll";
 import { bytes, duration } from "../../lib/format";
 import { link } from "../../lib/route";
 import { NO_LIMIT } from "../../lib/units";
 import { useClose } from "../../ui/dialog";
 import { Badge } from "../../ui/layout";
 import { Notice } from "../../ui/states";
+import { TableBadge, tableIn } from "../keys/table_settings";
+
+/** The topic with its settings, if the user can read them. */
+export const useDescribed = (topic?: Topic) =>
+  useCall("TopicService/GetTopic", !!topic && { topic_id: topic.topic_id }, SELDOM);
 
 /** Undefined until it's loaded, and for a user who can't read the topic's settings. */
-export function useRetention(topic?: Topic): TopicRetention | undefined {
-  const described = useCall("TopicService/GetTopic", !!topic && { topic_id: topic.topic_id }, SELDOM);
+export function retentionIn(described: Polled<{ topic?: Topic }>): TopicRetention | undefined {
   return described.isCurrent && !described.error ? described.data?.topic?.retention : undefined;
 }
 
 /** For a row of a list. Each row takes a call, since ListTopics can't be asked for the topics of one page. */
 export function RetentionCell({ name }: { name: string }) {
-  const retention = useCall("TopicService/GetTopic", { name }, RARELY).data?.topic?.retention;
+  const topic = useCall("TopicService/GetTopic", { name }, RARELY).data?.topic;
   return (
-    <Retention of={retention}>
-      <ProtectedBadge of={retention} />
+    <Retention of={topic?.retention}>
+      <ProtectedBadge of={topic?.retention} /> <TableBadge of={tableIn(topic)} />
     </Retention>
   );
 }

@@ -6,6 +6,9 @@ import { link } from "../../lib/route";
 import { DialogButton } from "../../ui/dialog";
 import { Figures, Page, Views } from "../../ui/layout";
 import { Empty, Loaded } from "../../ui/states";
+import { PutKey } from "../keys/key_actions";
+import { Keys } from "../keys/keys";
+import { TableBadge, type TableSettings, useTable } from "../keys/table_settings";
 import { MirroredNotice, useMirrored } from "../mirrors/progress";
 import { Produce } from "../records/produce";
 import { Records } from "../records/records";
@@ -17,7 +20,7 @@ import { DeleteTopic } from "./delete_topic";
 import { EmptyTopic } from "./empty_topic";
 import { Partitions } from "./partitions";
 import { Readers } from "./readers";
-import { ProtectedBadge, Retention, useRetention } from "./retention";
+import { ProtectedBadge, Retention, retentionIn, useDescribed } from "./retention";
 import { TierProblems, useTier } from "./tier";
 import { AddPartitions } from "./topic_actions";
 import { TopicBadges } from "./topics";
@@ -27,26 +30,39 @@ interface ActionsProps {
   rights: Rights;
   subjects: TopicSubjects;
   isMirrored: boolean;
+  table?: TableSettings;
 }
 
-const Actions = ({ topic, rights, subjects, isMirrored }: ActionsProps) => (
+/** A `write` table refuses producers, the deletion of records, and more partitions. */
+const takesRecords = (isMirrored: boolean, table?: TableSettings) => !isMirrored && !!table && table.mode !== "write";
+
+/** Each write of the console has a condition, which needs the right to read. */
+const canWriteKeys = (rights: Rights, isMirrored: boolean, table?: TableSettings) =>
+  !isMirrored && table?.mode === "write" && rights.canChange("WRITE") && rights.canSee("READ");
+
+const Actions = ({ topic, rights, subjects, isMirrored, table }: ActionsProps) => (
   <>
     {rights.canChange("DELETE") && (
       <DialogButton text="Delete">
         <DeleteTopic topic={topic} />
       </DialogButton>
     )}
-    {!isMirrored && rights.canChange("DELETE") && (
+    {takesRecords(isMirrored, table) && rights.canChange("DELETE") && (
       <DialogButton text="Empty">
         <EmptyTopic topic={topic} />
       </DialogButton>
     )}
-    {!isMirrored && rights.canChange("ALTER") && (
+    {takesRecords(isMirrored, table) && rights.canChange("ALTER") && (
       <DialogButton text="Add partitions">
         <AddPartitions topic={topic} />
       </DialogButton>
     )}
-    {!isMirrored && rights.canChange("WRITE") && (
+    {canWriteKeys(rights, isMirrored, table) && (
+      <DialogButton kind="primary" icon="plus" text="Add key">
+        <PutKey topic={topic} />
+      </DialogButton>
+    )}
+    {takesRecords(isMirrored, table) && rights.canChange("WRITE") && (
       <DialogButton kind="primary" icon="plus" text="Produce">
         <Produce topic={topic} subjects={subjects} />
       </DialogButton>
@@ -70,7 +86,9 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
     include_internal: true,
   });
   const topic = metadata.data?.topics[0];
-  const retention = useRetention(topic);
+  const described = useDescribed(topic);
+  const retention = retentionIn(described);
+  const table = useTable(described);
   const subjects = useTopicSubjects(name);
   const tier = useTier(name);
   const mirrored = useMirrored(name);
@@ -103,8 +121,16 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
             <Records
               topic={topic}
               tier={tier}
-              canProduce={!mirrored && allowed.canChange("WRITE")}
+              canProduce={takesRecords(!!mirrored, table) && allowed.canChange("WRITE")}
               hasSchema={!!subjects.value}
+            />
+          ),
+          Keys: allowed.canSee("READ") && table && table.mode !== "off" && (
+            <Keys
+              key={topic.topic_id}
+              topic={topic}
+              table={table}
+              canWrite={canWriteKeys(allowed, !!mirrored, table)}
             />
           ),
           Partitions: <Partitions topic={topic} tier={tier} />,
@@ -129,6 +155,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
       badges={
         <>
           <ProtectedBadge of={retention} />
+          <TableBadge of={table} />
           {load && <TopicBadges topic={load} />}
         </>
       }
@@ -143,6 +170,7 @@ export function TopicPage({ name, view }: { name: string; view?: string }) {
             rights={rights.data}
             subjects={subjects}
             isMirrored={!!mirrored}
+            table={table}
           />
         )
       }
