@@ -7,8 +7,8 @@ catamaran_library(
           image/kafka_settings.cc image/lineage.cc image/log_comparison.cc image/mirror_records.cc image/nearest_name.cc
           image/open_names.cc image/partition_codec.cc image/partition_rules.cc image/replay.cc image/replay_snapshot.cc
           image/replay_topics.cc image/retention_rules.cc image/schema_records.cc image/schema_rules.cc
-          image/security_records.cc image/security_rules.cc image/tier_records.cc image/topic_config.cc
-          image/topic_places.cc
+          image/security_records.cc image/security_rules.cc image/table_rules.cc image/tier_records.cc
+          image/topic_config.cc image/topic_places.cc
   DEPS catamaran_batch catamaran_internal_proto catamaran_raft_driver
   GRPC)
 catamaran_part(

@@ -9,6 +9,7 @@
 #include "broker/replica/driver/losses.h"
 #include "broker/service/admin/audited.h"
 #include "metadata/image/retention_rules.h"
+#include "metadata/image/table_rules.h"
 
 namespace catamaran::broker {
 namespace {
@@ -59,6 +60,7 @@ absl::Status CheckDeletable(const ServiceContext& context, const metadata::Topic
   }
   if (metadata::IsProtected(topic.configs))
     return metadata::ProtectionError(topic, "its records can't be deleted");
+  CATAMARAN_RETURN_IF_ERROR(metadata::CheckTableCanLoseRecords(topic));
   return CheckNotInternal(topic);
 }
 

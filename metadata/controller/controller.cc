@@ -16,6 +16,7 @@
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/producer_id_ranges.h"
 #include "metadata/image/retention_rules.h"
+#include "metadata/image/table_rules.h"
 #include "metadata/image/topic_config.h"
 #include "metadata/image/topic_places.h"
 
@@ -174,8 +175,10 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
                      {{"topic", command.name}});
   }
   CATAMARAN_RETURN_IF_ERROR(CheckCounts(command));
-  int32_t count =
-      command.partition_count == 0 ? limits.default_partition_count : command.partition_count;
+  int32_t count = command.partition_count;
+  // Conditions hold only within a partition.
+  if (count == 0)
+    count = TableModeOf(command.configs) == TableMode::kWrite ? 1 : limits.default_partition_count;
   if (!command.assignments.empty()) count = static_cast<int32_t>(command.assignments.size());
   // Users' topics must not prevent it by their partitions either.
   Decision decision;
@@ -197,8 +200,10 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
   }
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.configs));
   CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.configs, image.feature_level()));
+  std::map<std::string, std::string> configs = command.configs;
+  CATAMARAN_RETURN_IF_ERROR(SettleNewTable(command.name, &configs));
   CATAMARAN_RETURN_IF_ERROR(
-      CheckTierSettings({command.name}, {}, command.configs, limits.topic_defaults, image));
+      CheckTierSettings({command.name}, {}, configs, limits.topic_defaults, image));
 
   std::string directory;
   do {
@@ -215,7 +220,6 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
                 command.assignments.empty() ? PlaceNew(image, limits, factor, count, random.Next())
                                             : command.assignments,
                 image, &decision.records);
-  std::map<std::string, std::string> configs = command.configs;
   if (NeedsMinInSync(configs, static_cast<size_t>(factor), image, limits)) {
     configs.try_emplace(kMinInSync, kMinInSyncOfThree);
   }
@@ -233,7 +237,10 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
 absl::StatusOr<Decision> Decide(const CreatePartitionsCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random) {
   CATAMARAN_ASSIGN_OR_RETURN(TopicRef topic, FindForChange(image, command.name));
-  if (!command.of_mirror) CATAMARAN_RETURN_IF_ERROR(CheckNotFollowing(*topic));
+  if (!command.of_mirror) {
+    CATAMARAN_RETURN_IF_ERROR(CheckNotFollowing(*topic));
+    CATAMARAN_RETURN_IF_ERROR(CheckCanAddPartitions(*topic));
+  }
   int32_t present = static_cast<int32_t>(topic->partitions.size());
   if (command.partition_count <= present) {
     return MakeError(
@@ -272,51 +279,7 @@ absl::StatusOr<Decision> Decide(const CreatePartitionsCommand& command, const Me
 
 absl::StatusOr<Decision> Decide(const UpdateTopicConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random&) {
-  CATAMARAN_ASSIGN_OR_RETURN(TopicRef topic, FindForChange(image, command.name));
-  if (command.expected_version && *command.expected_version != topic->version) {
-    return MakeError(Reason::kVersionMismatch,
-                     Cat("Topic '", command.name, "' is at version ", topic->version.value(),
-                         ", not ", command.expected_version->value(),
-                         ": it was changed in the meantime. Nothing was changed by this request. "
-                         "Read the topic again, then retry."),
-                     {{"topic", command.name}, {"version", Cat(topic->version.value())}});
-  }
-  if (command.set.size() + command.remove.size() > kTopicConfigsMax) {
-    return MakeError(Reason::kInvalidArgument,
-                     Cat("The request has too many settings. The limit is ", kTopicConfigsMax, "."),
-                     {{"max", Cat(kTopicConfigsMax)}});
-  }
-  std::map<std::string, std::string> after = topic->configs;
-  for (const auto& [name, value] : command.set) after[name] = value;
-  for (const std::string& name : command.remove) {
-    CATAMARAN_RETURN_IF_ERROR(CheckTopicConfigName(name));
-    if (command.set.count(name) > 0) {
-      return MakeError(Reason::kInvalidArgument,
-                       Cat("Setting '", name, "' is both set and removed. Do only one of them."),
-                       {{"config", name}});
-    }
-    after.erase(name);
-  }
-  CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.set));
-  CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(after));
-  CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
-  CATAMARAN_RETURN_IF_ERROR(
-      CheckTierSettings(*topic, limits.topic_defaults, after, limits.topic_defaults, image));
-  const bool only_unprotects = command.remove.empty() && command.set.size() == 1;
-  if (IsProtected(topic->configs) && !IsProtected(after) && !only_unprotects)
-    return ProtectionError(*topic, "this request can't end the protection");
-  CATAMARAN_RETURN_IF_ERROR(
-      CheckProtection(*topic, limits.topic_defaults, after, limits.topic_defaults));
-  AlignDurability(command.set, &after);
-  if (topic->configs.contains(kMinInSync) &&
-      NeedsMinInSync(after, FewestReplicas(*topic), image, limits)) {
-    after[kMinInSync] = kMinInSyncOfThree;
-  }
-
-  Decision decision;
-  decision.topic = topic->id;
-  ChangeTopicConfigs(*topic, std::move(after), image, limits, &decision.records);
-  return decision;
+  return DecideTopicSettings(command, image, limits, /*of_mirror=*/false);
 }
 
 absl::StatusOr<Decision> Decide(const AllocateProducerIdsCommand& command,
@@ -364,6 +327,58 @@ absl::StatusOr<Decision> Handle(const Command& command, const CommandOptions& op
   record->set_fingerprint(fingerprint->hash.value());
   record->set_topic_id(decision->topic.uuid.ToBytes());
   record->set_topic_name(fingerprint->name);
+  return decision;
+}
+
+absl::StatusOr<Decision> DecideTopicSettings(const UpdateTopicConfigCommand& command,
+                                             const MetadataImage& image,
+                                             const ControllerLimits& limits, bool of_mirror) {
+  CATAMARAN_ASSIGN_OR_RETURN(TopicRef topic, FindForChange(image, command.name));
+  if (command.expected_version && *command.expected_version != topic->version) {
+    return MakeError(Reason::kVersionMismatch,
+                     Cat("Topic '", command.name, "' is at version ", topic->version.value(),
+                         ", not ", command.expected_version->value(),
+                         ": it was changed in the meantime. Nothing was changed by this request. "
+                         "Read the topic again, then retry."),
+                     {{"topic", command.name}, {"version", Cat(topic->version.value())}});
+  }
+  if (command.set.size() + command.remove.size() > kTopicConfigsMax) {
+    return MakeError(Reason::kInvalidArgument,
+                     Cat("The request has too many settings. The limit is ", kTopicConfigsMax, "."),
+                     {{"max", Cat(kTopicConfigsMax)}});
+  }
+  std::map<std::string, std::string> after = topic->configs;
+  for (const auto& [name, value] : command.set) after[name] = value;
+  for (const std::string& name : command.remove) {
+    CATAMARAN_RETURN_IF_ERROR(CheckTopicConfigName(name));
+    if (command.set.count(name) > 0) {
+      return MakeError(Reason::kInvalidArgument,
+                       Cat("Setting '", name, "' is both set and removed. Do only one of them."),
+                       {{"config", name}});
+    }
+    after.erase(name);
+  }
+  CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.set));
+  CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(after));
+  CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
+  AlignDurability(command.set, &after);
+  if (!of_mirror) CATAMARAN_RETURN_IF_ERROR(CheckKeysArePlaced(*topic, after));
+  CATAMARAN_RETURN_IF_ERROR(SettleChangedTable(*topic, limits.topic_defaults, &after));
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckTierSettings(*topic, limits.topic_defaults, after, limits.topic_defaults, image));
+  const bool only_unprotects = command.remove.empty() && command.set.size() == 1;
+  if (IsProtected(topic->configs) && !IsProtected(after) && !only_unprotects)
+    return ProtectionError(*topic, "this request can't end the protection");
+  CATAMARAN_RETURN_IF_ERROR(
+      CheckProtection(*topic, limits.topic_defaults, after, limits.topic_defaults));
+  if (topic->configs.contains(kMinInSync) &&
+      NeedsMinInSync(after, FewestReplicas(*topic), image, limits)) {
+    after[kMinInSync] = kMinInSyncOfThree;
+  }
+
+  Decision decision;
+  decision.topic = topic->id;
+  ChangeTopicConfigs(*topic, std::move(after), image, limits, &decision.records);
   return decision;
 }
 

@@ -87,6 +87,12 @@ absl::StatusOr<Decision> Decide(const ReportSettingsCommand& command, const Meta
 absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random& random);
 
+// Decides a change of a topic's settings. `of_mirror`: they are its source's, which has checked
+// that the keys of a `write` table are in the right partitions.
+absl::StatusOr<Decision> DecideTopicSettings(const UpdateTopicConfigCommand& command,
+                                             const MetadataImage& image,
+                                             const ControllerLimits& limits, bool of_mirror);
+
 // Changes one partition; `min_in_sync` is its MinInSync().
 using PartitionChange =
     std::function<Election(const TopicState& topic, int32_t min_in_sync, PartitionState& state)>;

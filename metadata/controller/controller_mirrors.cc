@@ -217,7 +217,11 @@ absl::StatusOr<Decision> Decide(const MirrorTopicCommand& asked, const MetadataI
   if (adopts) Adopt(*topic, image, limits, &command, &records);
   TopicId id;
   for (const Command& part : CommandsFor(command, present)) {
-    CATAMARAN_ASSIGN_OR_RETURN(const Decision decided, Handle(part, {}, image, limits, random));
+    const auto* const settings = std::get_if<UpdateTopicConfigCommand>(&part);
+    CATAMARAN_ASSIGN_OR_RETURN(
+        const Decision decided,
+        settings != nullptr ? DecideTopicSettings(*settings, image, limits, /*of_mirror=*/true)
+                            : Handle(part, {}, image, limits, random));
     for (const Record& record : decided.records) {  // a decision changes each partition once
       if (!adopts || !record.has_partition_change()) records.push_back(record);
     }

@@ -23,6 +23,9 @@ std::string NoteOnUseless(std::string_view name, const TopicConfig& config) {
   if (of_compaction && !config.compact) {
     return "Has no effect, because cleanup.policy doesn't have compact.";
   }
+  if (name == kTableBytesName && config.table == TableMode::kOff) {
+    return "Has no effect, because the topic isn't a table.";
+  }
   const bool is_level = name.starts_with("compression.") && name.ends_with(".level");
   if (is_level &&
       name != Cat("compression.", CodecName(config.codec.value_or(Codec::kNone)), ".level")) {
@@ -48,6 +51,16 @@ std::string NoteOnTiering(const DescribedConfig& setting, const TopicConfig& con
                         : "Has no effect, because remote.storage.enable isn't true.";
 }
 
+// A `write` table can't have these settings.
+std::string NoteOnReadTable(const TopicConfig& config) {
+  if (config.unclean_leader_election)
+    return "Versions can fall or repeat after a failover, because unclean.leader.election.enable "
+           "is true.";
+  return config.durability_sync
+             ? ""
+             : "Versions can fall or repeat after a power failure, because durability is async.";
+}
+
 std::string NoteInTopic(const DescribedConfig& setting, const TopicConfig& config,
                         size_t replicas) {
   const ConfigDefinition& definition = *FindTopicConfigDefinition(setting.name);
@@ -61,6 +74,7 @@ std::string NoteInTopic(const DescribedConfig& setting, const TopicConfig& confi
                     "the number of replicas");
   }
   if (setting.value == definition.default_value) return "";
+  if (name == kTableName) return NoteOnReadTable(config);
   // A default is for all kinds of topics.
   if (setting.origin == ConfigOrigin::kTopic) {
     if (std::string note = NoteOnUseless(name, config); !note.empty()) return note;

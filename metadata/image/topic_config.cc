@@ -242,7 +242,7 @@ std::pair<std::string_view, ConfigOrigin> Effective(
         std::pair{&own, ConfigOrigin::kBroker}}) {
     // The default durability is written into each topic when it's created: all brokers must agree
     // from the start how durable an acknowledged record is.
-    if (origin != ConfigOrigin::kTopic && name == kDurabilityName) continue;
+    if (origin != ConfigOrigin::kTopic && (name == kDurabilityName || name == kTableName)) continue;
     auto it = values->find(name);
     if (it != values->end() && ValidateTopicConfig(name, it->second).ok()) {
       return {it->second, origin};
@@ -344,6 +344,12 @@ absl::Status ValidateTopicConfigs(const std::map<std::string, std::string>& conf
 }
 
 absl::Status CheckCanBeDefault(std::string_view name) {
+  if (name == kTableName) {
+    return MakeError(Reason::kInvalidConfig,
+                     "Setting 'table' has no default for all topics, since a table needs other "
+                     "settings, too. Set it in each topic that is a table.",
+                     {{"config", kTableName}});
+  }
   if (name != kProtectedName) return absl::OkStatus();
   return MakeError(Reason::kInvalidConfig,
                    "Setting 'protected' has no default for all topics, since some applications "

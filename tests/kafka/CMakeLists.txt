@@ -25,10 +25,12 @@ kafka_check(kafka_broker_kill kill_test.py Confluent)
 kafka_check(kafka_transactions transactions_test.py Confluent)
 kafka_check(kafka_queues queues_test.py Confluent.test_accepts_releases_and_rejects)
 kafka_check(kafka_jobs jobs_test.py InvalidTimes)
+kafka_check(kafka_table_rules table_rules_test.py Settings Confluent)
 if(NOT CATAMARAN_SANITIZE)
   # Java 4 uses the second protocol of transactions.
   kafka_check(kafka_java_transactions transactions_test.py Java.test_commits_and_aborts
               Java.test_a_second_instance_ends_the_first)
+  kafka_check(kafka_java_table_rules table_rules_test.py Java)
   kafka_check(kafka_java_queues queues_test.py Java.test_accepts_releases_and_rejects Java.test_renews_a_lock
               Java.test_reads_only_committed_records)
 endif()

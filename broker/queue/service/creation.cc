@@ -55,6 +55,13 @@ absl::Status CheckDeadLetterTopic(const ServiceContext& context, const Caller& c
                                   const std::string& name) {
   CATAMARAN_ASSIGN_OR_RETURN(const CatalogTopicRef topic,
                              FindTopic(context, caller, Operation::kWrite, name));
+  if (topic->config.table == metadata::TableMode::kWrite) {
+    return InvalidQueueSetting(
+        metadata::kDeadLetterTopicName,
+        Cat("Topic '", name,
+            "' has table=write, so it can't take dead letters. Name another topic in ",
+            metadata::kDeadLetterTopicName, "."));
+  }
   if (topic->config.takes_dead_letters) return absl::OkStatus();
   return InvalidQueueSetting(
       metadata::kDeadLetterTopicName,

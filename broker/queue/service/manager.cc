@@ -46,6 +46,9 @@ absl::StatusOr<CatalogTopicRef> FindDeadLetterTopic(const ServiceContext& contex
   }
   CATAMARAN_RETURN_IF_ERROR(topic.status());
   const metadata::TopicConfig& config = (*topic)->config;
+  if (config.table == metadata::TableMode::kWrite) {
+    return unfit(Reason::kInvalidConfig, "has table=write. Name another topic.");
+  }
   if (!config.takes_dead_letters) {
     return unfit(Reason::kInvalidConfig, "needs errors.deadletterqueue.group.enable=true.");
   }

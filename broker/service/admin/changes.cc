@@ -11,10 +11,12 @@
 #include "base/text.h"
 #include "broker/queue/service/author.h"
 #include "broker/security/budgets.h"
+#include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
 #include "metadata/image/acl_networks.h"
 #include "metadata/image/open_names.h"
 #include "metadata/image/queue_author.h"
+#include "metadata/image/table_rules.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
@@ -89,12 +91,35 @@ bool GivesRights(const metadata::UpdateConfigCommand& command) {
          absl::c_linear_search(command.remove, metadata::kMirroredNetworksName);
 }
 
+// Topics have no owner, so no principal's budget counts the memory of tables. Tools repeat settings
+// that they don't change, which needs no further right.
+absl::Status AuthorizeTableBytes(const ServiceContext& context, const Caller& caller,
+                                 const metadata::ConfigValues& set,
+                                 const metadata::ConfigValues& before) {
+  if (!metadata::AsksForLargeTable(set, before)) return absl::OkStatus();
+  const absl::Status allowed =
+      context.authorizer->Authorize(caller, Operation::kAlterConfigs, kTheCluster);
+  if (!absl::IsPermissionDenied(allowed)) return allowed;
+  return MakeError(ReasonOf(allowed),
+                   Cat(allowed.message(), " A table.bytes above ",
+                       metadata::kUsualTableBytesMax >> 20, " MiB needs that right."),
+                   GetErrorDetail(allowed).value_or(ErrorDetail()).metadata);
+}
+
 absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller,
                              AdminCommand& command, metadata::CommandOptions& options) {
   const auto [operation, resource] = std::visit(NeededRight(), command);
   CATAMARAN_RETURN_IF_ERROR(context.authorizer->Authorize(caller, operation, resource));
   if (auto* undelete = std::get_if<metadata::UndeleteTopicCommand>(&command))
     return AuthorizeUndelete(*context.authorizer, caller, undelete);
+  if (const auto* creation = std::get_if<metadata::CreateTopicCommand>(&command))
+    return AuthorizeTableBytes(context, caller, creation->configs, {});
+  if (const auto* change = std::get_if<metadata::UpdateTopicConfigCommand>(&command)) {
+    const absl::StatusOr<metadata::TopicRef> topic =
+        FindTopic(context, *context.metadata->image(), caller, operation, change->name);
+    return AuthorizeTableBytes(context, caller, change->set,
+                               topic.ok() ? (*topic)->configs : metadata::ConfigValues());
+  }
   auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
   if (update == nullptr) return absl::OkStatus();
   if (!update->group) {

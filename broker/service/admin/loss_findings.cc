@@ -9,6 +9,7 @@
 #include "broker/replica/driver/topic_catalog.h"
 #include "broker/service/admin/partition_findings.h"
 #include "metadata/image/retention_rules.h"
+#include "metadata/image/table_rules.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::broker {
@@ -68,6 +69,10 @@ std::string WayPast(const metadata::MetadataImage& image, const metadata::TopicS
           "'. This finding lasts until they are repaired or deleted");
   if (metadata::IsProtected(topic.configs))
     return Cat(skip, ". The topic is protected, so only its retention or compaction deletes them.");
+  if (metadata::IsWriteTable(topic))
+    return Cat(skip,
+               ". The topic has table=write, so it can't load until then, and refuses "
+               "delete-records. Restore it from a backup, or set table=read to delete them.");
   return Cat(skip, ": 'catamaran topic delete-records ", where, " --before ", next.value(),
              "' deletes them and all earlier ones",
              IsCompacted(image, topic) ? ", including the current values of their keys" : "",

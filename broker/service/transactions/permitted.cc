@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "broker/security/budgets.h"
 #include "broker/service/transactions/manager.h"
+#include "broker/service/transactions/targets.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
@@ -104,6 +105,10 @@ void Transactions::Append(const CallContext& call, const TransactionalSender& se
       continue;
     }
     const metadata::TopicState& topic = *found->topic->topic;
+    if (absl::Status takes = CheckTakesTransactions(topic); !takes.ok()) {
+      address.topic = std::move(takes);
+      continue;
+    }
     const LeaderEpoch leader_epoch =
         topic.partitions[static_cast<size_t>(address.partition.value())].leader_epoch;
     BatchToPermit batch = {

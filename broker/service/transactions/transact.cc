@@ -15,6 +15,7 @@
 #include "broker/service/invalid_field.h"
 #include "broker/service/schemas/schema_rule.h"
 #include "broker/service/transactions/manager.h"
+#include "broker/service/transactions/targets.h"
 #include "broker/service/transactions/transactions.h"
 #include "catamaran/v1/transaction_service.pb.h"
 
@@ -119,6 +120,7 @@ class Transactions::Writing : public std::enable_shared_from_this<Writing> {
       if (topic == nullptr) {
         CATAMARAN_ASSIGN_OR_RETURN(topic,
                                    FindTopic(*context_, call_.caller, Operation::kWrite, to.topic));
+        CATAMARAN_RETURN_IF_ERROR(CheckTakesTransactions(*topic->topic));
         parses_schemas_ = parses_schemas_ || topic->config.parses_schemas();
         keyless = PartitionIndex(
             static_cast<int32_t>(context_->random->Below(topic->topic->partitions.size())));

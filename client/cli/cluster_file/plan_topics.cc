@@ -28,6 +28,15 @@ bool HasValue(const Settings& settings, const char* name, const char* value) {
          absl::EqualsIgnoreCase(Cat(StripSpaces(settings.at(name))), value);
 }
 
+// The cluster sets these when a topic becomes such a table (metadata/image/table_rules.cc). So a
+// file that leaves one out doesn't reset it.
+bool IsFilledInForTable(const Settings& wanted, std::string_view name) {
+  if (name == "cleanup.policy" && HasValue(wanted, "table", "read")) return true;
+  return HasValue(wanted, "table", "write") &&
+         (name == "cleanup.policy" || name == "min.compaction.lag.ms" || name == "segment.bytes" ||
+          name == "segment.ms" || name == "unclean.leader.election.enable");
+}
+
 class TopicPlanner {
  public:
   TopicPlanner(const Model& file, const Snapshot& now, Plan* plan)
@@ -210,6 +219,10 @@ class TopicPlanner {
     const TopicFacts& facts = now_.topics.at(name);
     before.erase("durability");
     if (wanted.settings.contains("durability")) before["durability"] = facts.durability;
+    std::erase_if(before, [&wanted](const auto& each) {
+      return IsFilledInForTable(wanted.settings, each.first) &&
+             !wanted.settings.contains(each.first);
+    });
     std::optional<int64_t> version = facts.version;
     const auto add = [&](Stage stage, const Settings& from, const Settings& to) {
       Edit edit = EditOf(from, to, now_.effective_after);

@@ -14,6 +14,7 @@
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/mirror_records.h"
+#include "metadata/image/table_rules.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -71,6 +72,25 @@ constexpr auto kResourceKey = [](const auto& resource) {
   return std::pair(resource.resource_type, resource.resource_name);
 };
 
+// Only by their names, so that a mirror sees the fence and the tables, and MirrorMaker doesn't copy
+// them to a cluster that would reject them.
+void AddSettingsForMirrors(const Call& call, const metadata::TopicState& state,
+                           const std::vector<std::string>& keys,
+                           DescribeConfigsResponse::Result* result) {
+  if (keys.empty()) return;
+  const auto topic =
+      FindTopic(*call.context->service, call.caller, Operation::kDescribeConfigs, state.id);
+  if (!topic.ok()) return;
+  const auto add = [&](const char* name, std::string_view value) {
+    if (std::count(keys.begin(), keys.end(), name) > 0)
+      result->configs.push_back({.name = name, .value = std::string(value), .config_source = 0});
+  };
+  add(metadata::kWritesName, (*topic)->config.takes_writes || !IsSealed(state) ? "on" : "off");
+  add(metadata::kTableName,
+      metadata::EffectiveTopicSetting(metadata::kTableName, state.configs, {}));
+  add(metadata::kTableBytesName, Cat((*topic)->config.table_bytes));
+}
+
 DescribeConfigsResponse::Result DescribeResource(const Call& call,
                                                  const DescribeConfigsRequest& request,
                                                  const DescribeConfigsRequest::Resource& asked) {
@@ -94,16 +114,7 @@ DescribeConfigsResponse::Result DescribeResource(const Call& call,
     result.configs.push_back(
         {.name = metadata::kBatchLimitName, .value = Cat(limit), .config_source = 0});
   }
-  // Only by its name, so that a mirror sees the fence, and MirrorMaker doesn't copy it.
-  if (owner->topic != nullptr && std::count(keys.begin(), keys.end(), metadata::kWritesName) > 0) {
-    const auto topic = FindTopic(*call.context->service, call.caller, Operation::kDescribeConfigs,
-                                 owner->topic->id);
-    if (topic.ok())
-      result.configs.push_back(
-          {.name = metadata::kWritesName,
-           .value = (*topic)->config.takes_writes || !IsSealed(*owner->topic) ? "on" : "off",
-           .config_source = 0});
-  }
+  if (owner->topic != nullptr) AddSettingsForMirrors(call, *owner->topic, keys, &result);
   if (owner->topic != nullptr && std::count(keys.begin(), keys.end(), metadata::kDescentName) > 0) {
     for (const auto& [name, value] : DescribeDescent(*owner->topic))
       result.configs.push_back({.name = name, .value = value, .config_source = 0});
@@ -141,12 +152,13 @@ absl::StatusOr<std::string> EditList(const Call& call, const SettingsOwner& owne
 
 // Whether AlterConfigs keeps a setting that it doesn't name. The controller writes these into a
 // topic in the place of defaults, and the topic would be less safe or slower without them. No
-// listing has `writes` or `protected`.
+// listing has `writes`, `protected`, `table` or `table.bytes`.
 bool StandsForDefault(const metadata::MetadataImage& image, const std::string& name,
                       const std::string& value) {
   const bool stores_minimum = image.feature_level() < metadata::kFeatureLevelOfComputedMinInSync;
   return name == metadata::kDurabilityName || name == metadata::kWritesName ||
-         name == metadata::kProtectedName ||
+         name == metadata::kProtectedName || name == metadata::kTableName ||
+         name == metadata::kTableBytesName ||
          (stores_minimum && name == "min.insync.replicas" && value == "2");
 }
 
@@ -198,8 +210,11 @@ absl::StatusOr<AdminCommand> PlanAlteration(const Call& call, const Alteration& 
   }
   if (replaces) {
     update.expected_version = before.version;
+    const metadata::TableMode table =
+        metadata::TableModeOf(named.contains(metadata::kTableName) ? update.set : before.values);
     for (const auto& [name, value] : before.values) {
-      if (!named.contains(name) && !StandsForDefault(*image, name, value))
+      if (!named.contains(name) && !StandsForDefault(*image, name, value) &&
+          !metadata::IsFilledInForTable(table, name))
         update.remove.push_back(name);
     }
   }

@@ -171,7 +171,8 @@ std::vector<ListedSetting> ListTopicSettings(const Context& context,
   std::vector<ListedSetting> all;
   for (const ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
     if (definition.name == metadata::kDurabilityName || definition.name == metadata::kWritesName ||
-        definition.name == metadata::kProtectedName) {
+        definition.name == metadata::kProtectedName || definition.name == metadata::kTableName ||
+        definition.name == metadata::kTableBytesName) {
       continue;
     }
     ListedSetting setting = WithoutValue(definition.name, definition);

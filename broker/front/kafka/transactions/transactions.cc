@@ -11,6 +11,7 @@
 #include "broker/front/kafka/translate.h"
 #include "broker/kafka_wire/transactions.h"
 #include "broker/service/groups.h"
+#include "broker/service/transactions/targets.h"
 #include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker::kafka {
@@ -32,6 +33,15 @@ void SetAddedCode(ErrorCode code, AddedTopics* topics) {
   }
 }
 
+absl::StatusOr<TopicPartitionId> PartitionToAdd(const Call& call,
+                                                const metadata::MetadataImage& image,
+                                                const std::string& name, int32_t index) {
+  CATAMARAN_ASSIGN_OR_RETURN(const metadata::TopicRef topic,
+                             TopicWithKey(call, image, Operation::kWrite, name));
+  CATAMARAN_RETURN_IF_ERROR(CheckTakesTransactions(*topic));
+  return PartitionNamed(call, image, Operation::kWrite, name, index);
+}
+
 // Adds all partitions or none. With a `refusal`, it adds none.
 void AddPartitions(const Call& call, const AddPartitionsToTxnRequest::Transaction& asked,
                    ErrorCode refusal, std::shared_ptr<AddedTopics> out) {
@@ -47,7 +57,7 @@ void AddPartitions(const Call& call, const AddPartitionsToTxnRequest::Transactio
     for (const int32_t index : topic.partitions) {
       results.results_by_partition.push_back({index, refusal});
       if (refusal != ErrorCode::kNone) continue;
-      const auto id = PartitionNamed(call, *image, Operation::kWrite, topic.name, index);
+      const auto id = PartitionToAdd(call, *image, topic.name, index);
       results.results_by_partition.back().partition_error_code =
           id.ok() ? ErrorCode::kOperationNotAttempted : CodeOf(id.status());
       if (id.ok()) command.participants.all.insert(*id);
