@@ -135,6 +135,7 @@ TEST_F(PromotionTest, NamesEachStepThatIsLeft) {
   Follow();
   SetMember("g", "t", 0);
   SetMember("unrelated", "other", 0);
+  Run(1s);  // until the source has loaded all its coordinators, it lists no groups
   EXPECT_THAT(TryPromotion(), testing::AllOf(HasSubstr("Group 'g' has members"),
                                              HasSubstr("topic alter t --set writes=off"),
                                              HasSubstr("open transaction")));
