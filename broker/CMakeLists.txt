@@ -108,7 +108,7 @@ catamaran_library(
        mirror/source/survey.cc mirror/rules/copy.cc mirror/rules/settings.cc mirror/rules/acls.cc
        mirror/rules/log_comparison.cc mirror/source/listing.cc mirror/source/hidden_names.cc
        mirror/return/answers.cc
-       mirror/grants.cc mirror/outlook.cc mirror/rules/source_limits.cc mirror/rules/adoption.cc
+       mirror/grants.cc mirror/outlook.cc mirror/rules/source_limits.cc mirror/rules/adoption.cc mirror/rules/tables.cc
   DEPS catamaran_kafka_wire catamaran_security)
 catamaran_library(
   NAME catamaran_real_sources

@@ -5,6 +5,7 @@
 #include "broker/kafka_wire/records.h"
 #include "broker/mirror/rules/adoption.h"
 #include "broker/mirror/rules/settings.h"
+#include "broker/mirror/rules/tables.h"
 #include "metadata/image/acl_networks.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
@@ -130,8 +131,10 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> AsAdoption(
     CATAMARAN_RETURN_IF_ERROR(theirs.partitions[i].status);
     command.feeds[i].source_end = theirs.partitions[i].end;  // a forced gap begins there
   }
-  for (const char* name : kCopiedSettings) {
-    if (ours->configs.contains(name)) command.state.copied[name] = ours->configs.at(name);
+  for (const auto& [name, value] : ours->configs) {
+    if (absl::c_linear_search(kCopiedSettings, name) ||
+        absl::c_linear_search(kCopiedTableSettings, name))
+      command.state.copied[name] = value;
   }
   return command;
 }
@@ -358,10 +361,9 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopi
     command.version = ours->version;
     command.state = *ours->mirror;
   }
-  CATAMARAN_ASSIGN_OR_RETURN(
-      command.set,
-      FollowSettings(theirs.settings, ours != nullptr ? ours->configs : metadata::ConfigValues(),
-                     &command.state));
+  const metadata::ConfigValues own = ours != nullptr ? ours->configs : metadata::ConfigValues();
+  CATAMARAN_ASSIGN_OR_RETURN(command.set, FollowSettings(theirs.settings, own, &command.state));
+  FollowTable(theirs.settings, own, image->feature_level(), &command.set, &command.state);
   const bool is_current = ours != nullptr && command.set.empty() &&
                           command.state == *ours->mirror &&
                           ours->partitions.size() >= theirs.partitions.size();

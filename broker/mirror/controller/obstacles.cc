@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/mirror/rules/copy.h"
+#include "broker/mirror/rules/tables.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -64,6 +65,8 @@ void Obstacles::OfTopic(const std::string& name) const {
     return found->Add(Cat("The source no longer has topic '", name,
                           "', so this can be the last copy. To keep it, promote it by force. "
                           "Deleting it here erases it at once."));
+  // Afterwards, no topic with several partitions could become a `write` table.
+  NoteLostTable(*ours, now.image->feature_level(), found);
   for (size_t i = 0; i < ours->partitions.size(); ++i) {
     const Bounds& bounds = now.source.topics.at(name).partitions[i];
     const std::string partition = Cat(name, "-", i);

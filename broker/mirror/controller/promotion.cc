@@ -7,6 +7,7 @@
 #include "broker/mirror/controller/obstacles.h"
 #include "broker/mirror/controller/omissions.h"
 #include "broker/mirror/controller/own_state.h"
+#include "broker/mirror/rules/tables.h"
 #include "metadata/image/mirror_records.h"
 
 namespace catamaran::broker::mirror {
@@ -100,6 +101,7 @@ void Promotion::Begin() {
   }
   if (request_.is_forced) {
     NoteStoppedTopics();
+    NoteForcedTables(Named(), controller_.context.metadata->image()->feature_level(), &notes_);
     return request_.is_dry_run ? DateOffsets() : Submit();
   }
   if (topics_.empty() && (!command_.is_whole || controller_.mirror.is_promoted))

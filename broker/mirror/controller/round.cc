@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/mirror/rules/copy.h"
+#include "broker/mirror/rules/tables.h"
 #include "broker/mirror/service/changes.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
@@ -80,6 +81,8 @@ void Rounds::UpdateTopics(const std::string& after) {
     }
     const auto command = comparison.PlanTopic(it->first);
     note(it->first, command.status());
+    if (const metadata::TopicRef ours = comparison.CopyOf(it->first))
+      NoteLostTable(*ours, comparison.image->feature_level(), &problems_);
     if (command.ok() && command->has_value()) commands.push_back(**command);
   }
   if (commands.empty()) return EndFirstTopics();

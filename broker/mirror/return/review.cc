@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "broker/mirror/rules/settings.h"
 #include "metadata/image/group_config.h"
+#include "metadata/image/table_rules.h"
 #include "metadata/image/topic_config.h"
 
 namespace catamaran::broker::mirror {
@@ -88,6 +89,17 @@ TopicFence::TopicFence(const metadata::TopicState& topic)
 
 void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups,
                          const SourceSnapshot& source, TimestampMs now, Remarks* obstacles) {
+  for (const auto& [name, ours] : topics) {
+    const auto theirs = source.topics.find(name);
+    if (metadata::IsWriteTable(*ours) ||
+        (theirs != source.topics.end() &&
+         metadata::TableModeOf(theirs->second.settings) == metadata::TableMode::kWrite))
+      obstacles->Add(Cat(
+          "Topic '", name,
+          "' has table=write, so it can't be returned: its records would get other offsets, and "
+          "versions and tokens could fall. Name only the other topics. To move the table back, let "
+          "the source adopt it, with 'catamaran mirror create SOURCE --adopt' there."));
+  }
   obstacles->AddAll(source.gaps);
   if (!source.has_all_topics) return;
   for (const auto& [name, ours] : topics) {
@@ -203,6 +215,9 @@ void NoteWhatStays(const ReturnedTopics& topics, const LocalGroups& groups,
   for (const auto& [name, ours] : topics) {
     if (const TopicFence fence(*ours); !fence.set.empty())
       named[Cat("The return sets ", fence.text, " here, for")].push_back(name);
+    if (metadata::TableModeOf(ours->configs) != metadata::TableMode::kOff)
+      named["Versions can fall or repeat at the source, since they are offsets, in the tables"]
+          .push_back(name);
     const SourceTopic& theirs = source.topics.at(name);
     if (ValueIn(theirs.settings, "message.timestamp.type") == "LogAppendTime")
       named["The source replaces the timestamps, since it has LogAppendTime for"].push_back(name);

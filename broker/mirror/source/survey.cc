@@ -4,6 +4,7 @@
 #include "absl/strings/match.h"
 #include "base/text.h"
 #include "broker/mirror/rules/settings.h"
+#include "broker/mirror/rules/tables.h"
 #include "broker/mirror/source/hidden_names.h"
 #include "metadata/image/descent.h"
 #include "metadata/image/topic_config.h"
@@ -327,6 +328,7 @@ void Survey::AddTopic(const kafka::MetadataResponse::Topic& topic) {
 void Survey::ReadSettings() {
   std::vector<std::string> keys(std::begin(kCopiedSettings), std::end(kCopiedSettings));
   keys.insert(keys.end(), {kOldTimestampLimit, metadata::kWritesName});
+  keys.insert(keys.end(), std::begin(kCopiedTableSettings), std::end(kCopiedTableSettings));
   std::map<int32_t, std::vector<kafka::DescribeConfigsRequest>> requests;
   for (auto& [name, topic] : snapshot_.topics) {
     if (scope_.promoted.contains(name)) continue;
