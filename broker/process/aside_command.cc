@@ -27,7 +27,8 @@ meanwhile. Run these commands as its user.
            Leaves out transactions that the log shows as aborted. Names damaged offsets.
            A log for which 'list' shows no offsets needs 'catamarand inspect-log' instead.
   confirm  Confirms the loss, so that the cluster is healthy again. Deletes nothing: remove the
-           directory that it names when you no longer need it.
+           directory that it names when you no longer need it. If a table has lost records, its
+           versions and tokens can fall or repeat.
 )";
 constexpr size_t kAsideReadBytes = 1 << 20;
 

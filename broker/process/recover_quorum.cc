@@ -169,6 +169,8 @@ std::string BeforeApply(const Request& request, const raft::RecoveryPlan& plan) 
     absl::StrAppend(&files, " \\\n         --survivor ", file);
   }
   std::string text = absl::StrCat(
+      "Versions and tokens of a table can fall or repeat, if a partition loses records or an "
+      "older\nreplica leads it again.\n"
       "Nothing was changed. If you accept this loss:\n"
       "  1. Make sure that the missing voters never start again with their old directories: ",
       Nodes(plan.missing_voters),

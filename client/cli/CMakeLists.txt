@@ -37,7 +37,8 @@ catamaran_library(
   NAME catamaran_cli_backup
   SOURCES backup/committed.cc backup/record_files.cc
   COLD backup/folder.cc backup/leaders.cc backup/manifest.cc backup/partition_restorer.cc backup/partition_saver.cc
-       backup/restore_checks.cc backup/restorer.cc backup/saver.cc backup/selection.cc backup/workers.cc
+       backup/restore_checks.cc backup/restorer.cc backup/saver.cc backup/selection.cc backup/table_gap.cc
+       backup/workers.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client
   GRPC)
 # The list names the commands' classes without their definitions, so it must not see the definition of New.
@@ -79,7 +80,7 @@ catamaran_library(
        command/transaction/delete.cc command/transaction/describe.cc command/transaction/list.cc
        command/transaction/lookup.cc command/undo_command.cc command/user/alter.cc command/user/create.cc
        command/user/delete.cc command/user/list.cc command/validation_advice.cc command/version.cc command/whoami.cc
-       dev/dev_start.cc doctor/facts.cc registry/importer.cc
+       command/table_warnings.cc dev/dev_start.cc doctor/facts.cc registry/importer.cc
   DEPS catamaran_cli_backup catamaran_cli_cluster_file catamaran_cli_text catamaran_client catamaran_versions)
 catamaran_part(catamaran_cli_commands table COLD command/table/create.cc command/table/delete.cc command/table/get.cc
                command/table/list.cc command/table/lock.cc command/table/put.cc command/table/table_command.cc

@@ -236,6 +236,8 @@ absl::Status MetadataService::Impl::CheckLoss(const RegisterBrokerCommand& comma
   const std::string all =
       Cat(copies.example,
           copies.partitions == 1 ? "" : Cat(" and ", copies.partitions - 1, " more partitions"));
+  constexpr char kTablesFall[] =
+      " If a table loses records, its versions and tokens can fall or repeat.";
   if (!command.former.uuid.is_nil()) {
     return MakeError(
         Reason::kDirectoryMismatch,
@@ -243,7 +245,8 @@ absl::Status MetadataService::Impl::CheckLoss(const RegisterBrokerCommand& comma
             " is an older copy, and no other broker has a copy of ", all,
             ". To continue with the older records, start the broker with --data.accept_loss=true. "
             "Then give each of these partitions a leader: 'catamaran partition elect-leaders "
-            "--topic TOPIC --partition N --unclean'."),
+            "--topic TOPIC --partition N --unclean'.",
+            kTablesFall),
         {{"broker_id", id}, {"directory_id", directory}, {"partition", copies.example}});
   }
   return MakeError(
@@ -253,7 +256,8 @@ absl::Status MetadataService::Impl::CheckLoss(const RegisterBrokerCommand& comma
           ". Check that all volumes are mounted, and start the broker with its previous directory. "
           "If that is lost permanently, start the broker with --data.accept_loss=true, which gives "
           "up the records that only that directory had. The topics' other partitions and the "
-          "records in the bucket stay."),
+          "records in the bucket stay.",
+          kTablesFall),
       {{"broker_id", id}, {"directory_id", directory}, {"partition", copies.example}});
 }
 

@@ -6,6 +6,7 @@
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
 #include "metadata/image/backup_restore.h"
+#include "metadata/image/table_rules.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -64,14 +65,18 @@ metadata::MirrorTopicCommand CreationOf(const BackupOrder& order) {
   return command;
 }
 
-// With the last of them, the controller promotes the topic, and its restores seal it.
-Commands CompletionOf(const metadata::TopicState& topic, TimestampMs now) {
+// With the last of them, the controller promotes the topic, and its restores seal it. The seal's
+// gap counts from `skip_to`, if that is past the records (Z9).
+Commands CompletionOf(const metadata::TopicState& topic, const BackupOrder& order,
+                      TimestampMs now) {
   Commands commands;
   size_t count = 0;
   for (size_t i = 0; i < topic.partitions.size() && topic.mirror->follows(); ++i) {
     metadata::FeedState state = *topic.partitions[i].feed;
     if (std::exchange(state.restore.is_done, true)) continue;
     state.complete_at = now;
+    if (metadata::IsWriteTable(topic) && i < order.partitions.size())
+      state.copied.skip_to = std::max(state.copied.skip_to, order.partitions[i].end);
     if (count++ % metadata::kFeedChangesMax == 0)
       commands.push_back(metadata::UpdateFeedsCommand());
     std::get<metadata::UpdateFeedsCommand>(commands.back())
@@ -117,7 +122,7 @@ void CarryOut(const ServiceContext& context, const Caller& caller, const BackupO
   if (topic == nullptr) {
     commands.push_back(CreationOf(order));
   } else if (order.finishes && !order.only_describes) {
-    commands = CompletionOf(*topic, context.clock->WallNow());
+    commands = CompletionOf(*topic, order, context.clock->WallNow());
   }
   if (commands.empty()) return reply(topic);
   reply = Audited(context.security.audit, caller,

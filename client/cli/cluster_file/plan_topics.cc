@@ -140,6 +140,9 @@ class TopicPlanner {
       change.details.push_back(
           Cat("any objects stay in the bucket, in CLUSTER_ID/", id.uuid.ToString(), "/"));
     }
+    if (HasValue(settings, "table", "read") || HasValue(settings, "table", "write"))
+      change.details.push_back(
+          "versions and tokens can fall or repeat if the table is created again");
     plan_->AddDeletion({Stage::kDeleteTopics, DeleteTopic{name, id}, {change}});
   }
 

@@ -2837,7 +2837,8 @@ type RestoreBackupRequest_SavedPartition struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The log start offset.
 	StartOffset int64 `protobuf:"varint,1,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
-	// The offset after the last one, at most 2^47.
+	// The offset after the last one, at most 2^47. For a topic with table=write, a request with
+	// `finish` can name a later one. The gap is then added to that, so that tokens keep rising.
 	EndOffset     int64 `protobuf:"varint,2,opt,name=end_offset,json=endOffset,proto3" json:"end_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

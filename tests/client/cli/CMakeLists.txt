@@ -6,6 +6,7 @@ endforeach()
 # Debian's Python has gRPC.
 catamaran_check(NAME cli_expect_offset_test COMMAND /usr/bin/python3 tests/client/cli/expect_offset_test.py ${programs}
                 TIMEOUT 300)
+catamaran_check(NAME cli_table_rules_test COMMAND python3 tests/client/cli/table_rules_test.py ${programs} TIMEOUT 300)
 foreach(class ThreeBrokersTest OneBrokerTest)
   catamaran_check(NAME cli_dev_${class} COMMAND python3 tests/client/cli/dev_test.py ${programs} ${class} TIMEOUT 300)
 endforeach()

@@ -1,7 +1,9 @@
 #include <set>
 
 #include "client/cli/backup/restorer.h"
+#include "client/cli/backup/table_gap.h"
 #include "client/cli/command/command.h"
+#include "client/cli/command/table_warnings.h"
 #include "client/cli/command/topic/trash.h"
 
 namespace catamaran::cli {
@@ -61,6 +63,7 @@ class BackupRestore : public Command {
     if (const auto refusals = restorer.Prepare(); !refusals.empty()) return Refuse(refusals);
     console_->EndProgress();
     WarnOfTrash(restorer);
+    WarnOfTables(restorer, manifest);
     const std::string plan = PlanOf(restorer);
     if (dry_run_) {
       Report report = ReportOf(restorer, {}, "");
@@ -97,6 +100,40 @@ class BackupRestore : public Command {
                        "topic undelete' brings it back until it's purged."));
   }
 
+  void WarnOfTables(const backup::Restorer& restorer, const backup::Manifest& manifest) {
+    using Doubt = backup::TableGap::Doubt;
+    std::map<std::string, std::vector<std::string>> falling;  // by the cause
+    for (const backup::RestoredTopic& topic : restorer.topics()) {
+      const std::string table = TableSettingOf(topic.source);
+      if (table == "off" || topic.found >= State::kFinishing) continue;
+      const std::string& name = topic.source.name;
+      const Doubt doubt =
+          table == "write"
+              ? PlanTableGap(manifest, *topic.source.copy, SystemClock().WallNow()).doubt
+              : Doubt::kNone;
+      if (options_.leaves_no_gap) {
+        falling["because of --no-gap"].push_back(name);
+      } else if (doubt == Doubt::kClockIsBehind) {
+        falling["because this machine's clock is behind the time of the backup"].push_back(name);
+      } else if (doubt == Doubt::kTooOld) {
+        falling["because the gap for a backup of this age would end past offset 2^46"].push_back(
+            name);
+      } else {
+        console_->Warn(Cat(
+            "Table ", Printable(name), " gets its saved values and versions back. ",
+            table == "write"
+                ? "New versions and tokens are above those of the original, and of each restore "
+                  "since the backup's last run, unless a partition has kept up 1,000,000 records "
+                  "each second. "
+                  "Stop the clients of those tables, or a lease can have a holder in each."
+                : "New versions are above those of the original, unless a partition got over "
+                  "1,000,000,000 records since the backup. They can repeat those of an earlier "
+                  "restore."));
+      }
+    }
+    for (const auto& [cause, tables] : falling) console_->Warn(FallingVersions(tables, cause));
+  }
+
   static std::string PlanOf(const backup::Restorer& restorer) {
     std::string lines;
     for (const cluster_file::Step& step : restorer.steps()) {
@@ -128,6 +165,7 @@ class BackupRestore : public Command {
     if (options_.topics.empty()) problems = manifest.lacks;
     int64_t records = 0;
     int64_t topics = 0;
+    bool has_write_tables = false;
     std::set<std::string> former_defaults;
     for (const backup::RestoredTopic& topic : restorer.topics()) {
       problems.insert(problems.end(), topic.lost.begin(), topic.lost.end());
@@ -135,6 +173,7 @@ class BackupRestore : public Command {
       if (topic.state != State::kFinished || topic.found == State::kFinished) continue;
       records += topic.records;
       ++topics;
+      has_write_tables |= TableSettingOf(topic.source) == "write";
       WarnOfRetention(topic);
       for (const auto& [name, value] : topic.former_defaults)
         former_defaults.insert(Printable(Cat(name, "=", value)));
@@ -145,9 +184,11 @@ class BackupRestore : public Command {
               "ones as their own settings: ",
               Join(std::vector(former_defaults.begin(), former_defaults.end()), ", "), "."));
     if (records > 0 && !options_.leaves_no_gap && IsForPeople(global_.output)) {
-      console_->Note(
-          "New records begin after a gap of 1,000,000,000 offsets. The lag of groups and queues "
-          "includes it until they get there. Don't reset them to the end: that skips records.");
+      console_->Note(Cat(
+          "New records begin after a gap of 1,000,000,000 offsets",
+          has_write_tables ? ", or more with table=write" : "",
+          ". The lag of groups and queues "
+          "includes it until they get there. Don't reset them to the end: that skips records."));
     }
     for (const std::string& problem : problems) console_->Warn(Printable(problem));
     for (size_t i = 0; i < failures.size(); ++i) {

@@ -1,4 +1,5 @@
 #include "client/cli/command/mirror/mirror_command.h"
+#include "client/cli/command/table_warnings.h"
 
 namespace catamaran::cli {
 
@@ -78,6 +79,10 @@ class MirrorResume : public MirrorCommand {
       }
     }
     if (request->accept_loss_revision() == 0) return absl::OkStatus();
+    if (!TablesAmong(admin_.get(), {topic_}).empty())
+      console_->Warn(
+          Cat("Table ", Printable(topic_),
+              " can then keep older values, versions and tokens of keys than the source has."));
     if (accepts_doubts_) return Confirm("Give up the comparison, and keep such records?");
     return Confirm(
         "Accept this permanently? Where a marker might be lost, open transactions are aborted.");

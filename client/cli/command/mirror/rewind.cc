@@ -1,4 +1,5 @@
 #include "client/cli/command/mirror/mirror_command.h"
+#include "client/cli/command/table_warnings.h"
 
 namespace catamaran::cli {
 
@@ -31,6 +32,11 @@ class MirrorRewind : public MirrorCommand {
       }
     }
     const Report list = Tabulate(cuts_, RowOf);
+    std::vector<std::string> topics;
+    for (const auto& [topic, revision] : revisions_) topics.push_back(topic);
+    if (const auto tables = TablesAmong(admin_.get(), topics); !tables.empty())
+      console_->Warn(
+          FallingVersions(tables, "because the source uses these offsets for other records"));
     const bool changes = !cuts_.empty() && !dry_run_;
     if (changes) CATAMARAN_RETURN_IF_ERROR(Rewind(list.table));
     Report report = Changed(

@@ -1,4 +1,5 @@
 #include "client/cli/command/command.h"
+#include "client/cli/command/table_warnings.h"
 #include "client/cli/report/health_report.h"
 
 namespace catamaran::cli {
@@ -29,6 +30,7 @@ class PartitionElectLeaders : public AdminCommand {
 
   Outcome Run() override {
     for (int32_t index : partitions_) election_.partitions.push_back(PartitionIndex(index));
+    if (election_.unclean) WarnOfTables();
     const bool ask = election_.unclean && asks();
     CATAMARAN_ASSIGN_OR_RETURN(auto result, admin_->ElectLeaders(election_, dry_run_ || ask));
     if (ask && result.changed_count > 0) {
@@ -39,6 +41,25 @@ class PartitionElectLeaders : public AdminCommand {
     const bool failed = election_.unclean && !dry_run_ && result.leaderless_count > 0;
     return Show(ElectionReport(election_, dry_run_, result),
                 failed ? ExitCode::kPartial : ExitCode::kOk);
+  }
+
+  // It doesn't fail, since the election needs no right to describe topics.
+  void WarnOfTables() {
+    const auto needs_leader = [this](const client::PartitionDescription& each) {
+      return each.leader == kNoBroker &&
+             (partitions_.empty() || IsIn(partitions_, each.partition.value()));
+    };
+    const auto topics = admin_->ListTopics();
+    if (!topics.ok()) return;
+    std::vector<std::string> names;
+    for (const client::TopicDescription& topic : *topics) {
+      if ((election_.topic.empty() || election_.topic == topic.name) &&
+          topic.retention.has_value() && topic.retention->is_compacted &&
+          std::any_of(topic.partitions.begin(), topic.partitions.end(), needs_leader))
+        names.push_back(topic.name);
+    }
+    if (const auto tables = TablesAmong(admin_.get(), names); !tables.empty())
+      console_->Warn(FallingVersions(tables, "if the new leader lacks records"));
   }
 
   client::Election election_;

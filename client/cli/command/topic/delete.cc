@@ -1,6 +1,7 @@
 #include "catamaran/v1/tier_service.pb.h"
 #include "client/cli/command/command.h"
 #include "client/cli/command/deletion_preview.h"
+#include "client/cli/command/table_warnings.h"
 #include "client/cli/command/topic/readers.h"
 #include "client/cli/command/topic/trash.h"
 #include "client/cli/report/deletion_report.h"
@@ -31,6 +32,10 @@ class TopicDelete : public AdminCommand {
     for (const std::string& name : topics_) outcomes.push_back(LookUp(name));
     FindTierFolders(&outcomes);
     CATAMARAN_RETURN_IF_ERROR(FindLosses(&outcomes));
+    for (const TopicOutcome& outcome : outcomes) {
+      if (IsPending(outcome) && IsTable(*outcome.topic))
+        losses_[outcome.name].push_back(FallingVersions({outcome.name}, "if it's created again"));
+    }
     if (asks()) CATAMARAN_RETURN_IF_ERROR(Ask(&outcomes));
     for (TopicOutcome& outcome : outcomes) {
       if (IsPending(outcome)) Delete(&outcome);

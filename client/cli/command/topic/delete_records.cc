@@ -1,5 +1,6 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/deletion_preview.h"
+#include "client/cli/command/table_warnings.h"
 #include "client/cli/report/deletion_report.h"
 #include "client/cli/report/topic_report.h"
 
@@ -85,6 +86,13 @@ class TopicDeleteRecords : public AdminCommand {
                     Cat("Topic '", topic_, "' is protected. Nothing was deleted."),
                     {{"topic", topic_}, {"config", "protected"}}),
           Cat("catamaran topic alter ", topic_, " --set protected=false ends the protection."));
+    }
+    if (TableSettingOf(topic) == "write") {
+      return WithHint(
+          MakeError(Reason::kTopicInUse,
+                    Cat("Topic '", topic_, "' has table=write, so its records can't be deleted."),
+                    {{"topic", topic_}, {"config", "table"}}),
+          Cat("catamaran table delete ", topic_, " KEY deletes a key."));
     }
     v1::PreviewDeletionRequest request;
     v1::PreviewDeletionRequest::TopicChange* const change = request.add_topics();

@@ -2,6 +2,7 @@
 
 #include "catamaran/v1/topic_service.pb.h"
 #include "client/cli/command/deletion_preview.h"
+#include "client/cli/command/table_warnings.h"
 #include "client/cli/command/topic/readers.h"
 #include "client/cli/command/topic/trash.h"
 #include "client/cli/report/deletion_report.h"
@@ -46,6 +47,7 @@ class TopicUndelete : public TrashCommand {
       if (status.ok()) chosen.push_back(choice.topics->front());
       if (!status.ok()) outcomes.push_back({choice.name, "failed", "", std::nullopt, status});
     }
+    WarnOfTables(chosen);
     CATAMARAN_RETURN_IF_ERROR(Ask(chosen));
     for (const DeletedTopic& topic : chosen) outcomes.push_back(Undelete(topic));
     return ShowOutcomes(outcomes);
@@ -108,6 +110,34 @@ class TopicUndelete : public TrashCommand {
     return Printable(Cat(groups.size() == 1 ? "group " : "groups ", Join(named, ", ")));
   }
 
+  // Of a name that another topic has, or has had since. That one might be in the trash itself.
+  void WarnOfTables(const Trash& chosen) {
+    const Trash trash = ListTrash(admin_.get()).value_or(Trash());
+    std::vector<std::string> tables;
+    for (const DeletedTopic& topic : chosen) {
+      const std::string name = NameAfterwards(topic);
+      const bool swaps = newer_.contains(name);
+      const auto took_name = [&](const DeletedTopic& other) {
+        return other.name == name && (name != topic.name || other.revision > topic.revision);
+      };
+      if (!swaps && std::none_of(trash.begin(), trash.end(), took_name)) continue;
+      if (ComesBackAsTable(topic, swaps) || (swaps && !TablesAmong(admin_.get(), {name}).empty()))
+        tables.push_back(name);
+    }
+    if (!tables.empty())
+      console_->Warn(FallingVersions(tables, "because another topic has used that name"));
+  }
+
+  bool ComesBackAsTable(const DeletedTopic& topic, bool swap) {
+    const auto response =
+        admin_->Call<v1::UndeleteTopicResponse>(RequestFor(topic, swap, /*validate_only=*/true));
+    if (!response.ok()) return false;
+    const auto& settings = response->topic().configs();
+    return std::any_of(settings.begin(), settings.end(), [](const v1::ConfigEntry& each) {
+      return each.name() == "table" && each.value() != "off";
+    });
+  }
+
   absl::Status Ask(const Trash& chosen) {
     if (chosen.empty() || (!all_ && newer_.empty())) return absl::OkStatus();
     std::vector<std::string> sentences;
@@ -128,14 +158,20 @@ class TopicUndelete : public TrashCommand {
     return Confirm(Join(sentences, "\n"));
   }
 
-  absl::Status Call(const DeletedTopic& topic, bool swap, bool validate_only) {
+  v1::UndeleteTopicRequest RequestFor(const DeletedTopic& topic, bool swap,
+                                      bool validate_only) const {
     v1::UndeleteTopicRequest request;
     request.set_name(topic.name);
     request.set_topic_id(topic.id.uuid.ToBytes());
     request.set_new_name(new_name_.value_or(""));
     request.set_swap(swap);
     request.set_validate_only(validate_only);
-    const absl::Status status = admin_->Call<v1::UndeleteTopicResponse>(request).status();
+    return request;
+  }
+
+  absl::Status Call(const DeletedTopic& topic, bool swap, bool validate_only) {
+    const absl::Status status =
+        admin_->Call<v1::UndeleteTopicResponse>(RequestFor(topic, swap, validate_only)).status();
     if (ReasonOf(status) != Reason::kTopicExists) return status;
     return WithHint(
         status, "Pass --swap to put the newer topic into the trash, or --as NAME to have both.");

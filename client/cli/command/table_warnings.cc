@@ -1,0 +1,36 @@
+#include "client/cli/command/table_warnings.h"
+
+#include "client/cli/text.h"
+
+namespace catamaran::cli {
+
+std::string TableSettingOf(const client::TopicDescription& topic) {
+  for (const client::ConfigValue& setting : topic.configs) {
+    if (setting.name == "table") return setting.value;
+  }
+  return "off";
+}
+
+std::vector<std::string> TablesAmong(client::Admin* admin, const std::vector<std::string>& topics) {
+  std::vector<std::string> tables;
+  for (const std::string& name : topics) {
+    const absl::StatusOr<client::TopicDescription> topic = admin->DescribeTopic(name);
+    if (topic.ok() && IsTable(*topic)) tables.push_back(name);
+  }
+  return tables;
+}
+
+std::string FallingVersions(const std::vector<std::string>& tables, std::string_view cause) {
+  constexpr size_t kNamedMax = 10;
+  std::vector<std::string> named = tables;
+  if (named.size() > kNamedMax) {
+    named.resize(kNamedMax);
+    named.back() += Cat(" and ", tables.size() - kNamedMax, " more");
+  }
+  return Cat("Versions and tokens of ", tables.size() == 1 ? "table " : "tables ",
+             Printable(Join(named, ", ")), " can fall or repeat, ", cause,
+             ". Stop the programs that hold leases, and reset the tokens that other systems "
+             "remember.");
+}
+
+}  // namespace catamaran::cli
