@@ -9,6 +9,7 @@
 #include "broker/mirror/rules/settings.h"
 #include "broker/mirror/rules/source_limits.h"
 #include "metadata/image/security.h"
+#include "metadata/image/table_rules.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -40,6 +41,7 @@ void InPortions(std::span<const std::string> names, size_t size_max, const auto&
 std::vector<std::string> SettingsOfInterest() {
   std::set<std::string> names(std::begin(kCopiedSettings), std::end(kCopiedSettings));
   names.insert(std::begin(kTieringSettings), std::end(kTieringSettings));
+  names.insert(metadata::kTableName);
   for (const std::string& name : SourceLimits::Settings()) names.insert(name);
   return {names.begin(), names.end()};
 }
@@ -222,6 +224,10 @@ void OutlookCheck::OnSettings(const std::string& topic,
   JudgeForCopy(topic, settings, batch_limit_, &verdict_);
   const SourceLimits limits = SourceLimits::Of(settings);
   if (limits.has_old_format) NoteWayBack(WayBack::kBlocked, kOldFormatRefusal, topic);
+  if (metadata::TableModeOf(settings) == metadata::TableMode::kWrite)
+    NoteWayBack(WayBack::kBlocked,
+                "A return refuses topics with table=write. Only an adoption takes them back.",
+                topic);
   const int64_t window = WindowMs(settings, limits);
   if (window < outlook_.window_ms.value_or(kWindowMsMax)) outlook_.window_ms = window;
 }

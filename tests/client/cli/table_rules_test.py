@@ -224,6 +224,7 @@ class WarningTest(Case):
         for name, side in (("old", old), ("new", new)):
             (self.directory / f"{name}.toml").write_text(f"brokers = '{side.broker.kafka}'\ntls = false\n")
         old.take("a")
+        self.assertIn("A return refuses topics with table=write", new.cli("mirror check old --topics locks"))
         new.cli("mirror create old --topics locks")
         request = {"topic": "locks", "key": encoded("lock")}
         brokers.wait_for("the copy", lambda: "entry" in new.call("TableService/GetKey", request))
