@@ -203,6 +203,7 @@ stage_fuzz() {
 # it.
 simulate() {
   local binary=build/release/tests/$1 seeds=$((($2 * sim_scale * share + 99) / 100)) status=0 output
+  [[ $1 != *.sh ]] || binary=tests/$1
   shift 2
   # A share of the seeds can miss a rare fault.
   [[ $share -eq 100 || $* != --coverage ]] || shift
@@ -228,7 +229,8 @@ stage_sim() {
     'sim/catamaran_sim_run 60 --queues --brokers=3' 'sim/catamaran_sim_run 20 --queues --brokers=4 --moves' \
     'raft/sim/catamaran_raft_sim 1000 --coverage' 'sim/catamaran_sim_run 80 --queues' \
     'sim/catamaran_mirror_sim 40' 'sim/catamaran_mirror_sim 8 --source=3 --target=3' \
-    'sim/storage/catamaran_storage_sim 330' \
+    'sim/storage/catamaran_storage_sim 330' 'sim/tables/porcupine.sh 60 --brokers=3' \
+    'sim/catamaran_sim_run 40 --tables' 'sim/catamaran_sim_run 8 --tables --brokers=5 --moves' \
     'sim/catamaran_mirror_sim 20 --back' 'sim/catamaran_mirror_sim 4 --back --source=3' \
     'sim/catamaran_sim_run 15 --tier --brokers=3' 'sim/catamaran_sim_run 10 --tier --transactions --brokers=3' \
     'sim/catamaran_sim_run 10 --tier --queues --brokers=4 --moves' 'sim/catamaran_sim_run 5 --brokers=5' |

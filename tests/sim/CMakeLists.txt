@@ -25,6 +25,13 @@ catamaran_library(
        queues/writer.cc
   DEPS catamaran_sim_scenario
   GRPC)
+catamaran_library(
+  NAME catamaran_sim_tables
+  SOURCES tables/scribe.cc
+  COLD tables/checker.cc tables/chronicle.cc tables/client.cc tables/deposer.cc tables/history_file.cc
+       tables/operator.cc tables/plan.cc tables/transaction_writer.cc tables/trial.cc tables/users.cc tables/watcher.cc
+  DEPS catamaran_sim_scenario
+  GRPC)
 catamaran_test(NAME sim_test FOLDERS . SOURCES consume_client.cc consume_link.cc DEPS catamaran_sim_scenario GRPC)
 catamaran_test(NAME workers_test FOLDERS keys workers DEPS catamaran_sim_scenario GRPC)
 catamaran_test(NAME tiering_test FOLDERS tier DEPS catamaran_sim_scenario GRPC)
@@ -32,7 +39,7 @@ catamaran_library(NAME catamaran_two_clusters COLD mirror/clusters.cc DEPS catam
 catamaran_test(NAME mirroring_test FOLDERS mirror DEPS catamaran_two_clusters GRPC)
 # With the broker's allocator: a quarter faster.
 catamaran_binary(NAME catamaran_sim_run SOURCES sim_main.cc
-                 DEPS catamaran_campaign catamaran_sim_queues catamaran_jemalloc GRPC)
+                 DEPS catamaran_campaign catamaran_sim_queues catamaran_sim_tables catamaran_jemalloc GRPC)
 catamaran_binary(
   NAME catamaran_mirror_sim
   SOURCES mirror/checker.cc mirror/load.cc mirror/main.cc mirror/way_back.cc
@@ -51,6 +58,7 @@ if(CATAMARAN_SANITIZE)  # ten times slower
   catamaran_sim_check(sim_cluster_moves --brokers=4 --moves --start=1 --seeds=3 --seed-seconds=300)
   catamaran_sim_check(sim_transactions --transactions --brokers=3 --start=1 --seeds=2 --seed-seconds=300)
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=3 --seed-seconds=300)
+  catamaran_sim_check(sim_tables --tables --brokers=3 --start=1 --seeds=4 --seed-seconds=300)
   catamaran_sim_check(sim_tier --tier --brokers=3 --start=1 --seeds=3 --seed-seconds=300)
   catamaran_check(NAME sim_mirror COMMAND catamaran_mirror_sim --target=3 --start=1 --seeds=2 --seed-seconds=300 TIMEOUT 300 LABELS sim)
 else()
@@ -61,6 +69,8 @@ else()
   catamaran_sim_check(sim_transactions_twins --transactions --start=1 --seeds=4 --twin)
   catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=30 --coverage)
   catamaran_sim_check(sim_queues_twins --queues --start=1 --seeds=6 --twin)
+  catamaran_sim_check(sim_tables --tables --brokers=3 --start=1 --seeds=60 --coverage)
+  catamaran_sim_check(sim_tables_twins --tables --start=1 --seeds=6 --twin)
   catamaran_sim_check(sim_tier --tier --start=1 --seeds=40 --coverage)
   catamaran_sim_check(sim_tier_twins --tier --brokers=3 --start=1 --seeds=2 --twin)
   catamaran_check(NAME sim_mirror COMMAND catamaran_mirror_sim --start=1 --seeds=40 --coverage TIMEOUT 300 LABELS sim)

@@ -177,7 +177,8 @@ void SimBroker::MakeBroker() {
                                                        life.rpc.get(), before_call_);
   life.front = std::make_unique<SimFront>(life.transport.get(), &node_.clock(), life.rpc.get(),
                                           BrokerAddress(id_.value()), tap_);
-  if (plan_.kafka.members > 0 || plan_.has_transactions() || plan_.has_queues || plan_.is_source) {
+  if (plan_.kafka.members > 0 || plan_.has_transactions() || plan_.has_queues || plan_.has_tables ||
+      plan_.is_source) {
     life.kafka = std::make_unique<SimKafkaFront>(life.front.get(), life.transport.get(),
                                                  plan_.kafka, random_.Fork(),
                                                  [this](const std::string& text) { Say(text); });

@@ -6,6 +6,7 @@
 #include "tests/sim/harness/campaign.h"
 #include "tests/sim/queues/trial.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/tables/trial.h"
 #include "tests/sim/tier/trial.h"
 #include "tests/sim/transactions/trial.h"
 
@@ -120,6 +121,8 @@ struct Flags {
   bool queues = false;
   bool jobs = false;
   bool tier = false;
+  bool tables = false;
+  std::string history_directory;
   Sabotage sabotage = Sabotage::kNone;
 
   bool Take(std::string_view flag) {
@@ -133,14 +136,19 @@ struct Flags {
       sabotage = static_cast<Sabotage>(s);
       return true;
     }
+    if (constexpr std::string_view kHistory = "--history="; flag.starts_with(kHistory)) {
+      history_directory = flag.substr(kHistory.size());
+      return tables;
+    }
     moves |= flag == "--moves";
     transactions |= flag == "--transactions";
     jobs |= flag == "--jobs";
     queues |= flag == "--queues" || jobs;
     tier |= flag == "--tier";
-    if (transactions && queues) return false;
+    tables |= flag == "--tables";
+    if (transactions + queues + tables > 1 || (tables && tier)) return false;
     return flag == "--moves" || flag == "--transactions" || flag == "--queues" ||
-           flag == "--jobs" || flag == "--tier";
+           flag == "--jobs" || flag == "--tier" || flag == "--tables";
   }
 
   RunResult Run(uint64_t seed, RunOptions options) const {
@@ -153,6 +161,10 @@ struct Flags {
     } else if (queues) {
       PlanQueues(&plan, jobs || seed % 2 == 0);
       options.make_trial = MakeQueueTrial;
+    } else if (tables) {
+      PlanTables(&plan);
+      plan.history_directory = history_directory;
+      options.make_trial = MakeTableTrial;
     }
     if (tier) PlanTier(&plan);
     return RunScenario(plan, options);
@@ -167,6 +179,8 @@ std::string Usage() {
       "  --queues          run a queue with workers of all kinds, and no other clients\n"
       "  --jobs            like --queues, with jobs for later in all seeds, not only the even "
       "ones\n"
+      "  --tables          run two tables with their clients, and no other clients\n"
+      "  --history=DIR     after --tables: write each seed's history for tests/linearizability\n"
       "  --tier            tier the topics, in a bucket with faults of its own\n"
       "  --sabotage=NAME   plant one of these bugs:\n";
   for (int s = 1; s < kSabotages; ++s) {
@@ -183,6 +197,7 @@ int Main(int argc, char** argv) {
     const bool is_valid = flags.Take(flag);
     if (flags.transactions) simulation.must_be_seen = kMustBeSeenOfTransactions;
     if (flags.queues) simulation.must_be_seen = MustBeSeenOfQueues();
+    if (flags.tables) simulation.must_be_seen = MustBeSeenOfTables();
     if (flags.tier) simulation.must_be_seen = kMustBeSeenOfTiers;
     return is_valid;
   };

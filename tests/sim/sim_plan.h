@@ -167,6 +167,8 @@ struct Plan {
   bool is_source = false;                   // of a mirror
   bool has_queues = false;                  // queues/plan.h has their part
   bool has_jobs = false;                    // with times, in that queue
+  bool has_tables = false;                  // tables/plan.h has their part
+  std::string history_directory;            // for their histories. Empty: none
   std::optional<broker::TierOptions> tier;  // tier/trial.h
   std::map<std::string, std::string> tier_configs;
 

@@ -1,0 +1,16 @@
+// Judges the chronicle of a seed by the committed logs (README.md).
+#pragma once
+
+#include <string>
+
+#include "tests/sim/tables/chronicle.h"
+
+namespace catamaran::sim::tables {
+
+// Reports the first violation. Each partition's log must be copied up to its end.
+void CheckChronicle(const Chronicle& chronicle);
+
+// The history of the `write` table, in the format of tests/linearizability.
+std::string EncodeHistory(const Chronicle& chronicle);
+
+}  // namespace catamaran::sim::tables
