@@ -95,6 +95,7 @@ BENCHMARKS: dict[str, Script | Program] = {
     "transactions": Script("transactions beside Apache Kafka's, and beside plain writes"),
     "queues": Script("queues beside Apache Kafka's share groups, and what idle queues cost"),
     "jobs": Script("a million scheduled jobs beside NATS's schedules: lateness, memory, failover and plain jobs"),
+    "tables": Script("gets and conditional puts beside etcd and NATS KV, and the failover of a full table"),
     "shapes": Script("up to 3,000 partitions, 1,000 producers or 50 readers, and a reader of old data"),
     "large": Script("small writes beside records of 50 MB", needs_confluent_kafka=True),
     "stalls": Script("the slowest write while a topic of 3,000 partitions is created, moved or deleted"),

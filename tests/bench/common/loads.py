@@ -59,12 +59,13 @@ def java_with_library(source: pathlib.Path, *words: str) -> contextlib.AbstractC
     return asking(source.name, ["java", "-cp", classes, source, *words])
 
 
-def build_go(program: pathlib.Path, *sources: pathlib.Path) -> None:
-    """Builds files or a folder with the modules of libraries/go."""
+def build_go(program: pathlib.Path, *sources: pathlib.Path,
+             module: pathlib.Path = machine.ROOT / "tests/bench/libraries/go") -> None:
+    """Builds files or a folder with the dependencies of a module."""
     machine.need("go")
     machine.fetch("tests/tools/fetch.sh", "go")
-    machine.fetch("build/tools/go/bin/go", "-C", str(machine.ROOT / "tests/bench/libraries/go"), "build",
-                  "-buildvcs=false", "-o", str(program), *map(str, sources))
+    machine.fetch("build/tools/go/bin/go", "-C", str(module), "build", "-buildvcs=false", "-o", str(program),
+                  *map(str, sources))
 
 
 def in_turns(items: Iterable[T], rounds: int) -> list[T]:
