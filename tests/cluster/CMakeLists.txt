@@ -8,12 +8,13 @@ catamaran_binary(
   NAME cluster_faults
   SOURCES any_broker.cc broker_failover.cc cluster_faults.cc disks.cc fault_storm.cc file_damage.cc flaky_bucket.cc
           group_kills.cc group_members.cc kept_records.cc quorum_kills.cc replica_kills.cc slow_disk.cc
-          stuck_follower.cc subcommand.cc transfers.cc
+          stuck_follower.cc subcommand.cc table_clients.cc transfers.cc
   DEPS catamaran_client catamaran_harness GTest::gmock  # GoogleTest is in the level's precompiled header
   LEVEL TEST
   GRPC)
 target_compile_definitions(cluster_faults PRIVATE FAILING_SYNC="$<TARGET_FILE:failing_sync>"
-                                                  STUCK_IO="$<TARGET_FILE:stuck_io>")
+                                                  STUCK_IO="$<TARGET_FILE:stuck_io>"
+                                                  SOURCE_ROOT="${PROJECT_SOURCE_DIR}")
 add_dependencies(cluster_faults failing_sync stuck_io)
 catamaran_benchmark(
   NAME cluster_rates
@@ -66,6 +67,9 @@ endif()
 catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/broker_tls_test.py --catamaran $<TARGET_FILE:catamaran>
           --catamarand $<TARGET_FILE:catamarand>)
+catamaran_check(NAME cluster_tables_test LABELS cluster TIMEOUT 600
+  COMMAND python3 tests/cluster/tables_test.py --catamaran $<TARGET_FILE:catamaran>
+          --catamarand $<TARGET_FILE:catamarand> Faults)
 foreach(name rescue_test tier_test unconfirmed_test)
   catamaran_check(NAME cluster_${name} LABELS cluster
     COMMAND python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>

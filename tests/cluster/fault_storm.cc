@@ -11,6 +11,8 @@
 //   --power-cuts=PERCENT  so many of the faults are power cuts, half of them of all machines. The
 //                         others are of any kind: 0
 //   --seed=N              1
+//   --tables              also clients of tables, whose history must be linearizable, and a contest
+//                         for a lock (tables/README.md). Needs Go
 //   --tier                both topics are tiered with a local retention of one segment, and the
 //                         bucket comes and goes (flaky_bucket.h). Needs two minutes or more
 //
@@ -42,6 +44,7 @@
 #include "tests/cluster/group_members.h"
 #include "tests/cluster/kept_records.h"
 #include "tests/cluster/subcommand.h"
+#include "tests/cluster/table_clients.h"
 #include "tests/cluster/transfers.h"
 #include "tests/harness/broker_group.h"
 
@@ -68,6 +71,7 @@ struct Plan {
   int power_cuts_percent = 0;
   int seed = 0;
   bool is_tiered = false;
+  bool has_tables = false;
 };
 
 Plan TakePlan(Arguments& arguments) {
@@ -79,6 +83,7 @@ Plan TakePlan(Arguments& arguments) {
   plan.power_cuts_percent = arguments.TakeNumber("power-cuts", 0, 0, 100);
   plan.seed = arguments.TakeNumber("seed", 1);
   plan.is_tiered = arguments.TakeSwitch("tier");
+  plan.has_tables = arguments.TakeSwitch("tables");
   return plan;
 }
 
@@ -93,6 +98,14 @@ client::NewTopic TopicOf(const Plan& plan, const std::string& name) {
     topic.configs["local.retention.bytes"] = segment;
   }
   return topic;
+}
+
+std::vector<client::NewTopic> TopicsOf(const Plan& plan) {
+  std::vector<client::NewTopic> topics = {TopicOf(plan, kTopic), TopicOf(plan, kAccounts)};
+  if (!plan.has_tables) return topics;
+  for (client::NewTopic& table : TableClients::Topics(kSegmentBytes))
+    topics.push_back(std::move(table));
+  return topics;
 }
 
 std::vector<std::string> EnvironmentOf(const Plan& plan, const BrokerGroup& group) {
@@ -122,6 +135,7 @@ class Storm {
         disks_(disks),
         admin_(admin),
         plan_(plan),
+        topics_(TopicsOf(plan)),
         random_(static_cast<uint64_t>(plan.seed)) {}
 
   void Run(MonotonicTime end, const Writers& writers, const Transfers& transfers,
@@ -158,7 +172,10 @@ class Storm {
   void Demand(const absl::Status& status) {
     if (!status.ok()) Problem(status.ToString());
   }
-  bool IsInSync() const { return AllInSync(*admin_) && AllInSync(*admin_, kAccounts); }
+  bool IsInSync() const {
+    return std::all_of(topics_.begin(), topics_.end(),
+                       [&](const client::NewTopic& each) { return AllInSync(*admin_, each.name); });
+  }
   // All brokers run, and all replicas are in sync.
   void AwaitRecovery(const char* fault);
   // Waits until each partition has acknowledged another record, so that a fault finds all in use.
@@ -168,6 +185,7 @@ class Storm {
   Disks* const disks_;
   client::Admin* const admin_;
   const Plan plan_;
+  const std::vector<client::NewTopic> topics_;
   Random random_;
   int round_ = 0;
   std::map<std::string, std::vector<Duration>> silences_;  // by kind of fault
@@ -201,7 +219,7 @@ const Storm::Fault& Storm::NextFault() {
 
 int Storm::Victim() {
   if (random_.OneIn(3)) return AnyNode();
-  const auto topic = admin_->DescribeTopic(random_.OneIn(2) ? kTopic : kAccounts);
+  const auto topic = admin_->DescribeTopic(topics_[random_.Below(topics_.size())].name);
   if (!topic.ok()) return AnyNode();
   const auto& partition = topic->partitions[random_.Below(topic->partitions.size())];
   return partition.leader == kNoBroker ? AnyNode() : partition.leader.value();
@@ -310,8 +328,9 @@ void Storm::RestartInTurn() {
 }
 
 void Storm::Move() {
-  MoveAll(*admin_, kNodes, ++round_, kTopic, plan_.partitions);
-  MoveAll(*admin_, kNodes, round_, kAccounts);
+  ++round_;
+  for (const client::NewTopic& topic : topics_)
+    MoveAll(*admin_, kNodes, round_, topic.name, topic.partition_count);
 }
 
 // ---- the storm ----
@@ -392,6 +411,7 @@ void Main(Arguments arguments) {
   const Plan plan = TakePlan(arguments);
   if (!std::filesystem::exists("/dev/loop-control"))
     Skip("this test needs the right to use loop devices.");
+  if (plan.has_tables && !TableClients::Build()) return;
   BrokerGroup group(arguments.binary, kNodes, arguments.flags, GroupNetwork::kNamespaces);
   if (problems > 0) return;
   const auto disks = Disks::Make(&group, DiskBytes(plan));
@@ -403,8 +423,8 @@ void Main(Arguments arguments) {
   client.bootstrap = group.addresses();
   const auto admin = client::Admin::Create(client);
   if (!admin.ok()) return Problem(admin.status().ToString());
-  for (const char* topic : {kTopic, kAccounts}) {
-    const auto created = (*admin)->CreateTopic(TopicOf(plan, topic));
+  for (const client::NewTopic& topic : TopicsOf(plan)) {
+    const auto created = (*admin)->CreateTopic(topic);
     if (!created.ok()) return Problem(created.status().ToString());
   }
   std::optional<FlakyBucket> bucket;
@@ -417,6 +437,8 @@ void Main(Arguments arguments) {
   LiveReader reader(group.addresses(), kTopic, plan.partitions);
   Transfers transfers(group.addresses());
   GroupMembers members(group.addresses(), plan.partitions);
+  std::optional<TableClients> tables;
+  if (plan.has_tables) tables.emplace(arguments.binary, group.addresses());
   // The internal topics get their replicas while all brokers run.
   if (!transfers.AwaitNext()) Problem("transfers don't begin");
   if (!members.AwaitNext(**admin)) Problem("the group doesn't begin");
@@ -425,6 +447,7 @@ void Main(Arguments arguments) {
   storm.Run(start + std::chrono::minutes(plan.minutes), writers, transfers, members);
   const Duration took = SystemClock().Now() - start;
   for (auto& writer : writers) writer->Finish();
+  if (tables) tables->Finish();
   const Records replayed = bucket ? bucket->Finish() : Records();
   const Records stored = ReadAll(group.addresses(), kTopic, plan.partitions);
   Check(writers, stored);
