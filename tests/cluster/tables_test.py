@@ -7,6 +7,7 @@ The suite Faults is the test. The suite Checks shows that the checks tell right 
 """
 
 import contextlib
+import json
 import pathlib
 import signal
 import subprocess
@@ -51,6 +52,23 @@ def lock_is_granted(addresses: str) -> None:
     brokers.wait_for("the next holder", lambda: token() not in ([], first))
 
 
+def all_partitions_store(addresses: str) -> None:
+    """Waits for several writes to each partition of the history's table."""
+    def ends() -> list[int]:
+        """Empty while a leader doesn't answer."""
+        done = brokers.run(addresses, "topic", "describe", "keys", "--timeout=1s", "--output=json")
+        partitions = json.loads(done.stdout)["topics"][0]["partitions"] if done.returncode == 0 else []
+        found = [each.get("high_watermark") for each in partitions]
+        return [] if None in found else found
+
+    def have_stored() -> bool:
+        now = ends()
+        return bool(now) and all(end > before + 5 for end, before in zip(now, first, strict=True))
+
+    first = brokers.wait_for("all leaders", ends)
+    brokers.wait_for("writes to all partitions", have_stored)
+
+
 class Faults(unittest.TestCase):
     def test_stays_linearizable_and_fences_old_holders(self) -> None:
         with with_tables() as cluster, subprocess.Popen(clients(cluster.addresses, f"-catamaran={brokers.CATAMARAN}"),
@@ -83,6 +101,21 @@ class Checks(unittest.TestCase):
     def test_the_history_of_etcd_is_linearizable(self) -> None:
         with etcd.servers(etcd.fetch(), pathlib.Path(tempfile.gettempdir())) as (addresses, _):
             self.assertEqual(self.run_clients(",".join(addresses), "-etcd").returncode, 0)
+
+    def test_the_history_fails_with_stale_gets(self) -> None:
+        with with_tables() as cluster, subprocess.Popen(clients(cluster.addresses, "-only=history", "-stale"),
+                                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                                        text=True) as process:
+            for paused in cluster.brokers:  # A replaced leader might learn of that before it answers a get.
+                others = ",".join(broker.client for broker in cluster.brokers if broker is not paused)
+                paused.process.send_signal(signal.SIGSTOP)
+                all_partitions_store(others)
+                paused.process.send_signal(signal.SIGCONT)
+                cluster.wait_until_healthy()
+            output = process.communicate()[0]
+        print(output, end="")
+        self.assertEqual(process.returncode, 1)
+        self.assertIn("1 not linearizable", output)
 
     def test_the_contest_fails_without_fencing(self) -> None:
         with with_tables() as cluster:

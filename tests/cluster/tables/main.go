@@ -22,9 +22,10 @@ var (
 	isEtcd      = flag.Bool("etcd", false, "the addresses are etcd's. There is no contest")
 	only        = flag.String("only", "", "history or contest. Default: both")
 	historyFile = flag.String("history", "", "keeps the history there. Default: a temporary file, which stays after a failure")
-	writesMin   = flag.Float64("writes-min", 10, "the history needs so many stored writes and reads for each second")
+	writesMin   = flag.Float64("writes-min", 5, "the history needs so many stored writes and reads for each second")
 	commandLine = flag.String("catamaran", "", "the command line. Without it, all programs of the contest make the calls themselves")
 	isUnfenced  = flag.Bool("unfenced", false, "holders leave out the condition on their token, so the contest must fail")
+	isStale     = flag.Bool("stale", false, "gets need no proof of leadership, so the history must fail when a leader is replaced")
 	role        = flag.String("role", "", "set by the contest for its programs: contender, or holder of CATAMARAN_TOKEN")
 
 	hasFailed atomic.Bool

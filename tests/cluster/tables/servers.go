@@ -27,7 +27,7 @@ func entryOf(key string, found *v1.TableEntry) entry {
 }
 
 func (b broker) get(ctx context.Context, key string) (entry, error) {
-	response, err := b.GetKey(ctx, &v1.GetKeyRequest{Topic: keysTable, Key: []byte(key)})
+	response, err := b.GetKey(ctx, &v1.GetKeyRequest{Topic: keysTable, Key: []byte(key), Stale: *isStale})
 	return entryOf(key, response.GetEntry()), err
 }
 

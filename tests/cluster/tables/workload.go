@@ -12,8 +12,9 @@ import (
 )
 
 const (
-	writers     = 6
-	readersEach = 2 // of a server. They stay with it, so a replaced leader is asked while its successor writes.
+	writers = 6
+	// Of a server. Each stays with it and with one partition, so a replaced leader is asked while its successor writes.
+	readersEach = 2 * partitions
 	stepPause   = 30 * time.Millisecond
 	// Each partition gets new keys so often, which keeps the checker's searches short.
 	familyTime = 5 * time.Second
@@ -45,10 +46,22 @@ type client struct {
 	*history
 	number  int
 	servers []server // that it uses
+	turn    int      // among them
 	values  int
 }
 
-func (c *client) anyServer() server { return c.servers[rand.IntN(len(c.servers))] }
+// A client mostly stays with a server that answers, so that writes continue while another one hangs.
+func (c *client) server() server {
+	if oneIn(30) {
+		c.turn = rand.IntN(len(c.servers))
+	}
+	return c.servers[c.turn%len(c.servers)]
+}
+
+func (c *client) moveOn(err error) {
+	c.addError(err)
+	c.turn++
+}
 
 func (c *client) generation() int { return int(time.Since(c.began) / familyTime) }
 
@@ -57,9 +70,9 @@ func (c *client) read(attempt func(context.Context, server) ([]entry, error)) []
 	ctx, cancel := context.WithTimeout(context.Background(), attemptMax)
 	defer cancel()
 	call := c.now()
-	entries, err := attempt(ctx, c.anyServer())
+	entries, err := attempt(ctx, c.server())
 	if err != nil {
-		c.addError(err)
+		c.moveOn(err)
 		return nil
 	}
 	c.add(operation{Op: "read", Client: c.number, Call: call, Entries: entries})
@@ -83,11 +96,12 @@ func (c *client) stepOfReader() {
 	if oneIn(8) {
 		generation = rand.IntN(generation + 1)
 	}
-	if f := familyOf(generation, rand.IntN(partitions)); oneIn(8) {
+	if f := familyOf(generation, c.number%partitions); oneIn(8) {
 		c.readFamily(f)
 	} else {
 		c.readKey(f.keys[rand.IntN(len(f.keys))])
 	}
+	time.Sleep((partitions - 1) * stepPause)
 }
 
 // attempt returns the outcome, or "" after an error.
@@ -96,11 +110,11 @@ func (c *client) attempt(w write, limit time.Duration) string {
 	defer cancel()
 	o := operation{Op: "write", Client: c.number, Call: c.now(), write: w}
 	var err error
-	if o.answer, err = c.anyServer().store(ctx, w); err == nil {
+	if o.answer, err = c.server().store(ctx, w); err == nil {
 		c.add(o)
 		return o.Outcome
 	}
-	c.addError(err)
+	c.moveOn(err)
 	if o.Outcome = "unknown"; !isRejection[causeOf(err).Reason] {
 		c.add(o)
 	}
@@ -206,9 +220,9 @@ func runHistory(faults context.Context, addresses []string) {
 	running, stop := context.WithCancel(context.Background())
 	var clients sync.WaitGroup
 	for number := range writers + readersEach*len(servers) {
-		c, step := &client{history: h, number: number, servers: servers}, (*client).stepOfWriter
+		c, step := &client{history: h, number: number, servers: servers, turn: number}, (*client).stepOfWriter
 		if number >= writers {
-			c.servers, step = []server{servers[number%len(servers)]}, (*client).stepOfReader
+			c.servers, step = []server{servers[(number-writers)/readersEach]}, (*client).stepOfReader
 		}
 		clients.Go(func() {
 			for ; running.Err() == nil; time.Sleep(stepPause) {
