@@ -92,17 +92,23 @@ bool GivesRights(const metadata::UpdateConfigCommand& command) {
 }
 
 // Topics have no owner, so no principal's budget counts the memory of tables. Tools repeat settings
-// that they don't change, which needs no further right.
-absl::Status AuthorizeTableBytes(const ServiceContext& context, const Caller& caller,
-                                 const metadata::ConfigValues& set,
-                                 const metadata::ConfigValues& before) {
-  if (!metadata::AsksForLargeTable(set, before)) return absl::OkStatus();
+// that they don't change, which needs no further right. `before` is null for a new topic.
+absl::Status AuthorizeTableMemory(const ServiceContext& context, const Caller& caller,
+                                  const metadata::ConfigValues& set,
+                                  const metadata::ConfigValues* before) {
+  using enum metadata::TableMode;
+  // A `write` table is loaded beyond the limits, and no limit has applied to this topic's keys.
+  const bool converts = before != nullptr && metadata::TableModeOf(set) == kWrite &&
+                        metadata::TableModeOf(*before) != kWrite;
+  if (!converts && !metadata::AsksForLargeTable(set, before ? *before : metadata::ConfigValues()))
+    return absl::OkStatus();
   const absl::Status allowed =
       context.authorizer->Authorize(caller, Operation::kAlterConfigs, kTheCluster);
   if (!absl::IsPermissionDenied(allowed)) return allowed;
-  return MakeError(ReasonOf(allowed),
-                   Cat(allowed.message(), " A table.bytes above ",
-                       metadata::kUsualTableBytesMax >> 20, " MiB needs that right."),
+  const std::string what =
+      converts ? "Giving an existing topic table=write"
+               : Cat("A table.bytes above ", metadata::kUsualTableBytesMax >> 20, " MiB");
+  return MakeError(ReasonOf(allowed), Cat(allowed.message(), " ", what, " needs that right."),
                    GetErrorDetail(allowed).value_or(ErrorDetail()).metadata);
 }
 
@@ -113,12 +119,13 @@ absl::Status AuthorizeChange(const ServiceContext& context, const Caller& caller
   if (auto* undelete = std::get_if<metadata::UndeleteTopicCommand>(&command))
     return AuthorizeUndelete(*context.authorizer, caller, undelete);
   if (const auto* creation = std::get_if<metadata::CreateTopicCommand>(&command))
-    return AuthorizeTableBytes(context, caller, creation->configs, {});
+    return AuthorizeTableMemory(context, caller, creation->configs, nullptr);
   if (const auto* change = std::get_if<metadata::UpdateTopicConfigCommand>(&command)) {
     const absl::StatusOr<metadata::TopicRef> topic =
         FindTopic(context, *context.metadata->image(), caller, operation, change->name);
-    return AuthorizeTableBytes(context, caller, change->set,
-                               topic.ok() ? (*topic)->configs : metadata::ConfigValues());
+    const metadata::ConfigValues unknown;
+    return AuthorizeTableMemory(context, caller, change->set,
+                                topic.ok() ? &(*topic)->configs : &unknown);
   }
   auto* update = std::get_if<metadata::UpdateConfigCommand>(&command);
   if (update == nullptr) return absl::OkStatus();

@@ -16,10 +16,11 @@ void AddTableTo(HealthFinding& finding, const TableSample& table, const std::str
 }
 
 std::string ReachedLimitText(const TableSample& table) {
-  return Cat(table.shape.takes_writes ? "has refused growth" : "refuses look-ups",
-             table.reached == TableSample::Limit::kTable
-                 ? Cat(", because of its table.bytes of ", table.bytes_max)
-                 : ", because of its broker's limits.table_bytes");
+  return Cat(
+      table.shape.takes_writes && table.is_loaded ? "has refused growth" : "refuses look-ups",
+      table.reached == TableSample::Limit::kTable
+          ? Cat(", because of its table.bytes of ", table.bytes_max)
+          : ", because of its broker's limits.table_bytes");
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// LedTable: reads the log into the core, and drops a `read` table that takes too much memory.
+// LedTable: reads the log into the core, and drops a table that takes too much memory.
 #include <algorithm>
 
 #include "base/backoff.h"
@@ -68,7 +68,7 @@ void LedTable::MaybeLook() {
   command.bytes_max = kLookBytes;
   command.expected_epoch = epoch_;
   command.last_read_epoch = last_read_epoch_;
-  command.is_urgent = shape_.takes_writes || reached_ == TableSample::Limit::kNone;
+  command.is_urgent = !is_dropped();
   command.watch = watch_;
   command.reply = lifeline_.Once(
       [this](absl::Status status, ReadOutcome outcome) { OnRead(status, std::move(outcome)); });
@@ -166,17 +166,25 @@ void LedTable::OnLookFailed(const absl::Status& status) {
   Advance();
 }
 
-// A table that doesn't grow keeps its place, even if a `write` table's load passes the budget.
-void LedTable::DropIfTooLarge(bool has_grown) {
+// Rounds keep a `write` table within both limits, and it loads even if they have shrunk since. Only
+// producers can have made it far larger, before it got its setting. A `read` table that doesn't
+// grow keeps its place, even if a `write` table's load passes the budget.
+TableSample::Limit LedTable::PassedLimit(bool has_grown) const {
   using enum TableSample::Limit;
-  if (shape_.takes_writes || core_ == nullptr) return;
-  const TableSample::Limit passed = core_->bytes() > topic_->config.table_bytes ? kTable
-                                    : has_grown && *broker_bytes_ > context_->limits.table_bytes_max
-                                        ? kBroker
-                                        : kNone;
-  if (passed == kNone) {
-    if (!is_loaded() || reached_ == kNone) return;
-    reached_ = kNone;
+  const int64_t own = topic_->config.table_bytes;
+  const int64_t budget = context_->limits.table_bytes_max;
+  if (shape_.takes_writes)
+    return core_->keys().counts().bytes / 2 > std::max(own, budget) ? kTable : kNone;
+  if (core_->bytes() > own) return kTable;
+  return has_grown && *broker_bytes_ > budget ? kBroker : kNone;
+}
+
+void LedTable::DropIfTooLarge(bool has_grown) {
+  if (core_ == nullptr) return;
+  const TableSample::Limit passed = PassedLimit(has_grown);
+  if (passed == TableSample::Limit::kNone) {
+    if (!is_loaded() || !is_dropped()) return;
+    reached_ = passed;
     drops_ = 0;
     return Publish();
   }
@@ -184,6 +192,7 @@ void LedTable::DropIfTooLarge(bool has_grown) {
   next_look_at_ = Now() + std::min(DoublingPause(kDroppedPauseFirst, drops_++), kDroppedPauseMax);
   WakeBy(next_look_at_);
   FailLookUps(TooLarge());
+  for (QueuedWrite& queued : std::exchange(writes_, {})) queued.reply(TooLarge());
   DropCore();
 }
 
@@ -191,14 +200,15 @@ absl::Status LedTable::TooLarge() const {
   const bool is_own = reached_ == TableSample::Limit::kTable;
   const int64_t limit = is_own ? topic_->config.table_bytes : context_->limits.table_bytes_max;
   const char* const setting = is_own ? "table.bytes" : "limits.table_bytes";
-  return MakeError(Reason::kLimitExceeded,
-                   Cat("The keys of partition ", Name(), " don't fit into ",
-                       is_own ? "the topic's " : "what other tables leave of its broker's ",
-                       setting, ", which is ", limit,
-                       ". So they can't be looked up. Producers and consumers still work. Raise "
-                       "that setting. Deleted keys count until compaction has removed their "
-                       "values, which max.compaction.lag.ms hastens."),
-                   {{"partition", Name()}, {"config", setting}, {"limit", Cat(limit)}});
+  return MakeError(
+      Reason::kLimitExceeded,
+      Cat("The keys of partition ", Name(), " don't fit into ",
+          is_own ? "the topic's " : "what other tables leave of its broker's ", setting,
+          ", which is ", limit, ". So they can't be looked up",
+          shape_.takes_writes ? " or written. Consumers" : ". Producers and consumers",
+          " still work. Raise that setting. Deleted keys count until compaction has removed their "
+          "values, which max.compaction.lag.ms hastens."),
+      {{"partition", Name()}, {"config", setting}, {"limit", Cat(limit)}});
 }
 
 void LedTable::DropCore() {

@@ -71,6 +71,7 @@ bool LedTable::Follow(CatalogTopicRef topic) {
     return false;
   if (topic->config.table_bytes > topic_->config.table_bytes) {
     reached_ = TableSample::Limit::kNone;
+    drops_ = 0;
     next_look_at_ = {};
     AdvanceSoon();
   }
@@ -141,7 +142,7 @@ void LedTable::OnTimer() {
 // ---- look-ups ----
 
 absl::Status LedTable::AdmitLookUp() const {
-  if (!shape_.takes_writes && reached_ != TableSample::Limit::kNone) {
+  if (is_dropped()) {
     context_->counters->Add(Counter::kTableRefusals);
     return TooLarge();
   }

@@ -96,6 +96,7 @@ class LedTable {
   MonotonicTime Now() const { return context_->clock->Now(); }
   std::string Name() const { return PartitionName(topic_->topic->name, shape_.partition); }
   bool is_loaded() const { return core_ != nullptr && core_->is_whole(); }
+  bool is_dropped() const { return drops_ > 0; }  // until it has been loaded within its limits
   void AdvanceSoon();
   void Advance();
   void WakeBy(MonotonicTime time);
@@ -124,6 +125,7 @@ class LedTable {
                                         size_t decompressed_bytes_max);
   void OnDecoded(absl::StatusOr<Decoded> decoded);
   void OnLookFailed(const absl::Status& status);
+  TableSample::Limit PassedLimit(bool has_grown) const;
   void DropIfTooLarge(bool has_grown);
   absl::Status TooLarge() const;
   void DropCore();
@@ -152,7 +154,7 @@ class LedTable {
   std::unique_ptr<TableCore> core_;  // null before the first look, and after it was dropped
   int64_t counted_bytes_ = 0;        // its part of `broker_bytes_`
   TableSample::Limit reached_ = TableSample::Limit::kNone;
-  MonotonicTime reached_until_;  // of a `write` table
+  MonotonicTime reached_until_;  // of a `write` table that has refused growth
 
   std::shared_ptr<ReadWatch> watch_;
   bool is_looking_ = false;

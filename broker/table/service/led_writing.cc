@@ -34,6 +34,7 @@ size_t RoundBytesMax(const metadata::TopicConfig& config) {
 
 void LedTable::Write(TableWrite write, MonotonicTime deadline, Reply<WriteReceipt> reply) {
   if (!shape_.takes_writes) return reply(RoundNotStored());  // the setting has just changed
+  if (is_dropped()) return reply(TooLarge());
   if (writes_.size() >= kTableCallsMax) {
     return reply(MakeError(Reason::kOverloaded,
                            Cat(kTableCallsMax, " writes already wait at partition ", Name(),
@@ -180,7 +181,7 @@ void LedTable::OnRoundEnded(const absl::StatusOr<ProduceOutcome>& outcome) {
 }
 
 void LedTable::ExpireWrites(MonotonicTime now) {
-  if (shape_.takes_writes && reached_ != TableSample::Limit::kNone) {
+  if (!is_dropped() && reached_ != TableSample::Limit::kNone) {
     if (reached_until_ <= now) reached_ = TableSample::Limit::kNone;
     if (reached_until_ > now) WakeBy(reached_until_);
   }

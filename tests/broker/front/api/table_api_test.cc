@@ -265,12 +265,12 @@ TEST_F(TableApiTest, PagesHaveEachKeyOnceAndTheOffsetToWatchFrom) {
 
 TEST_F(TableApiTest, AFullWriteTableRefusesGrowthButStillLoads) {
   Begin("write");
-  ASSERT_EQ(Write("changes " + PutOf("a", 5000)), "OK");
+  ASSERT_EQ(Write("changes " + PutOf("a", 3000)), "OK");
   Set("table.bytes", "2000");
   broker_.limits.table_bytes_max = 1000;
   broker_.Kill();
   ASSERT_TRUE(broker_.Start().ok());
-  EXPECT_EQ(Get("key: 'a'").size(), 5000u);
+  EXPECT_EQ(Get("key: 'a'").size(), 3000u);
   EXPECT_EQ(Write("changes " + PutOf("b", 1)), "LIMIT_EXCEEDED");
   EXPECT_THAT(Finding(HealthKind::kTableFull),
               HasSubstr("t-0 has refused growth, because of its table.bytes"));
@@ -278,6 +278,24 @@ TEST_F(TableApiTest, AFullWriteTableRefusesGrowthButStillLoads) {
   EXPECT_EQ(Write("changes " + PutOf("b", 900)), "LIMIT_EXCEEDED");
   EXPECT_THAT(Finding(HealthKind::kTableFull), HasSubstr("limits.table_bytes"));
   broker_.world.RunFor(std::chrono::minutes(6));
+  EXPECT_EQ(Finding(HealthKind::kTableFull), "");
+}
+
+TEST_F(TableApiTest, ATopicFarAboveBothLimitsIsNotLoadedAsAWriteTable) {
+  broker_.limits.table_bytes_max = 2000;
+  Begin("off", 1, {{"table.bytes", "2000"}});
+  ASSERT_EQ(Produce("records " + PutOf("a", 5000)), "OK");
+  Set("table", "write");
+  for (int tries = 0; tries < 2; ++tries) {
+    EXPECT_EQ(Get("key: 'a'"), "LIMIT_EXCEEDED");
+    EXPECT_EQ(Write("changes { key: 'a' }"), "LIMIT_EXCEEDED");
+    EXPECT_THAT(Finding(HealthKind::kTableFull), HasSubstr("t-0 refuses look-ups"));
+    EXPECT_EQ(Led().bytes(), 0);
+    broker_.world.RunFor(std::chrono::minutes(6));
+  }
+  Set("table.bytes", "6000");
+  EXPECT_EQ(Get("key: 'a'").size(), 5000u);
+  EXPECT_EQ(Write("changes { key: 'a' }"), "OK");
   EXPECT_EQ(Finding(HealthKind::kTableFull), "");
 }
 
