@@ -92,12 +92,18 @@ absl::StatusOr<metadata::TopicRef> FindBegun(const ServiceContext& context,
   const metadata::TopicRef topic = context.metadata->image()->FindTopic(order.topic);
   if (topic == nullptr) return topic;
   const bool is_saved = topic->mirror && IsFromBackup(*topic->mirror);
-  if (is_saved && topic->mirror->cluster_id == metadata::kBackupPrefix + order.source) return topic;
-  return MakeError(Reason::kTopicExists,
-                   Cat("Topic '", order.topic, "' already exists, and ",
-                       is_saved ? "is from another backup, or from an earlier run of this one."
-                                : "no restore of a backup has begun it."),
-                   {{"topic", order.topic}});
+  const auto exists = [&order](std::string_view fact) {
+    return MakeError(Reason::kTopicExists,
+                     Cat("Topic '", order.topic, "' already exists, and ", fact),
+                     {{"topic", order.topic}});
+  };
+  if (!is_saved) return exists("no restore of a backup has begun it.");
+  if (topic->mirror->cluster_id != metadata::kBackupPrefix + order.source)
+    return exists("is from another backup, or from an earlier run of this one.");
+  // The caller would expect versions above the original's (Z9).
+  if (metadata::IsWriteTable(*topic) && !EndsWithGap(*topic->mirror) && !order.leaves_no_gap)
+    return exists("its restore has begun with --no-gap, so its versions and tokens can repeat.");
+  return topic;
 }
 
 void CarryOut(const ServiceContext& context, const Caller& caller, const BackupOrder& order,

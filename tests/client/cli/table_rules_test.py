@@ -138,6 +138,9 @@ class RightsTest(unittest.TestCase):
         run("ada", "topic alter locks --set table.bytes=100MiB --set segment.ms=1m")
         run("ada", "topic alter locks --set table.bytes=80MiB")
         run("ada", "topic alter locks --set table.bytes=81MiB", fails=True)
+        run("ada", "topic alter locks --set table=write")
+        run("ada", "topic alter locks --set table=read --yes")
+        self.assertIn("an existing topic table=write", run("ada", "topic alter locks --set table=write", fails=True))
 
 
 class BackupTest(Case):
@@ -201,6 +204,8 @@ class BackupTest(Case):
         self.assertEqual(self.side.take("a", "capped"), 2**46 + GAP)
         self.assertIn(f"{FALLING}, because of --no-gap", self.restore("--no-gap --yes"))
         self.assertEqual(self.side.take("a"), 0)
+        self.assertIn("has begun with --no-gap", self.side.cli(
+            f"backup restore {self.directory}/saved --topic locks --yes", fails=True))
 
 
 class WarningTest(Case):
