@@ -314,7 +314,7 @@ standard streams and the environment, and gets these variables:
 
 | event | effect |
 | --- | --- |
-| the command ends | the rest of its process group is killed, and the key is deleted |
+| the command ends | the processes that it has left are killed, and the key is deleted |
 | no renewal is confirmed | SIGTERM after 80% of `--ttl`, SIGKILL after 90%, and exit code 11 |
 | the key is deleted or replaced | SIGTERM at the next renewal, then SIGKILL, and exit code 11 |
 | SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2, SIGWINCH | it's passed on; the lock stays |
@@ -322,9 +322,10 @@ standard streams and the environment, and gets these variables:
 | `catamaran` is stopped, such as by Ctrl-Z | SIGKILL after 90% of `--ttl` |
 
 These times count from when the last confirmed put was first sent. Signals go to the command's
-process group, so a process that leaves it isn't stopped. The exit code is the command's, or 128 + N
-if the signal N has ended it. After a pause of the whole machine, the command can run for a moment
-without the lock, so whatever it writes to must compare the token.
+process group, and SIGKILL to its whole session. So only a daemon, which calls `setsid`, isn't
+stopped. The exit code is the command's, or 128 + N if the signal N has ended it. After a pause of
+the whole machine, the command can run for a moment without the lock, so whatever it writes to must
+compare the token.
 
 ## A cluster on this machine
 

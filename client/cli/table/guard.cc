@@ -1,5 +1,6 @@
 #include "client/cli/table/guard.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -9,6 +10,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <charconv>
 #include <cstring>
 #include <utility>
 
@@ -22,9 +24,25 @@ constexpr int kGuardHasKilled = 1;  // its exit code
 
 // So small that a pipe never splits it.
 struct GuardOrder {
-  int64_t group = 0;  // 0: none
+  int64_t session = 0;  // 0: none
   int64_t deadline_ns = 0;
 };
+
+// No call signals a session, so this looks at every process. opendir() would allocate.
+void KillGroupsOf(pid_t session) {
+  const Descriptor all(open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  alignas(dirent64) char entries[8192];
+  for (ssize_t size = 0; (size = getdents64(all.get(), entries, sizeof(entries))) > 0;) {
+    for (ssize_t at = 0; at < size;) {
+      const auto* const entry = reinterpret_cast<const dirent64*>(entries + at);
+      at += entry->d_reclen;
+      pid_t pid = 0;
+      std::from_chars(entry->d_name, entries + at, pid);
+      const pid_t group = pid > 0 && getsid(pid) == session ? getpgid(pid) : -1;
+      if (group > 1) kill(-group, SIGKILL);
+    }
+  }
+}
 
 // Runs after fork(), so it neither allocates nor locks.
 [[noreturn]] void RunGuard(int orders, int timer) {
@@ -41,8 +59,8 @@ struct GuardOrder {
     const itimerspec when{{0, 0}, {order.deadline_ns / kSecondNs, order.deadline_ns % kSecondNs}};
     if (timerfd_settime(timer, TFD_TIMER_ABSTIME, &when, nullptr) != 0) break;
   }
-  if (order.group == 0) _exit(0);
-  kill(-static_cast<pid_t>(order.group), SIGKILL);
+  if (order.session == 0) _exit(0);
+  KillSession(static_cast<pid_t>(order.session));
   _exit(kGuardHasKilled);
 }
 
@@ -53,6 +71,12 @@ absl::Status GuardFailed(int error) {
 }
 
 }  // namespace
+
+void KillSession(int session) {
+  kill(-session, SIGKILL);
+  KillGroupsOf(session);
+  KillGroupsOf(session);  // a group that was made during the first search
+}
 
 absl::StatusOr<std::unique_ptr<Guard>> Guard::Start() {
   // The clock of SystemClock(), which also counts while the machine is suspended.
@@ -75,8 +99,8 @@ absl::StatusOr<std::unique_ptr<Guard>> Guard::Start() {
   return std::unique_ptr<Guard>(new Guard(pid, std::move(out)));
 }
 
-void Guard::KillAt(int group, MonotonicTime deadline) {
-  const GuardOrder order{group, deadline.since_start.count()};
+void Guard::KillAt(int session, MonotonicTime deadline) {
+  const GuardOrder order{session, deadline.since_start.count()};
   // If that fails, the guard has ended, or keeps an earlier deadline.
   [[maybe_unused]] const ssize_t written = write(orders_.get(), &order, sizeof(order));
 }

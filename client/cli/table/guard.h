@@ -1,4 +1,4 @@
-// A second process that kills a process group if this one can't. Linux only.
+// A second process that kills a command's processes if this one can't. Linux only.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,11 @@
 
 namespace catamaran::cli {
 
-// The guard kills the group at a deadline, or when this process ends. A thread couldn't do that
+// Sends SIGKILL to all process groups of a session: `timeout` and shells with job control make
+// groups of their own. Works after fork().
+void KillSession(int session);
+
+// The guard kills a session at a deadline, or when this process ends. A thread couldn't do that
 // after SIGSTOP or SIGKILL, and the parent-death signal reaches no grandchild. One thread.
 class Guard {
  public:
@@ -19,10 +23,10 @@ class Guard {
   Guard(const Guard&) = delete;
   Guard& operator=(const Guard&) = delete;
 
-  // Replaces the last order. Never blocks, and works after fork(). Don't reap the group's leader
-  // before Dismiss(), or its number could become that of another group.
-  void KillAt(int group, MonotonicTime deadline);
-  // Ends the guard. True: it has killed the group.
+  // Replaces the last order. Never blocks, and works after fork(). Don't reap the session's
+  // leader before Dismiss(), or its number could become that of another session.
+  void KillAt(int session, MonotonicTime deadline);
+  // Ends the guard. True: it has killed the session.
   bool Dismiss();
 
  private:

@@ -106,7 +106,10 @@ absl::Status LockedProgram::Start(const std::string& table, const std::string& k
   return absl::OkStatus();
 }
 
-void LockedProgram::Signal(int number) const { kill(-pid_, number); }
+void LockedProgram::Signal(int number) const {
+  if (number == SIGKILL) return KillSession(pid_);
+  kill(-pid_, number);
+}
 
 void LockedProgram::Wait(MonotonicTime until) const {
   const Duration left = std::clamp(until - SystemClock().Now(), Duration(0), kProgramWaitMax);

@@ -25,21 +25,21 @@ class LockedProgram {
   // Until Finish(), signals to this process go to the program's group instead.
   absl::Status Start(const std::string& table, const std::string& key, int64_t token,
                      MonotonicTime kill_at);
-  // The group is killed then, whatever becomes of this process.
+  // Its session is killed then, whatever becomes of this process.
   void KillAt(MonotonicTime deadline) { guard_->KillAt(pid_, deadline); }
-  void Signal(int number) const;
+  void Signal(int number) const;  // its group, or with SIGKILL its session
   // Returns at `until`, after Wake(), at the program's end, or earlier. Passes signals on.
   void Wait(MonotonicTime until) const;
   static void Wake();
   bool HasEnded() const;
-  // Kills what is left of the group.
+  // Kills what is left of its session.
   End Finish();
 
  private:
   std::string path_;
   std::vector<std::string> arguments_;
   std::unique_ptr<Guard> guard_;
-  int pid_ = 0;  // also of its group; it isn't reaped before Finish()
+  int pid_ = 0;  // also of its group and session; it isn't reaped before Finish()
 };
 
 }  // namespace catamaran::cli

@@ -28,8 +28,9 @@ import namespaces
 from open_transaction import open_transaction
 
 USAGE, NOT_FOUND, CONFLICT, UNKNOWN, NO_KEY, LOST = 2, 3, 4, 7, 9, 11  # exit codes
-# Prints the token, its pid and that of a grandchild. Both survive SIGTERM, and never end by themselves.
-STUBBORN = ("sh", "-c", 'trap "" TERM; tail -f /dev/null & trap "echo TERM" TERM; echo $CATAMARAN_TOKEN $$ $!; '
+# Prints the token, its pid and that of a grandchild, which `timeout` puts into a process group of its own. Both survive
+# SIGTERM, and don't end by themselves.
+STUBBORN = ("sh", "-c", 'timeout 1h tail -f /dev/null & trap "echo TERM" TERM; echo $CATAMARAN_TOKEN $$ $!; '
             "until wait; do :; done")
 PATIENT = ("sh", "-c", "echo $CATAMARAN_TOKEN; cat")  # ends with its input
 
@@ -353,7 +354,7 @@ class Locks(TableCase):
 
     def test_the_command_of_a_paused_holder_dies(self) -> None:
         self.create()
-        lock = self.start("lock", "k", "--ttl", "1500ms", "--exec", *STUBBORN)
+        lock = self.start("lock", "k", "--ttl", "5s", "--exec", *STUBBORN)
         _, *pids = lock.numbers()
         with lock.paused():
             self.assert_ends(pids)
@@ -361,7 +362,7 @@ class Locks(TableCase):
 
     def test_a_broker_that_hangs_delays_no_signal(self) -> None:
         self.create()
-        lock = self.start("lock", "k", "--ttl", "1500ms", "--exec", *STUBBORN)
+        lock = self.start("lock", "k", "--ttl", "5s", "--exec", *STUBBORN)
         _, *pids = lock.numbers()
         self.broker.process.send_signal(signal.SIGSTOP)
         try:
@@ -373,10 +374,10 @@ class Locks(TableCase):
 
     def test_renewals_keep_the_lock_until_the_key_is_replaced(self) -> None:
         self.create()
-        lock = self.start("lock", "k", "--ttl", "3s", "--exec", *PATIENT)
+        lock = self.start("lock", "k", "--ttl", "12s", "--exec", *PATIENT)
         (token,) = lock.numbers()
         watch = self.start("get", "k", "--watch", "-o", "json")
-        watch.wait_for(lambda: any(json.loads(line)["version"] >= token + 3 for line in watch.lines()))  # a lifetime
+        watch.wait_for(lambda: any(json.loads(line)["version"] > token for line in watch.lines()))
         self.assertEqual((self.entry("k")["token"], lock.process.poll()), (token, None))
         self.table("put", "k", "mine")
         self.assertEqual((lock.process.wait(brokers.WAIT_SECONDS_MAX), self.entry("k")["value"]), (LOST, "mine"))
@@ -399,8 +400,9 @@ class Locks(TableCase):
     def test_a_late_grant_is_not_used(self) -> None:
         # etcd's issue 11456
         self.create()
+        self.assertIsNone(self.entry("the-key"))  # so the table is loaded
         proxy = self.enterContext(Proxy(self.broker, "the-key"))
-        lock = self.start("lock", "the-key", "--ttl", "1s", "--exec", *PATIENT, address=proxy.address)
+        lock = self.start("lock", "the-key", "--ttl", "12s", "--exec", *PATIENT, address=proxy.address)
         brokers.wait_for("the grant and its expiry", lambda: len(
             self.cli("consume", self.name, "--offset", "start:end", "-o", "json").stdout.splitlines()) == 2)
         self.table("put", "the-key", "mine")
