@@ -274,7 +274,10 @@ stage_conformance() {
   return "$status"
 }
 
-stage_benchmarks() { build release catamaran_benchmarks; }
+stage_benchmarks() {
+  build release catamaran_benchmarks
+  build/tools/go/bin/go -C tests/bench/tables vet .
+}
 
 stage_buckets() {
   tests/buckets/fetch.sh

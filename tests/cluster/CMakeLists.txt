@@ -69,7 +69,7 @@ catamaran_check(NAME cluster_broker_tls_test LABELS cluster TIMEOUT 600
           --catamarand $<TARGET_FILE:catamarand>)
 catamaran_check(NAME cluster_tables_test LABELS cluster TIMEOUT 600
   COMMAND python3 tests/cluster/tables_test.py --catamaran $<TARGET_FILE:catamaran>
-          --catamarand $<TARGET_FILE:catamarand> Faults)
+          --catamarand $<TARGET_FILE:catamarand> Faults Checks.test_the_contest_fails_without_fencing)
 foreach(name rescue_test tier_test unconfirmed_test)
   catamaran_check(NAME cluster_${name} LABELS cluster
     COMMAND python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>

@@ -3,7 +3,7 @@
 
   tables_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 
-The suite Faults is the test. The suite Checks shows that the checks tell right from wrong, and fetches etcd.
+The suite Faults is the test. The suite Checks shows that the checks tell right from wrong. One test fetches etcd.
 """
 
 import contextlib
@@ -22,7 +22,7 @@ import brokers  # noqa: E402
 import etcd  # noqa: E402
 
 CLIENTS = ROOT / "build/tools/table_clients"
-TABLE = ["--config=table=write", "--config=cleanup.policy=compact", "--config=min.compaction.lag.ms=1d"]
+TABLE = ["--replication-factor=3", "--config=min.compaction.lag.ms=1d"]
 
 
 def setUpModule() -> None:
@@ -33,8 +33,8 @@ def setUpModule() -> None:
 def with_tables() -> Iterator[brokers.Cluster]:
     with brokers.Cluster(3) as cluster:
         brokers.wait_for("three voters", lambda: cluster.run("quorum", "status", "-o", "json").count('"voter"') >= 3)
-        cluster.run("topic", "create", "keys", "--partitions=4", "--replication-factor=3", *TABLE)
-        cluster.run("topic", "create", "locks", "--partitions=1", "--replication-factor=3", *TABLE)
+        cluster.create_table("keys", "--partitions=4", *TABLE)
+        cluster.create_table("locks", *TABLE)
         yield cluster
 
 

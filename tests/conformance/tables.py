@@ -20,11 +20,6 @@ def encoded(text: str) -> str:
     return base64.b64encode(text.encode()).decode()
 
 
-def create_table(cluster: Cluster) -> None:
-    cluster.run("topic", "create", "config", "--partitions=1", "-c", "table=write", "-c", "cleanup.policy=compact",
-                "-c", "min.compaction.lag.ms=120000")
-
-
 def put(key: str, value: str, **condition: object) -> Json:
     conditions = [{"key": encoded(key), **condition}] if condition else []
     return {"topic": "config", "conditions": conditions, "changes": [{"key": encoded(key), "value": encoded(value)}]}
@@ -39,7 +34,7 @@ def get(driver: Driver, key: str, **more: object) -> tuple[str, int] | None:
 @case(brokers=1, quick=True)
 def table_calls(cluster: Cluster, library: Library) -> str:
     """The generic call reads and writes keys. A condition that is false or 0 reaches the broker."""
-    create_table(cluster)
+    cluster.create_table("config")
     driver = library.connect(cluster.bootstrap)
     expect("a key that doesn't exist", get(driver, "limit"), None)
     call(driver, WRITE, put("limit", "80", exists=False))
@@ -58,7 +53,7 @@ def table_calls(cluster: Cluster, library: Library) -> str:
 @case(brokers=1, quick=True)
 def table_write_in_doubt(cluster: Cluster, library: Library) -> str:
     """After a lost answer, a write is stored once. If its retry is refused, the outcome stays unknown."""
-    create_table(cluster)
+    cluster.create_table("config")
     driver = library.connect(cluster.bootstrap)
     proxy = cluster.proxies[cluster.brokers[0]]
 
@@ -81,7 +76,7 @@ def table_write_in_doubt(cluster: Cluster, library: Library) -> str:
 @case(brokers=3, quick=True)
 def table_failover(cluster: Cluster, library: Library) -> str:
     """A write and a waiting look-up outlast the failure of the leader, which is their clients' first address."""
-    create_table(cluster)
+    cluster.create_table("config")
     (leader,) = cluster.leaders("config")
     addresses = sorted(cluster.bootstrap, key=lambda address: address != cluster.proxies[leader].address)
     writer, watcher = library.connect(addresses), library.connect(addresses)
@@ -98,7 +93,7 @@ def table_failover(cluster: Cluster, library: Library) -> str:
 @case(brokers=1)
 def table_long_wait(cluster: Cluster, library: Library) -> str:
     """A look-up can wait for longer than a call's usual time limit, and then returns the unchanged key."""
-    create_table(cluster)
+    cluster.create_table("config")
     driver = library.connect(cluster.bootstrap)
     call(driver, WRITE, put("limit", "80"))
     start = time.monotonic()

@@ -312,6 +312,12 @@ class Cluster(Workspace):
     def wait_until_healthy(self) -> None:
         self.run("cluster", "health", f"--exit-when-healthy={WAIT_SECONDS_MAX}s")
 
+    def create_table(self, name: str, *flags: str) -> None:
+        """Returns when every running broker knows it."""
+        self.run("table", "create", name, *flags)
+        wait_for(f"the table {name}", lambda: all(
+            run(broker.client, "table", "list", name).returncode == 0 for broker in self.brokers if broker.up))
+
     def run(self, *words: object, stdin: str = "") -> str:
         """The output of the command line, which must succeed."""
         done = run(self.addresses, "--quiet", *map(str, words), stdin=stdin.encode())

@@ -20,8 +20,8 @@ class Tables(harness.ClusterTest):
     def setUp(self) -> None:
         subprocess.run([recipes.ROOT / "tests/tools/fetch.sh", "python"], check=True)
         self.table = self._testMethodName
-        self.cluster.run("topic", "create", self.table, "--partitions=1", "-c", "table=write",
-                         "-c", "cleanup.policy=compact", "-c", "min.compaction.lag.ms=120000")
+        self.cluster.wait_until_healthy()
+        self.cluster.create_table(self.table)
 
     def command(self, program: str, *words: str) -> list[brokers.Word]:
         return ["env", f"PYTHONPATH={recipes.ROOT}/client/python/src", recipes.ROOT / "build/tools/venv/bin/python",

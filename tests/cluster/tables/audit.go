@@ -39,6 +39,7 @@ func audit(records []*v1.StoredRecord, events []event) (found findings, err erro
 	token, holder := int64(noOffset), ""
 	unclaimed := map[int64]bool{} // tokens
 	offsets := map[string]int64{} // of the ledger's values
+	ends := map[int64]int64{}     // the offset of each token's tombstone
 	for index, record := range records {
 		value := string(record.Value)
 		switch _, isRepeated := offsets[value]; {
@@ -52,7 +53,7 @@ func audit(records []*v1.StoredRecord, events []event) (found findings, err erro
 			offsets[value] = record.Offset
 			found.writes++
 		case record.Value == nil:
-			token = noOffset
+			ends[token], token = record.Offset, noOffset
 			if headerOf(record, "catamaran.expired") != "" {
 				found.expiries++
 			}
@@ -73,6 +74,8 @@ func audit(records []*v1.StoredRecord, events []event) (found findings, err erro
 			delete(unclaimed, e.Token)
 		case e.Kind == written && (!isStored || offset != e.Offset):
 			return found, fmt.Errorf("the write %q was acknowledged at offset %d, and isn't there", e.Value, e.Offset)
+		case e.Kind == released && ends[e.Token] != e.Offset:
+			return found, fmt.Errorf("offset %d has a release with the outdated token %d", e.Offset, e.Token)
 		case e.Kind == refusal && isStored:
 			return found, fmt.Errorf("the write %q was refused, and is at offset %d", e.Value, offset)
 		}

@@ -45,6 +45,8 @@ func TestAudit(t *testing.T) {
 		{right, []event{{Kind: held, Token: 2}}, "got token 2"},
 		{right, []event{{Kind: held, Token: 5}, {Kind: held, Token: 5}}, "got token 5"},
 		{right, []event{{Kind: written, Value: "5 y", Offset: 7}}, "isn't there"},
+		{right, []event{{Kind: released, Token: 0, Offset: 4}}, "<nil>"},
+		{right + ", lock", []event{{Kind: released, Token: 0, Offset: 7}}, "release with the outdated token 0"},
 		{right, []event{{Kind: refusal, Value: "0 y"}}, "was refused"},
 	} {
 		if _, err := audit(logOf(c.log), c.events); !strings.Contains(fmt.Sprint(err), c.error) {

@@ -26,7 +26,7 @@ const (
 // The reasons that faults can cause, and whether docs/errors.md promises that nothing was stored.
 var isRejection = map[string]bool{
 	"NOT_LEADER": true, "LEADER_UNKNOWN": true, "FENCED_EPOCH": true, "NOT_ENOUGH_REPLICAS": true, "OVERLOADED": true,
-	"STORAGE_FULL": true, "DEADLINE_EXCEEDED": true, "SHUTTING_DOWN": true, "CORRUPT_LOG": true,
+	"STORAGE_FULL": true, "DEADLINE_EXCEEDED": true, "SHUTTING_DOWN": true, "CORRUPT_LOG": true, "UNKNOWN_TOPIC": true,
 	"OUTCOME_UNKNOWN": false, "STORAGE_FAILED": false, "CANCELLED": false, noAnswer: false,
 }
 

@@ -26,6 +26,7 @@ const (
 	held     = "held"
 	written  = "written"
 	refusal  = "refused"
+	released = "released"
 	gaveUp   = "gave up"
 	noOffset = -1
 )
@@ -35,7 +36,7 @@ type event struct {
 	Token   int64
 	Process int
 	Value   string // of the ledger, or the error
-	Offset  int64  // of a stored value
+	Offset  int64  // of a stored value or release
 	program *program
 }
 
@@ -117,5 +118,7 @@ func play(role string, addresses []string) {
 	token := acquire(brokers, lease)
 	own := []condition{{Key: lockKey, Token: &token}}
 	hold(brokers, token, func() { writeIf(brokers, own, lease) })
-	writeIf(brokers, own, change{Key: lockKey})
+	if result := writeIf(brokers, own, change{Key: lockKey}); result != nil {
+		tell(released, token, "", result.Version)
+	}
 }

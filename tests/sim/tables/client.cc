@@ -11,7 +11,7 @@ namespace catamaran::sim::tables {
 namespace {
 
 // The promise is two minutes. The rest is for cuts, pauses and holds on the way.
-constexpr Duration kRepeatsWithin = std::chrono::seconds(90);
+constexpr Duration kRepeatsWithin = std::chrono::seconds(70);
 constexpr Duration kCallHoldMax = std::chrono::seconds(5);
 constexpr int kLullStretch = 40;
 

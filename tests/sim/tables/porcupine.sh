@@ -3,8 +3,8 @@
 #
 #   tests/sim/tables/porcupine.sh --start=1 --seeds=1500 --brokers=3     any arguments of catamaran_sim_run
 #
-# Porcupine also gets the history of a seed that the simulation's own checker has rejected. After a failure, the
-# histories stay.
+# Porcupine also gets the history of a seed that the simulation's own checker has rejected at its end. After a
+# failure, the histories stay.
 set -euo pipefail
 cd -P "$(dirname "${BASH_SOURCE[0]}")/../../.."
 tests/linearizability/build.sh

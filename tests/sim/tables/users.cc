@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/routing/wire_error.h"
 #include "catamaran/v1/producer_service.pb.h"
 
 namespace catamaran::sim::tables {
@@ -213,8 +214,23 @@ class Producer final : public User {
       chronicle_.expectations.push_back({request.records(0).value(), request.expected_offset()});
     }
     MaybeHold();
-    carrier_->Call<v1::ProduceResponse>(ChooseBroker(), Method::kProduce, request, ChooseTimeout(),
-                                        [this](const auto&) { Continue(); });
+    carrier_->Call<v1::ProduceResponse>(
+        ChooseBroker(), Method::kProduce, request, ChooseTimeout(),
+        [this, expects = request.has_expected_offset()](const auto& answer) {
+          const bool has_error = answer.ok() && answer->results(0).has_error();
+          OnAnswer(has_error ? broker::FromProto(answer->results(0).error()) : answer.status(),
+                   expects);
+        });
+  }
+
+  void OnAnswer(const absl::Status& status, bool expects_offset) {
+    // A broker that lags doesn't know of the upgrade.
+    const Reason reason = ReasonOf(status);
+    const bool is_of_offset = reason == Reason::kVersionMismatch ||
+                              (reason == Reason::kUnsupportedVersion && chronicle_.plan.converts);
+    if (!status.ok() && !(expects_offset && is_of_offset))
+      chronicle_.OnError("Produce", chronicle_.read_table, status);
+    Continue();
   }
 };
 
