@@ -132,12 +132,12 @@ type GetKeyRequest struct {
 	// 16 bytes. If set, the request is rejected (TOPIC_ID_MISMATCH) if the topic with this name has
 	// another id.
 	TopicId []byte `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
-	// The key.
+	// At most 4,096 bytes.
 	Key []byte `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
 	// The version that the caller has, or -1 for "no such key". The call waits while the key has this
-	// version, up to max_wait_ms, and then returns what it has. Absent: it doesn't wait.
+	// version, up to max_wait_ms, and then returns what it has.
 	AfterVersion *int64 `protobuf:"varint,4,opt,name=after_version,json=afterVersion,proto3,oneof" json:"after_version,omitempty"`
-	// At most 60,000.
+	// At most 60,000. 0: the call doesn't wait. Any other value needs after_version.
 	MaxWaitMs int32 `protobuf:"varint,5,opt,name=max_wait_ms,json=maxWaitMs,proto3" json:"max_wait_ms,omitempty"`
 	// The leader answers without confirming that it still leads. That works without a metadata
 	// quorum, but a replaced leader can return an outdated value.

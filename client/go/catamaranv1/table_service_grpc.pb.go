@@ -32,12 +32,13 @@ const (
 //
 // Reads and writes the keys of a table: a topic with the setting table=read or table=write. Any
 // broker serves every call. On another topic, each call fails with NOT_A_TABLE. A new leader first
-// loads its partition. Calls wait 5 s for that, and then fail with LEADER_UNKNOWN.
+// loads its partition. Calls wait up to 10 s for that, and then fail with LEADER_UNKNOWN.
 type TableServiceClient interface {
 	// Returns the last value of a key, or waits for a change. The answer shows every write that was
-	// acknowledged before the call, except those behind an open transaction. Producers can place a
-	// key in any partition of a `read` table, so all are searched. If several have the key, also as
-	// a tombstone, nobody knows which record is the last one, and the error is KEY_AMBIGUOUS.
+	// acknowledged by all in-sync replicas before the call, except those behind an open transaction.
+	// Producers can place a key in any partition of a `read` table, so all are searched. If several
+	// have the key, also as a tombstone that compaction hasn't removed yet, nobody knows which record
+	// is the last one, and the error is KEY_AMBIGUOUS.
 	GetKey(ctx context.Context, in *GetKeyRequest, opts ...grpc.CallOption) (*GetKeyResponse, error)
 	// Returns the keys with a prefix, in pages: partition by partition, and within one in the order
 	// of their bytes. To watch for changes, Fetch each partition from the `offset` of its first page,
@@ -94,12 +95,13 @@ func (c *tableServiceClient) WriteKeys(ctx context.Context, in *WriteKeysRequest
 //
 // Reads and writes the keys of a table: a topic with the setting table=read or table=write. Any
 // broker serves every call. On another topic, each call fails with NOT_A_TABLE. A new leader first
-// loads its partition. Calls wait 5 s for that, and then fail with LEADER_UNKNOWN.
+// loads its partition. Calls wait up to 10 s for that, and then fail with LEADER_UNKNOWN.
 type TableServiceServer interface {
 	// Returns the last value of a key, or waits for a change. The answer shows every write that was
-	// acknowledged before the call, except those behind an open transaction. Producers can place a
-	// key in any partition of a `read` table, so all are searched. If several have the key, also as
-	// a tombstone, nobody knows which record is the last one, and the error is KEY_AMBIGUOUS.
+	// acknowledged by all in-sync replicas before the call, except those behind an open transaction.
+	// Producers can place a key in any partition of a `read` table, so all are searched. If several
+	// have the key, also as a tombstone that compaction hasn't removed yet, nobody knows which record
+	// is the last one, and the error is KEY_AMBIGUOUS.
 	GetKey(context.Context, *GetKeyRequest) (*GetKeyResponse, error)
 	// Returns the keys with a prefix, in pages: partition by partition, and within one in the order
 	// of their bytes. To watch for changes, Fetch each partition from the `offset` of its first page,
