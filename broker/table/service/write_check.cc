@@ -92,11 +92,11 @@ absl::StatusOr<PartitionIndex> CheckWrite(const ServiceContext& context, const C
   const size_t size = BatchBytesOf(write.changes);
   const size_t limit = RoundBytesMax(topic.config);
   if (size <= limit) return PartitionForKey(first, count);
+  const bool is_of_segments = topic.config.max_message_bytes == topic.config.segment_bytes;
   return MakeError(Reason::kRecordTooLarge,
-                   Cat("With their headers, the changes have ", size,
-                       " bytes, and the topic's "
-                       "max.message.bytes allows ",
-                       limit, ". Nothing was stored. Write less at a time, or raise that setting."),
+                   Cat("With their headers, the changes have ", size, " bytes, and the topic's ",
+                       is_of_segments ? "segment.bytes" : "max.message.bytes", " allows ", limit,
+                       ". Nothing was stored. Write less at a time, or raise that setting."),
                    {{"size", Cat(size)}, {"limit", Cat(limit)}});
 }
 

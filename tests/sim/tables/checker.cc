@@ -251,7 +251,7 @@ bool Judge::Shows(const Sight& sight, const Shown& shown, int64_t position, bool
     return shown.kind == kNothing ? record.offset < sight.answer.tombstones_from
                                   : shown.kind != kValue;
   }
-  if (sight.is_final && record.offset < sight.call.log_start) return false;
+  if (sight.is_final && record.offset < sight.call.common_start) return false;
   return shown.kind == kValue && shown.version == record.offset &&
          (!with_token || shown.token == last->token) &&
          (!shown.value.has_value() || shown.value == record.value) &&

@@ -24,6 +24,8 @@ struct Moment {
   int64_t end = 0;  // for a reader of committed records
   int64_t log_start = 0;
   int64_t tombstones_from = 0;
+  // The lowest log start among the replicas. A new leader needn't know of the last retention.
+  int64_t common_start = 0;
 };
 
 // A record that such a reader gets, copied before compaction could remove it.
@@ -46,6 +48,7 @@ struct Partition {
   std::vector<std::string> keys = {};  // that murmur2 places here
   Moment now = {};
   std::map<int64_t, MonotonicTime> ends = {};  // each that it has had, and since when
+  std::map<BrokerId, int64_t> starts = {};     // of each replica's log
   std::vector<Committed> log = {};
   int64_t copied = 0;  // `log` is complete below this offset
 

@@ -44,6 +44,7 @@ TablePlan::TablePlan(const Plan& plan)
       MakeCompactedTopic(random, "config", random.OneIn(2) ? 1 : random.Between(2, 3));
   written.configs["table"] = "write";
   written.configs["min.compaction.lag.ms"] = "120000";
+  if (is_large) written.configs["segment.bytes"] = absl::StrCat(1 << 20);  // it bounds a batch
   if (is_long) written.configs["segment.ms"] = absl::StrCat(random.Between(3'000, 8'000));
   if (!is_large && random.OneIn(6)) {
     write_table_bytes = random.Between(1'024, 1'600);
@@ -51,6 +52,7 @@ TablePlan::TablePlan(const Plan& plan)
   }
 
   TopicPlan read = MakeCompactedTopic(random, "positions", random.Between(1, 3));
+  if (is_large) read.configs["segment.bytes"] = written.configs["segment.bytes"];
   converts = plan.feature_level.has_value() || random.OneIn(5);
   if (!converts) read.configs["table"] = "read";
   if (!converts && !is_large && random.OneIn(6)) {

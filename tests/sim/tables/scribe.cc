@@ -50,7 +50,7 @@ bool CopyNext(const storage::PartitionLog& log, Offset end, Partition* partition
   return true;
 }
 
-void NoteReplica(const broker::ReplicaCore& core, Chronicle* chronicle) {
+void NoteReplica(BrokerId broker, const broker::ReplicaCore& core, Chronicle* chronicle) {
   Partition* const partition = chronicle->FindPartition(core.identity().partition);
   if (partition == nullptr || core.phase() != broker::ReplicaPhase::kServing || core.truncating())
     return;
@@ -61,6 +61,9 @@ void NoteReplica(const broker::ReplicaCore& core, Chronicle* chronicle) {
     partition->ends[now.end] = chronicle->Now();
   }
   now.log_start = std::max(now.log_start, view.log_start.value());
+  partition->starts[broker] = now.common_start = view.log_start.value();
+  for (const auto& [each, start] : partition->starts)
+    now.common_start = std::min(now.common_start, start);
   now.tombstones_from =
       std::max(now.tombstones_from, view.tombstones_from.value_or(Offset(0)).value());
   while (partition->copied < view.last_stable.value() &&
@@ -75,7 +78,7 @@ void NoteCommits(const Trial::Brokers& brokers, Chronicle* chronicle) {
     if (broker->broker_node() == nullptr) continue;
     for (const auto& shard : broker->broker_node()->replicas().shards()) {
       shard->ForEachReplica(
-          [chronicle](const broker::ReplicaCore& core) { NoteReplica(core, chronicle); });
+          [&](const broker::ReplicaCore& core) { NoteReplica(broker->id(), core, chronicle); });
     }
   }
 }
