@@ -19,10 +19,10 @@ void NoteTrouble(BrokerId broker, const HealthFinding& finding, StorageTrouble* 
   if (kind == HealthKind::kFilesExhausted) trouble->out_of_files.insert(broker);
   if (kind == HealthKind::kDataOutdated)
     trouble->outdated.insert(finding.brokers.begin(), finding.brokers.end());
+  // That includes each new kind, unless it follows from the metadata and is excepted here.
   if (kind == HealthKind::kRecordsUnreadable || kind == HealthKind::kCommittedDataMissing ||
       kind == HealthKind::kCertificateExpiring || kind == HealthKind::kPermissionsNotEnforced ||
-      (kind >= HealthKind::kDeadLettersStuck && kind <= HealthKind::kMirrorDiffers) ||
-      kind == HealthKind::kDataSkewed || kind == HealthKind::kNoRoomForMoves) {
+      (kind >= HealthKind::kDeadLettersStuck && kind != HealthKind::kSettingsDiffer)) {
     trouble->losses[kind][broker] = finding;
   }
   if (finding.clocks.contains(broker)) trouble->clocks[broker] = finding.clocks.at(broker);
