@@ -22,24 +22,6 @@ struct Version {
   const Write* write = nullptr;
 };
 
-// The name that the first record of the request has in its header.
-broker::WriteId IdInLog(const v1::WriteKeysRequest& request) {
-  using enum broker::KeyCondition::Kind;
-  broker::TableWrite write;
-  for (const v1::KeyCondition& each : request.conditions()) {
-    const auto kind = each.has_version() ? kVersion
-                      : each.has_token() ? kToken
-                      : each.exists()    ? kPresent
-                                         : kAbsent;
-    write.conditions.push_back({each.key(), kind, Offset(each.version() + each.token())});
-  }
-  for (const v1::KeyChange& each : request.changes()) {
-    write.changes.push_back(
-        {each.key(), each.has_value() ? std::optional(each.value()) : std::nullopt, each.ttl_ms()});
-  }
-  return broker::WriteIdOf(broker::Caller().principal, request.request_id(), write);
-}
-
 // `version` is -1 without a key.
 bool Holds(const v1::KeyCondition& condition, int64_t version, int64_t token) {
   if (condition.has_exists()) return condition.exists() == (version >= 0);
@@ -339,6 +321,23 @@ void CheckExpectedOffsets(const Chronicle& chronicle) {
 }
 
 }  // namespace
+
+broker::WriteId IdInLog(const v1::WriteKeysRequest& request) {
+  using enum broker::KeyCondition::Kind;
+  broker::TableWrite write;
+  for (const v1::KeyCondition& each : request.conditions()) {
+    const auto kind = each.has_version() ? kVersion
+                      : each.has_token() ? kToken
+                      : each.exists()    ? kPresent
+                                         : kAbsent;
+    write.conditions.push_back({each.key(), kind, Offset(each.version() + each.token())});
+  }
+  for (const v1::KeyChange& each : request.changes()) {
+    write.changes.push_back(
+        {each.key(), each.has_value() ? std::optional(each.value()) : std::nullopt, each.ttl_ms()});
+  }
+  return broker::WriteIdOf(broker::Caller().principal, request.request_id(), write);
+}
 
 void CheckChronicle(const Chronicle& chronicle) {
   for (const Table* table : {&chronicle.write_table, &chronicle.read_table}) {

@@ -7,6 +7,9 @@
 
 namespace catamaran::sim::tables {
 
+// The name that the first record of the request has in its header.
+broker::WriteId IdInLog(const v1::WriteKeysRequest& request);
+
 // Reports the first violation. Each partition's log must be copied up to its end.
 void CheckChronicle(const Chronicle& chronicle);
 
