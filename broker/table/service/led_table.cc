@@ -251,12 +251,13 @@ void LedTable::Prove() {
 
 void LedTable::OnProof(bool current) {
   const absl::Status leads =
-      current ? CheckStillLeads(*context_->catalog, topic_->topic->id, shape_.partition, epoch_)
-              : MakeError(Reason::kLeaderUnknown,
-                          Cat("The leader of ", Name(),
-                              " can't reach the controller, so it might have been replaced. Retry "
-                              "after a short pause. A stale look-up needs no controller."),
-                          {{"partition", Name()}});
+      current
+          ? CheckStillLeads(*context_->catalog, topic_->topic->id, shape_.partition, epoch_)
+          : MakeError(Reason::kLeaderUnknown,
+                      Cat("The leader of ", Name(),
+                          " can't reach the controller, so it might have been replaced. Retry "
+                          "after a short pause. A stale look-up (--stale) needs no controller."),
+                      {{"partition", Name()}});
   const uint64_t proof = ++proofs_ended_;
   if (!leads.ok()) {
     for (Waiter& failed : TakeIf(waiters_, [proof](Waiter& each) { return each.proof == proof; }))

@@ -12,12 +12,14 @@
 namespace catamaran::broker {
 namespace {
 
-absl::Status NotATable(const std::string& topic) {
+absl::Status NotATable(const std::string& topic, bool could_be_read = true) {
+  const std::string remedy =
+      could_be_read ? Cat(" To look up the keys of a compacted topic, run 'catamaran topic alter ",
+                          topic, " --set table=read'.")
+                    : "";
   return MakeError(Reason::kNotATable,
-                   Cat("Topic '", topic,
-                       "' isn't a table. To look up the keys of a compacted topic, run 'catamaran "
-                       "topic alter ",
-                       topic, " --set table=read'. 'catamaran table create' creates a new table."),
+                   Cat("Topic '", topic, "' isn't a table.", remedy,
+                       " 'catamaran table create' creates a new table."),
                    {{"topic", topic}});
 }
 
@@ -34,7 +36,8 @@ absl::StatusOr<CatalogTopicRef> FindTable(const ServiceContext& context, const C
   CATAMARAN_ASSIGN_OR_RETURN(CatalogTopicRef topic,
                              FindTopic(context, caller, operation, name, id));
   const metadata::TableMode mode = topic->config.table;
-  if (mode == metadata::TableMode::kOff) return NotATable(topic->topic->name);
+  if (mode == metadata::TableMode::kOff)
+    return NotATable(topic->topic->name, operation != Operation::kWrite);
   if (operation != Operation::kWrite || mode == metadata::TableMode::kWrite) return topic;
   return MakeError(Reason::kNotATable,
                    Cat("Topic '", name,

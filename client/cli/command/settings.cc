@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "client/cli/command/deletion_preview.h"
+#include "client/cli/command/table_warnings.h"
 #include "client/cli/command/validation_advice.h"
 #include "client/cli/report/deletion_report.h"
 #include "client/cli/report/setting_units.h"
@@ -195,6 +196,12 @@ absl::Status ConfigCommand::Review() {
   CATAMARAN_RETURN_IF_ERROR(valid);
   if (!doubts.empty() && change_.set.contains("trash.retention.ms") && console_->can_ask())
     CATAMARAN_RETURN_IF_ERROR(Confirm("Keep deleted topics only for this long?"));
+  if (EndsWriteTableForGood(admin_.get(), scope_.topic, change_)) {
+    console_->Warn(Cat("Topic ", Printable(scope_.topic),
+                       " has several partitions, so it can never get table=write again. Its "
+                       "conditional writes and leases end."));
+    if (console_->can_ask()) CATAMARAN_RETURN_IF_ERROR(Confirm("Change its kind permanently?"));
+  }
   if (!affects_records || !WarnOfDeletions(!doubts.empty()) || !console_->can_ask())
     return absl::OkStatus();
   return Confirm("Deleted records can't be brought back. Change the settings?");

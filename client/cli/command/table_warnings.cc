@@ -1,5 +1,6 @@
 #include "client/cli/command/table_warnings.h"
 
+#include "absl/algorithm/container.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -9,6 +10,17 @@ std::string TableSettingOf(const client::TopicDescription& topic) {
     if (setting.name == "table") return setting.value;
   }
   return "off";
+}
+
+bool EndsWriteTableForGood(client::Admin* admin, const std::string& topic,
+                           const client::ConfigChange& change) {
+  const auto set = change.set.find("table");
+  const bool gets_other_kind = set != change.set.end()
+                                   ? set->second != "write"
+                                   : absl::c_linear_search(change.remove, "table");
+  if (topic.empty() || !gets_other_kind) return false;
+  const absl::StatusOr<client::TopicDescription> now = admin->DescribeTopic(topic);
+  return now.ok() && TableSettingOf(*now) == "write" && now->partitions.size() > 1;
 }
 
 std::vector<std::string> TablesAmong(client::Admin* admin, const std::vector<std::string>& topics) {

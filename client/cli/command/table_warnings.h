@@ -15,6 +15,10 @@ inline bool IsTable(const client::TopicDescription& topic) {
   return TableSettingOf(topic) != "off";
 }
 
+// Whether `change` takes table=write from a topic that can't get it back.
+bool EndsWriteTableForGood(client::Admin* admin, const std::string& topic,
+                           const client::ConfigChange& change);
+
 // Asks for the settings of each of `topics`. One that can't be described counts as no table.
 std::vector<std::string> TablesAmong(client::Admin* admin, const std::vector<std::string>& topics);
 

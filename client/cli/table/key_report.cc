@@ -8,7 +8,7 @@
 namespace catamaran::cli {
 namespace {
 
-constexpr size_t kListedValueColumnsMax = 100;  // without -o wide
+constexpr size_t kListedColumnsMax = 100;  // without -o wide
 
 std::string LifetimeText(const KeyEvent& entry) {
   return entry.ttl_ms > 0 ? FormatDuration(std::chrono::milliseconds(entry.ttl_ms)) : "";
@@ -44,9 +44,9 @@ std::string TableOfKeys(const std::vector<KeyEvent>& entries, bool keys_only, bo
   for (const KeyEvent& entry : entries) {
     std::vector<std::string> cells = DetailsOfKey(entry);
     if (!is_wide) cells.resize(1);
-    cells.insert(cells.begin(), entry.key);
+    cells.insert(cells.begin(), is_wide ? entry.key : PrintableCut(entry.key, kListedColumnsMax));
     if (!keys_only)
-      cells.push_back(is_wide ? *entry.value : PrintableCut(*entry.value, kListedValueColumnsMax));
+      cells.push_back(is_wide ? *entry.value : PrintableCut(*entry.value, kListedColumnsMax));
     table.AddRow(std::move(cells));
   }
   return table.Render();

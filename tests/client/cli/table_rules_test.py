@@ -209,6 +209,12 @@ class BackupTest(Case):
 
 
 class WarningTest(Case):
+    def test_a_kind_that_can_not_come_back(self) -> None:
+        self.side.cli("table create wide -p 2")
+        for change in ("--set table=read", "--unset table"):
+            self.assertIn("never get table=write again", self.side.cli(f"topic alter wide {change} --dry-run"))
+            self.assertNotIn("never", self.side.cli(f"topic alter locks {change} --dry-run"))
+
     def test_a_deletion_and_a_reused_name(self) -> None:
         side = self.side
         side.cli("topic create plain -c cleanup.policy=compact")

@@ -30,8 +30,8 @@ from open_transaction import open_transaction
 USAGE, NOT_FOUND, CONFLICT, UNKNOWN, NO_KEY, LOST = 2, 3, 4, 7, 9, 11  # exit codes
 # Prints the token, its pid and that of a grandchild, which `timeout` puts into a process group of its own. Both survive
 # SIGTERM, and don't end by themselves.
-STUBBORN = ("sh", "-c", 'timeout 1h tail -f /dev/null & trap "echo TERM" TERM; echo $CATAMARAN_TOKEN $$ $!; '
-            "until wait; do :; done")
+STUBBORN = ("sh", "-c", 'trap "" TERM; timeout 1h tail -f /dev/null & trap "echo TERM" TERM; '
+            "echo $CATAMARAN_TOKEN $$ $!; until wait; do :; done")
 PATIENT = ("sh", "-c", "echo $CATAMARAN_TOKEN; cat")  # ends with its input
 
 
@@ -426,6 +426,25 @@ class Clusters(unittest.TestCase):
         watch.await_keys(k="2")
         self.assertEqual(lock.end(), 0)
         self.assertEqual(cluster.run("table", "list", "t", "-o", "name"), "k\n")
+
+    def test_each_broker_reports_the_findings_of_a_table(self) -> None:
+        cluster = self.enterContext(brokers.Cluster(3))
+        cluster.create_table("t", "-c", "table=read", "-c", "table.bytes=1024")
+        cluster.run("produce", "t", "--key", "k", "--value", "v" * 2000)
+        brokers.wait_for("the findings", lambda: all(
+            b"table_full" in brokers.run(broker.client, "cluster", "health", "-o", "json").stdout
+            for broker in cluster.brokers))
+
+    def test_a_stale_list_needs_no_quorum(self) -> None:
+        cluster = self.enterContext(brokers.Cluster(3))
+        cluster.create_table("t", "-r", "1")
+        cluster.run("table", "put", "t", "k", "1")
+        leader = cluster.ask("topic", "describe", "t")["topics"][0]["partitions"][0]["leader"]
+        for broker in cluster.brokers:
+            if broker.node != leader:
+                broker.kill()
+        self.assertNotEqual(brokers.run(cluster.addresses, "table", "list", "t", "--timeout=1s").returncode, 0)
+        self.assertEqual(cluster.run("table", "list", "t", "--stale", "-o", "name"), "k\n")
 
     def test_before_the_upgrade_is_finalized(self) -> None:
         release = "0.4.0"

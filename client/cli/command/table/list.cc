@@ -27,9 +27,14 @@ class TableList : public TableCommand {
     DefineTable(flags);
     flags.Plain("--prefix", "TEXT", &prefix_, "Only keys that begin with this text");
     flags.Switch("--keys-only", &keys_only_, "Leave out the values");
-    flags.Switch("--watch", &watch_,
-                 "Print a line for each key, and then one for each change. It misses no last value "
-                 "and no deletion");
+    const Flag watch =
+        flags.Switch("--watch", &watch_,
+                     "Print a line for each key, and then one for each change. It misses no last "
+                     "value and no deletion");
+    flags
+        .Switch("--stale", &stale_,
+                "Also works without a metadata quorum, but the keys can be outdated")
+        .Excludes({watch});
   }
 
   Outcome Run() override {
@@ -43,6 +48,7 @@ class TableList : public TableCommand {
     request.set_topic(table_);
     request.set_prefix(prefix_);
     request.set_page_size(kPageSize);
+    request.set_stale(stale_);
     request.set_keys_only(keys_only_ || global_.output == OutputFormat::kName);
     Listing listing;
     int holds = 0;
@@ -215,6 +221,7 @@ class TableList : public TableCommand {
   std::string prefix_;
   bool keys_only_ = false;
   bool watch_ = false;
+  bool stale_ = false;
   bool warned_of_places_ = false;
   // Of a watch.
   KeyView view_;

@@ -155,7 +155,9 @@ class TableLock : public TableCommand {
       const Duration left = give_up_at - Now();
       if (left <= Duration(0)) {
         return MakeFailure(absl::StatusCode::kAborted, "LOCK_HELD",
-                           held + " The command wasn't started.", "--wait sets how long to wait.");
+                           held + " The command wasn't started.",
+                           entry.ttl_ms() == 0 ? "Choose another key, or delete this one."
+                                               : "--wait sets how long to wait.");
       }
       if (std::exchange(awaited_token_, entry.token()) != entry.token())
         console_->Note("Waiting: " + held);

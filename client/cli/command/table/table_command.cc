@@ -152,6 +152,8 @@ Outcome TableWriteCommand::Write(v1::KeyChange change) {
   if (response.results_size() != 1)
     return MakeError(Reason::kInternal, "The broker's answer has no result.");
   const v1::WriteKeysResponse::Result& result = response.results(0);
+  if (is_put && if_token_.has_value() && ttl_ms == 0)
+    console_->Note("The key doesn't expire. To renew a lease, pass --ttl.");
   return Show({Members({BytesMember("key", key_),
                         {"version", result.version()},
                         {"token", is_put ? Value(result.token()) : Value()},
@@ -168,7 +170,8 @@ absl::Status TableWriteCommand::Explain(const absl::Status& failure) {
           key_.size() <= 100 && key_ == Printable(key_) && !key_.starts_with('-') ? ShellWord(key_)
                                                                                   : "KEY",
           " -o wide shows the key");
-  if (ReasonOf(failure) == Reason::kVersionMismatch) return WithHint(failure, look + ".");
+  if (ReasonOf(failure) == Reason::kVersionMismatch)
+    return NumberIn(failure, "version") < 0 ? failure : WithHint(failure, look + ".");
   if (ReasonOf(failure) != Reason::kOutcomeUnknown) return TableCommand::Explain(failure);
   return WithHint(MakeError(Reason::kOutcomeUnknown, WithoutDenials(std::string(failure.message())),
                             GetErrorDetail(failure)->metadata),
