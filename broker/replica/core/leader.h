@@ -132,8 +132,8 @@ class Leader {
   Produces produces_;
   ProducerSearch producer_search_;
   std::vector<Copying> followers_;  // one per follower at most
-  // Followers that copied their whole log in this epoch, each with the offset from which compaction
-  // has removed no tombstone since that follower started over.
+  // Followers that copied their whole log in this epoch and their present registration, each with
+  // the offset from which compaction has removed no tombstone since that follower started over.
   std::map<BrokerId, Offset> began_anew_;
   std::map<BrokerId, MonotonicTime> rebuilds_;  // since when these followers would delete their log
   std::map<BrokerId, MonotonicTime> damaged_;   // when they last showed damage

@@ -100,6 +100,8 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
   if (!leads || !knows || !in_sync_.MayFollow(from, broker_epoch, request.session)) return false;
   const Offset end = log_.end();
   EndCopying(from);
+  // After a restart, its directory can be an older copy, from before it started over.
+  if (follower->broker_epoch != broker_epoch) began_anew_.erase(from);
   if (HasForgotten(from, request.log)) {
     // The follower must not lead with this log. It asks again, and copies once it is neither in
     // sync nor eligible.

@@ -73,5 +73,31 @@ TEST_F(CompactedCopyTest, AFollowerStartsOverOnlyWhenTheLeaderIsWhole) {
   EXPECT_EQ(pair_.ValuesOf(kFirst), pair_.ValuesOf(kSecond));
 }
 
+TEST_F(CompactedCopyTest, AnOlderCopyOfAFollowerThatHasStartedOverBringsNoKeyBack) {
+  sim::SimFileSystem& disk = pair_.disk(kSecond);
+  std::map<std::string, std::string> older;
+  for (const auto files = *disk.List("t-0"); const FileInfo& file : files)
+    older["t-0/" + file.name] = *ReadWholeFile(disk, "t-0/" + file.name, 1 << 20);
+  pair_.CompactAll();
+  pair_.Write("a", std::nullopt);
+  for (int i = 0; i < 8; ++i) pair_.Write("b", "value");
+  pair_.Run(20);
+  ASSERT_GT(pair_.core(kFirst).log()->tombstones_complete_from(), Offset(6));
+  pair_.Connect(true);
+  pair_.Run(30);
+  ASSERT_EQ(pair_.ValuesOf(kSecond), pair_.ValuesOf(kFirst));
+
+  pair_.Connect(false);
+  pair_.Wipe(kSecond);
+  ASSERT_TRUE(disk.MakeDirectory("t-0").ok());
+  for (const auto& [path, bytes] : older) ASSERT_TRUE(WriteFileAtomically(disk, path, bytes).ok());
+  ++pair_.broker_epoch;
+  pair_.Tell(kFirst, /*both=*/false);
+  ASSERT_TRUE(pair_.ValuesOf(kSecond).contains("a"));
+  pair_.Connect(true);
+  pair_.Run(30);
+  EXPECT_EQ(pair_.ValuesOf(kSecond), pair_.ValuesOf(kFirst));
+}
+
 }  // namespace
 }  // namespace catamaran::broker

@@ -212,6 +212,7 @@ class Pair {
   std::vector<BrokerId> eligible_absent;  // among them
   LogMark committed;                      // as the metadata has it
   bool remembers = true;                  // in RestartBoth()
+  int64_t broker_epoch = 1;               // of both registrations
   bool can_wait = false;                  // of the next produces
   // Of a mirrored partition, as the metadata has it.
   metadata::SharedValue<metadata::FeedState> feed;
@@ -381,7 +382,8 @@ class Pair {
       for (const Buffer& run : copies->runs) bytes += run.size();
       on_copies(bytes);
     }
-    DeliverTo(*nodes_[to].core, from, from_follower, std::move(message), budget_, now_);
+    DeliverTo(*nodes_[to].core, from, from_follower, std::move(message), budget_, now_,
+              broker_epoch);
   }
 
   std::map<BrokerId, Node> nodes_;
