@@ -5,6 +5,7 @@
 
 #include "broker/replica/core/rewind.h"
 #include "broker/replica/core/role.h"
+#include "metadata/image/table_rules.h"
 
 namespace catamaran::broker {
 namespace {
@@ -109,14 +110,29 @@ MonotonicTime Maintainer::NextCompactionStep() const {
   return std::max(compact_from_, compact_again_);
 }
 
+// A new leader of a `write` table learns the request ids of two minutes from the log (K4). The
+// topic's min.compaction.lag.ms doesn't keep those records if the wall clock jumps at a restart.
+Offset Maintainer::EndOfOldRequests() {
+  constexpr Duration kAge = std::chrono::milliseconds(metadata::kTableCompactionLagMsMin);
+  constexpr Duration kNoteEvery = kAge / 12;
+  const MonotonicTime now = replica_.now.mono;
+  if (past_ends_.empty() || now >= past_ends_.back().at + kNoteEvery)
+    past_ends_.push_back({replica_.high_watermark, now});
+  const auto is_old = [&](size_t i) { return past_ends_[i].at + kAge <= now; };
+  while (past_ends_.size() > 1 && is_old(1)) past_ends_.erase(past_ends_.begin());
+  return is_old(0) ? past_ends_.front().end : Offset(0);
+}
+
 // Runs one step. Each replica compacts its own log. Tombstones that a follower has yet to copy
 // stay.
 void Maintainer::MaybeCompact() {
   if (!MayCompact() || replica_.now.mono < NextCompactionStep()) return;
   const Leader* leader = AsLeader(role_);
   const Offset copied = leader != nullptr ? leader->SentToAll() : replica_.high_watermark;
-  std::optional<storage::MaintenanceJob> job = replica_.log->TakeCompaction(
-      replica_.now.wall, {replica_.high_watermark, replica_.last_stable(), copied});
+  Offset stable = replica_.last_stable();
+  if (replica_.config.is_write_table) stable = std::min(stable, EndOfOldRequests());
+  std::optional<storage::MaintenanceJob> job =
+      replica_.log->TakeCompaction(replica_.now.wall, {replica_.high_watermark, stable, copied});
   if (!job.has_value()) return;
   compact_again_ = replica_.now.mono + kCompactionStepInterval;
   written_since_step_ = std::clamp(written_since_step_, kWrittenBytesPerStep, kWrittenBytesMax) -

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <vector>
 
 #include "broker/replica/core/replica_state.h"
 
@@ -31,10 +32,16 @@ class Maintainer {
   bool is_idle() const { return !made_room_ && !replica_.log->compacting(); }
 
  private:
+  struct PastEnd {
+    Offset end;  // the high watermark
+    MonotonicTime at;
+  };
+
   void MaybeMoveLogStart();
   void MoveLogStart(Offset start);
   bool MayCompact() const;
   MonotonicTime NextCompactionStep() const;
+  Offset EndOfOldRequests();
   void MaybeCompact();
 
   ReplicaState& replica_;
@@ -43,6 +50,7 @@ class Maintainer {
   MonotonicTime compact_from_;
   MonotonicTime compact_again_;      // without appends
   uint64_t written_since_step_ = 0;  // bytes that compaction has yet to make up for
+  std::vector<PastEnd> past_ends_;   // of a `write` table. Only the first is two minutes old
   Offset deleting_to_{0};            // the log start that the job in flight sets; 0: none
   bool made_room_ = false;           // in the last round
   int busy_turns_ = 0;               // in a row, with another job than compaction

@@ -99,5 +99,18 @@ TEST_F(CompactedCopyTest, AnOlderCopyOfAFollowerThatHasStartedOverBringsNoKeyBac
   EXPECT_EQ(pair_.ValuesOf(kSecond), pair_.ValuesOf(kFirst));
 }
 
+TEST_F(CompactedCopyTest, AWriteTableKeepsTheRecordsOfTwoMinutesWhateverTheWallClockSays) {
+  pair_.Connect(true);
+  pair_.Admit();
+  config_.is_write_table = true;
+  config_.log.min_compaction_lag_ms = 120'000;
+  pair_.RestartBoth(config_, [this] { pair_.SetWallClockAhead(3'600'000); });
+  pair_.Lead(kFirst, /*both=*/true);
+  pair_.Run(115, seconds(1));
+  EXPECT_FALSE(pair_.core(kSecond).log()->is_compacted());
+  pair_.Run(20, seconds(1));
+  EXPECT_TRUE(pair_.core(kSecond).log()->is_compacted());
+}
+
 }  // namespace
 }  // namespace catamaran::broker

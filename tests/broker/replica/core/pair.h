@@ -200,6 +200,7 @@ class Pair {
   }
 
   const Times& now() const { return now_; }
+  void SetWallClockAhead(int64_t ms) { now_.wall = now_.wall + ms; }
   void ConfirmClock(bool confirmed) { now_.may_age = confirmed; }
   ReplicaCore& core(BrokerId id) { return *nodes_[id].core; }
   sim::SimFileSystem& disk(BrokerId id) { return nodes_[id].disk; }
