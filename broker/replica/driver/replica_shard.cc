@@ -501,6 +501,11 @@ void ReplicaShard::ForEachReplica(const std::function<void(const ReplicaCore&)>&
   for (const auto& [id, replica] : replicas_) visit(replica->core);
 }
 
+void ReplicaShard::ForEachClosing(const std::function<void(const ReplicaCore&)>& visit) const {
+  for (const auto& [directory, closing] : closing_)
+    if (closing.owner != nullptr) visit(closing.owner->core);
+}
+
 void ReplicaShard::CheckInvariants() const {
   CATAMARAN_CHECK(by_directory_.size() == replicas_.size(), "a directory has one replica");
   CATAMARAN_CHECK(by_id_.size() == replicas_.size(), "the two maps of replicas differ");

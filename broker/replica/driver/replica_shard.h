@@ -103,6 +103,7 @@ class ReplicaShard final : public PeerSink, public std::enable_shared_from_this<
 
   // On the executor: for tests, the simulation and metrics.
   void ForEachReplica(const std::function<void(const ReplicaCore&)>& visit) const;
+  void ForEachClosing(const std::function<void(const ReplicaCore&)>& visit) const;
   void CheckInvariants() const;
   Executor* executor() const { return executor_; }
   // Any thread. How long the oldest records of this shard have waited for compaction.

@@ -52,14 +52,17 @@ bool CopyNext(const storage::PartitionLog& log, Offset end, Partition* partition
 
 void NoteReplica(BrokerId broker, const broker::ReplicaCore& core, Chronicle* chronicle) {
   Partition* const partition = chronicle->FindPartition(core.identity().partition);
-  if (partition == nullptr || core.phase() != broker::ReplicaPhase::kServing || core.truncating())
-    return;
+  const bool serves = core.phase() == broker::ReplicaPhase::kServing;
+  // A leader that closes still commits and answers what is in flight.
+  const bool closes = core.phase() == broker::ReplicaPhase::kClosing && core.log() != nullptr;
+  if (partition == nullptr || !(serves || closes) || core.truncating()) return;
   const broker::PartitionView view = core.view();
   Moment& now = partition->now;
   if (view.last_stable.value() > now.end) {
     now.end = view.last_stable.value();
     partition->ends[now.end] = chronicle->Now();
   }
+  if (closes) return;
   now.log_start = std::max(now.log_start, view.log_start.value());
   partition->starts[broker] = now.common_start = view.log_start.value();
   for (const auto& [each, start] : partition->starts)
@@ -76,9 +79,12 @@ void NoteReplica(BrokerId broker, const broker::ReplicaCore& core, Chronicle* ch
 void NoteCommits(const Trial::Brokers& brokers, Chronicle* chronicle) {
   for (const auto& broker : brokers) {
     if (broker->broker_node() == nullptr) continue;
+    const auto note = [&](const broker::ReplicaCore& core) {
+      NoteReplica(broker->id(), core, chronicle);
+    };
     for (const auto& shard : broker->broker_node()->replicas().shards()) {
-      shard->ForEachReplica(
-          [&](const broker::ReplicaCore& core) { NoteReplica(broker->id(), core, chronicle); });
+      shard->ForEachReplica(note);
+      shard->ForEachClosing(note);
     }
   }
 }
