@@ -52,6 +52,7 @@ readonly STAGES=(
   "debian13:the quickstart and tests/run.sh in a tree of Debian 13, as a plain user with sudo"
   "conda:the quickstart and the tests with the compiler and libraries of conda-forge"
   "arm64:cross-compiles base/ for arm64, and runs its tests in an emulator"
+  "campaign:10,000 fresh seeds of whole clusters, over all profiles of the simulation"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )
 readonly USUAL_STAGES=(deps lint build test clients)
@@ -236,6 +237,16 @@ stage_sim() {
     'sim/catamaran_sim_run 10 --tier --queues --brokers=4 --moves' 'sim/catamaran_sim_run 5 --brokers=5' |
     xargs -P "$jobs" -L 1 bash -c 'simulate "$@"' simulate
   return "$status"
+}
+
+# The same programs continue their campaign, or repeat its verdict. Other programs get a new one.
+stage_campaign() {
+  local programs
+  build release catamaran_sim_run catamaran_mirror_sim
+  tests/linearizability/build.sh
+  programs=$(cat build/release/tests/sim/catamaran_{sim_run,mirror_sim} build/tools/linearizability \
+    tests/runner/campaign_profiles.py | sha256sum)
+  tests/runner/campaign.py --jobs="$jobs" --folder="build/campaigns/${programs:0:12}"
 }
 
 stage_quickstart() { timeout 3600 bash deploy/quickstart.sh </dev/null; }
