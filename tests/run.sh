@@ -8,10 +8,12 @@
 #   tests/run.sh --quick         only: deps, build, test
 #   tests/run.sh --only STAGE    only this stage (can be repeated); deps always comes first
 #   tests/run.sh --list          names the stages
+#   --whole                      with --only: runs the stage as completely as --all does
 #   --compile-only               with the stages asan, sim, fuzz and tsan: compiles, and runs no test
 #
 # A stage that fails doesn't stop the others. The last lines give each stage's result and time, and the exit code is 1
-# if one has failed. Build trees are build/release, build/asan and build/tsan.
+# if one has failed. A stage that lacks root or a program says why, ends with 77, and counts as failed.
+# Build trees are build/release, build/asan and build/tsan.
 #
 # The stages sim and fuzz draw their seeds from the code that the simulations run, and run a fixed number of them. So
 # every machine sees the same, and a change of text draws no new ones.
@@ -386,8 +388,8 @@ while [[ $# -gt 0 ]]; do
       printf '%s\n' "${STAGES[@]}" | sed 's/:/\t/'
       exit 0
       ;;
-    --all)
-      chosen+=("${STAGES[@]%%:*}")
+    --all | --whole)
+      [[ $1 == --whole ]] || chosen+=("${STAGES[@]%%:*}")
       asan_tests=all
       share=100
       ;;
@@ -452,6 +454,9 @@ for stage in "${STAGES[@]}"; do
   if [[ $status -eq 0 ]]; then
     [[ $name == deps ]] && result=passed || result=$passed
     results+=("$name: $result in $((SECONDS - started)) s")
+  elif [[ $status -eq 77 ]]; then
+    results+=("$name: CAN'T RUN HERE; its last line says why")
+    failed+=("$name")
   else
     results+=("$name: FAILED after $((SECONDS - started)) s; run it again with tests/run.sh --only $name")
     failed+=("$name")

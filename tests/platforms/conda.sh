@@ -25,11 +25,12 @@ readonly CERTIFICATES=/etc/ssl/certs/ca-certificates.crt
 
 say() { printf '== conda: %s\n' "$*"; }
 fail() { say "$@" >&2 && exit 1; }
+refuse() { say "$@" >&2 && exit 77; }
 
 # make_bare_tree RELEASE: in $KEPT/bare-RELEASE, unless it exists.
 make_bare_tree() {
   local tree=$KEPT/bare-$1 mirror
-  [[ $EUID -eq 0 ]] || fail "this part needs root, to make a tree and to enter it."
+  [[ $EUID -eq 0 ]] || refuse "this part needs root, to make a tree and to enter it."
   [[ ! -d $tree ]] || return 0
   deploy/install-deps.sh platforms
   # The mirror that this machine uses, whichever it is.
@@ -62,7 +63,7 @@ part_quickstart() {
   local tree=$KEPT/conda-quickstart home=$KEPT/conda-home micromamba name
   # Each run installs the compiler again, with a new time, by which the compiler cache would take it for another one.
   local variables=(CCACHE_COMPILERCHECK=content)
-  micromamba=$(type -P micromamba) || fail "this part needs micromamba on the PATH."
+  micromamba=$(type -P micromamba) || refuse "this part needs micromamba on the PATH."
   make_bare_tree trixie
   rm -rf "$tree"
   cp --archive "$KEPT/bare-trixie" "$tree"

@@ -26,6 +26,7 @@ readonly SETTINGS_VARIABLES=(
 
 say() { printf '== %s: %s\n' "$release" "$*"; }
 fail() { say "$@" >&2 && exit 1; }
+refuse() { say "$@" >&2 && exit 77; }
 
 make_tree() {
   local mirror
@@ -105,10 +106,10 @@ if [[ ! $release =~ ^[a-z]+$ ]]; then
   sed -n '2,/^set /{/^#/s/^# \{0,1\}//p}' tests/platforms/debian.sh
   [[ $release == -h || $release == --help ]] && exit 0 || exit 2
 fi
-[[ $EUID -eq 0 ]] || fail "this test needs root, to make a tree and to enter it."
+[[ $EUID -eq 0 ]] || refuse "this test needs root, to make a tree and to enter it."
 if [[ -z ${IS_UNSHARED:-} ]]; then
   for program in debootstrap rsync; do
-    command -v "$program" >/dev/null || fail "$program is missing. Run deploy/install-deps.sh platforms."
+    command -v "$program" >/dev/null || refuse "$program is missing. Run deploy/install-deps.sh platforms."
   done
   # Every mount and every process ends with this script, however that ends.
   IS_UNSHARED=yes exec unshare --mount --pid --fork --kill-child --mount-proc tests/platforms/debian.sh "$@"

@@ -13,7 +13,7 @@ if ! { cargo fmt --version && cargo clippy --version && rustc --version; } &>/de
   ! printf '%s\n' "$needed" "$(rustc --version | cut -d' ' -f2)" | sort --check=quiet --version-sort; then
   echo "rust.sh: Rust $needed or newer is needed, with cargo, rustfmt and clippy. Install it with rustup, or on" \
     "Debian 12 with: sudo apt-get install cargo-web rustc-web rustfmt-web rust-web-clippy" >&2
-  exit 1
+  exit 77
 fi
 
 cargo fmt --check
