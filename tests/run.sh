@@ -8,10 +8,12 @@
 #   tests/run.sh --quick         only: deps, build, test
 #   tests/run.sh --only STAGE    only this stage (can be repeated); deps always comes first
 #   tests/run.sh --list          names the stages
+#   --whole                      with --only: runs the stage as completely as --all does
 #   --compile-only               with the stages asan, sim, fuzz and tsan: compiles, and runs no test
 #
 # A stage that fails doesn't stop the others. The last lines give each stage's result and time, and the exit code is 1
-# if one has failed. Build trees are build/release, build/asan and build/tsan.
+# if one has failed. A stage that lacks root or a program says why, ends with 77, and counts as failed.
+# Build trees are build/release, build/asan and build/tsan.
 #
 # The stages sim and fuzz draw their seeds from the code that the simulations run, and run a fixed number of them. So
 # every machine sees the same, and a change of text draws no new ones.
@@ -52,6 +54,7 @@ readonly STAGES=(
   "debian13:the quickstart and tests/run.sh in a tree of Debian 13, as a plain user with sudo"
   "conda:the quickstart and the tests with the compiler and libraries of conda-forge"
   "arm64:cross-compiles base/ for arm64, and runs its tests in an emulator"
+  "campaign:10,000 fresh seeds of whole clusters, over all profiles of the simulation"
   "mutations:plants each bug of tests/mutations in a copy of the tree, where a test must find it"
 )
 readonly USUAL_STAGES=(deps lint build test clients)
@@ -238,6 +241,16 @@ stage_sim() {
   return "$status"
 }
 
+# The same programs continue their campaign, or repeat its verdict. Other programs get a new one.
+stage_campaign() {
+  local programs
+  build release catamaran_sim_run catamaran_mirror_sim
+  tests/linearizability/build.sh
+  programs=$(cat build/release/tests/sim/catamaran_{sim_run,mirror_sim} build/tools/linearizability \
+    tests/runner/campaign_profiles.py | sha256sum)
+  tests/runner/campaign.py --jobs="$jobs" --folder="build/campaigns/${programs:0:12}"
+}
+
 stage_quickstart() { timeout 3600 bash deploy/quickstart.sh </dev/null; }
 
 # Ends with this script. Its errors come again when that tree's own stage compiles the rest.
@@ -375,8 +388,8 @@ while [[ $# -gt 0 ]]; do
       printf '%s\n' "${STAGES[@]}" | sed 's/:/\t/'
       exit 0
       ;;
-    --all)
-      chosen+=("${STAGES[@]%%:*}")
+    --all | --whole)
+      [[ $1 == --whole ]] || chosen+=("${STAGES[@]%%:*}")
       asan_tests=all
       share=100
       ;;
@@ -441,6 +454,9 @@ for stage in "${STAGES[@]}"; do
   if [[ $status -eq 0 ]]; then
     [[ $name == deps ]] && result=passed || result=$passed
     results+=("$name: $result in $((SECONDS - started)) s")
+  elif [[ $status -eq 77 ]]; then
+    results+=("$name: CAN'T RUN HERE; its last line says why")
+    failed+=("$name")
   else
     results+=("$name: FAILED after $((SECONDS - started)) s; run it again with tests/run.sh --only $name")
     failed+=("$name")
