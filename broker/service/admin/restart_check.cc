@@ -117,7 +117,7 @@ RestartVerdict CheckAfterRestart(const RestartInputs& inputs) {
   });
   behind.MoveInto(&obstacles, Cat("of broker ", self.value(),
                                   " aren't in sync yet: they are copying the records that were "
-                                  "written during the restart."));
+                                  "written during the restart, or have no leader."));
   return {std::move(obstacles), inputs.image.revision()};
 }
 

@@ -286,8 +286,8 @@ environment, and gets no password or token that wasn't there. These variables ar
 
 The dead letter has the cause as its reason. A command that fails doesn't change the exit code of
 `queue receive`. The first Ctrl-C or SIGTERM lets running commands finish. The second kills them,
-and their records are released. If the broker restarts while a command runs, the record stays locked
-for one more lock duration at most. A longer command can then run a second time.
+and their records are released. A planned restart of a broker keeps the locks. After a crash, a
+command can run a second time.
 
 ## Watching a table
 

@@ -4,9 +4,11 @@ namespace catamaran::cli {
 
 class ConfigList : public ConfigCommand {
   void Define(Flags& flags) override {
-    flags.Help("List all settings that can be changed at run time, and where each value comes from",
-               "  catamaran config list cluster -o wide\n"
-               "  catamaran config list broker/2");
+    flags.Help(
+        "List all settings that can be changed at run time, and where each value comes "
+        "from. SCOPE is cluster, broker/ID, topic/NAME or group/NAME",
+        "  catamaran config list cluster -o wide\n"
+        "  catamaran config list broker/2");
     DefineScope(flags);
   }
 

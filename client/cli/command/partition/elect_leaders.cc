@@ -17,8 +17,8 @@ class PartitionElectLeaders : public AdminCommand {
         .Completes(Names::kTopics);
     flags.Partitions(&partitions_);
     flags.Switch("--unclean", &election_.unclean,
-                 "Elect any running replica as leader of a partition that has none. Acknowledged "
-                 "records that this replica lacks are lost permanently");
+                 "Give a partition without a leader the running replica with the longest log. "
+                 "Acknowledged records that this replica lacks are lost permanently");
     flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
   }

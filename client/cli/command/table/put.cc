@@ -19,7 +19,7 @@ class TablePut : public TableWriteCommand {
                      {flags.Switch("--if-absent", &if_absent_, "Only if the key doesn't exist")});
     DefineLifetime(flags, &ttl_,
                    "Makes the key a lease: it's deleted if no put follows in this time, from 1s to "
-                   "10m. Default: it doesn't expire");
+                   "10m. With --if-token, it renews the lease. Default: it doesn't expire");
   }
 
   Outcome Run() override {

@@ -128,8 +128,7 @@ void TableWriteCommand::DefineConditions(Flags& flags, std::vector<Flag> others)
                                 "Only if the key exists with this version",
                                 "version: use 0 or more"));
   others.push_back(flags.Number("--if-token", &if_token_, 0, INT64_MAX,
-                                "Only if the key exists with this token. A put keeps the token",
-                                "token: use 0 or more"));
+                                "Only if the key exists with this token", "token: use 0 or more"));
   for (Flag flag : others) flag.Excludes(others);
 }
 
