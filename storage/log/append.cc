@@ -333,13 +333,7 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   state.clean_on_disk = false;
   impl.last_append = done.now;
   if (done.history != nullptr) impl.FinishHistory(*done.history);
-  if (auto& before = done.predecessor; !before.bind.empty() && impl.config.uses_journal &&
-                                       impl.unsynced.is_whole && impl.unsynced.entries.empty()) {
-    impl.unsynced.entries.push_back({{before.files, &before.files->bind.path()},
-                                     before.bind_position,
-                                     Buffer::FromString(std::move(before.bind)),
-                                     {before.files, &before.files->bind}});
-  }
+  impl.KeepPredecessorForJournal(done);
   for (const WriteJob::State::Batch& batch : done.batches) {
     const WriteJob::State::Extent& extent = done.extents[batch.extent];
     if (state.segments.empty() || state.segments.back().files != extent.files) {
@@ -370,6 +364,28 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   impl.expects_readers = expects_readers;
   if (expects_readers) impl.AddToTail(done.batches);
   return absl::OkStatus();
+}
+
+// A replay confirms the predecessor, too. The file's entry isn't fit for that: it can be damaged,
+// and the replay would undo its repair. So a write whose predecessor this log hasn't written since
+// it was loaded is synced in its segment.
+void PartitionLog::Impl::KeepPredecessorForJournal(const WriteJob::State& write) {
+  const WriteJob::State::Predecessor& before = write.predecessor;
+  if (before.is_confirmed && config.uses_journal && unsynced.is_whole && unsynced.entries.empty()) {
+    if (last_bound.files.lock() == before.files) {
+      std::string entry;
+      AppendBindEntry(last_bound.entry, &entry);
+      unsynced.entries.push_back({{before.files, &before.files->bind.path()},
+                                  before.bind_position,
+                                  Buffer::FromString(std::move(entry)),
+                                  {before.files, &before.files->bind}});
+    } else {
+      unsynced = {.is_whole = false};
+    }
+  }
+  const WriteJob::State::Extent& last = write.extents.back();
+  if (last.bind.empty()) return;
+  last_bound = {last.files, ReadBindEntry(&last.bind[last.bind.size() - kBindEntryBytes])};
 }
 
 void PartitionLog::Impl::KeepForJournal(const Segment& segment,
@@ -470,12 +486,12 @@ absl::Status WriteJob::State::ConfirmPredecessor() {
   char bytes[kBindEntryBytes];
   const auto got = file.ReadAt(predecessor.bind_position, bytes, sizeof(bytes));
   if (got.value_or(0) != sizeof(bytes)) return absl::OkStatus();  // reads report that damage
-  BindEntry entry = ReadBindEntry(bytes);
-  const bool is_older = entry.leader_epoch < predecessor.epoch;
-  if (is_older) entry = {entry.base_offset, predecessor.epoch, 0, entry.synced_end};
-  AppendBindEntry(entry, &predecessor.bind);
-  if (!is_older) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(file.WriteAt(predecessor.bind_position, predecessor.bind));
+  predecessor.is_confirmed = true;
+  const BindEntry entry = ReadBindEntry(bytes);
+  if (entry.leader_epoch >= predecessor.epoch) return absl::OkStatus();
+  std::string refuting;
+  AppendBindEntry({entry.base_offset, predecessor.epoch, 0, entry.synced_end}, &refuting);
+  CATAMARAN_RETURN_IF_ERROR(file.WriteAt(predecessor.bind_position, refuting));
   return file.SyncData();
 }
 

@@ -211,6 +211,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   job.state_->hole_index = hole;
   job.state_->hole = place;
   if (place.is_named) job.state_->hole_epochs = state.epochs.Within(place.from, place.to);
+  if (place.is_named) job.state_->epoch_before = impl.ProvenEpochBefore(place.from);
   job.state_->batches = std::move(batches);
   job.state_->must_be_proven = must_be_proven;
   job.state_->log_start = state.log_start;
@@ -234,6 +235,7 @@ absl::Status MaintenanceJob::State::RunFillHole() {
   }
   const bool is_renamed = filling.base < hole.from;  // a segment is named after its first batch
   StoredBatches stored{key, {is_renamed ? SegmentName{filling.base} : files->name, hole.position}};
+  stored.notes.epoch_before = epoch_before;
   for (const auto& [batch, header] : filling.batches) stored.Add(batch, header);
   const uint64_t size = stored.log.size();
   const bool is_last = filling.next == hole.to;

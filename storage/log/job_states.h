@@ -57,7 +57,7 @@ struct WriteJob::State {
     std::shared_ptr<SegmentFiles> files;  // null: it isn't confirmed
     uint64_t bind_position = 0;
     LeaderEpoch epoch{0};
-    std::string bind;  // its entry, once that is confirmed
+    bool is_confirmed = false;  // the file has an entry for it
   };
 
   FileSystem* fs = nullptr;
@@ -197,7 +197,8 @@ struct MaintenanceJob::State {
   bool ends_at_hole = false;
   size_t hole_index = 0;
   LogHole hole;
-  EpochHistory hole_epochs;  // if it's named
+  EpochHistory hole_epochs;                   // if it's named
+  LeaderEpoch epoch_before = kNoLeaderEpoch;  // of the batch before it
   std::vector<Buffer> batches;
   bool must_be_proven = false;  // see PartitionLog::FillHole()
   // kCompact, kSwap.

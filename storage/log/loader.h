@@ -41,6 +41,7 @@ class Loader {
   bool EndsSealed() const;
   bool HasLostHistory() const;
   absl::Status CheckTopicId();
+  absl::StatusOr<bool> DoRemainsNamePartition() const;
   absl::StatusOr<bool> AreAllBlank() const;
   absl::StatusOr<bool> HasProvenBatch(uint64_t reach) const;
   bool MightBeOwn(const LogCheckpoint& checkpoint) const;

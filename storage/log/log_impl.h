@@ -111,6 +111,10 @@ struct PartitionLog::Impl {
   const std::shared_ptr<CachePool> tail_pool;  // outlives `tail`
   CacheSlot tail;
   UnsyncedAppends unsynced;
+  struct {
+    std::weak_ptr<SegmentFiles> files;  // a truncation, a reload and a compaction replace them
+    BindEntry entry;
+  } last_bound;  // of the last plain batch that was appended
   // The current run, also between its steps. Null: none.
   std::shared_ptr<Compaction> compaction;
   TimestampMs compaction_failed{INT64_MIN / 2};  // when a run last failed
@@ -169,10 +173,14 @@ struct PartitionLog::Impl {
             state.epochs.Within(segment.base, segment.end),
             config.index_interval_bytes};
   }
+  // For the seal of a repaired batch: the epoch before `offset`, if a history or a seal has shown
+  // it.
+  LeaderEpoch ProvenEpochBefore(Offset offset) const;
   bool ReadFromTail(Offset from, size_t max_bytes, Offset limit, ReadResult* result);
   // Appends the aborted transactions that overlap the offsets from `from` to before `to`. False: a
   // segment has more of them in its file.
   bool FindAborted(Offset from, Offset to, std::vector<AbortedTransaction>* found) const;
+  void KeepPredecessorForJournal(const WriteJob::State& write);
   // Before the batch counts for its segment.
   void KeepForJournal(const Segment& segment, const WriteJob::State::Batch& batch);
   void AddToTail(std::vector<WriteJob::State::Batch>& batches);

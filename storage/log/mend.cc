@@ -97,7 +97,7 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
   FileWindow log(files.log, segment.bytes);
   BindReader bindings(files.bind);
   IndexEntry at{result.next, result.position, result.ordinal};
-  StoredBatches stored{segment.key, {files.name, at.position}};
+  StoredBatches stored{segment.key, {files.name, at.position}, {epoch_before}};
   bool goes_on = true;
   for (const Buffer& run : batches) {
     for (std::string_view rest = run.view(); !rest.empty() && goes_on;) {
@@ -206,6 +206,19 @@ bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
   return true;
 }
 
+// The files can be an older copy, in which that batch is one that a later leader has replaced. A
+// start must not take the repaired batch for its successor. But a wrong epoch would make every
+// start refute the right batch, so a guess doesn't count.
+LeaderEpoch PartitionLog::Impl::ProvenEpochBefore(Offset offset) const {
+  const auto has_it = [offset](const auto& hole) {
+    return hole.from < offset && offset <= hole.to;
+  };
+  const bool is_proven = offset > std::max(state.log_start, state.key.sealed_from) &&
+                         std::none_of(state.holes.begin(), state.holes.end(), has_it) &&
+                         std::none_of(state.unseen.begin(), state.unseen.end(), has_it);
+  return is_proven ? state.epochs.At(offset - 1) : kNoLeaderEpoch;
+}
+
 std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
                                                        std::vector<Buffer> batches,
                                                        bool must_be_proven) {
@@ -227,6 +240,7 @@ std::optional<MaintenanceJob> PartitionLog::RepairFrom(const ScrubResult& place,
   work->result = place;
   work->batches = std::move(batches);
   work->must_be_proven = must_be_proven;
+  work->epoch_before = impl.ProvenEpochBefore(place.next);
   work->has_originals = IsAppended(segment.files->name) && place.next >= tombstones_complete_from();
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kScrub);

@@ -117,6 +117,9 @@ absl::Status Loader::CheckTopicId() {
 
   const absl::StatusOr<TopicPartitionId> other = DecodeTopicId(file.value_or(""));
   bool is_own = history_.has_value();
+  if (!is_own && config_.opens_damaged) {
+    CATAMARAN_ASSIGN_OR_RETURN(is_own, DoRemainsNamePartition());
+  }
   if (!other.ok() && config_.opens_damaged) {
     is_own |= options_.synced_before > Offset(0) || DiffersInOneByte(file.value_or(""), own);
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_blank, AreAllBlank());
@@ -134,6 +137,21 @@ absl::Status Loader::CheckTopicId() {
   if (other.ok()) return OfAnotherTopic(identity_, *other);
   return Damage(file.ok() ? "its topic-id file can't be read."
                           : "it has segments, but no topic-id file.");
+}
+
+// Both files begin with the partition. A topic's id is random, so it needs no checksum as a proof.
+absl::StatusOr<bool> Loader::DoRemainsNamePartition() const {
+  const std::string own = EncodeTopicId(identity_.partition);
+  const std::string_view id = *DecodeFrame(FileKind::kTopicId, own);
+  for (std::string_view name : {kTopicIdFile, kHistoryFile}) {
+    if (!Has(name)) continue;
+    PooledFile file(fs_, Path(name));
+    FileWindow window(file, FileSizeOf(name), own.size(), kReadTriesBeforeChange);
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view there,
+                               window.At(kFrameHeaderBytes, id.size()));
+    if (there == id) return true;
+  }
+  return false;
 }
 
 // Whether each segment has only zeros, or less than a batch's header.

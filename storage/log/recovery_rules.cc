@@ -153,7 +153,10 @@ class RecoveryDecision {
         const Stretch* const bad =
             FindKind(std::span(scan_).subspan(gap, i - gap), Kind::kUnreadable);
         const bool is_torn = scan_[gap].kind == Kind::kTorn && scan_[gap].begin.offset == end;
-        const Rule rule = RuleOfGap(end, is_torn && end >= synced, bad != nullptr, ++holes);
+        // A deletion syncs the log first. Only another replica can move its start into a hole.
+        const Offset undeleted = facts_.has_replicas ? scan_[i].begin.offset - 1 : end;
+        const bool was_synced = end < synced || undeleted < facts_.log_start;
+        const Rule rule = RuleOfGap(end, is_torn && !was_synced, bad != nullptr, ++holes);
         Apply(rule);
         if (rule == Rule::kRefused) Refuse(bad != nullptr ? *bad : scan_[gap]);
         if (rule == Rule::kRefused || rule == Rule::kEndingGap) break;

@@ -47,6 +47,7 @@ struct RecoveryFacts {
   LogMark checked;                      // where the scan begins
   const LogHistory* history = nullptr;  // null: it's lost, or the log doesn't seal
   Offset synced_before{0};
+  Offset log_start{0};
   bool ends_there = false;  // the first gap from `synced_before` on ends the log
   bool takes_holes = false;
   bool has_replicas = false;  // which sync what they acknowledge, and can judge a gap

@@ -24,7 +24,8 @@ absl::Status Loader::RecoverTail(size_t listed) {
   const LeaderEpoch last = state_.segments.empty() ? kNoLeaderEpoch : state_.epochs.last_epoch();
   plan_ = DecideRecovery({.checked = {last, state_.end},
                           .history = history_.has_value() ? &*history_ : nullptr,
-                          .synced_before = std::max(options_.synced_before, state_.log_start),
+                          .synced_before = options_.synced_before,
+                          .log_start = state_.log_start,
                           .ends_there = options_.ends_there,
                           .takes_holes = config_.opens_damaged,
                           .has_replicas = config_.opens_damaged && config_.keeps_behind_gaps},

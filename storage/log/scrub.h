@@ -35,6 +35,7 @@ struct ScrubWork {
   std::vector<Buffer> batches;
   bool must_be_proven = false;  // see PartitionLog::RepairFrom()
   bool has_originals = false;   // no compaction has changed the batches from the damaged one on
+  LeaderEpoch epoch_before = kNoLeaderEpoch;  // of the batch before the damaged one
 
   bool mends() const { return !batches.empty(); }
   absl::Status Run();

@@ -168,10 +168,12 @@ bool BatchSearch::MayMakeWayEarly(const ReplicaState& replica, Offset damaged) c
 bool BatchSearch::EndsLog(const ReplicaState& replica, const storage::LogHole& hole,
                           bool has_waited) const {
   if (!hole.might_be_end || HasRefusal(Verdict::kDamaged)) return false;
-  if (HasRefusal(Verdict::kCompacted)) return !replica.leading() && replica.config.log.compact;
+  // Compaction and deletion explain that intact batches don't fit.
+  const bool is_explained = replica.config.log.compact || hole.from < replica.log->log_start();
+  if (HasRefusal(Verdict::kCompacted)) return !replica.leading() && is_explained;
   const metadata::BrokerList awaited = Awaited(replica);
   if (!replica.leading()) return awaited.empty();
-  if (replica.IsKnownCommitted(hole.from)) return false;
+  if (!replica.MightEndAt(hole)) return false;
   const auto counts = [&replica](BrokerId id) { return metadata::Counts(id, replica.partition); };
   return awaited.empty() ||
          (has_waited && (replica.leads_uncleanly() || HasProofOfAbsence(replica) ||

@@ -107,8 +107,7 @@ void HoleFiller::Ask(const storage::LogHole& hole) {
   filling_->search.Ask(replica_, RequestFor(hole));
   const int asked = filling_->unanswered =
       std::min(filling_->unanswered + 1, kAsksUntilSteppingDown);
-  if (asked == kAsksUntilSteppingDown && replica_.leading() && hole.might_be_end &&
-      !replica_.IsKnownCommitted(hole.from) &&
+  if (asked == kAsksUntilSteppingDown && replica_.leading() && replica_.MightEndAt(hole) &&
       !filling_->search.HasRefusal(BatchAnswer::Verdict::kDamaged)) {
     replica_.must_be_compared = true;
   }

@@ -70,6 +70,10 @@ struct ReplicaState {
   bool IsKnownCommitted(Offset offset) const {
     return offset < std::max({high_watermark, Committed().end, partition.committed.end});
   }
+  // Deleted records were committed, but the rest of their hole can still be a torn end.
+  bool MightEndAt(const storage::LogHole& hole) const {
+    return hole.might_be_end && !IsKnownCommitted(std::max(hole.from, log->log_start()));
+  }
   // The log start offset, also if the log has lost a deletion. At most the high watermark.
   Offset KnownLogStart() const;
   // The log start offset for clients, if the disk has the records from `local` on.

@@ -37,7 +37,7 @@ Offset Reporter::CertainEnd() const {
                     metadata::Holds(state.eligible_leader_replicas, replica_.self);
   if (bids && log.last_epoch() <= state.leader_epoch) return log.end();
   for (const storage::LogHole& hole : log.holes()) {
-    if (hole.might_be_end && !replica_.IsKnownCommitted(hole.from)) {
+    if (replica_.MightEndAt(hole)) {
       return std::max(hole.from, log.log_start());
     }
   }

@@ -24,6 +24,7 @@ step::NamedDamage Hurt(int broker, const char* sort, int index = 0) {
 
 class Scripts {
  public:
+  // Add new ones at the end, since tests/mutations names them by their numbers.
   std::vector<Story> Make() {
     for (const bool seals : {false, true}) {
       setting_ = {.seals = seals, .batches_per_segment = 12};
@@ -42,6 +43,9 @@ class Scripts {
          Hurt(2, ".log: cut, last byte", -1), kStartAll});
     AddForeignFilesOfOtherSizes();
     AddForeignBindFiles();
+    AddReplayAfterRepair();
+    AddSealedLogs();
+    AddDeletionsWithinTornGaps();
     return std::move(stories_);
   }
 
@@ -191,6 +195,51 @@ class Scripts {
            Hurt(1, ".bind: foreign file"), Hurt(2, ".bind: foreign file"),
            step::DeleteRecords{0, percent}, kWrite, Kill(kBroker1 | kBroker2), kStartAll});
     }
+  }
+
+  // An append follows a foreign bind entry, which is then repaired. The journal's replay must not
+  // bring it back, since the batch has no other copy by then.
+  void AddReplayAfterRepair() {
+    Add(With(&Setting::uses_journal),
+        {step::FailOver{}, kWrite, kWrite, kWrite, step::Stop{kAllBrokers, StopKind::kClean},
+         Hurt(1, ".bind: foreign file"), kStartAll, kWrite, step::Verify{}, Kill(kAllBrokers),
+         Hurt(0, ".log: zeros, header", 2), Hurt(2, ".log: zeros, header", 2), kStartAll});
+  }
+
+  void AddSealedLogs() {
+    Setting setting = With(&Setting::seals);
+    // Only the remains of its history show whose log broker 0 has, and the election waits for it.
+    Add(setting,
+        {kWrite, LosePower(kAllBrokers), Hurt(0, ".log: zeros, header"), Hurt(0, "history: cut", 1),
+         Hurt(0, "topic-id: cut", 1), Hurt(2, ".log: cut, last byte"), step::Start{~kBroker0},
+         step::Wait{3'500}, kWrite, StopAhead(~kBroker0), Hurt(1, ".log: cut, between batches", 1),
+         kStartAll});
+    // The leader gets an older directory with two replaced batches. Its index leads a follower's
+    // read past the first one, so it has repaired only the second when it's killed.
+    setting.value_bytes = 900;
+    Add(setting, {kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill), step::Backup{}, kWrite,
+                  step::Start{kBroker0}, Kill(kBroker2), kWrite, step::FailOver{},
+                  Hurt(0, "directory: older copy"), kStartAll, Kill(kAllBrokers), kStartAll});
+  }
+
+  // With these seeds, the power failure tears the offsets 2 to 5 out of a log that ends at 8. Its
+  // broker is down while the log start moves into that gap.
+  void AddDeletionsWithinTornGaps() {
+    const auto add = [this](int value_bytes, uint64_t seed, Brokers stopped, Brokers late,
+                            const std::vector<Step>& meanwhile) {
+      std::vector<Step> steps = {
+          kWrite, step::Stop{stopped, StopKind::kPowerLoss, LastWrite::kDuringSync, 2 + 3 * seed},
+          step::Start{~late}, step::Wait{3'500}};
+      steps.insert(steps.end(), meanwhile.begin(), meanwhile.end());
+      Add({.seals = true, .value_bytes = value_bytes, .batches_per_segment = 12, .seed = seed},
+          std::move(steps));
+    };
+    // The leader has only the gap's first batch.
+    add(200, 144, kAllBrokers, kBroker0, {kWrite, step::DeleteRecords{0, 50}});
+    // It has all, but nothing shows the place of those that aren't deleted.
+    add(900, 412, kBroker1, kBroker1, {step::DeleteRecords{0, 70}});
+    // The log with the gap is the longest, and is elected.
+    add(900, 1'400, kAllBrokers, kBroker0, {step::DeleteRecords{0, 100}, LosePower(~kBroker0)});
   }
 
   Setting setting_;

@@ -170,6 +170,21 @@ bool MightAppendIntoBadSector(const Blow& blow) {
   return !blow.earlier.empty() || !HasBatchFrom(blow, behind, /*committed=*/true);
 }
 
+// A sealed log names its partition in its topic-id, in its history, and in each seal.
+bool MightLoseLastProofOfOwner(const Blow& blow) {
+  constexpr size_t kPartitionEnd = storage::kFrameHeaderBytes + 20;  // in both files
+  std::vector<Harm> harms = blow.earlier;
+  harms.push_back(blow.harm);
+  const auto has_lost = [&harms](std::string_view file) {
+    return absl::c_any_of(harms, [file](const Harm& harm) {
+      return harm.path.ends_with(file) && harm.kind != HarmKind::kOlder &&
+             harm.from < kPartitionEnd;
+    });
+  };
+  return has_lost(storage::kTopicIdFile) && has_lost(storage::kHistoryFile) &&
+         absl::c_any_of(harms, [](const Harm& harm) { return IsSegment(harm.path); });
+}
+
 }  // namespace
 
 const char* FindLimit(const Blow& blow) {
@@ -190,6 +205,7 @@ bool MightKeepLogFromOpening(const Blow& blow) {
   if (IsPlain(blow) && harm.path.ends_with(storage::kTopicIdFile) &&
       (harm.kind != HarmKind::kWrongBit || !blow.earlier.empty()))
     return true;
+  if (MightLoseLastProofOfOwner(blow)) return true;
   if (harm.kind != HarmKind::kBadSector) return false;
   return IsSegment(harm.path) && !HasBatchFrom(blow, harm.to, /*committed=*/false);
 }

@@ -93,6 +93,9 @@ constexpr RecoveryFacts kSyncedTwo{
     .synced_before = Offset(2), .takes_holes = true, .has_replicas = true};
 constexpr RecoveryFacts kJudgedAtTwo{
     .synced_before = Offset(2), .ends_there = true, .takes_holes = true, .has_replicas = true};
+constexpr RecoveryFacts kStartsAtTwo{
+    .log_start = Offset(2), .takes_holes = true, .has_replicas = true};
+constexpr RecoveryFacts kAloneFromTwo{.log_start = Offset(2), .takes_holes = true};
 constexpr RecoveryFacts kBehindEpochTwo{
     .checked = {LeaderEpoch(2), Offset(0)}, .takes_holes = true, .has_replicas = true};
 
@@ -117,6 +120,9 @@ constexpr RuleRow kRuleRows[] = {
     {RecoveryRule::kDamagedGap, "1", "1#11", "1.11"},
     {RecoveryRule::kDamagedGap, "1", "1#11", "1.11", kOnlyReplica},
     {RecoveryRule::kDamagedGap, "1", "1_11", "1.11", kSyncedTwo},
+    {RecoveryRule::kDamagedGap, "1", "1_11", "1.11", kStartsAtTwo},
+    {RecoveryRule::kDamagedGap, "1", "1__1", "1..1", kAloneFromTwo},
+    {RecoveryRule::kDoubtfulGap, "1", "1__1", "1..1 sign", kStartsAtTwo},
     {RecoveryRule::kDoubtfulGap, "1", "11_1", "11.1 sign", kSyncedTwo},
     {RecoveryRule::kEndingGap, "1", "1_11", "1 sign", kOnlyReplica},
     {RecoveryRule::kEndingGap, "1", "#1#1", ".1 sign", kJudgedAtTwo},

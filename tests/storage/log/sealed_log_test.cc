@@ -325,6 +325,53 @@ TEST(SealedLogTest, AnOlderCopyOfASegmentLeavesAHole) {
   }
 }
 
+// The history is as old as the segment, so only the repaired batch's seal can tell.
+TEST(SealedLogTest, NoRepairContinuesAReplacedBatchOfAnOlderDirectory) {
+  for (const bool is_hole : {false, true}) {
+    SCOPED_TRACE(is_hole);
+    StoredReplica it;
+    it.Write("111");
+    const LogFiles older = ReadLogFiles(it.disk);
+    ASSERT_TRUE(it.h.Truncate(Offset(2)).ok());
+    it.Write("222");
+    const std::vector<Buffer> copy = it.h.Read(Offset(3), 1)->batches_runs;
+    ASSERT_TRUE(it.disk.FlipBit(SegmentPath(0), it.PositionOf(3) + 100, 0));
+    if (is_hole) it.Restart();
+    WriteLogFiles(it.disk, older);
+    if (is_hole) {
+      ASSERT_EQ(RunJob(it.h, it.log().FillHole(0, copy).value()), absl::OkStatus());
+    } else {
+      MaintenanceJob scrub = it.log().TakeScrub(Offset(3), Offset(4), SIZE_MAX, 0).value();
+      scrub.Run();
+      const ScrubResult found = *scrub.scrubbed();
+      ASSERT_TRUE(it.log().FinishMaintenance(std::move(scrub)).ok() && found.damaged);
+      ASSERT_EQ(RunJob(it.h, it.log().RepairFrom(found, copy).value()), absl::OkStatus());
+    }
+    it.Restart();
+    ASSERT_EQ(it.log().end(), Offset(4));
+    ASSERT_EQ(it.log().holes().size(), 1u) << "the replaced batch is back";
+    EXPECT_EQ(it.log().holes()[0].from, Offset(2));
+  }
+}
+
+TEST(SealedLogTest, TheRemainsOfItsSmallFilesProveWhoseLogItIs) {
+  constexpr size_t kIdEnd = kFrameHeaderBytes + 20;
+  for (const std::string path : {kHistoryPath, "topic-3/topic-id"}) {
+    for (const size_t size : {kIdEnd - 1, kIdEnd}) {
+      StoredReplica it;
+      it.Write("1");
+      it.h.Drop();
+      const std::string remains = ReadLogFiles(it.disk).at(path).substr(0, size);
+      ASSERT_TRUE(it.disk.Remove(kHistoryPath).ok() && it.disk.Remove("topic-3/topic-id").ok());
+      WriteLogFiles(it.disk, {{path, remains}});
+      it.disk.Damage(SegmentPath(0), 0, std::string(kSealedHeadBytes, '\0'));
+      const LogIdentity other{"topic-3", TestPartition(4)};
+      EXPECT_FALSE(PartitionLog::Open(it.disk, other, it.ConfigOf(it.form), it.h.now).ok());
+      EXPECT_EQ(it.h.Open().ok(), size == kIdEnd) << path << " with " << size << " bytes";
+    }
+  }
+}
+
 TEST(SealedLogTest, TheHistoryDoesNotKeepTheEpochsOfDeletedRecords) {
   StoredReplica it;
   for (int32_t epoch = 0; epoch <= kAppendedEpochsMax + 1; ++epoch) {
