@@ -48,6 +48,7 @@ readonly STAGES=(
   "rust:the examples in Rust on generated stubs: rustfmt, clippy, and runs with real brokers that fail"
   "buckets:the client for object stores, and tiered topics under its failures, with MinIO and SeaweedFS"
   "upgrade:builds the latest release from git, and upgrades a cluster from it under load"
+  "soak:all features at once in a secured cluster, upgraded from the latest release, through an hour of faults"
   "kubernetes:the image, the chart and the manifests in the pods of a real node, under load"
   "debian13:the quickstart and tests/run.sh in a tree of Debian 13, as a plain user with sudo"
   "conda:the quickstart and the tests with the compiler and libraries of conda-forge"
@@ -295,6 +296,14 @@ stage_upgrade() {
   build release catamarand catamaran
   RELEASE=$release build/kafka/venv/bin/python tests/releases/upgrade_test.py \
     --catamarand build/release/broker/catamarand --catamaran build/release/client/cli/catamaran
+}
+
+stage_soak() {
+  local release
+  release=$(tests/releases/build.sh)
+  build release catamarand catamaran cluster_faults
+  # 77: it needs root.
+  tests/cluster/soak/run.py --release "$release" || (($? == 77))
 }
 
 stage_kubernetes() {

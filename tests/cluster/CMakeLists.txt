@@ -6,9 +6,9 @@ endforeach()
 
 catamaran_binary(
   NAME cluster_faults
-  SOURCES any_broker.cc broker_failover.cc cluster_faults.cc disks.cc fault_storm.cc file_damage.cc flaky_bucket.cc
-          group_kills.cc group_members.cc kept_records.cc quorum_kills.cc replica_kills.cc slow_disk.cc
-          stuck_follower.cc subcommand.cc table_clients.cc transfers.cc
+  SOURCES any_broker.cc broker_failover.cc cluster_faults.cc companion.cc disks.cc fault_storm.cc file_damage.cc
+          flaky_bucket.cc group_kills.cc group_members.cc kept_records.cc login.cc quorum_kills.cc replica_kills.cc
+          slow_disk.cc stuck_follower.cc subcommand.cc table_clients.cc transfers.cc
   DEPS catamaran_client catamaran_harness GTest::gmock  # GoogleTest is in the level's precompiled header
   LEVEL TEST
   GRPC)
@@ -102,4 +102,5 @@ foreach(name access_test neighbour_test)
     COMMAND /usr/bin/python3 tests/cluster/${name}.py --catamaran $<TARGET_FILE:catamaran>
             --catamarand $<TARGET_FILE:catamarand>)
 endforeach()
+catamaran_check(NAME cluster_soak_checks_test COMMAND python3 tests/cluster/soak/checks_test.py)
 catamaran_sanitize_too(replica_kills_check cluster_damage_cases_test.Holes cluster_tier_test)

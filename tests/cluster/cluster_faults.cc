@@ -21,7 +21,8 @@ int main(int argc, char** argv) {
       {{"any_broker", "", cluster::any_broker::Main},
        {"broker_failover", "--partitions=N --topics=N --rounds=N", cluster::broker_failover::Main},
        {"fault_storm",
-        "--minutes=N --partitions=N --rate=N --power-cuts=PERCENT --seed=N --tables --tier",
+        "--minutes=N --partitions=N --rate=N --power-cuts=PERCENT --seed=N --tables --tier "
+        "--from=CATAMARAND --new-flag=FLAG --lasting=PERCENT --companion=COMMAND",
         cluster::fault_storm::Main},
        {"group_kills", "--kills=N", cluster::group_kills::Main},
        {"quorum_kills", "--kills=N --stops=N --cuts=N --topics=N", cluster::quorum_kills::Main},

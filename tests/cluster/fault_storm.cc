@@ -15,6 +15,11 @@
 //                         for a lock (tables/README.md). Needs Go
 //   --tier                both topics are tiered with a local retention of one segment, and the
 //                         bucket comes and goes (flaky_bucket.h). Needs two minutes or more
+//   --from=CATAMARAND     the cluster begins with this older program. Before the faults, it's
+//                         upgraded under load, and the upgrade is finalized
+//   --new-flag=FLAG       a flag of the brokers that only the program after that upgrade gets
+//   --lasting=PERCENT     this last part of the time has only faults that end no broker: 0
+//   --companion=COMMAND   a program with more clients (companion.h). Its topics get the faults, too
 //
 // One fault after the other, drawn by the seed; after each all replicas must come into sync again
 // by themselves. A broker that ended because of a fault is started again, as a supervisor would.
@@ -38,11 +43,13 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "client/admin.h"
+#include "tests/cluster/companion.h"
 #include "tests/cluster/disks.h"
 #include "tests/cluster/file_damage.h"
 #include "tests/cluster/flaky_bucket.h"
 #include "tests/cluster/group_members.h"
 #include "tests/cluster/kept_records.h"
+#include "tests/cluster/login.h"
 #include "tests/cluster/subcommand.h"
 #include "tests/cluster/table_clients.h"
 #include "tests/cluster/transfers.h"
@@ -72,6 +79,8 @@ struct Plan {
   int seed = 0;
   bool is_tiered = false;
   bool has_tables = false;
+  int lasting_percent = 0;
+  std::string old_binary, new_flag, companion;
 };
 
 Plan TakePlan(Arguments& arguments) {
@@ -84,6 +93,10 @@ Plan TakePlan(Arguments& arguments) {
   plan.seed = arguments.TakeNumber("seed", 1);
   plan.is_tiered = arguments.TakeSwitch("tier");
   plan.has_tables = arguments.TakeSwitch("tables");
+  plan.lasting_percent = arguments.TakeNumber("lasting", 0, 0, 100);
+  plan.old_binary = arguments.TakeText("from");
+  plan.new_flag = arguments.TakeText("new-flag");
+  plan.companion = arguments.TakeText("companion");
   return plan;
 }
 
@@ -100,13 +113,22 @@ client::NewTopic TopicOf(const Plan& plan, const std::string& name) {
   return topic;
 }
 
-std::vector<client::NewTopic> TopicsOf(const Plan& plan) {
-  std::vector<client::NewTopic> topics = {TopicOf(plan, kTopic), TopicOf(plan, kAccounts)};
-  if (!plan.has_tables) return topics;
-  for (client::NewTopic& table : TableClients::Topics(kSegmentBytes))
-    topics.push_back(std::move(table));
-  return topics;
+bool CreateTopics(client::Admin& admin, const std::vector<client::NewTopic>& topics) {
+  for (const client::NewTopic& topic : topics) {
+    if (problems > 0) break;
+    const auto created = admin.CreateTopic(topic);
+    if (!created.ok()) Problem(created.status().ToString());
+  }
+  return problems == 0;
 }
+
+// The clients that must continue after each fault.
+struct Clients {
+  const Writers& writers;
+  const Transfers& transfers;
+  GroupMembers& members;
+  Companion& companion;
+};
 
 std::vector<std::string> EnvironmentOf(const Plan& plan, const BrokerGroup& group) {
   std::vector<std::string> words = {"env", absl::StrCat("LD_PRELOAD=", FAILING_SYNC),
@@ -135,17 +157,19 @@ class Storm {
         disks_(disks),
         admin_(admin),
         plan_(plan),
-        topics_(TopicsOf(plan)),
         random_(static_cast<uint64_t>(plan.seed)) {}
 
-  void Run(MonotonicTime end, const Writers& writers, const Transfers& transfers,
-           GroupMembers& members);
+  // Restarts one broker after the other with `binary`, and finalizes the upgrade.
+  void Upgrade(const std::string& binary, const Clients& clients);
+  // With `is_lasting`, only faults that end no broker.
+  void Run(MonotonicTime end, bool is_lasting, const Clients& clients);
   void Print(Duration took) const;
 
  private:
   struct Fault {
     const char* name;
     void (Storm::*happen)();
+    bool ends_no_broker = false;
   };
   static const Fault kFaults[];
 
@@ -164,6 +188,9 @@ class Storm {
   void RestartInTurn();
   void Move();
 
+  void Restart(int node);
+  // Finds the topics that the faults aim at, and that must come into sync.
+  void ListTopics();
   const Fault& NextFault();
   int AnyNode() { return static_cast<int>(random_.Between(1, kNodes)); }
   // The leader of a partition, more often than not: there it hurts.
@@ -174,7 +201,7 @@ class Storm {
   }
   bool IsInSync() const {
     return std::all_of(topics_.begin(), topics_.end(),
-                       [&](const client::NewTopic& each) { return AllInSync(*admin_, each.name); });
+                       [&](const auto& each) { return AllInSync(*admin_, each.name); });
   }
   // All brokers run, and all replicas are in sync.
   void AwaitRecovery(const char* fault);
@@ -185,7 +212,7 @@ class Storm {
   Disks* const disks_;
   client::Admin* const admin_;
   const Plan plan_;
-  const std::vector<client::NewTopic> topics_;
+  std::vector<client::TopicDescription> topics_;
   Random random_;
   int round_ = 0;
   std::map<std::string, std::vector<Duration>> silences_;  // by kind of fault
@@ -196,16 +223,17 @@ const Storm::Fault Storm::kFaults[] = {
     {"all brokers are killed", &Storm::KillAll},
     {"a broker is killed, and files of its partitions are damaged", &Storm::Damage},
     {"all brokers are killed, and files of all partitions are damaged", &Storm::KillAllAndDamage},
-    {"a broker stands still (SIGSTOP), up to 10 s", &Storm::Stop},
-    {"a broker's cable is pulled, up to 10 s", &Storm::PullCable},
-    {"a broker's messages to another are lost, up to 10 s", &Storm::CutOneWay},
-    {"a broker and the controller can't reach each other, up to 10 s", &Storm::CutFromController},
+    {"a broker stands still (SIGSTOP), up to 10 s", &Storm::Stop, true},
+    {"a broker's cable is pulled, up to 10 s", &Storm::PullCable, true},
+    {"a broker's messages to another are lost, up to 10 s", &Storm::CutOneWay, true},
+    {"a broker and the controller can't reach each other, up to 10 s", &Storm::CutFromController,
+     true},
     {"a disk is full, up to 5 s", &Storm::FillDisk},
     {"a disk fails to sync, up to 3 s", &Storm::FailSyncs},
     {"a machine loses power", &Storm::CutPower},
     {"all machines lose power", &Storm::CutPowerOfAll},
     {"all brokers are restarted in turn", &Storm::RestartInTurn},
-    {"all partitions move to other brokers", &Storm::Move},
+    {"all partitions move to other brokers", &Storm::Move, true},
 };
 
 const Storm::Fault& Storm::NextFault() {
@@ -318,19 +346,21 @@ void Storm::CutPowerOfAll() {
   group_->StartAll();
 }
 
+void Storm::Restart(int node) {
+  group_->Signal(node, SIGTERM);
+  group_->Wait(node);
+  group_->Start(node);
+  if (!Await([&] { return IsInSync(); })) Problem("a restarted broker isn't in sync");
+}
+
 void Storm::RestartInTurn() {
-  for (int node = 1; node <= kNodes; ++node) {
-    group_->Signal(node, SIGTERM);
-    group_->Wait(node);
-    group_->Start(node);
-    if (!Await([&] { return IsInSync(); })) Problem("a restarted broker isn't in sync");
-  }
+  for (int node = 1; node <= kNodes; ++node) Restart(node);
 }
 
 void Storm::Move() {
   ++round_;
-  for (const client::NewTopic& topic : topics_)
-    MoveAll(*admin_, kNodes, round_, topic.name, topic.partition_count);
+  for (const client::TopicDescription& topic : topics_)
+    MoveAll(*admin_, kNodes, round_, topic.name, static_cast<int32_t>(topic.partitions.size()));
 }
 
 // ---- the storm ----
@@ -354,11 +384,37 @@ bool Storm::AwaitWrites(Writer& writer) const {
   });
 }
 
-void Storm::Run(MonotonicTime end, const Writers& writers, const Transfers& transfers,
-                GroupMembers& members) {
+void Storm::ListTopics() {
+  auto topics = admin_->ListTopics();
+  Demand(topics.status());
+  if (topics.ok()) topics_ = *std::move(topics);
+}
+
+void Storm::Upgrade(const std::string& binary, const Clients& clients) {
+  ListTopics();
+  group_->UpgradeTo(binary, plan_.new_flag);
+  for (int node = 1; node <= kNodes && problems == 0; ++node) {
+    Restart(node);
+    if (!AwaitWrites(*clients.writers.front()) || !clients.transfers.AwaitNext() ||
+        !clients.members.AwaitNext(*admin_)) {
+      return Problem(absl::StrCat("clients don't continue after the upgrade of broker ", node));
+    }
+    clients.companion.Await("upgrading");
+  }
+  if (problems > 0) return;
+  const auto change = admin_->FinalizeUpgrade();
+  if (!change.ok()) return Problem(change.status().ToString());
+  std::printf("upgraded under load, from feature level %d to %d\n", change->previous_feature_level,
+              change->feature_level);
+}
+
+void Storm::Run(MonotonicTime end, bool is_lasting, const Clients& clients) {
+  const auto& [writers, transfers, members, companion] = clients;
+  ListTopics();
   while (SystemClock().Now() < end && problems == 0) {
-    if (!AwaitWrites(*writers.front())) return Problem("some partition acknowledges nothing");
     const Fault& fault = NextFault();
+    if (is_lasting && !fault.ends_no_broker) continue;
+    if (!AwaitWrites(*writers.front())) return Problem("some partition acknowledges nothing");
     for (const auto& writer : writers) writer->TakeLongestSilence();
     const MonotonicTime began = SystemClock().Now();
     (this->*fault.happen)();
@@ -375,6 +431,7 @@ void Storm::Run(MonotonicTime end, const Writers& writers, const Transfers& tran
     std::fflush(stdout);
     if (!members.AwaitNext(*admin_))
       Problem(absl::StrCat(fault.name, ": the group doesn't commit"));
+    companion.Await(is_lasting ? "lasted" : "recovered");
   }
 }
 
@@ -412,21 +469,18 @@ void Main(Arguments arguments) {
   if (!std::filesystem::exists("/dev/loop-control"))
     Skip("this test needs the right to use loop devices.");
   if (plan.has_tables && !TableClients::Build()) return;
-  BrokerGroup group(arguments.binary, kNodes, arguments.flags, GroupNetwork::kNamespaces);
+  const bool is_upgrade = !plan.old_binary.empty();
+  BrokerGroup group(is_upgrade ? plan.old_binary : arguments.binary, kNodes, arguments.flags,
+                    GroupNetwork::kNamespaces);
   if (problems > 0) return;
   const auto disks = Disks::Make(&group, DiskBytes(plan));
   if (!disks.ok()) return Problem(disks.status().ToString());
   group.AllowExits();
   group.RunUnder(EnvironmentOf(plan, group));
   if (!group.StartAll()) return;
-  client::ClientOptions client;
-  client.bootstrap = group.addresses();
-  const auto admin = client::Admin::Create(client);
+  const auto admin = client::Admin::Create(OptionsFor(group.addresses()));
   if (!admin.ok()) return Problem(admin.status().ToString());
-  for (const client::NewTopic& topic : TopicsOf(plan)) {
-    const auto created = (*admin)->CreateTopic(topic);
-    if (!created.ok()) return Problem(created.status().ToString());
-  }
+  if (!CreateTopics(**admin, {TopicOf(plan, kTopic), TopicOf(plan, kAccounts)})) return;
   std::optional<FlakyBucket> bucket;
   if (plan.is_tiered) bucket.emplace(group, admin->get(), plan.partitions, plan.seed);
   Writers writers;
@@ -437,14 +491,22 @@ void Main(Arguments arguments) {
   LiveReader reader(group.addresses(), kTopic, plan.partitions);
   Transfers transfers(group.addresses());
   GroupMembers members(group.addresses(), plan.partitions);
-  std::optional<TableClients> tables;
-  if (plan.has_tables) tables.emplace(arguments.binary, group.addresses());
   // The internal topics get their replicas while all brokers run.
   if (!transfers.AwaitNext()) Problem("transfers don't begin");
   if (!members.AwaitNext(**admin)) Problem("the group doesn't begin");
   Storm storm(&group, disks->get(), admin->get(), plan);
+  Companion companion(plan.companion, &group);
+  const Clients clients{writers, transfers, members, companion};
+  companion.Await("started");
+  if (is_upgrade) storm.Upgrade(arguments.binary, clients);
+  std::optional<TableClients> tables;
+  if (plan.has_tables && CreateTopics(**admin, TableClients::Topics(kSegmentBytes)))
+    tables.emplace(arguments.binary, group.addresses());
+  companion.Await("upgraded");
   const MonotonicTime start = SystemClock().Now();
-  storm.Run(start + std::chrono::minutes(plan.minutes), writers, transfers, members);
+  const Duration length = std::chrono::minutes(plan.minutes);
+  storm.Run(start + length * (100 - plan.lasting_percent) / 100, /*is_lasting=*/false, clients);
+  storm.Run(start + length, /*is_lasting=*/true, clients);
   const Duration took = SystemClock().Now() - start;
   for (auto& writer : writers) writer->Finish();
   if (tables) tables->Finish();
@@ -455,6 +517,7 @@ void Main(Arguments arguments) {
   if (bucket) CheckReader(replayed, stored);
   members.Finish(stored);
   transfers.Finish();
+  companion.Await("ended");
   storm.Print(took);
   std::printf("%d partitions, seed %d\n", plan.partitions, plan.seed);
   for (int node = 1; node <= kNodes && problems > 0; ++node) {

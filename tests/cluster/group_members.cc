@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/thread_executor.h"
+#include "tests/cluster/login.h"
 
 namespace catamaran::cluster {
 namespace {
@@ -24,15 +25,13 @@ GroupMembers::GroupMembers(const std::vector<std::string>& brokers, int32_t part
 }
 
 void GroupMembers::RunMember(Duration life) {
-  client::ClientOptions client;
-  client.bootstrap = brokers_;
   client::GroupConsumerOptions options;
   options.group = kReadingGroup;
   options.subscription.topics = {kTopic};
   options.subscription.session_timeout = std::chrono::seconds(6);  // some faults last longer
   options.offset_reset = client::OffsetReset::kEarliest;
   options.commit_interval = Duration(0);
-  const auto member = client::GroupConsumer::Create(client, options);
+  const auto member = client::GroupConsumer::Create(OptionsFor(brokers_), options);
   if (!member.ok()) return Problem(member.status().ToString());
   const MonotonicTime end = SystemClock().Now() + life;
   while (!stopping_ && problems == 0 && SystemClock().Now() < end) ReadAndCommit(**member);

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/thread_executor.h"
 #include "client/consumer.h"
+#include "tests/cluster/login.h"
 
 namespace catamaran::cluster {
 namespace {
@@ -21,9 +22,7 @@ constexpr int32_t kPartitionsMovedInPatience = 250;
 
 std::unique_ptr<client::Consumer> ReaderOfAll(const std::vector<std::string>& brokers,
                                               const std::string& topic, int32_t partitions) {
-  client::ClientOptions options;
-  options.bootstrap = brokers;
-  auto consumer = client::Consumer::Create(options, {});
+  auto consumer = client::Consumer::Create(OptionsFor(brokers), {});
   if (!consumer.ok()) {
     Problem(consumer.status().ToString());
     return nullptr;
@@ -86,9 +85,7 @@ Writer::Writer(const std::vector<std::string>& brokers, int index, int rate, int
       rate_(rate),
       padding_(static_cast<size_t>(padding), 'x'),
       partitions_(partitions) {
-  client::ClientOptions options;
-  options.bootstrap = brokers;
-  auto producer = client::Producer::Create(options, {});
+  auto producer = client::Producer::Create(OptionsFor(brokers), {});
   if (!producer.ok()) {
     Problem(producer.status().ToString());
     return;

@@ -23,6 +23,16 @@ int Arguments::TakeNumber(const std::string& name, int otherwise, int least, int
   return number;
 }
 
+std::string Arguments::TakeText(const std::string& name) {
+  const std::string start = "--" + name + "=";
+  std::string text;
+  std::erase_if(flags, [&](const std::string& flag) {
+    if (flag.starts_with(start)) text = flag.substr(start.size());
+    return flag.starts_with(start);
+  });
+  return text;
+}
+
 bool Arguments::TakeSwitch(const std::string& name) { return std::erase(flags, "--" + name) > 0; }
 
 int RunSubcommand(int argc, char** argv, const std::vector<Subcommand>& subcommands) {

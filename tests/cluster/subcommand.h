@@ -11,6 +11,8 @@ struct Arguments {
   // Removes --name=N from the flags. Ends the program unless N is from `least` to `most`.
   int TakeNumber(const std::string& name, int otherwise, int least = 0,
                  int most = std::numeric_limits<int>::max());
+  // Removes --name=TEXT from the flags. Empty if it isn't there.
+  std::string TakeText(const std::string& name);
   // Removes --name from the flags.
   bool TakeSwitch(const std::string& name);
 

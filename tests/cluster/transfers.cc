@@ -14,6 +14,7 @@
 #include "catamaran/v1/transaction_service.grpc.pb.h"
 #include "client/rpc/rpc_status.h"
 #include "grpcpp/grpcpp.h"
+#include "tests/cluster/login.h"
 
 namespace catamaran::cluster {
 namespace {
@@ -35,8 +36,7 @@ class AnyOfBrokers {
     arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100);
     arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 500);
     for (const std::string& address : addresses) {
-      channels_.push_back(
-          grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments));
+      channels_.push_back(grpc::CreateCustomChannel(address, CredentialsOfStubs(), arguments));
     }
   }
 

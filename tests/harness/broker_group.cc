@@ -18,6 +18,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
 
@@ -201,7 +202,8 @@ void BrokerGroup::Spawn(int node) {
       {binary_, absl::StrCat("--node.id=", node), "--data.directory=" + File(node, ""),
        "--listen.client=" + at.client, "--listen.http=" + at.http, "--listen.peer=" + at.peer,
        "--listen.replication=" + HostOf(at.peer) + ":0", "--ports-file=" + File(node, ".ports")});
-  words.insert(words.end(), flags_.begin(), flags_.end());
+  for (const std::string& flag : flags_)
+    words.push_back(absl::StrReplaceAll(flag, {{"{host}", HostOf(at.client)}}));
   at.told_to_stop = at.killed = false;
   at.pid = Launch(std::move(words), File(node, ".log"));
   if (at.pid < 0) Problem("setpriv can't be started");

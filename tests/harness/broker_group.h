@@ -25,7 +25,7 @@ class BrokerGroup {
  public:
   // `binary` is catamarand; nodes 1 to `count`. Nothing runs yet. With kNamespaces, the process
   // gets its own network and mounts, so it must have no other thread yet. Without the rights of
-  // root, it then calls Skip.
+  // root, it then calls Skip. In a flag, "{host}" stands for each broker's own address.
   BrokerGroup(std::string binary, int count, std::vector<std::string> flags = {},
               GroupNetwork network = GroupNetwork::kLoopback);
   BrokerGroup(const BrokerGroup&) = delete;
@@ -43,6 +43,11 @@ class BrokerGroup {
 
   // Words before the command line of each broker that is spawned from here on, e.g. "env A=1".
   void RunUnder(std::vector<std::string> words) { prefix_ = std::move(words); }
+  // The program of each broker that is spawned from here on, and a flag that they get from now on.
+  void UpgradeTo(std::string binary, const std::string& flag) {
+    binary_ = std::move(binary);
+    if (!flag.empty()) flags_.push_back(flag);
+  }
   // A broker can exit by itself, because of a fault that the test causes. It still must not crash.
   void AllowExits() { exits_allowed_ = true; }
 
@@ -76,7 +81,7 @@ class BrokerGroup {
   void MakeNamespaces();
   bool AwaitReady(int node);
 
-  const std::string binary_;
+  std::string binary_;
   std::string directory_;
   std::vector<std::string> flags_;
   std::vector<std::string> prefix_;

@@ -4,12 +4,16 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
+	"crypto/x509"
 	"math/rand/v2"
+	"os"
 	"time"
 
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 
@@ -35,9 +39,21 @@ type broker struct {
 	v1.ConsumerServiceClient
 }
 
+// login uses TLS and a certificate if the variables of the command line name them.
+func login() credentials.TransportCredentials {
+	ca := os.Getenv("CATAMARAN_CLIENT_CA")
+	if ca == "" {
+		return insecure.NewCredentials()
+	}
+	authorities := x509.NewCertPool()
+	authorities.AppendCertsFromPEM(must(os.ReadFile(ca)))
+	own := must(tls.LoadX509KeyPair(os.Getenv("CATAMARAN_CLIENT_CERTIFICATE"), os.Getenv("CATAMARAN_CLIENT_KEY")))
+	return credentials.NewTLS(&tls.Config{RootCAs: authorities, Certificates: []tls.Certificate{own}})
+}
+
 func dial(address string) broker {
 	retries := backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1, MaxDelay: 100 * time.Millisecond}
-	channel := must(grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(insecure.NewCredentials()),
+	channel := must(grpc.NewClient("passthrough:///"+address, grpc.WithTransportCredentials(login()),
 		grpc.WithNoProxy(), grpc.WithConnectParams(grpc.ConnectParams{Backoff: retries, MinConnectTimeout: 2 * time.Second})))
 	return broker{v1.NewTableServiceClient(channel), v1.NewConsumerServiceClient(channel)}
 }
