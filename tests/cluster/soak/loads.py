@@ -114,7 +114,9 @@ class Load:
                 raise KafkaException(error)
             on_stored()
 
-        producer = Producer({**self.settings, "enable.idempotence": True, "message.timeout.ms": 0, "linger.ms": 50})
+        # A batch must fit into a segment.
+        producer = Producer({**self.settings, "enable.idempotence": True, "message.timeout.ms": 0, "linger.ms": 50,
+                             "batch.size": 16_384})
         for record in records:
             producer.produce(topic, on_delivery=report, **record)
             producer.poll(0)
