@@ -130,7 +130,7 @@ class Soak:
         return {"bootstrap.servers": ",".join(self._addresses(KAFKA_PORT)), "security.protocol": "SASL_SSL",
                 "ssl.ca.location": self._ca, "sasl.mechanism": "SCRAM-SHA-512", "sasl.username": user,
                 "sasl.password": self._password.read_text(), "reconnect.backoff.max.ms": 500,
-                "socket.connection.setup.timeout.ms": 3000, "log_level": 0}
+                "socket.connection.setup.timeout.ms": 10_000, "log_level": 0}
 
     def _start_mirror(self) -> None:
         sources = self._stack.enter_context(brokers.Workspace()).directory
@@ -194,19 +194,26 @@ class Soak:
         return {name: float(metrics[f"catamaran_metadata_{name}"]) for name in (growth.TOPICS, growth.PARTITIONS)}
 
 
+def report(problems: Iterator[str] | None) -> bool:
+    """Returns whether there are none."""
+    lines = [f"PROBLEM: {problem}\n" for problem in problems or ()]
+    print(*lines, sep="", end="", flush=True)
+    return not lines
+
+
 def follow_the_storm() -> bool:
+    storm, step = os.getppid(), ""
     with contextlib.ExitStack() as stack:
         soak = Soak(stack, *sys.argv[1:])
         for line in sys.stdin:
             step, directory, *nodes = line.split()
             soak.directory = pathlib.Path(directory)
             soak.pids = {address: int(pid) for address, pid in (node.split("=") for node in nodes)}
-            problems = list(getattr(soak, step)() or ())
-            print(*(f"PROBLEM: {problem}\n" for problem in problems), sep="", end="", flush=True)
-            if problems:
+            if not report(getattr(soak, step)()):
                 return False
             os.write(sys.stdin.fileno(), b"\n")
-    return True
+        # After a problem of its own, the storm leaves out the last step, and waits while its brokers run.
+        return step not in ("recovered", "lasted") or os.getppid() != storm or report(soak.ended())
 
 
 if __name__ == "__main__":

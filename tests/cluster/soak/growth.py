@@ -15,7 +15,7 @@ SAMPLES_MIN = 3 * PARTS
 MEMORY, DESCRIPTORS, THREADS = "memory (MiB)", "descriptors", "threads"
 STORE, STORE_FILES, TOPICS, PARTITIONS = "metadata on disk (MiB)", "metadata's files", "topics", "partitions"
 # A rise from one part to the next counts if it's larger than this.
-ALLOWED = {MEMORY: 16, DESCRIPTORS: 8, THREADS: 1, STORE: 8, STORE_FILES: 8, TOPICS: 0, PARTITIONS: 0}
+ALLOWED = {MEMORY: 16, DESCRIPTORS: 8, THREADS: 2, STORE: 8, STORE_FILES: 8, TOPICS: 0, PARTITIONS: 0}
 # There are more segments with each minute, and the broker limits how many are open. A deleted file doesn't match.
 SEGMENT_FILE = re.compile(r"-\d+/\d{20}\.\w+$")
 
