@@ -25,6 +25,7 @@ from confluent_kafka import KafkaError, Producer
 KAFKA_PORT, HTTP_PORT = 9092, 7401
 JOBS, LATER = "app.jobs", "app.later"
 DELAY_MS_MAX = 30_000  # longer than the time between two faults
+VERIFY_SECONDS_MAX = 1200  # it reads all records again, most of them from the bucket
 RESTARTED, LASTING, TARGET = "with restarts", "without restarts", "of the mirror"
 
 
@@ -158,7 +159,7 @@ class Soak:
         said = [b""]
 
         def is_equal() -> bool:
-            done = brokers.run(self._target.addresses, "mirror", "verify", "storm")
+            done = brokers.run(self._target.addresses, "mirror", "verify", "storm", seconds=VERIFY_SECONDS_MAX)
             said[0] = done.stdout + done.stderr
             return done.returncode == 0
 
