@@ -315,8 +315,7 @@ stage_soak() {
   local release
   release=$(tests/releases/build.sh)
   build release catamarand catamaran cluster_faults
-  # 77: it needs root.
-  tests/cluster/soak/run.py --release "$release" || (($? == 77))
+  tests/cluster/soak/run.py --release "$release"
 }
 
 stage_kubernetes() {
