@@ -67,7 +67,7 @@ else()
   # Some of their paths are so rare that the seeds which the stage sim draws can miss them.
   catamaran_sim_check(sim_transactions --transactions --brokers=3 --start=1 --seeds=20 --coverage)
   catamaran_sim_check(sim_transactions_twins --transactions --start=1 --seeds=4 --twin)
-  catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=30 --coverage)
+  catamaran_sim_check(sim_queues --queues --brokers=3 --start=1 --seeds=60 --coverage)
   catamaran_sim_check(sim_queues_twins --queues --start=1 --seeds=6 --twin)
   catamaran_sim_check(sim_tables --tables --brokers=3 --start=1 --seeds=60 --coverage)
   catamaran_sim_check(sim_tables_twins --tables --start=1 --seeds=6 --twin)
