@@ -139,7 +139,11 @@ bool BatchSearch::IsAnotherLogBetter(const ReplicaState& replica, Offset damaged
   if (!replica.leading()) return !HasRefusal(Verdict::kDamaged);
   if (!OthersMayLead(replica.partition)) return false;
   if (HasRefusal(Verdict::kCompacted)) return IsNewestSafeElsewhere(replica);
-  return !replica.IsKnownCommitted(damaged) && !HasRefusal(Verdict::kDamaged);
+  if (replica.IsKnownCommitted(damaged)) return false;
+  // Another damaged copy suggests an acknowledgment, unless a candidate's log ends before it.
+  const bool candidate_lacks_it =
+      HasProofOfAbsence(replica) || HasCandidateRefused(replica, Verdict::kCutOff);
+  return !HasRefusal(Verdict::kDamaged) || (candidate_lacks_it && Awaited(replica).empty());
 }
 
 // Whether another replica has all of this leader's records that might be acknowledged.
@@ -186,7 +190,7 @@ bool BatchSearch::MightBeLastCopy(const ReplicaState& replica, Offset damaged) c
   }
   if (!replica.leading()) return damaged < replica.Committed().end;
   // One that has some batch there has only refused to say that it's the wanted one.
-  return !HasProofOfAbsence(replica) || !epochs_there_.empty();
+  return !HasProofOfAbsence(replica) || !epochs_there_.empty() || HasRefusal(Verdict::kDamaged);
 }
 
 // What a leader has learned from all replicas holds when it gives up again as a follower.

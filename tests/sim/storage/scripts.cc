@@ -46,6 +46,7 @@ class Scripts {
     AddReplayAfterRepair();
     AddSealedLogs();
     AddDeletionsWithinTornGaps();
+    AddTornBatchesThatAreDamagedElsewhere();
     return std::move(stories_);
   }
 
@@ -240,6 +241,18 @@ class Scripts {
     add(900, 412, kBroker1, kBroker1, {step::DeleteRecords{0, 70}});
     // The log with the gap is the longest, and is elected.
     add(900, 1'400, kAllBrokers, kBroker0, {step::DeleteRecords{0, 100}, LosePower(~kBroker0)});
+  }
+
+  // With these seeds, the power failure tears a batch out of the longest log. Broker 2 ends with
+  // that batch, and broker 1 before it: with the last seed, after a torn end of its own.
+  void AddTornBatchesThatAreDamagedElsewhere() {
+    for (const uint64_t seed : {144u, 2'316u, 3'029u}) {
+      const step::Stop loss{kAllBrokers, StopKind::kPowerLoss, LastWrite::kDuringSync,
+                            2 + 3 * seed};
+      Add({.seals = true, .value_bytes = 200, .batches_per_segment = 12, .seed = seed},
+          {kWrite, loss, step::Start{~kBroker1}, Hurt(2, ".log: zeros, batch", -1),
+           step::Start{kBroker1}});
+    }
   }
 
   Setting setting_;
