@@ -13,6 +13,7 @@
 #include "broker/replica/core/replica_core.h"
 #include "gtest/gtest.h"
 #include "tests/broker/replica/core/deliver.h"
+#include "tests/broker/replica/core/last_values.h"
 #include "tests/sim/sim_file_system.h"
 
 namespace catamaran::broker {
@@ -262,32 +263,7 @@ class Pair {
   absl::Status refusal = MakeError(Reason::kNotEnoughReplicas, "not now");
   std::optional<InSyncProposal> proposal;  // the last one
 
-  // What a reader makes of a replica's log.
-  std::map<std::string, std::string> ValuesOf(BrokerId id) {
-    std::map<std::string, std::string> values;
-    auto* log = const_cast<storage::PartitionLog*>(nodes_[id].core->log());
-    for (Offset next = log->log_start(); next < log->end();) {
-      auto result = log->PlanRead(next, 1 << 20, log->end())->Run();
-      EXPECT_TRUE(result.ok()) << result.status();
-      if (!result.ok()) return values;
-      next = result->next_offset;
-      for (const Buffer& run : result->batches_runs) {
-        for (std::string_view rest = run.view(); !rest.empty();) {
-          const size_t size = ParseBatchHeader(rest)->size_bytes();
-          const auto batch = BatchRecords::Open(rest.substr(0, size), 1 << 20);
-          const auto records = batch->ReadAll();
-          for (const Record& record : *records) {
-            values.erase(std::string(*record.key));
-            if (record.value.has_value()) {
-              values[std::string(*record.key)] = std::string(*record.value);
-            }
-          }
-          rest.remove_prefix(size);
-        }
-      }
-    }
-    return values;
-  }
+  std::map<std::string, std::string> ValuesOf(BrokerId id) { return ValuesIn(*core(id).log()); }
 
  private:
   struct Sent {
