@@ -36,17 +36,15 @@ bool OthersAreInSync(const metadata::MetadataImage& image, BrokerId broker) {
   return true;
 }
 
-// Of a partition that it didn't know when it went down.
-bool IsOnlyHolder(const metadata::MetadataImage& image, SimBroker& broker) {
+// Of any partition.
+bool IsOnlyHolder(const metadata::MetadataImage& image, BrokerId broker) {
   for (const metadata::TopicRef& topic : image.stored_topics()) {
-    int32_t index = 0;
     for (const metadata::PartitionState& state : topic->partitions) {
-      if (broker.newest_image()->FindPartition({topic->id, PartitionIndex(index++)})) continue;
       std::set<BrokerId> holders;
       for (const auto* list :
            {&state.in_sync_replicas, &state.eligible_leader_replicas, &state.last_known_eligible})
         holders.insert(list->begin(), list->end());
-      if (holders == std::set{broker.id()}) return true;
+      if (holders == std::set{broker}) return true;
     }
   }
   return false;
@@ -242,14 +240,6 @@ void FaultDriver::StartNow() {
   }
   had_errors_ = disk_trouble_;
   ++life_;
-  // A partition that was created meanwhile can have no other replica in sync. Then the broker
-  // rightly refuses to start on an older copy, so it gets its own disks again.
-  if (const auto own = rejoins_ ? std::exchange(old_copy_, std::nullopt) : std::nullopt) {
-    const auto knows = [this](const auto& other) {
-      return IsOnlyHolder(*other->broker_->newest_image(), *broker_);
-    };
-    if (std::any_of(all_->begin(), all_->end(), knows)) broker_->PutBack(*own);
-  }
   torn_in_recovery_ = !ended_ && random_.Chance(plan_.faults.crash_in_recovery);
   if (torn_in_recovery_) {
     broker_->disk().SetCrashAfter(1 + random_.Below(kOperationsToCrashInRecoveryMax));
@@ -262,12 +252,22 @@ void FaultDriver::OnStarted(const absl::Status& status) {
   torn_in_recovery_ = false;
   if (status.ok()) {
     rejoins_ = false;
+    own_disks_.reset();
     ++(*coverage_)["broker started"];
     CheckRecovered();
     if (after_clean_restart_) std::exchange(after_clean_restart_, nullptr)();
     return;
   }
   ++(*coverage_)["start refused"];
+  if (NeedsOwnDisks(status)) {
+    world_->Schedule(world_->Now(), "own disks", [this, life = life_] {
+      if (life != life_) return;
+      ++(*coverage_)["own disks put back"];
+      Kill(SimBroker::Death::kPowerLoss);
+      broker_->PutBack(*std::exchange(own_disks_, std::nullopt));
+    });
+    return;
+  }
   if (!had_errors_ && !disk_trouble_ && !broker_->disk().crashed()) {
     history_->Violate(absl::StrCat("the broker can't start: ", std::string(status.message())));
     return;
@@ -275,6 +275,15 @@ void FaultDriver::OnStarted(const absl::Status& status) {
   world_->Schedule(world_->Now(), "give up", [this, life = life_] {
     if (life == life_) Kill(SimBroker::Death::kProcessOnly);
   });
+}
+
+// A change of the in-sync replicas, or a new partition, can be committed after the older copy was
+// put back, and leave the only copy on the broker's own disks. Then it rightly refuses to start.
+bool FaultDriver::NeedsOwnDisks(const absl::Status& refusal) const {
+  return own_disks_.has_value() && ReasonOf(refusal) == Reason::kDirectoryMismatch &&
+         std::any_of(all_->begin(), all_->end(), [this](const auto& other) {
+           return IsOnlyHolder(*other->broker_->newest_image(), broker_->id());
+         });
 }
 
 void FaultDriver::CheckRecovered() {
@@ -405,9 +414,9 @@ void FaultDriver::MaybePutBackOldCopy() {
   }
   ++(*coverage_)["fault old copy put back"];
   for (const auto& driver : *all_) driver->broker_->disk().SetCrashAfter(0);
-  const auto older = std::exchange(old_copy_, broker_->CopyDisks());  // until its start
+  own_disks_ = broker_->CopyDisks();
   Kill(SimBroker::Death::kPowerLoss);
-  broker_->PutBack(*older);
+  broker_->PutBack(*std::exchange(old_copy_, std::nullopt));
   rejoins_ = true;
 }
 

@@ -46,6 +46,7 @@ class FaultDriver {
   void StartLater();
   void StartNow();
   void OnStarted(const absl::Status& status);
+  bool NeedsOwnDisks(const absl::Status& refusal) const;
   void CheckRecovered();
   void RestartAfterErrors();
   void WatchStop();
@@ -81,6 +82,7 @@ class FaultDriver {
   bool mends_itself_ = false;  // the disk's trouble passes without a restart
   int name_errors_ = 0;
   std::optional<SimBroker::DiskCopy> old_copy_;
+  std::optional<SimBroker::DiskCopy> own_disks_;  // which that copy has replaced, while it rejoins
   bool rejoins_ = false;  // an older copy was put back, and the broker doesn't serve yet
   Duration clock_wrong_by_{0};
   bool torn_in_recovery_ = false;

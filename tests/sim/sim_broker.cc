@@ -401,6 +401,7 @@ void SimBroker::Die(Death death) {
 SimBroker::DiskCopy SimBroker::CopyDisks() {
   DiskCopy copy;
   copy.metadata = std::make_unique<raft::SimStoreDisk>(metadata_disk_);
+  copy.replica = replica_;
   if (metadata() != nullptr) copy.start = metadata()->node()->status().start_counter;
   std::vector<std::string> directories = {""};
   for (size_t i = 0; i < directories.size(); ++i) {
@@ -425,6 +426,7 @@ void SimBroker::PutBack(const DiskCopy& copy) {
   CATAMARAN_CHECK(state_ == State::kDown, "it's put back while the machine is down");
   Say("gets an older copy of its disks back");
   has_old_copy_ = true;
+  replica_ = copy.replica;
   metadata_disk_ = *copy.metadata;
   metadata_disk_.Restart();
   disk_.SetFaults({});

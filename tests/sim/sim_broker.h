@@ -46,6 +46,7 @@ class SimBroker {
   struct DiskCopy {
     std::map<std::string, std::string> files;  // by path; directories end with "/"
     std::unique_ptr<raft::SimStoreDisk> metadata;
+    raft::ReplicaId replica;
     uint64_t start = 0;  // in which it was made
   };
   DiskCopy CopyDisks();
