@@ -14,4 +14,5 @@ catamaran_benchmark(NAME queue_keeper_bench SOURCES queue_keeper_bench.cc DEPS c
 catamaran_benchmark(NAME protobuf_bench SOURCES protobuf_bench.cc DEPS catamaran_schema_protobuf)
 catamaran_benchmark(NAME cost_floor SOURCES cost/floor.cc DEPS catamaran_base)
 catamaran_check(NAME bench_run_test COMMAND python3 tests/bench/run_test.py LABELS lint)
+catamaran_check(NAME bench_page_test COMMAND python3 tests/bench/page_test.py LABELS lint)
 catamaran_check(NAME bench_compare_test COMMAND python3 tests/bench/compare/compare_test.py LABELS lint)

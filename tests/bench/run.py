@@ -11,6 +11,7 @@ The exit code is 1 if a benchmark failed, and 77 if the one that was named lacks
 import argparse
 import dataclasses
 import importlib
+import json
 import os
 import pathlib
 import shlex
@@ -29,7 +30,10 @@ import report  # noqa: E402
 
 SKIPPED = 77
 IN_ALL = "--in-all"  # makes a benchmark ignore the common options that it doesn't have
+# For page.py: names a file that gets the notes and contests as JSON. Only the tables are printed then.
+RESULTS_VARIABLE = "CATAMARAN_BENCH_RESULTS"
 KAFKA_VENV = machine.ROOT / "build/kafka/venv"
+BUILDS: list[str] = []  # the versions of the measured programs
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,7 +56,7 @@ class Script:
         options = parse(parser, words)
         for build in filter(None, (options.build, options.old)):
             machine.need(build.broker, build.client)
-            report.note(f"{'Build' if build is options.build else 'Old build'}: {build.version()}")
+            BUILDS.append(f"{'Build' if build is options.build else 'Old build'}: {build.version()}")
         brokers.use(options.build.broker, options.build.client)
         brokers.KEEP = options.keep
         with workspace(options.data) as data:
@@ -149,10 +153,14 @@ def run_one(name: str, words: list[str]) -> int:
     except KeyboardInterrupt:
         code, outcome = 130, "interrupted"
     command = shlex.join(["tests/bench/run.py", name, *(word for word in words if word != IN_ALL)])
-    notes = [f"Command: `{command}`", f"Machine: {machine.describe()}", *report.NOTES]
+    notes = [f"Command: `{command}`", f"Machine: {machine.describe()}", *BUILDS, *report.NOTES]
     if code:
         notes.append("The benchmark didn't end well, so figures might be missing or have fewer runs.")
-    print("", *(f"- {note}" for note in notes), sep="\n", flush=True)
+    if results := os.environ.get(RESULTS_VARIABLE):
+        contests = [dataclasses.asdict(each) for each in report.CONTESTS]
+        pathlib.Path(results).write_text(json.dumps({"notes": report.NOTES, "contests": contests}), encoding="utf-8")
+    else:
+        print("", *(f"- {note}" for note in notes), sep="\n", flush=True)
     if code:
         report.say(outcome)
     return code

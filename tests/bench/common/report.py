@@ -1,15 +1,39 @@
 """What a benchmark prints: Markdown tables and notes on standard output, and its progress on standard error."""
 
+import dataclasses
 import statistics
 import sys
 from collections.abc import Iterable, Sequence
 
+
+@dataclasses.dataclass(frozen=True)
+class Contest:
+    """One figure of Catamaran and of a peer, in each run of one benchmark. page.py lists those that Catamaran loses."""
+    what: str
+    peer: str
+    ours: list[float]
+    theirs: list[float]
+    more_is_better: bool = False
+
+    def is_lost(self) -> bool:
+        ours, theirs = statistics.median(self.ours), statistics.median(self.theirs)
+        return ours < theirs if self.more_is_better else ours > theirs
+
+
 NOTES: list[str] = []  # run.py prints them below the tables
+CONTESTS: list[Contest] = []
 
 
 def note(text: str) -> None:
     if text not in NOTES:
         NOTES.append(text)
+
+
+def contest(what: str, peer: str, ours: Iterable[float], theirs: Iterable[float], more_is_better: bool = False) -> None:
+    """`what` names the load, the figure and its unit. A system that didn't run has no values."""
+    noted = Contest(what, peer, list(ours), list(theirs), more_is_better)
+    if noted.ours and noted.theirs:
+        CONTESTS.append(noted)
 
 
 def say(text: str) -> None:

@@ -65,6 +65,13 @@ class OutputTest(unittest.TestCase):
         self.assertIn("| full speed | fsync | Kafka | 86,300 (80,000 to 120,000) | 1 (1 to 1) |", output.getvalue())
         note.assert_called_once_with("full speed, fsync, Kafka: a run ended after 10.0 s, at 40 GB.")
 
+    def test_catamaran_meets_each_peer_that_is_equally_secured(self) -> None:
+        rates = {"catamaran": 1, "catamaran-closed": 2, "kafka-closed": 3, "nats": 4, "floor": 5}
+        with mock.patch.object(report, "CONTESTS", []) as contests:
+            measure.note_contests(OPTIONS, {("full", "fsync", name): [run(rate=rate)] for name, rate in rates.items()})
+        self.assertEqual([(each.peer, each.ours, each.theirs) for each in contests if each.more_is_better],
+                         [("Kafka, closed", [2], [3]), ("NATS JetStream", [1], [4])])
+
     def test_only_what_was_measured_has_panels(self) -> None:
         panels = measure.panels_of(OPTIONS, {("full", name, "kafka"): [run()] for name in OPTIONS.durability})
         self.assertEqual([[panel.runs["Kafka"] for panel in row] for row in panels], [[[5000]] * 2, [[4]] * 2])

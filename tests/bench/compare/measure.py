@@ -47,6 +47,8 @@ PACES = ("full", "fixed")
 COLUMNS = {"rate": "records per second", "50": "median, ms", "99": "99th percentile, ms",
            "99.9": "99.9th percentile, ms", "brokers": "brokers' CPU time per record, µs", "client": "client's, µs"}
 CHARTED = [("full", "rate", "more"), ("full", "brokers", "less"), ("fixed", "50", "less"), ("fixed", "99", "less")]
+# At full speed, the latency follows from the rate. At the fixed rate, all have the same rate.
+CONTESTED = {"full": ("rate", "brokers"), "fixed": ("50", "99", "99.9", "brokers")}
 RECORD_OVERHEAD_BYTES = 40  # that of NATS, which is the largest
 SPACE_FACTOR = 1.25  # for journals and Raft's logs
 # The length of a step of the warm-up, if the brokers are JVMs, and if only the client is one.
@@ -158,6 +160,18 @@ def print_table(options: argparse.Namespace, results: Results) -> None:
             report.note(f"{', '.join(names)}: the JVMs' compilers still used {compilers:.0%} of a core in a run.")
 
 
+def note_contests(options: argparse.Namespace, results: Results) -> None:
+    """Between systems that are equally secured. The floor is no peer."""
+    for (pace, durability, system), theirs in results.items():
+        peer, dash, closed = system.partition("-")
+        if peer in ("catamaran", "floor"):
+            continue
+        ours = results.get((pace, durability, f"catamaran{dash}{closed}"), [])
+        for name in CONTESTED[pace]:
+            report.contest(f"writes, {pace_name(options, pace)}, {CLASSES[durability]}: {COLUMNS[name]}",
+                           SYSTEMS[system], (run[name] for run in ours), (run[name] for run in theirs), name == "rate")
+
+
 def panels_of(options: argparse.Namespace, results: Results) -> list[list[chart.Panel]]:
     return [[chart.Panel(f"{CLASSES[durability]}, {pace_name(options, pace)}", f"{COLUMNS[name]} ({better} is better)",
                          {SYSTEMS[system]: [run[name] for run in results[pace, durability, system]]
@@ -189,6 +203,7 @@ def measure(options: argparse.Namespace) -> None:
         for row in loads.in_turns(itertools.product(options.only, options.durability, options.systems), options.rounds):
             run = benchmark.run(row, options.seconds)
             results[row].append(run)
+    note_contests(options, results)
     captions = [f"{method} Commit {commit}.", machine.describe()]
     options.chart.write_text(chart.draw(panels_of(options, results), captions), encoding="utf-8")
     report.say(f"The chart is in {options.chart}.")

@@ -56,6 +56,7 @@ ROWS = {
     "queue_memory": "of that, for the queue: all three servers, bytes",
     "queue_memory_max": "at the server with the most",
     "fill_rate": "jobs written per second", "read_seconds": "seconds until a new queue and its worker are ready"}
+CONTESTED = ("median_ms", "p99_ms", "servers_us", "memory", "fill_rate")
 BESIDE_PLAIN = ("median_ms", "p99_ms", "missing")
 
 Runs = dict[str, list[float]]  # by the names of figures
@@ -274,6 +275,11 @@ def scheduled(options: argparse.Namespace) -> None:
                 on_catamaran(options, jobs, ["lateness"], ours)
         if parts and "catamaran" in options.systems:
             on_catamaran(options, options.jobs, parts, ours)
+        # Catamaran's first run had as many jobs as that of NATS.
+        for our_runs, their_runs in zip(ours.values(), theirs.values(), strict=False):
+            for figure in CONTESTED:
+                report.contest(f"jobs for later: {ROWS[figure]}", "NATS JetStream", our_runs[figure],
+                               their_runs[figure], figure == "fill_rate")
     finally:  # A later part that fails leaves these figures valid.
         if results := ours | theirs:
             report.table([f"{options.rate:,} jobs due each second", *results],

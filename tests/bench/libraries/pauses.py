@@ -165,8 +165,10 @@ def compare(cluster: brokers.Cluster, build: pathlib.Path, languages: list[str],
     report.table(["consumer", *(each for fault in FAULTS for each in (fault, "longest", f"ratio to {KAFKA}"))])
     for name in [*commands, KAFKA, PRODUCER]:
         cells = []
-        for results in measured.values():
+        for fault, results in measured.items():
             ours, kafka = ([pauses[each] for pauses in results] for each in (name, KAFKA))
+            if name in commands:
+                report.contest(f"the library for {name}: a consumer's pause at a {fault}, s", KAFKA, ours, kafka)
             median = statistics.median(ours)
             cells += [f"{median:.2f} s", f"{max(ours):.2f} s", f"{median / statistics.median(kafka):.1f}"]
         report.row(name, *cells)

@@ -164,13 +164,15 @@ class Bench:
         return run
 
 
-def measure_pair(bench: Bench, language: str, task: str, options: argparse.Namespace) -> list[str]:
-    """The figures of a row."""
+def measure_pair(bench: Bench, language: str, task: str, options: argparse.Namespace, load: str) -> list[str]:
+    """The figures of a row. `load` describes the records and the link."""
     pair = [bench.series(language, client, task, options.seconds) for client in LISTENERS]
     for series in loads.in_turns(pair, options.rounds):
         series.add_run()
     rates = [[run.records_per_second for run in series.runs] for series in pair]
     costs = [[run.broker_microseconds_per_record for run in series.runs] for series in pair]
+    report.contest(f"the library for {language.capitalize()}, {task}, {load}: records per second",
+                   KAFKA_CLIENTS[language], rates[0], rates[1], more_is_better=True)
     lengths = [f"{statistics.median(run.seconds for run in series.runs):.1f}{'*' * series.is_shortened}"
                for series in pair]
     if any(series.is_shortened for series in pair):
@@ -192,4 +194,4 @@ def compare(options: argparse.Namespace) -> None:
                     with bench.topic(options.read_replicas) if task == "read" else contextlib.nullcontext():
                         for language in options.languages:
                             report.row(link, str(size), task, language, KAFKA_CLIENTS[language],
-                                       *measure_pair(bench, language, task, options))
+                                       *measure_pair(bench, language, task, options, f"{size:,} B, {link}"))

@@ -31,6 +31,8 @@ import systems
 import usage
 import witness
 
+PEER = "MirrorMaker 2"
+RATE = "records per second"
 PARTITIONS = 3
 STEADY_RATE = 2000
 FLUSHED_RECORDS = 250
@@ -112,12 +114,14 @@ def catch_up(rig: Rig) -> None:
                      f"--num-records={records}", f"--record-size={size}", "--throughput=-1",
                      f"--bootstrap-server={rig.source.kafka_addresses}"], systems.BENCH_SECONDS_MAX)
         figures = []
-        for name, copier in (("MirrorMaker 2", rig.mirror_maker), ("mirror", rig.mirror)):
+        for name, copier in ((PEER, rig.mirror_maker), ("mirror", rig.mirror)):
             os.sync()
             with copier(topic) as copy:
                 figures.append(time_copy(rig, records, *copy))
             report.row(str(size), name, *map(report.shown, figures[-1]))
         report.row(str(size), "ratio", *(f"{ours / theirs:.2f}" for theirs, ours in zip(*figures, strict=True)))
+        for unit, theirs, ours in zip((RATE, "processor time per record, µs"), *figures, strict=True):
+            report.contest(f"a mirror catches up, {size:,} B: {unit}", PEER, [ours], [theirs], unit == RATE)
         rig.source.delete_topic(topic)
 
 
@@ -188,7 +192,7 @@ def time_lag(rig: Rig, topic: str, copier: Copier) -> tuple[float, float]:
 
 
 def lag(rig: Rig) -> None:
-    copiers: dict[str, Copier] = {"MirrorMaker 2": rig.mirror_maker, "mirror": rig.mirror}
+    copiers: dict[str, Copier] = {PEER: rig.mirror_maker, "mirror": rig.mirror}
     runs: dict[str, list[tuple[float, float]]] = {name: [] for name in copiers}
     for turn in range(rig.options.rounds):
         for n, name in enumerate(sorted(copiers, reverse=turn % 2 == 1)):
@@ -197,6 +201,9 @@ def lag(rig: Rig) -> None:
     report.table(["copier", "median lag, ms", "99th percentile, ms"],
                  [[name, *(report.with_spread(list(each)) for each in zip(*figures, strict=True))]
                   for name, figures in runs.items()])
+    for index, unit in enumerate(("median", "99th percentile")):
+        ours, theirs = ([run[index] for run in runs[name]] for name in ("mirror", PEER))
+        report.contest(f"a mirror's lag: {unit}, ms", PEER, ours, theirs)
 
 
 def promotion(rig: Rig) -> None:

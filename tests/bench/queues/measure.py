@@ -34,6 +34,7 @@ GROUP = {"group.share.auto.offset.reset": "earliest", "group.share.heartbeat.int
 FLUSH_MESSAGES = {"fsync": 1, "page-cache": 2**63 - 1}
 # Catamaran's durability, and Kafka's.
 COMPARISONS = {("fsync", "fsync"): "both fsync", ("fsync", "page-cache"): "defaults: only Catamaran fsync"}
+FIGURES = {"rate": "records per second", "brokers": "brokers' CPU time per record, µs"}
 # Apache Kafka's brokers are three more JVMs that must get warm.
 KAFKA_WARM_UP_FACTOR = 4
 # Steps of IdleQueues.java, and the state after each.
@@ -73,8 +74,10 @@ def print_comparison(ours: Results, theirs: Results) -> None:
             if not all(both) and (not any(both) or len(set(durabilities)) > 1):
                 continue
             rows.append([f"{size:,} B", mode, name])
-            for figure in ("rate", "brokers"):
+            for figure, unit in FIGURES.items():
                 values = [[run[figure] for run in runs] for runs in both]
+                report.contest(f"a queue, {size:,} B, {mode} acknowledgment, {name}: {unit}", systems.Kafka.name,
+                               values[0], values[1], figure == "rate")
                 ratio = report.ratio(*values) if all(both) else ""
                 rows[-1] += [*(report.with_spread(some) if some else "" for some in values), ratio]
     report.table(["record", "acknowledgment", "durability of the state",

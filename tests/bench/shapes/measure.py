@@ -116,6 +116,16 @@ class Results:
             if row[0] == WITH_READER:
                 report.note(self.reader_line(*row[1:]))
 
+    def note_contests(self) -> None:
+        for (shape, durability, system), theirs in self.rounds.items():
+            if system != KAFKA:
+                continue
+            is_bulk = shape in SHAPES and not SHAPES[shape].rate
+            for figure in ("rate", "brokers_us") if is_bulk else ("ack_ms", "ack_p99_ms", "brokers_us"):
+                report.contest(f"the shape {shape}, {durability}: {COLUMNS[figure]}", KAFKA,
+                               (run[figure] for run in self.rounds[shape, durability, NEW]),
+                               (run[figure] for run in theirs), figure == "rate")
+
 
 class Benchmark:
     def __init__(self, options: argparse.Namespace) -> None:
@@ -174,5 +184,6 @@ def measure(options: argparse.Namespace) -> None:
         benchmark.catamaran()
         if options.kafka:
             benchmark.kafka()
+            benchmark.results.note_contests()
     finally:
         benchmark.results.print_table()

@@ -22,6 +22,7 @@ import argparse
 import collections
 import contextlib
 import functools
+import itertools
 import os
 import statistics
 import time
@@ -42,6 +43,8 @@ NODES = {"any": "at any server", "leader": "at the leader"}
 COLUMNS = {"rate": "calls per second", "median_ms": "median, ms", "p99_ms": "99th percentile, ms",
            "servers_us": "servers' processor time per call, µs", "client_us": "clients', µs"}
 OURS, PRODUCE = stores.Catamaran.name, "Catamaran's Produce"
+PEERS = (stores.Etcd.name, stores.Nats.name)
+CONTESTED = ("rate", "median_ms", "p99_ms", "servers_us")
 MORE_KEYS = 10
 WARM_UP_SECONDS_MAX = 2
 DISK_BYTES = 5 * 10**9
@@ -96,6 +99,10 @@ def in_turns(options: argparse.Namespace, title: str, runs: dict[str, Run], seco
             results[name][figure].append(value)
     report.table([title, *COLUMNS.values()],
                  ([name, *(report.with_spread(each[figure]) for figure in COLUMNS)] for name, each in results.items()))
+    for peer, figure in itertools.product(PEERS, CONTESTED):
+        if OURS in results and peer in results:
+            report.contest(f"{title}: {COLUMNS[figure]}", peer, results[OURS][figure], results[peer][figure],
+                           figure == "rate")
     return results
 
 

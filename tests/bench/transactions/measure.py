@@ -98,9 +98,12 @@ class Benchmark:
         what = "transactions per second of one Java producer"
         what_tuned = f"{what} with `{as_line(TUNED_PRODUCER)}`"
         kafka_tuned = f"Apache Kafka with `{as_line(TUNED_KAFKA)}`"
-        row(f"{what}, all defaults", ours, "Apache Kafka, page cache", default)
-        row(f"{what_tuned}, default durability", ours_tuned, f"{kafka_tuned}, page cache", cached)
-        row(f"{what_tuned}, equal durability", ours_tuned, f"{kafka_tuned}, fsync", synced)
+        for load, figures, peer, others in (
+                (f"{what}, all defaults", ours, "Apache Kafka, page cache", default),
+                (f"{what_tuned}, default durability", ours_tuned, f"{kafka_tuned}, page cache", cached),
+                (f"{what_tuned}, equal durability", ours_tuned, f"{kafka_tuned}, fsync", synced)):
+            row(load, figures, peer, others)
+            report.contest(load, peer, figures, others, more_is_better=True)
 
     def transact(self) -> None:
         pauses = {0: "back to back", PAUSE_MS: f"with pauses of {PAUSE_MS} ms"}
