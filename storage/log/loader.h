@@ -4,6 +4,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -93,7 +94,7 @@ class Loader {
   absl::Status InheritBinds(Offset to);
   absl::Status WriteBinds(const Segment& segment, const SegmentBinds& binds);
   absl::Status MakeBindFile(SegmentFiles& files);
-  absl::Status RemoveLostBinds(Offset end);
+  std::set<SegmentName> WithLostBinds(Offset end) const;
 
   // The producers' writes in between are unknown, so any sequence number can follow.
   void ForgetProducers() {

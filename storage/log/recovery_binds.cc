@@ -138,17 +138,14 @@ absl::Status Loader::MakeBindFile(SegmentFiles& files) {
 
 // Entries behind the log's end have outlived their batches. A part of one counts, too: if it came
 // back, it would refute the same batch of a later epoch.
-absl::Status Loader::RemoveLostBinds(Offset end) {
-  if (!config_.opens_damaged) return absl::OkStatus();
-  std::vector<SegmentName> lost;
+std::set<SegmentName> Loader::WithLostBinds(Offset end) const {
+  std::set<SegmentName> lost;
+  if (!config_.opens_damaged) return lost;
   for (const auto& [file, size] : files_) {
     const std::optional<SegmentName> name = ParseSegmentFileName(file, kBindSuffix);
-    if (name.has_value() && name->base >= end && size > 0) lost.push_back(*name);
+    if (name.has_value() && name->base >= end && size > 0) lost.insert(*name);
   }
-  if (lost.empty()) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(NoteCut());
-  for (size_t i = lost.size(); i-- > 0;) CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(lost[i]));
-  return fs_.SyncDirectory(identity_.directory);
+  return lost;
 }
 
 }  // namespace catamaran::storage

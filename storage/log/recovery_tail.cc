@@ -1,5 +1,6 @@
 // Loader: has the segments after the checkpoint scanned and judged, and carries out that plan.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -109,8 +110,8 @@ void Loader::SkipDeletedGaps(LogScan& scan) {
 
 // ---- removing ----
 
-// Removes the segments behind the last batch that stays, from the last one on, so that a crash in
-// between leaves no additional gap.
+// Removes the segments behind the last batch that stays, from the last one on, and syncs each
+// removal. Only the first one shows that the rest is a torn tail, and no damage.
 absl::Status Loader::CutTail() {
   Offset end = state_.end;
   Offset last = state_.segments.empty() ? Offset(-1) : state_.segments.back().base;
@@ -120,14 +121,17 @@ absl::Status Loader::CutTail() {
   }
   if (plan_.Applies(RecoveryRule::kKeptTail)) CATAMARAN_RETURN_IF_ERROR(SetTailAside(end));
   const bool lacks_segments = !tail_.empty() && BaseOf(tail_.back()) > end;
-  if (plan_.shows_loss() || lacks_segments) CATAMARAN_RETURN_IF_ERROR(NoteCut());
-  CATAMARAN_RETURN_IF_ERROR(RemoveLostBinds(end));
-  if (tail_.empty() || BaseOf(tail_.back()) <= last) return absl::OkStatus();
+  std::set<SegmentName> cut = WithLostBinds(end);
+  if (plan_.shows_loss() || lacks_segments || !cut.empty()) CATAMARAN_RETURN_IF_ERROR(NoteCut());
   for (; !tail_.empty() && BaseOf(tail_.back()) > last; tail_.pop_back()) {
     state_.truncated_bytes += static_cast<int64_t>(tail_.back().bytes);
-    CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(tail_.back().files->name));
+    cut.insert(tail_.back().files->name);
   }
-  return fs_.SyncDirectory(identity_.directory);
+  for (auto name = cut.rbegin(); name != cut.rend(); ++name) {
+    CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(*name));
+    CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(identity_.directory));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Loader::SetTailAside(Offset from) {
@@ -211,7 +215,7 @@ absl::Status Loader::EndSegment(const SegmentView& view, const SegmentBinds& bin
   const Segment& segment = state_.segments.back();
   const bool drops_entries =
       tail_.empty() && FileSize(view.files->name, kBindSuffix) > segment.batches * kBindEntryBytes;
-  if (drops_entries) CATAMARAN_RETURN_IF_ERROR(NoteCut());  // see RemoveLostBinds()
+  if (drops_entries) CATAMARAN_RETURN_IF_ERROR(NoteCut());  // see WithLostBinds()
   if (view.bytes > segment.bytes) {
     if (tail_.empty()) state_.truncated_bytes += static_cast<int64_t>(view.bytes - segment.bytes);
     CATAMARAN_RETURN_IF_ERROR(view.files->log.Truncate(segment.bytes));

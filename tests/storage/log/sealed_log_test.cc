@@ -97,6 +97,33 @@ class AnyLogTest : public testing::TestWithParam<LogForm> {
 INSTANTIATE_TEST_SUITE_P(Forms, AnyLogTest, testing::ValuesIn(kLogForms),
                          testing::PrintToStringParamName());
 
+// Only the torn first segment shows that the later ones were never synced.
+TEST_P(AnyLogTest, ACrashWhileRecoveryCutsEverySegmentLeavesNoDamage) {
+  LogConfig config = StoredReplica::ConfigOf(GetParam());
+  config.keeps_behind_gaps = false;
+  for (int i = 0; i < 18; ++i) ASSERT_TRUE(it_.h.Append(StoredReplica::kBatch).ok());
+  it_.h.Drop();
+  LogFiles torn = ReadLogFiles(it_.disk);
+  torn.at(SegmentPath(0)).clear();
+  torn.erase(SegmentPath(10, kBindSuffix));
+  bool has_crashed = true;
+  for (uint64_t operation = 1; has_crashed; ++operation) {
+    for (uint64_t seed = 0; seed < 8; ++seed) {
+      sim::SimFileSystem disk(seed);
+      WriteLogFiles(disk, torn);
+      ASSERT_TRUE(disk.SyncAll().ok());
+      disk.SetCrashAfter(operation);
+      has_crashed = !LogHarness(disk, config).Open().ok();
+      ASSERT_EQ(has_crashed, disk.crashed());
+      disk.SetCrashAfter(0);
+      disk.Restart(seed == 0 ? sim::SimCrash::kProcessOnly : sim::SimCrash::kPowerLoss);
+      LogHarness again(disk, config);
+      ASSERT_TRUE(again.Open().ok());
+      ASSERT_EQ(again.log().end(), Offset(0)) << "operation " << operation << ", seed " << seed;
+    }
+  }
+}
+
 // With that epoch, the log would win an election, and the other replicas would truncate theirs.
 TEST_P(AnyLogTest, ARaisedEpochInTheLastBatchButOneDeletesNothing) {
   it_.Write("111");
