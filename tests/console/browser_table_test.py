@@ -104,6 +104,16 @@ class Tables(ConsoleTest):
         tab.open("overview")
         tab.see("murmur2 places elsewhere. Show topics")
 
+    def test_warns_before_it_deletes_a_table(self) -> None:
+        for name, mode, warnings in (("plain", "off", []), ("locks", "write", ["tokens can fall or repeat"])):
+            self.api.create_topic(name, [], configs={**TABLE, "table": mode})
+            self.tab.open(f"topics/{name}")
+            self.tab.see(name, "Waiting for the first record")
+            self.tab.click("Delete")
+            self.tab.see(f"Delete {name}", "The topic goes into the trash.", *warnings)
+            self.assertEqual("is a table" in self.tab.text(), bool(warnings))
+            self.tab.click("Cancel")
+
     def test_names_an_open_transaction(self) -> None:
         self.api.create_topic("held", [{"key": "k", "value": "before"}])
         open_transaction(self.cluster.brokers[0], "importer", "held", "open")  # its record has no key

@@ -6,7 +6,9 @@ import { link } from "../../lib/route";
 import { Action } from "../../ui/action";
 import { Checkbox, useForm } from "../../ui/form";
 import { Failure, Notice } from "../../ui/states";
+import { useTable } from "../keys/table_settings";
 import { isRefused, PolledLoss } from "./loss";
+import { useDescribed } from "./retention";
 import { useTier } from "./tier";
 
 const goesToTrash = (answer?: DeleteTopicResponse) => Number(answer?.trash_retention_ms) > 0;
@@ -25,11 +27,12 @@ export function useDeletion(topic?: Topic) {
     goesOn && { name: topic.name, topic_id: topic.topic_id, validate_only: true },
     SELDOM,
   );
-  return { check, preview, isAllowed: check.isCurrent && !check.error };
+  const isTable = (useTable(useDescribed(topic))?.mode ?? "off") !== "off";
+  return { check, preview, isTable, isAllowed: check.isCurrent && !check.error };
 }
 
 /** What becomes of a topic that is deleted. */
-export function Deletion({ check, preview, purge }: ReturnType<typeof useDeletion> & { purge?: boolean }) {
+export function Deletion({ check, preview, isTable, purge }: ReturnType<typeof useDeletion> & { purge?: boolean }) {
   const answer = check.isCurrent && !check.error ? check.data : undefined;
   return (
     <>
@@ -48,6 +51,12 @@ export function Deletion({ check, preview, purge }: ReturnType<typeof useDeletio
         )
       )}
       {answer?.warning && !purge && <Notice tone="warning">{answer.warning}</Notice>}
+      {isTable && (
+        <Notice tone="warning">
+          This topic is a table. Versions and tokens can fall or repeat if another topic gets its name. Stop the
+          programs that hold leases, and reset the tokens that other systems remember.
+        </Notice>
+      )}
     </>
   );
 }
