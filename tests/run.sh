@@ -72,7 +72,7 @@ readonly SLOW_TESTS=(
   '*/CompactionCrashTest.ACheckpoint*' '*/EveryReaderTest.*'
   'StoreCrashTest.*FirstWrites' 'StoreCrashTest.*Compactions' 'StoreFaultTest.AFailedSyncOfAFile*'
   'StoreFaultTest.*NoFailure' 'StoreFaultTest.AFlippedBit*' 'DriverSim.WhatASlowDisk*' 'Quorum.ALargeBatch*'
-  'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
+  'StoreFaultTest.*AreMerged*' 'JsonSchemaLimits.Rings*' 'JsonSchemaLimits.Exponential*' 'JsonSchemaLimits.Wide*'
 )
 
 share=${CATAMARAN_SHARE:-100}

@@ -25,6 +25,7 @@
 #include "base/versions/rocksdb.h"
 #include "raft/store/kv_log_store.h"
 #include "raft/store/rocks_latched_files.h"
+#include "raft/store/rocks_small_tables.h"
 #include "raft/store/rocks_synced_mark.h"
 #include "raft/store/store_errors.h"
 #include "raft/store/wal_check.h"
@@ -287,6 +288,12 @@ class RocksKv final : public Kv {
     CATAMARAN_RETURN_IF_ERROR(database_.Open(*machine_, path_, access));
     last_sequence_ = database_.db().GetLatestSequenceNumber();
     return absl::OkStatus();
+  }
+  // Without space, that waits for a later opening.
+  absl::Status MergeTables() {
+    if (!NeedSpace(0).ok()) return absl::OkStatus();
+    return ToWriteStatus(*machine_, path_,
+                         MergeSmallTables(db(), database_.family(StoreFamily::kEntries)));
   }
   rocksdb::DB& db() { return database_.db(); }
   SyncedMark& mark() { return mark_; }
@@ -553,6 +560,7 @@ absl::StatusOr<std::unique_ptr<LogStore>> OpenRocksLogStore(const RocksStoreOpti
   if (!create && kv->last_sequence() != last_sequence) {
     return InUseError(options.path, "it was changed while it was opened");
   }
+  CATAMARAN_RETURN_IF_ERROR(kv->MergeTables());
   return StartStore(std::move(kv), std::move(found), options.identity);
 }
 

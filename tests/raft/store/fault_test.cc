@@ -203,6 +203,78 @@ TEST(StoreFaultTest, CompactionsWithoutSpaceAreNoFailure) {
   EXPECT_TRUE(write().ok());
 }
 
+// A store that has one entry from each of its starts.
+struct RestartedStore {
+  absl::Status Restart() {
+    store.reset();
+    CATAMARAN_ASSIGN_OR_RETURN(store, fixture.Open(TestIdentity(), true));
+    fixture.Settle();
+    return absl::OkStatus();
+  }
+  void RestartAndWrite() {
+    ASSERT_EQ(Restart(), absl::OkStatus());
+    LogWrite next;
+    next.hard_state = HardState{Term(1), std::nullopt};
+    entries.push_back(
+        MakeEntry(1, std::ssize(entries) + 1, absl::StrCat("entry ", entries.size())));
+    next.entries = {entries.back()};
+    ASSERT_TRUE(store->Write(next).ok());
+  }
+  int64_t Tables() {
+    const std::vector<FileInfo> files = fixture.disk().List("raft").value();
+    return std::count_if(files.begin(), files.end(),
+                         [](auto& each) { return each.name.ends_with(".sst"); });
+  }
+  void ExpectAllEntries() {
+    const auto read = store->ReadEntries(LogIndex(1), LogIndex(std::ssize(entries) + 1), SIZE_MAX);
+    ASSERT_TRUE(read.ok()) << read.status();
+    ASSERT_EQ(read->size(), entries.size());
+    for (size_t i = 0; i < entries.size(); ++i) {
+      EXPECT_EQ((*read)[i].payload.view(), entries[i].payload.view());
+    }
+  }
+
+  RocksSimFixture fixture;
+  std::unique_ptr<LogStore> store;
+  std::vector<Entry> entries;
+};
+
+TEST(StoreFaultTest, RestartsDoNotPileUpTables) {
+  RestartedStore it;
+  for (int start = 0; start < 80; ++start) {
+    it.RestartAndWrite();
+    ASSERT_LT(it.Tables(), 35) << "start " << start;
+  }
+  it.ExpectAllEntries();
+}
+
+TEST(StoreFaultTest, APowerFailureWhileTablesAreMergedLosesNothing) {
+  int merging = 0;
+  for (RestartedStore probe; merging < 80; ++merging) {
+    const int64_t before = merging == 0 ? 0 : probe.Tables();
+    probe.RestartAndWrite();
+    if (probe.Tables() < before - 8) break;
+  }
+  ASSERT_LT(merging, 80);
+  bool has_crashed = true;
+  for (uint64_t operation = 1; has_crashed; operation += 3) {
+    SCOPED_TRACE(operation);
+    RestartedStore it;
+    for (int start = 0; start < merging; ++start) it.RestartAndWrite();
+    it.store.reset();
+    it.fixture.disk().SetCrashAfter(operation);
+    it.Restart().IgnoreError();
+    has_crashed = it.fixture.disk().crashed();
+    it.fixture.disk().Crash();
+    it.store.reset();
+    it.fixture.Settle();
+    it.fixture.disk().SetCrashAfter(0);
+    it.fixture.disk().Restart(SimCrash::kPowerLoss);
+    ASSERT_EQ(it.Restart(), absl::OkStatus());
+    it.ExpectAllEntries();
+  }
+}
+
 // A write that begins a new log is complete and synced when RocksDB notes the old log in its
 // manifest.
 TEST(StoreFaultTest, AWriteThatFindsNoSpaceInTheManifestIsUndone) {
