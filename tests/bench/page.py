@@ -125,7 +125,8 @@ def main() -> int:
     results = {command: result for command in commands if (result := this_run.result_of(command))}
     if failed := [command for command in commands if command not in results]:
         sys.exit(f"The page is unchanged, since these benchmarks didn't end well: {'; '.join(failed)}.")
-    description = (f"All figures are from one run of {build.version()}, at commit {commit}, on "
+    version = " with ".join(build.version().splitlines())
+    description = (f"All figures are from one run of {version}, at commit {commit}, on "
                    f"{datetime.datetime.now(datetime.UTC):%Y-%m-%d}. The machine had {machine.describe()}.")
     # Its text might have been edited meanwhile.
     page = path.read_text(encoding="utf-8")
