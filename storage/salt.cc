@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/error.h"
+#include "base/mutex.h"
 #include "base/varint.h"
 #include "storage/segment/checkpoint_file.h"
 #include "storage/segment/file_window.h"
@@ -20,15 +21,15 @@ absl::StatusOr<uint32_t> ReadSalt(FileSystem& fs) {
   return LoadBigEndian<uint32_t>(body.data());
 }
 
-// In place, since all who write it at the same time have the same bytes.
+// A file that can be read is durable: it's synced before it gets its name, and other callers wait
+// until that name is synced. After a crash of the process, the next start syncs the directory.
 absl::Status KeepSalt(FileSystem& fs, uint32_t salt) {
+  static Mutex mutex;
+  MutexLock lock(&mutex);
   if (const auto stored = ReadSalt(fs); stored.ok() && *stored == salt) return absl::OkStatus();
   std::string body;
   AppendBigEndian<uint32_t>(&body, salt);
-  CATAMARAN_ASSIGN_OR_RETURN(const auto file, fs.Open(kSaltFile, OpenMode::kCreate));
-  CATAMARAN_RETURN_IF_ERROR(file->WriteAt(0, EncodeFrame(FileKind::kSalt, body)));
-  CATAMARAN_RETURN_IF_ERROR(file->SyncData());
-  return fs.SyncDirectory("");
+  return WriteFileAtomically(fs, kSaltFile, EncodeFrame(FileKind::kSalt, body));
 }
 
 }  // namespace catamaran::storage

@@ -14,7 +14,7 @@ namespace catamaran::storage {
 inline constexpr char kSaltFile[] = ".salt";
 
 absl::StatusOr<uint32_t> ReadSalt(FileSystem& fs);
-// Stores it, unless it's there.
+// Makes it durable, unless it's there. Call it before anything with that salt is written.
 absl::Status KeepSalt(FileSystem& fs, uint32_t salt);
 
 }  // namespace catamaran::storage

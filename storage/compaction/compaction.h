@@ -92,6 +92,11 @@ class Compaction {
   }
   // Ends the run: the next step removes its unfinished files.
   void Abandon() { abandoned_ = true; }
+  // Blocking. Ends the run in place of a step or a swap, and removes its unfinished files.
+  void Discard() {
+    Abandon();
+    Step(0).IgnoreError();
+  }
   bool abandoned() const { return abandoned_; }
   // The new segment's files, until the log uses them. Null: none.
   std::shared_ptr<SegmentFiles> unfinished() const;

@@ -152,6 +152,7 @@ struct MaintenanceJob::State {
   LogIdentity identity;
   LogConfig config;
   LogKey key;
+  bool might_lack_salt = false;  // the log seals, but no write has stored its history yet
   Offset synced_end{0};
   TimestampMs now{0};
   // Held during Run(), so that only one job of a log runs at a time.
@@ -207,6 +208,7 @@ struct MaintenanceJob::State {
   bool unmark_clean = false;
   bool unmarked = false;  // the clean mark is gone from the disk
 
+  absl::Status KeepSaltFirst();
   absl::Status SyncForCheckpoint();
   absl::Status KeepOlderCheckpoint();
   absl::Status RunCheckpoint(std::string_view name);

@@ -61,6 +61,7 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
   job->identity = identity;
   job->config = config;
   job->key = state.key;
+  job->might_lack_salt = state.key.seals() && !state.history.is_current;
   job->synced_end = state.synced_end;
   if (maintenance_running == nullptr) maintenance_running = std::make_shared<Mutex>();
   job->running = maintenance_running;

@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
+#include "storage/salt.h"
 #include "storage/segment/aborted_file.h"
 
 namespace catamaran::storage {
@@ -54,6 +55,11 @@ void MaintenanceJob::Run() {
   State& state = *state_;
   MutexLock lock(state.running.get());
   const auto run = [&state] {
+    if (absl::Status kept = state.KeepSaltFirst(); !kept.ok()) {
+      state.changed_nothing = true;
+      if (state.compaction != nullptr) state.compaction->Discard();
+      return kept;
+    }
     switch (state.kind) {
       case State::Kind::kCheckpoint:
         return state.RunCheckpoint(kCheckpointFile);
@@ -116,6 +122,15 @@ void MaintenanceJob::Run() {
                        ? status
                        : StorageError(status, "maintaining the log");
   }
+}
+
+// A log seals as soon as a write is planned, which can fail, come later, or have only duplicates.
+// If the next start drew another salt, nothing would prove the batches that this job has written.
+// Jobs that only read or delete need no room for it.
+absl::Status MaintenanceJob::State::KeepSaltFirst() {
+  const bool uses_salt = kind == Kind::kCompact || kind == Kind::kFillHole || !checkpoint.empty() ||
+                         (scrub != nullptr && scrub->mends());
+  return might_lack_salt && uses_salt ? KeepSalt(*fs, config.salt) : absl::OkStatus();
 }
 
 absl::Status MaintenanceJob::State::SyncForCheckpoint() {

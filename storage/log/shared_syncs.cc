@@ -137,7 +137,7 @@ void MaintenanceJob::ShareSyncs(std::span<MaintenanceJob* const> jobs) {
       job.CloseRemoved();
       return EmptyLogDirectory(*job.fs, job.identity.directory).ok();
     }
-    return !job.checkpoint.empty() &&
+    return !job.checkpoint.empty() && job.KeepSaltFirst().ok() &&
            WriteUnsynced(*job.fs, checkpoint_of(job), job.checkpoint).ok() &&
            (!job.unmark_clean || RenameCleanCheckpoint(*job.fs, job.identity.directory).ok());
   };

@@ -466,5 +466,61 @@ TEST(PlainLogTest, ItSealsOnlyFromItsNextWriteOnAndRewritesNothing) {
   EXPECT_EQ(ReadSalt(it.disk).value(), kTestSalt);
 }
 
+// A plain log that seals from a write on which stores nothing, since it's a retry.
+struct SealedByARetry : StoredReplica {
+  SealedByARetry() : StoredReplica(LogForm::kPlain) {
+    LogConfig config = log().config();
+    config.compact = true;
+    config.min_cleanable_dirty_ratio = 0;
+    log().SetConfig(config);
+    BatchSpec batch = kBatch;
+    batch.producer = ProducerId(7);
+    for (int i = 0; i < 12; ++i) {
+      batch.sequence = Sequence(i);
+      Write("1", batch);
+    }
+    EXPECT_TRUE(h.Maintain().ok());
+    log().SetConfig(InForm(LogForm::kSealed, config));
+    Write("1", batch);
+    EXPECT_EQ(log().end(), Offset(12));
+  }
+};
+
+TEST(PlainLogTest, NoCheckpointHasASaltThatTheDirectoryLacks) {
+  SealedByARetry it;
+  ASSERT_TRUE(it.h.Close().ok());
+  EXPECT_EQ(ReadSalt(it.disk).value_or(0), kTestSalt);
+}
+
+TEST(PlainLogTest, ALogThatCannotStoreTheSaltDoesNotCompactAndStaysUsable) {
+  SealedByARetry it;
+  const LogFiles before = ReadLogFiles(it.disk);
+  it.disk.SetCapacity(0);
+  EXPECT_EQ(ReasonOf(it.h.Compact()), Reason::kStorageFull);
+  EXPECT_TRUE(ReadLogFiles(it.disk) == before);
+  EXPECT_TRUE(it.log().health().ok());
+}
+
+TEST(PlainLogTest, ACompactionBeforeTheFirstSealedWriteSurvivesACrashAtAnyPoint) {
+  for (uint64_t operations = 1;; ++operations) {
+    SealedByARetry it;
+    it.disk.SetCrashAfter(operations);
+    it.h.Compact().IgnoreError();
+    const bool has_crashed = it.disk.crashed();
+    it.h.Drop();
+    it.disk.Restart(sim::SimCrash::kProcessOnly);
+    // As a start does.
+    LogHarness next(it.disk, it.ConfigOf(LogForm::kSealed, ReadSalt(it.disk).value_or(1)));
+    ASSERT_TRUE(next.Open().ok()) << operations;
+    EXPECT_TRUE(next.log().holes().empty()) << operations;
+    EXPECT_EQ(next.log().end(), Offset(12)) << operations;
+    EXPECT_TRUE(next.Read(Offset(0), 1 << 20).ok()) << operations;
+    if (!has_crashed) {
+      EXPECT_TRUE(ReadSalt(it.disk).ok()) << "nothing was compacted";
+      break;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace catamaran::storage
