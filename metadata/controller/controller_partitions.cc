@@ -178,8 +178,9 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
   const bool keeps_aside = image.feature_level() >= kFeatureLevelOfAside;
   if (keeps_aside && election == Election::kMayHaveLost) after.unclean_epoch = after.leader_epoch;
   const BrokerId elected = after.leader;
-  AdvanceMove({image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after,
-              /*may_end=*/!keeps_aside || is_verified || !AwaitsVerification(after));
+  AdvanceMove(
+      {image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after,
+      /*may_end=*/!keeps_aside || is_verified || !AwaitsVerification(image.brokers(), after));
   // The move has removed the successor. As in Elect(), no leader gives way to a broker that leaves.
   if (after.leader != elected && Holds(after.in_sync_replicas, before.leader)) {
     const auto next = image.brokers().find(after.leader);

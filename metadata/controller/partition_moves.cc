@@ -78,6 +78,17 @@ void BeginCopying(PartitionState& state) {
   }
 }
 
+bool AwaitsVerification(const std::map<BrokerId, BrokerInfo>& brokers,
+                        const PartitionState& state) {
+  const auto would_verify = [&](BrokerId id) {
+    const auto it = brokers.find(id);
+    return it != brokers.end() && it->second.feature_level_max >= kLevelOfVerifyingBrokers &&
+           MustVerifyForMove(id, state);
+  };
+  return OnlyRemovesReplicas(state) ||
+         std::any_of(state.in_sync_replicas.begin(), state.in_sync_replicas.end(), would_verify);
+}
+
 void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, PartitionState& state,
                  bool may_end) {
   if (!state.move) return;
@@ -89,12 +100,14 @@ void AdvanceMove(const Electorate& electorate, int32_t min_in_sync_after, Partit
     state.move = {};
     return Keep(move.target, {electorate.brokers, min_in_sync_after}, state);
   }
-  // Replicas of a target that was replaced by another one are unwanted.
+  // Replicas of a target that was replaced by another one are unwanted. But a single copy in sync
+  // might need them for a repair.
   const auto is_wanted = [&move](BrokerId id) {
     return Holds(move.origin, id) || Holds(move.target, id);
   };
   BrokerList wanted = Filter(state.replicas, is_wanted);
-  if (!IsEnough(wanted, electorate, electorate.min_in_sync, state)) {
+  if (Filter(state.in_sync_replicas, is_wanted).size() < 2 ||
+      !IsEnough(wanted, electorate, electorate.min_in_sync, state)) {
     wanted = Filter(state.replicas, [&](BrokerId id) {
       return is_wanted(id) || Holds(state.in_sync_replicas, id) ||
              Holds(state.eligible_leader_replicas, id) || Holds(state.last_known_eligible, id);

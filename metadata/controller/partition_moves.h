@@ -6,8 +6,8 @@
 //   copies  It has its previous replicas and those of the target.
 //   ends    In one record, when all new replicas are in sync, and enough of the target's replicas
 //           are. The replicas outside the target are removed. If the leader is one of them, another
-//           replica of the target becomes the leader. Without new replicas, one that stays must
-//           have verified its log (AwaitsVerification).
+//           replica of the target becomes the leader. Without new replicas, or if only one
+//           would be left in sync, one that stays must have verified its log (AwaitsVerification).
 // clang-format on
 //
 // Canceling a move starts a move back to the previous replicas, which copies nothing. A new replica
@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,9 @@ void SetTarget(const BrokerList& target, PartitionState& state);
 
 // The target's brokers get replicas. Only for a partition with a move.
 void BeginCopying(PartitionState& state);
+
+// Whether the move can't end before a replica has verified its log (see MustVerifyForMove).
+bool AwaitsVerification(const std::map<BrokerId, BrokerInfo>& brokers, const PartitionState& state);
 
 // Ends the move if possible, and removes replicas that are neither in the original nor in the
 // target list. `electorate.min_in_sync` applies until the end, and `min_in_sync_after` afterwards.

@@ -186,7 +186,7 @@ struct ReportLogEndsCommand {
     LeaderEpoch last_epoch{-1};
     Offset end{0};
     // Set: the partition has a leader, and this log was verified for the move that the partition
-    // had at this partition epoch (AwaitsVerification).
+    // had at this partition epoch (MustVerifyForMove).
     std::optional<int32_t> verified_at = {};
     // A report of another leader epoch is ignored. Older versions send neither it nor the rest.
     std::optional<LeaderEpoch> leader_epoch = {};

@@ -212,6 +212,32 @@ void Enthrone(BrokerId leader, int32_t min_in_sync, PartitionState& state) {
 
 }  // namespace
 
+bool OnlyRemovesReplicas(const PartitionState& state) {
+  if (!state.move || state.move->target.size() >= state.move->origin.size()) return false;
+  return std::all_of(state.move->target.begin(), state.move->target.end(),
+                     [&state](BrokerId id) { return Holds(state.move->origin, id); });
+}
+
+bool LeavesOneCopy(const PartitionState& state) {
+  if (!state.move) return false;
+  int copies = 0;
+  for (BrokerId id : state.move->target) {
+    const bool is_in_sync = Holds(state.in_sync_replicas, id);
+    if (!is_in_sync && !Holds(state.move->origin, id)) return false;
+    if (is_in_sync) ++copies;
+  }
+  const auto is_given_up = [&state](BrokerId id) {
+    return !Holds(state.move->target, id) &&
+           (Counts(id, state) || Holds(state.in_sync_replicas, id));
+  };
+  return copies == 1 && std::any_of(state.replicas.begin(), state.replicas.end(), is_given_up);
+}
+
+bool MustVerifyForMove(BrokerId broker, const PartitionState& state) {
+  return state.move && Holds(state.move->target, broker) && Holds(state.in_sync_replicas, broker) &&
+         (OnlyRemovesReplicas(state) || LeavesOneCopy(state));
+}
+
 size_t FewestReplicas(const TopicState& topic) {
   size_t fewest = SIZE_MAX;
   for (const PartitionState& state : topic.partitions) {

@@ -63,14 +63,21 @@ inline bool Counts(BrokerId broker, const PartitionState& state) {
          Holds(state.last_known_eligible, broker);
 }
 
-// Whether the partition's move removes replicas and adds none. Nothing is copied then, which would
-// show damage in the replicas that stay. So it ends only when one of them is verified, while the
-// others can still repair it.
-inline bool AwaitsVerification(const PartitionState& state) {
-  if (!state.move || state.move->target.size() >= state.move->origin.size()) return false;
-  return std::all_of(state.move->target.begin(), state.move->target.end(),
-                     [&state](BrokerId id) { return Holds(state.move->origin, id); });
-}
+// A move deletes replicas that could repair those that stay. It needn't look for damage if it has
+// just copied the log, and leaves two replicas in sync. In the two other cases, it ends only when
+// one that stays has verified its log.
+//
+// Whether the partition's move removes replicas and adds none. Nothing is copied then.
+bool OnlyRemovesReplicas(const PartitionState& state);
+// Whether all new replicas of its move are in sync, and the move's end would remove a replica that
+// counts, and leave only one in sync.
+bool LeavesOneCopy(const PartitionState& state);
+// Brokers that support this feature level verify their logs in the second case, too. That needs no
+// new message, so it doesn't wait until the cluster uses the level.
+inline constexpr int32_t kLevelOfVerifyingBrokers = 18;
+
+// Whether the move waits for one of the two reasons, and `broker` can end the wait.
+bool MustVerifyForMove(BrokerId broker, const PartitionState& state);
 
 // The effective min.insync.replicas of a partition: at most `replicas`, its number of settled
 // replicas.

@@ -20,11 +20,7 @@ constexpr const char* kBytesPerSecond = "500000";
 
 SimMover::SimMover(World* world, const std::vector<std::unique_ptr<SimBroker>>* brokers,
                    Coverage* coverage, const Plan& plan)
-    : world_(world),
-      brokers_(brokers),
-      coverage_(coverage),
-      random_(plan.seed + 77),
-      rotting_broker_(plan.rotting_broker) {}
+    : world_(world), brokers_(brokers), coverage_(coverage), random_(plan.seed + 77) {}
 
 void SimMover::Begin() {
   moving_ = true;
@@ -82,8 +78,6 @@ void SimMover::Move() {
     const auto& chosen = target.replicas;
     if (std::find(chosen.begin(), chosen.end(), id) == chosen.end()) target.replicas.push_back(id);
   }
-  // What rots there may not have been found yet, and others have it (seed 2000000137).
-  if (target.replicas == std::vector<BrokerId>{BrokerId(rotting_broker_)}) target.replicas.clear();
   Submit(metadata::ReassignPartitionsCommand{{std::move(target)}});
 }
 

@@ -33,7 +33,6 @@ class SimMover {
   const std::vector<std::unique_ptr<SimBroker>>* const brokers_;
   Coverage* const coverage_;
   Random random_;
-  const int rotting_broker_;
   bool moving_ = false;
 };
 

@@ -185,7 +185,7 @@ void ReplicaParts::SetPartition(const metadata::PartitionState& state, std::stri
     reporter.OnNewEpoch();
     scrubber.OnNewEpoch();
   }
-  if (state.move != replica.partition.move) scrubber.OnMoveChanged();
+  scrubber.OnPartitionChanging(state);
   replica.partition = state;
   replica.is_replica = is_replica;
   replica.leader_address = std::move(leader_address);
@@ -334,9 +334,7 @@ void ReplicaParts::Maintain() {
     }
   }
   tier.Report();
-  const bool scrubbing = replica.job == JobKind::kScrub;
-  scrubber.MaybeVerifyForMove();
-  maintainer.TakeTurn(scrubbing);
+  maintainer.TakeTurn(/*scrubbing=*/replica.job == JobKind::kScrub);
 }
 
 // ---- opening ----

@@ -79,10 +79,13 @@ bool Reporter::MustStepDown() const {
 }
 
 bool Reporter::MightHaveReport() const {
-  const metadata::PartitionState& state = replica_.partition;
-  if (state.leader == kNoBroker || scrubber_.verified_for_move()) return true;
+  return replica_.partition.leader == kNoBroker || scrubber_.verified_for_move() ||
+         ReportsAsLeader();
+}
+
+bool Reporter::ReportsAsLeader() const {
   if (!replica_.leading() || !replica_.config.seeks_intact_copies) return false;
-  return AsLeader(role_) == nullptr || !state.eligible_leader_replicas.empty();
+  return AsLeader(role_) == nullptr || !replica_.partition.eligible_leader_replicas.empty();
 }
 
 std::optional<Reporter::Report> Reporter::Take(int64_t broker_epoch, bool has_waited,
@@ -136,16 +139,19 @@ std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_wai
     return report;
   }
   if (!is_open) return std::nullopt;
-  if (scrubber_.verified_for_move()) {
-    report.verified_at = state.partition_epoch;
-    return report;
+  // These come first, since a verified move can wait long for other replicas.
+  if (ReportsAsLeader()) {
+    const Leader* leader = AsLeader(role_);
+    report.steps_down = leader == nullptr && is_readable && MustStepDown();
+    if (leader != nullptr) {
+      report.start = std::min(leader->wanted_log_start(), report.committed.end);
+    }
+    const bool has_news =
+        leader != nullptr && (report.committed > state.committed || report.start > state.log_start);
+    if (report.steps_down || has_news) return report;
   }
-  const Leader* leader = AsLeader(role_);
-  report.steps_down = leader == nullptr && is_readable && MustStepDown();
-  if (leader != nullptr) report.start = std::min(leader->wanted_log_start(), report.committed.end);
-  const bool has_news =
-      leader != nullptr && (report.committed > state.committed || report.start > state.log_start);
-  if (!report.steps_down && !has_news) return std::nullopt;
+  if (!scrubber_.verified_for_move()) return std::nullopt;
+  report.verified_at = state.partition_epoch;
   return report;
 }
 

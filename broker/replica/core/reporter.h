@@ -30,6 +30,7 @@ class Reporter {
   std::optional<Report> Take(int64_t broker_epoch, bool has_waited, MonotonicTime now);
 
  private:
+  bool ReportsAsLeader() const;  // it can't take up its role, or has too few in sync
   Offset CertainEnd() const;
   metadata::LogEnd Describe() const;
   std::optional<Report> Due(int64_t broker_epoch, bool has_waited, MonotonicTime now) const;

@@ -80,18 +80,16 @@ void Scrubber::BeginScrub(Offset from, Offset to, bool urgent) {
 }
 
 void Scrubber::MaybeVerifyForMove() {
-  const metadata::PartitionState& state = replica_.partition;
-  if (!replica_.config.keeps_aside || !metadata::AwaitsVerification(state)) return;
-  if (verified_for_move_ || replica_.now.mono < verify_again_ || !log().health().ok()) return;
-  if (!metadata::Holds(state.move->target, replica_.self)) return;
-  if (!metadata::Holds(state.in_sync_replicas, replica_.self)) return;
+  if (!replica_.config.keeps_aside || verified_for_move_) return;
+  if (!metadata::MustVerifyForMove(replica_.self, replica_.partition)) return;
+  if (std::holds_alternative<Idle>(role_) || replica_.has_holes() || !log().health().ok()) return;
   if (replica_.maintaining() || is_busy()) return;
+  if (replica_.now.mono < verify_again_) return replica_.WakeBy(verify_again_);
   verified_for_move_ = log().log_start() == log().end();
   if (verified_for_move_) return;
   verify_again_ = replica_.now.mono + kVerifyAgainAfter;
   VerifyAll();
   scrub_->for_move = true;
-  ScrubOn();
 }
 
 void Scrubber::VerifyAll() {
@@ -126,7 +124,10 @@ void Scrubber::MaybeVerifySuspect() {
   BeginScrub(suspect_->from, suspect_->to, /*urgent=*/true);
 }
 
-void Scrubber::OnMoveChanged() {
+void Scrubber::OnPartitionChanging(const metadata::PartitionState& next) {
+  if (next.move == replica_.partition.move && metadata::MustVerifyForMove(replica_.self, next)) {
+    return;
+  }
   verified_for_move_ = false;
   verify_again_ = MonotonicTime();
   if (scrub_ != nullptr) scrub_->for_move = false;
@@ -216,6 +217,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
   }
   if (found->damaged) {
     if (scrub_->attempts == 0) ++replica_.Out().damages_found;
+    verified_for_move_ = false;
     // No replica has deleted records, but damage among them can hide all records that follow.
     const bool is_deleted = found->next < log().log_start();
     if (CanRepair(found->next) && !is_deleted) {
@@ -469,6 +471,7 @@ bool Scrubber::GoOnDamaged() {
 void Scrubber::NoteDamage() {
   damaged_before_ = log().end();
   met_damage_ = true;
+  verified_for_move_ = false;
 }
 
 // Finds out which offsets a reader can't get here, for the operator.

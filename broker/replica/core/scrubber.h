@@ -27,8 +27,8 @@ class Scrubber {
   void ContinueAt(Offset offset) {
     if (scrub_ == nullptr && damaged_before_ == Offset(0)) scrubbed_to_ = offset;
   }
-  void MaybeVerifyForMove();
-  void OnMoveChanged();
+  // A verification counts only for the wait that has asked for it.
+  void OnPartitionChanging(const metadata::PartitionState& next);
   // Whether the whole log was found intact since then. Otherwise it's being verified now.
   bool VerifyAllSince(MonotonicTime since);
   // Verifies what the log has found suspect, until it's repaired. False: there is nothing new.
@@ -42,6 +42,7 @@ class Scrubber {
   // Continues work that doesn't wait for Step(): a repair, or an urgent range.
   void Advance() {
     if (suspect_.has_value()) MaybeVerifySuspect();
+    if (replica_.partition.move) MaybeVerifyForMove();
     if (scrub_ != nullptr && (scrub_->urgent || scrub_->damage.has_value())) ScrubOn();
   }
   void Stop() { scrub_ = nullptr; }
@@ -71,7 +72,10 @@ class Scrubber {
 
   bool knows_damage() const { return log().log_start() < damaged_before_; }  // holes aside
   bool suspects_damage() const { return knows_damage() || suspect_.has_value(); }
-  bool verified_for_move() const { return verified_for_move_; }
+  // Not while there's a sign of damage that has come since.
+  bool verified_for_move() const {
+    return verified_for_move_ && !is_busy() && !suspects_damage() && !replica_.has_holes();
+  }
   std::optional<Unreadable> unreadable() const;  // see ReplicaCore::unreadable()
 
  private:
@@ -83,7 +87,7 @@ class Scrubber {
     uint32_t digest = 0;                         // of [begin, from)
     std::optional<uint32_t> expected;            // what the leader has in [begin, to)
     bool urgent = false;                         // a reader waits: continue without pauses
-    bool for_move = false;                       // see metadata::AwaitsVerification
+    bool for_move = false;                       // see metadata::MustVerifyForMove
     std::optional<MonotonicTime> all_since;      // set: it's the whole log
     std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
     uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
@@ -113,6 +117,7 @@ class Scrubber {
   bool BeginComparing();
   void VerifyAll();
   void MaybeVerifySuspect();
+  void MaybeVerifyForMove();
   void ScrubOn();
   void FinishScrub();
   void EndScrub();
@@ -148,7 +153,7 @@ class Scrubber {
   bool met_end_ = false;  // this round has come to the records that aren't in a sealed segment
   bool surveying_ = false;
   bool has_looked_ = false;         // for the damage that a compaction has found
-  bool verified_for_move_ = false;  // since the partition's present move began
+  bool verified_for_move_ = false;  // since the move began to wait for that
   MonotonicTime verify_again_;
   std::optional<MonotonicTime> verified_since_;  // when the last pass over the whole log began
   std::optional<storage::DamagedRange> suspect_;

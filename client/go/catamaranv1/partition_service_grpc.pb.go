@@ -31,7 +31,8 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // A partition stays available while it moves. First, the new replicas copy it. When all of them are
-// in sync, the replicas that are no longer needed are deleted. Topic.partitions shows the target of
+// in sync, the replicas that are no longer needed are deleted. If the move adds none, or leaves
+// only one in sync, one that stays first verifies its log. Topic.partitions shows the target of
 // each move. Any broker serves every call. ListReplicaSizes returns only data of the answering
 // broker.
 type PartitionServiceClient interface {
@@ -93,7 +94,8 @@ func (c *partitionServiceClient) ListReplicaSizes(ctx context.Context, in *ListR
 // for forward compatibility.
 //
 // A partition stays available while it moves. First, the new replicas copy it. When all of them are
-// in sync, the replicas that are no longer needed are deleted. Topic.partitions shows the target of
+// in sync, the replicas that are no longer needed are deleted. If the move adds none, or leaves
+// only one in sync, one that stays first verifies its log. Topic.partitions shows the target of
 // each move. Any broker serves every call. ListReplicaSizes returns only data of the answering
 // broker.
 type PartitionServiceServer interface {

@@ -61,6 +61,9 @@ class MovesTest : public ::testing::Test {
     const absl::StatusOr<Answer> answer = machine_.Run(command);
     ASSERT_TRUE(answer.ok()) << answer.status();
   }
+  void Verify(const std::string& name, int32_t broker) {
+    Verify(name, broker, At(name).partition_epoch);
+  }
   void Verify(const std::string& name, int32_t broker, int32_t partition_epoch) {
     const TopicPartitionId id{machine_.image()->FindTopic(name)->id, PartitionIndex(0)};
     const ReportLogEndsCommand command{BrokerId(broker),
@@ -175,6 +178,7 @@ TEST_F(MovesTest, TheSameAgainChangesNothing) {
   const MetadataRevision before = machine_.image()->revision();
   EXPECT_EQ(std::get<MovesAnswer>(*machine_.Run(To("a", Brokers({2})))).changed, 0);
   Report("a", Brokers({1, 2}));
+  Verify("a", 2);
   EXPECT_EQ(At("a").leader, BrokerId(2));
   EXPECT_GT(machine_.image()->revision(), before);
   EXPECT_EQ(std::get<MovesAnswer>(*machine_.Run(To("a", Brokers({2})))).changed, 0);
@@ -244,11 +248,67 @@ TEST_F(MovesTest, NeverTakesTheInSyncSetBelowTheMinimum) {
   Move("b", Brokers({5}));
   EXPECT_EQ(At("b").replicas.size(), 4u);
   Report("b", Brokers({1, 2, 3, 5}));
+  Verify("b", 5);
   EXPECT_EQ(At("b").replicas, Brokers({5})) << "one replica can't have two in sync";
   SetMinimum("b", "2");
   Move("b", Brokers({5, 4}));
   Report("b", Brokers({5, 4}));
   EXPECT_EQ(At("b").in_sync_replicas, Brokers({5, 4}));
+}
+
+// The copy can have been damaged since it was made.
+TEST_F(MovesTest, AMoveToOneReplicaEndsWhenThatIsVerified) {
+  Create("a", {{BrokerId(1)}});
+  Move("a", Brokers({2}));
+  EXPECT_FALSE(MustVerifyForMove(BrokerId(2), At("a"))) << "it isn't whole yet";
+  Report("a", Brokers({1, 2}));
+  Verify("a", 1);
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2}));
+  EXPECT_TRUE(MustVerifyForMove(BrokerId(2), At("a")));
+  Verify("a", 2);
+  EXPECT_EQ(At("a").replicas, Brokers({2}));
+}
+
+TEST_F(MovesTest, AMoveThatLeavesOneReplicaInSyncEndsWhenThatIsVerifiedOrAnotherIsBack) {
+  for (const char* name : {"a", "b"}) {
+    Create(name, {{BrokerId(1), BrokerId(2)}});
+    Move(name, Brokers({2, 3}));
+    EXPECT_FALSE(MustVerifyForMove(BrokerId(2), At(name))) << "every waiting move would read";
+    Report(name, Brokers({1, 3}));
+    EXPECT_EQ(At(name).replicas, Brokers({1, 2, 3}));
+  }
+  Verify("a", 3);
+  Report("b", Brokers({1, 2, 3}));
+  for (const char* name : {"a", "b"}) EXPECT_EQ(At(name).replicas, Brokers({2, 3}));
+}
+
+TEST_F(MovesTest, AnAbandonedCopyInSyncStaysWhileOneOtherMightNeedIt) {
+  for (const char* name : {"a", "b"}) {
+    Create(name, {{BrokerId(1)}});
+    Move(name, Brokers({2}));
+    Report(name, Brokers({1, 2}));
+  }
+  Move("a", {});
+  EXPECT_EQ(At("a").replicas, Brokers({1, 2}));
+  Verify("a", 1);
+  EXPECT_EQ(At("a").replicas, Brokers({1}));
+
+  Move("b", Brokers({3}));
+  EXPECT_EQ(At("b").replicas, Brokers({1, 2, 3}));
+  Report("b", Brokers({1, 2, 3}));
+  EXPECT_EQ(At("b").replicas, Brokers({1, 3}));
+}
+
+TEST(AdvanceMoveTest, NoMoveWaitsForAVerificationThatAnOlderBrokerNeverBegins) {
+  PartitionState state;
+  state.replicas = state.in_sync_replicas = Brokers({1, 2});
+  state.move = PartitionMove{Brokers({1}), Brokers({2})};
+  std::map<BrokerId, BrokerInfo> brokers;
+  brokers[BrokerId(1)].feature_level_max = kFeatureLevelMax;
+  brokers[BrokerId(2)].feature_level_max = kFeatureLevelOfMirrors;
+  EXPECT_FALSE(AwaitsVerification(brokers, state));
+  brokers[BrokerId(2)].feature_level_max = kFeatureLevelMax;
+  EXPECT_TRUE(AwaitsVerification(brokers, state));
 }
 
 // With all that held records gone, an empty replica must not pass for the partition.
@@ -284,6 +344,7 @@ TEST_F(MovesTest, OnlySoManyAreCopiedAtATime) {
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
   EXPECT_EQ(machine_.image()->revision(), before) << "there's no room";
   Report("a", Brokers({1, 2}), 0);
+  Verify("a", 2);
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
   EXPECT_EQ(copying(), 2);
   Move("a", {}, 3);

@@ -86,6 +86,7 @@ class Pair {
       state.partition_epoch = epoch_;
       state.committed = committed;
       state.feed = feed;
+      if (move.has_value()) state.move = *move;
       state.replicas = {kFirst, kSecond};
       for (BrokerId other : absent) state.replicas.push_back(other);
       state.in_sync_replicas = {leader};
@@ -216,6 +217,7 @@ class Pair {
   bool remembers = true;                  // in RestartBoth()
   int64_t broker_epoch = 1;               // of both registrations
   bool can_wait = false;                  // of the next produces
+  std::optional<metadata::PartitionMove> move;
   // Of a mirrored partition, as the metadata has it.
   metadata::SharedValue<metadata::FeedState> feed;
   // Messages arrive with the next step of Run().
