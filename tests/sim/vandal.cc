@@ -95,6 +95,7 @@ void Vandal::ContinueBlackout(bool may_leave_no_sign) {
   HarmSome(static_cast<size_t>(random_.Between(1, 20)), may_leave_no_sign);
   for (const auto& broker : brokers_) {
     if (!may_leave_no_sign || !random_.OneIn(2) || !Settle(*broker)) continue;
+    if (!MayLoseMarks(*broker)) continue;
     world_->Trace(absl::StrCat("! ", broker->host(), " loses its committed marks"));
     broker->disk().Remove(storage::kCommittedMarksFile).IgnoreError();
   }
@@ -126,11 +127,16 @@ std::vector<Vandal::Victim> Vandal::FindVictims(const metadata::MetadataImage& i
   return victims;
 }
 
-void Vandal::HarmSome(size_t attempts, bool may_leave_no_sign) {
+metadata::ImageRef Vandal::NewestImage() const {
   metadata::ImageRef image = brokers_.front()->newest_image();
   for (const auto& broker : brokers_) {
     if (broker->newest_image()->revision() > image->revision()) image = broker->newest_image();
   }
+  return image;
+}
+
+void Vandal::HarmSome(size_t attempts, bool may_leave_no_sign) {
+  const metadata::ImageRef image = NewestImage();
   std::vector<Victim> victims = FindVictims(*image);
   std::erase_if(victims, [](const Victim& victim) {
     return victim.broker->disk().crashed() || !victim.broker->disk().Stat(victim.directory).ok();
@@ -229,6 +235,28 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
   return has_keeper && lost.empty();
 }
 
+// Whether the file of another replica says that the records before `start` are deleted.
+bool Vandal::IsStartKeptElsewhere(const Victim& victim, Offset start) const {
+  return absl::c_any_of(metadata::SettledReplicas(*victim.state), [&](BrokerId id) {
+    SimBroker& other = *brokers_[static_cast<size_t>(id.value() - 1)];
+    return &other != victim.broker && Settle(other) &&
+           StoredLog::Read(other.disk(), victim.directory, victim.id).start() >= start;
+  });
+}
+
+// They can be all that is left of a log's start.
+bool Vandal::MayLoseMarks(SimBroker& broker) const {
+  storage::CommittedMarks marks;
+  marks.Load(broker.disk());
+  const metadata::ImageRef image = NewestImage();
+  return absl::c_all_of(FindVictims(*image), [&](const Victim& victim) {
+    if (victim.broker != &broker) return true;
+    const Offset start = marks.Find(victim.id).log_start;
+    return StoredLog::Read(broker.disk(), victim.directory, victim.id).start() >= start ||
+           IsStartKeptElsewhere(victim, start);
+  });
+}
+
 void Vandal::NoteCompaction(const Victim& victim) {
   Offset& end = compacted_to_[victim.id];
   if (!victim.is_compacted) return;
@@ -286,6 +314,8 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
       EndOfBatches(has) >= EndOfBatches(had) || leaves_rest || mark.end.end > EndOfBatches(has);
   const bool remembers_start = std::max(blow->after.start(), mark.log_start) >= before.start();
   if (!may_leave_no_sign && !(is_cut_visibly && remembers_start)) return;
+  const bool loses_start = blow->after.start() < before.start();
+  if (may_leave_no_sign && loses_start && !IsStartKeptElsewhere(victim, before.start())) return;
   NoteCompaction(victim);
   if (!IsKeptElsewhere(victim, std::move(lost))) return;
   if ((blow->file.empty() || blow->harm == Harm::kMissing) && !MayUnlink(victim)) return;

@@ -1,6 +1,7 @@
 // Damages the files of replicas of `sync` topics: any file or the whole directory, on any broker,
-// running or not. It knows which batches have an intact copy, and always leaves one. So nothing may
-// be lost, no reader may get a final error, and all replicas must end whole.
+// running or not. It knows which batches have an intact copy, and always leaves one, and one of the
+// log's start. So nothing may be lost or come back, no reader may get a final error, and all
+// replicas must end whole.
 //
 // A loss that leaves no sign is only survived if the intact replica takes part in the election
 // (docs/concepts/damage.md). So those are left to LastBlackout(), when no other fault delays a
@@ -67,11 +68,14 @@ class Vandal {
   void Blackout(bool may_leave_no_sign);
   void ContinueBlackout(bool may_leave_no_sign);
   std::vector<Victim> FindVictims(const metadata::MetadataImage& image) const;
+  metadata::ImageRef NewestImage() const;
   void HarmSome(size_t attempts, bool may_leave_no_sign);
   void MaybeHarm(const Victim& victim, bool may_leave_no_sign);
   std::optional<Blow> ChooseBlow(const Victim& victim, const StoredLog& before);
   bool Settle(SimBroker& broker) const;
   bool IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) const;
+  bool IsStartKeptElsewhere(const Victim& victim, Offset start) const;
+  bool MayLoseMarks(SimBroker& broker) const;
   void NoteCompaction(const Victim& victim);
   bool MayUnlink(const Victim& victim);
   void Strike(const Victim& victim, const StoredLog& before, const Blow& blow);
