@@ -73,7 +73,7 @@ class GrowthTest : public testing::TestWithParam<uint64_t> {
     ASSERT_TRUE(command.targets.empty() || machine_.Run(command).ok());
     FinishMoves();
   }
-  // New replicas get in sync at once. Checks that no move fills a disk.
+  // New replicas get in sync, and verify their logs, at once. Checks that no move fills a disk.
   void FinishMoves() {
     for (Measure(); machine_.Run(AdvanceMovesCommand{}).ok() && !image().moving().empty();) {
       const std::map<BrokerId, int64_t> stored = Stored();
@@ -96,6 +96,15 @@ class GrowthTest : public testing::TestWithParam<uint64_t> {
         }
         const auto answer = machine_.Run(command);
         ASSERT_TRUE(answer.ok()) << answer.status();
+        const PartitionState copied = *image().FindPartition(id);
+        for (BrokerId each : copied.replicas) {
+          if (!MustVerifyForMove(each, copied)) continue;
+          const ReportLogEndsCommand::Log log{.partition = id,
+                                              .verified_at = copied.partition_epoch};
+          ASSERT_TRUE(
+              machine_.Run(ReportLogEndsCommand{each, machine_.EpochOf(each.value()), {log}}).ok());
+        }
+        ASSERT_FALSE(image().FindPartition(id)->move) << "this loop would never end";
       }
     }
   }
