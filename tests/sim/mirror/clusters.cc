@@ -85,6 +85,19 @@ broker::BrokerNode* SimCluster::LeaderOf(const std::string& topic, int partition
   return nullptr;
 }
 
+bool SimCluster::HasDeposedLeader(const std::string& topic, int partition) const {
+  const auto leader_in = [&](const metadata::ImageRef& seen) {
+    const metadata::TopicRef found = seen->FindTopic(topic);
+    const metadata::PartitionState* state =
+        found == nullptr ? nullptr : seen->FindPartition({found->id, PartitionIndex(partition)});
+    return state == nullptr ? kNoBroker : state->leader;
+  };
+  return std::any_of(brokers.begin(), brokers.end(), [&](const auto& each) {
+    return each->state() == SimBroker::State::kUp &&
+           leader_in(each->metadata()->image()) == each->id() && leader_in(image()) != each->id();
+  });
+}
+
 absl::Status SimCluster::Change(metadata::Command command) {
   return Await<metadata::Answer>([&](broker::BrokerNode& node, auto done) {
            node.context().metadata->Submit(command, {}, done);
@@ -93,6 +106,8 @@ absl::Status SimCluster::Change(metadata::Command command) {
 }
 
 absl::StatusOr<LogContent> SimCluster::Read(const std::string& topic, int partition) {
+  if (HasDeposedLeader(topic, partition))
+    return absl::UnavailableError("a former leader could answer, with an old end");
   const auto bounds = Await<broker::OffsetAnswer>([&](auto&, auto done) {
     AtLeader(&broker::ReplicaManager::ListOffset, topic, partition,
              {.wants_end = true, .reply = done});

@@ -29,7 +29,8 @@ class SimCluster {
 
   // ---- without waiting. No reply comes if the broker dies ----
   broker::BrokerNode* Any();  // that serves, in turns; or null
-  broker::BrokerNode* LeaderOf(const std::string& topic, int partition);
+  broker::BrokerNode* LeaderOf(const std::string& topic, int partition);  // in its own opinion
+  bool HasDeposedLeader(const std::string& topic, int partition) const;
   template <class Command>
   void AtLeader(void (broker::ReplicaManager::*serve)(const broker::CatalogTopic&, PartitionIndex,
                                                       Command),
