@@ -61,7 +61,9 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
   job->identity = identity;
   job->config = config;
   job->key = state.key;
-  job->might_lack_salt = state.key.seals() && !state.history.is_current;
+  // Not a log that has brought another salt, or is opened without the directory's, as one aside.
+  job->might_lack_salt = config.seals && state.key.seals() && state.key.salt == config.salt &&
+                         !state.history.is_current;
   job->synced_end = state.synced_end;
   if (maintenance_running == nullptr) maintenance_running = std::make_shared<Mutex>();
   job->running = maintenance_running;

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "gtest/gtest.h"
+#include "storage/aside.h"
 #include "storage/log/history_file.h"
 #include "storage/salt.h"
 #include "storage/segment/binding.h"
@@ -490,6 +491,20 @@ TEST(PlainLogTest, NoCheckpointHasASaltThatTheDirectoryLacks) {
   SealedByARetry it;
   ASSERT_TRUE(it.h.Close().ok());
   EXPECT_EQ(ReadSalt(it.disk).value_or(0), kTestSalt);
+}
+
+TEST(SealedLogTest, ALookAtACopyThatIsSetAsideLeavesTheDirectorysSalt) {
+  StoredReplica it;
+  it.Write("112");
+  ASSERT_TRUE(RunJob(it.h, it.log().KeepAside(Offset(0))).ok());
+  const Aside aside = ListAside(it.disk).value();
+  ASSERT_EQ(aside.logs.size(), 1u);
+  // So that the next look finds it incomplete, and stores a checkpoint again.
+  for (const std::string_view name : {kHistoryFile, kCleanCheckpointFile}) {
+    ASSERT_TRUE(it.disk.Remove(Cat(aside.logs[0].directory, "/", name)).ok());
+  }
+  ASSERT_TRUE(ListAside(it.disk).ok());
+  EXPECT_EQ(ReadSalt(it.disk).value(), kTestSalt);
 }
 
 TEST(PlainLogTest, ALogThatCannotStoreTheSaltDoesNotCompactAndStaysUsable) {
