@@ -62,6 +62,10 @@ void NoteReplica(BrokerId broker, const broker::ReplicaCore& core, Chronicle* ch
     now.end = view.last_stable.value();
     partition->ends[now.end] = chronicle->Now();
   }
+  // Also while it closes: the next start can compact these records before its broker serves.
+  while (partition->copied < view.last_stable.value() &&
+         CopyNext(*core.log(), view.last_stable, partition)) {
+  }
   if (closes) return;
   now.log_start = std::max(now.log_start, view.log_start.value());
   partition->starts[broker] = now.common_start = view.log_start.value();
@@ -69,9 +73,6 @@ void NoteReplica(BrokerId broker, const broker::ReplicaCore& core, Chronicle* ch
     now.common_start = std::min(now.common_start, start);
   now.tombstones_from =
       std::max(now.tombstones_from, view.tombstones_from.value_or(Offset(0)).value());
-  while (partition->copied < view.last_stable.value() &&
-         CopyNext(*core.log(), view.last_stable, partition)) {
-  }
 }
 
 }  // namespace
