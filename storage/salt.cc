@@ -23,6 +23,7 @@ absl::StatusOr<uint32_t> ReadSalt(FileSystem& fs) {
 
 // A file that can be read is durable: it's synced before it gets its name, and other callers wait
 // until that name is synced. After a crash of the process, the next start syncs the directory.
+// The exception is a name whose sync has failed: a later call doesn't repeat that sync.
 absl::Status KeepSalt(FileSystem& fs, uint32_t salt) {
   static Mutex mutex;
   MutexLock lock(&mutex);
