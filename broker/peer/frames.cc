@@ -29,6 +29,7 @@ enum class Kind : uint8_t {
   kBatchAnswer = 18,
   kPiece = 19,
   kPieceTaken = 20,
+  kBatchesAsFed = 21,
 };
 
 // In place of BatchAnswer::Verdict::kDamaged, if `damaged_to` follows.
@@ -110,7 +111,7 @@ void WriteRuns(uint32_t binding, const std::vector<Buffer>& runs, Writer& out) {
   for (const Buffer& run : runs) out.Share(run);
 }
 void WriteBody(const TopicPartitionId& at, const CopiedBatches& body, Writer& out) {
-  out.Begin(Kind::kCopiedBatches, at, body.session);
+  out.Begin(body.as_fed ? Kind::kBatchesAsFed : Kind::kCopiedBatches, at, body.session);
   out.At(body.high_watermark).At(body.log_start).At(body.sync_before);
   WriteRuns(body.binding, body.runs, out);
 }
@@ -192,7 +193,7 @@ std::vector<Buffer> ReadRuns(const Buffer& frame, ByteReader& in) {
   return {frame.Sub(static_cast<size_t>(bytes.data() - frame.data()), bytes.size())};
 }
 
-CopiedBatches ReadCopies(uint64_t session, const Buffer& frame, ByteReader& in) {
+CopiedBatches ReadCopies(Kind kind, uint64_t session, const Buffer& frame, ByteReader& in) {
   CopiedBatches copies;
   copies.session = session;
   copies.high_watermark = ReadOffset(in);
@@ -200,6 +201,7 @@ CopiedBatches ReadCopies(uint64_t session, const Buffer& frame, ByteReader& in) 
   copies.sync_before = ReadOffset(in);
   copies.binding = in.ReadBigEndian<uint32_t>();
   copies.runs = ReadRuns(frame, in);
+  copies.as_fed = kind == Kind::kBatchesAsFed;
   return copies;
 }
 
@@ -281,7 +283,8 @@ PeerMessage ReadPeerMessage(Kind kind, const Buffer& frame, ByteReader& in) {
       return message;
     }
     case Kind::kCopiedBatches:
-      message.body = ReadCopies(session, frame, in);
+    case Kind::kBatchesAsFed:
+      message.body = ReadCopies(kind, session, frame, in);
       return message;
     case Kind::kRepairRequest:
       message.body = RepairRequest{session, ReadOffset(in)};

@@ -138,7 +138,7 @@ absl::StatusOr<std::optional<Appended>> PartitionLog::Impl::CheckProducer(
 
 absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& runs,
                                                    LeaderEpoch epoch_max, TimestampMs now,
-                                                   Offset known_before) {
+                                                   Offset known_before, bool as_fed) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
   CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
@@ -146,6 +146,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
   Impl::WritePlan plan = impl.BeginWrite(now);
   plan.job->check_batches = true;
   plan.job->known_before = known_before;
+  if (as_fed) plan.compactor = CompactedBy::kSource;
   LeaderEpoch epoch = last_epoch();
   for (const Buffer& run : runs) {
     for (size_t at = 0; at < run.size();) {
@@ -253,7 +254,8 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
   // What compaction has left of a batch goes into a file that no other form of it was ever in.
   int32_t own_generation = 0;
   if (IsThinned(header) && state.key.seals()) {
-    if (copies_generation == 0) copies_generation = NextGeneration(job.now, /*is_appended=*/true);
+    if (CompactorOf(copies_generation) != plan->compactor)
+      copies_generation = NextGeneration(job.now, plan->compactor);
     own_generation = copies_generation;
     plan->takes_more = plan->takes_more && plan->files->name.generation == own_generation;
   }

@@ -84,12 +84,11 @@ DirtyPart FindDirtyPart(const LogState& state, const LogConfig& config, Timestam
 
 // ---- on the shard ----
 
-int32_t PartitionLog::Impl::NextGeneration(TimestampMs now, bool is_appended) {
+int32_t PartitionLog::Impl::NextGeneration(TimestampMs now, CompactedBy compactor) {
   for (const Segment& segment : state.segments) {
     generation = std::max(generation, segment.files->name.generation);
   }
-  generation =
-      state.key.seals() ? NextDatedGeneration(generation, now, is_appended) : generation + 1;
+  generation = state.key.seals() ? NextDatedGeneration(generation, now, compactor) : generation + 1;
   return generation;
 }
 
@@ -147,7 +146,7 @@ void PartitionLog::Impl::BeginCompaction(TimestampMs now, const CompactionBounds
       plan.remembered.insert(plan.remembered.end(), {producer.ended_at, producer.numbered.offset});
     }
   }
-  plan.generation = NextGeneration(now, /*is_appended=*/false);
+  plan.generation = NextGeneration(now, CompactedBy::kThisLog);
   plan.unfinished = std::exchange(unfinished, {});
   plan.segment_bytes = config.segment_bytes;
   plan.index_interval_bytes = config.index_interval_bytes;
@@ -196,6 +195,20 @@ bool PartitionLog::is_compacted() const {
 }
 Offset PartitionLog::tombstones_complete_from() const {
   return impl_->state.cleaned.tombstones_complete_from();
+}
+
+Offset PartitionLog::as_fed_from() const {
+  const LogState& state = impl_->state;
+  Offset from = state.end;
+  for (auto segment = state.segments.rbegin(); segment != state.segments.rend(); ++segment) {
+    // A plain log has its copies of compacted batches in any segment.
+    const int32_t generation = segment->files->name.generation;
+    const bool is_as_fed = generation == 0 ? segment->base >= state.key.sealed_from
+                                           : CompactorOf(generation) == CompactedBy::kSource;
+    if (!is_as_fed) break;
+    from = segment->base;
+  }
+  return from;
 }
 
 // The first step of the next run removes the files written so far, or the next opening of the log

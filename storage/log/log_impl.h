@@ -13,6 +13,7 @@
 #include "base/mutex.h"
 #include "base/text.h"
 #include "storage/compaction/compaction.h"
+#include "storage/log/generation.h"
 #include "storage/log/job_states.h"
 #include "storage/log/log_state.h"
 #include "storage/log/partition_log.h"
@@ -135,6 +136,7 @@ struct PartitionLog::Impl {
     TimestampMs created{0};
     bool takes_more = false;
     bool begin_extent = true;
+    CompactedBy compactor = CompactedBy::kAnyone;  // of the copies that are compacted
   };
   WritePlan BeginWrite(TimestampMs now);
   // Forgets the producers that were idle longest, if the one of this batch has no place.
@@ -192,7 +194,7 @@ struct PartitionLog::Impl {
   void FillCheckpoint(MaintenanceJob::State* job, bool seals_last = false);
   // Also removes the first `segments`.
   void MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job);
-  int32_t NextGeneration(TimestampMs now, bool is_appended);
+  int32_t NextGeneration(TimestampMs now, CompactedBy compactor);
   void BeginCompaction(TimestampMs now, const CompactionBounds& bounds);
   void FillSwap(MaintenanceJob::State* job);
   // Replaces the old segments with the new one. Returns the old ones.

@@ -165,9 +165,10 @@ class PartitionLog {
   // run is a concatenation of whole batches, and the first one begins at end(). The batches are
   // checked and sealed for this log. None can have an epoch above `epoch_max`. kCorruptBatch (here
   // or from FinishWrite) changes nothing. No write can be in flight. Batches below `known_before`
-  // were in the leader's log for an unknown time.
+  // were in the leader's log for an unknown time. `as_fed`: see as_fed_from().
   absl::StatusOr<WriteJob> StageCopies(const std::vector<Buffer>& runs, LeaderEpoch epoch_max,
-                                       TimestampMs now, Offset known_before = Offset(0));
+                                       TimestampMs now, Offset known_before = Offset(0),
+                                       bool as_fed = false);
   // Call it after job.Run(). OK: end() has moved, and the decisions are final. kStorageFull:
   // nothing was written, and later writes can succeed. Any other error latches (health()).
   // `expects_readers`: keeps the batches in the tail cache, which all logs of the process share.
@@ -241,9 +242,12 @@ class PartitionLog {
   // Whether compaction has removed records below the high watermark that later ones below it
   // replaced. Without those later ones, the log would be incomplete.
   bool is_compacted() const;
-  // No tombstone is missing from this offset on. A follower whose log ends below it might have
-  // values that were deleted since, so it can't continue and must start over.
+  // No tombstone is missing from this offset on. A reader that is below it might have values that
+  // were deleted since.
   Offset tombstones_complete_from() const;
+  // From this offset on, no replica has compacted this log's batches. If they lack tombstones, a
+  // mirror has brought them like that. The cost grows with the number of segments from there on.
+  Offset as_fed_from() const;
   // Raises log_start (delete-records). This is durable when the returned job has run. A leader must
   // stop at its last stable offset. A follower that lags can pass its own.
   // kOffsetOutOfRange above `high_watermark`; kOverloaded while another maintenance job is in

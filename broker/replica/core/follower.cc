@@ -212,10 +212,11 @@ void Follower::StageCopies() {
   std::vector<Buffer> runs;
   size_t bytes = 0;
   size_t count = 0;
+  const bool as_fed = session_.copies.front().as_fed;
   for (CopiedBatches& copies : session_.copies) {
     size_t more = 0;
     for (const Buffer& run : copies.runs) more += run.size();
-    if (count > 0 && bytes + more > storage::kStageBytesMax) break;
+    if (count > 0 && (bytes + more > storage::kStageBytesMax || copies.as_fed != as_fed)) break;
     if (storage::BindingOfRuns(replica_.identity.partition, copies.runs) != copies.binding) {
       return AbandonSession();  // the batches have the wrong offsets or are damaged
     }
@@ -226,7 +227,7 @@ void Follower::StageCopies() {
   session_.copies.erase(session_.copies.begin(),
                         session_.copies.begin() + static_cast<ptrdiff_t>(count));
   absl::StatusOr<storage::WriteJob> job =
-      log_.StageCopies(runs, replica_.epoch(), replica_.now.wall, session_.high_watermark);
+      log_.StageCopies(runs, replica_.epoch(), replica_.now.wall, session_.high_watermark, as_fed);
   if (!job.ok()) return AbandonSession();
   replica_.StartWrite(WriteKind::kCopies, *std::move(job));
 }

@@ -62,18 +62,21 @@ void Leader::OnSessionEnd(BrokerId from, uint64_t session) {
   if (FindCopying(from, session) != nullptr) EndCopying(from);
 }
 
-// Finds where the two logs diverge. A follower that misses tombstones which compaction has removed
-// here might still have the deleted records. It starts over, unless it copied its whole log from
+// Finds where the two logs diverge. A follower that misses tombstones which a replica has removed
+// might still have the deleted records. It starts over, unless it copied its whole log from
 // this log after that compaction.
 Agreement Leader::AgreeWith(BrokerId follower, const LogOutline& log) {
   const bool held = metadata::Holds(replica_.partition.in_sync_replicas, follower) ||
                     metadata::Holds(replica_.partition.eligible_leader_replicas, follower);
   Agreement agreement = Agree({log_.log_start(), log_.end(), log_.epochs()}, log, held);
-  const Offset tombstones_complete_from = log_.tombstones_complete_from();
   const auto it = began_anew_.find(follower);
-  // A mirror appends batches that are compacted already, so also above the high watermark.
+  // No replica ever had the tombstones that a mirror's source has removed, unless an unclean
+  // election has lost them since this follower copied its last batch.
+  const bool is_fed_from_there = agreement.next >= log_.as_fed_from() && !log.epochs.empty() &&
+                                 log.epochs.back().epoch >= replica_.partition.unclean_epoch;
+  // A plain log can't tell a mirror's batches from others. They can be above the high watermark.
   const bool knows = (held && replica_.partition.is_fed()) ||
-                     agreement.next >= tombstones_complete_from ||
+                     agreement.next >= log_.tombstones_complete_from() || is_fed_from_there ||
                      (it != began_anew_.end() && agreement.next >= it->second);
   if (agreement.next > log.start && !knows) agreement = {log_.log_start(), true};
   return agreement;
@@ -347,6 +350,8 @@ void Leader::SendCopies(Copying* copying, storage::ReadResult result, int64_t re
     replica_.config.throttle->Charge(bytes, replica_.now.mono);
     copying->move_window.OnSent(result.next_offset, replica_.now.mono);
   }
+  const bool as_fed =
+      copying->next < log_.tombstones_complete_from() && copying->next >= log_.as_fed_from();
   copying->in_flight += counted;
   copying->next = result.next_offset;
   copying->sent.push_back(
@@ -359,6 +364,7 @@ void Leader::SendCopies(Copying* copying, storage::ReadResult result, int64_t re
   CopiedBatches copies = MakeCopies(copying);
   copies.binding = storage::BindingOfRuns(replica_.identity.partition, result.batches_runs);
   copies.runs = std::move(result.batches_runs);
+  copies.as_fed = as_fed;
   replica_.SendToFollower(copying->to, std::move(copies));
 }
 

@@ -54,7 +54,7 @@ void Produces::StageMirrored() {
                         replica_.epoch(), std::move(command.reply)});
   }
   absl::StatusOr<storage::WriteJob> job =
-      log_.StageCopies(runs, replica_.epoch(), replica_.now.wall, end);
+      log_.StageCopies(runs, replica_.epoch(), replica_.now.wall, end, /*as_fed=*/true);
   job.ok() ? replica_.StartWrite(WriteKind::kMirrored, *std::move(job)) : OnWriteDone(job.status());
 }
 

@@ -87,6 +87,9 @@ struct CopiedBatches {
   // Of the batches, as the leader's log knows them (storage/segment/binding.h). 0 without any.
   uint32_t binding = 0;
   std::vector<Buffer> runs;  // each a concatenation of whole batches; may be none
+  // Only a mirror's source has compacted them (storage::PartitionLog::as_fed_from). Only a sealed
+  // log knows that, so no broker of an earlier version gets it.
+  bool as_fed = false;
 };
 
 // Asks for the batches starting at `from`, which the sender's disk has lost. `session` is only a

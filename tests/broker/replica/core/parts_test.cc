@@ -420,6 +420,7 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   const auto& batches = std::get<CopiedBatches>(body(3));
   EXPECT_EQ(batches.high_watermark, Offset(8));
   EXPECT_EQ(batches.binding, 1234u);
+  EXPECT_FALSE(batches.as_fed);
   ASSERT_EQ(batches.runs.size(), 1u);
   EXPECT_EQ(batches.runs[0].view(), "firstsecond");
   EXPECT_EQ(std::get<SessionEnd>(body(4)).session, 5u);
@@ -453,6 +454,13 @@ TEST(ReplicationFramesTest, ProducersAreChecked) {
   std::string bytes(JoinParts(frame.Take()).view());
   bytes.back() ^= 1;
   EXPECT_FALSE(ParseFrame(Buffer::Copy(bytes)).ok());
+}
+
+TEST(ReplicationFramesTest, CopiesSayThatOnlyASourceHasCompactedThem) {
+  OutgoingFrame frame;
+  AppendMessage(PeerMessage{Partition(), CopiedBatches{.as_fed = true}}, &frame);
+  const std::vector<LinkMessage> read = ParseFrame(JoinParts(frame.Take())).value();
+  EXPECT_TRUE(std::get<CopiedBatches>(std::get<PeerMessage>(read.at(0)).body).as_fed);
 }
 
 // A leader has one copy of a batch, however many followers get it.
