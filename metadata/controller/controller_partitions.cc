@@ -174,9 +174,14 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
     return MinInSync(topic, limits.topic_defaults, replicas.size());
   };
   const int32_t min_in_sync = min_of(SettledReplicas(before));
-  const Election election = change(topic, min_in_sync, after);
   const bool keeps_aside = image.feature_level() >= kFeatureLevelOfAside;
-  if (keeps_aside && election == Election::kMayHaveLost) after.unclean_epoch = after.leader_epoch;
+  bool is_unclean = false;
+  const auto note = [&](Election election) {
+    if (election != Election::kMayHaveLost) return;
+    is_unclean = true;
+    if (keeps_aside) after.unclean_epoch = after.leader_epoch;
+  };
+  note(change(topic, min_in_sync, after));
   const BrokerId elected = after.leader;
   AdvanceMove(
       {image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after,
@@ -191,10 +196,14 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
       after.leader_epoch = before.leader_epoch;
     }
   }
+  // The election might have waited for a replica that the move has removed, or for a report that a
+  // sole replica doesn't send.
+  if (after.leader == kNoBroker && after.replicas != before.replicas)
+    note(Elect({image.brokers(), min_of(SettledReplicas(after))}, after));
   if (after == before) return;
   Record& record = records->emplace_back();
   WriteNext(topic.id, index, after, &record);
-  record.mutable_partition_change()->set_unclean(election == Election::kMayHaveLost);
+  record.mutable_partition_change()->set_unclean(is_unclean);
   MaybeSetMinInSync(topic, index, after, image, limits, records);
 }
 

@@ -203,6 +203,20 @@ TEST_F(MovesTest, ACancelledMoveGivesTheOldReplicasBack) {
   EXPECT_FALSE(At("a").move);
 }
 
+// It sends no report, since there is nothing to compare its log with.
+TEST_F(MovesTest, TheOnlyReplicaThatACancelledMoveLeavesIsElected) {
+  ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{0}).ok());
+  Create("a", {{BrokerId(1)}});
+  Move("a", Brokers({1, 2}));
+  machine_.Fence(1);
+  machine_.Unfence(1);
+  ASSERT_EQ(At("a").leader, kNoBroker) << "the election waits for its report";
+  Move("a", {});
+  EXPECT_EQ(At("a").replicas, Brokers({1}));
+  EXPECT_EQ(At("a").leader, BrokerId(1));
+  EXPECT_EQ(At("a").unclean_epoch, LeaderEpoch(0));
+}
+
 // What was copied is all that there is: it can't go before enough others are in sync.
 TEST_F(MovesTest, ACancelledMoveKeepsWhoIsNeeded) {
   Create("a", {{BrokerId(1), BrokerId(2), BrokerId(3)}});
