@@ -36,7 +36,7 @@ bool OthersAreInSync(const metadata::MetadataImage& image, BrokerId broker) {
   return true;
 }
 
-// Of any partition.
+// Of any partition. A candidate that has reported a sign of loss is no holder (metadata/README.md).
 bool IsOnlyHolder(const metadata::MetadataImage& image, BrokerId broker) {
   for (const metadata::TopicRef& topic : image.stored_topics()) {
     for (const metadata::PartitionState& state : topic->partitions) {
@@ -44,6 +44,9 @@ bool IsOnlyHolder(const metadata::MetadataImage& image, BrokerId broker) {
       for (const auto* list :
            {&state.in_sync_replicas, &state.eligible_leader_replicas, &state.last_known_eligible})
         holders.insert(list->begin(), list->end());
+      for (const metadata::LogEnd& log : state.log_ends) {
+        if (log.is_cut && log.broker != broker) holders.erase(log.broker);
+      }
       if (holders == std::set{broker}) return true;
     }
   }
@@ -277,8 +280,8 @@ void FaultDriver::OnStarted(const absl::Status& status) {
   });
 }
 
-// A change of the in-sync replicas, or a new partition, can be committed after the older copy was
-// put back, and leave the only copy on the broker's own disks. Then it rightly refuses to start.
+// A change of the in-sync replicas, or a new partition, can be committed without the broker's
+// knowledge, and leave the only copy on its own disks. Then it rightly refuses to start.
 bool FaultDriver::NeedsOwnDisks(const absl::Status& refusal) const {
   return own_disks_.has_value() && ReasonOf(refusal) == Reason::kDirectoryMismatch &&
          std::any_of(all_->begin(), all_->end(), [this](const auto& other) {

@@ -345,6 +345,8 @@ void SimBroker::TracePartitions(const metadata::MetadataDelta& delta) {
       for (BrokerId id : state.eligible_leader_replicas) absl::StrAppend(&text, " ", id.value());
       text += " last known";
       for (BrokerId id : state.last_known_eligible) absl::StrAppend(&text, " ", id.value());
+      text += state.move ? "; moving, on" : "; on";
+      for (BrokerId id : state.replicas) absl::StrAppend(&text, " ", id.value());
       for (const metadata::LogEnd& log : state.log_ends) {
         absl::StrAppend(&text, "; ", log.broker.value(), " has ", log.start.value(), " to ",
                         log.end.value(), " of epoch ", log.last_epoch.value(),

@@ -205,12 +205,22 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     if (&other == victim.broker || (state.move && !metadata::Holds(state.move->target, id)))
       continue;
     bool stays = other.state() == SimBroker::State::kDown;
-    VisitReplica(other, victim.id, [&stays](const broker::ReplicaCore& core) {
+    Offset end(INT64_MAX);
+    VisitReplica(other, victim.id, [&](const broker::ReplicaCore& core) {
       stays = core.phase() == broker::ReplicaPhase::kServing && core.log()->health().ok();
+      if (stays) end = core.log()->end();
     });
     if (!stays || !Settle(other)) continue;
     const StoredLog log = StoredLog::Read(other.disk(), victim.directory, victim.id);
-    const std::set<StoredBatch> intact = log.IntactBatches(victim.id);
+    std::set<StoredBatch> intact = log.IntactBatches(victim.id);
+    // An older file can bring batches back behind the end of an open log, which never looks there.
+    std::erase_if(intact, [&](const StoredBatch& batch) {
+      if (batch.next > end && lost.contains(batch)) {
+        world_->Trace(absl::StrCat("! ", other.host(), " doesn't know that it has offset ",
+                                   batch.next.value() - 1, " of ", victim.directory));
+      }
+      return batch.next > end;
+    });
     if (victim.is_compacted) {
       // If a power failure took its bind entry, recovery has bound a batch with its damaged epoch.
       const auto wrong = absl::c_find_if(
