@@ -141,7 +141,7 @@ void LeaveAll(BrokerId broker, DemotionCause why, const MetadataImage& image,
         if (state.leader != broker && state.leader != kNoBroker) return Election::kUnchanged;
         return Elect({brokers, min_in_sync, AllowsUnclean(topic, limits.topic_defaults)}, state);
       },
-      records);
+      records, &brokers);
 }
 
 internal::v1::BrokerChangeRecord* ChangeBroker(const BrokerInfo& broker,
@@ -225,7 +225,7 @@ absl::StatusOr<Decision> Decide(const UnfenceBrokerCommand& command, const Metad
         if (state.leader != kNoBroker) return Election::kUnchanged;
         return Elect({after, min_in_sync, AllowsUnclean(topic, limits.topic_defaults)}, state);
       },
-      &decision.records);
+      &decision.records, &after);
   return decision;
 }
 

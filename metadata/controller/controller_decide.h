@@ -98,10 +98,12 @@ using PartitionChange =
     std::function<Election(const TopicState& topic, int32_t min_in_sync, PartitionState& state)>;
 
 // Calls `change` with a copy of the partition, ends its move if that can end then, and records what
-// came of it, with a partition epoch more. `is_verified`: see AwaitsVerification().
+// came of it, with a partition epoch more. `is_verified`: see AwaitsVerification(). `brokers`:
+// their states after the command, if it fences or unfences one.
 void ChangePartition(const TopicState& topic, size_t index, const MetadataImage& image,
                      const ControllerLimits& limits, const PartitionChange& change,
-                     std::vector<Record>* records, bool is_verified = false);
+                     std::vector<Record>* records, bool is_verified = false,
+                     const std::map<BrokerId, BrokerInfo>* brokers = nullptr);
 // All of `topic`.
 void ChangePartitions(const TopicState& topic, const MetadataImage& image,
                       const ControllerLimits& limits, const PartitionChange& change,
@@ -109,7 +111,8 @@ void ChangePartitions(const TopicState& topic, const MetadataImage& image,
 // Of all topics, also in the trash; with `of`, those of which it holds a replica.
 void ChangeAllPartitions(std::optional<BrokerId> of, const MetadataImage& image,
                          const ControllerLimits& limits, const PartitionChange& change,
-                         std::vector<Record>* records);
+                         std::vector<Record>* records,
+                         const std::map<BrokerId, BrokerInfo>* brokers = nullptr);
 // Gives `topic` exactly the settings `after`, and applies them to its partitions.
 void ChangeTopicConfigs(const TopicState& topic, ConfigValues after, const MetadataImage& image,
                         const ControllerLimits& limits, std::vector<Record>* records);

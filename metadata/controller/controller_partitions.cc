@@ -167,7 +167,8 @@ PartitionChange AfterConfigChange(const MetadataImage& image, const TopicDefault
 
 void ChangePartition(const TopicState& topic, size_t index, const MetadataImage& image,
                      const ControllerLimits& limits, const PartitionChange& change,
-                     std::vector<Record>* records, bool is_verified) {
+                     std::vector<Record>* records, bool is_verified,
+                     const std::map<BrokerId, BrokerInfo>* brokers) {
   const PartitionState& before = topic.partitions[index];
   PartitionState after = before;
   const auto min_of = [&](const BrokerList& replicas) {
@@ -199,7 +200,7 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
   // The election might have waited for a replica that the move has removed, or for a report that a
   // sole replica doesn't send.
   if (after.leader == kNoBroker && after.replicas != before.replicas)
-    note(Elect({image.brokers(), min_of(SettledReplicas(after))}, after));
+    note(Elect({brokers ? *brokers : image.brokers(), min_of(SettledReplicas(after))}, after));
   if (after == before) return;
   Record& record = records->emplace_back();
   WriteNext(topic.id, index, after, &record);
@@ -217,11 +218,12 @@ void ChangePartitions(const TopicState& topic, const MetadataImage& image,
 
 void ChangeAllPartitions(std::optional<BrokerId> of, const MetadataImage& image,
                          const ControllerLimits& limits, const PartitionChange& change,
-                         std::vector<Record>* records) {
+                         std::vector<Record>* records,
+                         const std::map<BrokerId, BrokerInfo>* brokers) {
   for (const TopicRef& topic : image.stored_topics()) {
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       if (of && !Holds(topic->partitions[i].replicas, *of)) continue;
-      ChangePartition(*topic, i, image, limits, change, records);
+      ChangePartition(*topic, i, image, limits, change, records, /*is_verified=*/false, brokers);
     }
   }
 }

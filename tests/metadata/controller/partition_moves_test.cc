@@ -217,6 +217,25 @@ TEST_F(MovesTest, TheOnlyReplicaThatACancelledMoveLeavesIsElected) {
   EXPECT_EQ(At("a").unclean_epoch, LeaderEpoch(0));
 }
 
+// Below feature level 5, a move that only removes replicas can end without a leader.
+class UnverifiedMoveTest : public MovesTest {
+ protected:
+  UnverifiedMoveTest() { level_ = kFeatureLevelOfAside - 1; }
+};
+
+TEST_F(UnverifiedMoveTest, TheBrokerWhoseReturnEndsAMoveIsElected) {
+  Create("a", {{BrokerId(1), BrokerId(2)}});
+  SetMinimum("a", "1");
+  Report("a", Brokers({1}));
+  machine_.Fence(1);
+  Move("a", Brokers({1}));
+  machine_.Fence(2);
+  ASSERT_TRUE(At("a").move);
+  machine_.Unfence(1);
+  EXPECT_EQ(At("a").replicas, Brokers({1}));
+  EXPECT_EQ(At("a").leader, BrokerId(1));
+}
+
 // What was copied is all that there is: it can't go before enough others are in sync.
 TEST_F(MovesTest, ACancelledMoveKeepsWhoIsNeeded) {
   Create("a", {{BrokerId(1), BrokerId(2), BrokerId(3)}});
