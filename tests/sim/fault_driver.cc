@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "metadata/image/broker_list.h"
+#include "metadata/image/log_comparison.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::sim {
@@ -45,7 +46,12 @@ bool IsOnlyHolder(const metadata::MetadataImage& image, BrokerId broker) {
            {&state.in_sync_replicas, &state.eligible_leader_replicas, &state.last_known_eligible})
         holders.insert(list->begin(), list->end());
       for (const metadata::LogEnd& log : state.log_ends) {
-        if (log.is_cut && log.broker != broker) holders.erase(log.broker);
+        const bool shows_loss = log.is_cut || log.end == metadata::kUnreadableLogEnd ||
+                                metadata::LacksCommitted(log, state);
+        if (shows_loss && log.broker != broker &&
+            metadata::Holds(state.eligible_leader_replicas, log.broker) &&
+            metadata::FindLogEnd(image.brokers(), log.broker, state) == &log)
+          holders.erase(log.broker);
       }
       if (holders == std::set{broker}) return true;
     }

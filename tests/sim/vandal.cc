@@ -208,7 +208,7 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     Offset end(INT64_MAX);
     VisitReplica(other, victim.id, [&](const broker::ReplicaCore& core) {
       stays = core.phase() == broker::ReplicaPhase::kServing && core.log()->health().ok();
-      if (stays) end = core.log()->end();
+      if (stays && got_older_.contains({id, victim.id})) end = core.log()->end();
     });
     if (!stays || !Settle(other)) continue;
     const StoredLog log = StoredLog::Read(other.disk(), victim.directory, victim.id);
@@ -352,6 +352,7 @@ void Vandal::Strike(const Victim& victim, const StoredLog& before, const Blow& b
   status.Update(disk.SyncAll());
   CATAMARAN_CHECK(status.ok(), status.ToString());
   harmed_.insert({victim.broker->id(), victim.id});
+  if (blow.harm == Harm::kOlder) got_older_.insert({victim.broker->id(), victim.id});
   const char* const harm = kHarmNames[static_cast<size_t>(blow.harm)];
   const bool is_down = victim.broker->state() == SimBroker::State::kDown;
   ++(*coverage_)[absl::StrCat("fault damage to a ",

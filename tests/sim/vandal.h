@@ -89,6 +89,7 @@ class Vandal {
   bool ended_ = false;
   bool in_blackout_ = false;
   std::set<ReplicaKey> harmed_;
+  std::set<ReplicaKey> got_older_;  // among them
   std::map<ReplicaKey, StoredLog> older_;
   std::map<TopicPartitionId, Offset> compacted_to_;  // the furthest that any replica has been
   // A broker, and its life, that might write to files without a name.
