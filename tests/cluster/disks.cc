@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -28,6 +29,18 @@ bool IsStopped(pid_t pid) {
     if (name_end == std::string::npos || text.substr(name_end + 2, 1) != "T") return false;
   }
   return true;
+}
+
+// From one moment on, ext4 writes nothing more: neither its dirty pages nor its journal. A copy of
+// the image wouldn't do, since the kernel would write during the copy, and tear it.
+bool ShutDown(const std::string& mountpoint) {
+  constexpr auto kShutdown = _IOR('X', 125, uint32_t);  // EXT4_IOC_SHUTDOWN
+  uint32_t without_flush = 2;                           // EXT4_GOING_FLAGS_NOLOGFLUSH
+  const int fd = ::open(mountpoint.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return false;
+  const bool is_down = ::ioctl(fd, kShutdown, &without_flush) == 0;
+  ::close(fd);
+  return is_down;
 }
 
 }  // namespace
@@ -102,14 +115,13 @@ absl::Status Disks::CutPower(const std::vector<int>& nodes) {
       return absl::DeadlineExceededError(absl::StrCat("node ", node, " doesn't stop"));
     }
   }
-  // The kernel's dirty pages of the mounted file system aren't in the image's file.
   for (int node : nodes) {
-    const absl::Status copied =
-        RunCommand({"cp", "--sparse=always", Image(node), absl::StrCat(Image(node), ".cut")});
-    if (!copied.ok()) return copied;
+    if (!ShutDown(Mountpoint(node))) {
+      return absl::InternalError(absl::StrCat("the disk of node ", node, " can't be shut down"));
+    }
   }
-  // The kernel continues stopped processes when their group's shell ends. What they acknowledge
-  // then isn't in the copy, and would look lost.
+  // The kernel continues stopped processes when their group's shell ends. They would
+  // then meet a failed disk, which is another fault.
   for (int node : nodes) {
     if (IsStopped(group_->pid(node))) continue;
     return absl::AbortedError(
@@ -119,7 +131,6 @@ absl::Status Disks::CutPower(const std::vector<int>& nodes) {
     group_->Kill(node);
     absl::Status changed = RunCommand({"umount", Mountpoint(node)});
     if (!changed.ok()) return changed;
-    std::filesystem::rename(absl::StrCat(Image(node), ".cut"), Image(node));
     changed = Mount(node);
     if (!changed.ok()) return changed;
   }
