@@ -115,7 +115,7 @@ def main() -> int:
     if not path.is_file():
         parser.error(f"{path} isn't a file")
     commands = commands_of(path.read_text(encoding="utf-8"))
-    spared = [f":!{path.parent}"] if machine.ROOT in path.parent.parents else []
+    spared = [f":!{path.parent.relative_to(machine.ROOT)}"] if machine.ROOT in path.parent.parents else []
     if changes := git("status", "--porcelain", "--", ".", *spared):
         sys.exit(f"The figures must be those of a commit. Commit or undo these changes:\n{changes}")
     commit = git("rev-parse", "--short=8", "HEAD")
