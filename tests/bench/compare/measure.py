@@ -141,9 +141,11 @@ def use_page_cache(options: argparse.Namespace) -> None:
 
 
 def commit_of(build: systems.Build) -> str:
-    """That of the checkout which has the build: the programs don't know theirs."""
+    """That of the checkout which has the build: the programs don't know theirs. The manual can have changes."""
+    git = ["git", "-C", str(build)]
     try:
-        return machine.run(["git", "-C", str(build), "describe", "--always", "--dirty", "--exclude=*"]).strip()
+        changes = machine.run([*git, "status", "--porcelain", "--untracked-files=no", "--", ":/", ":/!docs"])
+        return machine.run([*git, "describe", "--always", "--exclude=*"]).strip() + ("-dirty" if changes else "")
     except machine.Failure:
         return "unknown"
 
