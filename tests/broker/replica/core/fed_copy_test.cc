@@ -54,13 +54,13 @@ class FedCopyTest : public ::testing::Test {
     Feed(std::move(batch));
   }
   void FeedGap() { Feed(MakeGapBatch(LogOf(kFirst).end(), LogOf(kFirst).end() + 5, kEpoch)); }
-  // The first finds that only when it reads the record "kept".
-  void RotFirstBatch() {
+  // Of the first's compaction, so the second's batches don't fit there.
+  void RotGap() {
     const auto files = *pair_.disk(kFirst).List("t-0");
     const auto first = std::find_if(files.begin(), files.end(), [](const FileInfo& file) {
       return file.name.ends_with(storage::kLogSuffix);
     });
-    ASSERT_TRUE(pair_.disk(kFirst).FlipBit("t-0/" + first->name, 40, 0));
+    ASSERT_TRUE(pair_.disk(kFirst).FlipBit("t-0/" + first->name, 100, 0));
     storage::DropCaches();
     pair_.failures_expected = 100;
   }
@@ -73,11 +73,12 @@ TEST_F(FedCopyTest, AnIntactFollowerCatchesUpWithADamagedLeader) {
   Feed("b", "value");
   FeedGap();
   Feed("c", "value");
-  RotFirstBatch();
+  pair_.Lead(kFirst);  // it forgets that the second has copied its whole log from it
+  RotGap();
   pair_.Connect(true);
   pair_.Run(30);
   EXPECT_EQ(LogOf(kSecond).end(), LogOf(kFirst).end());
-  EXPECT_TRUE(pair_.ValuesOf(kSecond).contains("kept"));
+  EXPECT_EQ(LogOf(kSecond).as_fed_from(), Offset(0)) << "it has started over";
 }
 
 TEST_F(FedCopyTest, BothRememberWithoutACheckpointThatOnlyTheSourceHasCompacted) {
