@@ -52,8 +52,8 @@ void JobScheduling::Define(Flags& flags) {
   started_ = flags.now();
   flags.Parsed("--deliver-at", "TIME", &stamps_.delivery, ParseJobMoment,
                "Queues deliver each record no earlier than this: +3d (after the record is "
-               "produced), 2030-05-17T09:00:00Z, or milliseconds since 1970. Consumers and groups "
-               "get it at once. Sets the header catamaran.deliver-at");
+               "produced), YYYY-MM-DDThh:mm:ssZ, or milliseconds since 1970. At most 366 days "
+               "ahead. Consumers and groups get it at once. Sets the header catamaran.deliver-at");
   flags.Parsed("--expire-at", "TIME", &stamps_.expiry, ParseJobMoment,
                "Queues give up each record that is unfinished at this time, which has the forms "
                "of --deliver-at. Sets the header catamaran.expire-at");

@@ -200,6 +200,8 @@ class Keys(TableCase):
         self.table("delete", "k", "--if-version", "0", code=CONFLICT)
         self.assertEqual(self.table("delete", "k", "--if-version", "1"), "Deleted as version 2.\n")
         self.assertIn("doesn't exist", self.table("get", "k", code=NO_KEY))
+        self.assertIn("has no version", self.table("put", "k", "1", "--if-version", "1", code=CONFLICT))
+        self.assertIn("lease has ended", self.table("delete", "k", "--if-token", "0", code=CONFLICT))
         self.cli("table", "get", "no-such-table", "k", code=NOT_FOUND)
 
     def test_bytes(self) -> None:

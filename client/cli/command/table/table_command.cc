@@ -128,7 +128,8 @@ void TableWriteCommand::DefineConditions(Flags& flags, std::vector<Flag> others)
                                 "Only if the key exists with this version",
                                 "version: use 0 or more"));
   others.push_back(flags.Number("--if-token", &if_token_, 0, INT64_MAX,
-                                "Only if the key exists with this token", "token: use 0 or more"));
+                                "Only if this same key exists with this token",
+                                "token: use 0 or more"));
   for (Flag flag : others) flag.Excludes(others);
 }
 
@@ -169,8 +170,12 @@ absl::Status TableWriteCommand::Explain(const absl::Status& failure) {
           key_.size() <= 100 && key_ == Printable(key_) && !key_.starts_with('-') ? ShellWord(key_)
                                                                                   : "KEY",
           " -o wide shows the key");
-  if (ReasonOf(failure) == Reason::kVersionMismatch)
-    return NumberIn(failure, "version") < 0 ? failure : WithHint(failure, look + ".");
+  if (ReasonOf(failure) == Reason::kVersionMismatch) {
+    if (NumberIn(failure, "version") >= 0) return WithHint(failure, look + ".");
+    return WithHint(failure, if_token_.has_value()
+                                 ? "The key's lease has ended, or it never had one."
+                                 : "A missing key has no version. It might have been deleted.");
+  }
   if (ReasonOf(failure) != Reason::kOutcomeUnknown) return TableCommand::Explain(failure);
   return WithHint(MakeError(Reason::kOutcomeUnknown, WithoutDenials(std::string(failure.message())),
                             GetErrorDetail(failure)->metadata),
