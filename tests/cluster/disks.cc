@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -31,11 +32,18 @@ bool IsStopped(pid_t pid) {
   return true;
 }
 
+bool IsMountpoint(const std::string& path) {
+  struct stat own = {}, parent = {};
+  return ::stat(path.c_str(), &own) == 0 && ::stat((path + "/..").c_str(), &parent) == 0 &&
+         own.st_dev != parent.st_dev;
+}
+
 // From one moment on, ext4 writes nothing more: neither its dirty pages nor its journal. A copy of
 // the image wouldn't do, since the kernel would write during the copy, and tear it.
 bool ShutDown(const std::string& mountpoint) {
   constexpr auto kShutdown = _IOR('X', 125, uint32_t);  // EXT4_IOC_SHUTDOWN
   uint32_t without_flush = 2;                           // EXT4_GOING_FLAGS_NOLOGFLUSH
+  if (!IsMountpoint(mountpoint)) return false;          // it would shut down this machine's disk
   const int fd = ::open(mountpoint.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return false;
   const bool is_down = ::ioctl(fd, kShutdown, &without_flush) == 0;
