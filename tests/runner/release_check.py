@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Checks a release: runs each stage of `tests/run.sh --all` that hasn't passed, and prints a table of all stages.
 
+It needs root and takes hours. `tests/run.sh --list` describes the stages.
+
 The tree must have no uncommitted changes. Results and logs are in build/release-check. After an interruption, the same
 command continues. A pass on an earlier commit stands if only Markdown files that the stage doesn't read have changed.
 
@@ -159,7 +161,7 @@ def parse_options(names: list[str]) -> argparse.Namespace:
     parser.add_argument("stages", nargs="*", metavar="STAGE",
                         help="run only these stages, unless they have passed on this very commit")
     parser.add_argument("--keep", nargs="+", action="extend", default=[], metavar="STAGE",
-                        help="accept the earlier passes of these stages for this commit. The table says so")
+                        help="accept the earlier passes of these stages for this commit. The table marks them as kept")
     parser.add_argument("--minutes", type=float,
                         help="the time limit of each stage (default: its own, in release_stages.py)")
     parser.add_argument("--table", action="store_true", help="print the table, and run nothing")
