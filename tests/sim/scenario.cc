@@ -285,6 +285,7 @@ void Scenario::AwaitInSync() {
   };
   for (int round = 0; round < kSlowRoundsMax && std::exchange(was_slow, false); ++round) {
     if (RunUntil(complete, kInSyncLimit)) return;
+    if (vandal_.RestoreAwaitedIds() && RunUntil(complete, kInSyncLimit)) return;
   }
   history_.Violate("after the last fault " + ReplicaChecker::Incomplete(brokers_));
 }

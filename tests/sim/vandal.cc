@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "broker/replica/driver/replica_shard.h"
+#include "metadata/image/log_comparison.h"
 #include "metadata/image/partition_rules.h"
 #include "storage/committed_marks.h"
 #include "storage/journal/journal_file.h"
@@ -39,6 +40,16 @@ bool HasReplacedTail(const std::set<StoredBatch>& batches, const std::set<Stored
   return absl::c_any_of(batches, [&last](const StoredBatch& batch) {
     return batch.next >= last.next && batch.epoch < last.epoch;
   });
+}
+
+// The broker can't open its log, and all candidates show a sign of loss.
+bool IsAwaited(BrokerId id, const metadata::PartitionState& state,
+               const metadata::MetadataImage& image) {
+  const metadata::LogEnd* log = metadata::FindLogEnd(image.brokers(), id, state);
+  if (state.leader != kNoBroker || log == nullptr || log->end != metadata::kUnreadableLogEnd)
+    return false;
+  const metadata::LogComparison logs = metadata::CompareLogs(image.brokers(), state);
+  return !logs.is_pending && logs.sound.empty();
 }
 
 }  // namespace
@@ -352,6 +363,9 @@ void Vandal::Strike(const Victim& victim, const StoredLog& before, const Blow& b
   status.Update(disk.SyncAll());
   CATAMARAN_CHECK(status.ok(), status.ToString());
   harmed_.insert({victim.broker->id(), victim.id});
+  if (const auto id = before.files.find(std::string(storage::kTopicIdFile));
+      id != before.files.end())
+    ids_.try_emplace({victim.broker->id(), victim.id}, id->second);
   if (blow.harm == Harm::kOlder) got_older_.insert({victim.broker->id(), victim.id});
   const char* const harm = kHarmNames[static_cast<size_t>(blow.harm)];
   const bool is_down = victim.broker->state() == SimBroker::State::kDown;
@@ -360,6 +374,28 @@ void Vandal::Strike(const Victim& victim, const StoredLog& before, const Blow& b
   ++(*coverage_)[is_down ? "fault damage while down" : "fault damage while running"];
   world_->Trace(
       absl::StrCat("! ", victim.broker->host(), " has damage in ", path(blow.file), ": ", harm));
+}
+
+bool Vandal::RestoreAwaitedIds() {
+  const metadata::ImageRef image = NewestImage();
+  std::set<BrokerId> restored;
+  for (const Victim& victim : FindVictims(*image)) {
+    SimBroker& broker = *victim.broker;
+    const auto id = ids_.find({broker.id(), victim.id});
+    if (id == ids_.end() || broker.state() != SimBroker::State::kUp ||
+        !IsAwaited(broker.id(), *victim.state, *image))
+      continue;
+    const std::string path =
+        absl::StrCat(victim.directory, "/", std::string(storage::kTopicIdFile));
+    if (const auto stored = ReadWholeFile(broker.disk(), path, 1 << 20);
+        stored.ok() && *stored == id->second)
+      continue;
+    if (!WriteFileAtomically(broker.disk(), path, id->second).ok()) continue;
+    world_->Trace(absl::StrCat("! ", broker.host(), " gets ", path, " back"));
+    restored.insert(broker.id());
+  }
+  for (BrokerId id : restored) drivers_[static_cast<size_t>(id.value() - 1)]->RestartCleanly([] {});
+  return !restored.empty();
 }
 
 std::string Vandal::FindIncomplete() const {

@@ -6,6 +6,9 @@
 // A loss that leaves no sign is only survived if the intact replica takes part in the election
 // (docs/concepts/damage.md). So those are left to LastBlackout(), when no other fault delays a
 // broker.
+//
+// A log without a proof of its partition doesn't open, and an election can wait for it without end
+// (docs/concepts/replication.md). RestoreAwaitedIds() then does what an operator would.
 #pragma once
 
 #include <algorithm>
@@ -35,6 +38,9 @@ class Vandal {
   void Begin();
   void End() { ended_ = true; }
   void LastBlackout();
+  // After End(). Puts back the `topic-id` of each log that doesn't open and without which no leader
+  // can be elected, and restarts its broker. False: there is none.
+  bool RestoreAwaitedIds();
   bool is_idle() const { return !in_blackout_; }
 
   bool HasHarmed(BrokerId broker, const TopicPartitionId& partition) const {
@@ -91,6 +97,7 @@ class Vandal {
   std::set<ReplicaKey> harmed_;
   std::set<ReplicaKey> got_older_;  // among them
   std::map<ReplicaKey, StoredLog> older_;
+  std::map<ReplicaKey, std::string> ids_;            // each `topic-id` before the first blow
   std::map<TopicPartitionId, Offset> compacted_to_;  // the furthest that any replica has been
   // A broker, and its life, that might write to files without a name.
   std::map<TopicPartitionId, std::pair<SimBroker*, uint64_t>> unlinked_;

@@ -94,6 +94,17 @@ TEST_F(LogComparisonTest, ALogThatCannotBeReadCountsAsAbsent) {
   EXPECT_EQ(Leader(1), -1);
 }
 
+// Its tail might have been acknowledged after the last mark that anybody remembers.
+TEST_F(LogComparisonTest, ALogThatCannotBeReadIsAwaitedAlthoughACutOneHasAllKnownCommits) {
+  ReportBounds(Mark(0, 19), Offset(0), state_);
+  Report(1, {}).is_cut = true;
+  Report(2, {Mark(0, 19)}).is_cut = true;
+  Report(3, {}).end = kUnreadableLogEnd;
+  EXPECT_EQ(Leader(1), -1);
+  Report(3, {Mark(0, 20)});
+  EXPECT_EQ(Leader(), 3);
+}
+
 TEST_F(LogComparisonTest, NoLogLeadsThatLacksWhatAnotherKnowsToBeCommitted) {
   ReportBounds(Mark(0, 20), Offset(0), state_);
   for (int32_t id = 1; id <= 3; ++id) Report(id, {Mark(0, 19)});

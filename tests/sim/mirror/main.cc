@@ -340,6 +340,10 @@ class MirrorRun {
   }
 
   absl::Status AwaitReplicas() {
+    for (SideFaults& faults : later_faults_) faults.vandal.RestoreAwaitedIds();
+    if (later_faults_.empty()) {
+      for (SideFaults* faults : {&of_source_, &of_target_}) faults->vandal.RestoreAwaitedIds();
+    }
     const std::string left = ReplicaChecker::Incomplete(both_.source.brokers) +
                              ReplicaChecker::Incomplete(both_.target.brokers);
     return left.empty() ? absl::OkStatus() : absl::UnavailableError(left);
