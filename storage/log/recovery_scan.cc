@@ -143,17 +143,23 @@ class SegmentScan {
 };
 
 // Whether `later` has no batch of this log, and `segment` has its first offset. Such a name must
-// not end the segment.
-absl::StatusOr<bool> IsStray(SegmentView later, SegmentView segment, const IndexEntry& from) {
+// not end the segment. Otherwise, `surplus` gets the proven batches that the name cuts off.
+absl::StatusOr<bool> IsStray(SegmentView later, SegmentView segment, const IndexEntry& from,
+                             std::vector<Stretch>& surplus) {
   const EpochHistory none;
   LogScan scan;
   later.end = segment.end = Offset(INT64_MAX);
   CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
                              SegmentScan(segment, from, none, scan).Run());
   if (reached.offset <= later.files->name.base) return false;
+  const std::vector<Stretch> rest = scan.stretches;
   CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry own,
                              SegmentScan(later, later.Begin(), none, scan).Run());
-  return own.position == 0 && scan.read_error.ok();
+  if (own.position == 0 && scan.read_error.ok()) return true;
+  for (const Stretch& each : rest) {
+    if (each.kind == Stretch::Kind::kProven) surplus.push_back(each);
+  }
+  return false;
 }
 
 }  // namespace
@@ -172,7 +178,8 @@ absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEn
     CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
                                SegmentScan(segment, begin, history, scan).Run());
     if (is_bounded && (reached.position < segment.bytes || reached.offset > segment.end)) {
-      CATAMARAN_ASSIGN_OR_RETURN(const bool is_stray, IsStray(segments[i], segment, reached));
+      CATAMARAN_ASSIGN_OR_RETURN(const bool is_stray,
+                                 IsStray(segments[i], segment, reached, scan.surplus));
       if (is_stray) {  // once more, without it
         segments.erase(segments.begin() + static_cast<ptrdiff_t>(i));
         segments[--i] = std::move(segment);

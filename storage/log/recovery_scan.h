@@ -14,6 +14,9 @@ struct LogScan {
   std::vector<SegmentView> segments;
   // No stretch of batches reaches across the start of an epoch in the history.
   std::vector<Stretch> stretches;
+  // Proven batches that a file has past the next segment's base offset. They aren't among the
+  // stretches, and can't stay in the log.
+  std::vector<Stretch> surplus;
   bool has_seals = false;
   Offset plain_end{0};      // of the last plain batch
   absl::Status read_error;  // of the first unreadable one

@@ -13,6 +13,14 @@ namespace {
 
 Offset BaseOf(const SegmentView& segment) { return segment.files->name.base; }
 
+// Whether `kept`, which ascends, has a batch for each offset from `from` up to `to`.
+bool Covers(const std::vector<Stretch>& kept, Offset from, Offset to) {
+  for (const Stretch& each : kept) {
+    if (each.begin.offset <= from) from = std::max(from, each.end.offset);
+  }
+  return from >= to;
+}
+
 }  // namespace
 
 absl::Status Loader::RecoverTail(size_t listed) {
@@ -41,6 +49,7 @@ absl::Status Loader::RecoverTail(size_t listed) {
 
   tail_.assign(scan.segments.begin(), scan.segments.end());
   CATAMARAN_RETURN_IF_ERROR(SyncNames(listed));
+  CATAMARAN_RETURN_IF_ERROR(SetSurplusAside(scan));
   CATAMARAN_RETURN_IF_ERROR(CutTail());
   if (!tail_.empty() && BaseOf(tail_.front()) > state_.end) {
     CATAMARAN_RETURN_IF_ERROR(InheritBinds(BaseOf(tail_.front())));
@@ -109,6 +118,27 @@ void Loader::SkipDeletedGaps(LogScan& scan) {
 }
 
 // ---- removing ----
+
+// An older segment under a name that the log never had ends the segment before it. The batches that
+// this cuts off can be the last copies of acknowledged records.
+absl::Status Loader::SetSurplusAside(const LogScan& scan) {
+  if (config_.is_aside) return absl::OkStatus();
+  for (const SegmentView& segment : tail_) {
+    const auto is_lost = [&](const Stretch& each) {
+      return each.segment == BaseOf(segment) &&
+             !Covers(plan_.kept, std::max(each.begin.offset, state_.log_start), each.end.offset);
+    };
+    if (std::none_of(scan.surplus.begin(), scan.surplus.end(), is_lost)) continue;
+    const AsideCopy copy{{segment.files},
+                         std::max(BaseOf(segment), state_.log_start),
+                         {state_.key},
+                         /*is_rival=*/true};
+    state_.has_set_aside = true;
+    CATAMARAN_RETURN_IF_ERROR(copy.Write(fs_, identity_));
+    CATAMARAN_RETURN_IF_ERROR(NoteCut());
+  }
+  return absl::OkStatus();
+}
 
 // Removes the segments behind the last batch that stays, from the last one on, and syncs each
 // removal. Only the first one shows that the rest is a torn tail, and no damage.

@@ -50,6 +50,51 @@ TEST(RecoveryEdgesTest, AStrayNameEndsNoSegment) {
   }
 }
 
+// The same batches in segments that begin elsewhere, as in another life of the replica.
+class OlderSegmentTest : public ::testing::TestWithParam<bool> {
+ protected:
+  // Gives `log_` a segment that begins at offset 8, and has so many batches of two records.
+  void AddOlderSegment(int batches) {
+    sim::SimFileSystem disk(2);
+    LogConfig config{.segment_bytes = 1, .seals = GetParam()};
+    LogHarness older(disk, config);
+    ASSERT_TRUE(older.Open().ok());
+    for (int i = 0; i < 4 + batches; ++i) {
+      ASSERT_TRUE(older.Append({.records = 2}).ok() && older.Sync().ok());
+      if (i == 4) older.log().SetConfig({.seals = GetParam()});
+    }
+    for (const std::string_view suffix : {kLogSuffix, kBindSuffix}) {
+      const std::string path = "topic-3/" + SegmentFileName(Offset(8), suffix);
+      const auto bytes = ReadWholeFile(disk, path, 1 << 20);
+      ASSERT_TRUE(bytes.ok() ? WriteFileAtomically(log_.disk, path, *bytes).ok() : GetParam());
+    }
+  }
+
+  TenBatches log_{/*seals=*/GetParam()};
+};
+INSTANTIATE_TEST_SUITE_P(Sealed, OlderSegmentTest, ::testing::Bool());
+
+TEST_P(OlderSegmentTest, TheBatchesThatItCutsOffAreSetAside) {
+  const std::string path = FirstSegmentFile(kLogSuffix);
+  const std::string whole = ReadWholeFile(log_.disk, path, 1 << 20).value();
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(2));
+  ASSERT_EQ(log_.Restart(), absl::OkStatus());
+  EXPECT_EQ(log_.h.log().end(), Offset(12));
+  EXPECT_TRUE(log_.h.log().is_cut());
+  ASSERT_TRUE(log_.h.log().stats().has_set_aside);
+  const std::string place = "aside/" + log_.disk.List("aside")->at(0).name + "/";
+  EXPECT_EQ(ReadWholeFile(log_.disk, place + path, 1 << 20).value(), whole);
+  ASSERT_EQ(log_.Restart(), absl::OkStatus());
+  EXPECT_EQ(log_.disk.List("aside")->size(), 1u);
+}
+
+TEST_P(OlderSegmentTest, NothingIsSetAsideIfItHasAllOfThem) {
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(6));
+  ASSERT_EQ(log_.Restart(), absl::OkStatus());
+  EXPECT_EQ(log_.h.ReadBatches(Offset(0)).value().size(), 10u);
+  EXPECT_FALSE(log_.h.log().stats().has_set_aside);
+}
+
 TEST(RecoveryEdgesTest, SealedBatchesBehindPlainOnesNeedNoSpace) {
   TenBatches log(/*seals=*/false);
   log.h.log().SetConfig({.opens_damaged = true, .seals = true});
