@@ -223,7 +223,7 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     });
     if (!stays || !Settle(other)) continue;
     const StoredLog log = StoredLog::Read(other.disk(), victim.directory, victim.id);
-    std::set<StoredBatch> intact = log.IntactBatches(victim.id);
+    std::set<StoredBatch> intact = log.BatchesAfterStart(victim.id);
     // An older file can bring batches back behind the end of an open log, which never looks there.
     std::erase_if(intact, [&](const StoredBatch& batch) {
       if (batch.next > end && lost.contains(batch)) {
