@@ -77,7 +77,7 @@ class Loader {
   SegmentView ViewOf(const SegmentName& name) const;
   absl::StatusOr<LogScan> ScanTail();
   void SkipDeletedGaps(LogScan& scan);
-  absl::Status SetSurplusAside(const LogScan& scan);
+  absl::Status SetSurplusAside(const Surplus& surplus);
   absl::Status CutTail();
   absl::Status SetTailAside(Offset from);
   absl::Status RemoveUnusedSegments();

@@ -145,20 +145,19 @@ class SegmentScan {
 // Whether `later` has no batch of this log, and `segment` has its first offset. Such a name must
 // not end the segment. Otherwise, `surplus` gets the proven batches that the name cuts off.
 absl::StatusOr<bool> IsStray(SegmentView later, SegmentView segment, const IndexEntry& from,
-                             std::vector<Stretch>& surplus) {
+                             std::vector<Surplus>& surplus) {
   const EpochHistory none;
   LogScan scan;
   later.end = segment.end = Offset(INT64_MAX);
   CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
                              SegmentScan(segment, from, none, scan).Run());
   if (reached.offset <= later.files->name.base) return false;
-  const std::vector<Stretch> rest = scan.stretches;
+  std::vector<Stretch> rest = scan.stretches;
   CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry own,
                              SegmentScan(later, later.Begin(), none, scan).Run());
   if (own.position == 0 && scan.read_error.ok()) return true;
-  for (const Stretch& each : rest) {
-    if (each.kind == Stretch::Kind::kProven) surplus.push_back(each);
-  }
+  std::erase_if(rest, [](const Stretch& each) { return each.kind != Stretch::Kind::kProven; });
+  if (!rest.empty()) surplus.push_back({segment.files, std::move(rest)});
   return false;
 }
 

@@ -1,6 +1,7 @@
 // Reads the segments that no checkpoint vouches for, and says what is in them. It changes no file.
 #pragma once
 
+#include <memory>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -9,14 +10,19 @@
 
 namespace catamaran::storage {
 
+// The proven batches that a file has past the next segment's base offset. They can't stay in the
+// log.
+struct Surplus {
+  std::shared_ptr<SegmentFiles> files;
+  std::vector<Stretch> batches;  // at least one
+};
+
 struct LogScan {
   // Those that were given, without any that compaction has merged into an earlier one.
   std::vector<SegmentView> segments;
   // No stretch of batches reaches across the start of an epoch in the history.
   std::vector<Stretch> stretches;
-  // Proven batches that a file has past the next segment's base offset. They aren't among the
-  // stretches, and can't stay in the log.
-  std::vector<Stretch> surplus;
+  std::vector<Surplus> surplus;  // not among the stretches
   bool has_seals = false;
   Offset plain_end{0};      // of the last plain batch
   absl::Status read_error;  // of the first unreadable one

@@ -13,12 +13,15 @@ namespace {
 
 Offset BaseOf(const SegmentView& segment) { return segment.files->name.base; }
 
-// Whether `kept`, which ascends, has a batch for each offset from `from` up to `to`.
-bool Covers(const std::vector<Stretch>& kept, Offset from, Offset to) {
+// Whether `kept`, which ascends, has these batches from `from` on, or those that have replaced
+// them.
+bool Covers(const std::vector<Stretch>& kept, const Stretch& batches, Offset from) {
+  from = std::max(from, batches.begin.offset);
   for (const Stretch& each : kept) {
-    if (each.begin.offset <= from) from = std::max(from, each.end.offset);
+    if (each.begin.offset <= from && each.epoch >= batches.epoch)
+      from = std::max(from, each.end.offset);
   }
-  return from >= to;
+  return from >= batches.end.offset;
 }
 
 }  // namespace
@@ -49,7 +52,7 @@ absl::Status Loader::RecoverTail(size_t listed) {
 
   tail_.assign(scan.segments.begin(), scan.segments.end());
   CATAMARAN_RETURN_IF_ERROR(SyncNames(listed));
-  CATAMARAN_RETURN_IF_ERROR(SetSurplusAside(scan));
+  for (const Surplus& each : scan.surplus) CATAMARAN_RETURN_IF_ERROR(SetSurplusAside(each));
   CATAMARAN_RETURN_IF_ERROR(CutTail());
   if (!tail_.empty() && BaseOf(tail_.front()) > state_.end) {
     CATAMARAN_RETURN_IF_ERROR(InheritBinds(BaseOf(tail_.front())));
@@ -121,23 +124,32 @@ void Loader::SkipDeletedGaps(LogScan& scan) {
 
 // An older segment under a name that the log never had ends the segment before it. The batches that
 // this cuts off can be the last copies of acknowledged records.
-absl::Status Loader::SetSurplusAside(const LogScan& scan) {
-  if (config_.is_aside) return absl::OkStatus();
-  for (const SegmentView& segment : tail_) {
-    const auto is_lost = [&](const Stretch& each) {
-      return each.segment == BaseOf(segment) &&
-             !Covers(plan_.kept, std::max(each.begin.offset, state_.log_start), each.end.offset);
-    };
-    if (std::none_of(scan.surplus.begin(), scan.surplus.end(), is_lost)) continue;
-    const AsideCopy copy{{segment.files},
-                         std::max(BaseOf(segment), state_.log_start),
-                         {state_.key},
-                         /*is_rival=*/true};
-    state_.has_set_aside = true;
-    CATAMARAN_RETURN_IF_ERROR(copy.Write(fs_, identity_));
-    CATAMARAN_RETURN_IF_ERROR(NoteCut());
+absl::Status Loader::SetSurplusAside(const Surplus& surplus) {
+  const auto is_kept = [this](const Stretch& each) {
+    return Covers(plan_.kept, each, state_.log_start);
+  };
+  if (std::all_of(surplus.batches.begin(), surplus.batches.end(), is_kept)) return absl::OkStatus();
+  const IndexEntry& begin = surplus.batches.front().begin;
+  if (config_.is_aside) {
+    return Damage(
+        Cat("another segment overlaps its batches from offset ", begin.offset.value(), " on."));
   }
-  return absl::OkStatus();
+  const Offset start = std::max(surplus.files->name.base, state_.log_start);
+  AsideCopy copy{{surplus.files}, start, {state_.key}, /*is_rival=*/true};
+  state_.has_set_aside = true;
+  absl::Status copied = copy.Write(fs_, identity_);
+  if (ReasonOf(copied) == Reason::kStorageFull) {
+    copy.skipped_bytes = begin.position;
+    copied = copy.Write(fs_, identity_);
+  }
+  CATAMARAN_RETURN_IF_ERROR(copied);
+  CATAMARAN_RETURN_IF_ERROR(NoteCut());
+  // Otherwise they could stay within a hole, and each load would copy them again.
+  for (SegmentView& segment : tail_) {
+    if (segment.files == surplus.files) segment.bytes = begin.position;
+  }
+  CATAMARAN_RETURN_IF_ERROR(surplus.files->log.Truncate(begin.position));
+  return surplus.files->log.SyncData();
 }
 
 // Removes the segments behind the last batch that stays, from the last one on, and syncs each

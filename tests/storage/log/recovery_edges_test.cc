@@ -50,48 +50,80 @@ TEST(RecoveryEdgesTest, AStrayNameEndsNoSegment) {
   }
 }
 
-// The same batches in segments that begin elsewhere, as in another life of the replica.
+// The log gets a segment from another life of its replica, whose segments began elsewhere.
 class OlderSegmentTest : public ::testing::TestWithParam<bool> {
  protected:
-  // Gives `log_` a segment that begins at offset 8, and has so many batches of two records.
-  void AddOlderSegment(int batches) {
+  // It has the offsets from `base` up to `end`, in batches of one record of epoch 1.
+  void AddOlderSegment(int base, int end) {
     sim::SimFileSystem disk(2);
-    LogConfig config{.segment_bytes = 1, .seals = GetParam()};
-    LogHarness older(disk, config);
+    LogHarness older(disk, {.segment_bytes = 1, .seals = GetParam()});
     ASSERT_TRUE(older.Open().ok());
-    for (int i = 0; i < 4 + batches; ++i) {
-      ASSERT_TRUE(older.Append({.records = 2}).ok() && older.Sync().ok());
-      if (i == 4) older.log().SetConfig({.seals = GetParam()});
+    for (int offset = 0; offset < end; ++offset) {
+      ASSERT_TRUE(older.Append(BatchSpec()).ok() && older.Sync().ok());
+      if (offset == base) older.log().SetConfig({.seals = GetParam()});
     }
     for (const std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-      const std::string path = "topic-3/" + SegmentFileName(Offset(8), suffix);
+      const std::string path = "topic-3/" + SegmentFileName(Offset(base), suffix);
       const auto bytes = ReadWholeFile(disk, path, 1 << 20);
       ASSERT_TRUE(bytes.ok() ? WriteFileAtomically(log_.disk, path, *bytes).ok() : GetParam());
     }
+    whole_ = ReadWholeFile(log_.disk, path_, 1 << 20).value();
+  }
+  // The copy of the first segment that two starts leave, which must be the only one.
+  std::string CopyAfterTwoStarts() {
+    EXPECT_EQ(log_.Restart(), absl::OkStatus());
+    EXPECT_TRUE(log_.h.open() && log_.h.log().stats().has_set_aside && log_.h.log().is_cut());
+    EXPECT_EQ(log_.Restart(), absl::OkStatus());
+    const auto places = log_.disk.List("aside").value_or(std::vector<FileInfo>());
+    if (places.size() != 1) return "copies: " + std::to_string(places.size());
+    return ReadWholeFile(log_.disk, "aside/" + places[0].name + "/" + path_, 1 << 20).value();
   }
 
   TenBatches log_{/*seals=*/GetParam()};
+  const std::string path_ = FirstSegmentFile(kLogSuffix);
+  std::string whole_;  // that file before the start
 };
 INSTANTIATE_TEST_SUITE_P(Sealed, OlderSegmentTest, ::testing::Bool());
 
 TEST_P(OlderSegmentTest, TheBatchesThatItCutsOffAreSetAside) {
-  const std::string path = FirstSegmentFile(kLogSuffix);
-  const std::string whole = ReadWholeFile(log_.disk, path, 1 << 20).value();
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(2));
-  ASSERT_EQ(log_.Restart(), absl::OkStatus());
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
+  ASSERT_EQ(CopyAfterTwoStarts(), whole_);
   EXPECT_EQ(log_.h.log().end(), Offset(12));
-  EXPECT_TRUE(log_.h.log().is_cut());
-  ASSERT_TRUE(log_.h.log().stats().has_set_aside);
-  const std::string place = "aside/" + log_.disk.List("aside")->at(0).name + "/";
-  EXPECT_EQ(ReadWholeFile(log_.disk, place + path, 1 << 20).value(), whole);
-  ASSERT_EQ(log_.Restart(), absl::OkStatus());
-  EXPECT_EQ(log_.disk.List("aside")->size(), 1u);
 }
 
-TEST_P(OlderSegmentTest, NothingIsSetAsideIfItHasAllOfThem) {
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(6));
+TEST_P(OlderSegmentTest, SoTheyAreIfItBeginsWithinABatch) {
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(9, 12));
+  EXPECT_EQ(CopyAfterTwoStarts(), whole_);
+}
+
+TEST_P(OlderSegmentTest, SoTheyAreIfItHasOnlyWhatTheyReplaced) {
+  ASSERT_TRUE(log_.h.Append(BatchSpec(), LeaderEpoch(3)).ok() && log_.h.Sync().ok());
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(20, 23));
+  EXPECT_EQ(CopyAfterTwoStarts(), whole_);
+}
+
+TEST_P(OlderSegmentTest, AFullDiskGetsOnlyThem) {
+  ASSERT_TRUE(log_.h.Append({.value_bytes = 100'000}).ok() && log_.h.Sync().ok());
+  const auto position = static_cast<size_t>(log_.h.log().stats().size_bytes);
+  ASSERT_TRUE(log_.h.Append({.records = 2}).ok() && log_.h.Sync().ok());
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(21, 22));
+  log_.disk.SetCapacity(log_.disk.used_bytes() + 150'000);
+  EXPECT_EQ(CopyAfterTwoStarts(), std::string(position, '\0') + whole_.substr(position));
+}
+
+TEST_P(OlderSegmentTest, ALogThatIsAsideAlreadyKeepsThem) {
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
+  log_.h.Drop();
+  LogConfig config{.opens_damaged = true, .seals = GetParam()};
+  config.is_aside = true;
+  EXPECT_EQ(ReasonOf(LogHarness(log_.disk, config).Open()), Reason::kCorruptLog);
+  EXPECT_EQ(ReadWholeFile(log_.disk, path_, 1 << 20).value(), whole_);
+}
+
+TEST_P(OlderSegmentTest, NothingIsSetAsideIfItHasAllTheirOffsets) {
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 20));
   ASSERT_EQ(log_.Restart(), absl::OkStatus());
-  EXPECT_EQ(log_.h.ReadBatches(Offset(0)).value().size(), 10u);
+  EXPECT_EQ(log_.h.log().end(), Offset(20));
   EXPECT_FALSE(log_.h.log().stats().has_set_aside);
 }
 
