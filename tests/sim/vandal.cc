@@ -10,6 +10,7 @@
 #include "metadata/image/partition_rules.h"
 #include "storage/committed_marks.h"
 #include "storage/journal/journal_file.h"
+#include "storage/log/history_file.h"
 #include "storage/salt.h"
 #include "storage/segment/segment.h"
 
@@ -313,7 +314,7 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
     older_[{broker.id(), victim.id}] = before;
   }
   if (!blow.has_value() || blow->after.files == before.files) return;
-  const std::set<StoredBatch> has = blow->after.IntactBatches(victim.id);
+  const std::set<StoredBatch> has = blow->after.BatchesAfterStart(victim.id);
   std::set<StoredBatch> lost;
   for (const StoredBatch& batch : had) {
     if (batch.next > before.start() && !has.contains(batch)) lost.insert(batch);
@@ -385,11 +386,14 @@ bool Vandal::RestoreAwaitedIds() {
     if (id == ids_.end() || broker.state() != SimBroker::State::kUp ||
         !IsAwaited(broker.id(), *victim.state, *image))
       continue;
-    const std::string path =
-        absl::StrCat(victim.directory, "/", std::string(storage::kTopicIdFile));
-    if (const auto stored = ReadWholeFile(broker.disk(), path, 1 << 20);
-        stored.ok() && *stored == id->second)
+    StoredLog log = StoredLog::Read(broker.disk(), victim.directory, victim.id);
+    const std::string name(storage::kTopicIdFile);
+    // A log with any proof must open without help.
+    storage::HistoryEnd end;
+    if (log.files[name] == id->second || !log.IntactBatches(victim.id).empty() ||
+        storage::DecodeHistory(log.files[std::string(storage::kHistoryFile)], &end).ok())
       continue;
+    const std::string path = absl::StrCat(victim.directory, "/", name);
     if (!WriteFileAtomically(broker.disk(), path, id->second).ok()) continue;
     world_->Trace(absl::StrCat("! ", broker.host(), " gets ", path, " back"));
     restored.insert(broker.id());
