@@ -143,13 +143,12 @@ absl::Status Loader::SetSurplusAside(const Surplus& surplus) {
     copied = copy.Write(fs_, identity_);
   }
   CATAMARAN_RETURN_IF_ERROR(copied);
-  CATAMARAN_RETURN_IF_ERROR(NoteCut());
-  // Otherwise they could stay within a hole, and each load would copy them again.
+  // Otherwise they could stay within a hole, and each load would copy them again. Only EndSegment()
+  // cuts the file, when a gap behind it can no longer look like a torn end.
   for (SegmentView& segment : tail_) {
     if (segment.files == surplus.files) segment.bytes = begin.position;
   }
-  CATAMARAN_RETURN_IF_ERROR(surplus.files->log.Truncate(begin.position));
-  return surplus.files->log.SyncData();
+  return NoteCut();
 }
 
 // Removes the segments behind the last batch that stays, from the last one on, and syncs each
@@ -258,7 +257,7 @@ absl::Status Loader::EndSegment(const SegmentView& view, const SegmentBinds& bin
   const bool drops_entries =
       tail_.empty() && FileSize(view.files->name, kBindSuffix) > segment.batches * kBindEntryBytes;
   if (drops_entries) CATAMARAN_RETURN_IF_ERROR(NoteCut());  // see WithLostBinds()
-  if (view.bytes > segment.bytes) {
+  if (FileSize(view.files->name, kLogSuffix) > segment.bytes) {
     if (tail_.empty()) state_.truncated_bytes += static_cast<int64_t>(view.bytes - segment.bytes);
     CATAMARAN_RETURN_IF_ERROR(view.files->log.Truncate(segment.bytes));
     // A crash must not bring a batch back without the entry that refutes it.

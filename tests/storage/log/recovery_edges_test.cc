@@ -3,6 +3,7 @@
 #include "gtest/gtest.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 
 namespace catamaran::storage {
@@ -54,12 +55,12 @@ TEST(RecoveryEdgesTest, AStrayNameEndsNoSegment) {
 class OlderSegmentTest : public ::testing::TestWithParam<bool> {
  protected:
   // It has the offsets from `base` up to `end`, in batches of one record of epoch 1.
-  void AddOlderSegment(int base, int end) {
+  void AddOlderSegment(int base, int end, bool syncs = true) {
     sim::SimFileSystem disk(2);
     LogHarness older(disk, {.segment_bytes = 1, .seals = GetParam()});
     ASSERT_TRUE(older.Open().ok());
     for (int offset = 0; offset < end; ++offset) {
-      ASSERT_TRUE(older.Append(BatchSpec()).ok() && older.Sync().ok());
+      ASSERT_TRUE(older.Append(BatchSpec()).ok() && (!syncs || older.Sync().ok()));
       if (offset == base) older.log().SetConfig({.seals = GetParam()});
     }
     for (const std::string_view suffix : {kLogSuffix, kBindSuffix}) {
@@ -96,7 +97,28 @@ TEST_P(OlderSegmentTest, SoTheyAreIfItBeginsWithinABatch) {
   EXPECT_EQ(CopyAfterTwoStarts(), whole_);
 }
 
-TEST_P(OlderSegmentTest, SoTheyAreIfItHasOnlyWhatTheyReplaced) {
+// The gap before it must never look like a torn end, behind which all would be deleted.
+TEST_P(OlderSegmentTest, ACrashDuringTheStartLosesNoLaterSegment) {
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(9, 10, /*syncs=*/false));
+  const auto files = ReadLogFiles(log_.disk);
+  const LogConfig config{.opens_damaged = true, .seals = GetParam()};
+  bool has_crashed = true;
+  for (uint64_t operation = 1; has_crashed; ++operation) {
+    sim::SimFileSystem disk(operation);
+    WriteLogFiles(disk, files);
+    ASSERT_TRUE(disk.SyncAll().ok());
+    disk.SetCrashAfter(operation);
+    has_crashed = !LogHarness(disk, config).Open().ok();
+    ASSERT_EQ(has_crashed, disk.crashed());
+    disk.SetCrashAfter(0);
+    disk.Restart(sim::SimCrash::kPowerLoss);
+    LogHarness again(disk, config);
+    ASSERT_EQ(again.Open(), absl::OkStatus());
+    ASSERT_EQ(again.log().end(), Offset(10)) << "operation " << operation;
+  }
+}
+
+TEST_P(OlderSegmentTest, LaterBatchesAreSetAsideIfItHasOnlyWhatTheyReplaced) {
   ASSERT_TRUE(log_.h.Append(BatchSpec(), LeaderEpoch(3)).ok() && log_.h.Sync().ok());
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(20, 23));
   EXPECT_EQ(CopyAfterTwoStarts(), whole_);
