@@ -7,6 +7,7 @@
 #include "base/crc32c.h"
 #include "base/join.h"
 #include "base/text.h"
+#include "broker/clocks/clock_judge.h"
 #include "broker/replica/driver/replica_shard.h"
 
 namespace catamaran::broker {
