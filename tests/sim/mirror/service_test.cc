@@ -46,13 +46,18 @@ TEST_F(MirrorServiceTest, EachBrokerReadsTheGroupsAndQueuesOfAllCoordinators) {
     EXPECT_EQ(LocalGroups({"*", "!g2"}), "g0=0 g1=1 g3=3 of-t:queue=0");
 }
 
+// The parameter is a broker that gets the metadata late, unless it's the controller.
+class LateCoordinatorTest : public MirrorServiceTest, public testing::WithParamInterface<int> {};
+INSTANTIATE_TEST_SUITE_P(EachBroker, LateCoordinatorTest, testing::Values(1, 2, 3));
+
 // The first offsets create the internal topic, whose leaders aren't coordinators at once. Rounds
 // and promotions send offsets in the same way. A round shows the rejection, since it always comes
 // first.
-TEST_F(MirrorServiceTest, TheFirstOffsetsOfAClusterWaitForTheirCoordinators) {
+TEST_P(LateCoordinatorTest, TheFirstOffsetsOfAClusterWaitForTheirCoordinators) {
   constexpr int kGroups = 8;  // so that other brokers than the controller get some
   Write("ab");
   for (int each = 0; each < kGroups; ++each) Commit(source, Cat("g", each), 1);
+  target.At(GetParam()).node().SlowSyncs(50ms);
   ASSERT_EQ(Create({}), absl::OkStatus());
   ASSERT_TRUE(world.RunUntil(
       [this] { return target.image()->FindTopic(broker::kOffsetsTopic) != nullptr; }, 20s));
