@@ -20,7 +20,7 @@ constexpr char kUsage[] = R"(usage: catamaran_storage_sim [FLAG...]
   --cases=COUNT    play only so many of them
   --seconds=S      stop after so many processor seconds
   --scripts        play the stories that are written by hand instead
-  --script=N       play only this one of them
+  --script=NAME    play only this one of them (scripts.cc)
   --seed=N         play only this random story
   --case=N,N,...   play only this case
   --steps=N,N,...  play only these steps of that story or case
@@ -38,11 +38,15 @@ class Flags {
     const std::set<std::string_view> switches = {"--enumerate", "--verbose",       "--no-shrink",
                                                  "--coverage",  "--beyond-limits", "--forbid-aside",
                                                  "--scripts"};
-    const std::set<std::string_view> numbers = {"--start",   "--seeds", "--cases",
-                                                "--seconds", "--seed",  "--script"};
+    const std::set<std::string_view> numbers = {"--start", "--seeds", "--cases", "--seconds",
+                                                "--seed"};
     const std::vector<std::string_view> parts = Split(argument, '=');
     std::vector<uint64_t>& values = values_[parts[0]] = {};
     if (parts.size() != 2) return switches.contains(argument);
+    if (parts[0] == "--script") {
+      script_ = argument;
+      return true;
+    }
     for (std::string_view text : Split(parts[1], ',')) {
       const auto value = ParseNumber<uint64_t>(text);
       if (!value.has_value()) return argument == "--steps=";
@@ -58,8 +62,11 @@ class Flags {
   std::vector<uint32_t> List(std::string_view name) const {
     return {values_.at(name).begin(), values_.at(name).end()};
   }
+  // The whole flag, as a story has it.
+  std::string_view script() const { return script_; }
 
  private:
+  std::string_view script_;
   std::map<std::string_view, std::vector<uint64_t>> values_;
 };
 
@@ -86,9 +93,10 @@ void PlayMany(const Flags& flags, Findings& findings) {
 std::optional<Story> FindStory(const Flags& flags) {
   if (flags.Has("--seed")) return StoryOfSeed(flags.Number("--seed", 0));
   if (flags.Has("--case")) return StoryOfCase(flags.List("--case"));
-  const std::vector<Story> scripts = ListScripts();
-  const uint64_t number = flags.Number("--script", 0);
-  return number < scripts.size() ? std::optional(scripts[number]) : std::nullopt;
+  for (Story& story : ListScripts()) {
+    if (story.flag == flags.script()) return std::move(story);
+  }
+  return std::nullopt;
 }
 
 int RefuseArguments() {

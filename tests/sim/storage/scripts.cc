@@ -1,5 +1,9 @@
 #include "tests/sim/storage/scripts.h"
 
+#include <string>
+#include <string_view>
+#include <tuple>
+
 #include "base/text.h"
 
 namespace catamaran::storage_sim {
@@ -24,19 +28,20 @@ step::NamedDamage Hurt(int broker, const char* sort, int index = 0) {
 
 class Scripts {
  public:
-  // Add new ones at the end, since tests/mutations names them by their numbers.
   std::vector<Story> Make() {
     for (const bool seals : {false, true}) {
       setting_ = {.seals = seals, .batches_per_segment = 12};
+      prefix_ = seals ? "sealed_" : "plain_";
       AddTailsOfTheLeader();
       AddHoles();
       AddOlderFileOfCompactedLog();
     }
     setting_ = {.batches_per_segment = 12};
+    prefix_.clear();
     AddPlainLogs();
     AddUpgradedLogs();
     // No file of the leader names the epochs of its hole, which begins among deleted records.
-    Add(With(&Setting::seals),
+    Add("hole_without_epochs", With(&Setting::seals),
         {kWrite, kWrite, kWrite, step::FailOver{}, kWrite, kWrite, step::DeleteRecords{0, 30},
          Kill(kAllBrokers), Hurt(0, "history: missing"), Hurt(0, ".log: zeros, two batches", 0),
          Hurt(0, ".log: zeros, batch", 2), Hurt(1, ".log: cut, last byte", -1),
@@ -51,9 +56,11 @@ class Scripts {
   }
 
  private:
-  void Add(std::vector<Step> steps) { Add(setting_, std::move(steps)); }
-  void Add(const Setting& setting, std::vector<Step> steps) {
-    stories_.push_back({Cat("--script=", stories_.size()), setting, std::move(steps)});
+  void Add(std::string_view name, std::vector<Step> steps) {
+    Add(name, setting_, std::move(steps));
+  }
+  void Add(std::string_view name, const Setting& setting, std::vector<Step> steps) {
+    stories_.push_back({Cat("--script=", prefix_, name), setting, std::move(steps)});
   }
   Setting With(bool Setting::*option) const {
     Setting setting = setting_;
@@ -66,7 +73,8 @@ class Scripts {
     const step::DeleteRecords deletion{0, 40};
     // The damage begins among deleted records, so it hides the place of all batches. The other
     // candidates have signs of loss, so the leader looks twice before it makes way.
-    Add({kWrite, kWrite, kWrite, kWrite, deletion,
+    Add("damage_among_deleted",
+        {kWrite, kWrite, kWrite, kWrite, deletion,
          step::Stop{kAllBrokers, StopKind::kKill, LastWrite::kDuringSync},
          Hurt(1, ".log: cut, last byte", -1), Hurt(2, ".log: cut, last byte", -1),
          step::Start{~kBroker0}, Kill(kBroker2), step::Start{kBroker0},
@@ -74,32 +82,41 @@ class Scripts {
     // The same without another candidate. Only the replica that was out of sync is intact.
     Setting small = setting_;
     small.batches_per_segment = 5;
-    Add(small, {kWrite, kWrite, kWrite, kWrite, deletion, kUntilCheckpoint, Kill(kBroker1),
-                StopAhead(kBroker0 | kBroker2), Hurt(0, ".log: missing"), Hurt(2, ".log: missing"),
-                kStartAll});
+    Add("only_lagging_replica_intact", small,
+        {kWrite, kWrite, kWrite, kWrite, deletion, kUntilCheckpoint, Kill(kBroker1),
+         StopAhead(kBroker0 | kBroker2), Hurt(0, ".log: missing"), Hurt(2, ".log: missing"),
+         kStartAll});
     // A former leader has a hole at the same offset, but in its own epoch.
-    Add({kWrite, StopAhead(kBroker0, StopKind::kKill), kUntilCheckpoint,
+    Add("hole_in_earlier_epoch", {kWrite, StopAhead(kBroker0, StopKind::kKill), kUntilCheckpoint,
+                                  StopAhead(kBroker1 | kBroker2), Hurt(0, ".log: zeros, header", 1),
+                                  Hurt(1, ".log: zeros, rest", 1), kStartAll});
+    // The same, and no candidate is left that could show that the leader's batch wasn't committed.
+    Add("hole_in_earlier_epoch_without_proof",
+        {kWrite, StopAhead(kBroker0, StopKind::kKill), kUntilCheckpoint,
          StopAhead(kBroker1 | kBroker2), Hurt(0, ".log: zeros, header", 1),
-         Hurt(1, ".log: zeros, rest", 1), kStartAll});
+         Hurt(1, ".log: zeros, rest", 1), Hurt(2, "directory: missing"), kStartAll});
   }
 
   void AddHoles() {
     // The leader's last batch is damaged while it waits to fill a hole.
-    Add({Kill(kBroker0), kWrite, kWrite, kWrite, Kill(kBroker1 | kBroker2),
+    Add("damage_while_filling_hole",
+        {Kill(kBroker0), kWrite, kWrite, kWrite, Kill(kBroker1 | kBroker2),
          Hurt(1, ".log: wrong bit, checksum"), step::Start{~kBroker2}, step::Wait{12'000},
          Hurt(1, ".log: zeros, header", -1), kStartAll});
     // Only a replica with a hole at its log start knows of the deletion.
-    Add({kWrite, kUntilCheckpoint, step::Backup{}, kWrite, kWrite,
-         StopAhead(kBroker0, StopKind::kKill), step::DeleteRecords{0, 50},
-         LosePower(kBroker1 | kBroker2), Hurt(1, "directory: older copy"),
-         Hurt(2, ".log: zeros, header", 1), kStartAll});
+    Add("hole_knows_deletion", {kWrite, kUntilCheckpoint, step::Backup{}, kWrite, kWrite,
+                                StopAhead(kBroker0, StopKind::kKill), step::DeleteRecords{0, 50},
+                                LosePower(kBroker1 | kBroker2), Hurt(1, "directory: older copy"),
+                                Hurt(2, ".log: zeros, header", 1), kStartAll});
     // Only replicas without any batch know of it.
-    Add({kWrite, kWrite, Kill(kBroker2), step::DeleteRecords{0, 75}, LosePower(kBroker0 | kBroker1),
+    Add("empty_replicas_know_deletion",
+        {kWrite, kWrite, Kill(kBroker2), step::DeleteRecords{0, 75}, LosePower(kBroker0 | kBroker1),
          Hurt(0, ".log: missing"), Hurt(1, ".log: missing"), Hurt(0, "high-watermarks: missing"),
          Hurt(1, "high-watermarks: missing"), kStartAll});
     // A hole begins among deleted records, and ends with an aborted transaction's only batch. The
     // leader keeps its log, since no other has the last batch.
-    Add({kWrite, kWrite, kWrite, Keyed(0, Content::kTransactional), Keyed(0, Content::kAbort),
+    Add("aborted_batch_in_hole",
+        {kWrite, kWrite, kWrite, Keyed(0, Content::kTransactional), Keyed(0, Content::kAbort),
          kWrite, step::DeleteRecords{0, 55}, Kill(kAllBrokers),
          Hurt(0, ".log: zeros, two batches", 2), Hurt(1, ".log: cut, last byte", -1),
          Hurt(2, ".log: cut, last byte", -1), kStartAll});
@@ -109,7 +126,7 @@ class Scripts {
   void AddOlderFileOfCompactedLog() {
     Setting setting = With(&Setting::compacts);
     setting.batches_per_segment = 4;
-    Add(setting,
+    Add("older_file_of_compacted_log", setting,
         {Keyed(0), Keyed(10, Content::kTransactional), step::Backup{}, Keyed(0, Content::kAbort),
          Keyed(20), Keyed(30), Keyed(40), Keyed(50), Kill(kBroker0), Hurt(0, "directory: missing"),
          step::Compact{}, step::Verify{}, step::FailOver{}, Hurt(0, ".log: older copy")});
@@ -117,18 +134,21 @@ class Scripts {
 
   void AddPlainLogs() {
     // The power failure takes the bind entries, so only the remains show the hole's epoch.
-    Add({kWrite, kWrite, kWrite, step::FailOver{}, kWrite, LosePower(kAllBrokers),
+    Add("remains_show_epoch",
+        {kWrite, kWrite, kWrite, step::FailOver{}, kWrite, LosePower(kAllBrokers),
          Hurt(0, ".log: cut, last byte", -1), Hurt(1, ".log: cut, last byte", -1),
          Hurt(2, ".log: zeros, two batches", 1), Hurt(0, "high-watermarks: missing"),
          Hurt(1, "high-watermarks: missing"), Hurt(2, "high-watermarks: missing"), kStartAll});
     // The journal puts the later batches back into a former topic's segment.
     Setting small = With(&Setting::uses_journal);
     small.batches_per_segment = 4;
-    Add(small, {kWrite, Kill(kAllBrokers), kStartAll, kWrite, kWrite, kWrite, Kill(kAllBrokers),
-                Hurt(0, ".log: foreign file"), kStartAll});
+    Add("journal_into_foreign_segment", small,
+        {kWrite, Kill(kAllBrokers), kStartAll, kWrite, kWrite, kWrite, Kill(kAllBrokers),
+         Hurt(0, ".log: foreign file"), kStartAll});
     // Its third batch has the right epoch, and only a search finds the entry that refutes it.
-    Add(small, {step::FailOver{}, kWrite, kWrite, kWrite, Kill(kAllBrokers), kStartAll, kWrite,
-                Kill(kAllBrokers), Hurt(0, ".log: foreign file"), kStartAll});
+    Add("foreign_batch_with_right_epoch", small,
+        {step::FailOver{}, kWrite, kWrite, kWrite, Kill(kAllBrokers), kStartAll, kWrite,
+         Kill(kAllBrokers), Hurt(0, ".log: foreign file"), kStartAll});
     // A checkpoint from before a truncation comes back, and the power failure takes the bind entry
     // that refutes it. Its last batch is then intact, or damaged.
     for (const bool is_damaged : {false, true}) {
@@ -138,14 +158,15 @@ class Scripts {
       steps.push_back(Hurt(0, "checkpoint.clean: older copy"));
       if (is_damaged) steps.push_back(Hurt(0, ".log: zeros, header", 2));
       steps.insert(steps.end(), {kStartAll, Kill(kAllBrokers), kStartAll});
-      Add(std::move(steps));
+      Add(is_damaged ? "older_checkpoint_and_damage" : "older_checkpoint", std::move(steps));
     }
     // The last batch has a wrong offset, and no bind entry. The one before it has a wrong bit.
-    for (const auto& [sort, index] : {std::pair(".log: wrong bit, base offset", 1),
-                                      {".log: wrong bit, length", 1},
-                                      {".log: wrong bit, record count", 0}}) {
-      Add({kWrite, kWrite, LosePower(kAllBrokers), Hurt(1, ".log: wrong bit, base offset", -1),
-           Hurt(1, sort, index), kStartAll});
+    for (const auto& [name, sort, index] :
+         {std::tuple("offset_behind_wrong_offset", ".log: wrong bit, base offset", 1),
+          {"offset_behind_wrong_length", ".log: wrong bit, length", 1},
+          {"offset_behind_wrong_count", ".log: wrong bit, record count", 0}}) {
+      Add(name, {kWrite, kWrite, LosePower(kAllBrokers),
+                 Hurt(1, ".log: wrong bit, base offset", -1), Hurt(1, sort, index), kStartAll});
     }
   }
 
@@ -153,11 +174,14 @@ class Scripts {
     Setting setting = setting_;
     setting.batches_per_segment = 5;
     // Without the history, only the seals speak against a former topic's plain files.
-    for (const char* foreign : {"checkpoint: foreign file", "log-start: foreign file"}) {
-      Add(setting, {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite,
-                    LosePower(kAllBrokers), Hurt(0, foreign), Hurt(0, "history: missing")});
+    for (const auto& [name, foreign] :
+         {std::pair("no_history_foreign_checkpoint", "checkpoint: foreign file"),
+          {"no_history_foreign_log_start", "log-start: foreign file"}}) {
+      Add(name, setting,
+          {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite, LosePower(kAllBrokers),
+           Hurt(0, foreign), Hurt(0, "history: missing")});
     }
-    Add(setting,
+    Add("no_history_foreign_segment", setting,
         {kWrite, kWrite, step::Upgrade{}, kWrite, kWrite, kWrite, kWrite, LosePower(kAllBrokers),
          Hurt(0, "history: cut"), Hurt(0, ".log: foreign file", -1)});
     // The log has more plain batches than the foreign checkpoint, which has a later log start.
@@ -166,9 +190,10 @@ class Scripts {
     steps.insert(steps.end(),
                  {step::Upgrade{}, kWrite, Kill(kAllBrokers),
                   Hurt(0, "checkpoint.clean: foreign file"), Hurt(0, "history: missing")});
-    Add(setting, std::move(steps));
+    Add("no_history_foreign_clean_checkpoint", setting, std::move(steps));
     // The log is copied again, and is sealed from within its first batch on.
-    Add({kWrite, step::DeleteRecords{0, 50}, step::Upgrade{}, Kill(kBroker2),
+    Add("sealed_within_first_batch",
+        {kWrite, step::DeleteRecords{0, 50}, step::Upgrade{}, Kill(kBroker2),
          Hurt(2, "directory: missing"), step::Verify{}, step::Stop{kAllBrokers, StopKind::kClean},
          Hurt(2, ".log: foreign file")});
   }
@@ -178,21 +203,23 @@ class Scripts {
     const step::Write marker = Keyed(0, Content::kCommit);
     Setting small = setting_;
     small.batches_per_segment = 4;
-    Add(small, {step::FailOver{}, marker, kWrite, marker, marker, Kill(kAllBrokers),
-                Hurt(1, ".log: foreign file"), kStartAll});
+    Add("foreign_segment_of_other_sizes", small,
+        {step::FailOver{}, marker, kWrite, marker, marker, Kill(kAllBrokers),
+         Hurt(1, ".log: foreign file"), kStartAll});
     // No read finds the repaired batches' entries behind the foreign ones.
     std::vector<Step> steps(9, marker);
     steps.insert(steps.end(),
                  {kWrite, kUntilCheckpoint, step::DeleteRecords{0, 80}, Kill(kBroker1),
                   StopAhead(kBroker0 | kBroker2), Hurt(0, ".bind: foreign file"), kStartAll});
-    Add(steps);
+    Add("foreign_entries_of_other_sizes", steps);
   }
 
   // Both candidates have a former topic's bind file, in which epoch 1 begins earlier. Only the
   // former leader can show that their batches are right, also if the first of them is deleted.
   void AddForeignBindFiles() {
     for (const int percent : {0, 40, 70}) {
-      Add({kWrite, kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill),
+      Add(Cat("foreign_bind_files_", percent),
+          {kWrite, kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill),
            Hurt(1, ".bind: foreign file"), Hurt(2, ".bind: foreign file"),
            step::DeleteRecords{0, percent}, kWrite, Kill(kBroker1 | kBroker2), kStartAll});
     }
@@ -201,7 +228,7 @@ class Scripts {
   // An append follows a foreign bind entry, which is then repaired. The journal's replay must not
   // bring it back, since the batch has no other copy by then.
   void AddReplayAfterRepair() {
-    Add(With(&Setting::uses_journal),
+    Add("replay_after_repair", With(&Setting::uses_journal),
         {step::FailOver{}, kWrite, kWrite, kWrite, step::Stop{kAllBrokers, StopKind::kClean},
          Hurt(1, ".bind: foreign file"), kStartAll, kWrite, step::Verify{}, Kill(kAllBrokers),
          Hurt(0, ".log: zeros, header", 2), Hurt(2, ".log: zeros, header", 2), kStartAll});
@@ -210,7 +237,7 @@ class Scripts {
   void AddSealedLogs() {
     Setting setting = With(&Setting::seals);
     // Only the remains of its history show whose log broker 0 has, and the election waits for it.
-    Add(setting,
+    Add("remains_of_history", setting,
         {kWrite, LosePower(kAllBrokers), Hurt(0, ".log: zeros, header"), Hurt(0, "history: cut", 1),
          Hurt(0, "topic-id: cut", 1), Hurt(2, ".log: cut, last byte"), step::Start{~kBroker0},
          step::Wait{3'500}, kWrite, StopAhead(~kBroker0), Hurt(1, ".log: cut, between batches", 1),
@@ -218,29 +245,33 @@ class Scripts {
     // The leader gets an older directory with two replaced batches. Its index leads a follower's
     // read past the first one, so it has repaired only the second when it's killed.
     setting.value_bytes = 900;
-    Add(setting, {kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill), step::Backup{}, kWrite,
-                  step::Start{kBroker0}, Kill(kBroker2), kWrite, step::FailOver{},
-                  Hurt(0, "directory: older copy"), kStartAll, Kill(kAllBrokers), kStartAll});
+    Add("repair_in_older_directory", setting,
+        {kWrite, kWrite, StopAhead(kBroker0, StopKind::kKill), step::Backup{}, kWrite,
+         step::Start{kBroker0}, Kill(kBroker2), kWrite, step::FailOver{},
+         Hurt(0, "directory: older copy"), kStartAll, Kill(kAllBrokers), kStartAll});
   }
 
   // With these seeds, the power failure tears the offsets 2 to 5 out of a log that ends at 8. Its
   // broker is down while the log start moves into that gap.
   void AddDeletionsWithinTornGaps() {
-    const auto add = [this](int value_bytes, uint64_t seed, Brokers stopped, Brokers late,
-                            const std::vector<Step>& meanwhile) {
+    const auto add = [this](std::string_view name, int value_bytes, uint64_t seed, Brokers stopped,
+                            Brokers late, const std::vector<Step>& meanwhile) {
       std::vector<Step> steps = {
           kWrite, step::Stop{stopped, StopKind::kPowerLoss, LastWrite::kDuringSync, 2 + 3 * seed},
           step::Start{~late}, step::Wait{3'500}};
       steps.insert(steps.end(), meanwhile.begin(), meanwhile.end());
-      Add({.seals = true, .value_bytes = value_bytes, .batches_per_segment = 12, .seed = seed},
+      Add(name,
+          {.seals = true, .value_bytes = value_bytes, .batches_per_segment = 12, .seed = seed},
           std::move(steps));
     };
     // The leader has only the gap's first batch.
-    add(200, 144, kAllBrokers, kBroker0, {kWrite, step::DeleteRecords{0, 50}});
+    add("leader_has_start_of_gap", 200, 144, kAllBrokers, kBroker0,
+        {kWrite, step::DeleteRecords{0, 50}});
     // It has all, but nothing shows the place of those that aren't deleted.
-    add(900, 412, kBroker1, kBroker1, {step::DeleteRecords{0, 70}});
+    add("deletion_hides_rest_of_gap", 900, 412, kBroker1, kBroker1, {step::DeleteRecords{0, 70}});
     // The log with the gap is the longest, and is elected.
-    add(900, 1'400, kAllBrokers, kBroker0, {step::DeleteRecords{0, 100}, LosePower(~kBroker0)});
+    add("log_with_gap_is_elected", 900, 1'400, kAllBrokers, kBroker0,
+        {step::DeleteRecords{0, 100}, LosePower(~kBroker0)});
   }
 
   // With these seeds, the power failure tears a batch out of the longest log. Broker 2 ends with
@@ -249,13 +280,15 @@ class Scripts {
     for (const uint64_t seed : {144u, 2'316u, 3'029u}) {
       const step::Stop loss{kAllBrokers, StopKind::kPowerLoss, LastWrite::kDuringSync,
                             2 + 3 * seed};
-      Add({.seals = true, .value_bytes = 200, .batches_per_segment = 12, .seed = seed},
+      Add(Cat("torn_batch_damaged_elsewhere_", seed),
+          {.seals = true, .value_bytes = 200, .batches_per_segment = 12, .seed = seed},
           {kWrite, loss, step::Start{~kBroker1}, Hurt(2, ".log: zeros, batch", -1),
            step::Start{kBroker1}});
     }
   }
 
   Setting setting_;
+  std::string prefix_;  // of the names of stories that are played in both forms of a log
   std::vector<Story> stories_;
 };
 

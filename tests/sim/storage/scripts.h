@@ -7,7 +7,7 @@
 
 namespace catamaran::storage_sim {
 
-// The flag of each is `--script=N`, with its place in the list.
+// The flag of each is `--script=NAME`. The planted bugs of tests/mutations use these names.
 std::vector<Story> ListScripts();
 
 }  // namespace catamaran::storage_sim
