@@ -335,7 +335,7 @@ int InspectLogDirectory(int argc, char** argv) {
 }
 
 int Main(int argc, char** argv) {
-  if (const absl::Status loaded = LoadHostOpenSslConfig(); !loaded.ok()) return Fail(loaded);
+  if (const absl::Status ready = SetUpOpenSsl(); !ready.ok()) return Fail(ready);
   if (argc > 1 && std::string_view(argv[1]) == "inspect-log")
     return InspectLogDirectory(argc, argv);
   if (argc > 1 && std::string_view(argv[1]) == "recover-quorum") return RecoverQuorum(argc, argv);

@@ -21,6 +21,6 @@ catamaran_library(
        driver/admin_partitions.cc driver/admin_security.cc driver/admin_transactions.cc driver/process.cc
        driver/queue_admin.cc driver/queue_consumer.cc driver/schema_registry.cc driver/silence_watch.cc driver/writer.cc
        rpc/admin_convert.cc rpc/cluster_convert.cc rpc/receive_stream.cc rpc/transaction_convert.cc
-  DEPS catamaran_client_core catamaran_proto
+  DEPS catamaran_client_core catamaran_proto ${CMAKE_DL_LIBS}
   EXCEPTIONS)
 target_compile_features(catamaran_client INTERFACE cxx_std_20)

@@ -60,7 +60,8 @@ absl::Status ConfigError(const char* file) {
 
 }  // namespace
 
-absl::Status LoadHostOpenSslConfig() {
+absl::Status SetUpOpenSsl() {
+  OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   if (!kOwnOpenSsl) return absl::OkStatus();
   // gRPC finds the distribution's authorities itself, but has a variable of its own for others.
   if (const char* const file = Locate("SSL_CERT_FILE", {})) {

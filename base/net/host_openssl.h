@@ -1,6 +1,6 @@
 // Makes an OpenSSL that comes with the programs, as in a build from conda-forge, use the host's
 // authorities and configuration. The paths that are compiled into it are those of another machine.
-// With the host's own OpenSSL, these functions leave everything to that library.
+// The host's own OpenSSL finds both by itself.
 #pragma once
 
 #include <openssl/types.h>
@@ -13,7 +13,10 @@ namespace catamaran {
 
 // Loads $OPENSSL_CONF, or else the host's openssl.cnf. Fails if the file has an error, since TLS
 // would then lack the host's policy. Call it first in main(): before threads, OpenSSL and gRPC.
-absl::Status LoadHostOpenSslConfig();
+//
+// It also keeps any OpenSSL from freeing its state in exit(), where threads of gRPC and libcurl can
+// still be in a handshake.
+absl::Status SetUpOpenSsl();
 
 // $SSL_CERT_FILE and $SSL_CERT_DIR, or else where the distribution has them. Null: it has none.
 struct AuthorityPaths {

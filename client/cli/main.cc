@@ -55,8 +55,8 @@ int main(int argc, char** argv) {
   for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) {
     if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) != fd) return 1;
   }
-  if (const absl::Status loaded = catamaran::LoadHostOpenSslConfig(); !loaded.ok()) {
-    std::fprintf(stderr, "error: %s\n", std::string(loaded.message()).c_str());
+  if (const absl::Status ready = catamaran::SetUpOpenSsl(); !ready.ok()) {
+    std::fprintf(stderr, "error: %s\n", std::string(ready.message()).c_str());
     return 1;
   }
   // Debian's abseil checks every lock of gRPC for deadlocks, under one global lock.
