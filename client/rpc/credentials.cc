@@ -1,6 +1,9 @@
 #include "client/rpc/credentials.h"
 
+#include <dlfcn.h>
+
 #include <algorithm>
+#include <cstdint>
 #include <fstream>
 #include <string>
 #include <tuple>
@@ -58,9 +61,19 @@ absl::StatusOr<std::string> TokenOf(const LoginOptions& login) {
                    "The token isn't valid: it must be printable ASCII, without spaces.");
 }
 
+// Threads of gRPC can be in a handshake during exit(), so OpenSSL must not free its state there.
+// The function is looked up because gRPC chooses the TLS library, and programs needn't link one.
+void KeepOpenSslAtExit() {
+  constexpr uint64_t kNoAtExit = 0x80000;  // OPENSSL_INIT_NO_ATEXIT
+  if (void* const init = dlsym(RTLD_DEFAULT, "OPENSSL_init_crypto")) {
+    reinterpret_cast<int (*)(uint64_t, const void*)>(init)(kNoAtExit, nullptr);
+  }
+}
+
 }  // namespace
 
 absl::Status CheckOptions(const ClientOptions& options) {
+  KeepOpenSslAtExit();
   CATAMARAN_RETURN_IF_ERROR(ValidateClientOptions(options));
   return ReadPemFiles(options.tls).status();
 }

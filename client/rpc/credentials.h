@@ -11,6 +11,8 @@
 namespace catamaran::client::rpc {
 
 // ValidateClientOptions, and whether the files for TLS can be read now. kInvalidArgument.
+// Each client calls it first. So it also turns off OpenSSL's cleanup at exit, which is possible
+// only before OpenSSL's first use, such as that by a callback for tokens.
 absl::Status CheckOptions(const ClientOptions& options);
 
 // Reads the files. If that fails, every call on the channel fails with kTlsFailed.

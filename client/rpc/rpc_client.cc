@@ -1,10 +1,7 @@
 #include "client/rpc/rpc_client.h"
 
-#include <dlfcn.h>
-
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
 #include <cstdlib>
 #include <utility>
 
@@ -33,24 +30,13 @@ constexpr int kKeepaliveTimeoutMs = 10'000;
 constexpr int kLookaheadBytes = 4 << 20;
 constexpr int kFrameBytes = 1 << 20;
 
-// Keeps the gRPC library running for the rest of the process. Otherwise it would shut down in the
-// background with each last client, while the next one connects.
-//
-// Its threads can thus be in a handshake during exit(), so OpenSSL must not free its state there.
-// The function is looked up because gRPC chooses the TLS library, and programs needn't link one.
-void StartGrpcForGood() {
-  constexpr uint64_t kNoAtExit = 0x80000;  // OPENSSL_INIT_NO_ATEXIT
-  if (void* const init = dlsym(RTLD_DEFAULT, "OPENSSL_init_crypto")) {
-    reinterpret_cast<int (*)(uint64_t, const void*)>(init)(kNoAtExit, nullptr);
-  }
-  grpc_init();
-}
-
 }  // namespace
 
 std::shared_ptr<grpc::Channel> MakeChannel(const ClientOptions& options,
                                            const std::string& address) {
-  [[maybe_unused]] static const bool started = (StartGrpcForGood(), true);
+  // Keeps the gRPC library running for the rest of the process. Otherwise it would shut down in the
+  // background with each last client, while the next one connects.
+  [[maybe_unused]] static const bool initialized = (grpc_init(), true);
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(options.message_bytes_max);
   arguments.SetMaxSendMessageSize(options.message_bytes_max);

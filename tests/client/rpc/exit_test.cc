@@ -5,7 +5,7 @@
 #include <cstdlib>
 
 #include "base/net/host_openssl.h"
-#include "client/rpc/rpc_client.h"
+#include "client/admin.h"
 
 namespace catamaran::client::rpc {
 namespace {
@@ -28,8 +28,9 @@ TEST(ExitTest, OpenSslOutlivesTheBrokerAndTheCommandLine) {
 }
 
 TEST(ExitTest, OpenSslOutlivesAProgramWithTheLibrary) {
-  // A channel connects only for a call.
-  ExpectOpenSslToWorkDuringExit([] { MakeChannel({}, "127.0.0.1:1"); });
+  // This client connects only for a call.
+  ExpectOpenSslToWorkDuringExit(
+      [] { Admin::Create({.bootstrap = {"127.0.0.1:1"}}).IgnoreError(); });
 }
 
 }  // namespace
