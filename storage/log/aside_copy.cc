@@ -10,9 +10,16 @@
 namespace catamaran::storage {
 namespace {
 
+uint64_t EndOf(const AsideCopy& copy, const SegmentFiles& files) {
+  const auto end = copy.ends.find(files.name);
+  return end == copy.ends.end() ? UINT64_MAX : end->second;
+}
+
 // A bad sector becomes zeros.
-absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path, uint64_t at = 0) {
-  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t size, from.Size());
+absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path, uint64_t at = 0,
+                      uint64_t end = UINT64_MAX) {
+  CATAMARAN_ASSIGN_OR_RETURN(uint64_t size, from.Size());
+  size = std::min(size, end);
   CATAMARAN_ASSIGN_OR_RETURN(const std::shared_ptr<File> to, fs.Open(path, OpenMode::kCreateNew));
   FileWindow window(from, size, kScanWindowBytes, kReadTriesBeforeChange);
   while (at < size) {
@@ -39,7 +46,8 @@ absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity&
   for (const auto& files : copy.segments) {
     const SegmentFiles to(fs, place.directory, files->name);
     const uint64_t skipped = files == copy.segments.front() ? copy.skipped_bytes : 0;
-    CATAMARAN_RETURN_IF_ERROR(IfThere(CopyFile(fs, files->log, to.log.path(), skipped)));
+    CATAMARAN_RETURN_IF_ERROR(
+        IfThere(CopyFile(fs, files->log, to.log.path(), skipped, EndOf(copy, *files))));
     CATAMARAN_RETURN_IF_ERROR(IfThere(CopyFile(fs, files->bind, to.bind.path())));
   }
   if (HistoryEnd end; copy.history.key.seals()) {
@@ -55,7 +63,9 @@ absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity&
 
 absl::Status AsideCopy::Write(FileSystem& fs, const LogIdentity& of) const {
   uint64_t bytes = 0;
-  for (const auto& files : segments) bytes += files->log.Size().value_or(0);
+  for (const auto& files : segments) {
+    bytes += std::min(files->log.Size().value_or(0), EndOf(*this, *files));
+  }
   CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(fs, bytes - std::min(bytes, skipped_bytes)));
   CATAMARAN_ASSIGN_OR_RETURN(const std::string place, MakePlaceAside(fs, of.directory));
   const absl::Status copied = WriteCopy(fs, *this, {place, of.partition});

@@ -1,12 +1,14 @@
 // Copies the end of a log aside (storage/aside.h), before it's cut.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "storage/log/history_file.h"
 #include "storage/log/log_config.h"
+#include "storage/segment/segment.h"
 
 namespace catamaran::storage {
 
@@ -19,6 +21,7 @@ struct AsideCopy {
   LogHistory history;
   bool is_rival = false;       // see MarkAsRival()
   uint64_t skipped_bytes = 0;  // of the first segment. They read as zeros, and take no space
+  std::map<SegmentName, uint64_t> ends;  // of segments whose later bytes are left out
 };
 
 }  // namespace catamaran::storage

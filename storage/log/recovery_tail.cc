@@ -183,6 +183,9 @@ absl::Status Loader::SetTailAside(Offset from) {
   for (const SegmentView& segment : tail_) {
     if (BaseOf(segment) <= from) copy.segments.clear();
     copy.segments.push_back(segment.files);
+    // Its surplus has a copy already, and would overlap the next segment in this one.
+    const SegmentName& name = segment.files->name;
+    if (segment.bytes < FileSize(name, kLogSuffix)) copy.ends[name] = segment.bytes;
   }
   state_.has_set_aside = true;
   const absl::Status copied = copy.Write(fs_, identity_);

@@ -124,6 +124,20 @@ TEST_P(OlderSegmentTest, LaterBatchesAreSetAsideIfItHasOnlyWhatTheyReplaced) {
   EXPECT_EQ(CopyAfterTwoStarts(), whole_);
 }
 
+TEST_P(OlderSegmentTest, ARivalIsSetAsideWithoutThem) {
+  ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
+  const auto position = static_cast<size_t>(log_.h.log().stats().size_bytes);
+  ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(23, 26));
+  ASSERT_EQ(log_.Restart(), absl::OkStatus());
+  const auto copy = [this](const std::string& place, const std::string& path) {
+    return ReadWholeFile(log_.disk, place + path, 1 << 20).value_or("");
+  };
+  EXPECT_EQ(copy("aside/0/", path_), whole_);
+  EXPECT_EQ(copy("aside/1/", path_), whole_.substr(0, position));
+  EXPECT_NE(copy("aside/1/", "topic-3/" + SegmentFileName(Offset(23), kLogSuffix)), "");
+}
+
 TEST_P(OlderSegmentTest, AFullDiskGetsOnlyThem) {
   ASSERT_TRUE(log_.h.Append({.value_bytes = 100'000}).ok() && log_.h.Sync().ok());
   const auto position = static_cast<size_t>(log_.h.log().stats().size_bytes);
