@@ -1,6 +1,7 @@
 #include "storage/log/damaged_place.h"
 
 #include <algorithm>
+#include <string>
 
 #include "base/crc32c.h"
 #include "base/error.h"
@@ -150,10 +151,28 @@ absl::StatusOr<bool> DamagedPlace::HasLostSector(const IndexEntry& from, uint64_
   return false;
 }
 
+// Whether the bytes up to `end` are the expected batch with its checksum, but for its length.
+absl::StatusOr<bool> DamagedPlace::HasWrongLength(uint64_t end) {
+  const uint64_t size = end - begin_.position;
+  if (end == declared_end_ || size < kBatchHeaderBytes || size > kBatchBytesLimit) return false;
+  CATAMARAN_ASSIGN_OR_RETURN(const auto bytes, window_.At(begin_.position, kBatchHeaderBytes));
+  if (bytes.size() < kBatchHeaderBytes) return false;
+  std::string head(bytes.substr(0, kBatchHeaderBytes));
+  StoreBigEndian(&head[sizeof(int64_t)], static_cast<int32_t>(size - kBatchLengthPrefixBytes));
+  const auto stored =
+      ParseStoredHeader(segment_.key, {segment_.files->name, begin_.position}, head);
+  if (!stored.has_value() || stored->header.base_offset != begin_.offset) return false;
+  crc_ = stored->header.crc;
+  return EndsAt(end);
+}
+
 absl::StatusOr<Stretch> DamagedPlace::Describe(uint64_t end) {
   using Kind = Stretch::Kind;
   Stretch damage{Kind::kUnreadable, segment_.files->name.base, begin_};
   if (!read_error_.ok()) return damage;
+  // Such a length can pass the end of the file, as that of a torn batch does.
+  CATAMARAN_ASSIGN_OR_RETURN(const bool has_wrong_length, HasWrongLength(end));
+  if (has_wrong_length) return Stretch{Kind::kWrong, damage.segment, begin_, /*batches=*/1};
 
   // A batch without a lost sector wasn't torn. Two sealed ones are hardly both damaged.
   int sealed = 0;

@@ -32,6 +32,7 @@ class DamagedPlace {
   absl::StatusOr<Belief> Judge(const SegmentCursor& unproven);
   absl::StatusOr<bool> IsMovedLastBatch(const BatchHeader& header);
   absl::StatusOr<bool> HasLostSector(const IndexEntry& from, uint64_t end);
+  absl::StatusOr<bool> HasWrongLength(uint64_t end);
 
   const SegmentView& segment_;
   const IndexEntry begin_;

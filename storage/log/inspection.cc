@@ -197,7 +197,7 @@ class LogInspector {
 
   absl::StatusOr<std::vector<Found>> Find(const std::vector<SegmentView>& segments,
                                           const IndexEntry& from) {
-    CATAMARAN_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(segments, from, history_.epochs));
+    CATAMARAN_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(segments, from, history_));
     has_seals_ |= scan.has_seals;
     std::vector<Found> found;
     auto segment = scan.segments.begin();

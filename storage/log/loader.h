@@ -77,7 +77,6 @@ class Loader {
   SegmentView ViewOf(const SegmentName& name) const;
   absl::StatusOr<LogScan> ScanTail();
   void SkipDeletedGaps(LogScan& scan);
-  absl::Status SetSurplusAside(const Surplus& surplus);
   absl::Status CutTail();
   absl::Status SetTailAside(Offset from);
   absl::Status RemoveUnusedSegments();
@@ -87,6 +86,12 @@ class Loader {
   void ApplyScanned(const SegmentCursor& batch, SegmentBinds& binds);
   absl::Status AddMissingSegment(const SegmentName& name);
   absl::Status AddHole(const IndexEntry& to, SegmentBinds& binds);
+
+  // ---- recovery_surplus.cc ----
+  absl::StatusOr<bool> FillGapsWithSurplus(const LogScan& scan);
+  absl::Status AddSegmentOf(const SegmentView& source, const Stretch& batches, Offset from,
+                            Offset to);
+  absl::Status SetSurplusAside(const Surplus& surplus);
 
   // ---- recovery_binds.cc ----
   absl::StatusOr<SegmentBinds> ReadBinds(const Segment& segment);

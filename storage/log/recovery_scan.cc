@@ -142,29 +142,91 @@ class SegmentScan {
   IndexEntry reached_;
 };
 
-// Whether `later` has no batch of this log, and `segment` has its first offset. Such a name must
-// not end the segment. Otherwise, `surplus` gets the proven batches that the name cuts off.
-absl::StatusOr<bool> IsStray(SegmentView later, SegmentView segment, const IndexEntry& from,
-                             std::vector<Surplus>& surplus) {
+// ---- files that have the same offsets ----
+
+// What a file has from some place on, if no other file ends it.
+struct Contents {
+  std::vector<Stretch> batches;
+  IndexEntry reached;
+  bool is_readable = true;
+};
+
+absl::StatusOr<Contents> ContentsOf(SegmentView segment, const IndexEntry& from) {
   const EpochHistory none;
   LogScan scan;
-  later.end = segment.end = Offset(INT64_MAX);
+  segment.end = Offset(INT64_MAX);
   CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
                              SegmentScan(segment, from, none, scan).Run());
-  if (reached.offset <= later.files->name.base) return false;
-  std::vector<Stretch> rest = scan.stretches;
-  CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry own,
-                             SegmentScan(later, later.Begin(), none, scan).Run());
-  if (own.position == 0 && scan.read_error.ok()) return true;
-  std::erase_if(rest, [](const Stretch& each) { return each.kind != Stretch::Kind::kProven; });
-  if (!rest.empty()) surplus.push_back({segment.files, std::move(rest)});
-  return false;
+  std::erase_if(scan.stretches, [](const Stretch& each) { return !each.has_batches(); });
+  return Contents{std::move(scan.stretches), reached, scan.read_error.ok()};
+}
+
+// Whether `segment` makes `later` needless: it has all of its batches and reaches beyond its file,
+// or a later leader has replaced the first one that differs. Its batches end at the position `end`.
+absl::StatusOr<bool> Supersedes(SegmentView segment, uint64_t end, const SegmentView& later,
+                                const LogHistory& history) {
+  using Step = SegmentCursor::Step;
+  segment.end = Offset(INT64_MAX);
+  SegmentCursor own(segment, segment.Begin());
+  CATAMARAN_ASSIGN_OR_RETURN(Step found, own.SeekTo(later.files->name.base));
+  const bool is_longer = own.place().position + later.bytes < end;
+  for (SegmentCursor other(later, later.Begin());;) {
+    CATAMARAN_ASSIGN_OR_RETURN(const Step step, other.Next());
+    if (step == Step::kEnd) return is_longer;
+    if (step == Step::kDamage) continue;
+    const Offset offset = other.place().offset;
+    while (found == Step::kDamage || (found == Step::kBatch && own.next_place().offset <= offset)) {
+      CATAMARAN_ASSIGN_OR_RETURN(found, own.Next());
+    }
+    if (found == Step::kEnd || own.place().offset > offset ||
+        own.proof() == SegmentCursor::Proof::kNone) {
+      return false;
+    }
+    if (own.bytes() == other.bytes()) continue;
+    return own.header().leader_epoch > other.header().leader_epoch &&
+           IsBackedBy(history, own.header());
+  }
+}
+
+// Whether `later` must not end `segment`, which has its first offset: it has no batch of this log,
+// or is superseded. The batches of the file that yields become surplus.
+absl::StatusOr<bool> IsStray(SegmentView later, const SegmentView& segment, const IndexEntry& from,
+                             const LogHistory& history, LogScan& scan) {
+  CATAMARAN_ASSIGN_OR_RETURN(Contents rest, ContentsOf(segment, from));
+  if (rest.reached.offset <= later.files->name.base) return false;
+  later.end = Offset(INT64_MAX);
+  CATAMARAN_ASSIGN_OR_RETURN(Contents other, ContentsOf(later, later.Begin()));
+  bool is_stray = rest.is_readable && other.is_readable;
+  if (is_stray && other.reached.position > 0) {
+    CATAMARAN_ASSIGN_OR_RETURN(is_stray,
+                               Supersedes(segment, rest.reached.position, later, history));
+    scan.has_superseded |= is_stray;
+  }
+  Surplus yielding = is_stray ? Surplus{later.files, std::move(other.batches)}
+                              : Surplus{segment.files, std::move(rest.batches)};
+  if (!yielding.batches.empty()) scan.surplus.push_back(std::move(yielding));
+  return is_stray;
+}
+
+// `merged` begins within a segment that compaction has written up to `end`. It reaches further only
+// if one of the two is an older or a damaged file.
+absl::Status PassMerged(const SegmentView& merged, Offset end, LogScan& scan) {
+  CATAMARAN_ASSIGN_OR_RETURN(Contents contents, ContentsOf(merged, merged.Begin()));
+  std::erase_if(contents.batches, [end](const Stretch& each) { return each.end.offset <= end; });
+  if (!contents.batches.empty())
+    scan.surplus.push_back({merged.files, std::move(contents.batches)});
+  return absl::OkStatus();
 }
 
 }  // namespace
 
+bool IsBackedBy(const LogHistory& history, const BatchHeader& batch) {
+  return history.epochs.At(batch.last_offset()) == batch.leader_epoch ||
+         (history.latest_epoch != kNoLeaderEpoch && batch.leader_epoch > history.latest_epoch);
+}
+
 absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEntry& from,
-                                const EpochHistory& history) {
+                                const LogHistory& history) {
   LogScan scan;
   for (size_t i = 0; i < segments.size();) {
     const IndexEntry begin = i == 0 ? from : segments[i].Begin();
@@ -175,10 +237,10 @@ absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEn
     segment.end = is_bounded ? segments[i].files->name.base : Offset(INT64_MAX);
     const size_t earlier = scan.stretches.size();
     CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
-                               SegmentScan(segment, begin, history, scan).Run());
+                               SegmentScan(segment, begin, history.epochs, scan).Run());
     if (is_bounded && (reached.position < segment.bytes || reached.offset > segment.end)) {
       CATAMARAN_ASSIGN_OR_RETURN(const bool is_stray,
-                                 IsStray(segments[i], segment, reached, scan.surplus));
+                                 IsStray(segments[i], segment, reached, history, scan));
       if (is_stray) {  // once more, without it
         segments.erase(segments.begin() + static_cast<ptrdiff_t>(i));
         segments[--i] = std::move(segment);
@@ -187,9 +249,9 @@ absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEn
         continue;
       }
     }
-    while (i < segments.size() && segments[i].files->name.base < reached.offset) {
+    for (; i < segments.size() && segments[i].files->name.base < reached.offset; ++i) {
       if (is_bounded) return DamagedSegment(*segment.files, 0, "another segment begins within it.");
-      ++i;
+      CATAMARAN_RETURN_IF_ERROR(PassMerged(segments[i], reached.offset, scan));
     }
     // A plain segment's bind file says whether an empty one has had batches.
     const bool lacks_end = i < segments.size() ? segments[i].files->name.base > reached.offset

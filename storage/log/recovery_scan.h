@@ -10,27 +10,31 @@
 
 namespace catamaran::storage {
 
-// The proven batches that a file has past the next segment's base offset. They can't stay in the
-// log.
+// Where two files have the same offsets, the batches of the one that yields: those past the next
+// segment's base offset, or those of a file that the scan leaves out. They can't stay there.
 struct Surplus {
   std::shared_ptr<SegmentFiles> files;
   std::vector<Stretch> batches;  // at least one
 };
 
 struct LogScan {
-  // Those that were given, without any that compaction has merged into an earlier one.
+  // Those that were given, without strays, and any that compaction has merged into an earlier one.
   std::vector<SegmentView> segments;
   // No stretch of batches reaches across the start of an epoch in the history.
   std::vector<Stretch> stretches;
   std::vector<Surplus> surplus;  // not among the stretches
+  bool has_superseded = false;   // a stray had batches, so one of two files was an older one
   bool has_seals = false;
   Offset plain_end{0};      // of the last plain batch
   absl::Status read_error;  // of the first unreadable one
 };
 
+// The history names the batch's epoch, or was written before that epoch began.
+bool IsBackedBy(const LogHistory& history, const BatchHeader& batch);
+
 // Blocking. `segments` ascend, and have the sizes of their files; their ends are set here. The scan
-// of the first one begins at `from`.
+// of the first one begins at `from`. A log without a history has an empty one.
 absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEntry& from,
-                                const EpochHistory& history);
+                                const LogHistory& history);
 
 }  // namespace catamaran::storage

@@ -13,21 +13,14 @@ namespace {
 
 Offset BaseOf(const SegmentView& segment) { return segment.files->name.base; }
 
-// Whether `kept`, which ascends, has these batches from `from` on, or those that have replaced
-// them.
-bool Covers(const std::vector<Stretch>& kept, const Stretch& batches, Offset from) {
-  from = std::max(from, batches.begin.offset);
-  for (const Stretch& each : kept) {
-    if (each.begin.offset <= from && each.epoch >= batches.epoch)
-      from = std::max(from, each.end.offset);
-  }
-  return from >= batches.end.offset;
-}
-
 }  // namespace
 
 absl::Status Loader::RecoverTail(size_t listed) {
   CATAMARAN_ASSIGN_OR_RETURN(LogScan scan, ScanTail());
+  CATAMARAN_ASSIGN_OR_RETURN(const bool has_added, FillGapsWithSurplus(scan));
+  if (has_added) {
+    CATAMARAN_ASSIGN_OR_RETURN(scan, ScanTail());
+  }
   if (scan.has_seals && !state_.key.seals()) {  // its history is lost
     state_.key.sealed_from = std::max(state_.end, scan.plain_end);
   }
@@ -52,6 +45,8 @@ absl::Status Loader::RecoverTail(size_t listed) {
 
   tail_.assign(scan.segments.begin(), scan.segments.end());
   CATAMARAN_RETURN_IF_ERROR(SyncNames(listed));
+  // The sign also has the batches that stay synced, before their other copies are removed.
+  if (scan.has_superseded) CATAMARAN_RETURN_IF_ERROR(NoteCut());
   for (const Surplus& each : scan.surplus) CATAMARAN_RETURN_IF_ERROR(SetSurplusAside(each));
   CATAMARAN_RETURN_IF_ERROR(CutTail());
   if (!tail_.empty() && BaseOf(tail_.front()) > state_.end) {
@@ -101,8 +96,7 @@ absl::StatusOr<LogScan> Loader::ScanTail() {
   for (const SegmentName& name : names_) {
     if (segments.empty() || name.base > BaseOf(segments.back())) segments.push_back(ViewOf(name));
   }
-  return ScanLog(std::move(segments), from,
-                 history_.has_value() ? history_->epochs : EpochHistory());
+  return ScanLog(std::move(segments), from, history_.value_or(LogHistory()));
 }
 
 // A crash can bring back some deleted segments, and not others.
@@ -121,35 +115,6 @@ void Loader::SkipDeletedGaps(LogScan& scan) {
 }
 
 // ---- removing ----
-
-// An older segment under a name that the log never had ends the segment before it. The batches that
-// this cuts off can be the last copies of acknowledged records.
-absl::Status Loader::SetSurplusAside(const Surplus& surplus) {
-  const auto is_kept = [this](const Stretch& each) {
-    return Covers(plan_.kept, each, state_.log_start);
-  };
-  if (std::all_of(surplus.batches.begin(), surplus.batches.end(), is_kept)) return absl::OkStatus();
-  const IndexEntry& begin = surplus.batches.front().begin;
-  if (config_.is_aside) {
-    return Damage(
-        Cat("another segment overlaps its batches from offset ", begin.offset.value(), " on."));
-  }
-  const Offset start = std::max(surplus.files->name.base, state_.log_start);
-  AsideCopy copy{{surplus.files}, start, {state_.key}, /*is_rival=*/true};
-  state_.has_set_aside = true;
-  absl::Status copied = copy.Write(fs_, identity_);
-  if (ReasonOf(copied) == Reason::kStorageFull) {
-    copy.skipped_bytes = begin.position;
-    copied = copy.Write(fs_, identity_);
-  }
-  CATAMARAN_RETURN_IF_ERROR(copied);
-  // Otherwise they could stay within a hole, and each load would copy them again. Only EndSegment()
-  // cuts the file, when a gap behind it can no longer look like a torn end.
-  for (SegmentView& segment : tail_) {
-    if (segment.files == surplus.files) segment.bytes = begin.position;
-  }
-  return NoteCut();
-}
 
 // Removes the segments behind the last batch that stays, from the last one on, and syncs each
 // removal. Only the first one shows that the rest is a torn tail, and no damage.

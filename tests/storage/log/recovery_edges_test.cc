@@ -1,29 +1,14 @@
-// Recovery beside a stray segment, on a full disk, and with a log start that no checkpoint knows.
+// Recovery beside a wrong length, on a full disk, and with a log start that no checkpoint knows.
 #include "base/batch/filter.h"
 #include "gtest/gtest.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
+#include "tests/storage/log/ten_batches.h"
 #include "tests/storage/log_forms.h"
 #include "tests/storage/log_harness.h"
 
 namespace catamaran::storage {
 namespace {
-
-// Ten synced batches of two records.
-struct TenBatches {
-  explicit TenBatches(bool seals) : h(disk, {.opens_damaged = true, .seals = seals}) {
-    EXPECT_TRUE(h.Open().ok());
-    for (int i = 0; i < 10; ++i) EXPECT_TRUE(h.Append({.records = 2}).ok() && h.Sync().ok());
-  }
-  absl::Status Restart() {
-    h.Drop();
-    disk.Restart(sim::SimCrash::kProcessOnly);
-    return h.Open();
-  }
-
-  sim::SimFileSystem disk{1};
-  LogHarness h;
-};
 
 std::string FirstSegmentFile(std::string_view suffix) {
   return "topic-3/" + SegmentFileName(Offset(0), suffix);
@@ -39,128 +24,26 @@ void RepairAt(PartitionLog& log, Offset damaged, const std::vector<Buffer>& inta
   ASSERT_EQ(log.FinishMaintenance(std::move(repair)), absl::OkStatus());
 }
 
-TEST(RecoveryEdgesTest, AStrayNameEndsNoSegment) {
-  for (const int64_t base : {4, 5}) {
-    for (const size_t bytes : {0u, 500u}) {
-      TenBatches log(/*seals=*/true);
-      const std::string stray = "topic-3/" + SegmentFileName(Offset(base), kLogSuffix);
-      ASSERT_TRUE(WriteFileAtomically(log.disk, stray, std::string(bytes, 'x')).ok());
-      ASSERT_EQ(log.Restart(), absl::OkStatus());
-      EXPECT_EQ(log.h.ReadBatches(Offset(0)).value().size(), 10u) << base << ", " << bytes;
+// Nothing shows that these batches were synced, so a torn one would end the log.
+TEST(RecoveryEdgesTest, AWrongLengthIsNoTornEnd) {
+  for (const bool seals : {false, true}) {
+    for (int bit = 0; bit < 32; ++bit) {
+      SCOPED_TRACE(testing::Message() << "seals: " << seals << ", bit " << bit);
+      sim::SimFileSystem disk(1);
+      LogHarness h(disk, {.segment_bytes = 1, .opens_damaged = true, .seals = seals});
+      ASSERT_TRUE(h.Open().ok());
+      for (int i = 0; i < 4; ++i) ASSERT_TRUE(h.Append(BatchSpec()).ok());
+      h.Drop();
+      for (const int64_t base : {1, 3}) {
+        ASSERT_TRUE(disk.FlipBit(SegmentPath(base), sizeof(int64_t) + bit / 8, bit % 8));
+      }
+      const std::string last = ReadLogFiles(disk).at(SegmentPath(3));
+      ASSERT_EQ(h.Open(), absl::OkStatus());
+      ASSERT_EQ(h.log().end(), Offset(3));
+      EXPECT_EQ(h.log().holes().size(), 1u);
+      EXPECT_EQ(ReadWholeFile(disk, "aside/0/" + SegmentPath(3), 1 << 20).value_or(""), last);
     }
   }
-}
-
-// The log gets a segment from another life of its replica, whose segments began elsewhere.
-class OlderSegmentTest : public ::testing::TestWithParam<bool> {
- protected:
-  // It has the offsets from `base` up to `end`, in batches of one record of epoch 1.
-  void AddOlderSegment(int base, int end, bool syncs = true) {
-    sim::SimFileSystem disk(2);
-    LogHarness older(disk, {.segment_bytes = 1, .seals = GetParam()});
-    ASSERT_TRUE(older.Open().ok());
-    for (int offset = 0; offset < end; ++offset) {
-      ASSERT_TRUE(older.Append(BatchSpec()).ok() && (!syncs || older.Sync().ok()));
-      if (offset == base) older.log().SetConfig({.seals = GetParam()});
-    }
-    for (const std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-      const std::string path = "topic-3/" + SegmentFileName(Offset(base), suffix);
-      const auto bytes = ReadWholeFile(disk, path, 1 << 20);
-      ASSERT_TRUE(bytes.ok() ? WriteFileAtomically(log_.disk, path, *bytes).ok() : GetParam());
-    }
-    whole_ = ReadWholeFile(log_.disk, path_, 1 << 20).value();
-  }
-  // The copy of the first segment that two starts leave, which must be the only one.
-  std::string CopyAfterTwoStarts() {
-    EXPECT_EQ(log_.Restart(), absl::OkStatus());
-    EXPECT_TRUE(log_.h.open() && log_.h.log().stats().has_set_aside && log_.h.log().is_cut());
-    EXPECT_EQ(log_.Restart(), absl::OkStatus());
-    const auto places = log_.disk.List("aside").value_or(std::vector<FileInfo>());
-    if (places.size() != 1) return "copies: " + std::to_string(places.size());
-    return ReadWholeFile(log_.disk, "aside/" + places[0].name + "/" + path_, 1 << 20).value();
-  }
-
-  TenBatches log_{/*seals=*/GetParam()};
-  const std::string path_ = FirstSegmentFile(kLogSuffix);
-  std::string whole_;  // that file before the start
-};
-INSTANTIATE_TEST_SUITE_P(Sealed, OlderSegmentTest, ::testing::Bool());
-
-TEST_P(OlderSegmentTest, TheBatchesThatItCutsOffAreSetAside) {
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
-  ASSERT_EQ(CopyAfterTwoStarts(), whole_);
-  EXPECT_EQ(log_.h.log().end(), Offset(12));
-}
-
-TEST_P(OlderSegmentTest, SoTheyAreIfItBeginsWithinABatch) {
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(9, 12));
-  EXPECT_EQ(CopyAfterTwoStarts(), whole_);
-}
-
-// The gap before it must never look like a torn end, behind which all would be deleted.
-TEST_P(OlderSegmentTest, ACrashDuringTheStartLosesNoLaterSegment) {
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(9, 10, /*syncs=*/false));
-  const auto files = ReadLogFiles(log_.disk);
-  const LogConfig config{.opens_damaged = true, .seals = GetParam()};
-  bool has_crashed = true;
-  for (uint64_t operation = 1; has_crashed; ++operation) {
-    sim::SimFileSystem disk(operation);
-    WriteLogFiles(disk, files);
-    ASSERT_TRUE(disk.SyncAll().ok());
-    disk.SetCrashAfter(operation);
-    has_crashed = !LogHarness(disk, config).Open().ok();
-    ASSERT_EQ(has_crashed, disk.crashed());
-    disk.SetCrashAfter(0);
-    disk.Restart(sim::SimCrash::kPowerLoss);
-    LogHarness again(disk, config);
-    ASSERT_EQ(again.Open(), absl::OkStatus());
-    ASSERT_EQ(again.log().end(), Offset(10)) << "operation " << operation;
-  }
-}
-
-TEST_P(OlderSegmentTest, LaterBatchesAreSetAsideIfItHasOnlyWhatTheyReplaced) {
-  ASSERT_TRUE(log_.h.Append(BatchSpec(), LeaderEpoch(3)).ok() && log_.h.Sync().ok());
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(20, 23));
-  EXPECT_EQ(CopyAfterTwoStarts(), whole_);
-}
-
-TEST_P(OlderSegmentTest, ARivalIsSetAsideWithoutThem) {
-  ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
-  const auto position = static_cast<size_t>(log_.h.log().stats().size_bytes);
-  ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(23, 26));
-  ASSERT_EQ(log_.Restart(), absl::OkStatus());
-  const auto copy = [this](const std::string& place, const std::string& path) {
-    return ReadWholeFile(log_.disk, place + path, 1 << 20).value_or("");
-  };
-  EXPECT_EQ(copy("aside/0/", path_), whole_);
-  EXPECT_EQ(copy("aside/1/", path_), whole_.substr(0, position));
-  EXPECT_NE(copy("aside/1/", "topic-3/" + SegmentFileName(Offset(23), kLogSuffix)), "");
-}
-
-TEST_P(OlderSegmentTest, AFullDiskGetsOnlyThem) {
-  ASSERT_TRUE(log_.h.Append({.value_bytes = 100'000}).ok() && log_.h.Sync().ok());
-  const auto position = static_cast<size_t>(log_.h.log().stats().size_bytes);
-  ASSERT_TRUE(log_.h.Append({.records = 2}).ok() && log_.h.Sync().ok());
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(21, 22));
-  log_.disk.SetCapacity(log_.disk.used_bytes() + 150'000);
-  EXPECT_EQ(CopyAfterTwoStarts(), std::string(position, '\0') + whole_.substr(position));
-}
-
-TEST_P(OlderSegmentTest, ALogThatIsAsideAlreadyKeepsThem) {
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
-  log_.h.Drop();
-  LogConfig config{.opens_damaged = true, .seals = GetParam()};
-  config.is_aside = true;
-  EXPECT_EQ(ReasonOf(LogHarness(log_.disk, config).Open()), Reason::kCorruptLog);
-  EXPECT_EQ(ReadWholeFile(log_.disk, path_, 1 << 20).value(), whole_);
-}
-
-TEST_P(OlderSegmentTest, NothingIsSetAsideIfItHasAllTheirOffsets) {
-  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 20));
-  ASSERT_EQ(log_.Restart(), absl::OkStatus());
-  EXPECT_EQ(log_.h.log().end(), Offset(20));
-  EXPECT_FALSE(log_.h.log().stats().has_set_aside);
 }
 
 TEST(RecoveryEdgesTest, SealedBatchesBehindPlainOnesNeedNoSpace) {
