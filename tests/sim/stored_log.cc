@@ -6,7 +6,6 @@
 #include "base/batch/batch.h"
 #include "base/batch/filter.h"
 #include "base/crc32c.h"
-#include "storage/log/generation.h"
 #include "storage/log/log_state.h"
 #include "storage/salt.h"
 #include "storage/segment/binding.h"
@@ -64,26 +63,6 @@ std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition
     }
   }
   return intact;
-}
-
-std::set<StoredBatch> StoredLog::BatchesAfterStart(const TopicPartitionId& partition) const {
-  std::set<StoredBatch> left;
-  std::set<Offset> bases;  // of the later segments that have batches
-  for (auto file = files.rbegin(); file != files.rend(); ++file) {
-    const auto segment = storage::ParseSegmentFileName(file->first, storage::kLogSuffix);
-    if (!segment.has_value()) continue;
-    StoredLog one{{*file}, key};
-    const auto bind = files.find(storage::SegmentFileName(*segment, storage::kBindSuffix));
-    if (bind != files.end()) one.files.insert(*bind);
-    const auto next = bases.upper_bound(segment->base);
-    const Offset end =
-        next != bases.end() && storage::IsAppended(*segment) ? *next : Offset(INT64_MAX);
-    for (const StoredBatch& batch : one.IntactBatches(partition)) {
-      bases.insert(segment->base);
-      if (batch.next <= end) left.insert(batch);
-    }
-  }
-  return left;
 }
 
 Offset StoredLog::start() const {

@@ -28,9 +28,6 @@ struct StoredLog {
   // The batches that match their checksum and have their seal or bind entry, also behind damage.
   std::set<StoredBatch> IntactBatches(const TopicPartitionId& partition,
                                       bool also_unbound = false) const;
-  // Those of them that a start leaves in the log. An older segment under a name that the log never
-  // had ends the segment before it, whose later batches are only set aside (storage/README.md).
-  std::set<StoredBatch> BatchesAfterStart(const TopicPartitionId& partition) const;
   Offset start() const;  // as `log-start` says
   // Whether the file is missing, or has no part of a batch at its end.
   bool EndsBetweenBatches(const std::string& name) const;

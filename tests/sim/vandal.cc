@@ -224,7 +224,7 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     });
     if (!stays || !Settle(other)) continue;
     const StoredLog log = StoredLog::Read(other.disk(), victim.directory, victim.id);
-    std::set<StoredBatch> intact = log.BatchesAfterStart(victim.id);
+    std::set<StoredBatch> intact = log.IntactBatches(victim.id);
     // An older file can bring batches back behind the end of an open log, which never looks there.
     std::erase_if(intact, [&](const StoredBatch& batch) {
       if (batch.next > end && lost.contains(batch)) {
@@ -314,7 +314,7 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
     older_[{broker.id(), victim.id}] = before;
   }
   if (!blow.has_value() || blow->after.files == before.files) return;
-  const std::set<StoredBatch> has = blow->after.BatchesAfterStart(victim.id);
+  const std::set<StoredBatch> has = blow->after.IntactBatches(victim.id);
   std::set<StoredBatch> lost;
   for (const StoredBatch& batch : had) {
     if (batch.next > before.start() && !has.contains(batch)) lost.insert(batch);
