@@ -429,7 +429,7 @@ RunResult Scenario::Finish() {
                           warning.find(" ends at a damaged batch") != std::string::npos;
       // No crash leaves such an end.
       kept_damaged_log |= vandal_.HasHarmed(broker->id()) &&
-                          warning.find(" was set aside from offset ") != std::string::npos;
+                          warning.find(" were set aside: they are damaged") != std::string::npos;
     }
     if (kept_damaged_log) ++coverage_["damaged log set aside"];
     if (broker->counters().Get(broker::Gauge::kDataAside) > 0 && !kept_damaged_log) {

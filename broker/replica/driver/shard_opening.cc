@@ -83,10 +83,10 @@ void ReplicaShard::StartOpen(const ReplicaRef& replica) {
 void ReplicaShard::NoteTailAside(const storage::PartitionLog& log) {
   losses_->NoteAside();
   seams_.counters->Add(Counter::kLogTailsCut);
-  Warn(absl::StrCat("the end of ", log.identity().directory, " was set aside from offset ",
-                    log.end().value(),
-                    " on: it's damaged, or doesn't belong to this log. 'catamaran cluster health' "
-                    "says what to do"));
+  Warn(absl::StrCat(
+      "batches of ", log.identity().directory,
+      " were set aside: they are damaged, or don't fit into the log, which ends at offset ",
+      log.end().value(), ". 'catamaran cluster health' says what to do"));
 }
 
 void ReplicaShard::OnOpened(const ReplicaRef& replica, storage::OpenJob job, const Times& as_of) {
