@@ -30,14 +30,6 @@ absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path,
   return to->SyncData();
 }
 
-// Otherwise each try of a large copy would fill the disk for all other logs.
-absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes) {
-  constexpr uint64_t kSpareBytesMax = 64 << 20;
-  CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, fs.GetFreeSpace());
-  if (space.free_bytes >= bytes + std::min(bytes, kSpareBytesMax)) return absl::OkStatus();
-  return MakeError(Reason::kStorageFull, "The disk has no room for the records to set aside.");
-}
-
 // A missing file is damage, and stays so in the copy. The identity is written last: without it, the
 // copy counts as incomplete.
 absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity& place) {
@@ -60,6 +52,13 @@ absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity&
 }
 
 }  // namespace
+
+absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes) {
+  constexpr uint64_t kSpareBytesMax = 64 << 20;
+  CATAMARAN_ASSIGN_OR_RETURN(const FreeSpace space, fs.GetFreeSpace());
+  if (space.free_bytes >= bytes + std::min(bytes, kSpareBytesMax)) return absl::OkStatus();
+  return MakeError(Reason::kStorageFull, "The disk has no room for the records to set aside.");
+}
 
 absl::Status AsideCopy::Write(FileSystem& fs, const LogIdentity& of) const {
   uint64_t bytes = 0;

@@ -12,6 +12,9 @@
 
 namespace catamaran::storage {
 
+// Call it first. Otherwise each try of a large copy would fill the disk for all other logs.
+absl::Status CheckRoomForCopy(FileSystem& fs, uint64_t bytes);
+
 struct AsideCopy {
   // Blocking. A failure leaves no copy.
   absl::Status Write(FileSystem& fs, const LogIdentity& of) const;

@@ -199,6 +199,12 @@ class LogInspector {
                                           const IndexEntry& from) {
     CATAMARAN_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(segments, from, history_));
     has_seals_ |= scan.has_seals;
+    for (const Surplus& each : scan.surplus) {
+      Note(SegmentFileName(each.files->name, kLogSuffix),
+           Cat("overlaps another segment; its batches from offset ",
+               each.batches.front().begin.offset.value(), " on aren't shown"),
+           /*is_damaged=*/true);
+    }
     std::vector<Found> found;
     auto segment = scan.segments.begin();
     for (const Stretch& each : scan.stretches) {

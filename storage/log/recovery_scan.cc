@@ -161,18 +161,37 @@ absl::StatusOr<Contents> ContentsOf(SegmentView segment, const IndexEntry& from)
   return Contents{std::move(scan.stretches), reached, scan.read_error.ok()};
 }
 
-// Whether `segment` makes `later` needless: it has all of its batches and reaches beyond its file,
-// or a later leader has replaced the first one that differs. Its batches end at the position `end`.
-absl::StatusOr<bool> Supersedes(SegmentView segment, uint64_t end, const SegmentView& later,
-                                const LogHistory& history) {
+// What the next file is to a segment that has its first offset.
+enum class NextFile : uint8_t {
+  kItsEnd,
+  kForeign,   // it has no batch of this log
+  kCopy,      // the segment has each of its batches, and reaches as far as its damage
+  kReplaced,  // where they first differ, the history speaks for the segment
+};
+
+// `latest` is the highest epoch in the other batch's file, which might be newer than the history.
+bool HasReplaced(const BatchHeader& own, const BatchHeader& other, LeaderEpoch latest,
+                 const LogHistory& history) {
+  return IsBackedBy(history, own) && latest <= std::max(history.latest_epoch, own.leader_epoch) &&
+         (own.leader_epoch > other.leader_epoch || !IsBackedBy(history, other));
+}
+
+// `rest` is what `segment` has from about the base offset of `next` on, and `in_next` what that
+// has.
+absl::StatusOr<NextFile> CompareFiles(SegmentView segment, const Contents& rest, SegmentView next,
+                                      const Contents& in_next, const LogHistory& history) {
   using Step = SegmentCursor::Step;
-  segment.end = Offset(INT64_MAX);
+  if (!rest.is_readable || !in_next.is_readable) return NextFile::kItsEnd;
+  if (in_next.reached.position == 0) return NextFile::kForeign;
+  LeaderEpoch latest = kNoLeaderEpoch;
+  for (const Stretch& each : in_next.batches) latest = std::max(latest, each.epoch);
+  segment.end = next.end = Offset(INT64_MAX);
   SegmentCursor own(segment, segment.Begin());
-  CATAMARAN_ASSIGN_OR_RETURN(Step found, own.SeekTo(later.files->name.base));
-  const bool is_longer = own.place().position + later.bytes < end;
-  for (SegmentCursor other(later, later.Begin());;) {
+  CATAMARAN_ASSIGN_OR_RETURN(Step found, own.SeekTo(next.files->name.base));
+  const bool reaches_as_far = own.place().position + next.bytes <= rest.reached.position;
+  for (SegmentCursor other(next, next.Begin());;) {
     CATAMARAN_ASSIGN_OR_RETURN(const Step step, other.Next());
-    if (step == Step::kEnd) return is_longer;
+    if (step == Step::kEnd) return reaches_as_far ? NextFile::kCopy : NextFile::kItsEnd;
     if (step == Step::kDamage) continue;
     const Offset offset = other.place().offset;
     while (found == Step::kDamage || (found == Step::kBatch && own.next_place().offset <= offset)) {
@@ -180,32 +199,29 @@ absl::StatusOr<bool> Supersedes(SegmentView segment, uint64_t end, const Segment
     }
     if (found == Step::kEnd || own.place().offset > offset ||
         own.proof() == SegmentCursor::Proof::kNone) {
-      return false;
+      return NextFile::kItsEnd;
     }
     if (own.bytes() == other.bytes()) continue;
-    return own.header().leader_epoch > other.header().leader_epoch &&
-           IsBackedBy(history, own.header());
+    return HasReplaced(own.header(), other.header(), latest, history) ? NextFile::kReplaced
+                                                                      : NextFile::kItsEnd;
   }
 }
 
-// Whether `later` must not end `segment`, which has its first offset: it has no batch of this log,
-// or is superseded. The batches of the file that yields become surplus.
-absl::StatusOr<bool> IsStray(SegmentView later, const SegmentView& segment, const IndexEntry& from,
-                             const LogHistory& history, LogScan& scan) {
+// Whether `next` must not end `segment`, whose scan has stopped at `from`. Notes the surplus.
+absl::StatusOr<bool> IsStray(const SegmentView& next, const SegmentView& segment,
+                             const IndexEntry& from, const LogHistory& history, LogScan& scan) {
   CATAMARAN_ASSIGN_OR_RETURN(Contents rest, ContentsOf(segment, from));
-  if (rest.reached.offset <= later.files->name.base) return false;
-  later.end = Offset(INT64_MAX);
-  CATAMARAN_ASSIGN_OR_RETURN(Contents other, ContentsOf(later, later.Begin()));
-  bool is_stray = rest.is_readable && other.is_readable;
-  if (is_stray && other.reached.position > 0) {
-    CATAMARAN_ASSIGN_OR_RETURN(is_stray,
-                               Supersedes(segment, rest.reached.position, later, history));
-    scan.has_superseded |= is_stray;
+  if (rest.reached.offset <= next.files->name.base) return false;
+  CATAMARAN_ASSIGN_OR_RETURN(Contents in_next, ContentsOf(next, next.Begin()));
+  CATAMARAN_ASSIGN_OR_RETURN(const NextFile is,
+                             CompareFiles(segment, rest, next, in_next, history));
+  scan.has_copies |= is == NextFile::kCopy;
+  if (is == NextFile::kItsEnd && !rest.batches.empty()) {
+    scan.surplus.push_back({segment.files, std::move(rest.batches)});
+  } else if (is == NextFile::kReplaced && !in_next.batches.empty()) {
+    scan.surplus.push_back({next.files, std::move(in_next.batches), /*is_rival=*/true});
   }
-  Surplus yielding = is_stray ? Surplus{later.files, std::move(other.batches)}
-                              : Surplus{segment.files, std::move(rest.batches)};
-  if (!yielding.batches.empty()) scan.surplus.push_back(std::move(yielding));
-  return is_stray;
+  return is != NextFile::kItsEnd;
 }
 
 // `merged` begins within a segment that compaction has written up to `end`. It reaches further only

@@ -15,6 +15,8 @@ namespace catamaran::storage {
 struct Surplus {
   std::shared_ptr<SegmentFiles> files;
   std::vector<Stretch> batches;  // at least one
+  bool is_rival =
+      false;  // they contradict the other file, and the history that refutes them can be old
 };
 
 struct LogScan {
@@ -23,7 +25,7 @@ struct LogScan {
   // No stretch of batches reaches across the start of an epoch in the history.
   std::vector<Stretch> stretches;
   std::vector<Surplus> surplus;  // not among the stretches
-  bool has_superseded = false;   // a stray had batches, so one of two files was an older one
+  bool has_copies = false;       // a stray had only batches that the segment before it has, too
   bool has_seals = false;
   Offset plain_end{0};      // of the last plain batch
   absl::Status read_error;  // of the first unreadable one

@@ -70,9 +70,10 @@ absl::StatusOr<bool> Loader::FillGapsWithSurplus(const LogScan& scan) {
   if (scan.surplus.empty() || !history_.has_value() || config_.is_aside) return false;
   const size_t count = names_.size();
   const std::vector<GapBetweenFiles> gaps = FindGapsBetweenFiles(scan);
-  for (const auto& [files, stretches] : scan.surplus) {
+  for (const auto& [files, stretches, is_rival] : scan.surplus) {
+    if (is_rival || files->name.generation != 0) continue;
     for (const Stretch& batches : stretches) {
-      if (batches.kind != Stretch::Kind::kProven || files->name.generation != 0) continue;
+      if (batches.kind != Stretch::Kind::kProven) continue;
       for (const GapBetweenFiles& gap : gaps) {
         if (batches.epoch < gap.before.epoch) continue;
         const absl::Status added = AddSegmentOf(ViewOf(files), batches, gap.before.end, gap.end);
@@ -98,6 +99,8 @@ absl::Status Loader::AddSegmentOf(const SegmentView& source, const Stretch& batc
   if (Has(file) || cursor.next_place().offset > to || !IsBackedBy(*history_, cursor.header())) {
     return absl::OkStatus();
   }
+  // The rest of the surplus might still have to be set aside.
+  CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(fs_, 2 * (source.bytes - batches.begin.position)));
   CATAMARAN_RETURN_IF_ERROR(NoteCut());
   CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(name));  // indexes of a former one
   const std::string unfinished = Cat(Path(file), kUnfinishedSuffix);
@@ -113,12 +116,13 @@ absl::Status Loader::AddSegmentOf(const SegmentView& source, const Stretch& batc
   return fs_.SyncDirectory(identity_.directory);
 }
 
-// Unless the checkpoint or the plan has all of it.
+// Unless the plan keeps all of it, or what has replaced it.
 absl::Status Loader::SetSurplusAside(const Surplus& surplus) {
   const auto is_kept = [this](const Stretch& each) {
-    return Covers(plan_.kept, each, std::max(state_.log_start, state_.end));
+    return Covers(plan_.kept, each, state_.log_start);
   };
-  if (std::all_of(surplus.batches.begin(), surplus.batches.end(), is_kept)) return absl::OkStatus();
+  if (!surplus.is_rival && std::all_of(surplus.batches.begin(), surplus.batches.end(), is_kept))
+    return absl::OkStatus();
   const IndexEntry& begin = surplus.batches.front().begin;
   if (config_.is_aside) {
     return Damage(

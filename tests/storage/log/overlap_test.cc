@@ -4,6 +4,7 @@
 #include "base/batch/filter.h"
 #include "gtest/gtest.h"
 #include "storage/log/generation.h"
+#include "storage/log/inspection.h"
 #include "storage/segment/seal.h"
 #include "storage/segment/segment.h"
 #include "tests/sim/sim_file_system.h"
@@ -182,7 +183,39 @@ TEST_P(SealedOlderSegmentTest, ReplacedBatchesEndNoSegmentBesideTheirOlderHistor
   const std::vector<std::string> batches = Batches();
   ASSERT_NO_FATAL_FAILURE(AddOlderSegment(21, 23));
   WriteLogFiles(log_.disk, {{"topic-3/history", history}});
-  ExpectOnly(batches);
+  const std::string older = ReadLogFiles(log_.disk).at(SegmentPath(21));
+  EXPECT_EQ(CopyAfterTwoStarts(21), older);
+  EXPECT_EQ(Batches(), batches);
+}
+
+TEST_P(SealedOlderSegmentTest, ItYieldsIfTheHistoryRefutesItsLaterEpoch) {
+  log_.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+  ASSERT_TRUE(log_.h.Append({.records = 4}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
+  const std::string older = ReadLogFiles(log_.disk).at(SegmentPath(20));
+  ASSERT_TRUE(log_.h.Truncate(Offset(20)).ok());
+  log_.h.log().SetConfig({.opens_damaged = true, .seals = true});
+  ASSERT_TRUE(log_.h.Append({.records = 2}).ok());
+  ASSERT_TRUE(log_.h.Append({.records = 4}, LeaderEpoch(5)).ok() && log_.h.Sync().ok());
+  const std::vector<std::string> batches = Batches();
+  ASSERT_FALSE(ReadLogFiles(log_.disk).contains(SegmentPath(20)));
+  WriteLogFiles(log_.disk, {{SegmentPath(20), older}});
+  EXPECT_EQ(CopyAfterTwoStarts(20), older);
+  EXPECT_EQ(Batches(), batches);
+}
+
+// The leader of epoch 5 still had a batch of epoch 1 where this log had one of epoch 3.
+TEST_P(SealedOlderSegmentTest, AnOlderHistoryRefutesNoFileWithALaterEpoch) {
+  ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
+  const LogFiles older = ReadLogFiles(log_.disk);
+  ASSERT_TRUE(log_.h.Truncate(Offset(20)).ok());
+  log_.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+  ASSERT_TRUE(log_.h.Append(BatchSpec()).ok());
+  log_.h.log().SetConfig({.opens_damaged = true, .seals = true});
+  ASSERT_TRUE(log_.h.Append(BatchSpec(), LeaderEpoch(5)).ok() && log_.h.Sync().ok());
+  const std::vector<std::string> batches = Batches();
+  WriteLogFiles(log_.disk, older);
+  ASSERT_EQ(log_.Restart(), absl::OkStatus());
+  EXPECT_EQ(Batches(), batches);
 }
 
 // The history refutes them, so here the first file is the older one.
@@ -253,6 +286,13 @@ TEST_P(OlderSegmentTest, CopiesOfTheLogsBatchesEndNoSegment) {
   ExpectOnly(batches);
 }
 
+TEST_P(OlderSegmentTest, NorDoesADamagedCopyOfTheLogsEnd) {
+  const std::vector<std::string> batches = Batches();
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 20, /*records=*/2));
+  ASSERT_TRUE(log_.disk.FlipBit(SegmentPath(8), 200, 0));
+  ExpectOnly(batches);
+}
+
 TEST_P(OlderSegmentTest, NorDoTheyBelowTheCheckpoint) {
   const std::vector<std::string> batches = Batches();
   log_.h.log().MoveRecoveryPoint();
@@ -276,6 +316,15 @@ TEST_P(OlderSegmentTest, ItStaysIfItsDamageReachesBeyondTheLog) {
   ASSERT_TRUE(log_.disk.FlipBit(SegmentPath(16), 2 * batch_bytes + 70, 0));
   const std::string damaged = ReadLogFiles(log_.disk).at(SegmentPath(16));
   EXPECT_EQ(CopyAfterTwoStarts(16), damaged);
+}
+
+TEST_P(OlderSegmentTest, AnInspectionNamesTheBatchesThatItLeavesOut) {
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(8, 12));
+  const LogInspection found = InspectLog(log_.disk, "topic-3", {}).value();
+  EXPECT_TRUE(absl::c_any_of(found.files, [](const InspectedFile& file) {
+    return file.is_damaged && file.name == SegmentFileName(Offset(0), kLogSuffix) &&
+           file.text == "overlaps another segment; its batches from offset 8 on aren't shown";
+  }));
 }
 
 TEST_P(OlderSegmentTest, ACrashWhileItIsRemovedLosesNoBatch) {
