@@ -15,8 +15,8 @@ struct LimitUnit {
 };
 constexpr LimitUnit kAgeUnits[] = {
     {86'400'000, "d"}, {3'600'000, "h"}, {60'000, "m"}, {1'000, "s"}, {1, "ms"}};
-constexpr LimitUnit kSizeUnits[] = {
-    {1 << 30, "GiB"}, {1 << 20, "MiB"}, {1 << 10, "KiB"}, {1, " bytes"}};
+constexpr LimitUnit kSizeUnits[] = {{1 << 30, "GiB"},  {1'000'000'000, "GB"}, {1 << 20, "MiB"},
+                                    {1'000'000, "MB"}, {1 << 10, "KiB"},      {1, " bytes"}};
 
 // Exact, so that a missing unit shows.
 std::string LimitText(int64_t limit, std::span<const LimitUnit> units) {

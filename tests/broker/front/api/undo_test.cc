@@ -242,6 +242,8 @@ TEST_F(UndoTest, APreviewCountsRecordsAndReadersAndChangesNothing) {
   EXPECT_THAT(by_age,
               HasSubstr("total_records: 4 readers { name: \"q\" is_queue: true member_count: 1 "
                         "unread_records: 1 } readers { name: \"g\" unread_records: 2 } }"));
+  EXPECT_THAT(Preview("set_configs { key: 'retention.bytes' value: '10000000000' }"),
+              HasSubstr("retention.bytes falls from no limit to 10GB\""));
   EXPECT_THAT(Preview("delete_topic: true"), HasSubstr(" records: 4 "));
   EXPECT_THAT(Preview("before_offsets { key: 0 value: 2 }"), HasSubstr(" records: 2 "));
   EXPECT_THAT(Preview("set_configs { key: 'cleanup.policy' value: 'compact' }"),
