@@ -5,7 +5,7 @@ namespace catamaran::cli {
 
 class BrokerDescribe : public AdminCommand {
   void Define(Flags& flags) override {
-    flags.Help("Show addresses, data directory, replicas, leaders and used space of brokers",
+    flags.Help("Show addresses, directory id, replicas, leaders and used space of brokers",
                "  catamaran broker describe 1\n"
                "  catamaran broker describe 1 2 -o json");
     flags.Brokers(&ids_);
