@@ -200,6 +200,7 @@ class LogInspector {
     CATAMARAN_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(segments, from, history_));
     has_seals_ |= scan.has_seals;
     for (const Surplus& each : scan.surplus) {
+      if (each.kind == Surplus::Kind::kCopy) continue;
       Note(SegmentFileName(each.files->name, kLogSuffix),
            Cat("overlaps another segment; its batches from offset ",
                each.batches.front().begin.offset.value(), " on aren't shown"),

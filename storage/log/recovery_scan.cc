@@ -164,33 +164,40 @@ absl::StatusOr<Contents> ContentsOf(SegmentView segment, const IndexEntry& from)
 // What the next file is to a segment that has its first offset.
 enum class NextFile : uint8_t {
   kItsEnd,
-  kForeign,   // it has no batch of this log
   kCopy,      // the segment has each of its batches, and reaches as far as its damage
   kReplaced,  // where they first differ, the history speaks for the segment
 };
 
-// `latest` is the highest epoch in the other batch's file, which might be newer than the history.
-bool HasReplaced(const BatchHeader& own, const BatchHeader& other, LeaderEpoch latest,
-                 const LogHistory& history) {
-  return IsBackedBy(history, own) && latest <= std::max(history.latest_epoch, own.leader_epoch) &&
-         (own.leader_epoch > other.leader_epoch || !IsBackedBy(history, other));
+// `other` is in the first of the `later` files. If they have an epoch that neither the history nor
+// `own` reaches, these two might be the older ones.
+absl::StatusOr<bool> HasReplaced(const BatchHeader& own, const BatchHeader& other,
+                                 std::span<const SegmentView> later, const LogHistory& history) {
+  if (!IsBackedBy(history, own)) return false;
+  if (own.leader_epoch <= other.leader_epoch && IsBackedBy(history, other)) return false;
+  const LeaderEpoch known = std::max(history.latest_epoch, own.leader_epoch);
+  for (const SegmentView& file : later) {
+    CATAMARAN_ASSIGN_OR_RETURN(const Contents contents, ContentsOf(file, file.Begin()));
+    for (const Stretch& each : contents.batches) {
+      if (each.epoch > known) return false;
+    }
+  }
+  return true;
 }
 
-// `rest` is what `segment` has from about the base offset of `next` on, and `in_next` what that
-// has.
-absl::StatusOr<NextFile> CompareFiles(SegmentView segment, const Contents& rest, SegmentView next,
-                                      const Contents& in_next, const LogHistory& history) {
+// Goes through the batches of the first of the `later` files. Those of `segment` end at the
+// position `end`.
+absl::StatusOr<NextFile> CompareBatches(SegmentView segment, uint64_t end,
+                                        std::span<const SegmentView> later,
+                                        const LogHistory& history) {
   using Step = SegmentCursor::Step;
-  if (!rest.is_readable || !in_next.is_readable) return NextFile::kItsEnd;
-  if (in_next.reached.position == 0) return NextFile::kForeign;
-  LeaderEpoch latest = kNoLeaderEpoch;
-  for (const Stretch& each : in_next.batches) latest = std::max(latest, each.epoch);
+  SegmentView next = later.front();
   segment.end = next.end = Offset(INT64_MAX);
   SegmentCursor own(segment, segment.Begin());
   CATAMARAN_ASSIGN_OR_RETURN(Step found, own.SeekTo(next.files->name.base));
-  const bool reaches_as_far = own.place().position + next.bytes <= rest.reached.position;
+  const bool reaches_as_far = own.place().position + next.bytes <= end;
   for (SegmentCursor other(next, next.Begin());;) {
     CATAMARAN_ASSIGN_OR_RETURN(const Step step, other.Next());
+    if (!other.read_error().ok()) return NextFile::kItsEnd;
     if (step == Step::kEnd) return reaches_as_far ? NextFile::kCopy : NextFile::kItsEnd;
     if (step == Step::kDamage) continue;
     const Offset offset = other.place().offset;
@@ -202,26 +209,34 @@ absl::StatusOr<NextFile> CompareFiles(SegmentView segment, const Contents& rest,
       return NextFile::kItsEnd;
     }
     if (own.bytes() == other.bytes()) continue;
-    return HasReplaced(own.header(), other.header(), latest, history) ? NextFile::kReplaced
-                                                                      : NextFile::kItsEnd;
+    CATAMARAN_ASSIGN_OR_RETURN(const bool is_replaced,
+                               HasReplaced(own.header(), other.header(), later, history));
+    return is_replaced ? NextFile::kReplaced : NextFile::kItsEnd;
   }
 }
 
-// Whether `next` must not end `segment`, whose scan has stopped at `from`. Notes the surplus.
-absl::StatusOr<bool> IsStray(const SegmentView& next, const SegmentView& segment,
-                             const IndexEntry& from, const LogHistory& history, LogScan& scan) {
+// Whether the first of the `later` files must not end `segment`, whose scan has stopped at `from`.
+// The batches of the file that yields become surplus.
+absl::StatusOr<bool> IsStray(std::span<const SegmentView> later, const SegmentView& segment,
+                             const IndexEntry& from, const LogHistory& history,
+                             std::vector<Surplus>& surplus) {
+  const SegmentView& next = later.front();
   CATAMARAN_ASSIGN_OR_RETURN(Contents rest, ContentsOf(segment, from));
   if (rest.reached.offset <= next.files->name.base) return false;
   CATAMARAN_ASSIGN_OR_RETURN(Contents in_next, ContentsOf(next, next.Begin()));
-  CATAMARAN_ASSIGN_OR_RETURN(const NextFile is,
-                             CompareFiles(segment, rest, next, in_next, history));
-  scan.has_copies |= is == NextFile::kCopy;
-  if (is == NextFile::kItsEnd && !rest.batches.empty()) {
-    scan.surplus.push_back({segment.files, std::move(rest.batches)});
-  } else if (is == NextFile::kReplaced && !in_next.batches.empty()) {
-    scan.surplus.push_back({next.files, std::move(in_next.batches), /*is_rival=*/true});
+  const bool are_readable = rest.is_readable && in_next.is_readable;
+  if (are_readable && in_next.reached.position == 0) return true;  // it has no batch of this log
+  NextFile is = NextFile::kItsEnd;
+  if (are_readable && !in_next.batches.empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(is, CompareBatches(segment, rest.reached.position, later, history));
   }
-  return is != NextFile::kItsEnd;
+  if (is == NextFile::kItsEnd) {
+    if (!rest.batches.empty()) surplus.push_back({segment.files, std::move(rest.batches)});
+    return false;
+  }
+  surplus.push_back({next.files, std::move(in_next.batches),
+                     is == NextFile::kCopy ? Surplus::Kind::kCopy : Surplus::Kind::kReplaced});
+  return true;
 }
 
 // `merged` begins within a segment that compaction has written up to `end`. It reaches further only
@@ -255,8 +270,9 @@ absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEn
     CATAMARAN_ASSIGN_OR_RETURN(const IndexEntry reached,
                                SegmentScan(segment, begin, history.epochs, scan).Run());
     if (is_bounded && (reached.position < segment.bytes || reached.offset > segment.end)) {
-      CATAMARAN_ASSIGN_OR_RETURN(const bool is_stray,
-                                 IsStray(segments[i], segment, reached, history, scan));
+      CATAMARAN_ASSIGN_OR_RETURN(
+          const bool is_stray,
+          IsStray(std::span(segments).subspan(i), segment, reached, history, scan.surplus));
       if (is_stray) {  // once more, without it
         segments.erase(segments.begin() + static_cast<ptrdiff_t>(i));
         segments[--i] = std::move(segment);

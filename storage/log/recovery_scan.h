@@ -10,13 +10,17 @@
 
 namespace catamaran::storage {
 
-// Where two files have the same offsets, the batches of the one that yields: those past the next
-// segment's base offset, or those of a file that the scan leaves out. They can't stay there.
+// Where two files have the same offsets, the batches of the one that yields.
 struct Surplus {
+  enum class Kind : uint8_t {
+    kCutOff,    // past the next segment's base offset, or past a compacted one that they begin in
+    kCopy,      // of a file that the scan leaves out, since the segment before it has them, too
+    kReplaced,  // of one that the history refutes. But that can be an older copy itself
+  };
+
   std::shared_ptr<SegmentFiles> files;
   std::vector<Stretch> batches;  // at least one
-  bool is_rival =
-      false;  // they contradict the other file, and the history that refutes them can be old
+  Kind kind = Kind::kCutOff;
 };
 
 struct LogScan {
@@ -25,7 +29,6 @@ struct LogScan {
   // No stretch of batches reaches across the start of an epoch in the history.
   std::vector<Stretch> stretches;
   std::vector<Surplus> surplus;  // not among the stretches
-  bool has_copies = false;       // a stray had only batches that the segment before it has, too
   bool has_seals = false;
   Offset plain_end{0};      // of the last plain batch
   absl::Status read_error;  // of the first unreadable one

@@ -70,8 +70,11 @@ absl::StatusOr<bool> Loader::FillGapsWithSurplus(const LogScan& scan) {
   if (scan.surplus.empty() || !history_.has_value() || config_.is_aside) return false;
   const size_t count = names_.size();
   const std::vector<GapBetweenFiles> gaps = FindGapsBetweenFiles(scan);
-  for (const auto& [files, stretches, is_rival] : scan.surplus) {
-    if (is_rival || files->name.generation != 0) continue;
+  for (const auto& [files, stretches, kind] : scan.surplus) {
+    if (kind != Surplus::Kind::kCutOff || files->name.generation != 0) continue;
+    // Twice, since the surplus might still have to be set aside.
+    const uint64_t bytes = FileSize(files->name, kLogSuffix) - stretches.front().begin.position;
+    if (!CheckRoomForCopy(fs_, 2 * bytes).ok()) continue;
     for (const Stretch& batches : stretches) {
       if (batches.kind != Stretch::Kind::kProven) continue;
       for (const GapBetweenFiles& gap : gaps) {
@@ -99,8 +102,6 @@ absl::Status Loader::AddSegmentOf(const SegmentView& source, const Stretch& batc
   if (Has(file) || cursor.next_place().offset > to || !IsBackedBy(*history_, cursor.header())) {
     return absl::OkStatus();
   }
-  // The rest of the surplus might still have to be set aside.
-  CATAMARAN_RETURN_IF_ERROR(CheckRoomForCopy(fs_, 2 * (source.bytes - batches.begin.position)));
   CATAMARAN_RETURN_IF_ERROR(NoteCut());
   CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(name));  // indexes of a former one
   const std::string unfinished = Cat(Path(file), kUnfinishedSuffix);
@@ -116,13 +117,16 @@ absl::Status Loader::AddSegmentOf(const SegmentView& source, const Stretch& batc
   return fs_.SyncDirectory(identity_.directory);
 }
 
-// Unless the plan keeps all of it, or what has replaced it.
+// Unless the checkpoint or the plan has all of it, or what has replaced it.
 absl::Status Loader::SetSurplusAside(const Surplus& surplus) {
   const auto is_kept = [this](const Stretch& each) {
-    return Covers(plan_.kept, each, state_.log_start);
+    return Covers(plan_.kept, each, std::max(state_.log_start, state_.end));
   };
-  if (!surplus.is_rival && std::all_of(surplus.batches.begin(), surplus.batches.end(), is_kept))
-    return absl::OkStatus();
+  if (surplus.kind != Surplus::Kind::kReplaced &&
+      std::all_of(surplus.batches.begin(), surplus.batches.end(), is_kept)) {
+    // The sign also has the batches that stay synced, before their copies are removed.
+    return surplus.kind == Surplus::Kind::kCopy ? NoteCut() : absl::OkStatus();
+  }
   const IndexEntry& begin = surplus.batches.front().begin;
   if (config_.is_aside) {
     return Damage(

@@ -45,8 +45,6 @@ absl::Status Loader::RecoverTail(size_t listed) {
 
   tail_.assign(scan.segments.begin(), scan.segments.end());
   CATAMARAN_RETURN_IF_ERROR(SyncNames(listed));
-  // The sign also has the batches that stay synced, before their other copies are removed.
-  if (scan.has_copies) CATAMARAN_RETURN_IF_ERROR(NoteCut());
   for (const Surplus& each : scan.surplus) CATAMARAN_RETURN_IF_ERROR(SetSurplusAside(each));
   CATAMARAN_RETURN_IF_ERROR(CutTail());
   if (!tail_.empty() && BaseOf(tail_.front()) > state_.end) {

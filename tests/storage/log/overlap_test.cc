@@ -204,18 +204,31 @@ TEST_P(SealedOlderSegmentTest, ItYieldsIfTheHistoryRefutesItsLaterEpoch) {
 }
 
 // The leader of epoch 5 still had a batch of epoch 1 where this log had one of epoch 3.
-TEST_P(SealedOlderSegmentTest, AnOlderHistoryRefutesNoFileWithALaterEpoch) {
-  ASSERT_TRUE(log_.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log_.h.Sync().ok());
-  const LogFiles older = ReadLogFiles(log_.disk);
-  ASSERT_TRUE(log_.h.Truncate(Offset(20)).ok());
-  log_.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
-  ASSERT_TRUE(log_.h.Append(BatchSpec()).ok());
-  log_.h.log().SetConfig({.opens_damaged = true, .seals = true});
-  ASSERT_TRUE(log_.h.Append(BatchSpec(), LeaderEpoch(5)).ok() && log_.h.Sync().ok());
-  const std::vector<std::string> batches = Batches();
-  WriteLogFiles(log_.disk, older);
-  ASSERT_EQ(log_.Restart(), absl::OkStatus());
-  EXPECT_EQ(Batches(), batches);
+TEST(OverlapTest, AnOlderHistoryRefutesNoFileBeforeALaterEpoch) {
+  for (const bool has_own_file : {false, true}) {  // the later epoch
+    TenBatches log(/*seals=*/true);
+    ASSERT_TRUE(log.h.Append({.records = 2}, LeaderEpoch(3)).ok() && log.h.Sync().ok());
+    const LogFiles older = ReadLogFiles(log.disk);
+    ASSERT_TRUE(log.h.Truncate(Offset(20)).ok());
+    log.h.log().SetConfig({.segment_bytes = 1, .opens_damaged = true, .seals = true});
+    ASSERT_TRUE(log.h.Append(BatchSpec()).ok());
+    if (!has_own_file) log.h.log().SetConfig({.opens_damaged = true, .seals = true});
+    ASSERT_TRUE(log.h.Append(BatchSpec(), LeaderEpoch(5)).ok() && log.h.Sync().ok());
+    const std::vector<std::string> batches = log.h.ReadBatches(Offset(0)).value();
+    WriteLogFiles(log.disk, older);
+    ASSERT_EQ(log.Restart(), absl::OkStatus());
+    EXPECT_EQ(log.h.ReadBatches(Offset(0)).value_or(std::vector<std::string>()), batches);
+  }
+}
+
+// Nothing shows that the first file was synced, so its zeros end the log.
+TEST_P(SealedOlderSegmentTest, ACopyIsSetAsideIfTheLogEndsBeforeIt) {
+  ASSERT_TRUE(log_.h.Truncate(Offset(2)).ok());
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(log_.h.Append({.records = 2}).ok());
+  ASSERT_NO_FATAL_FAILURE(AddOlderSegment(30, 34, /*records=*/2));
+  const std::string older = ReadLogFiles(log_.disk).at(SegmentPath(30));
+  WriteLogFiles(log_.disk, {{path_, whole_.replace(512, 512, 512, '\0')}});
+  EXPECT_EQ(CopyAfterTwoStarts(30), older);
 }
 
 // The history refutes them, so here the first file is the older one.
