@@ -237,6 +237,8 @@ def write_through_one_address(cluster: Cluster, library: Library) -> str:
         topic = f"try-{attempt}"
         create_topic(cluster, [[1, 2, 3], [2, 3, 1], [3, 1, 2]], topic)
         sender = Sender(cluster, library.connect([given.address]), partitions=3, topic=topic)
+        # A JVM loads most of gRPC at its first call. This one teaches the producer nothing about the addresses.
+        sender.driver.do("list_topics")
         pause_seconds = 0.0
         victim = next(broker for broker in cluster.brokers[1:] if broker is not cluster.controller())
         for turn in range(4 * WATCHED_TURNS):
