@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -28,11 +29,13 @@ struct GuardOrder {
   int64_t deadline_ns = 0;
 };
 
-// No call signals a session, so this looks at every process. opendir() would allocate.
+// No call signals a session, so this looks at every process. opendir() would allocate, and glibc
+// has getdents64() only from 2.30 on.
 void KillGroupsOf(pid_t session) {
   const Descriptor all(open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   alignas(dirent64) char entries[8192];
-  for (ssize_t size = 0; (size = getdents64(all.get(), entries, sizeof(entries))) > 0;) {
+  for (ssize_t size = 0;
+       (size = syscall(SYS_getdents64, all.get(), entries, sizeof(entries))) > 0;) {
     for (ssize_t at = 0; at < size;) {
       const auto* const entry = reinterpret_cast<const dirent64*>(entries + at);
       at += entry->d_reclen;
