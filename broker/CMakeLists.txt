@@ -53,6 +53,8 @@ catamaran_library(
   NAME catamaran_table
   SOURCES table/core.cc table/key_map.cc table/records.cc table/request_ids.cc table/round.cc
   DEPS absl::btree catamaran_batch)
+# GCC 14 takes an optional string that KeyMap::Set() has just emptied for one that might be uninitialized.
+target_compile_options(catamaran_table PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 # What brokers say to each other. The opening uses Asio, which needs exceptions.
 catamaran_library(NAME catamaran_peer_opening COLD peer/opening.cc DEPS catamaran_net EXCEPTIONS)
 catamaran_library(
