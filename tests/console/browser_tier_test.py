@@ -96,7 +96,6 @@ class Losses(TierCase):
         self.assertEqual(broker.stop(), 0)
         while_stopped(broker.data)
         broker.start()
-        self.cluster.wait_until_healthy()
 
     def test_shows_a_hole_and_the_histories_that_could_fill_it(self):
         self.api.call("TierService/EnableTiering")
@@ -138,6 +137,7 @@ class Losses(TierCase):
         catalogs = set()
         # Each start stores a catalog, and the next one comes only minutes later.
         self.restart(lambda data: (shutil.copytree(data, backup), catalogs.update(self.bucket.glob("*/catalog/*"))))
+        self.cluster.wait_until_healthy()
         brokers.wait_for("a new catalog", lambda: set(self.bucket.glob("*/catalog/*")) - catalogs)
         self.restart(lambda data: (shutil.rmtree(data), backup.rename(data)))
         tab.see("The bucket has a second history")
