@@ -5,6 +5,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/versions/message_text.h"
 #include "broker/queue/service/creation.h"
 #include "broker/queue/service/watch.h"
 #include "broker/service/admin/work_findings.h"
@@ -112,7 +113,8 @@ TEST_F(QueueJobsTest, AResetToADescribedPositionRepeatsNothing) {
   const auto reset = [this](const std::string& jobs) {
     return Call(&QueueApi::ResetQueue, Cat("starts { topic: 'jobs' ", jobs, " }")).status();
   };
-  EXPECT_TRUE(reset(Cat("finished_jobs { ", position.finished_jobs().DebugString(), " }")).ok());
+  EXPECT_TRUE(
+      reset(Cat("finished_jobs { ", versions::OneLineText(position.finished_jobs()), " }")).ok());
   EXPECT_EQ(Work(), 0);
   EXPECT_EQ(Describe().queue().counts().scheduled(), 1);
   EXPECT_EQ(ReasonOf(reset("finished_jobs { below_offset: -1 }")), Reason::kInvalidArgument);
