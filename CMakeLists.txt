@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 if(CATAMARAN_SANITIZE AND NOT DEFINED CMAKE_CXX_COMPILER)
   find_program(CMAKE_CXX_COMPILER NAMES clang++-14 clang++ REQUIRED)
 endif()
-project(catamaran VERSION 0.5.0 LANGUAGES CXX)
+project(catamaran VERSION 0.6.0 LANGUAGES CXX)
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
 include(CatamaranOptions)

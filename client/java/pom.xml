@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.catamaran</groupId>
   <artifactId>catamaran-client</artifactId>
-  <version>0.5.0</version>
+  <version>0.6.0</version>
   <name>Catamaran client</name>
   <description>Producer, group consumer, queues, transactions and administration for Catamaran, a distributed log.</description>
 

@@ -2,6 +2,6 @@
 
 namespace catamaran::metadata {
 
-constinit const int32_t kFeatureLevelMax = 24;
+constinit const int32_t kFeatureLevelMax = 25;
 
 }  // namespace catamaran::metadata

@@ -23,4 +23,4 @@ configMapGenerator:
 images:
   - name: catamaran
     newName: ghcr.io/catamaran-log/catamaran
-    newTag: 0.5.0
+    newTag: 0.6.0

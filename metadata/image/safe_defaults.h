@@ -1,0 +1,12 @@
+// The feature level at which the built-in defaults of topics, groups and queues stop losing
+// records. Below it they are those of 0.5.0, so that all brokers of a rolling upgrade decide alike.
+#pragma once
+
+#include <cstdint>
+
+namespace catamaran::metadata {
+
+// From this level on, no built-in default deletes or skips records.
+inline constexpr int32_t kFeatureLevelOfSafeDefaults = 25;
+
+}  // namespace catamaran::metadata
