@@ -131,7 +131,7 @@ class Failback(unittest.TestCase):
                  for each in mirror(east, "rewind", "--yes")["partitions"]}
         east.brokers[0].start()
         fence(west)
-        eventually(lambda: mirror(east, "promote")["obstacles"], [])
+        eventually(lambda: mirror(east, "promote", "--yes")["obstacles"], [])
         self.assertEqual(mirror(east, "verify")["differences"], [])
 
         kept = records_of(east)

@@ -118,7 +118,7 @@ class Move(unittest.TestCase):
     def promote(self):
         """Does what the command says."""
         def attempt():
-            obstacles = self.mirror("promote")["obstacles"]
+            obstacles = self.mirror("promote", "--yes")["obstacles"]
             if command := re.search(f"  {self.TOOL} (.*)", "\n".join(obstacles)):
                 self.run_tool(shlex.split(command[1]))
             return obstacles
@@ -290,7 +290,7 @@ class FromKafka(streams_test.Posts, Move):
         application = self.count("first", self.source.java_login())
         self.expect_description(streams_test.REPARTITION_TOPIC)
         self.mirror("resume", streams_test.REPARTITION_TOPIC, "--deletions=follow", "--yes")
-        self.assertIn("Group 'hashtags' has members", "".join(self.mirror("promote")["obstacles"]))
+        self.assertIn("Group 'hashtags' has members", "".join(self.mirror("promote", "--yes")["obstacles"]))
         self.post()
         application.kill()
         self.post()

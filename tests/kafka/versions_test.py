@@ -182,7 +182,7 @@ class ThereAndBack:
 
         self.assertTrue(self.mirror("create", "--groups=*")["changed"])
         eventually(lambda: self.mirror("verify")["differences"], [])
-        self.follow_advice("promote", *["--writers-stopped"] * (not self.AUTHORIZER))
+        self.follow_advice("promote", "--yes", *["--writers-stopped"] * (not self.AUTHORIZER))
         self.assert_same_records(1, with_offsets=True)
         self.assertEqual(self.here.committed("billing", "paid"), [3, 3])
 

@@ -80,7 +80,7 @@ def fill_mirror(cluster: brokers.Cluster, source: brokers.Cluster) -> None:
     cluster.run("mirror", "create", "old", "--groups", "copied")
     # The offsets are copied after the records.
     brokers.wait_for("the copied group", lambda: "copied" in cluster.run("group", "list", "-o", "name").split())
-    cluster.run("mirror", "promote", "old", "promoted")
+    cluster.run("mirror", "promote", "old", "promoted", "--yes")
     write(cluster, "promoted", 3)
     source.brokers[0].stop()
 

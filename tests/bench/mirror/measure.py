@@ -216,7 +216,7 @@ def promotion(rig: Rig) -> None:
         rig.there.write("many", records)
         rig.there.commit("readers", "many", [2] * MANY_PARTITIONS)
         began = time.monotonic()
-        rig.run("mirror", "promote", "old", "--writers-stopped")
+        rig.run("mirror", "promote", "old", "--writers-stopped", "--yes")
         promoted = time.monotonic()
         rig.here.write("many", records)
         report.table(["promotion, s", "with the first writes, s"],

@@ -6,8 +6,8 @@ class MirrorPromote : public MirrorCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "End the copy of all topics of a mirror, or of some, and make them writable. That is "
-        "permanent. Without --force, it first names what is left out, asks on a terminal, and says "
-        "what is left to do, with exit code 10, until nothing is lost",
+        "permanent, so it names what is left out, and asks for confirmation. Without --force, it "
+        "says what is left to do, with exit code 10, until nothing is lost",
         "  catamaran mirror promote old --dry-run\n"
         "  catamaran mirror promote old\n"
         "  catamaran mirror promote old orders payments --writers-stopped\n"
@@ -18,7 +18,7 @@ class MirrorPromote : public MirrorCommand {
                  "Vouch that nothing writes to the source, if it can't refuse writes");
     flags.Switch("--force", &forces_,
                  "Don't ask the source. What wasn't copied is lost, and offsets continue "
-                 "1,000,000,000 later. Asks for confirmation");
+                 "1,000,000,000 later");
     flags.Switch(
         "--keep-own", &keeps_own_,
         "Keep group offsets, ACLs and topics of this cluster that differ from the source's");
@@ -27,8 +27,10 @@ class MirrorPromote : public MirrorCommand {
   }
 
   Outcome Run() override {
-    const bool has_person = console_->can_ask() && !yes_ && !forces_;
-    if (dry_run_ || (forces_ ? !yes_ : has_person || !global_.quiet)) {
+    // Only a person stops at an obstacle of the dry run. With --yes, the promotion gives the copy
+    // some seconds to catch up, and a script without it must learn that it needs the flag.
+    const bool has_person = asks() && console_->can_ask() && !forces_;
+    if (dry_run_ || asks() || (!forces_ && !global_.quiet)) {
       CATAMARAN_ASSIGN_OR_RETURN(const auto foreseen, Foresee());
       if (dry_run_ || (has_person && !foreseen.obstacles().empty())) return ShowResult(foreseen);
       CATAMARAN_RETURN_IF_ERROR(Announce(VectorOf(foreseen.notes())));
@@ -61,19 +63,16 @@ class MirrorPromote : public MirrorCommand {
     return response;
   }
 
-  // A script needs no --yes for a clean promotion. It also continues after an obstacle of the dry
-  // run, since the promotion gives the copy some seconds to catch up.
   absl::Status Announce(const std::vector<std::string>& notes) {
     shown_ = notes;
     if (forces_) {
       for (const std::string& note : notes) console_->Warn(Printable(note));
       return Confirm("Give up what wasn't copied, and abort the open transactions?", "promoted");
     }
-    if (notes.empty()) return absl::OkStatus();
     console_->EndProgress();
-    console_->WriteError(Cat("The promotion leaves this out:\n", Bulleted(notes)));
-    return console_->can_ask() ? Confirm("End the copy permanently?", "promoted")
-                               : absl::OkStatus();
+    if (!notes.empty())
+      console_->WriteError(Cat("The promotion leaves this out:\n", Bulleted(notes)));
+    return Confirm("End the copy permanently?", "promoted");
   }
 
   absl::StatusOr<v1::PromoteMirrorResponse> Ask(bool is_dry_run) const {
