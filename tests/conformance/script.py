@@ -29,6 +29,13 @@ def content(record: Json) -> Json:
     return {"key": record.get("key"), "value": record.get("value"), "headers": record.get("headers") or []}
 
 
+def named_parts(found: object, expected: object) -> object:
+    """Of an object, and of the objects in it, only the fields that `expected` has."""
+    if isinstance(found, dict) and isinstance(expected, dict):
+        return {name: named_parts(found.get(name), part) for name, part in expected.items()}
+    return found
+
+
 class Script:
     """One case, with a driver for each `client` that its steps name."""
 
@@ -67,7 +74,8 @@ class Script:
             step["records"] = [
                 fill_in(record, number) for number in range(step.pop("repeat", 1)) for record in step["records"]
             ]
-            self._flushing += [(step["topic"], record) for record in step["records"]]
+            if not step.get("forget"):
+                self._flushing += [(step["topic"], record) for record in step["records"]]
         if step["do"] == "create_topic":
             step = {"replication_factor": 1, "configs": {}, **step}
         answer = self._driver(name).call(**step)
@@ -85,6 +93,7 @@ class Script:
     def _judge(self, step: Json, answer: Json, expected: Json) -> None:
         if step["do"] == "flush":
             self._judge_results(answer, expected)
+            self._compare(step, answer.get("error"), expected.get("expect_flush_error"))
         elif "expect_error" in expected:
             self._compare(step, answer.get("error"), expected["expect_error"])
         elif "error" in answer:
@@ -103,8 +112,7 @@ class Script:
 
     @staticmethod
     def _compare(step: Json, found: object, expected: object) -> None:
-        if isinstance(found, dict) and isinstance(expected, dict):
-            found = {name: found.get(name) for name in expected}
+        found = named_parts(found, expected)
         if found != expected:
             raise CaseFailed(f"{shorten(step)} gives {shorten(found)}, expected {shorten(expected)}")
 
@@ -162,6 +170,12 @@ class Script:
 
     def _kill_broker(self, number: int) -> None:
         self._cluster.brokers[number - 1].kill()
+
+    def _set_offset(self, group: str, topic: str, offset: int) -> None:
+        self._open.run("group", "reset-offsets", group, f"--offsets={topic}:0={offset}", "--yes")
+
+    def _delete_records(self, topic: str, before: int) -> None:
+        self._open.run("topic", "delete-records", topic, "--partition=0", f"--before={before}", "--yes")
 
     def _check_log(self, topic: str) -> None:
         check_log(self._sent[topic], self._cluster.records(topic))
