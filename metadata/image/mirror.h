@@ -31,6 +31,8 @@ struct Mirror {
   int64_t adopts_since = 0;
   // With `from`: it has added the topics of its first look at the source. From feature level 20 on.
   bool has_first_topics = false;
+  // It also copies `protected` and schema validation. Set if it's created at level 25 or later.
+  bool copies_safeguards = false;
   bool operator==(const Mirror&) const = default;
 };
 

@@ -35,6 +35,7 @@ void MapMirror(FieldMap<internal::v1::MirrorRecord> map, UpdateMirrorCommand& ch
   map(state.subjects, CATAMARAN_FIELD(subjects));
   map(state.adopts_since, CATAMARAN_FIELD(adopts_since));
   map(state.has_first_topics, CATAMARAN_FIELD(has_first_topics));
+  map(state.copies_safeguards, CATAMARAN_FIELD(copies_safeguards));
 }
 
 void MapTopicMirror(FieldMap<internal::v1::TopicMirrorRecord> map, TopicMirror& state) {

@@ -162,6 +162,10 @@ func (MirrorState) EnumDescriptor() ([]byte, []int) {
 // A part of a source. In a pattern, "*" matches any text, and a dot is a dot. One that looks like a
 // regular expression is refused. Each list takes 10,000 names and 100 patterns. One that begins
 // with "!" takes names away from the other patterns.
+//
+// In a check, a preview and a creation, empty `groups` and `subjects` have a default: those of the
+// mirror if it exists, or else all groups, and all subjects if the source's file names a registry.
+// Everywhere else, an empty list selects nothing.
 type SourceSelection struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Names and patterns of topics; at least one. No pattern matches an internal topic.
@@ -171,7 +175,11 @@ type SourceSelection struct {
 	// Whether the ACLs of these topics and groups are read.
 	Acls bool `protobuf:"varint,3,opt,name=acls,proto3" json:"acls,omitempty"`
 	// Names and patterns of the subjects that are read from the source's schema registry.
-	Subjects      []string `protobuf:"bytes,4,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	Subjects []string `protobuf:"bytes,4,rep,name=subjects,proto3" json:"subjects,omitempty"`
+	// Empty `groups` select nothing, and have no default.
+	NoGroups bool `protobuf:"varint,5,opt,name=no_groups,json=noGroups,proto3" json:"no_groups,omitempty"`
+	// Empty `subjects` select nothing, and have no default.
+	NoSubjects    bool `protobuf:"varint,6,opt,name=no_subjects,json=noSubjects,proto3" json:"no_subjects,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -232,6 +240,20 @@ func (x *SourceSelection) GetSubjects() []string {
 		return x.Subjects
 	}
 	return nil
+}
+
+func (x *SourceSelection) GetNoGroups() bool {
+	if x != nil {
+		return x.NoGroups
+	}
+	return false
+}
+
+func (x *SourceSelection) GetNoSubjects() bool {
+	if x != nil {
+		return x.NoSubjects
+	}
+	return false
 }
 
 // What to check.
@@ -1961,7 +1983,7 @@ type VerifyMirrorResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// False: it continues. Repeat the request within 30 seconds.
 	Finished bool `protobuf:"varint,1,opt,name=finished,proto3" json:"finished,omitempty"`
-	// At most 100. If it has finished without any, both sides are equal.
+	// At most 100. If it has finished without any, and isn't `partial`, both sides are equal.
 	Differences []string `protobuf:"bytes,2,rep,name=differences,proto3" json:"differences,omitempty"`
 	// What wasn't compared, at most 100.
 	Notes []string `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
@@ -2203,8 +2225,8 @@ type PromoteMirrorRequest struct {
 	// Looks at the source once, names the obstacles and what would be left out, and changes nothing.
 	// It needs feature level 20. Check that first: brokers of version 0.4.0 ignore it, and promote.
 	ValidateOnly bool `protobuf:"varint,5,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	// Group offsets, ACLs and topics of this cluster that differ from the source are no obstacles.
-	// They stay, and the notes name them.
+	// Group offsets, ACLs, open names, users and topics of this cluster that differ from the source
+	// are no obstacles. They stay, and the notes name them.
 	KeepOwn       bool `protobuf:"varint,6,opt,name=keep_own,json=keepOwn,proto3" json:"keep_own,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2892,12 +2914,15 @@ var File_catamaran_v1_mirror_service_proto protoreflect.FileDescriptor
 
 const file_catamaran_v1_mirror_service_proto_rawDesc = "" +
 	"\n" +
-	"!catamaran/v1/mirror_service.proto\x12\fcatamaran.v1\"q\n" +
+	"!catamaran/v1/mirror_service.proto\x12\fcatamaran.v1\"\xaf\x01\n" +
 	"\x0fSourceSelection\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\tR\x06topics\x12\x16\n" +
 	"\x06groups\x18\x02 \x03(\tR\x06groups\x12\x12\n" +
 	"\x04acls\x18\x03 \x01(\bR\x04acls\x12\x1a\n" +
-	"\bsubjects\x18\x04 \x03(\tR\bsubjects\"i\n" +
+	"\bsubjects\x18\x04 \x03(\tR\bsubjects\x12\x1b\n" +
+	"\tno_groups\x18\x05 \x01(\bR\bnoGroups\x12\x1f\n" +
+	"\vno_subjects\x18\x06 \x01(\bR\n" +
+	"noSubjects\"i\n" +
 	"\x12CheckSourceRequest\x12\x16\n" +
 	"\x06source\x18\x01 \x01(\tR\x06source\x12;\n" +
 	"\tselection\x18\x02 \x01(\v2\x1d.catamaran.v1.SourceSelectionR\tselection\"\xc7\x02\n" +

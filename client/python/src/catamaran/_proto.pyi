@@ -2683,6 +2683,8 @@ class SourceSelection(Message):
     acls: bool
     @property
     def subjects(self) -> RepeatedScalarFieldContainer[str]: ...
+    no_groups: bool
+    no_subjects: bool
     def __init__(
         self,
         *,
@@ -2690,6 +2692,8 @@ class SourceSelection(Message):
         groups: Iterable[str] | None = ...,
         acls: bool | None = ...,
         subjects: Iterable[str] | None = ...,
+        no_groups: bool | None = ...,
+        no_subjects: bool | None = ...,
     ) -> None: ...
 
 class CheckSourceRequest(Message):
