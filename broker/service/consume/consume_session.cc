@@ -7,6 +7,7 @@
 #include "broker/service/groups.h"
 #include "broker/service/invalid_field.h"
 #include "broker/service/streams/held_rights.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::broker {
 namespace {
@@ -21,6 +22,12 @@ constexpr Duration kHandOverWait = kHandOverTime * 4 / 10;
 constexpr Duration kHandOverEnd = kHandOverTime * 9 / 10;
 // The transport's pings find a client that has gone within this time.
 constexpr Duration kClientDoubtTime = std::chrono::minutes(1);
+
+// Where a new group starts. During a rolling upgrade, that must not depend on the stream's broker.
+consume::OffsetReset DefaultStart(int32_t feature_level) {
+  return feature_level >= metadata::kFeatureLevelOfSafeDefaults ? consume::OffsetReset::kEarliest
+                                                                : consume::OffsetReset::kLatest;
+}
 
 absl::Status BrokerStops() {
   return MakeError(Reason::kShuttingDown,
@@ -204,7 +211,9 @@ absl::Status ConsumeSession::Open(consume::Open open) {
   CATAMARAN_RETURN_IF_ERROR(
       context_->authorizer->Authorize(caller_, Operation::kRead, GroupNamed(open.group)));
   CATAMARAN_ASSIGN_OR_RETURN(const bool read_committed, open.read_committed);
-  CATAMARAN_ASSIGN_OR_RETURN(const consume::OffsetReset offset_reset, open.offset_reset);
+  CATAMARAN_ASSIGN_OR_RETURN(const auto asked_reset, open.offset_reset);
+  const consume::OffsetReset offset_reset =
+      asked_reset.value_or(DefaultStart(context_->metadata->image()->feature_level()));
   CATAMARAN_ASSIGN_OR_RETURN(ConsumeMember::Options member,
                              MemberOptionsOf(open, *context_->random));
   // An automatic acknowledgment says nothing about the client's pace.

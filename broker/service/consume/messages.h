@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -29,7 +30,7 @@ struct Credit {
 struct Open {
   std::string group;
   client::GroupSubscription subscription;  // a session timeout of 0 means the default
-  absl::StatusOr<OffsetReset> offset_reset;
+  absl::StatusOr<std::optional<OffsetReset>> offset_reset;  // absent: the default
   absl::StatusOr<bool> read_committed;
   Credit credit;
   bool automatic_acknowledge = false;

@@ -31,7 +31,7 @@ const (
 type OffsetReset int32
 
 const (
-	// As OFFSET_RESET_LATEST.
+	// As OFFSET_RESET_EARLIEST. Below feature level 25: as OFFSET_RESET_LATEST.
 	OffsetReset_OFFSET_RESET_UNSPECIFIED OffsetReset = 0
 	// At the end: only new records.
 	OffsetReset_OFFSET_RESET_LATEST OffsetReset = 1

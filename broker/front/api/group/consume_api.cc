@@ -38,10 +38,11 @@ absl::StatusOr<consume::Positions> ToCommitted(const char* field, const ProtoOff
       field, Cat("has ", offsets.size(), " entries. The limit is ", kOffsetsPerCommitMax, "."));
 }
 
-absl::StatusOr<consume::OffsetReset> ToOffsetReset(v1::OffsetReset reset) {
+absl::StatusOr<std::optional<consume::OffsetReset>> ToOffsetReset(v1::OffsetReset reset) {
   if (!v1::OffsetReset_IsValid(reset)) {
     return InvalidField("offset_reset", "isn't a valid value. Use one of the values in the API.");
   }
+  if (reset == v1::OFFSET_RESET_UNSPECIFIED) return std::optional<consume::OffsetReset>();
   return reset == v1::OFFSET_RESET_EARLIEST ? consume::OffsetReset::kEarliest
          : reset == v1::OFFSET_RESET_ERROR  ? consume::OffsetReset::kError
                                             : consume::OffsetReset::kLatest;
