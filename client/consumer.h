@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -80,6 +81,12 @@ struct ReadGap {
   bool operator==(const ReadGap&) const = default;
 };
 
+// Called from Poll, on its thread and without a lock, before Poll returns the records behind the
+// gap. Without a handler, Poll fails once for each gap, with kOffsetOutOfRange and the gap's fields
+// in the metadata ("cause", "position", "resumes_at", "records"). The next Poll continues behind
+// it.
+using GapHandler = std::function<void(const ReadGap&)>;
+
 namespace core {
 struct PolledBatches;  // owns the bytes
 }  // namespace core
@@ -100,9 +107,9 @@ class PolledRecords {
   bool empty() const { return records_.empty(); }
   const ConsumedRecord& operator[](size_t i) const { return records_[i]; }
 
-  // Records that couldn't be read. Each gap is returned once, and is before the records of its
-  // partition in the same result. Poll doesn't return early for a gap alone. So a result can have
-  // gaps and no records after a timeout.
+  // The gaps that this Poll has passed to on_gap. Each is before the records of its partition in
+  // the same result. Poll doesn't return early for a gap alone. So a result can have gaps and no
+  // records after a timeout.
   const std::vector<ReadGap>& gaps() const;
 
  private:
@@ -115,9 +122,9 @@ class PolledRecords {
 struct ConsumerOptions {
   IsolationLevel isolation_level = IsolationLevel::kReadCommitted;
   // What to do if a position is no longer in the log (OFFSET_OUT_OF_RANGE): resume at the first
-  // record that exists (kEarliest) or at new records (kLatest) and return a ReadGap, or return the
-  // error (kError). If records that had been read were lost, the first two resume at the first
-  // offset at which the log differs from what was read.
+  // record that exists (kEarliest) or at new records (kLatest) and report a ReadGap, or return the
+  // error and wait for Seek (kError). If records that had been read were lost, the first two resume
+  // at the first offset at which the log differs from what was read.
   OffsetReset auto_reset = OffsetReset::kError;
   // How long a request waits on the broker for new records. 1 ms to 60 s.
   Duration fetch_wait_max = std::chrono::milliseconds(500);
@@ -137,6 +144,7 @@ struct ConsumerOptions {
   // The rack of this consumer, as in the brokers' `node.rack`. Partitions are read from an in-sync
   // replica in the same rack, if there is one. Empty: from their leaders.
   std::string rack;
+  GapHandler on_gap = nullptr;
 };
 
 // The progress of a partition that is being read.
@@ -197,7 +205,8 @@ class Consumer {
   // about one partition ("topic" and "partition" in the error's metadata). It is returned after all
   // earlier records, and the partition then stops until Seek: kOffsetOutOfRange (auto_reset
   // kError), kUnknownTopic, kUnknownPartition, kTopicIdMismatch (the topic was deleted and
-  // recreated), kCorruptBatch, kRecordTooLarge. Failures of brokers aren't returned. Poll waits
+  // recreated), kCorruptBatch, kRecordTooLarge. Only after the error for a gap (see GapHandler), it
+  // continues by itself. Failures of brokers aren't returned. Poll waits
   // until they are over.
   absl::StatusOr<PolledRecords> Poll(Duration timeout, int32_t max_records = kPollRecordsDefault);
   // Makes the current Poll, or else the next one, return immediately. Can be called from any

@@ -25,9 +25,9 @@ struct GroupConsumerOptions {
   // Where a group starts in a topic in which it has no committed offsets yet. If a group has
   // committed offsets in a topic, it reads partitions that are added later from their first record,
   // regardless of this setting. If the records at a committed offset were deleted, the group
-  // resumes at the first record that exists, and Poll returns a ReadGap. With kError, Poll returns
+  // resumes at the first record that exists, and Poll reports a ReadGap. With kError, Poll returns
   // kOffsetOutOfRange, and the partition waits for Seek.
-  OffsetReset offset_reset = OffsetReset::kLatest;
+  OffsetReset offset_reset = OffsetReset::kEarliest;
   // How often offsets are committed automatically, 0 to 1 h. The records of a Poll count as
   // processed when the next Poll starts (at-least-once delivery). Their offsets are also committed
   // before a partition is revoked. 0: only Commit commits offsets.
@@ -35,7 +35,7 @@ struct GroupConsumerOptions {
   // Time limit for committing an offset, including retries. 100 ms to 5 min.
   Duration commit_timeout = std::chrono::seconds(30);
   // A member that doesn't call Poll for this long loses its partitions until it calls Poll again.
-  // From 1 s to 24 h.
+  // From 1 s to 24 h, or kForever for no limit.
   Duration poll_interval_max = std::chrono::minutes(5);
 
   // Called from Poll and Close, on their thread and without a lock, so they can call the consumer.
@@ -43,8 +43,10 @@ struct GroupConsumerOptions {
   Listener on_assigned;  // before the first record; can call Seek
   Listener on_revoked;  // the partitions still belong to this member: last chance to commit offsets
   Listener on_lost;  // another member might already have them: offsets can't be committed anymore
+  // A gap counts as processed like the records of its Poll, also if it was returned as an error.
+  GapHandler on_gap;
 
-  ConsumerOptions reading;  // its auto_reset isn't used
+  ConsumerOptions reading;  // its auto_reset and on_gap aren't used
 };
 
 // Thread-safe, but only one thread should poll. Owns one executor thread and one network thread.
@@ -53,8 +55,7 @@ class GroupConsumer {
   // Joins in the background. Errors: kInvalidArgument.
   static absl::StatusOr<std::unique_ptr<GroupConsumer>> Create(const ClientOptions& client_options,
                                                                const GroupConsumerOptions& options);
-  // Leaves the group like Close, within a second. The records of the last Poll don't count as
-  // processed, and no listener is called.
+  // Leaves the group like Close, within a second, and calls no listener.
   ~GroupConsumer();
   GroupConsumer(const GroupConsumer&) = delete;
   GroupConsumer& operator=(const GroupConsumer&) = delete;
@@ -97,8 +98,9 @@ class GroupConsumer {
   absl::StatusOr<PartitionProgress> Progress(const TopicPartition& partition) const;
   std::vector<PartitionProgress> ProgressOfAll() const;
 
-  // Leaves the group. The records that Poll returned count as processed, and their offsets are
-  // committed (unless commit_interval is 0). Then the listener is called, and other members get the
+  // Leaves the group. The records of the last Poll don't count as processed, even if on_revoked
+  // calls Commit(): commit before Close, or the group reads them again. Those of earlier Polls are
+  // committed (unless commit_interval is 0). The listener is called, and other members get the
   // partitions immediately. Returns after `timeout` at the latest (at least 100 ms). If no broker
   // could be reached until then, or if the member has an instance id, the partitions stay assigned
   // until the session times out. Afterwards, Poll returns nothing.

@@ -44,6 +44,18 @@ struct Delivery {
 // (Outcome::kUnknown) or wasn't stored (kRejected).
 using DeliveryCallback = absl::AnyInvocable<void(const absl::StatusOr<Delivery>&)>;
 
+// The result of a record. If the program takes an error with get(), Flush and Close don't report it
+// again. They do if the future is dropped, or was converted to a plain std::future.
+class DeliveryFuture : public std::future<absl::StatusOr<Delivery>> {
+ public:
+  absl::StatusOr<Delivery> get();
+
+ private:
+  friend class Producer;
+  struct State;
+  std::shared_ptr<State> state_;
+};
+
 // The result of one batch, for applications that want one call per batch instead of one per record.
 struct BatchDelivery {
   std::string_view topic;
@@ -90,6 +102,7 @@ struct ProducerOptions {
   // kLeaderUnknown, kOverloaded ...) or with kDeadlineExceeded. 100 ms to 24 h.
   Duration delivery_timeout = std::chrono::seconds(120);
   // Called once per batch, after the callbacks of its records, with the same rules. Can be empty.
+  // Flush and Close still report the failures that it has seen.
   BatchCallback on_batch;
 };
 
@@ -113,8 +126,8 @@ class Producer {
   // kInvalidArgument.
   static absl::StatusOr<std::unique_ptr<Producer>> Create(const ClientOptions& client_options,
                                                           ProducerOptions options);
-  // Like Close(0). Records that aren't delivered yet fail with kCancelled. If they were already
-  // sent, their outcome is unknown.
+  // Calls Close, so it can wait for delivery_timeout, and writes that call's error to standard
+  // error. Call Close yourself to handle the error, or to wait less.
   ~Producer();
   Producer(const Producer&) = delete;
   Producer& operator=(const Producer&) = delete;
@@ -129,14 +142,16 @@ class Producer {
   absl::Status TrySend(const ProducerRecord& record);
   absl::Status TrySend(const ProducerRecord& record, DeliveryCallback callback);
   // Like Send. The future also has the errors that Send would return.
-  std::future<absl::StatusOr<Delivery>> SendFuture(const ProducerRecord& record);
+  DeliveryFuture SendFuture(const ProducerRecord& record);
 
   // Sends all waiting records, and waits until every record that was accepted before this call is
-  // delivered or has failed. Returns OK if none has failed since the last Flush, otherwise the
-  // first error. kDeadlineExceeded: some records weren't acknowledged within `timeout`.
+  // delivered or has failed. Fails if records have failed whose errors the program hasn't got from
+  // a callback, a future or an earlier Flush: with the first of these errors, and their number as
+  // "failed_records" in its metadata. kDeadlineExceeded without that number: some records weren't
+  // acknowledged within `timeout`, and failures wait for the next call.
   absl::Status Flush(Duration timeout = kForever);
-  // Rejects new records, flushes for at most `timeout`, and then lets the remaining records fail.
-  // Returns the same as Flush(). A second call does nothing.
+  // Rejects new records, flushes for at most `timeout`, and then lets the remaining records fail
+  // with kCancelled or kOutcomeUnknown. Reports failures like Flush. A second call does nothing.
   absl::Status Close(Duration timeout = kForever);
 
   ProducerStats stats() const;

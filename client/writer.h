@@ -87,8 +87,6 @@ class Writer {
 };
 
 struct ProcessOptions : GroupConsumerOptions {
-  ProcessOptions() { offset_reset = OffsetReset::kEarliest; }
-
   // The writer's name, which no other process must use. Empty: the group, a dot and a random part.
   std::string writer;
   Codec compression = Codec::kNone;
@@ -99,7 +97,7 @@ struct ProcessOptions : GroupConsumerOptions {
   // Process asks this between transactions, and ten times a second while there are no records.
   // Empty: only an error ends it.
   std::function<bool()> should_stop;
-  // Gets a sentence for each new start and each ReadGap. Empty: it's printed on standard error.
+  // Gets a sentence for each new start. Empty: it's printed on standard error.
   std::function<void(const std::string&)> on_warning;
 };
 
@@ -110,8 +108,8 @@ using ProcessHandler =
 // Reads as a member of a group, and stores the handler's results together with the group's offsets.
 // The handler can get a record twice, but its result is stored once. After a lost partition or a
 // failure of brokers, Process starts again at the committed offsets. Returns OK when it was asked
-// to stop. Any other error, and any error of the handler, ends it. All callbacks run on the
-// caller's thread.
+// to stop. Any other error, any error of the handler, and a gap without on_gap end it. All
+// callbacks run on the caller's thread.
 absl::Status Process(const ClientOptions& client_options, const ProcessOptions& options,
                      const ProcessHandler& handler);
 

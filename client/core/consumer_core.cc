@@ -29,6 +29,26 @@ absl::Status CheckStart(const TopicPartition& partition, const StartPosition& st
   return absl::OkStatus();
 }
 
+absl::Status GapError(const ReadGap& gap) {
+  const auto [cause, what] = [&]() -> std::pair<const char*, const char*> {
+    if (gap.cause == ReadGap::Cause::kDeleted) {
+      return {"deleted", "were deleted before they were read"};
+    }
+    if (gap.cause == ReadGap::Cause::kLost) return {"lost", "were lost after they were read"};
+    return {"tombstones", "were tombstones that compaction removed before they were read"};
+  }();
+  return MakeError(Reason::kOffsetOutOfRange,
+                   absl::StrCat(NameOf(gap.partition), ": up to ", gap.records, " records ", what,
+                                ". Poll again to continue at offset ", gap.resumes_at.value(),
+                                ", or set on_gap to handle gaps."),
+                   {{"topic", gap.partition.topic},
+                    {"partition", absl::StrCat(gap.partition.partition.value())},
+                    {"cause", cause},
+                    {"position", absl::StrCat(gap.position.value())},
+                    {"resumes_at", absl::StrCat(gap.resumes_at.value())},
+                    {"records", absl::StrCat(gap.records)}});
+}
+
 }  // namespace
 
 ConsumerCore::ConsumerCore(ConsumerCoreOptions options, Random random)
@@ -63,7 +83,7 @@ absl::Status ConsumerCore::AddAssignment(const Consumer::Assignment& assignment,
   auto [it, added] = partitions_.try_emplace(
       assignment.partition,
       PartitionReader::Options{consumer.decompressed_bytes_max, consumer.check_crc,
-                               consumer.isolation_level},
+                               consumer.isolation_level, /*stops_at_gaps=*/!consumer.on_gap},
       assignment.partition);
   if (!added) {
     return MakeError(Reason::kInvalidArgument,
@@ -191,8 +211,12 @@ absl::Status ConsumerCore::Poll(size_t records_max, std::vector<ConsumedRecord>*
       if (!partition.reader.status().ok()) Stop(&partition, partition.reader.status());
     }
     // Records that were already taken must be returned before any error.
-    if (records->empty() && batches->gaps.empty() && partition.reader.empty() &&
-        !partition.error.ok() && !std::exchange(partition.error_reported, true)) {
+    if (!records->empty() || !batches->gaps.empty()) continue;
+    if (std::optional<ReadGap> gap = partition.reader.TakeGap()) {
+      return GapError(batches->gaps.emplace_back(*std::move(gap)));
+    }
+    if (partition.reader.empty() && !partition.error.ok() &&
+        !std::exchange(partition.error_reported, true)) {
       return partition.error;
     }
   }

@@ -74,7 +74,8 @@ class ConsumerCore {
   // Whether Poll would return a record or an error. Rarely wrong: a buffered batch can have no
   // records.
   bool ready() const;
-  // Never waits. Returns an error of a partition once, after all of its buffered records.
+  // Never waits. Returns an error of a partition once, after all of its buffered records. Without
+  // on_gap, a gap is such an error, and is also in `batches`. The driver calls on_gap.
   absl::Status Poll(size_t records_max, std::vector<ConsumedRecord>* records,
                     PolledBatches* batches);
 

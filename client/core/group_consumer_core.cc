@@ -111,10 +111,14 @@ GroupConsumerCore::Output GroupConsumerCore::Advance(MonotonicTime now) {
 }
 
 MonotonicTime GroupConsumerCore::NextWake() const {
-  MonotonicTime wake = kNever;
+  MonotonicTime wake = IdleAt();
   for (const auto& [name, part] : parts_) wake = std::min(wake, part.restart_at);
-  const bool may_idle = !polling_ && !closing_ && !left_idle_ && !parts_.empty();
-  return may_idle ? std::min(wake, poll_ended_ + options_.poll_interval_max) : wake;
+  return wake;
+}
+
+MonotonicTime GroupConsumerCore::IdleAt() const {
+  if (polling_ || closing_ || left_idle_ || parts_.empty()) return kNever;
+  return options_.poll_interval_max == kForever ? kNever : poll_ended_ + options_.poll_interval_max;
 }
 
 // ---- assigned and revoked partitions ----
@@ -197,16 +201,14 @@ void GroupConsumerCore::RestartReading(MonotonicTime now) {
 }
 
 void GroupConsumerCore::LeaveIfIdle(MonotonicTime now) {
-  if (polling_ || closing_ || left_idle_ || parts_.empty()) return;
-  if (now - poll_ended_ < options_.poll_interval_max) return;
+  if (now < IdleAt()) return;
   left_idle_ = true;
   member_.Leave(/*keep_place=*/false, now, now + kIdleLeaveTime);
 }
 
-void GroupConsumerCore::Leave(bool handled, MonotonicTime now, MonotonicTime deadline) {
+void GroupConsumerCore::Leave(bool tells, MonotonicTime now, MonotonicTime deadline) {
   closing_ = true;
-  asks_user_ = handled;
-  if (handled) BeginPoll(now);
+  asks_user_ = tells && options_.has_listener;
   member_.Leave(/*keep_place=*/!subscription_.instance_id.empty(), now, deadline);
 }
 
@@ -260,8 +262,8 @@ absl::Status GroupConsumerCore::Poll(MonotonicTime now, size_t records_max,
     for (const auto& [name, part] : parts_) MarkHandled(name, part);
   }
   const absl::Status status = reading_.Poll(records_max, records, batches);
+  MarkPolled(*records, batches->gaps);  // also a gap that is returned as an error
   if (!status.ok()) return WaitOut(status, now) ? absl::OkStatus() : status;
-  MarkPolled(*records, batches->gaps);
   if (!records->empty() || !batches->gaps.empty() || errors_.empty()) return absl::OkStatus();
   const absl::Status error = errors_.begin()->second;
   errors_.erase(errors_.begin());
@@ -309,7 +311,8 @@ void GroupConsumerCore::MarkHandled(const TopicPartition& name, const Part& part
 
 CommitId GroupConsumerCore::Commit(MonotonicTime now) {
   for (auto& [name, part] : parts_) {
-    const bool in_hands = std::exchange(part.in_hands, false);
+    // While it closes, only a listener commits, and that can't know whether the last Poll failed.
+    const bool in_hands = std::exchange(part.in_hands, part.in_hands && closing_);
     MarkHandled(name, part);
     part.in_hands = in_hands;
   }

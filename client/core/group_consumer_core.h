@@ -17,8 +17,8 @@ namespace catamaran::client::core {
 struct GroupConsumerCoreOptions {
   ConsumerCoreOptions reading;
   MemberOptions member;
-  OffsetReset offset_reset = OffsetReset::kLatest;
-  Duration poll_interval_max = std::chrono::minutes(5);
+  OffsetReset offset_reset = OffsetReset::kEarliest;
+  Duration poll_interval_max = std::chrono::minutes(5);  // kForever: no limit
   // Without a listener, revoked partitions whose records the application isn't processing are
   // released immediately.
   bool has_listener = false;
@@ -77,10 +77,9 @@ class GroupConsumerCore {
   absl::Status Seek(const TopicPartition& name, const StartPosition& position, MonotonicTime now);
   absl::Status SetPaused(const TopicPartition& name, bool paused);
 
-  // Releases all partitions and leaves the group. With `handled` and automatic commits, the polled
-  // records count as processed. Without `handled`, the partitions are released in this call,
-  // without events.
-  void Leave(bool handled, MonotonicTime now, MonotonicTime deadline);
+  // Releases all partitions and leaves the group. The records of the last Poll never count as
+  // processed from then on. Without `tells`, the partitions are released without events.
+  void Leave(bool tells, MonotonicTime now, MonotonicTime deadline);
   bool is_out() const { return member_.is_out(); }
 
   // ---- answers ----
@@ -134,6 +133,8 @@ class GroupConsumerCore {
   void MarkPolled(const std::vector<ConsumedRecord>& records, const std::vector<ReadGap>& gaps);
   // Whether the group's next assignment will resolve this error of reading.
   bool WaitOut(const absl::Status& error, MonotonicTime now);
+  // When the member leaves unless the application polls. kNever: it doesn't.
+  MonotonicTime IdleAt() const;
   void LeaveIfIdle(MonotonicTime now);
   MonotonicTime NextWake() const;
   void NoteFailure(const absl::Status& status);

@@ -177,8 +177,9 @@ absl::Status ValidateGroupConsumerOptions(const GroupConsumerOptions& options) {
   if (!Within<Duration>(options.commit_timeout, milliseconds(100), minutes(5))) {
     return Refuse("commit_timeout", "100 ms to 5 min");
   }
-  if (!Within<Duration>(options.poll_interval_max, seconds(1), hours(24))) {
-    return Refuse("poll_interval_max", "1 s to 24 h");
+  if (options.poll_interval_max != kForever &&
+      !Within<Duration>(options.poll_interval_max, seconds(1), hours(24))) {
+    return Refuse("poll_interval_max", "1 s to 24 h, or kForever");
   }
   const absl::Status subscription = ValidateSubscription(options.subscription);
   return subscription.ok() ? ValidateConsumerOptions(options.reading) : subscription;
@@ -243,6 +244,7 @@ GroupConsumerCoreOptions MakeGroupConsumerCoreOptions(const ClientOptions& clien
   GroupConsumerCoreOptions core;
   ConsumerOptions reading = options.reading;
   reading.auto_reset = options.offset_reset;
+  reading.on_gap = options.on_gap;
   core.reading = MakeConsumerCoreOptions(client, reading);
   core.reading.in_group = true;
   core.member.commit_interval = options.commit_interval;

@@ -104,7 +104,8 @@ void PartitionReader::Read(size_t records_max, std::vector<ConsumedRecord>* reco
   while (records_max > 0) {
     // A gap can have the same offsets as earlier records, so they must not be returned by the same
     // call.
-    if (batch_ == nullptr && !OpenNextBatch(topic_kept ? nullptr : &polled->gaps)) return;
+    const bool passes_gaps = !topic_kept && !options_.stops_at_gaps;
+    if (batch_ == nullptr && !OpenNextBatch(passes_gaps ? &polled->gaps : nullptr)) return;
     const BatchHeader& header = batch_->records.header();
     bool used = false;
     bool at_end = false;
@@ -148,6 +149,17 @@ void PartitionReader::Read(size_t records_max, std::vector<ConsumedRecord>* reco
   }
 }
 
+std::optional<ReadGap> PartitionReader::TakeGap() {
+  // An open batch keeps its chunk at the front.
+  if (chunks_.empty() || !chunks_.front().gap.has_value()) return std::nullopt;
+  ReadGap gap = *std::move(chunks_.front().gap);
+  position_ = gap.resumes_at;
+  position_epoch_ = chunks_.front().gap_epoch;
+  if (gap.cause == ReadGap::Cause::kTombstones) tombstones_from_ = gap.position + gap.records;
+  chunks_.pop_front();
+  return gap;
+}
+
 void PartitionReader::PassTo(Offset position, LeaderEpoch epoch) {
   if (position < position_) return;
   position_ = position;
@@ -158,18 +170,12 @@ void PartitionReader::PassTo(Offset position, LeaderEpoch epoch) {
 void PartitionReader::EndChunks(std::vector<ReadGap>* gaps) {
   while (!chunks_.empty() && chunks_.front().at == chunks_.front().bytes.size()) {
     Chunk& chunk = chunks_.front();
-    if (!chunk.gap.has_value()) {
-      position_ = std::max(position_, chunk.next_offset);
-    } else if (gaps != nullptr) {
-      position_ = chunk.next_offset;
-      position_epoch_ = chunk.gap_epoch;
-      if (chunk.gap->cause == ReadGap::Cause::kTombstones) {
-        tombstones_from_ = chunk.gap->position + chunk.gap->records;
-      }
-      AddGap(*std::move(chunk.gap), gaps);
-    } else {
-      return;
+    if (chunk.gap.has_value()) {
+      if (gaps == nullptr) return;
+      AddGap(TakeGap().value(), gaps);
+      continue;
     }
+    position_ = std::max(position_, chunk.next_offset);
     buffered_bytes_ -= chunk.bytes.size();
     chunks_.pop_front();
   }

@@ -40,6 +40,7 @@ class PartitionReader {
     size_t decompressed_bytes_max = 0;
     bool check_crc = true;
     IsolationLevel isolation_level = IsolationLevel::kReadCommitted;
+    bool stops_at_gaps = false;  // only TakeGap passes them
   };
   PartitionReader(const Options& options, const TopicPartition& partition);
 
@@ -57,6 +58,8 @@ class PartitionReader {
   // Appends up to `records_max` records, and the gaps before them. Stops before a gap that comes
   // after records, and at an error (see status()).
   void Read(size_t records_max, std::vector<ConsumedRecord>* records, PolledBatches* polled);
+  // Passes the gap at which Read has stopped, if there is one.
+  std::optional<ReadGap> TakeGap();
 
   // The offset of the next record that Read returns.
   Offset position() const { return position_; }

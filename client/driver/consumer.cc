@@ -28,7 +28,8 @@ const std::vector<ReadGap>& PolledRecords::gaps() const {
 class Consumer::Impl {
  public:
   Impl(const ClientOptions& client, const ConsumerOptions& options, uint64_t seed)
-      : core_(core::MakeConsumerCoreOptions(client, options), Random(seed)),
+      : on_gap_(options.on_gap),
+        core_(core::MakeConsumerCoreOptions(client, options), Random(seed)),
         executor_owner_(MakeThreadExecutor("consumer", clock_)),
         executor_(executor_owner_.get()),
         rpc_(std::make_unique<rpc::RpcClient>(client, clock_, executor_)) {}
@@ -57,6 +58,7 @@ class Consumer::Impl {
     wakeup_ = true;
     ready_.SignalAll();
   }
+  const GapHandler& on_gap() const { return on_gap_; }
 
  private:
   void PumpSoon() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
@@ -78,6 +80,7 @@ class Consumer::Impl {
     };
   }
 
+  const GapHandler on_gap_;
   Clock& clock_ = SystemClock();
 
   mutable Mutex mu_;
@@ -208,6 +211,7 @@ absl::StatusOr<PolledRecords> Consumer::Poll(Duration timeout, int32_t max_recor
   polled.batches_ = std::make_unique<core::PolledBatches>();
   CATAMARAN_RETURN_IF_ERROR(impl_->Poll(timeout, static_cast<size_t>(max_records), &polled.records_,
                                         polled.batches_.get()));
+  for (const ReadGap& gap : polled.gaps()) impl_->on_gap()(gap);  // without one, a gap is an error
   return polled;
 }
 

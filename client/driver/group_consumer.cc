@@ -77,7 +77,7 @@ class GroupConsumer::Impl {
   void CommitAsync(StartCommit commit, CommitCallback callback);
   template <class StartCommit>
   absl::Status CommitAndWait(StartCommit commit);
-  void Close(Duration timeout, bool handled);
+  void Close(Duration timeout, bool tells);
   const std::string& group() const { return options_.group; }
   const std::string& member_id() const { return name_.member_id; }
 
@@ -135,7 +135,7 @@ class GroupConsumer::Impl {
 };
 
 GroupConsumer::Impl::~Impl() {
-  Close(kDestructorTimeout, /*handled=*/false);
+  Close(kDestructorTimeout, /*tells=*/false);
   rpc_->Stop();
   executor_owner_.reset();
   std::map<core::CommitId, CommitCallback> rest;
@@ -164,9 +164,13 @@ absl::Status GroupConsumer::Impl::Poll(Duration timeout, size_t records_max,
     PumpSoon();
   }
   const absl::Status status = PollLoop(timeout, records_max, records, batches);
-  MutexLock lock(&mu_);
-  core_.EndPoll(clock_.Now());
-  PumpSoon();
+  {
+    MutexLock lock(&mu_);
+    core_.EndPoll(clock_.Now());
+    PumpSoon();
+  }
+  if (!options_.on_gap) return status;  // which is the error for a gap
+  for (const ReadGap& gap : batches->gaps) options_.on_gap(gap);
   return status;
 }
 
@@ -219,20 +223,20 @@ void GroupConsumer::Impl::TellEvents() {
   }
 }
 
-void GroupConsumer::Impl::Close(Duration timeout, bool handled) {
+void GroupConsumer::Impl::Close(Duration timeout, bool tells) {
   const MonotonicTime deadline = clock_.Now() + std::max(timeout, kCloseTimeoutMin);
   {
     MutexLock lock(&mu_);
     if (std::exchange(closed_, true)) return;
-    core_.Leave(handled, clock_.Now(), deadline);
+    core_.Leave(tells, clock_.Now(), deadline);
     PumpSoon();
     changed_.SignalAll();
   }
   for (;;) {
-    if (handled) TellEvents();
+    if (tells) TellEvents();
     MutexLock lock(&mu_);
     const Duration rest = deadline - clock_.Now();
-    if (core_.has_events() && handled) continue;
+    if (core_.has_events() && tells) continue;
     if (core_.is_out() || rest <= Duration(0)) return;
     changed_.WaitFor(&mu_, rest);
   }
@@ -468,7 +472,7 @@ std::vector<PartitionProgress> GroupConsumer::ProgressOfAll() const {
       [](const core::GroupConsumerCore& core) { return core.reading().ProgressOfAll(); });
 }
 
-void GroupConsumer::Close(Duration timeout) { impl_->Close(timeout, /*handled=*/true); }
+void GroupConsumer::Close(Duration timeout) { impl_->Close(timeout, /*tells=*/true); }
 
 std::vector<std::string> GroupConsumer::missing_topics() const {
   return impl_->Ask([](const core::GroupConsumerCore& core) { return core.missing_topics(); });

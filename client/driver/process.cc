@@ -1,6 +1,6 @@
 // The loop of read, process and write. It calls Poll again only after the transactions of the last
-// Poll have succeeded, and otherwise destroys the consumer without Close. So the consumer's own
-// commits pass only what the handler doesn't get: markers, aborted records and gaps.
+// Poll have succeeded, and otherwise ends the consumer. So the consumer's own commits pass only
+// what the handler doesn't get: markers, aborted records, and gaps that on_gap has got.
 #include <cstdio>
 #include <set>
 
@@ -74,7 +74,6 @@ class ProcessLoop {
       CATAMARAN_ASSIGN_OR_RETURN(const PolledRecords polled,
                                  consumer->Poll(kStopCheckInterval, options_.records_max));
       for (const ReadGap& gap : polled.gaps()) {
-        WarnOf(gap);
         if (gap.cause == ReadGap::Cause::kLost) rewound_.insert(gap.partition);
       }
       CATAMARAN_RETURN_IF_ERROR(Handle(polled, *consumer, *writer));
@@ -101,15 +100,6 @@ class ProcessLoop {
   }
 
   bool ShouldStop() const { return options_.should_stop && options_.should_stop(); }
-
-  void WarnOf(const ReadGap& gap) const {
-    const char* cause = gap.cause == ReadGap::Cause::kDeleted ? "deleted before it read them"
-                        : gap.cause == ReadGap::Cause::kLost  ? "lost after it read them"
-                                                              : "compacted before it read them";
-    Warn(absl::StrCat("continues at offset ", gap.resumes_at.value(), " of ", gap.partition.topic,
-                      "-", gap.partition.partition.value(), ". Up to ", gap.records,
-                      " records were ", cause, "."));
-  }
 
   void Warn(const std::string& what) const {
     const std::string text = absl::StrCat("A member of the group ", options_.group, " ", what);

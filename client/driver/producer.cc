@@ -1,6 +1,7 @@
 #include "client/producer.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "base/mutex.h"
 #include "client/core/options.h"
 #include "client/core/producer_core.h"
+#include "client/driver/record_failures.h"
 #include "client/driver/shared_timer.h"
 #include "client/rpc/credentials.h"
 #include "client/rpc/rpc_client.h"
@@ -53,8 +55,11 @@ class Producer::Impl {
   absl::Status Flush(Duration timeout);
   absl::Status Close(Duration timeout);
   ProducerStats stats() const;
+  RecordFailures& failures() { return failures_; }
 
  private:
+  // Returns whether all records that were accepted before this call have their results.
+  bool AwaitResults(Duration timeout);
   // Returns whether the core has work to do.
   absl::StatusOr<bool> Accept(const ProducerRecord& record, TimestampMs wall,
                               DeliveryCallback* callback, bool wait)
@@ -78,6 +83,7 @@ class Producer::Impl {
   rpc::RpcClient rpc_;  // calls are started while core_mu_ is held
   Executor* const executor_;
   BatchCallback on_batch_;  // used only on the executor's thread
+  RecordFailures failures_;
 
   Mutex core_mu_;  // taken before mu_
   core::ProducerCore core_ ABSL_GUARDED_BY(core_mu_);
@@ -96,7 +102,6 @@ class Producer::Impl {
   bool abandon_ ABSL_GUARDED_BY(mu_) = false;
   int flushes_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t settled_before_ ABSL_GUARDED_BY(mu_) = 0;  // records with lower numbers are done
-  absl::Status first_failure_ ABSL_GUARDED_BY(mu_);   // since the last Flush
   ProducerStats stats_ ABSL_GUARDED_BY(mu_);
 };
 
@@ -114,7 +119,13 @@ Producer::Impl::Impl(const ClientOptions& client, ProducerOptions options, uint6
 }
 
 Producer::Impl::~Impl() {
-  (void)Close(Duration(0));
+  absl::Status lost = Close(kForever);
+  if (lost.ok()) lost = failures_.Report();  // of futures that were made after an earlier Close
+  if (!lost.ok()) {
+    std::fprintf(stderr, "catamaran: a producer was destroyed, and %s (%s)\n",
+                 std::string(lost.message()).c_str(),
+                 std::string(ReasonName(ReasonOf(lost))).c_str());
+  }
   rpc_.Stop();
 }
 
@@ -246,6 +257,8 @@ void Producer::Impl::Pump() {
 }
 
 void Producer::Impl::Deliver(core::CompletedBatch* batch) {
+  const int64_t untold = batch->record_count - std::ssize(batch->callbacks);
+  if (!batch->status.ok() && untold > 0) failures_.Add(batch->status, untold);
   for (core::RecordCallback& record : batch->callbacks) {
     if (!batch->status.ok()) {
       record.callback(batch->status);
@@ -284,7 +297,6 @@ void Producer::Impl::Settle(const std::vector<core::CompletedBatch>& completed,
       }
       stats_.records_failed += records;
       if (OutcomeOf(batch.status) == Outcome::kUnknown) stats_.records_unknown += records;
-      if (first_failure_.ok()) first_failure_ = batch.status;
     }
   }
   // Without the lock, which a woken thread needs first.
@@ -292,8 +304,7 @@ void Producer::Impl::Settle(const std::vector<core::CompletedBatch>& completed,
   settled_.SignalAll();
 }
 
-absl::Status Producer::Impl::Flush(Duration timeout) {
-  if (executor_->IsCurrent()) return InCallbackError();
+bool Producer::Impl::AwaitResults(Duration timeout) {
   const MonotonicTime start = clock_.Now();
   MutexLock lock(&mu_);
   const uint64_t target = accumulator_.records_accepted();
@@ -309,8 +320,12 @@ absl::Status Producer::Impl::Flush(Duration timeout) {
     settled_.WaitFor(&mu_, rest);
   }
   --flushes_;
-  if (settled_before_ < target) return StillOnTheirWay();
-  return std::exchange(first_failure_, absl::OkStatus());
+  return settled_before_ >= target;
+}
+
+absl::Status Producer::Impl::Flush(Duration timeout) {
+  if (executor_->IsCurrent()) return InCallbackError();
+  return AwaitResults(timeout) ? failures_.Report() : StillOnTheirWay();
 }
 
 absl::Status Producer::Impl::Close(Duration timeout) {
@@ -320,13 +335,12 @@ absl::Status Producer::Impl::Close(Duration timeout) {
     if (std::exchange(closed_, true)) return absl::OkStatus();
     space_.SignalAll();
   }
-  absl::Status flushed = Flush(timeout);
+  AwaitResults(timeout);
   {
     MutexLock lock(&mu_);
     abandon_ = true;
   }
-  absl::Status abandoned = Flush(kForever);
-  return flushed.ok() ? abandoned : flushed;
+  return Flush(kForever);
 }
 
 ProducerStats Producer::Impl::stats() const {
@@ -363,14 +377,33 @@ absl::Status Producer::TrySend(const ProducerRecord& record, DeliveryCallback ca
   return impl_->Send(record, std::move(callback), false);
 }
 
-std::future<absl::StatusOr<Delivery>> Producer::SendFuture(const ProducerRecord& record) {
-  auto promise = std::make_shared<std::promise<absl::StatusOr<Delivery>>>();
-  std::future<absl::StatusOr<Delivery>> future = promise->get_future();
-  absl::Status accepted = Send(record, [promise](const absl::StatusOr<Delivery>& delivery) {
-    promise->set_value(delivery);
-  });
-  if (!accepted.ok()) promise->set_value(accepted);
-  return future;
+struct DeliveryFuture::State {
+  void Set(const absl::StatusOr<Delivery>& delivery, RecordFailures& failures) {
+    if (!delivery.ok()) failure = failures.Add(delivery.status(), 1);
+    promise.set_value(delivery);
+  }
+
+  std::promise<absl::StatusOr<Delivery>> promise;
+  std::shared_ptr<RecordFailures::Entry> failure;  // written before the promise is set
+};
+
+absl::StatusOr<Delivery> DeliveryFuture::get() {
+  absl::StatusOr<Delivery> delivery = future::get();
+  if (!delivery.ok()) --state_->failure->untaken;
+  return delivery;
+}
+
+DeliveryFuture Producer::SendFuture(const ProducerRecord& record) {
+  DeliveryFuture result;
+  result.state_ = std::make_shared<DeliveryFuture::State>();
+  static_cast<std::future<absl::StatusOr<Delivery>>&>(result) = result.state_->promise.get_future();
+  RecordFailures* const failures = &impl_->failures();
+  const absl::Status accepted =
+      Send(record, [state = result.state_, failures](const absl::StatusOr<Delivery>& delivery) {
+        state->Set(delivery, *failures);
+      });
+  if (!accepted.ok()) result.state_->Set(accepted, *failures);
+  return result;
 }
 
 absl::Status Producer::Flush(Duration timeout) { return impl_->Flush(timeout); }

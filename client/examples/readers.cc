@@ -24,7 +24,6 @@ void Configure(const ReaderOptions& options, client::GroupConsumerOptions* consu
   consumer->group = options.group;
   consumer->subscription.topics = {options.topic};
   consumer->subscription.session_timeout = options.session_timeout;
-  consumer->offset_reset = client::OffsetReset::kEarliest;
   consumer->commit_interval = std::chrono::seconds(1);
   consumer->on_assigned = [](const std::vector<client::TopicPartition>& partitions) {
     for (const client::TopicPartition& partition : partitions) {
@@ -89,8 +88,9 @@ absl::Status RunHot(const ReaderOptions& options) {
     }
     std::fflush(stdout);
   }
+  const absl::Status committed = consumer->Commit();  // Close doesn't commit the last Poll
   consumer->Close();
-  return absl::OkStatus();
+  return committed;
 }
 
 absl::Status RunCold(const ReaderOptions& options) {

@@ -33,9 +33,13 @@ constexpr size_t kShownBytesMax = 1'000;
 
 Json ToJson(const absl::Status& status) {
   const char* outcome = OutcomeOf(status) == Outcome::kRejected ? "rejected" : "unknown";
+  Json metadata = Json::object();
+  const ErrorDetail detail = GetErrorDetail(status).value_or(ErrorDetail());
+  for (const auto& [name, value] : detail.metadata) metadata[name] = value;
   return {{"error",
            {{"reason", std::string(ReasonName(ReasonOf(status)))},
             {"outcome", outcome},
+            {"metadata", metadata},
             {"message", std::string(status.message())}}}};
 }
 
@@ -63,6 +67,15 @@ Json ToJson(const ConsumedRecord& record) {
     json["headers"].push_back({std::string(header.key), ToJson(header.value)});
   }
   return json;
+}
+
+Json ToJson(const ReadGap& gap) {
+  constexpr const char* kCauses[] = {"deleted", "lost", "tombstones"};
+  return {{"topic", gap.partition.topic},
+          {"partition", gap.partition.partition.value()},
+          {"cause", kCauses[static_cast<size_t>(gap.cause)]},
+          {"position", gap.position.value()},
+          {"resumes_at", gap.resumes_at.value()}};
 }
 
 WriterRecord ToWriterRecord(const Json& given) {
@@ -312,6 +325,10 @@ class Driver {
     if (what == "describe_topic") return DescribeTopic(command);
     if (what == "send") return Send(command);
     if (what == "flush") return Flush();
+    if (what == "close_producer") return Answer(producer_->Close());
+    if (what == "defaults") {
+      return {{"poll_interval_max_ms", GroupConsumerOptions().poll_interval_max / milliseconds(1)}};
+    }
     if (what == "subscribe") return Subscribe(command);
     if (what == "read") return Read(command);
     if (what == "commit") return Answer(readers_.at(command.at("reader"))->Commit());
@@ -437,7 +454,8 @@ class Driver {
       if (command.contains("partition")) {
         record.partition = PartitionIndex(command.at("partition").get<int32_t>());
       }
-      sent_.push_back(producer_->SendFuture(record));
+      DeliveryFuture result = producer_->SendFuture(record);
+      if (!command.value("forget", false)) sent_.push_back(std::move(result));
     }
     return Json::object();
   }
@@ -450,7 +468,9 @@ class Driver {
                                              {"offset", delivery->offset.value()}}
                                       : ToJson(delivery.status()));
     }
-    return {{"results", results}};
+    Json answer = Answer(producer_->Flush());
+    answer["results"] = results;
+    return answer;
   }
 
   Json Subscribe(const Json& command) {
@@ -463,9 +483,12 @@ class Driver {
           milliseconds(command.at("session_timeout_ms").get<int64_t>());
     }
     if (command.contains("poll_interval_max_ms")) {
-      options.poll_interval_max = milliseconds(command.at("poll_interval_max_ms").get<int64_t>());
+      const Duration limit = milliseconds(command.at("poll_interval_max_ms").get<int64_t>());
+      options.poll_interval_max = limit == Duration(0) ? kForever : limit;
     }
-    options.offset_reset = OffsetReset::kEarliest;
+    if (command.value("on_gap", false)) {
+      options.on_gap = [this](const ReadGap& gap) { gaps_.push_back(ToJson(gap)); };
+    }
     auto reader = GroupConsumer::Create(options_, options);
     if (!reader.ok()) return ToJson(reader.status());
     readers_[command.at("reader")] = *std::move(reader);
@@ -488,7 +511,7 @@ class Driver {
       }
       for (const ConsumedRecord& record : *polled) records.push_back(ToJson(record));
     }
-    Json answer = {{"records", records}};
+    Json answer = {{"records", records}, {"gaps", std::exchange(gaps_, Json::array())}};
     if (records.empty() || !command.value("commit", true)) return answer;
     const absl::Status committed = reader.Commit();
     if (!committed.ok()) answer["commit_error"] = ToJson(committed).at("error");
@@ -546,7 +569,8 @@ class Driver {
   std::map<std::string, std::unique_ptr<Writer>> writers_;
   std::map<std::string, std::unique_ptr<Copier>> copiers_;
   std::optional<QueueDriver> queues_;
-  std::vector<std::future<absl::StatusOr<Delivery>>> sent_;
+  std::vector<DeliveryFuture> sent_;
+  Json gaps_ = Json::array();  // that handlers have got during this read
 };
 
 }  // namespace

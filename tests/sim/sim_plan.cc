@@ -102,6 +102,7 @@ ConsumerPlan MakeConsumer(Random& random) {
                                             : client::IsolationLevel::kReadUncommitted;
   options.auto_reset =
       random.OneIn(3) ? client::OffsetReset::kError : client::OffsetReset::kEarliest;
+  options.on_gap = [](const client::ReadGap&) {};  // SimConsumer takes them from the core
   options.fetch_wait_max = Between(random, milliseconds(1), milliseconds(800));
   options.fetch_bytes_min = OneOf<int32_t>(random, {0, 1, 1, 4 << 10});
   options.fetch_bytes_per_partition_max = OneOf<int64_t>(random, {1 << 10, 16 << 10, 1 << 20});

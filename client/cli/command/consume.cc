@@ -203,6 +203,7 @@ class Consume : public Command {
     const bool exists =
         partitions.size() > 1 || (from[0] >= bounds[0].start && from[0] <= bounds[0].end);
     options.auto_reset = exists ? client::OffsetReset::kEarliest : client::OffsetReset::kError;
+    options.on_gap = [](const client::ReadGap&) {};  // they are taken from PolledRecords::gaps()
     CATAMARAN_ASSIGN_OR_RETURN(consumer_,
                                client::Consumer::Create(MakeClientOptions(global_), options));
     CATAMARAN_RETURN_IF_ERROR(consumer_->Assign(std::move(assignments)));

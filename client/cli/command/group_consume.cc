@@ -130,6 +130,7 @@ client::GroupConsumerOptions GroupConsumeRun::MakeOptions() {
                              : client::OffsetReset::kEarliest;
   options.commit_interval = Duration(0);  // this class commits
   options.reading.isolation_level = command_.isolation;
+  options.on_gap = [](const client::ReadGap&) {};  // they are taken from PolledRecords::gaps()
   options.on_assigned = [this](const Partitions& partitions) {
     console_->Note(Cat("Assigned: ", NamesOf(partitions), "."));
     begins_ = true;

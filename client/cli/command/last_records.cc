@@ -65,10 +65,12 @@ absl::StatusOr<std::vector<Offset>> FindLastRecords(const GlobalOptions& global,
     assignments.push_back({{topic, partitions[i]}, client::StartPosition::At(search.from())});
   }
   if (!assignments.empty()) {
-    CATAMARAN_ASSIGN_OR_RETURN(
-        const auto consumer,
-        client::Consumer::Create(MakeClientOptions(global), {.isolation_level = isolation,
-                                                             .fetch_wait_max = kSearchPollTime}));
+    // Only removed tombstones are gaps here, and the search counts the records that exist.
+    const client::ConsumerOptions options = {.isolation_level = isolation,
+                                             .fetch_wait_max = kSearchPollTime,
+                                             .on_gap = [](const client::ReadGap&) {}};
+    CATAMARAN_ASSIGN_OR_RETURN(const auto consumer,
+                               client::Consumer::Create(MakeClientOptions(global), options));
     CATAMARAN_RETURN_IF_ERROR(consumer->Assign(std::move(assignments)));
     CATAMARAN_RETURN_IF_ERROR(RunSearches(*consumer, topic, global.timeout, searches));
   }

@@ -29,6 +29,7 @@ class ConsumerCoreTest : public testing::Test {
     ClientOptions client;
     client.bootstrap = {"b0:1", "b1:1"};
     client.request_timeout = std::chrono::seconds(5);
+    if (handles_gaps) options.on_gap = [](const ReadGap&) {};
     core = std::make_unique<ConsumerCore>(MakeConsumerCoreOptions(client, options), Random(seed));
   }
   void Store(const std::vector<std::string>& values, int partition = 0, Codec codec = Codec::kNone,
@@ -113,6 +114,7 @@ class ConsumerCoreTest : public testing::Test {
   }
 
   std::function<void()> before_lookup = [] {};
+  bool handles_gaps = true;
   VirtualLoop loop;
   std::unique_ptr<FakeCluster> cluster;
   std::unique_ptr<ConsumerCore> core;

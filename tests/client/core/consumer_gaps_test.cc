@@ -23,6 +23,26 @@ TEST_F(ConsumerCoreTest, ADeletionThatOvertakesTheReaderIsTold) {
   EXPECT_EQ(gaps.size(), 1u) << "once";
 }
 
+TEST_F(ConsumerCoreTest, WithoutAHandlerAGapIsAnErrorOnceBetweenItsRecords) {
+  handles_gaps = false;
+  Start({.auto_reset = OffsetReset::kEarliest});
+  Store({"a", "b"});
+  Assign(0, StartPosition::Earliest());
+  RunFor(seconds(1));
+  for (const char* value : {"c", "d", "e"}) Store({value});
+  cluster->Partition("t", 0).log_start = Offset(4);
+  RunFor(seconds(2));
+  EXPECT_EQ(Poll(), (Values{"a", "b"}));
+  EXPECT_TRUE(error.ok()) << error;
+  EXPECT_EQ(core->Progress(Name(0))->position, Offset(2));
+  EXPECT_EQ(Poll(), Values{});
+  EXPECT_EQ(ReasonOf(error), Reason::kOffsetOutOfRange) << error;
+  EXPECT_EQ(NumberIn(error, "position"), 2);
+  EXPECT_EQ(NumberIn(error, "resumes_at"), 4);
+  EXPECT_EQ(Poll(), Values{"e"});
+  EXPECT_TRUE(error.ok()) << error;
+}
+
 // Until the user has it, the position stays before the gap: a group must not store what lies
 // behind.
 TEST_F(ConsumerCoreTest, AGapIsToldWhenEverythingWasDeletedAndIsPassedOnlyThen) {

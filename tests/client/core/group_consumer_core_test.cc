@@ -124,12 +124,9 @@ class GroupConsumerCoreTest : public testing::Test {
     }
   };
 
-  Reader* Start(const std::string& name, GroupConsumerOptions options = {}, bool latest = false) {
+  Reader* Start(const std::string& name, GroupConsumerOptions options = {}) {
     options.group = "g";
     options.subscription.topics = {"t"};
-    if (options.offset_reset == OffsetReset::kLatest && !latest) {
-      options.offset_reset = OffsetReset::kEarliest;
-    }
     ClientOptions client;
     client.bootstrap = {"b0:1", "b1:1"};
     readers.push_back(std::unique_ptr<Reader>(
@@ -293,16 +290,32 @@ TEST_F(GroupConsumerCoreTest, PolledRecordsAreInHandsUntilTheirPartitionIsLost) 
   EXPECT_EQ(stuck->core.InHands(PartitionOf(0).name), std::nullopt) << "others had it meanwhile";
 }
 
-TEST_F(GroupConsumerCoreTest, ClosingStoresWhatWasPolledAndLeavesAtOnce) {
+TEST_F(GroupConsumerCoreTest, WithoutALimitItKeepsItsPlace) {
+  GroupConsumerOptions options;
+  options.poll_interval_max = kForever;
+  Reader* slow = Start("a", options);
+  Run(seconds(1), {slow});
+  Run(std::chrono::minutes(6), {});
+  EXPECT_EQ(coordinator->member_count(), 1u);
+}
+
+TEST_F(GroupConsumerCoreTest, ClosingStoresOnlyWhatEarlierPollsReturnedAndLeavesAtOnce) {
   Store(0, 4);
-  Reader* reader = Start("a");
+  GroupConsumerOptions options;
+  options.on_revoked = [](const auto&) {};
+  Reader* reader = Start("a", options);
   Run(seconds(1), {});
-  ASSERT_TRUE(reader->Poll().ok());
-  reader->core.Leave(/*handled=*/true, loop.now(), loop.now() + seconds(5));
+  ASSERT_TRUE(reader->Poll(1).ok());
+  ASSERT_TRUE(reader->Poll(1).ok());
+  reader->core.Leave(/*tells=*/true, loop.now(), loop.now() + seconds(5));
   reader->Pump();
-  Run(milliseconds(200), {});
+  const Event revoked = reader->core.NextEvent();
+  ASSERT_EQ(revoked.partitions.size(), 2u);
+  reader->core.Commit(loop.now());  // as a listener does
+  reader->core.EndEvent(revoked, loop.now());
+  Run(milliseconds(300), {});
   EXPECT_TRUE(reader->core.is_out());
-  EXPECT_EQ(StoredAt(0), 4);
+  EXPECT_EQ(StoredAt(0), 1);
   EXPECT_EQ(coordinator->member_count(), 0u);
 }
 
@@ -313,7 +326,7 @@ TEST_F(GroupConsumerCoreTest, DroppingItStoresOnlyWhatEarlierPollsReturned) {
   ASSERT_TRUE(reader->Poll(1).ok());
   ASSERT_TRUE(reader->Poll(1).ok());
   ASSERT_EQ(reader->values.size(), 2u);
-  reader->core.Leave(/*handled=*/false, loop.now(), loop.now() + seconds(5));
+  reader->core.Leave(/*tells=*/false, loop.now(), loop.now() + seconds(5));
   reader->Pump();
   Run(milliseconds(200), {});
   EXPECT_TRUE(reader->core.is_out());
@@ -328,17 +341,20 @@ TEST_F(GroupConsumerCoreTest, WhatWasDeletedAtItsPositionIsToldAndNothingElseSki
   cluster.Partition("t", 0).log_start = Offset(2);
   const ReadGap gap{{"t", PartitionIndex(0)}, ReadGap::Cause::kDeleted, Offset(1), Offset(2), 1};
   const std::vector<std::string> rest = {"0:2", "0:3", "0:4"};
-  Reader* dropped = Start("a", {}, /*latest=*/true);
+  GroupConsumerOptions options;
+  options.offset_reset = OffsetReset::kLatest;
+  options.on_gap = [](const ReadGap&) {};
+  Reader* dropped = Start("a", options);
   Run(seconds(1), {});
   EXPECT_EQ(dropped->values.size(), 0u);
   ASSERT_TRUE(dropped->Poll().ok());
   EXPECT_EQ(dropped->gaps, std::vector{gap});
   EXPECT_EQ(dropped->values, rest);
-  dropped->core.Leave(/*handled=*/false, loop.now(), loop.now() + seconds(5));
+  dropped->core.Leave(/*tells=*/false, loop.now(), loop.now() + seconds(5));
   Run(milliseconds(200), {});
   EXPECT_EQ(StoredAt(0), 1) << "nobody knows whether the user has heard of the gap";
 
-  Reader* next = Start("b", {}, /*latest=*/true);
+  Reader* next = Start("b", options);
   Run(seconds(10), {next});
   EXPECT_EQ(next->gaps, std::vector{gap});
   EXPECT_EQ(next->values, rest);

@@ -12,6 +12,7 @@
 #include "base/thread_executor.h"
 #include "client/admin.h"
 #include "client/consumer.h"
+#include "client/driver/record_failures.h"
 #include "client/producer.h"
 #include "gtest/gtest.h"
 #include "tests/harness/broker_group.h"
@@ -241,12 +242,50 @@ TEST_F(ClientBrokerTest, ErrorsAreTyped) {
   record.topic = "nowhere";
   record.value = "x";
   EXPECT_EQ(ReasonOf(producer->SendFuture(record).get().status()), Reason::kUnknownTopic);
-  EXPECT_FALSE(producer->Flush().ok());
-  EXPECT_TRUE(producer->Flush().ok()) << "told once";
+  EXPECT_TRUE(producer->Flush().ok()) << "the future has told";
 
   auto consumer = MakeConsumer(StartPosition::At(Offset(1000)));
   auto polled = consumer->Poll(cluster::kPatience);
   EXPECT_EQ(ReasonOf(polled.status()), Reason::kOffsetOutOfRange) << polled.status();
+}
+
+TEST_F(ClientBrokerTest, FlushReportsOnceWhatNoCallbackOrFutureHasTold) {
+  auto producer = MakeProducer();
+  const ProducerRecord lost = {.topic = "nowhere", .value = "x"};
+  ASSERT_TRUE(producer->Send(lost).ok());
+  ASSERT_TRUE(producer->Send(lost, [](const absl::StatusOr<Delivery>&) {}).ok());
+  DeliveryFuture late = producer->SendFuture(lost);
+  late.wait();
+  producer->SendFuture({.topic = "no spaces"});  // isn't even accepted
+  const absl::Status flushed = producer->Flush();
+  EXPECT_EQ(ReasonOf(flushed), Reason::kUnknownTopic) << flushed;
+  EXPECT_EQ(NumberIn(flushed, "failed_records"), 3);
+  EXPECT_EQ(ReasonOf(late.get().status()), Reason::kUnknownTopic);
+  EXPECT_TRUE(producer->Close().ok());
+}
+
+TEST_F(ClientBrokerTest, ADestroyedProducerStoresItsRecordsAndNamesTheLostOnes) {
+  auto producer = MakeProducer();
+  ASSERT_TRUE(producer->Send(RecordOf("k", "stored")).ok());
+  ASSERT_TRUE(producer->Send({.topic = "nowhere", .value = "lost"}).ok());
+  testing::internal::CaptureStderr();
+  producer.reset();
+  const std::string told = testing::internal::GetCapturedStderr();
+  EXPECT_NE(told.find("1 record failed"), std::string::npos) << told;
+  EXPECT_EQ(Read(MakeConsumer().get(), 1), std::vector<std::string>{"stored"});
+}
+
+TEST(RecordFailuresTest, CountsAllRecordsWithALimitedNumberOfErrors) {
+  RecordFailures failures;
+  const auto add = [&](size_t number) {
+    return failures.Add(MakeError(Reason::kOverloaded, absl::StrCat("error ", number)), 1);
+  };
+  for (size_t i = 0; i < 2 * kKeptErrorsMax; ++i) --add(i)->untaken;
+  std::set<std::shared_ptr<RecordFailures::Entry>> kept;
+  for (size_t i = 0; i < 2 * kKeptErrorsMax; ++i) kept.insert(add(i));
+  EXPECT_EQ(kept.size(), kKeptErrorsMax);
+  EXPECT_EQ(failures.Report().message(), "2000 records failed. The first error: error 0");
+  EXPECT_TRUE(failures.Report().ok());
 }
 
 TEST_F(ClientBrokerTest, AdminSeesAndChangesTopics) {

@@ -60,7 +60,6 @@ class GroupConsumerTest : public testing::Test {
     producer = *std::move(made_producer);
     options.group = absl::StrCat("readers-of-", topic);
     options.subscription.topics = {topic};
-    options.offset_reset = OffsetReset::kEarliest;
   }
 
   // Values `from` to `to`, in turn to both partitions.
@@ -147,6 +146,7 @@ TEST_F(GroupConsumerTest, MembersShareAndHandOverWithoutReadingTwice) {
   ASSERT_TRUE(Until({first.get(), second.get()},
                     [&] { return first->values.size() + second->values.size() == 200; }));
   EXPECT_EQ(second->values.size(), 50u);
+  ASSERT_TRUE(first->consumer->Commit().ok());
   first->consumer->Close();
   Produce(200, 300);
   ASSERT_TRUE(Until({second.get()}, [&] { return second->values.size() == 150; }));

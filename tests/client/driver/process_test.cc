@@ -91,6 +91,7 @@ class ProcessTest : public testing::Test {
   std::unique_ptr<Consumer> copies;
   Values copied;
   Values warnings;
+  std::vector<ReadGap> gaps;
 };
 
 TEST_F(ProcessTest, BunchesKeepTheirLimitAndTheGroupPassesTheLastMarker) {
@@ -135,25 +136,28 @@ TEST_F(ProcessTest, AMemberThatIsFencedWhileItProcessesStoresNothingAndStartsAga
   EXPECT_THAT(warnings, testing::ElementsAre(testing::HasSubstr("starts again")));
 }
 
-TEST_F(ProcessTest, DeletedRecordsAreReported) {
+TEST_F(ProcessTest, DeletedRecordsEndItUnlessItHasAHandler) {
   Feed({"a", "b", "c"});
   SetOffset(0);
   ASSERT_TRUE(admin->DeleteRecords(source, Offset(2)).ok());
+  EXPECT_EQ(NumberIn(CopyUntil("c"), "resumes_at"), 2);
+  options.on_gap = [this](const ReadGap& gap) { gaps.push_back(gap); };
   EXPECT_TRUE(CopyUntil("c").ok());
   EXPECT_EQ(copied, Values{"c"});
-  EXPECT_THAT(warnings, testing::ElementsAre(testing::HasSubstr("2 records were deleted")));
+  EXPECT_EQ(gaps,
+            (std::vector<ReadGap>{{source, ReadGap::Cause::kDeleted, Offset(0), Offset(2), 2}}));
 }
 
 TEST_F(ProcessTest, ItContinuesBelowTheCommittedOffsetAfterALogHasLostItsEnd) {
   SetOffset(100);
   options.commit_interval = Duration(0);
-  options.on_warning = [this](const std::string& text) {
-    warnings.push_back(text);
-    if (warnings.size() == 1) Feed({"new"});
+  options.on_gap = [this](const ReadGap& gap) {
+    gaps.push_back(gap);
+    if (gaps.size() == 1) Feed({"new"});
   };
   EXPECT_TRUE(CopyUntil("new").ok());
   EXPECT_EQ(copied, Values{"new"});
-  EXPECT_THAT(warnings, testing::ElementsAre(testing::HasSubstr("were lost")));
+  EXPECT_THAT(gaps, testing::ElementsAre(testing::Field(&ReadGap::cause, ReadGap::Cause::kLost)));
 }
 
 TEST_F(ProcessTest, TheLongestGroupLeavesRoomForTheNameOfItsWriter) {

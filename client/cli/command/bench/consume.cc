@@ -17,6 +17,7 @@ class BenchConsume : public Command {
   Outcome Run() override {
     client::ConsumerOptions options;
     options.auto_reset = client::OffsetReset::kEarliest;
+    options.on_gap = [](const client::ReadGap&) {};  // any records serve for the measurement
     CATAMARAN_ASSIGN_OR_RETURN(const auto consumer,
                                client::Consumer::Create(MakeClientOptions(global_), options));
     const MonotonicTime started = SystemClock().Now();
