@@ -22,6 +22,7 @@
 #include "base/versions/protobuf.h"
 #include "broker/config/config.h"
 #include "broker/config/kafka/hints.h"
+#include "broker/config/security_config.h"
 #include "broker/process/aside_command.h"
 #include "broker/process/from_kafka_command.h"
 #include "broker/process/inspect_command.h"
@@ -33,6 +34,7 @@
 #include "broker/process/version.h"
 #include "broker/runtime/descriptor_reserve.h"
 #include "broker/runtime/grpc_pollers.h"
+#include "broker/runtime/listen.h"
 #include "broker/runtime/logging.h"
 #include "storage/compaction/offset_map.h"
 #include "storage/segment/cache_pool.h"
@@ -203,6 +205,41 @@ int AwaitStop(const StopSignals& signals, const ServiceManager& manager,
   return signal_number;
 }
 
+// After a boot, an address or its name can come later than the broker starts. Waits until this
+// machine has the host of each listener. kCancelled after a signal.
+absl::Status AwaitAddresses(const BrokerConfig& config, const StopSignals& signals,
+                            const ServiceManager& manager) {
+  constexpr Duration kPause = std::chrono::milliseconds(500);
+  std::vector<std::pair<std::string, HostPort>> addresses;
+  for (const ListenerOptions& listener : AllListeners(config))
+    addresses.emplace_back(listener.key, *ParseHostPort(listener.listen));
+  addresses.emplace_back("listen.peer", PeerListenAddress(config));
+  addresses.emplace_back("listen.replication", ReplicationListenAddress(config));
+  for (const auto& [key, address] : addresses) {
+    for (bool is_first = true;; is_first = false) {
+      // On a free port, only the host can be refused like that.
+      const absl::Status missing = CheckListenable(address.host, /*port=*/0, key);
+      if (ReasonOf(missing) != Reason::kInvalidConfig) break;
+      if (is_first) {
+        const std::string waits = Cat("The broker waits for the address '", address.host, "'.");
+        Log(LogLevel::kWarning, "address_missing", Cat(waits, " ", missing.message()));
+        manager.Tell(Cat("STATUS=", waits));
+      }
+      if (signals.Await(kPause) != 0)
+        return MakeError(Reason::kCancelled, "The start was interrupted.");
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::unique_ptr<BrokerProcess>> StartBroker(const BrokerConfig& config,
+                                                           const StopSignals& signals,
+                                                           const ServiceManager& manager) {
+  CATAMARAN_RETURN_IF_ERROR(AwaitAddresses(config, signals, manager));
+  manager.Tell("STATUS=Starting: /readyz shows what the broker is waiting for");
+  return BrokerProcess::Start(config, [&signals] { return signals.IsPending(); });
+}
+
 // Raises the limit of open files to the hard limit: shells and container engines start a process
 // with a low one. Partition logs get their share of it.
 void UseOpenFilesLimit() {
@@ -254,14 +291,12 @@ int Serve(const Arguments& arguments, const BrokerConfig& config) {
   UseOpenFilesLimit();
   UseSizing(config.sizing);
   const ServiceManager manager(Environment(), getpid());
-  manager.Tell("STATUS=Starting: /readyz shows what the broker is waiting for");
   MonotonicTime began = SystemClock().Now();
   auto elapsed_ms = [&began] {
     Duration took = SystemClock().Now() - began;
     return Cat(std::chrono::duration_cast<std::chrono::milliseconds>(took).count());
   };
-  absl::StatusOr<std::unique_ptr<BrokerProcess>> process =
-      BrokerProcess::Start(config, [&signals] { return signals.IsPending(); });
+  absl::StatusOr<std::unique_ptr<BrokerProcess>> process = StartBroker(config, signals, manager);
   if (!process.ok() && ReasonOf(process.status()) == Reason::kCancelled) {
     Log(LogLevel::kInfo, "start_interrupted",
         "Stopped during the start. The next start continues it.");
@@ -374,6 +409,8 @@ int Main(int argc, char** argv) {
     std::fputs(PrintConfig(*loaded).c_str(), stdout);
     return kOk;
   }
+  if (const absl::Status safe = CheckUpgradeOfSecurity(loaded->config); !safe.ok())
+    return Fail(safe);
   if (arguments->check_config) {
     Counters unused;
     const absl::Status files = Security(&loaded->config, &unused).CheckFiles();

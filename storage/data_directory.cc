@@ -18,7 +18,6 @@
 namespace catamaran::storage {
 namespace {
 
-constexpr std::string_view kIdentityFile = "meta.properties";
 constexpr std::string_view kLockFile = ".lock";
 constexpr std::string_view kChecksumKey = "checksum=";
 constexpr char kStartsFile[] = ".starts";
@@ -52,6 +51,7 @@ std::string EncodeIdentity(const DirectoryIdentity& identity) {
           "cluster.id=", identity.cluster.uuid.ToString(), "\n", "node.id=", identity.node.value(),
           "\n", "directory.id=", identity.directory.uuid.ToString(), "\n",
           "start.counter=", identity.start_counter, "\n");
+  if (identity.has_closed_defaults) text += "defaults=closed\n";
   text += Cat(kChecksumKey, absl::Hex(Crc32c(text), absl::kZeroPad8), "\n");
   return text;
 }
@@ -103,6 +103,7 @@ absl::StatusOr<DirectoryIdentity> DecodeIdentity(std::string_view text) {
   identity.cluster = ClusterId{*cluster};
   identity.directory = DirectoryId{*directory};
   identity.node = BrokerId(node);
+  identity.has_closed_defaults = values["defaults"] == "closed";
   return identity;
 }
 
@@ -176,6 +177,10 @@ absl::Status WithSpare(FileSystem& fs, const Step& step) {
 
 }  // namespace
 
+absl::StatusOr<DirectoryIdentity> ParseIdentity(std::string_view text) {
+  return DecodeIdentity(text);
+}
+
 absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(FileSystem& fs,
                                                                    const Expectation& expected,
                                                                    Random& random) {
@@ -206,6 +211,7 @@ absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Open(FileSystem& f
     identity.cluster = ClusterId();
   }
   identity.format_version = kDataFormatVersion;
+  identity.has_closed_defaults = true;
   ++identity.start_counter;
   const std::string path(kIdentityFile);
   const std::string text = EncodeIdentity(identity);

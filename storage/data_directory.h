@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "base/file_system.h"
@@ -26,7 +27,15 @@ struct DirectoryIdentity {
   // Starts of this directory, this one included; made durable before Open returns, so that a
   // restored copy can be distinguished from the original.
   uint64_t start_counter = 0;
+  // The last start was that of a release in which required logins turn permissions on. An earlier
+  // release drops this when it starts.
+  bool has_closed_defaults = false;
 };
+
+// For a look at a directory that must stay unchanged, and that a broker might be using.
+inline constexpr std::string_view kIdentityFile = "meta.properties";
+// The identity in the text of that file. kUnsupportedVersion, kCorruptLog. Pure.
+absl::StatusOr<DirectoryIdentity> ParseIdentity(std::string_view text);
 
 // Holds the directory's lock during its lifetime.
 class DataDirectory {

@@ -248,6 +248,22 @@ void ApplySizing(const Machine& machine, LoadedConfig* loaded) {
   }
 }
 
+// Required logins protect little while each user can do everything, and /metrics names the topics.
+void CloseByLogins(LoadedConfig* loaded) {
+  BrokerConfig& config = loaded->config;
+  for (const LoginDefault& closing : LoginDefaultsOf(config)) {
+    LoadedConfig::Value& value =
+        *std::find_if(loaded->values.begin(), loaded->values.end(),
+                      [&closing](const auto& each) { return each.key == closing.key; });
+    if (value.origin != "default") continue;
+    const ConfigKey& key = *FindKey(closing.key);
+    Store(key, *ParseValue(key, closing.value), &config);
+    value.text = AsToml(key, config);
+    value.note = "since logins are required";
+    config.closed_by_logins.push_back(value.key);
+  }
+}
+
 absl::Status CheckTogether(const BrokerConfig& config) {
   auto refuse = [](std::string_view what) { return MakeError(Reason::kInvalidConfig, what); };
   if (config.inflight_bytes < config.request_bytes) {
@@ -320,6 +336,7 @@ absl::StatusOr<LoadedConfig> LoadConfig(const ConfigSources& sources) {
   CATAMARAN_RETURN_IF_ERROR(CheckTogether(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckNamedListeners(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckOwnPorts(loaded.config));
+  CloseByLogins(&loaded);
   CATAMARAN_RETURN_IF_ERROR(CheckSecurity(loaded.config));
   CATAMARAN_RETURN_IF_ERROR(CheckStoreSettings(StoreSettingsOf(loaded.config)));
   return loaded;

@@ -89,6 +89,8 @@ struct BrokerConfig {
   int64_t security_token_lifetime_ms = 0;
   int64_t security_stale_after_ms = 0;
   bool security_metrics_login = false;
+  // The keys that no source sets, and that required logins have given a stricter default.
+  std::vector<std::string> closed_by_logins;
   // oidc
   std::string oidc_issuer;
   std::string oidc_audience;

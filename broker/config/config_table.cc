@@ -165,9 +165,10 @@ constexpr ConfigKey kKeys[] = {
     Text("tls", "broker_key", kString, "", "", "Its private key.", &Config::tls_broker_key),
     Text("tls", "broker_ca", kString, "", "",
          "The authorities of the brokers' certificates. Empty: tls.ca.", &Config::tls_broker_ca),
-    Text("security", "profile", kEnum, "open", "open|production",
+    Text("security", "profile", kEnum, "production", "open|production",
          "production: the broker doesn't start while a listener beyond loopback lacks TLS, logins "
-         "or permissions.",
+         "or permissions. open: it starts, and whoever reaches such a listener can read, change "
+         "and delete everything.",
          &Config::security_profile),
     Text("security", "login", kEnum, "off", "off|optional|required",
          "Whether clients log in. optional: a client without a login is User:ANONYMOUS.",
@@ -184,7 +185,7 @@ constexpr ConfigKey kKeys[] = {
         &Config::security_certificate_name),
     Text("security", "permissions", kEnum, "off", "off|log|enforce",
          "Whether ACLs decide what a client can do. log: allows everything, and counts and audits "
-         "what enforce would deny.",
+         "what enforce would deny. The default is enforce if a listener requires logins.",
          &Config::security_permissions),
     Text(
         "security", "admins", kString, "", "",
@@ -205,7 +206,7 @@ constexpr ConfigKey kKeys[] = {
            &Config::security_stale_after_ms),
     Flag("security", "metrics_login", "false",
          "Whether /metrics needs a login, and the right to describe the cluster. Probes answer "
-         "anybody.",
+         "anybody. The default is true if security.login is required.",
          &Config::security_metrics_login),
     Text("oidc", "issuer", kString, "", "",
          "URL of the OIDC provider whose tokens are logins, exactly as in their claim iss. Empty: "

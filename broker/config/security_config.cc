@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/secret_file.h"
 #include "base/text.h"
@@ -19,6 +20,8 @@ namespace {
 
 using Protocol = ListenerOptions::Protocol;
 
+constexpr char kPermissionsKey[] = "security.permissions";
+constexpr char kMetricsLoginKey[] = "security.metrics_login";
 constexpr size_t kAdminPasswordBytesMin = 8;
 constexpr size_t kAdminPasswordBytesMax = 1024;
 constexpr std::pair<std::string_view, Mechanism> kMechanismNames[] = {
@@ -50,13 +53,11 @@ bool HasFirstAdmin(const BrokerConfig& config) {
   return !config.admin_password.empty() || !config.security_admin_password_file.empty();
 }
 
-std::vector<ListenerOptions> AllListeners(const BrokerConfig& config) {
-  std::vector<ListenerOptions> all;
-  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole,
-                            Protocol::kSchemas}) {
-    for (ListenerOptions& one : ListenersOf(config, protocol)) all.push_back(std::move(one));
-  }
-  return all;
+// A sentence with a space before it, for an error that `key` causes. Nothing if a source sets it.
+std::string AdviceOnDefault(const BrokerConfig& config, const std::string& key) {
+  if (!absl::c_linear_search(config.closed_by_logins, key)) return "";
+  return Cat(" '", key, "' is on by default, since logins are required. To turn it off, set ", key,
+             "=", FindKey(key)->default_value, ".");
 }
 
 // "tls.kafka" for "listen.kafka".
@@ -65,7 +66,7 @@ std::string TlsKeyOf(const ListenerOptions& listener) {
                                : Cat(kListenersSection, ".", listener.name, ".tls");
 }
 std::string LoginKeyOf(const ListenerOptions& listener) {
-  if (listener.protocol == Protocol::kHttp) return "security.metrics_login";
+  if (listener.protocol == Protocol::kHttp) return kMetricsLoginKey;
   return listener.name.empty() ? "security.login"
                                : Cat(kListenersSection, ".", listener.name, ".login");
 }
@@ -115,14 +116,15 @@ absl::Status CheckListeners(const BrokerConfig& config) {
     const bool has_scram = listener.protocol == Protocol::kKafka &&
                            (listener.mechanisms.contains(Mechanism::kScramSha256) ||
                             listener.mechanisms.contains(Mechanism::kScramSha512));
-    const bool is_local_web =
-        (listener.protocol == Protocol::kConsole || listener.protocol == Protocol::kSchemas) &&
-        IsOnLoopback(*ParseHostPort(listener.listen));
+    const bool is_local_web = listener.protocol != Protocol::kGrpc &&
+                              listener.protocol != Protocol::kKafka &&
+                              IsOnLoopback(*ParseHostPort(listener.listen));
     if (listener.login == LoginMode::kRequired && listener.tls == TlsMode::kOff && !has_scram &&
         !is_local_web && !listener.cleartext_logins) {
       return Contradiction(Cat("'", LoginKeyOf(listener), "' requires a login on '", listener.key,
                                "', where nobody can log in without TLS. Set '", TlsKeyOf(listener),
-                               "' to required.", AdviceOnCleartext(listener)));
+                               "' to required.", AdviceOnCleartext(listener),
+                               AdviceOnDefault(config, LoginKeyOf(listener))));
     }
   }
   return absl::OkStatus();
@@ -196,13 +198,15 @@ absl::Status CheckIdentityKeys(const BrokerConfig& config) {
     return Contradiction(
         Cat(requires_login ? "'security.login' is required" : "'security.permissions' is on",
             ", but whoever reaches the ports for brokers could act as any user. Set 'tls.brokers' "
-            "to required first."));
+            "to required first.",
+            requires_login ? "" : AdviceOnDefault(config, kPermissionsKey)));
   }
   if (config.security_permissions == "enforce" && !HasFirstAdmin(config) &&
       StripSpaces(config.security_admins).empty()) {
     return Contradiction(
-        "'security.permissions' is enforce, but there is no administrator. Set "
-        "'security.admin_password_file' or 'security.admins'.");
+        Cat("'security.permissions' is enforce, but there is no administrator. Set "
+            "'security.admin_password_file' or 'security.admins'.",
+            AdviceOnDefault(config, kPermissionsKey)));
   }
   const std::vector<ListenerOptions> listeners = AllListeners(config);
   if (config.security_permissions == "enforce" && config.security_admins.empty() &&
@@ -237,12 +241,11 @@ absl::Status CheckProductionProfile(const BrokerConfig& config) {
   }
   need(config.tls_brokers == "required" || BrokersAreOnLoopback(config), "tls.brokers=required");
   if (missing.empty()) return absl::OkStatus();
-  std::string listed;
-  for (const std::string& setting : missing) listed += Cat(listed.empty() ? "" : ", ", setting);
   return Contradiction(
-      Cat("'security.profile' is production, but listeners beyond loopback are "
-          "open. Set ",
-          listed, "."));
+      Cat("Listeners beyond loopback are open, so the broker doesn't start. Set ",
+          absl::StrJoin(missing, ", "),
+          ". Or, to accept that whoever reaches them can read, change and delete everything, set "
+          "security.profile=open (as a variable: CATAMARAN_SECURITY_PROFILE=open)."));
 }
 
 absl::StatusOr<std::string> ReadAdminPassword(const BrokerConfig& config) {
@@ -330,6 +333,15 @@ std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config, Protocol pr
   return listeners;
 }
 
+std::vector<ListenerOptions> AllListeners(const BrokerConfig& config) {
+  std::vector<ListenerOptions> all;
+  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole,
+                            Protocol::kSchemas}) {
+    for (ListenerOptions& one : ListenersOf(config, protocol)) all.push_back(std::move(one));
+  }
+  return all;
+}
+
 std::vector<std::string> MechanismsWithoutTls(const BrokerConfig& config) {
   const bool has_default =
       config.security_mechanisms == FindKey("security.mechanisms")->default_value;
@@ -347,6 +359,36 @@ std::vector<std::string> MechanismsWithoutTls(const BrokerConfig& config) {
     }
   }
   return warnings;
+}
+
+std::vector<LoginDefault> LoginDefaultsOf(const BrokerConfig& config) {
+  std::vector<LoginDefault> defaults;
+  const auto requires_login = [](const ListenerOptions& listener) {
+    return listener.protocol != Protocol::kHttp && listener.login == LoginMode::kRequired;
+  };
+  if (absl::c_any_of(AllListeners(config), requires_login))
+    defaults.push_back({kPermissionsKey, "enforce"});
+  if (config.security_login == "required") defaults.push_back({kMetricsLoginKey, "true"});
+  return defaults;
+}
+
+absl::Status CheckNoLoginDefaults(const BrokerConfig& config) {
+  std::vector<std::string> as_before;
+  std::vector<std::string> closed;
+  for (const auto& [key, value] : LoginDefaultsOf(config)) {
+    if (!absl::c_linear_search(config.closed_by_logins, key)) continue;
+    as_before.push_back(Cat(key, "=", FindKey(key)->default_value));
+    closed.push_back(Cat(key, "=", value));
+  }
+  if (closed.empty()) return absl::OkStatus();
+  return Contradiction(
+      Cat("An earlier release has used this data directory. Where logins are required, this "
+          "release has stricter defaults, which could deny your clients or Prometheus. So the "
+          "broker doesn't start, and has changed nothing. To continue as before, set ",
+          absl::StrJoin(as_before, " and "),
+          ", and security.profile=open if it listens beyond loopback. If all have their logins and "
+          "ACLs, set ",
+          absl::StrJoin(closed, " and "), "."));
 }
 
 absl::Status CheckSecurity(const BrokerConfig& config) {

@@ -14,6 +14,16 @@
 
 namespace catamaran::broker {
 
+// The defaults that replace those of the table of keys, because `config` requires logins.
+struct LoginDefault {
+  std::string_view key;
+  std::string_view value;
+};
+std::vector<LoginDefault> LoginDefaultsOf(const BrokerConfig& config);
+// For a data directory that a release without these defaults has used last. kInvalidConfig if one
+// of them applies, since the broker would then deny what it has allowed so far. Pure.
+absl::Status CheckNoLoginDefaults(const BrokerConfig& config);
+
 // kInvalidConfig: keys that contradict each other, or what the production profile misses. Pure.
 absl::Status CheckSecurity(const BrokerConfig& config);
 
@@ -24,6 +34,8 @@ std::optional<std::set<Mechanism>> ParseMechanisms(std::string_view text);
 // The default one first, if it's on.
 std::vector<ListenerOptions> ListenersOf(const BrokerConfig& config,
                                          ListenerOptions::Protocol protocol);
+// Of all protocols, without the ports for brokers.
+std::vector<ListenerOptions> AllListeners(const BrokerConfig& config);
 // For the log: what is wrong with each listener that the configuration gives a mechanism which it
 // can't offer without TLS.
 std::vector<std::string> MechanismsWithoutTls(const BrokerConfig& config);

@@ -13,9 +13,10 @@ HttpLoginCheck MakeMetricsLogin(ListenerOptions listener, Authenticator* authent
   CATAMARAN_CHECK(authenticator != nullptr, "a login needs an authenticator");
   return [port = std::move(listener), authenticator, authorizer](
              const HttpCaller& client, std::string_view header) -> absl::Status {
+    // CheckSecurity accepts a login without TLS only for a port on loopback.
     const Arrival arrival = {.listener = &port,
                              .address = client.address,
-                             .encrypted = client.encrypted,
+                             .encrypted = client.encrypted || port.tls == TlsMode::kOff,
                              .certificate = std::make_shared<PeerCertificate>(client.certificate)};
     CATAMARAN_ASSIGN_OR_RETURN(const Caller caller, authenticator->WithHeader(arrival, header));
     // A connection can outlast its certificate.

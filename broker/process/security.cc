@@ -4,9 +4,12 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <set>
+#include <sstream>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "base/error.h"
 #include "base/http/url.h"
 #include "base/periodic.h"
@@ -22,19 +25,13 @@
 #include "broker/security/connection_limiter.h"
 #include "broker/security/logins.h"
 #include "metadata/service/watch_hub.h"
+#include "storage/data_directory.h"
 
 namespace catamaran::broker {
 namespace {
 
 bool AnyListener(const BrokerConfig& config, bool (*matches)(const ListenerOptions&)) {
-  using Protocol = ListenerOptions::Protocol;
-  for (Protocol protocol : {Protocol::kGrpc, Protocol::kKafka, Protocol::kHttp, Protocol::kConsole,
-                            Protocol::kSchemas}) {
-    for (const ListenerOptions& listener : ListenersOf(config, protocol)) {
-      if (matches(listener)) return true;
-    }
-  }
-  return false;
+  return absl::c_any_of(AllListeners(config), matches);
 }
 
 // Logs and other brokers need descriptors, too.
@@ -58,6 +55,15 @@ void LogOidcKeys(const absl::StatusOr<size_t>& keys) {
 }
 
 }  // namespace
+
+absl::Status CheckUpgradeOfSecurity(const BrokerConfig& config) {
+  std::ostringstream text;
+  text << std::ifstream(Cat(config.data_directory, "/", storage::kIdentityFile)).rdbuf();
+  // Without an identity, the directory is new, or the start refuses it with a better reason.
+  const absl::StatusOr<storage::DirectoryIdentity> identity = storage::ParseIdentity(text.str());
+  if (!identity.ok() || identity->has_closed_defaults) return absl::OkStatus();
+  return CheckNoLoginDefaults(config);
+}
 
 Security::Security(const BrokerConfig* config, Counters* counters)
     : config_(*config),

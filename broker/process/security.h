@@ -23,6 +23,10 @@
 
 namespace catamaran::broker {
 
+// kInvalidConfig if the defaults of this release would deny what the release that has last used the
+// data directory has allowed. Only reads, so that release can still be running.
+absl::Status CheckUpgradeOfSecurity(const BrokerConfig& config);
+
 // Must outlive everything that got one of its parts.
 class Security {
  public:

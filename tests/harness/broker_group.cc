@@ -131,6 +131,7 @@ std::string BrokerGroup::ReserveAddress() {
 // A bridge, and a cable from it into each node's namespace. All of it ends with this process.
 void BrokerGroup::MakeNamespaces() {
   if (::unshare(CLONE_NEWNET | CLONE_NEWNS) != 0) Skip("this test needs the rights of root.");
+  flags_.insert(flags_.begin(), "--security.profile=open");  // a test's own flag overrides it
   std::vector<std::string> steps = {"mount --make-rprivate /",
                                     "mount -t tmpfs -o X-mount.mkdir names /run/netns",
                                     "ip link set lo up", "ip link add bridge0 up type bridge",

@@ -316,6 +316,10 @@ absl::Status DevStarter::Launch(DevBroker* broker) {
   if (!cluster_.tier.empty() && std::getenv("CATAMARAN_TIER_UPLOAD_AFTER_MS") == nullptr) {
     request.arguments.push_back("--tier.upload_after_ms=5s");
   }
+  // The start reads the number of voters from /metrics, without a login.
+  if (cluster_.secure && std::getenv("CATAMARAN_SECURITY_METRICS_LOGIN") == nullptr) {
+    request.arguments.push_back("--security.metrics_login=false");
+  }
   request.directory = directory_;
   request.log = DevLogPath(directory_, broker->id);
   request.keep_fd = lock_.get();

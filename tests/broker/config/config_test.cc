@@ -137,7 +137,9 @@ TEST(Config, NobodyConnectsToAWildcard) {
     }
   }
   ConfigSources sources;
-  sources.flags = {{"listen.client", "0.0.0.0:7400"}, {"advertised.client", "10.0.0.0:7400"}};
+  sources.flags = {{"listen.client", "0.0.0.0:7400"},
+                   {"advertised.client", "10.0.0.0:7400"},
+                   {"security.profile", "open"}};
   EXPECT_TRUE(LoadConfig(sources).ok());
 }
 

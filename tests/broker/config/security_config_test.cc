@@ -18,6 +18,7 @@ using testing::Not;
 using Variables = std::map<std::string, std::string>;
 
 constexpr char kWithCertificate[] = "tls.certificate='c'\ntls.key='k'\ntls.ca='a'\n";
+constexpr char kOpen[] = "security.profile='open'\nsecurity.permissions='off'\n";
 
 absl::StatusOr<LoadedConfig> LoadText(const std::string& text, Variables environment = {}) {
   return LoadConfig({.file_name = "b.toml", .file_text = text, .environment = environment});
@@ -27,7 +28,7 @@ std::string ConfigErrorOf(const std::string& text, Variables environment = {}) {
 }
 
 TEST(SecurityConfigTest, NamedListenersInheritWhatTheyDoNotSet) {
-  const auto loaded = LoadText(Cat(kWithCertificate, R"(
+  const auto loaded = LoadText(Cat(kOpen, kWithCertificate, R"(
       tls.kafka = "required"
       security.login = "required"
       tls.client = "optional"
@@ -58,7 +59,7 @@ TEST(SecurityConfigTest, CleartextLoginsNeedTheirKey) {
   const std::string mesh = "[listeners.my_mesh]\nprotocol='kafka'\nlisten='0.0.0.0:9096'\n";
   const std::string named = mesh + "login='required'\nmechanisms='plain,scram-sha-256'\n";
   const auto warnings = [](const std::string& text, Variables environment = {}) {
-    return MechanismsWithoutTls(LoadText(text, std::move(environment)).value().config);
+    return MechanismsWithoutTls(LoadText(kOpen + text, std::move(environment)).value().config);
   };
   EXPECT_THAT(warnings(named), ElementsAre(HasSubstr("'listeners.my_mesh.cleartext_logins'")));
   EXPECT_THAT(warnings("security.mechanisms='oauthbearer'\n" + mesh + "login='optional'"),
@@ -70,12 +71,13 @@ TEST(SecurityConfigTest, CleartextLoginsNeedTheirKey) {
 
   const std::string plain = mesh + "login='required'\nmechanisms='plain'\n";
   const std::string on = "cleartext_logins=true\n";
-  EXPECT_THAT(ConfigErrorOf(plain), HasSubstr("'listeners.my_mesh.cleartext_logins' to true"));
+  EXPECT_THAT(ConfigErrorOf(kOpen + plain),
+              HasSubstr("'listeners.my_mesh.cleartext_logins' to true"));
   EXPECT_THAT(ConfigErrorOf(plain + "cleartext_logins='yes'"), HasSubstr("true, false"));
-  EXPECT_THAT(ConfigErrorOf(mesh + on), HasSubstr("has no login"));
-  EXPECT_THAT(ConfigErrorOf(kWithCertificate + plain + on + "tls='required'"),
+  EXPECT_THAT(ConfigErrorOf(kOpen + mesh + on), HasSubstr("has no login"));
+  EXPECT_THAT(ConfigErrorOf(Cat(kOpen, kWithCertificate, plain, on, "tls='required'")),
               HasSubstr("requires TLS"));
-  EXPECT_THAT(ConfigErrorOf(mesh + on + "login='required'\nmechanisms='certificate'"),
+  EXPECT_THAT(ConfigErrorOf(kOpen + mesh + on + "login='required'\nmechanisms='certificate'"),
               HasSubstr("neither plain nor oauthbearer"));
   const std::string production =
       "security={profile='production',permissions='enforce',admins='User:ada'}\n";
@@ -96,7 +98,7 @@ TEST(SecurityConfigTest, RefusesWhatCannotWorkAndSaysWhatToSet) {
       {"tls.certificate='c'\ntls.key='k'\ntls.brokers='optional'", "'tls.ca' or 'tls.broker_ca'"},
       {Cat(kWithCertificate, "tls.brokers='required'\ntls.broker_name='*.a'"), "wildcard"},
       {"security.login='required'", "Set 'tls.client' to required"},
-      {"security.metrics_login=true", "Set 'tls.http' to required"},
+      {"security.metrics_login=true\nlisten.http='a:1'", "Set 'tls.http' to required"},
       {"security.mechanisms='gssapi'", "scram-sha-256"},
       {"security.admins='ada'", "User:NAME"},
       {"security.admins='User:ada,User:bob'", "semicolons"},
@@ -107,7 +109,51 @@ TEST(SecurityConfigTest, RefusesWhatCannotWorkAndSaysWhatToSet) {
        "'tls.brokers' to required"},
       {"oidc.issuer='https://a'", "'oidc.audience'"},
   };
-  for (const auto& [text, said] : cases) EXPECT_THAT(ConfigErrorOf(text), HasSubstr(said)) << text;
+  for (const auto& [text, said] : cases) {
+    EXPECT_THAT(ConfigErrorOf("security.profile='open'\n" + text), HasSubstr(said)) << text;
+  }
+}
+
+TEST(SecurityConfigTest, NoPortIsOpenBeyondLoopbackWithoutConsent) {
+  for (const char* listener :
+       {"listen.client", "listen.http", "listen.peer", "listen.replication", "listen.kafka",
+        "listen.console", "listen.schemas", "listeners.a.protocol='grpc'\nlisteners.a.listen"}) {
+    for (const char* host : {"0.0.0.0", "[::]", "10.0.0.1", "a.example"}) {
+      const std::string text = Cat(listener, "='", host, ":9000'");
+      EXPECT_THAT(ConfigErrorOf(text), HasSubstr("set security.profile=open")) << text;
+      EXPECT_EQ(ConfigErrorOf(text, {{"CATAMARAN_SECURITY_PROFILE", "open"}}), "");
+    }
+    for (const char* host : {"127.0.0.1", "127.0.1.1", "[::1]", "localhost"})
+      EXPECT_EQ(ConfigErrorOf(Cat(listener, "='", host, ":9000'")), "");
+  }
+}
+
+TEST(SecurityConfigTest, RequiredLoginsTurnOnWhatIsNotSet) {
+  const std::string tls = Cat(kWithCertificate, "tls.client='required'\n");
+  const std::string ready = tls + "security.admins='User:ada'\n";
+  const std::string required = "security.login='required'\n";
+  const auto outcome = [&ready](const std::string& text) {
+    const BrokerConfig config = LoadText(ready + text).value().config;
+    return Cat(config.security_permissions, config.security_metrics_login ? " login" : " open",
+               CheckNoLoginDefaults(config).ok() ? "" : ", not after an upgrade");
+  };
+  EXPECT_EQ(outcome(""), "off open");
+  EXPECT_EQ(outcome("security.login='optional'"), "off open");
+  EXPECT_EQ(outcome("security.metrics_login=true"), "off login");
+  EXPECT_EQ(outcome(required), "enforce login, not after an upgrade");
+  EXPECT_EQ(outcome(required + "security.permissions='log'"), "log login, not after an upgrade");
+  EXPECT_EQ(outcome(required + "security.metrics_login=false"),
+            "enforce open, not after an upgrade");
+  EXPECT_EQ(outcome(required + "security.permissions='off'\nsecurity.metrics_login=false"),
+            "off open");
+  EXPECT_EQ(outcome("listeners.a={protocol='grpc',listen='127.0.0.1:1',login='required'}"),
+            "enforce open, not after an upgrade");
+
+  EXPECT_THAT(PrintConfig(LoadText(ready + required).value()),
+              HasSubstr("permissions = \"enforce\"  # since logins are required; default"));
+  EXPECT_THAT(ConfigErrorOf(tls + required), HasSubstr("set security.permissions=off"));
+  EXPECT_THAT(ConfigErrorOf(ready + required + "security.profile='open'\nlisten.http='a:1'"),
+              HasSubstr("set security.metrics_login=false"));
 }
 
 TEST(SecurityConfigTest, TheProductionProfileNamesAllThatIsMissing) {
