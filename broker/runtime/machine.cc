@@ -33,6 +33,17 @@ std::optional<int64_t> LimitInFile(const std::string& path, size_t word = 0) {
   return is_number && number > 0 ? std::optional(number) : std::nullopt;
 }
 
+// From a file with lines "name number".
+std::optional<int64_t> NamedLimitInFile(const std::string& path, std::string_view name) {
+  for (const std::string& line : LinesOfFile(path)) {
+    const std::vector<std::string_view> words = Split(line, ' ');
+    if (words.size() != 2 || words[0] != name) continue;
+    const std::optional<int64_t> number = ParseNumber<int64_t>(words[1]);
+    if (number > 0) return number;
+  }
+  return std::nullopt;
+}
+
 bool ListHas(std::string_view list, std::string_view item) {
   return absl::c_linear_search(Split(list, ','), item);
 }
@@ -111,6 +122,9 @@ Machine ReadMachine(const std::string& root) {
   }
   for (const std::string& group : GroupDirectories(root, "memory")) {
     LowerLimit(machine.memory_limit, LimitInFile(group + "/memory.limit_in_bytes"));
+    // That of ancestors which a container doesn't see.
+    LowerLimit(machine.memory_limit,
+               NamedLimitInFile(group + "/memory.stat", "hierarchical_memory_limit"));
   }
   // Version 1 has a huge number for no limit.
   if (machine.memory_limit >= machine.memory_bytes) machine.memory_limit.reset();

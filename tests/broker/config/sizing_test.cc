@@ -58,7 +58,12 @@ TEST_F(MachineTest, AContainerOfVersionOneHasOnlyItsOwnGroupMounted) {
   Write("/sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1");
   Write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712");
   EXPECT_EQ(ReadMachine(root_).processor_quota, std::nullopt);
+  Write("/sys/fs/cgroup/memory/memory.stat", "hierarchical_memory_limit 9223372036854771712");
   EXPECT_EQ(ReadMachine(root_).memory_limit, std::nullopt);
+
+  Write("/sys/fs/cgroup/memory/memory.stat",  // a parent has the limit
+        "cache 4096\nhierarchical_memory_limit 268435456\nhierarchical_memsw_limit 1000");
+  EXPECT_EQ(ReadMachine(root_).memory_limit, 256 * kMiB);
 }
 
 TEST_F(MachineTest, WhatCannotBeReadIsNoLimit) {
