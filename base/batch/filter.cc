@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "base/batch/loss.h"
 #include "base/batch/record_parser.h"
 #include "base/check.h"
 #include "base/crc32c.h"
@@ -43,6 +44,12 @@ std::string MakeBatchWithoutRecords(const BatchHeader& header) {
   StoreBigEndian<int64_t>(at + kProducerIdAt, header.producer_id.value());
   StoreBigEndian<int16_t>(at + kProducerEpochAt, header.producer_epoch.value());
   StoreBigEndian<int32_t>(at + kBaseSequenceAt, header.base_sequence.value());
+  Seal(&batch);
+  return batch;
+}
+
+std::string WithBaseTimestamp(std::string batch, TimestampMs timestamp) {
+  StoreBigEndian<int64_t>(batch.data() + kBaseTimestampAt, timestamp.value());
   Seal(&batch);
   return batch;
 }
@@ -159,10 +166,18 @@ std::string MakeGapBatch(Offset from, Offset next, LeaderEpoch epoch) {
 }
 
 std::string MakeSkipBatch(Offset from, Offset next, LeaderEpoch epoch) {
-  std::string batch = MakeGapBatch(from, next, epoch);
-  StoreBigEndian<int64_t>(batch.data() + kBaseTimestampAt, kSkipTimestamp.value());
-  Seal(&batch);
-  return batch;
+  return WithBaseTimestamp(MakeGapBatch(from, next, epoch), kSkipTimestamp);
+}
+
+std::string MakeLossBatch(Offset from, Offset next, LeaderEpoch epoch) {
+  return WithBaseTimestamp(MakeGapBatch(from, next, epoch), kLossTimestamp);
+}
+
+bool BeginsWithLoss(std::string_view batches) {
+  if (batches.size() < kBatchHeaderBytes) return false;
+  const absl::StatusOr<BatchHeader> first = ParseBatchHeader(batches);
+  return first.ok() && first->record_count == 0 && !first->has_producer() &&
+         first->base_timestamp == kLossTimestamp;
 }
 
 }  // namespace catamaran

@@ -1,5 +1,8 @@
 #include "broker/service/record_walk.h"
 
+#include "base/batch/loss.h"
+#include "base/text.h"
+
 namespace catamaran::broker {
 namespace {
 
@@ -20,6 +23,18 @@ bool NeedsPool(const std::vector<Buffer>& runs) {
     }
   }
   return false;
+}
+
+absl::Status CheckNotGivenUp(const storage::ReadResult& data, Offset from) {
+  if (data.batches_runs.empty() || !BeginsWithLoss(data.batches_runs.front().view()))
+    return absl::OkStatus();
+  const int64_t next = data.next_offset.value();
+  return MakeError(Reason::kOffsetOutOfRange,
+                   Cat("The records at the offsets ", from.value(), " to ", next - 1,
+                       " are lost, and 'catamaran tier repair --accept-loss' has given them up. "
+                       "Continue at offset ",
+                       next, "."),
+                   {{"offset", Cat(from.value())}, {"log_start", Cat(next)}});
 }
 
 }  // namespace catamaran::broker

@@ -43,6 +43,10 @@ inline int64_t PayloadBytesOf(const Record& record) {
 // Whether a walk might take too long for a shard: the batches are large, or compressed.
 bool NeedsPool(const std::vector<Buffer>& runs);
 
+// kOffsetOutOfRange if the read from `from` has met records that a person has given up. As after a
+// deletion, its `log_start` is where the reader can continue.
+absl::Status CheckNotGivenUp(const storage::ReadResult& data, Offset from);
+
 // Calls visit(const Record&, LeaderEpoch) for the records of `data`, until a limit is reached, but
 // for at least one record. Skips HiddenBatches.
 template <class Visit>

@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "base/batch/filter.h"
+#include "base/batch/loss.h"
 #include "base/crc32c.h"
 #include "base/text.h"
 #include "base/varint.h"
@@ -231,11 +232,13 @@ std::optional<Row> ObjectWriter::AddChunk(Offset base, const storage::ReadResult
   return Place(row, position);
 }
 
-Row ObjectWriter::AddGap(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates) {
+Row ObjectWriter::AddGap(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates,
+                         int32_t feature_level) {
+  const auto make = feature_level >= kFeatureLevelOfMarkedLosses ? MakeLossBatch : MakeGapBatch;
   storage::ReadResult gap;
   for (Offset at = base; at < end; at += kGapOffsetsMax) {
     gap.batches_runs.push_back(
-        Buffer::FromString(MakeGapBatch(at, std::min(at + kGapOffsetsMax, end), epoch)));
+        Buffer::FromString(make(at, std::min(at + kGapOffsetsMax, end), epoch)));
   }
   return AddChunk(base, gap, end, dates).value();
 }

@@ -90,6 +90,9 @@ struct Trailer {
 inline constexpr size_t kTrailerBytesMax = 512;
 std::optional<Trailer> DecodeTrailer(std::string_view last_bytes);
 
+// From this level on, the batches in the place of lost records tell readers so (base/batch/loss.h).
+inline constexpr int32_t kFeatureLevelOfMarkedLosses = 25;
+
 // Add chunks, then set the name, then add pages.
 class ObjectWriter {
  public:
@@ -98,8 +101,9 @@ class ObjectWriter {
   // Takes the batches below `limit` of a committed read from `base`. nullopt: there are none.
   std::optional<Row> AddChunk(Offset base, const storage::ReadResult& read, Offset limit,
                               storage::RecordDates dates);
-  // A chunk of empty batches, which readers pass.
-  Row AddGap(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates);
+  // A chunk of empty batches, in the place of records that were given up.
+  Row AddGap(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates,
+             int32_t feature_level);
   void SetName(const ObjectName& name) { name_ = name; }
   Row AddLeaf(std::span<const Row> chunks) { return AddPage(1, chunks); }
   // Each `page_rows` rows of one height become a page, so the head stays small.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/batch/loss.h"
 #include "base/check.h"
 #include "base/error.h"
 #include "client/core/consumer_core.h"
@@ -376,7 +377,12 @@ void ConsumerCore::AcceptFetch(const TopicPartition& name, Partition* partition,
     TellOfTombstones(name, partition, *result.tombstones_from);
   }
   if (result.next_offset == partition->fetch_offset) return;
-  partition->fetch_offset = result.next_offset;
+  const Offset from = std::exchange(partition->fetch_offset, result.next_offset);
+  if (BeginsWithLoss(result.batches.view())) {
+    partition->epoch = kNoLeaderEpoch;
+    const Offset to = result.next_offset;
+    return partition->reader.Skip({name, ReadGap::Cause::kDeleted, from, to, to - from});
+  }
   partition->epoch = LastEpochIn(result.batches.view(), partition->epoch);
   // Its next turn comes after partitions that got no records.
   if (!result.batches.empty()) {

@@ -18,8 +18,8 @@ std::string ExplainLoss(const metadata::TopicState& topic, PartitionIndex index)
   return Cat("The objects with the offsets ", state.stop.from.value(), " to ",
              state.stop.to.value() - 1, " in ", topic.mirror->cluster_id, "/",
              tier::FolderOf({topic.mirror->source_id, index}),
-             " are missing or damaged. Put them back, or repeat 'catamaran tier restore' with "
-             "--accept-loss.");
+             " are missing or damaged, or a repair has given them up. Put them back, or repeat "
+             "'catamaran tier restore' with --accept-loss.");
 }
 
 void PartitionRestore::OnTick(const metadata::TopicState& topic) {

@@ -12,6 +12,7 @@
 #include "broker/routing/router.h"
 #include "broker/service/access.h"
 #include "broker/service/read.h"
+#include "broker/service/record_walk.h"
 
 namespace catamaran::broker {
 namespace {
@@ -114,6 +115,8 @@ class ConsumeFetchCall : public std::enable_shared_from_this<ConsumeFetchCall> {
     storage::ReadResult read = std::exchange(answer.batches, {});
     ConsumeFetched fetched = {std::move(answer)};
     if (fetch_.bytes_max == 0) return reply_(std::move(fetched));
+    if (const absl::Status loss = CheckNotGivenUp(read, fetch_.offset); !loss.ok())
+      return reply_(loss);
     if (fetch_.as_batches) {
       std::vector<Buffer> runs = ReadWindow::TakeRuns(&read);
       fetched.batches = std::move(read);

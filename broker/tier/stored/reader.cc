@@ -1,5 +1,6 @@
 #include "broker/tier/stored/reader.h"
 
+#include "base/batch/loss.h"
 #include "base/join.h"
 #include "base/varint.h"
 
@@ -8,6 +9,11 @@ namespace {
 
 constexpr size_t kStretchBytesMax = 4 << 20;
 constexpr size_t kStretchChunksMax = 4;
+
+// Records that a repair has given up count as lost, so their objects stand in if they are back.
+bool IsIntact(const absl::StatusOr<PieceRef>& piece) {
+  return piece.ok() && ((*piece)->batches.empty() || !BeginsWithLoss((*piece)->BytesOf(0).view()));
+}
 
 }  // namespace
 
@@ -79,12 +85,12 @@ void StoredReader::Load(std::vector<Salvage::Item> items) {
 
 void StoredReader::OnLoaded(Pieces pieces) {
   if (!pieces[0].ok() && !LossOf(pieces[0].status())) return Fail(pieces[0].status());
-  if (!pieces[0].ok() || !loading_[0].row.is_chunk()) {
-    pieces[0].ok() ? salvage_.Enter(**pieces[0]) : salvage_.Lose();
+  if (!IsIntact(pieces[0]) || !loading_[0].row.is_chunk()) {
+    IsIntact(pieces[0]) ? salvage_.Enter(**pieces[0]) : salvage_.Lose();
     return Advance();
   }
   Stretch stretch{.end = position()};
-  for (size_t i = 0; !has_skipped_ && i < pieces.size() && pieces[i].ok(); ++i) {
+  for (size_t i = 0; !has_skipped_ && i < pieces.size() && IsIntact(pieces[i]); ++i) {
     stretch.chunks.push_back(*pieces[i]);
     stretch.end = loading_[i].end();
     // A stretch can't leave out the rest of a chunk in its middle.

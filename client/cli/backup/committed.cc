@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/batch/filter.h"
+#include "base/batch/loss.h"
 #include "base/batch/marker.h"
 #include "base/crc32c.h"
 #include "base/error.h"
@@ -65,6 +66,7 @@ absl::StatusOr<Committed> TakeCommitted(v1::PartitionData* data, Offset position
   Committed taken{.frame = {.next = std::max(position, Offset(data->next_offset()))}};
   std::string& out = taken.frame.batches;
   const std::string_view all = data->batches();
+  if (BeginsWithLoss(all)) taken.given_up = taken.frame.next - position;
   AbortFilter filter(*data);
   size_t kept_from = 0;  // the batches from here to `at` are kept, and not yet in `out`
   size_t uncompressed = 0;

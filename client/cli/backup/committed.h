@@ -22,6 +22,7 @@ struct Committed {
   Offset first{-1};                    // the base offset of its first batch; -1: it has none
   LeaderEpoch epoch = kNoLeaderEpoch;  // of the answer's last batch
   bool has_uncompressed = false;       // most of its bytes are
+  int64_t given_up = 0;                // offsets whose records the topic has lost
 };
 
 // `data` answers a read of committed records from `position`. Its batches are moved. Records before

@@ -113,8 +113,9 @@ class PartitionSaver {
   }
 
   bool Add(const Committed& taken) {
-    saved_.missed += position_ - saved_.end;
-    saved_.newly_missed += position_ - saved_.end;
+    const int64_t missed = position_ - saved_.end + taken.given_up;
+    saved_.missed += missed;
+    saved_.newly_missed += missed;
     outcome_.write = writer_.Add(taken);
     saved_.epoch = taken.epoch;
     position_ = taken.frame.next;

@@ -395,9 +395,10 @@ class Saver {
       int64_t missed = 0;
       for (const SavedPartition& each : copy.partitions) missed += each.newly_missed;
       if (missed > 0)
-        saved_.lost.push_back(Cat("Topic ", copy.topic, " has deleted ", Plural(missed, "offset"),
-                                  " before a run could save them. Run the backup more often, or "
-                                  "raise the topic's retention."));
+        saved_.lost.push_back(
+            Cat("Topic ", copy.topic, " has deleted ", Plural(missed, "offset"),
+                " before a run could save them. Unless 'tier repair' has given them up, run the "
+                "backup more often, or raise the topic's retention."));
     }
     std::erase_if(manifest_.file_sums,
                   [&](const auto& each) { return !used.contains(each.first); });

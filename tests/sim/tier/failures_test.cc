@@ -283,6 +283,7 @@ TEST_F(TierFailuresTest, APersonGivesUpOnlyWhatIsLost) {
   PassDays(3);
   LeadAt(2);
   EXPECT_EQ(ReadFrom(Earliest()), "20-79 90-159 180-499");
+  EXPECT_EQ(given_up_, "80-89;160-179;");
   EXPECT_EQ(Findings() + Repair(false), "");
 }
 
@@ -312,6 +313,7 @@ TEST_F(TierFailuresTest, UploadsWaitAtABatchThatNoReplicaHas) {
   EXPECT_EQ(Repair(true), "40-49 given up");
   Run(20s);
   EXPECT_EQ(ReadFrom(0), "0-39 50-199");
+  EXPECT_EQ(given_up_, "40-49;");
 }
 
 TEST_F(TierFailuresTest, BesideACopyOfTheClusterNothingIsDeleted) {

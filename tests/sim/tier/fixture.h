@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "absl/strings/match.h"
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
@@ -183,6 +184,12 @@ class TieringFixture : public testing::Test {
     for (int failures = 0; offset < ends_[0] && failures < 20; between()) {
       const auto fetched = Fetch(offset, request);
       error = fetched.status();
+      if (absl::StrContains(error.message(), "has given them up")) {
+        const int64_t next = NumberIn(std::exchange(error, absl::OkStatus()), "log_start");
+        given_up_ += Cat(offset, "-", next - 1, ";");
+        offset = next;
+        continue;
+      }
       if (!error.ok() && !IsRetriable(ReasonOf(error))) break;
       failures = error.ok() && fetched->next_offset() > offset ? 0 : failures + 1;
       if (!error.ok()) {
@@ -288,6 +295,7 @@ class TieringFixture : public testing::Test {
                          if (std::exchange(is_checked_, false)) ADD_FAILURE() << what;
                        }};
   std::string topic_ = "t";  // that readers read
+  std::string given_up_;     // the losses that ReadFrom was told of
   TimestampMs began_{0};
   std::map<int, int64_t> ends_;
   char filler_ = ' ';                         // of new records. Readers expect spaces

@@ -1,5 +1,6 @@
 // Reads and look-ups below the local start.
 #include "base/batch/marker.h"
+#include "broker/service/consume/consume_fetch.h"
 #include "tests/sim/tier/fixture.h"
 
 namespace catamaran::sim {
@@ -197,8 +198,24 @@ TEST_F(TierReadsTest, AReaderOfRecordsThatWereGivenUpKeepsItsPlace) {
   is_checked_ = false;
   EXPECT_EQ(Repair(false), "20-39");
   EXPECT_EQ(Repair(true), "20-39 given up");
-  for (const int64_t offset : {30, 40})
-    EXPECT_EQ(Fetch(offset, request).status(), absl::OkStatus());
+  const absl::Status loss = Fetch(30, request).status();
+  EXPECT_EQ(ReasonOf(loss), Reason::kOffsetOutOfRange);
+  EXPECT_EQ(NumberIn(loss, "log_start"), 40);
+  EXPECT_EQ(NumberIn(loss, "diverged_at"), -1);
+  EXPECT_EQ(Fetch(40, request).status(), absl::OkStatus());
+  for (const int id : {1, 3}) {  // a stream's broker needn't lead
+    const auto streamed = Await<broker::ConsumeFetched>([&](auto done) {
+      FetchForConsume(&At(id).broker_node()->context(), {},
+                      {.topic = "t",
+                       .topic_id = Id().topic,
+                       .partition = Id().partition,
+                       .offset = Offset(30),
+                       .bytes_max = 1 << 20,
+                       .wait_max = 1s},
+                      done);
+    });
+    EXPECT_EQ(NumberIn(streamed.status(), "log_start"), 40) << streamed.status();
+  }
 }
 
 TEST_F(TierReadsTest, AKafkaFetchIsNeitherSentToAFollowerNorHeldUp) {

@@ -141,6 +141,8 @@ class LedFetch : public std::enable_shared_from_this<LedFetch> {
     // A broker asks for the bounds and a timestamp (group_lag.h). It doesn't consume.
     if (!call_.caller.is_broker) CountRead(*context_->counters, status, outcome.data.bytes);
     if (!status.ok()) return Fail(status);
+    const absl::Status loss = CheckNotGivenUp(outcome.data, limits_.from);
+    if (!loss.ok() && !wants_only_time()) return Fail(loss);
     if (!NeedsPool(outcome.data.batches_runs)) return Decode(std::move(outcome));
     context_->RunOnPool([self = shared_from_this(), outcome = std::move(outcome)]() mutable {
       self->Decode(std::move(outcome));

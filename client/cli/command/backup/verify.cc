@@ -83,7 +83,7 @@ class BackupVerify : public Command {
       if (missed == 0) continue;
       console_->Warn(Cat("Copy ", copy.number, " of topic ", copy.topic, " lacks ",
                          Plural(missed, "offset"),
-                         ", which the topic had deleted between two runs."));
+                         ", which the topic had deleted before a run could save them."));
     }
   }
 

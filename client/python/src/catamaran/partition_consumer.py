@@ -205,7 +205,7 @@ class BasePartitionConsumer:
         diverged = int(error.metadata.get("diverged_at", -1))
         before, cause = position.next, "deleted"
         if position.is_start:
-            resumes_at = start if before == 0 else end
+            resumes_at = start if before == 0 or start > before else end
         elif diverged >= 0:
             resumes_at, cause = diverged, "lost"
         else:
