@@ -84,12 +84,12 @@ class DiskFull(unittest.TestCase):
 
     def test_a_shorter_retention(self):
         self.fill()
-        self.cluster.run("topic", "alter", "logs", "--set", "retention.ms=1000")
+        self.cluster.run("topic", "alter", "logs", "--set", "retention.ms=1000", "--yes")
         self.recovers()
 
     def test_a_smaller_retention(self):
         self.fill("-c", "segment.bytes=4000000")
-        self.cluster.run("topic", "alter", "logs", "--set", "retention.bytes=4000000")
+        self.cluster.run("topic", "alter", "logs", "--set", "retention.bytes=4000000", "--yes")
         self.recovers()
 
     def test_moving_a_partition_to_a_new_broker(self):
@@ -116,13 +116,13 @@ class Settings(unittest.TestCase):
         self.assertIn("with flush.messages: loose", doctor)
 
         self.assertIn("confirm-clock", cluster.brokers[0].log())
-        self.assertIn("confirm-clock 1", said(cluster, "topic", "alter", "t", "--set", "retention.ms=1000"))
+        self.assertIn("confirm-clock 1", said(cluster, "topic", "alter", "t", "--set", "retention.ms=1000", "--yes"))
         self.assertIn("confirm-clock 1", said(cluster, "topic", "describe", "t"))
         self.assertIn("from now on", said(cluster, "config", "set", "cluster", "topic.durability=async"))
         self.assertIn("own value", said(cluster, "config", "set", "cluster", "topic.min.insync.replicas=1"))
-        cluster.run("config", "set", "cluster", "topic.retention.ms=1000")
+        cluster.run("config", "set", "cluster", "topic.retention.ms=1000", "--yes")
         self.assertIn("confirm-clock 1", said(cluster, "topic", "describe", "loose"))
-        cluster.run("config", "unset", "cluster", "topic.retention.ms")
+        cluster.run("config", "unset", "cluster", "topic.retention.ms", "--yes")
         cluster.run("broker", "confirm-clock", 1, "--yes")
         self.assertNotIn("confirm-clock", said(cluster, "topic", "describe", "t"))
 

@@ -228,7 +228,7 @@ def added_partitions(cluster: Cluster, library: Library) -> str:
     cluster.lose_answers()
     traffic.send()
     wait_for("records without an answer", lambda: cluster.stored(TOPIC) > stored)
-    cluster.run("topic", "add-partitions", TOPIC, "--partitions=9")
+    cluster.run("topic", "add-partitions", TOPIC, "--partitions=9", "--yes")
     cluster.break_connections()
     await_added_partitions(traffic, first=5)
     return traffic.finish(repeats_max=FEW, failed_commits_max=1)

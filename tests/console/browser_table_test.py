@@ -117,7 +117,7 @@ class Tables(ConsoleTest):
     def test_names_an_open_transaction(self) -> None:
         self.api.create_topic("held", [{"key": "k", "value": "before"}])
         open_transaction(self.cluster.brokers[0], "importer", "held", "open")  # its record has no key
-        self.cluster.run("topic", "alter", "held", "--set", "cleanup.policy=compact", "--set", "table=read")
+        self.cluster.run("topic", "alter", "held", "--set", "cleanup.policy=compact", "--set", "table=read", "--yes")
         self.api.produce("held", {"key": "k", "value": "after"})
         self.tab.open("topics/held/keys")
         self.tab.see("An open transaction holds back changes")

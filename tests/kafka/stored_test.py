@@ -73,7 +73,7 @@ class Logs:
         self.write(topic, batches)
 
     def alter(self, topic, setting):
-        self.cluster.run("topic", "alter", topic, "--set", setting)
+        self.cluster.run("topic", "alter", topic, "--set", setting, "--yes")
 
     def write(self, topic, batches):
         keys, errors = self.keys[topic], []

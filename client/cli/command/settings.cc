@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "client/cli/command/deletion_preview.h"
+#include "client/cli/command/queue/queue_command.h"
 #include "client/cli/command/table_warnings.h"
 #include "client/cli/command/validation_advice.h"
 #include "client/cli/report/deletion_report.h"
@@ -58,6 +59,52 @@ std::optional<ConfigScope> ParseScope(std::string_view word) {
   const std::optional<BrokerId> broker = ParseBrokerId(name);
   if (kind == "broker/" && broker.has_value()) return ConfigScope{.broker = *broker};
   return std::nullopt;
+}
+
+bool Changes(const client::ConfigChange& change, const std::string& name) {
+  return change.set.contains(name) || IsIn(change.remove, name);
+}
+
+bool ChangesTimesOfJobs(const client::ConfigChange& change) {
+  return Changes(change, kQueueTimesSetting) || Changes(change, kQueueDelaySetting) ||
+         Changes(change, kQueueExpirySetting);
+}
+
+// Empty if there is no such setting.
+std::string ValueOfSetting(const ConfigDescription& config, std::string_view name) {
+  for (const client::ConfigValue& each : config.settings) {
+    if (each.name == name) return each.value;
+  }
+  return "";
+}
+
+// What the change does to jobs at once, as sentences. Empty: nothing.
+std::string EffectOnJobs(const client::QueueSummary& queue, const client::ConfigChange& change,
+                         const ConfigDescription& before, const ConfigDescription& after) {
+  const client::QueueCounts& counts = queue.counts;
+  const auto number = [](const ConfigDescription& config, const char* name) {
+    return ParseInt64(ValueOfSetting(config, name));
+  };
+  const std::string has = Cat("Queue ", Printable(queue.name), " has ");
+  if (counts.scheduled > 0 && Changes(change, kQueueTimesSetting) &&
+      ValueOfSetting(after, kQueueTimesSetting) == "off") {
+    return Cat(has, Plural(counts.scheduled, "scheduled job"),
+               ". With share.times=off, it delivers jobs without waiting for the times in their "
+               "headers.");
+  }
+  if (counts.scheduled > 0 && Changes(change, kQueueDelaySetting) &&
+      number(after, kQueueDelaySetting).value_or(0) <
+          number(before, kQueueDelaySetting).value_or(INT64_MAX)) {
+    return Cat(has, Plural(counts.scheduled, "scheduled job"),
+               ". With a shorter delay, it delivers them earlier.");
+  }
+  const int64_t expiry = number(after, kQueueExpirySetting).value_or(0);
+  if (Changes(change, kQueueExpirySetting) && expiry > 0 &&
+      InMilliseconds(counts.oldest_age) > expiry) {
+    return Cat(has, "records that have been due for up to ", FormatDuration(counts.oldest_age),
+               ". Those above the new expiry are dead when a worker next asks.");
+  }
+  return "";
 }
 
 }  // namespace
@@ -134,6 +181,18 @@ void WarnOfSettings(client::Admin* admin, const client::TopicDescription& topic,
   WarnOfClocks(admin, topic, console);
 }
 
+absl::StatusOr<bool> WarnOfJobs(client::Admin* admin, const client::QueueSummary& queue,
+                                const client::ConfigChange& change, Console* console) {
+  if (!ChangesTimesOfJobs(change)) return false;
+  CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription after,
+                             admin->AlterGroupConfig(queue.name, change, /*validate_only=*/true));
+  const auto before = admin->DescribeGroupConfig(queue.name);  // it can be denied
+  const std::string effect =
+      EffectOnJobs(queue, change, before.value_or(ConfigDescription()), after);
+  if (!effect.empty()) console->Warn(effect);
+  return !effect.empty();
+}
+
 void ConfigCommand::DefineScope(Flags& flags) {
   flags
       .Parsed("SCOPE", "", &scope_, ParseScope, "",
@@ -148,9 +207,7 @@ void ConfigCommand::DefineChange(Flags& flags) {
 }
 
 void ConfigCommand::DefineReview(Flags& flags) {
-  flags.Switch("-y,--yes", &yes_,
-               "Don't ask before a change that deletes records. Without a terminal, the command "
-               "only warns of it");
+  flags.Yes(&yes_);
   flags.DryRun(&dry_run_);
 }
 
@@ -181,6 +238,40 @@ bool ConfigCommand::WarnOfDeletions(bool is_doubtful) {
   return !sentences.empty();
 }
 
+absl::Status ConfigCommand::ReviewJobs() {
+  if (scope_.group.empty() || !ChangesTimesOfJobs(change_)) return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(const auto queues,
+                             client::QueueAdmin::Create(MakeClientOptions(global_)));
+  const auto found = queues->DescribeQueue(scope_.group);
+  const Reason reason = ReasonOf(found.status());
+  if (reason == Reason::kUnknownQueue || reason == Reason::kWrongGroupType) return absl::OkStatus();
+  if (found.ok()) {
+    CATAMARAN_ASSIGN_OR_RETURN(const bool affects_jobs,
+                               WarnOfJobs(admin_.get(), found->queue, change_, console_));
+    if (!affects_jobs) return absl::OkStatus();
+  } else {
+    console_->Warn(
+        Printable(Cat("Looking for jobs that this delivers earlier, or lets expire, "
+                      "failed: ",
+                      found.status().message())));
+  }
+  return Confirm("Change the settings?");
+}
+
+absl::Status ConfigCommand::ReviewOffsets(const ConfigDescription& after) {
+  constexpr char kName[] = "groups.offsets_retention_ms";
+  if (!Changes(change_, kName)) return absl::OkStatus();
+  const auto limit_in = [&kName](const ConfigDescription& config) {
+    const int64_t ms = ParseInt64(ValueOfSetting(config, kName)).value_or(-1);
+    return ms > 0 ? ms : INT64_MAX;
+  };
+  const int64_t limit = limit_in(after);
+  if (limit >= limit_in(Describe().value_or(ConfigDescription()))) return absl::OkStatus();
+  console_->Warn(Cat("This deletes the committed offsets of groups that are idle for ",
+                     FormatDuration(std::chrono::milliseconds(limit)), "."));
+  return Confirm("Deleted offsets can't be brought back. Change the settings?");
+}
+
 absl::Status ConfigCommand::Review() {
   const bool affects_records = scope_.group.empty() && scope_.broker == kNoBroker;
   ConfigDescription after;
@@ -194,16 +285,17 @@ absl::Status ConfigCommand::Review() {
   const std::vector<std::string> doubts = DoubtsOfSettings(change_.set, after.settings);
   for (const std::string& doubt : doubts) console_->Warn(doubt);
   CATAMARAN_RETURN_IF_ERROR(valid);
-  if (!doubts.empty() && change_.set.contains("trash.retention.ms") && console_->can_ask())
+  if (!doubts.empty() && change_.set.contains("trash.retention.ms"))
     CATAMARAN_RETURN_IF_ERROR(Confirm("Keep deleted topics only for this long?"));
   if (EndsWriteTableForGood(admin_.get(), scope_.topic, change_)) {
     console_->Warn(Cat("Topic ", Printable(scope_.topic),
                        " has several partitions, so it can never get table=write again. Its "
                        "conditional writes and leases end."));
-    if (console_->can_ask()) CATAMARAN_RETURN_IF_ERROR(Confirm("Change its kind permanently?"));
+    CATAMARAN_RETURN_IF_ERROR(Confirm("Change its kind permanently?"));
   }
-  if (!affects_records || !WarnOfDeletions(!doubts.empty()) || !console_->can_ask())
-    return absl::OkStatus();
+  CATAMARAN_RETURN_IF_ERROR(ReviewJobs());
+  CATAMARAN_RETURN_IF_ERROR(ReviewOffsets(after));
+  if (!affects_records || !WarnOfDeletions(!doubts.empty())) return absl::OkStatus();
   return Confirm("Deleted records can't be brought back. Change the settings?");
 }
 

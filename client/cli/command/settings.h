@@ -3,6 +3,7 @@
 
 #include "client/cli/command/command.h"
 #include "client/cli/report/config_report.h"
+#include "client/queue_admin.h"
 
 namespace catamaran::cli {
 
@@ -21,6 +22,11 @@ bool WarnOfClocks(client::Admin* admin, const client::TopicDescription& topic, C
 // Both, for a topic.
 void WarnOfSettings(client::Admin* admin, const client::TopicDescription& topic, Console* console);
 
+// Warns if the change delivers jobs of the queue earlier, or lets them expire. Returns whether it
+// has warned, or the error if the cluster would refuse the change.
+absl::StatusOr<bool> WarnOfJobs(client::Admin* admin, const client::QueueSummary& queue,
+                                const client::ConfigChange& change, Console* console);
+
 // The base of the `config` commands, and of `topic alter`.
 class ConfigCommand : public AdminCommand {
  protected:
@@ -29,8 +35,8 @@ class ConfigCommand : public AdminCommand {
   void DefineChange(Flags& flags);
   // --yes and --dry-run.
   void DefineReview(Flags& flags);
-  // Comes before change_ is made. Warns of doubtful values and of the records that it deletes, and
-  // then asks a person. A script isn't stopped. Also fails if the cluster would refuse the change.
+  // Comes before change_ is made. Warns of doubtful values, and needs a confirmation for all
+  // that can't be undone. Also fails if the cluster would refuse the change.
   absl::Status Review();
   absl::StatusOr<client::ConfigDescription> Describe();
   // Applies change_, and shows the result.
@@ -40,6 +46,8 @@ class ConfigCommand : public AdminCommand {
   client::ConfigChange change_;
 
  private:
+  absl::Status ReviewJobs();
+  absl::Status ReviewOffsets(const client::ConfigDescription& after);
   // These two are only for a topic or the cluster.
   absl::StatusOr<client::ConfigDescription> ValidateChange();
   // Whether records might be deleted. `is_doubtful` is the answer if the broker is too old to say.

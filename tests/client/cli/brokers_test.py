@@ -135,7 +135,7 @@ class OneBroker(WithBroker):
         run, json_of = self.run_cli, self.json_of
         self.assertIn(b"log.level", run("config", "list", "cluster").stdout)
         self.assertEqual(run("config", "get", "broker/1", "log.level").stdout, b"info\n")
-        run("config", "set", "cluster", "log.level=debug", "topic.retention.ms=3600000")
+        run("config", "set", "cluster", "log.level=debug", "topic.retention.ms=3600000", "--yes")
         self.assertEqual(run("config", "get", "broker/1", "log.level").stdout, b"debug\n")
         run("topic", "create", "configured")
         self.assertEqual(json_of("config", "get", "topic/configured", "retention.ms")["settings"],
@@ -156,8 +156,8 @@ class OneBroker(WithBroker):
         self.run_cli("broker", "confirm-clock", "1", "--yes")
         self.run_cli("topic", "create", "aging")
         self.run_cli("produce", "aging", "--value", "old")
-        self.run_cli("config", "set", "cluster", "topic.retention.ms=1", "topic.segment.ms=1")
-        self.addCleanup(self.run_cli, "config", "unset", "cluster", "topic.retention.ms", "topic.segment.ms")
+        self.run_cli("config", "set", "cluster", "topic.retention.ms=1", "topic.segment.ms=1", "--yes")
+        self.addCleanup(self.run_cli, "config", "unset", "cluster", "topic.retention.ms", "topic.segment.ms", "--yes")
         deadline = time.monotonic() + EXPIRED_SECONDS_MAX
         while self.json_of("topic", "describe", "aging")["topics"][0]["partitions"][0]["log_start_offset"] == 0:
             self.assertLess(time.monotonic(), deadline, "the record stays")
@@ -166,7 +166,7 @@ class OneBroker(WithBroker):
         run = self.run_cli
         run("topic", "create", "placed", "--assignment", "1", "--assignment", "1")
         self.assertEqual(len(self.json_of("topic", "describe", "placed")["topics"][0]["partitions"]), 2)
-        run("topic", "add-partitions", "placed", "-p", "3", "--assignment", "1")
+        run("topic", "add-partitions", "placed", "-p", "3", "--assignment", "1", "--yes")
         wrong = run("topic", "create", "misplaced", "--assignment", "7", "-o", "json", code=2)
         self.assertIn("7", brokers.error_of(wrong)["message"])
         run("topic", "create", "misplaced", "--assignment", "1,1", code=2)

@@ -229,7 +229,7 @@ class OpenClusterTest(Case):
 
         self.apply(of_team("bank"))
         self.register("bank.a", '"int"')
-        self.do("config set cluster topic.retention.ms=9d", "config set broker/1 log.level=warning",
+        self.do("config set cluster topic.retention.ms=9d --yes", "config set broker/1 log.level=warning",
                 "schema settings --compatibility FULL", "acl allow shop.a --operation read --topic * --topic shop*")
         before = self.export()
         self.apply(of_team("shop"))

@@ -110,9 +110,10 @@ class SchemasTest(unittest.TestCase):
         self.refusal("schema register flawed - --format avro", 2, stdin=flawed)
         self.assertIs(self.ask("schema settings flawed --no-validate-new")["effective"]["validate_new"], False)
         self.cli("schema settings flawed --reserve-ids 5000", code=2)
-        self.assertRegex(self.out("schema settings --reserve-ids 5000"),
+        self.assertIn(b"permanently?", self.cli("schema settings --reserve-ids 9000", code=2).stderr)
+        self.assertRegex(self.out("schema settings --reserve-ids 5000 --yes"),
                          r"validate_new +yes +default\nlast_reserved_id +5000 +registry\n")
-        self.assertIn(b"up to 5000 were reserved", self.cli("schema settings --reset --reserve-ids 7").stderr)
+        self.assertIn(b"up to 5000 were reserved", self.cli("schema settings --reset --reserve-ids 7 -y").stderr)
         self.assertEqual(self.register("flawed", flawed), 5001)
 
     def test_deleting_needs_a_confirmation_and_two_steps(self) -> None:

@@ -107,7 +107,24 @@ class Previews(WithBroker):
         self.assertIn("[y/N]", self.at_terminal("config unset cluster topic.retention.ms", "n", 1))
         self.assertEqual(self.values("ledger"), "abcde")
         self.assertIn("only for this long? [y/N]", self.at_terminal("config set cluster trash.retention.ms=3", "n", 1))
-        self.assertIn("warning: This deletes all 5 records", self.cli("-q topic alter ledger --set retention.ms=1"))
+        self.assertIn("warning: This deletes all 5 records", self.cli("-q topic alter ledger --set retention.ms=1 -y"))
+
+    def test_a_script_needs_yes_for_what_can_not_be_undone(self) -> None:
+        self.fill("ledger", "abcde", "-p 1")
+        self.cli("table create wide -p 2")
+        self.cli("config set cluster topic.retention.ms=30d --yes")
+        self.cli("topic alter ledger --set retention.ms=60d")
+        before = self.cli("cluster export")
+        for line in ("topic alter ledger --set retention.ms=30", "topic alter ledger --unset retention.ms",
+                     "topic alter ledger --set cleanup.policy=compact", "config set topic/ledger retention.bytes=1GB",
+                     "config unset topic/ledger retention.ms", "config set cluster topic.retention.bytes=1GB",
+                     "config set cluster groups.offsets_retention_ms=1h", "config set cluster trash.retention.ms=3",
+                     "topic alter wide --set table=read", "topic add-partitions ledger --partitions 2"):
+            self.assertIn("Pass --yes", self.cli(line, code=2), line)
+            self.cli(f"{line} --dry-run")
+        self.assertEqual((self.cli("cluster export"), self.values("ledger")), (before, "abcde"))
+        self.cli("config set cluster groups.offsets_retention_ms=1h --yes")
+        self.cli("config set cluster groups.offsets_retention_ms=2h")
 
     def test_deleting_records_names_who_has_not_read_them(self) -> None:
         self.fill("ledger", "abcde")
@@ -246,7 +263,7 @@ class Trash(WithBroker):
 
     def test_the_trash_has_a_time_limit_and_can_be_off(self) -> None:
         self.cli("config set cluster trash.retention.ms=31d", code=2)
-        self.cli("config set cluster trash.retention.ms=1ms")
+        self.cli("config set cluster trash.retention.ms=1ms --yes")
         self.fill("brief", "abc")
         self.cli("topic delete brief --yes")
         brokers.wait_for("the purge", lambda: not self.trash() and not self.has_files("brief"))

@@ -6,8 +6,8 @@ class ConfigSet : public ConfigCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Change settings. They take effect immediately and survive restarts. If one value is "
-        "invalid, nothing changes. Times and sizes can have a unit, such as 7d or 1GB. Says first "
-        "which records the change deletes",
+        "invalid, nothing changes. Times and sizes can have a unit, such as 7d or 1GB. If topics "
+        "would keep fewer records, says which, and asks for confirmation",
         "  catamaran config set cluster topic.retention.ms=1d limits.partitions=200000\n"
         "  catamaran config set group/billing consumer.session.timeout.ms=20s\n"
         "  catamaran config set topic/cars retention.bytes=10GB --dry-run");

@@ -1,5 +1,6 @@
 #include "base/batch/batch.h"
 #include "client/cli/command/queue/queue_command.h"
+#include "client/cli/command/settings.h"
 #include "client/cli/report/config_report.h"
 
 namespace catamaran::cli {
@@ -9,12 +10,14 @@ class QueueAlter : public QueueCommand<> {
   static constexpr char kCopiesRecords[] = "errors.deadletterqueue.copy.record.enable";
 
   void Define(Flags& flags) override {
-    flags.Help("Change the settings of a queue",
-               "  catamaran queue alter mails --attempts 10 --backoff 10s,1m,1h\n"
-               "  catamaran queue alter mails --dead-letters failed-mails --dry-run\n"
-               "  catamaran queue alter mails --times headers --expiry 1d\n"
-               "  catamaran queue alter mails --delay none --filter none\n"
-               "  catamaran queue alter mails --unset share.record.lock.duration.ms");
+    flags.Help(
+        "Change the settings of a queue. Asks for confirmation if that delivers jobs earlier, "
+        "or lets them expire",
+        "  catamaran queue alter mails --attempts 10 --backoff 10s,1m,1h\n"
+        "  catamaran queue alter mails --dead-letters failed-mails --dry-run\n"
+        "  catamaran queue alter mails --times headers --expiry 1d\n"
+        "  catamaran queue alter mails --delay none --filter none\n"
+        "  catamaran queue alter mails --unset share.record.lock.duration.ms");
     DefineQueue(flags);
     flags
         .Plain("-t,--topic", "TOPIC", &topics_,
@@ -23,10 +26,7 @@ class QueueAlter : public QueueCommand<> {
     setting_flags_.Define(flags, /*is_new=*/false);
     flags.Plain("--unset", "NAME", &change_.remove,
                 "Reset a setting to Kafka's default, which can differ from that of 'queue create'");
-    flags.Switch(
-        "-y,--yes", &yes_,
-        "Don't ask before a change that delivers jobs earlier, or lets them expire. Without a "
-        "terminal, the command only warns of it");
+    flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
   }
 
@@ -52,60 +52,24 @@ class QueueAlter : public QueueCommand<> {
     return Show(ConfigSetReport({{.group = queue_}, change_, dry_run_}, config));
   }
 
-  // The value that the change gives the setting. nullopt: it stays.
-  std::optional<std::string> NewValueOf(const std::string& name, std::string usual) const {
-    if (change_.set.contains(name)) return change_.set.at(name);
-    return IsIn(change_.remove, name) ? std::optional(std::move(usual)) : std::nullopt;
-  }
-
-  // What the change does to jobs at once, as sentences. Empty: nothing.
-  std::string EffectOnJobs(const client::QueueCounts& counts,
-                           const std::map<std::string, std::string>& before) const {
-    const auto value_before = [&before](const char* name) {
-      return before.contains(name) ? before.at(name) : std::string();
-    };
-    const auto number = [](const std::optional<std::string>& text) {
-      return ParseInt64(text.value_or(""));
-    };
-    const std::string has = Cat("Queue ", Printable(queue_), " has ");
-    if (counts.scheduled > 0 && NewValueOf(kQueueTimesSetting, "off") == "off") {
-      return Cat(has, Plural(counts.scheduled, "scheduled job"),
-                 ". With share.times=off, it delivers jobs without waiting for the times in their "
-                 "headers.");
-    }
-    const std::optional<int64_t> delay = number(NewValueOf(kQueueDelaySetting, "0"));
-    if (counts.scheduled > 0 && delay.has_value() &&
-        delay < number(value_before(kQueueDelaySetting))) {
-      return Cat(has, Plural(counts.scheduled, "scheduled job"),
-                 ". With a shorter delay, it delivers them earlier.");
-    }
-    const int64_t expiry = number(NewValueOf(kQueueExpirySetting, "0")).value_or(0);
-    if (expiry > 0 && InMilliseconds(counts.oldest_age) > expiry) {
-      return Cat(has, "records that have been due for up to ", FormatDuration(counts.oldest_age),
-                 ". Those above the new expiry are dead when a worker next asks.");
-    }
-    return "";
-  }
-
   absl::Status ReviewJobs(const client::QueueSummary& queue) {
-    const auto changes = [this](const char* name) { return NewValueOf(name, "").has_value(); };
-    if (!changes(kQueueTimesSetting) && !changes(kQueueDelaySetting) &&
-        !changes(kQueueExpirySetting) && !changes(kQueueFilterSetting)) {
-      return absl::OkStatus();
+    if (change_.set.contains(kQueueFilterSetting) ||
+        IsIn<std::string>(change_.remove, kQueueFilterSetting)) {
+      NoteFormerFilter();
     }
-    std::map<std::string, std::string> before;
-    if (const auto config = admin_->DescribeGroupConfig(queue_); config.ok()) {
-      for (const client::ConfigValue& each : config->settings) before[each.name] = each.value;
-    }
-    if (changes(kQueueFilterSetting) && !before[kQueueFilterSetting].empty()) {
+    CATAMARAN_ASSIGN_OR_RETURN(const bool affects_jobs,
+                               WarnOfJobs(admin_.get(), queue, change_, console_));
+    return affects_jobs ? Confirm("Change the settings?") : absl::OkStatus();
+  }
+
+  void NoteFormerFilter() {
+    const auto before = admin_->DescribeGroupConfig(queue_).value_or(client::ConfigDescription());
+    for (const client::ConfigValue& each : before.settings) {
+      if (each.name != kQueueFilterSetting || each.value.empty()) continue;
       console_->Note(
           "Records that the former filter has left out stay finished. 'catamaran queue reset' "
           "brings them back, with all other records after the new start.");
     }
-    const std::string effect = EffectOnJobs(queue.counts, before);
-    if (effect.empty()) return absl::OkStatus();
-    console_->Warn(effect);
-    return console_->can_ask() ? Confirm("Change the settings?") : absl::OkStatus();
   }
 
   absl::Status PrepareDeadLetters(const client::QueueSummary& queue) {

@@ -36,10 +36,11 @@ class SchemaSettings : public SchemaCommand {
                          "the default");
     flags.Number("--reserve-ids", &reserved_id_, 1, INT32_MAX,
                  "Give no new schema an id up to N, since another registry has used them. Only "
-                 "without SUBJECT. This can't be undone");
+                 "without SUBJECT. This can't be undone, so it asks for confirmation");
     flags.Switch("--reset", &reset_,
                  "First remove all settings that are set here. Reserved ids stay reserved");
     flags.Switch("--force", &change_.force, "Allow --mode IMPORT although there are versions");
+    flags.Yes(&yes_);
   }
 
   absl::Status Validate() override {
@@ -56,6 +57,10 @@ class SchemaSettings : public SchemaCommand {
   }
 
   Outcome Run() override {
+    if (reserved_id_ > 0) {
+      CATAMARAN_RETURN_IF_ERROR(
+          Confirm(Cat("Reserve the schema ids up to ", reserved_id_, " permanently?")));
+    }
     const bool changes = reset_ || change_.set != client::SchemaSettings();
     CATAMARAN_ASSIGN_OR_RETURN(const client::SchemaSettingsDescription settings,
                                changes ? registry_->AlterSettings(subject_, change_)

@@ -6,8 +6,8 @@ namespace catamaran::cli {
 class TopicAddPartitions : public AdminCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Increase the number of partitions of a topic. New records with an existing key might go "
-        "to a different partition",
+        "Increase the number of partitions of a topic. That is permanent, and new records with an "
+        "existing key might go to a different partition. Asks for confirmation",
         "  catamaran topic add-partitions cars --partitions 6");
     flags.Topic(&topic_);
     flags
@@ -15,10 +15,19 @@ class TopicAddPartitions : public AdminCommand {
                 "New total number of partitions")
         .Required();
     flags.Replicas("--assignment", &assignments_);
+    flags.Yes(&yes_);
     flags.DryRun(&dry_run_);
   }
 
   Outcome Run() override {
+    if (asks()) {
+      CATAMARAN_RETURN_IF_ERROR(
+          admin_->CreatePartitions(topic_, partitions_, /*validate_only=*/true, assignments_)
+              .status());
+    }
+    CATAMARAN_RETURN_IF_ERROR(
+        Confirm(Cat("Partitions can't be removed, and keys might go to other ones. Give ",
+                    Printable(topic_), " ", Plural(partitions_, "partition"), "?")));
     CATAMARAN_ASSIGN_OR_RETURN(
         const auto topic, admin_->CreatePartitions(topic_, partitions_, dry_run_, assignments_));
     std::string sentence = Cat("Topic ", topic.name, dry_run_ ? " would have " : " now has ",

@@ -7,10 +7,12 @@ namespace catamaran::cli {
 
 class TopicAlter : public ConfigCommand {
   void Define(Flags& flags) override {
-    flags.Help("Change the settings of a topic. Says first which records the change deletes",
-               "  catamaran topic alter cars --set retention.ms=7d --set retention.bytes=10GB\n"
-               "  catamaran topic alter cars --set protected=true\n"
-               "  catamaran topic alter cars --unset retention.ms --dry-run");
+    flags.Help(
+        "Change the settings of a topic. If it would keep fewer records, says which, and asks "
+        "for confirmation",
+        "  catamaran topic alter cars --set retention.ms=7d --set retention.bytes=10GB\n"
+        "  catamaran topic alter cars --set protected=true\n"
+        "  catamaran topic alter cars --unset retention.ms --dry-run");
     flags.Topic(&scope_.topic);
     flags.Plain("-c,--set,--config", "NAME=VALUE", &settings_,
                 "New value of a setting. Times and sizes can have a unit: ms, s, m, h, d; kB to TB "
