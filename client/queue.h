@@ -124,6 +124,9 @@ class QueueConsumer {
 
   // Why the consumer, or a partition, gets no records at present. OK if nothing holds them up.
   absl::Status trouble() const;
+  // Maximum number of records that were deleted before the queue had finished them, as far as this
+  // consumer was told.
+  int64_t deleted_records() const;
 
  private:
   explicit QueueConsumer(std::shared_ptr<QueueWorker> worker) : worker_(std::move(worker)) {}

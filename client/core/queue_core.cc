@@ -160,6 +160,7 @@ void QueueCore::On(QueueSettled& settled, MonotonicTime now) {
 }
 
 void QueueCore::On(QueueDeleted& deleted, MonotonicTime) {
+  deleted_records_ += deleted.records;
   output_.warnings.push_back(Cat("Up to ", deleted.records, " records of ", deleted.partition.topic,
                                  "-", deleted.partition.partition.value(), " below offset ",
                                  deleted.before.value(), " were deleted before the queue ",

@@ -113,6 +113,7 @@ class QueueCore {
   bool is_over() const { return is_done_ && stream_ == Stream::kNone; }
   const absl::Status& failure() const { return failure_; }
   const absl::Status& trouble() const { return trouble_; }
+  int64_t deleted_records() const { return deleted_records_; }
   // The result of a settlement that wasn't sent before the end.
   absl::Status Refusal() const;
 
@@ -174,6 +175,7 @@ class QueueCore {
   MonotonicTime open_at_;
   MonotonicTime warn_at_ = kNever;
   absl::Status trouble_;
+  int64_t deleted_records_ = 0;
 
   // The stream.
   Stream stream_ = Stream::kNone;

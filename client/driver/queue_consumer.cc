@@ -51,6 +51,10 @@ class QueueWorker : public std::enable_shared_from_this<QueueWorker> {
     MutexLock lock(&mu_);
     return core_.trouble();
   }
+  int64_t deleted_records() const {
+    MutexLock lock(&mu_);
+    return core_.deleted_records();
+  }
 
  private:
   void PumpSoon() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
@@ -308,5 +312,6 @@ absl::Status QueueConsumer::Work(const QueueHandler& handler,
 void QueueConsumer::Stop() { worker_->Stop(); }
 void QueueConsumer::Close(Duration timeout) { worker_->Close(timeout); }
 absl::Status QueueConsumer::trouble() const { return worker_->trouble(); }
+int64_t QueueConsumer::deleted_records() const { return worker_->deleted_records(); }
 
 }  // namespace catamaran::client

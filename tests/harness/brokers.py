@@ -9,6 +9,7 @@ Whatever goes wrong raises an AssertionError that quotes the broker's log.
 
 import argparse
 import contextlib
+import functools
 import http.client
 import json
 import os
@@ -283,6 +284,12 @@ class Broker(BrokerProcess):
         return pages * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
+@functools.cache
+def allow_partial() -> tuple[str, ...]:
+    """The flags with which `consume` prints what it can. tests/releases also runs programs that need none."""
+    return ("--allow-partial",) if b"--allow-partial" in run("", "consume", "--help").stdout else ()
+
+
 class Cluster(Workspace):
     """Brokers 1 to `size`. Their flags can be changed until start(), which returns when the cluster is healthy."""
 
@@ -330,7 +337,8 @@ class Cluster(Workspace):
         return json.loads(self.run(*words, "--output", "json"))
 
     def records(self, topic: str) -> list[Any]:
-        return json_lines(self.run("consume", topic, "--offset", "start:end", "--output", "json"))
+        """Those that can be read at this moment."""
+        return json_lines(self.run("consume", topic, "--offset", "start:end", "--output", "json", *allow_partial()))
 
 
 class _ResultWithLogs(unittest.TextTestResult):

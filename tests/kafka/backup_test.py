@@ -106,7 +106,8 @@ class Backup(unittest.TestCase):
 
             def is_compacted():
                 written = {each[2] for each in load.committed if each[0] == "state"}
-                left = old.run("consume", "state", "--offset=start:end", "--isolation=read_uncommitted", "-f", "%o ")
+                left = old.run("consume", "state", "--offset=start:end", "--isolation=read_uncommitted", "-f", "%o ",
+                               "--allow-partial")
                 return written - set(map(int, left.split()))
 
             try:

@@ -58,7 +58,8 @@ def mirror_of(cluster: brokers.Cluster) -> Any:
 
 
 def records_of(cluster: brokers.Cluster, topic: str) -> list[str]:
-    lines = cluster.run("consume", topic, "--offset", "start:end", "-f", "%p %k %o %T %v\\n").splitlines()
+    lines = cluster.run("consume", topic, "--offset", "start:end", "-f", "%p %k %o %T %v\\n",
+                        *brokers.allow_partial()).splitlines()
     if topic == "compacted":  # compaction can run at any time
         lines = list({tuple(line.split()[:2]): line for line in lines}.values())
     return sorted(lines)

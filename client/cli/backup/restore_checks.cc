@@ -94,8 +94,8 @@ void Restorer::CheckBackup(Refusals* refusals) {
         refusals->push_back(WithHint(damage, "Put it back, or pass --accept-loss."));
     }
     if (missed > 0)
-      clients_.console->Warn(Cat("Topic ", copy.topic, " had deleted ", Plural(missed, "offset"),
-                                 " between two runs. They stay a gap."));
+      topic.lost.push_back(Cat("Topic ", copy.topic, " had deleted ", Plural(missed, "offset"),
+                               " before a run could save them. They stay a gap."));
   }
 }
 

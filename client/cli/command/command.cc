@@ -50,6 +50,26 @@ bool Command::Pause(MonotonicTime deadline, std::string_view progress) {
   return true;
 }
 
+absl::StatusOr<std::vector<Offset>> Command::AwaitTransactions(
+    const std::string& topic, const std::vector<PartitionIndex>& partitions,
+    const std::vector<PartitionBounds>& ends) {
+  const MonotonicTime deadline = DeadlineIn(global_.timeout);
+  std::vector<Offset> stable(partitions.size(), Offset(-1));
+  for (bool is_held = true; is_held;) {
+    CATAMARAN_ASSIGN_OR_RETURN(
+        const std::vector<PartitionBounds> now,
+        LookUpBounds(admin_.get(), topic, partitions, client::IsolationLevel::kReadCommitted));
+    is_held = false;
+    for (size_t i = 0; i < partitions.size(); ++i) {
+      if (stable[i] < ends[i].end) stable[i] = now[i].end;  // with what it has written meanwhile
+      is_held |= stable[i] < ends[i].end;
+    }
+    is_held = is_held && Pause(deadline, "Waiting for an open transaction");
+  }
+  console_->EndProgress();
+  return stable;
+}
+
 absl::Status NotFinished(std::string_view reason, Duration wait, std::string_view progress,
                          std::string_view hint) {
   return MakeFailure(absl::StatusCode::kDeadlineExceeded, reason,

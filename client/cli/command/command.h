@@ -46,11 +46,19 @@ class Command {
                       Decides decides = Decides::kFirst);
 
   bool asks() const { return !yes_ && !dry_run_; }
-  // Asks the user if asks(). Return its error: after a "no", the command then ends with
-  // "Nothing was `done`." and exit code 1.
+  // Call it before the first change, for all that can't be undone, and return its error. Unless
+  // --yes or --dry-run is given, it asks the user. A "no" ends the command with "Nothing was
+  // `done`." and exit code 1, and the lack of a terminal with exit code 2.
   absl::Status Confirm(std::string_view question, std::string_view done = "changed");
   // Shows `progress` and waits until it's time to look again. False: `deadline` has passed.
   bool Pause(MonotonicTime deadline, std::string_view progress = "");
+
+  // Waits, at most for --timeout, until no transaction is open before the `ends` of the partitions.
+  // So it waits for none that begins later: a busy topic always has one. Returns the ends for
+  // readers of committed records, which are below `ends` where a transaction has stayed open.
+  absl::StatusOr<std::vector<Offset>> AwaitTransactions(
+      const std::string& topic, const std::vector<PartitionIndex>& partitions,
+      const std::vector<PartitionBounds>& ends);
 
   GlobalOptions global_;
   Console* console_ = nullptr;

@@ -39,7 +39,8 @@ class Consume : public Command {
   void Define(Flags& flags) override {
     flags.Help(
         "Print records, then wait for new ones until Ctrl-C. --offset A:B and --num stop earlier. "
-        "Keys and values that name a schema are printed as JSON",
+        "Keys and values that name a schema are printed as JSON. Exit code 8 if records might be "
+        "missing",
         "  catamaran consume cars                            # all records, then new ones\n"
         "  catamaran consume cars --offset start:end         # all records\n"
         "  catamaran consume cars --offset -10:end -o wide   # the last ten of each partition\n"
@@ -76,11 +77,15 @@ class Consume : public Command {
     flags.Plain(
         "-k,--key", "TEXT", &filter_.key,
         "Only records with this key. A key with a schema is compared as JSON: spaces don't matter, "
-        "and a string needs no quotes. Reads only the partition that producers choose for the key "
-        "today, unless the key might have a schema");
-    flags.Switch("--all-partitions", &all_partitions_,
-                 "Search all partitions for --key. Use it if partitions were added, or if "
-                 "producers choose partitions in another way");
+        "and a string needs no quotes. Searches all partitions");
+    flags
+        .Switch("--all-partitions", &all_partitions_,
+                "Search all partitions for --key. This is the default")
+        .Excludes({flags.Switch("--key-partition", &only_key_partition_,
+                                "For --key, read only the partition that murmur2 chooses today, "
+                                "unless the key might have a schema. "
+                                "That misses records if partitions were added, or if producers "
+                                "choose in another way, as librdkafka does")});
     flags.Parsed("--grep", "REGEX", &filter_.pattern, CompilePattern,
                  "Only records whose key, value or a header's value contains a match (RE2 syntax). "
                  "Patterns are UTF-8: in binary data, \\C matches any byte");
@@ -90,11 +95,14 @@ class Consume : public Command {
                   {"read_uncommitted", client::IsolationLevel::kReadUncommitted}},
                  "Whether to print records of open and aborted transactions (read_uncommitted). "
                  "Default: read_committed");
-    flags.Switch(
-        "--require-all", &requires_all_,
-        "For a range A:B: exit with 8 if records might be missing, because a partition has "
-        "no leader, a transaction stays open for the whole --timeout, or records are "
-        "deleted before they are read");
+    flags
+        .Switch("--require-all", &requires_all_,
+                "Exit with 8 if records might be missing, because a partition has no leader, a "
+                "transaction stays open for the whole --timeout, or records are gone before they "
+                "are read. This is the default")
+        .Excludes(
+            {flags.AllowPartial(&options_.allows_partial,
+                                "records might be missing, and wait for no open transaction")});
   }
 
   absl::Status Validate() override {
@@ -106,9 +114,8 @@ class Consume : public Command {
           "--group can't be combined with --key, --grep or --header: the group would skip the "
           "other records permanently.");
     }
-    if (requires_all_ && (!bounded() || !options_.group.empty())) {
-      return WrongUsage("--require-all needs a range, such as --offset start:end, and no --group.");
-    }
+    if (only_key_partition_ && (!filter_.key.has_value() || !options_.partitions.empty()))
+      return WrongUsage("--key-partition needs --key, and no --partition.");
     if (options_.group.empty()) {
       if (options_.topics.size() == 1) return absl::OkStatus();
       return WrongUsage(
@@ -151,10 +158,11 @@ class Consume : public Command {
     if (narrowed_ && shown_ == 0) {
       console_->Warn(Cat("No record was found in partition ", options_.partitions[0],
                          ". If the keys have a schema, if partitions were added, or if producers "
-                         "choose partitions in another way, pass --all-partitions."));
+                         "choose partitions in another way, leave out --key-partition."));
     }
     if (Interrupted()) return ExitCode::kInterrupted;
-    return requires_all_ && lacks_records_ ? ExitCode::kPartial : ExitCode::kOk;
+    const bool lacks = lacks_records_ || (ends_early_ && shown_ != options_.num);
+    return lacks && !options_.allows_partial ? ExitCode::kPartial : ExitCode::kOk;
   }
 
   void WarnOfMissing(const std::string& text) {
@@ -172,28 +180,31 @@ class Consume : public Command {
   }
 
   absl::Status Open() {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto admin, OpenAdmin(global_));
+    CATAMARAN_RETURN_IF_ERROR(Connect());
+    client::Admin* const admin = admin_.get();
     CATAMARAN_ASSIGN_OR_RETURN(client::TopicDescription topic,
                                admin->DescribeTopic(options_.topic));
     NarrowToKey(topic);
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<PartitionIndex> partitions,
                                SelectPartitions(topic, options_.partitions));
     LeaveOutLeaderless(topic, partitions);
-    CATAMARAN_ASSIGN_OR_RETURN(Extent extent, LookUpExtent(admin.get(), partitions));
-    if (requires_all_ && options_.offsets.until->kind != OffsetPoint::Kind::kOffset) {
-      CATAMARAN_RETURN_IF_ERROR(AwaitTransactions(admin.get(), partitions, &extent));
+    CATAMARAN_ASSIGN_OR_RETURN(Extent extent, LookUpExtent(admin, partitions));
+    if (!options_.allows_partial && bounded() &&
+        options_.offsets.until->kind != OffsetPoint::Kind::kOffset) {
+      CATAMARAN_RETURN_IF_ERROR(RaiseReadableEnds(partitions, &extent));
     }
     const std::vector<PartitionBounds>& bounds = extent.written;
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Offset> from,
-                               Resolve(admin.get(), partitions, extent, options_.offsets.from));
+                               Resolve(admin, partitions, extent, options_.offsets.from));
     CATAMARAN_RETURN_IF_ERROR(CheckStart(bounds));
     std::optional<std::vector<Offset>> until;
     if (bounded()) {
       const OffsetPoint end =
           ends_at_time() ? OffsetPoint{OffsetPoint::Kind::kEnd, 0} : *options_.offsets.until;
-      CATAMARAN_ASSIGN_OR_RETURN(until, Resolve(admin.get(), partitions, extent, end));
+      CATAMARAN_ASSIGN_OR_RETURN(until, Resolve(admin, partitions, extent, end));
       if (end.kind != OffsetPoint::Kind::kOffset) WarnOfOpenTransactions(partitions, extent);
     }
+    admin_.reset();
     std::vector<client::Consumer::Assignment> assignments = Assign(partitions, bounds, from, until);
     if (assignments.empty()) return absl::OkStatus();
     client::ConsumerOptions options;
@@ -228,23 +239,18 @@ class Consume : public Command {
     return extent;
   }
 
-  // Raises the readable ends as transactions end. It waits for none that began after the command,
-  // since a busy topic always has one.
-  absl::Status AwaitTransactions(client::Admin* admin,
-                                 const std::vector<PartitionIndex>& partitions, Extent* extent) {
-    const MonotonicTime deadline = DeadlineIn(global_.timeout);
+  // As the transactions end that are open now.
+  absl::Status RaiseReadableEnds(const std::vector<PartitionIndex>& partitions, Extent* extent) {
+    const auto has_same_end = [](const auto& a, const auto& b) { return a.end == b.end; };
+    if (std::equal(extent->readable.begin(), extent->readable.end(), extent->written.begin(),
+                   has_same_end))
+      return absl::OkStatus();
+    CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Offset> ends,
+                               AwaitTransactions(options_.topic, partitions, extent->written));
     for (size_t i = 0; i < partitions.size(); ++i) {
-      Offset& end = extent->readable[i].end;
-      for (bool is_first = true; end < extent->written[i].end; is_first = false) {
-        if (!is_first && !Pause(deadline, "Waiting for an open transaction")) break;
-        const std::vector<PartitionIndex> one = {partitions[i]};
-        CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PartitionBounds> now,
-                                   LookUpBounds(admin, options_.topic, one, options_.isolation));
-        end = now[0].end;  // with what they have written meanwhile
-      }
-      extent->written[i].end = std::max(extent->written[i].end, end);
+      extent->readable[i].end = ends[i];
+      extent->written[i].end = std::max(extent->written[i].end, ends[i]);
     }
-    console_->EndProgress();
     return absl::OkStatus();
   }
 
@@ -268,9 +274,10 @@ class Consume : public Command {
       held.push_back(Cat(options_.topic, "-", partitions[i].value(), " at offset ", end.value()));
     }
     if (held.empty()) return;
-    WarnOfMissing(Cat("Reading ends before an open transaction: ", Join(held, ", "),
-                      ". catamaran transaction list shows it. --isolation read_uncommitted also "
-                      "reads the records from there on."));
+    ends_early_ = true;
+    console_->Warn(Cat("Reading ends before an open transaction: ", Join(held, ", "),
+                       ". catamaran transaction list shows it. --isolation read_uncommitted also "
+                       "reads the records from there on."));
   }
 
   // Producers choose the partition by the encoded bytes, which differ between versions.
@@ -285,12 +292,11 @@ class Consume : public Command {
 
   void NarrowToKey(const client::TopicDescription& topic) {
     const auto partition_count = static_cast<int32_t>(topic.partitions.size());
-    narrowed_ = filter_.key.has_value() && !all_partitions_ && options_.partitions.empty() &&
-                partition_count > 1 && !MightKeyBeEncoded(topic);
+    narrowed_ = only_key_partition_ && partition_count > 1 && !MightKeyBeEncoded(topic);
     if (!narrowed_) return;
     options_.partitions = {PartitionForKey(*filter_.key, partition_count).value()};
-    console_->Note(Cat("Reading only partition ", options_.partitions[0],
-                       ", where this key goes today. --all-partitions searches all."));
+    console_->Note(
+        Cat("Reading only partition ", options_.partitions[0], ", where this key goes today."));
   }
 
   // From a whole topic, reads only partitions with a leader, instead of waiting for a leader that
@@ -485,10 +491,12 @@ class Consume : public Command {
   bool decodes_all_ = false;
   std::unique_ptr<client::SchemaRegistry> registry_;
   std::optional<RecordDecoder> decoder_;
-  bool all_partitions_ = false;
+  bool all_partitions_ = false;  // these two only name the default
   bool requires_all_ = false;
+  bool only_key_partition_ = false;
   bool lacks_records_ = false;
-  bool narrowed_ = false;  // to the partition of the key
+  bool ends_early_ = false;  // before an open transaction, which is no lack if --num is reached
+  bool narrowed_ = false;    // to the partition of the key
   std::unique_ptr<client::Consumer> consumer_;
   std::vector<Reading> readings_;
   int64_t shown_ = 0;

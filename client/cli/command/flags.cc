@@ -198,6 +198,10 @@ void Flags::Yes(bool* target) {
          "Don't ask for confirmation. Required if standard input isn't a terminal");
 }
 
+Flag Flags::AllowPartial(bool* target, const std::string& missing) {
+  return Switch("--allow-partial", target, "Exit with 0 instead of 8 if " + missing);
+}
+
 void Flags::DryRun(bool* target) {
   Switch("--dry-run", target,
          "Validate the request and show what would change, but change nothing");

@@ -156,6 +156,8 @@ class Flags {
   // --exec, which takes all later words. So does "--" after the command's argument.
   Flag Exec(std::vector<std::string>* target, const std::string& about);
   void Yes(bool* target);
+  // `missing` continues "Exit with 0 instead of 8 if ".
+  Flag AllowPartial(bool* target, const std::string& missing);
   void DryRun(bool* target);
   // Adds --any-time. Flags that take a time read numbers by the result.
   std::function<TimeRule()> AnyTime();

@@ -83,7 +83,8 @@ class GroupConsumeRun {
   using Partitions = std::vector<client::TopicPartition>;
 
   client::GroupConsumerOptions MakeOptions();
-  // For --offset A:end. A partition ends where it did at this member's first answer for it.
+  // For --offset A:end. A partition ends where it did at this member's first answer for it, or
+  // before a transaction that stays open for --timeout.
   absl::StatusOr<bool> HasReadToEnds();
   // Reads until --num, the ends, a signal, the exit of the output's reader, or an error.
   absl::Status ReadAll();
@@ -113,10 +114,12 @@ class GroupConsumeRun {
   bool all_printed_ = true;  // all records that Poll has returned
   bool begins_ = true;       // a new partition's start offset isn't known yet
   bool closing_ = false;
+  bool lacks_records_ = false;
   std::vector<std::string> missing_topics_;  // already reported
   MonotonicTime commit_at_;
   std::map<std::pair<std::string, PartitionIndex>, Offset> ends_;
   MonotonicTime stalled_since_ = kNever;  // it has no partitions, or can't read
+  MonotonicTime held_since_ = kNever;     // only open transactions keep it from the ends
   ReadTrouble trouble_;
   std::unique_ptr<client::GroupConsumer> consumer_;  // its listeners use all members above
 };
@@ -155,6 +158,7 @@ client::TopicPartition PartitionOf(const client::ConsumedRecord& record) {
 
 void GroupConsumeRun::Print(const client::PolledRecords& records) {
   for (const client::ReadGap& gap : records.gaps()) console_->Warn(DescribeGap(gap));
+  lacks_records_ |= !records.gaps().empty();
   for (size_t i = 0; i < records.size(); ++i) {
     if (!BeginsPartition(records, i)) continue;
     positions_.Begin(PartitionOf(records[i]), {records[i].offset, kNoLeaderEpoch, ""});
@@ -267,23 +271,30 @@ void GroupConsumeRun::OnRevoked(const Partitions& partitions) {
 
 absl::StatusOr<bool> GroupConsumeRun::HasReadToEnds() {
   const std::vector<client::PartitionProgress> all = consumer_->ProgressOfAll();
-  bool has_read = !all.empty();
+  bool has_read = !all.empty();  // all that can be read now
+  std::vector<std::string> held;
   for (const client::PartitionProgress& each : all) {
     const bool is_committed = command_.isolation == client::IsolationLevel::kReadCommitted;
-    const Offset end = is_committed ? each.last_stable_offset : each.high_watermark;
-    if (!each.position.has_value() || end < Offset(0)) {
+    const Offset readable = is_committed ? each.last_stable_offset : each.high_watermark;
+    if (!each.position.has_value() || readable < Offset(0)) {
       has_read = false;
       continue;
     }
-    const auto [known, is_new] =
-        ends_.try_emplace({each.partition.topic, each.partition.partition}, end);
-    if (is_new && end < each.high_watermark) {
-      console_->Warn(Cat("Reading ends before an open transaction: ", NamesOf({each.partition}),
-                         " at offset ", end.value(), ". catamaran transaction list shows it."));
-    }
-    has_read = has_read && *each.position >= std::min(known->second, end);
+    const auto known =
+        ends_.try_emplace({each.partition.topic, each.partition.partition}, each.high_watermark);
+    const Offset end = std::min(known.first->second, each.high_watermark);
+    has_read = has_read && *each.position >= std::min(end, readable);
+    if (std::max(*each.position, readable) < end)
+      held.push_back(Cat(NamesOf({each.partition}), " at offset ", readable.value()));
   }
   const MonotonicTime now = SystemClock().Now();
+  if (has_read && !held.empty()) {
+    held_since_ = std::min(held_since_, now);
+    if (!command_.allows_partial && now - held_since_ < global_.timeout) return false;
+    console_->Warn(Cat("Reading ends before an open transaction: ", Join(held, ", "),
+                       ". catamaran transaction list shows it."));
+  }
+  lacks_records_ |= has_read && (!held.empty() || !missing_topics_.empty());
   trouble_.Observe(now, *consumer_, /*got_records=*/false);
   const absl::Status trouble = trouble_.error();
   stalled_since_ = all.empty() || !trouble.ok() ? std::min(stalled_since_, now) : kNever;
@@ -341,7 +352,8 @@ absl::StatusOr<ExitCode> GroupConsumeRun::Run() {
   CATAMARAN_RETURN_IF_ERROR(read);
   if (!stored.ok() && !Interrupted()) return stored;
   if (!stored.ok()) console_->ShowFailure(stored);
-  return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
+  if (Interrupted()) return ExitCode::kInterrupted;
+  return lacks_records_ && !command_.allows_partial ? ExitCode::kPartial : ExitCode::kOk;
 }
 
 }  // namespace

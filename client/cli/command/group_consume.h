@@ -17,6 +17,7 @@ struct ConsumeOptions {
   std::optional<int64_t> num;
   std::optional<RecordTemplate> format;
   client::IsolationLevel isolation = client::IsolationLevel::kReadCommitted;
+  bool allows_partial = false;
 };
 
 // Prints records as a member of a group, and commits the offsets of the printed records.

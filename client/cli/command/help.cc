@@ -128,19 +128,40 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 
 | code | meaning |
 | --- | --- |
-| 0 | done |
+| 0 | done, and the answer is complete |
 | 1 | another failure |
-| 2 | usage: the command line, a name, a setting or a record of the input is wrong |
+| 2 | usage: the command line, a name, a setting or a record of the input is wrong, or `--yes` is missing |
 | 3 | not found: topic, partition, queue, broker, member, user, context, schema, program, cluster |
 | 4 | conflict: exists already, changed meanwhile, offset outside the log, member not ready |
 | 5 | not authenticated, not allowed, or TLS failed |
 | 6 | unavailable: no broker can be reached, no leader, overloaded, disk full |
 | 7 | not answered in time; the outcome may be unknown |
-| 8 | some of several things failed, or `consume --require-all` might have missed records |
+| 8 | some of several things failed, or the answer is incomplete |
 | 9 | `table get`: the key doesn't exist |
 | 10 | a check says no: of health, an ACL, a schema, drift, or a `tier` or `mirror` command |
 | 11 | `table lock`: the lock was lost |
 | 130 | interrupted (Ctrl-C) |
+
+A list can show a size or a lag as unknown, and still exit with 0.
+
+## Confirmations
+
+A command that does something that can't be undone says what, and asks. Without a terminal, it needs
+`--yes`. Otherwise it changes nothing, and exits with 2. That includes each change of settings by
+which a topic keeps fewer records, now or later, or for which the cluster can't tell.
+
+## Incomplete reads
+
+`consume` prints what it can read, and exits with 8 if records might be missing:
+
+- A partition has no leader.
+- Records were deleted, lost or given up before they were read. With `--group`, the next run
+  continues behind them.
+- A transaction before the end of a range stays open for the whole `--timeout`.
+- With `--group` and a range, one of the topics doesn't exist.
+
+`--allow-partial` only warns of these, and waits for no transaction. `--key` searches all
+partitions, since producers choose them in different ways.
 
 ## Logins and contexts
 

@@ -84,7 +84,7 @@ class Catamaran(Holder):
 
     def create_queue(self, name: str, client: Client, *settings: str) -> None:
         def has_read_all() -> bool:
-            queue = self.ask("queue", "describe", name)
+            queue = self.ask("queue", "describe", name, "--allow-partial")
             return bool(queue["member_count"] and len(queue["partitions"]) == PARTITIONS and not queue["error"]
                         and not queue["waiting"])
 

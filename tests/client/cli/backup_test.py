@@ -104,7 +104,7 @@ class Case(unittest.TestCase):
 class RestoreTest(Case):
     def test_a_cluster_comes_back_with_its_offsets_and_bytes(self):
         old, new = Side(self), Side(self)
-        old.cli("config set cluster topic.retention.ms=1d")
+        old.cli("config set cluster topic.retention.ms=1d --yes")
         old.cli("schema register orders-value - --format avro", '"string"')
         old.cli("topic create orders --partitions 2 -c schema.validation.value=full -c retention.ms=-1")
         old.cli("queue create mails --topic orders")
@@ -171,7 +171,7 @@ class RestoreTest(Case):
             self.assertIn("Group billing has members", side.cli("backup restore FOLDER --topic orders --yes", code=4))
             member.terminate()
             member.wait()
-        self.assertIn("is in the trash. Undelete it", side.cli("queue list"))
+        self.assertIn("is in the trash. Undelete it", side.cli("queue list", code=PARTIAL))
         said = side.cli("backup restore FOLDER --topic orders --no-gap --yes")
         self.assertEqual(said.count("warning:"), 1, said)
         self.assertIn("warning: The trash has orders (", said)
@@ -216,7 +216,7 @@ class RestoreTest(Case):
         self.assertEqual(new.run("queue receive plain --num 5").stdout, b"a\ns\nb\nc\nd\n")
         position = next(each for each in new.ask("cluster export --offsets")["offsets"] if each["queue"] == "mails")
         self.assertEqual((position["offset"], position["finished_jobs"]["before_ms"]), (1, now + DAY_MS))
-        new.cli("config set group/mails share.times=off")
+        new.cli("config set group/mails share.times=off --yes")
         self.assertEqual(new.run("queue receive mails --num 1").stdout, b"s\n")
 
     def test_no_default_of_the_new_cluster_takes_records(self):  # K6
@@ -245,7 +245,7 @@ class RestoreTest(Case):
             side.add("sized", value)
         side.cli("topic alter sized --set retention.bytes=-1")
         side.cli("backup create FOLDER")
-        side.cli("topic alter sized --set retention.bytes=250")
+        side.cli("topic alter sized --set retention.bytes=250 --yes")
         side.cli("backup create FOLDER")
         for topic, setting, saved in (("aged", "retention.ms", str(DAY_MS)), ("sized", "retention.bytes", "250")):
             report = side.ask(f"backup restore FOLDER --topic {topic} --as {topic}-held --yes")
@@ -289,7 +289,7 @@ class RunsTest(Case):
         side.fill("cars", "ab")
         self.assertEqual(side.copies(), [("cars", "current", 2, 2)])
         first = {path: path.stat() for path in self.folder.rglob("*.records")}
-        side.cli("topic add-partitions cars --partitions 2")
+        side.cli("topic add-partitions cars --partitions 2 --yes")
         side.add("cars", "c", "-p 0")
         side.add("cars", "d", "-p 1")
         self.assertEqual(side.copies(), [("cars", "current", 4, 2)])
@@ -306,7 +306,8 @@ class RunsTest(Case):
         self.assertEqual(side.copies(), [("cars", "recreated", 5, 0), ("cars", "current", 1, 1)])
         side.cli("topic undelete cars --swap --yes")
         self.assertEqual(side.copies(), [("cars", "current", 5, 0), ("cars", "recreated", 1, 0)])
-        side.cli("backup restore FOLDER --topic cars --as first --yes")
+        self.assertIn("had deleted 2 offsets",
+                      side.cli("backup restore FOLDER --topic cars --as first --yes", code=PARTIAL))
         side.cli("backup restore FOLDER --topic cars --copy 2 --as second --yes")
         self.assertEqual([side.values("first"), side.values("second")], ["abcgd", "x"])
         self.assertIn("has a backup of cluster", Side(self).cli("backup create FOLDER", code=4))

@@ -65,16 +65,16 @@ class TopicTest(WithBroker):
 
         dry = self.run_cli("topic", "alter", "life", "--set", "retention.ms=5000", "--dry-run")
         self.assertIn(b"Would change topic life: retention.ms=5000.", dry.stdout)
-        self.run_cli("topic", "alter", "life", "--set", "retention.ms=7200000",
+        self.run_cli("topic", "alter", "life", "--set", "retention.ms=7200000", "--yes",
                      "--expected-version", str(described["version"]))
-        conflict = self.run_cli("topic", "alter", "life", "--unset", "retention.ms", "--expected-version",
+        conflict = self.run_cli("topic", "alter", "life", "--unset", "retention.ms", "--yes", "--expected-version",
                                 str(described["version"]), "-o", "json", code=4)
         self.assertEqual(brokers.error_of(conflict)["reason"], "VERSION_MISMATCH")
         table = self.run_cli("topic", "describe", "life").stdout.decode()
         self.assertRegex(table, r"retention\.ms +7200000 +topic")
 
         self.run_cli("topic", "add-partitions", "life", "-p", "4", "--dry-run")
-        self.run_cli("topic", "add-partitions", "life", "-p", "3")
+        self.run_cli("topic", "add-partitions", "life", "-p", "3", "--yes")
         listed = json.loads(self.run_cli("topic", "list", "-o", "json").stdout)["topics"]
         self.assertEqual({t["name"]: len(t["partitions"]) for t in listed}["life"], 3)
         self.assertIn(b"life\n", self.run_cli("topic", "list", "-o", "name").stdout)
@@ -243,7 +243,7 @@ class RecordTest(WithBroker):
         self.topic("two-ends", partitions=2)
         self.run_cli("produce", "two-ends", "-p", "0", stdin=b"a\nb\nc\nd\n")
         self.run_cli("topic", "delete-records", "two-ends", "-p", "0", "--before", "3", "--yes")
-        deleted = self.run_cli("consume", "two-ends", "--offset", "1:end", "-q")
+        deleted = self.run_cli("consume", "two-ends", "--offset", "1:end", "-q", code=8)
         self.assertEqual(deleted.stdout, b"d\n")
         self.assertIn(b"Offset 1 was deleted in 1 partition. Reading starts at the first", deleted.stderr)
         forgotten = self.run_cli("consume", "two-ends", "--offset", str(BASE_MS), code=4)
@@ -370,7 +370,7 @@ class RecordTest(WithBroker):
         self.topic("grow")
         reader = self.follow("consume", "grow", "--offset", "end")
         self.assertIn(b"Ctrl-C stops", reader.stderr.readline())
-        self.run_cli("topic", "add-partitions", "grow", "-p", "2")
+        self.run_cli("topic", "add-partitions", "grow", "-p", "2", "--yes")
         self.run_cli("produce", "grow", "-p", "1", "--value", "of the new one")
         self.assertEqual(reader.stdout.readline(), b"of the new one\n")
 

@@ -50,10 +50,12 @@ class Everyday(unittest.TestCase):
 
         elsewhere = (int(self.out(find + "--key k1 -f %p")) + 1) % 3
         self.run_cli(f"produce found -k k1 -p {elsewhere} --value moved")
-        missed = self.run_cli(find + "--key k1 --grep moved -q")
+        for words in ("", "--all-partitions"):
+            self.assertEqual(self.out(f"{find}--key k1 --grep moved {words}"), "moved\n")
+        self.assertEqual(self.out(find + "--key k1 --key-partition"), "v1\n")
+        missed = self.run_cli(find + "--key k1 --grep moved --key-partition -q")
         self.assertEqual(missed.stdout, b"")
-        self.assertIn(b"--all-partitions", missed.stderr)
-        self.assertEqual(self.out(find + "--key k1 --grep moved --all-partitions"), "moved\n")
+        self.assertIn(b"leave out --key-partition", missed.stderr)
 
     def test_the_replication_factor_is_changed_by_its_number(self):
         self.run_cli("topic create copied -p 3 -r 1")
@@ -82,7 +84,7 @@ class Everyday(unittest.TestCase):
 
     def test_settings_have_units(self):
         self.run_cli("topic create units -c retention.ms=2d")
-        self.run_cli("topic alter units -c retention.bytes=1GB")
+        self.run_cli("topic alter units -c retention.bytes=1GB --yes")
         self.run_cli("config set topic/units segment.bytes=64MiB")
         self.assertRegex(self.out("topic describe units"), r"retention.ms +172800000 +topic +2d\n")
         self.assertRegex(self.out("config list topic/units"), r"segment.bytes +67108864 +topic +64MiB\n")
@@ -156,7 +158,8 @@ class Everyday(unittest.TestCase):
 
         internal = [name.startswith("__") for name in brokers.wait_for("replicas out of sync", both_kinds)]
         self.assertEqual(internal, sorted(internal))
-        self.assertIn(b"Skipped", self.run_cli("-q consume split --offset start:end").stderr)
+        for words, code in (("", 8), ("--allow-partial", 0)):
+            self.assertIn(b"Skipped", self.run_cli(f"-q consume split --offset start:end {words}", code=code).stderr)
         self.assertRegex(self.out("cluster doctor", code=10), r"under-replicated.*partitions: [a-z]")
         brokers.wait_for("the known lag", lambda: ">=1" in self.out("group list --wait 60s"))
 

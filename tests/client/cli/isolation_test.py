@@ -16,6 +16,7 @@ import brokers
 from open_transaction import open_transaction
 
 BASE_MS = 1_700_000_000_000
+PARTIAL = "--allow-partial"
 UNCOMMITTED = ("--isolation", "read_uncommitted")
 
 
@@ -43,7 +44,7 @@ class IsolationTest(unittest.TestCase):
 
     def abort(self) -> None:
         self.cli("transaction", "abort", self.topic, "--yes")
-        brokers.wait_for("the marker", lambda: b"open transaction" not in self.consume("end:end").stderr)
+        brokers.wait_for("the marker", lambda: b"open transaction" not in self.consume("end:end", PARTIAL).stderr)
 
     def consume(self, offsets: str, *words: str) -> subprocess.CompletedProcess[bytes]:
         return self.cli("consume", self.topic, "--offset", offsets, *words)
@@ -72,33 +73,53 @@ class IsolationTest(unittest.TestCase):
         self.begin("open")
         self.produce("behind")
         self.produce("later", BASE_MS + 1)
-        self.assertEqual(self.read("start:end"), ["before"])
-        self.assertEqual(self.read("-1:end"), ["before"])
-        self.assertIn(f"open transaction: {self.topic}-0 at offset 1.", self.consume("3:end").stderr.decode())
+        self.assertEqual(self.read("start:end", PARTIAL), ["before"])
+        self.assertEqual(self.read("-1:end", PARTIAL), ["before"])
+        self.assertEqual(self.read("start:end", PARTIAL, "--group", self.topic), ["before"])
+        self.assertIn(f"open transaction: {self.topic}-0 at offset 1.",
+                      self.consume("3:end", PARTIAL).stderr.decode())
         self.assertEqual(self.read("start:end", *UNCOMMITTED), ["before", "open", "behind", "later"])
         self.assertEqual(self.read(f"@{BASE_MS + 1}:end", *UNCOMMITTED), ["later"])
         self.assertNotIn(b"open transaction", self.consume("start:end", *UNCOMMITTED).stderr)
 
-    def test_require_all_waits_for_a_transaction_and_fails_if_it_stays_open(self) -> None:
+    def start(self, *words: str) -> subprocess.Popen[bytes]:
+        process = self.enterContext(subprocess.Popen(
+            [brokers.CATAMARAN, "consume", self.topic, *words], stdout=subprocess.PIPE,
+            env=brokers.environment(self.broker.client)))
+        self.addCleanup(process.kill)
+        return process
+
+    def test_a_range_waits_for_a_transaction_and_fails_if_it_stays_open(self) -> None:
         self.produce("before")
         self.begin("open")
         self.produce("behind")
-        words = ("consume", self.topic, "--require-all", "--offset")
-        self.assertEqual(brokers.run(self.broker.client, *words, "start").returncode, 2)
-        with subprocess.Popen([brokers.CATAMARAN, *words, "start:end", "--timeout", "60s"], stdout=subprocess.PIPE,
-                              env=brokers.environment(self.broker.client)) as patient:
-            short = brokers.run(self.broker.client, *words, "start:end", "--timeout", "5s")
-            self.abort()
-            self.assertEqual((short.returncode, short.stdout), (8, b"before\n"), short.stderr)
-            self.assertEqual((patient.communicate()[0], patient.returncode), (b"before\nbehind\n", 0))
+        patient = [self.start("--offset=:end", "--timeout=60s", *more) for more in ([], ["--group=patient"])]
+        short = [self.start("--offset=:end", "--timeout=5s", *more)
+                 for more in ([], ["--require-all"], ["--group=short"], ["--num=1"])]
+        self.assertEqual([(each.communicate()[0], each.returncode) for each in short],
+                         [(b"before\n", code) for code in (8, 8, 8, 0)])
+        self.abort()
+        for each in patient:
+            self.assertEqual((each.communicate()[0], each.returncode), (b"before\nbehind\n", 0))
 
-    def test_require_all_fails_if_a_part_of_the_range_was_deleted(self) -> None:
-        self.cli("topic", "add-partitions", self.topic, "--partitions", "2")
+    def test_a_read_fails_if_a_part_of_it_was_deleted(self) -> None:
+        self.cli("topic", "add-partitions", self.topic, "--partitions", "2", "--yes")
         self.cli("produce", self.topic, "--partition", "0", stdin=b"a\nb\nc\n")
+        for group in ("strict", "lenient"):
+            self.assertEqual(self.read("start", "--group", group, "--num", "1"), ["a"])
         self.cli("topic", "delete-records", self.topic, "--partition", "0", "--before", "2", "--yes")
-        self.assertEqual(self.read("start:end", "--require-all"), ["c"])
-        done = brokers.run(self.broker.client, "consume", self.topic, "--offset", "1:end", "--require-all")
-        self.assertEqual((done.returncode, done.stdout), (8, b"c\n"), done.stderr)
+        self.assertEqual(self.read("start:end"), ["c"])
+        for words in (["--offset=1:end"], ["--offset=:end", "--group=strict"]):
+            done = brokers.run(self.broker.client, "consume", self.topic, *words)
+            self.assertEqual((done.returncode, done.stdout), (8, b"c\n"), done.stderr)
+        self.assertEqual(self.read("start:end", "--group=strict"), [])
+        self.assertEqual(self.read("start:end", "--group=lenient", PARTIAL), ["c"])
+        self.assertEqual(self.read("1:end", PARTIAL), ["c"])
+
+    def test_a_group_fails_if_one_of_its_topics_is_missing(self) -> None:
+        self.produce("a")
+        done = brokers.run(self.broker.client, "consume", self.topic, "tpyo", "--group", self.topic, "--offset=:end")
+        self.assertEqual((done.returncode, done.stdout), (8, b"a\n"), done.stderr)
 
     def test_a_group_has_no_lag_before_aborted_records(self) -> None:
         self.produce("a")

@@ -235,7 +235,14 @@ class Keys(TableCase):
         self.produce("k", "--value", "v")
         open_transaction(self.broker, "payments-1", self.name, "x")
         self.cli("topic", "alter", self.name, "--set", "cleanup.policy=compact", "--set", "table=read", "--yes")
-        self.assertIn("v\nwarning: The open transaction payments-1 holds", self.table("get", "k"))
+        self.produce("k", "--value", "behind")
+        held = "v\nwarning: The open transaction payments-1 holds"
+        self.assertIn(held, self.table("get", "k", "--stale"))
+        patient = self.start("get", "k", "--timeout", "60s")
+        for words in (("get", "k"), ("list",)):
+            self.assertIn(held, self.table(*words, "--timeout", "3s", code=8))
+        self.cli("transaction", "abort", "payments-1", "--yes")
+        self.assertEqual((patient.end(), patient.lines(), patient.said()), (0, ["behind"], ""))
 
     def test_a_lost_answer_stores_once(self) -> None:
         self.create()
@@ -285,7 +292,7 @@ class Watches(TableCase):
         self.produce("old", "--value", "1")
         watch = self.start("list", "--watch")
         watch.await_keys(old="1")
-        self.cli("topic", "add-partitions", self.name, "--partitions", "2")
+        self.cli("topic", "add-partitions", self.name, "--partitions", "2", "--yes")
         self.produce("new", "--value", "2", "--partition", "1")
         watch.await_keys(old="1", new="2")
         self.cli("topic", "delete-records", self.name, "--partition", "0", "--before", "1", "--yes")
@@ -301,7 +308,7 @@ class Watches(TableCase):
 
         def is_compacted() -> bool:
             self.produce("kept", "--value", "2")
-            return b"gone" not in self.cli("consume", self.name, "--offset", "start:end", "-o", "json").stdout
+            return b"gone" not in self.cli("consume", self.name, "--offset=:end", "--allow-partial", "-ojson").stdout
 
         with watch.paused():
             self.produce("kept", "--value", "2")  # ends the call that waits

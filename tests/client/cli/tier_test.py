@@ -81,8 +81,37 @@ class TierTest(unittest.TestCase):
         self.assertIn("Topic cars: The bucket can't", self.cli("tier describe"))
         self.assertIn("cars-0: 1 to 1. Give them up", self.cli(f"{repair} --accept-loss", code=2))
         self.assertIn("Gave up these offsets of cars-0: 1 to 1.", self.cli(f"{repair} --accept-loss --yes"))
-        self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,2,")
         self.assertEqual(self.document(repair)["outcome"], "unchanged")
+
+    def test_nobody_passes_an_accepted_loss_unawares(self) -> None:
+        folder = self.upload(3)
+        brokers.wait_for("the local deletion", lambda: self.partition()["local_start_offset"] >= 2)
+        lost = sorted((folder / "0").iterdir())[1]
+        kept = lost.rename(self.bucket.parent / "kept")
+        self.cli("tier repair cars --partition 0", code=10)
+        self.cli("tier repair cars --partition 0 --accept-loss --yes")
+        for words, code in (("", 8), ("--group readers", 8), ("--allow-partial", 0)):
+            said = self.cli(f"-q consume cars --offset start:end -f %o, {words}", code=code)
+            self.assertRegex(said, "^0,2,warning: cars-0: up to 1 record .* resumes at offset 2")
+        self.assertEqual(self.cli("-q consume cars --offset 2:end -f %o,"), "2,")
+
+        saved = self.bucket.parent / "saved"
+        self.assertIn("cars has deleted 1 offset", self.cli(f"backup create {saved}", code=8))
+        self.assertIn("had deleted 1 offset", self.cli(f"backup restore {saved} --topic cars --as back --yes", code=8))
+        self.assertIn("1 to 1 of partition 0", self.cli("tier restore cars --as lacking", code=10))
+        kept.rename(lost)
+        self.cli("tier restore cars --as whole")
+        self.assertEqual(self.cli("-q consume whole --offset start:end -f %o,"), "0,1,2,")
+
+    def test_a_repeated_restore_can_not_ask_for_more(self) -> None:
+        history = min((self.upload(3) / "0").iterdir()).name[-16:-8]
+        self.cli("topic delete-records cars --partition 0 --before 2 --yes")
+        restore = "tier restore cars --as saved"
+        self.cli(f"{restore} --set segment.ms=1d")
+        for words, lack in (("--include-deleted", "begins at offset 2 instead of 0"), ("--partitions 2", "1 partition"),
+                            ("--set segment.ms=2d", "segment.ms=86400000"), ("--history 0000000a", "another history")):
+            self.assertIn(lack, self.cli(f"{restore} {words}", code=4))
+        self.assertIn("has begun earlier", self.cli(f"{restore} --set segment.ms=1d --history {history}"))
 
     def test_an_object_of_another_history_is_taken_only_by_its_id(self) -> None:
         folder = self.upload(3)
@@ -107,15 +136,24 @@ class TierTest(unittest.TestCase):
         brokers.wait_for("the local deletion", lambda: self.partition()["local_start_offset"] >= 2)
         min((folder / "0").iterdir()).unlink()
         self.cli("queue create work --topic cars")
-        done = brokers.run(self.broker.client, "--timeout", "5s", "queue", "receive", "work", "--wait", "100ms")
-        self.assertNotEqual(done.returncode, 0)
-        self.assertIn(b"is missing from the bucket", done.stderr)
+        self.cli("acl allow ANONYMOUS --operation all --topic cars --group work")
+        self.cli("acl deny ANONYMOUS --operation describe --group work")
+        for is_denied in (False, True):
+            if is_denied:  # then the worker can't ask whether the queue has records
+                self.broker.stop()
+                self.broker.start("--security.permissions=enforce")
+                self.cli("queue describe work", code=5)
+            done = brokers.run(self.broker.client, "--timeout", "5s", "queue", "receive", "work", "--wait", "100ms")
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn(b"is missing from the bucket", done.stderr)
 
     def test_a_pause_and_the_end_are_shown(self) -> None:
         self.upload(1)
         self.cli("topic alter cars --set remote.log.copy.disable=true")
         self.assertIn("Uploads are paused", self.cli("tier describe cars"))
-        self.cli("topic alter cars --set remote.storage.enable=false --set remote.log.delete.on.disable=true")
+        end = "topic alter cars --set remote.storage.enable=false --set remote.log.delete.on.disable=true"
+        self.assertIn("tiering ends", self.cli(end, code=2))
+        self.cli(f"{end} --yes")
         self.assertIn("Tiering has ended", self.cli("tier describe cars"))
 
     def test_a_contested_bucket_needs_a_confirmation(self) -> None:

@@ -109,12 +109,35 @@ void AddRestoreProgress(const metadata::TopicState& topic, const mirror::MirrorR
   }
 }
 
+// A repetition can't change which history a restore copies.
+absl::Status CheckSameHistories(const metadata::TopicState& topic,
+                                const mirror::RestoreOrder& order) {
+  for (const uint32_t history : order.histories) {
+    const auto has_it = [history](const metadata::PartitionState& each) {
+      if (!each.feed || each.feed->restore.manifest.empty()) return false;
+      const auto source = tier::RestoreSource::Decode(each.feed->restore.manifest);
+      return source.head.object.history() == history;
+    };
+    if (std::any_of(topic.partitions.begin(), topic.partitions.end(), has_it)) continue;
+    return MakeError(Reason::kTopicExists,
+                     Cat("Topic '", order.new_name,
+                         "' already exists, and was restored from another history. Nothing was "
+                         "changed. Choose another name with --as."),
+                     {{"topic", order.new_name}});
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<metadata::TopicRef> FindRestored(const ServiceContext& context,
                                                 const metadata::MetadataImage& image,
                                                 const mirror::RestoreOrder& order) {
   const auto topic =
       FindTopic(context, image, BrokerItself(), Operation::kDescribe, order.new_name);
-  if (!topic.ok() || order.HasMade(**topic)) return topic;
+  if (!topic.ok()) return topic;
+  if (order.HasMade(**topic)) {
+    CATAMARAN_RETURN_IF_ERROR(CheckSameHistories(**topic, order));
+    return topic;
+  }
   return MakeError(Reason::kTopicExists,
                    Cat("Topic '", order.new_name,
                        "' already exists, and wasn't restored from this stored topic. Choose "

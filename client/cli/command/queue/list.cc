@@ -8,14 +8,16 @@ class QueueList : public QueueCommand<> {
     flags.Help(
         "List queues with their waiting, locked, delayed and dead records, their workers, and the "
         "outcomes of the last minute. If jobs are scheduled, also their number and when the next "
-        "is due",
+        "is due. Exit code 8 if counts are incomplete",
         "  catamaran queue list\n"
         "  catamaran queue list -o wide");
+    flags.AllowPartial(&allows_partial_, "counts are incomplete");
   }
 
   Outcome Run() override {
     CATAMARAN_ASSIGN_OR_RETURN(const auto queues, queues_->ListQueues());
     Show(QueueListReport(queues, SystemClock().WallNow()));
+    ExitCode code = ExitCode::kOk;
     for (const client::QueueSummary& queue : queues) {
       if (global_.output == OutputFormat::kName) break;
       if (!queue.held_up.empty()) {
@@ -35,11 +37,14 @@ class QueueList : public QueueCommand<> {
             " without a dead letter yet. If that lasts, 'catamaran queue describe' says why.")));
       }
       if (queue.incomplete.ok()) continue;
+      if (!allows_partial_) code = ExitCode::kPartial;
       console_->Warn(Printable(
           Cat("The counts of ", queue.name, " are incomplete: ", queue.incomplete.message())));
     }
-    return ExitCode::kOk;
+    return code;
   }
+
+  bool allows_partial_ = false;
 };
 
 template std::unique_ptr<Command> New<QueueList>();

@@ -73,6 +73,7 @@ class QueueReceive : public Command {
     flags.Plain("--client-id", "ID", &client_id_,
                 "This worker's name in 'queue describe' and for quotas: at most 64 characters of "
                 "printable ASCII. Default: catamaran-cli");
+    flags.AllowPartial(&allows_partial_, "records were deleted before the queue had finished them");
     flags.Plain("--reject-on", "CODE", &reject_on_,
                 "If the command exits with this code, its record is dead at once");
     flags
@@ -114,11 +115,13 @@ class QueueReceive : public Command {
     CATAMARAN_ASSIGN_OR_RETURN(consumer_, client::QueueConsumer::Create(client_options, options_));
     const absl::Status received = program.has_value() ? RunAll(*program) : PrintAll();
     consumer_->Close(global_.timeout);
+    const bool lacks_records = consumer_->deleted_records() > 0 && !allows_partial_;
     consumer_.reset();
     CATAMARAN_RETURN_IF_ERROR(received);
     MutexLock lock(&mu_);
     CATAMARAN_RETURN_IF_ERROR(failure_);
-    return Interrupted() ? ExitCode::kInterrupted : ExitCode::kOk;
+    if (Interrupted()) return ExitCode::kInterrupted;
+    return lacks_records ? ExitCode::kPartial : ExitCode::kOk;
   }
 
   // ---- when to stop ----
@@ -153,7 +156,7 @@ class QueueReceive : public Command {
     v1::DescribeQueueRequest request;
     request.set_queue(options_.queue);
     const auto queue = (*admin)->Call<v1::DescribeQueueResponse>(request);
-    if (!queue.ok()) return !absl::IsPermissionDenied(queue.status());
+    if (!queue.ok()) return true;
     return std::any_of(queue->partitions().begin(), queue->partitions().end(),
                        [this](const v1::QueuePartition& each) {
                          return (options_.topics.empty() || IsIn(options_.topics, each.topic())) &&
@@ -309,6 +312,7 @@ class QueueReceive : public Command {
   std::optional<std::string> client_id_;
   std::optional<Duration> wait_;
   std::optional<RecordTemplate> format_;
+  bool allows_partial_ = false;
   bool raw_ = false;
   bool decodes_all_ = false;
   std::optional<int32_t> concurrency_;

@@ -9,13 +9,15 @@ class TableGet : public TableCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Print the value of a key, and a line break. -o wide and -o json also show its version, "
-        "token, lifetime and partition. Exit code 9 if the key doesn't exist",
+        "token, lifetime and partition. Exit code 9 if the key doesn't exist, and 8 if a "
+        "transaction that stays open for the whole --timeout might hide its last value",
         "  catamaran table get positions car-1\n"
         "  catamaran table get config limit -o json\n"
         "  catamaran table get config limit --watch");
     DefineKey(flags);
     flags.Switch("--stale", &stale_,
-                 "Also works without a metadata quorum, but the value can be outdated");
+                 "Also works without a metadata quorum, and waits for no open transaction, but the "
+                 "value can be outdated");
     flags.Partitions(&partitions_, "Search only this partition");
     Flag watch = flags.Switch(
         "--watch", &watch_,
@@ -31,8 +33,22 @@ class TableGet : public TableCommand {
     request_.set_key(key_);
     request_.set_stale(stale_);
     request_.mutable_partitions()->Add(partitions_.begin(), partitions_.end());
-    CATAMARAN_ASSIGN_OR_RETURN(const v1::GetKeyResponse response, Ask());
+    CATAMARAN_ASSIGN_OR_RETURN(auto response, admin_->Call<v1::GetKeyResponse>(request_));
+    bool is_complete = true;
+    if (!response.holds().empty() && !stale_ && !watch_) {
+      std::vector<PartitionIndex> held;
+      for (const v1::TableHold& hold : response.holds()) held.emplace_back(hold.partition());
+      CATAMARAN_ASSIGN_OR_RETURN(is_complete, AwaitHolds(held));
+      CATAMARAN_ASSIGN_OR_RETURN(response, admin_->Call<v1::GetKeyResponse>(request_));
+      if (is_complete) response.clear_holds();  // they have begun after this command
+    }
+    WarnOfDoubts(response);
     if (watch_) return Follow(response);
+    const ExitCode code = ShowKey(response);
+    return is_complete ? code : ExitCode::kPartial;
+  }
+
+  ExitCode ShowKey(const v1::GetKeyResponse& response) {
     if (!response.has_entry()) {
       console_->ShowFailure(
           MakeFailure(absl::StatusCode::kNotFound, "UNKNOWN_KEY", NameOfKey() + " doesn't exist."));
@@ -43,9 +59,8 @@ class TableGet : public TableCommand {
     return ExitCode::kOk;
   }
 
-  // Also warns, once, of what the answer can hide.
-  absl::StatusOr<v1::GetKeyResponse> Ask() {
-    CATAMARAN_ASSIGN_OR_RETURN(auto response, admin_->Call<v1::GetKeyResponse>(request_));
+  // Once, of what the answer can hide.
+  void WarnOfDoubts(const v1::GetKeyResponse& response) {
     if (response.misplaced() && !std::exchange(warned_of_place_, true)) {
       console_->Warn(Cat(
           NameOfKey(), " is in partition ",
@@ -57,15 +72,15 @@ class TableGet : public TableCommand {
       for (int i = 0; i < std::min(response.holds_size(), kHoldsShownMax); ++i)
         WarnOfHold(response.holds(i));
     }
-    return response;
   }
 
   Outcome Follow(const v1::GetKeyResponse& first) {
     if (!first.has_entry()) console_->Note(NameOfKey() + " doesn't exist. Waiting for it.");
     Take(first);
     while (!console_->out_broken()) {
-      const absl::StatusOr<v1::GetKeyResponse> response = Ask();
+      const auto response = admin_->Call<v1::GetKeyResponse>(request_);
       if (response.ok()) {
+        WarnOfDoubts(*response);
         trouble_.reset();
         Take(*response);
       } else if (ReasonOf(response.status()) == Reason::kTopicIdMismatch) {

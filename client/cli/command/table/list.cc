@@ -17,13 +17,16 @@ class TableList : public TableCommand {
     std::string topic_id;
     std::vector<KeyEvent> entries;
     std::map<int32_t, Cursor> cursors;
+    std::vector<v1::TableHold> holds;
   };
 
   void Define(Flags& flags) override {
-    flags.Help("List the keys of a table with their values, sorted within each partition",
-               "  catamaran table list config\n"
-               "  catamaran table list members --prefix worker- --keys-only -o name\n"
-               "  catamaran table list config --watch -o json");
+    flags.Help(
+        "List the keys of a table with their values, sorted within each partition. Exit code 8 if "
+        "a transaction that stays open for the whole --timeout might hide changes",
+        "  catamaran table list config\n"
+        "  catamaran table list members --prefix worker- --keys-only -o name\n"
+        "  catamaran table list config --watch -o json");
     DefineTable(flags);
     flags.Plain("--prefix", "TEXT", &prefix_, "Only keys that begin with this text");
     flags.Switch("--keys-only", &keys_only_, "Leave out the values");
@@ -33,14 +36,30 @@ class TableList : public TableCommand {
                      "value and no deletion");
     flags
         .Switch("--stale", &stale_,
-                "Also works without a metadata quorum, but the keys can be outdated")
+                "Also works without a metadata quorum, and waits for no open transaction, but the "
+                "keys can be outdated")
         .Excludes({watch});
   }
 
   Outcome Run() override {
     if (watch_) return Watch();
-    CATAMARAN_ASSIGN_OR_RETURN(const Listing listing, List());
-    return Show(KeysReport(listing.entries, keys_only_, global_.output));
+    CATAMARAN_ASSIGN_OR_RETURN(Listing listing, List());
+    bool is_complete = true;
+    if (!listing.holds.empty() && !stale_) {
+      std::vector<PartitionIndex> held;
+      for (const v1::TableHold& hold : listing.holds) held.emplace_back(hold.partition());
+      CATAMARAN_ASSIGN_OR_RETURN(is_complete, AwaitHolds(held));
+      CATAMARAN_ASSIGN_OR_RETURN(listing, List());
+      if (is_complete) listing.holds.clear();  // they have begun after this command
+    }
+    WarnOfHolds(listing);
+    return Show(KeysReport(listing.entries, keys_only_, global_.output),
+                is_complete ? ExitCode::kOk : ExitCode::kPartial);
+  }
+
+  void WarnOfHolds(const Listing& listing) {
+    for (size_t i = 0; i < std::min(listing.holds.size(), kHoldsShownMax); ++i)
+      WarnOfHold(listing.holds[i]);
   }
 
   absl::StatusOr<Listing> List() {
@@ -51,12 +70,11 @@ class TableList : public TableCommand {
     request.set_stale(stale_);
     request.set_keys_only(keys_only_ || global_.output == OutputFormat::kName);
     Listing listing;
-    int holds = 0;
     do {
       CATAMARAN_ASSIGN_OR_RETURN(auto page, admin_->Call<v1::ListKeysResponse>(request));
       const Cursor cursor{.position = page.offset(), .tombstones_from = page.tombstones_from()};
       const bool is_first = listing.cursors.emplace(page.partition(), cursor).second;
-      if (is_first && page.has_hold() && ++holds <= kHoldsShownMax) WarnOfHold(page.hold());
+      if (is_first && page.has_hold()) listing.holds.push_back(page.hold());
       if (page.misplaced_keys() > 0) WarnOfMisplacedKeys(page.partition());
       for (v1::TableEntry& entry : *page.mutable_entries())
         listing.entries.push_back(EventOf(std::move(entry)));
@@ -94,6 +112,7 @@ class TableList : public TableCommand {
   // Lists the table, and prints how it differs from all that was printed.
   absl::Status StartOver() {
     CATAMARAN_ASSIGN_OR_RETURN(Listing listing, List());
+    WarnOfHolds(listing);
     if (!topic_id_.empty() && listing.topic_id != topic_id_) {
       console_->Warn(Cat("Table ", Printable(table_),
                          " was recreated. Its versions and tokens start over. The differences "
@@ -215,7 +234,7 @@ class TableList : public TableCommand {
   }
 
   static constexpr int32_t kPageSize = 5'000;
-  static constexpr int kHoldsShownMax = 5;
+  static constexpr size_t kHoldsShownMax = 5;
   static constexpr Duration kDescribeEvery = std::chrono::seconds(1);
 
   std::string prefix_;

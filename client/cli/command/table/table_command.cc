@@ -93,6 +93,18 @@ void TableCommand::WarnOfHold(const v1::TableHold& hold) {
                      "shows it."));
 }
 
+absl::StatusOr<bool> TableCommand::AwaitHolds(const std::vector<PartitionIndex>& partitions) {
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const std::vector<PartitionBounds> written,
+      LookUpBounds(admin_.get(), table_, partitions, client::IsolationLevel::kReadUncommitted));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<Offset> stable,
+                             AwaitTransactions(table_, partitions, written));
+  for (size_t i = 0; i < partitions.size(); ++i) {
+    if (stable[i] < written[i].end) return false;
+  }
+  return true;
+}
+
 int32_t TableCommand::WatchWaitMs() const {
   return static_cast<int32_t>(*InMilliseconds(std::min(kWatchWaitMax, global_.timeout / 2)));
 }

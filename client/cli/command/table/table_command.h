@@ -34,6 +34,9 @@ class TableCommand : public Command {
   // `Key "limit" of table config`, with a capital letter or without.
   std::string NameOfKey(std::string_view word = "Key") const;
   void WarnOfHold(const v1::TableHold& hold);
+  // A transaction that is open hides the acknowledged records behind it. Waits for the ones that
+  // are open now. False: one has outlasted --timeout.
+  absl::StatusOr<bool> AwaitHolds(const std::vector<PartitionIndex>& partitions);
 
   // For watches. The wait of a call, which is well within --timeout.
   int32_t WatchWaitMs() const;

@@ -1,3 +1,4 @@
+#include "absl/strings/match.h"
 #include "catamaran/v1/tier_service.pb.h"
 #include "client/cli/command/command.h"
 #include "client/cli/command/settings.h"
@@ -64,10 +65,11 @@ class TierRestore : public AdminCommand {
       console_->Progress("Searching the bucket ...");
       CATAMARAN_RETURN_IF_ERROR(Ask());
     }
-    if (response_.stored().partition_count() == 0)
+    if (response_.stored().partition_count() == 0) {
+      CATAMARAN_RETURN_IF_ERROR(CheckSameOptions());
       AddNote(Cat("The restore of ", name,
-                  " has begun earlier, and keeps the options that it had then. For other options, "
-                  "choose another name with --as."));
+                  " has begun earlier. This command copies no later records and no schemas."));
+    }
     if (!response_.created())
       return Show(ReportOf(
           "planned", Cat("Would restore ", name, " from ", response_.stored().folder(), ".")));
@@ -106,6 +108,61 @@ class TierRestore : public AdminCommand {
                              "brokers first."));
     }
     return absl::OkStatus();
+  }
+
+  // A restore keeps the options of its first command, so a repetition must not ask for more. The
+  // broker compares the histories.
+  absl::Status CheckSameOptions() {
+    CATAMARAN_ASSIGN_OR_RETURN(std::string lack, LackOfSettings());
+    if (lack.empty()) {
+      CATAMARAN_ASSIGN_OR_RETURN(lack, LackOfRecords());
+    }
+    if (lack.empty()) return absl::OkStatus();
+    return WithHint(
+        MakeError(Reason::kTopicExists, Printable(Cat("Topic ", request_.new_name(),
+                                                      " was restored with other options: ", lack,
+                                                      ". Nothing was changed."))),
+        "Repeat the first options, or choose another name with --as.");
+  }
+
+  // Empty: the topic has the partitions and settings of this command.
+  absl::StatusOr<std::string> LackOfSettings() const {
+    if (response_.partitions_size() < partition_count_)
+      return Cat("it has ", Plural(response_.partitions_size(), "partition"));
+    if (request_.configs().empty()) return std::string();
+    CATAMARAN_ASSIGN_OR_RETURN(const auto topic, admin_->DescribeTopic(request_.new_name()));
+    for (const client::ConfigValue& each : topic.configs) {
+      const auto wanted = request_.configs().find(each.name);
+      if (wanted != request_.configs().end() && !absl::EqualsIgnoreCase(wanted->second, each.value))
+        return Cat("it has ", each.name, "=", each.value);
+    }
+    return std::string();
+  }
+
+  // Empty: a new restore with this command's options would begin no earlier. A later beginning is
+  // no sign of other options, since objects expire, and --from can be relative.
+  absl::StatusOr<std::string> LackOfRecords() const {
+    v1::RestoreTopicRequest request = request_;
+    request.set_folder(response_.stored().folder());
+    request.set_new_name(
+        Cat(request_.new_name().substr(0, 200), ".", SystemClock().WallNow().value()));
+    request.set_skip_schemas(true);
+    request.set_validate_only(true);
+    v1::RestoreTopicResponse plan;
+    while (!plan.has_stored()) {
+      auto answer = admin_->Call<v1::RestoreTopicResponse>(request);
+      // The bucket no longer has the topic, or that history.
+      if (ReasonOf(answer.status()) == Reason::kInvalidArgument) return std::string();
+      CATAMARAN_ASSIGN_OR_RETURN(plan, std::move(answer));
+    }
+    for (int i = 0; i < std::min(plan.partitions_size(), response_.partitions_size()); ++i) {
+      const v1::RestoredPartition& wanted = plan.partitions(i);
+      const int64_t start = response_.partitions(i).start_offset();
+      if (wanted.start_offset() < std::min(start, wanted.end_offset()))
+        return Cat("partition ", i, " begins at offset ", start, " instead of ",
+                   wanted.start_offset());
+    }
+    return std::string();
   }
 
   absl::Status Ask() {
