@@ -305,7 +305,7 @@ class Admin {
   // kUnknownUser.
   absl::StatusOr<User> CreateUser(const UserChange& user);
   absl::StatusOr<User> AlterUser(const UserChange& change);
-  // The user's ACLs and quotas stay. kUnknownUser.
+  // Also deletes the ACLs that allow the user something. kUnknownUser.
   absl::Status DeleteUser(std::string_view name);
   // Sorted by resource.
   absl::StatusOr<std::vector<Acl>> ListAcls(const Acl& filter = {});

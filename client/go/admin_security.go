@@ -103,7 +103,7 @@ func (a *Admin) updateUser(ctx context.Context, change UserChange, expectation v
 	return err
 }
 
-// DeleteUser deletes a user, and ends its connections and tokens. Its ACLs and quotas stay.
+// DeleteUser deletes a user and its allowances, and ends its connections and tokens.
 func (a *Admin) DeleteUser(ctx context.Context, name string) error {
 	request := &v1.DeleteUserRequest{Name: name}
 	_, err := call[v1.DeleteUserResponse](ctx, a, request)

@@ -55,7 +55,7 @@ type SecurityServiceClient interface {
 	// Creates or changes a user. A new password ends the user's connections and tokens. USER_EXISTS,
 	// UNKNOWN_USER.
 	UpdateUser(ctx context.Context, in *UpdateUserRequest, opts ...grpc.CallOption) (*UpdateUserResponse, error)
-	// Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. UNKNOWN_USER.
+	// Deletes a user and its allowances, and ends its connections and tokens. UNKNOWN_USER.
 	DeleteUser(ctx context.Context, in *DeleteUserRequest, opts ...grpc.CallOption) (*DeleteUserResponse, error)
 	// What the cluster stores of the users' passwords, for a backup. Only for administrators, also if
 	// ACLs aren't enforced. Each call is audited.
@@ -236,7 +236,7 @@ type SecurityServiceServer interface {
 	// Creates or changes a user. A new password ends the user's connections and tokens. USER_EXISTS,
 	// UNKNOWN_USER.
 	UpdateUser(context.Context, *UpdateUserRequest) (*UpdateUserResponse, error)
-	// Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. UNKNOWN_USER.
+	// Deletes a user and its allowances, and ends its connections and tokens. UNKNOWN_USER.
 	DeleteUser(context.Context, *DeleteUserRequest) (*DeleteUserResponse, error)
 	// What the cluster stores of the users' passwords, for a backup. Only for administrators, also if
 	// ACLs aren't enforced. Each call is audited.

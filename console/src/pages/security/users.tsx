@@ -72,7 +72,7 @@ const DeleteUser = ({ name }: { name: string }) => (
     confirm={name}
     done={() => `Deleted user ${name}.`}
   >
-    <p>This ends the user's connections and tokens. Its ACLs and quotas stay.</p>
+    <p>This deletes the user's rights, and ends its connections and tokens. Its denials and quotas stay.</p>
   </Action>
 );
 

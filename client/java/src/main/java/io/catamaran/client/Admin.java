@@ -244,7 +244,7 @@ public final class Admin {
     return call(SecurityServiceGrpc.getUpdateUserMethod(), request.build()).getUser();
   }
 
-  /** Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. */
+  /** Deletes a user and its allowances, and ends its connections and tokens. */
   public void deleteUser(String name) {
     DeleteUserRequest request = DeleteUserRequest.newBuilder().setName(name).build();
     call(SecurityServiceGrpc.getDeleteUserMethod(), request);
