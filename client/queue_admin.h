@@ -57,11 +57,11 @@ struct QueueSummary {
   int32_t member_count = 0;  // Kafka's clients; a QueueConsumer isn't a member
   QueueCounts counts;
   absl::Status incomplete;                   // why a partition is missing in the counts
-  std::string dead_letter_topic;             // empty: dead records are dropped
+  std::string dead_letter_topic;             // empty: it writes no dead letters
   std::string owner = {};                    // the principal whose budget it counts in; empty: none
   std::optional<int32_t> worker_count = {};  // without Kafka's clients; nullopt: not known
   std::string held_up = {};  // why its work is held up, and what to do; empty: no cause is known
-  std::string jobs_at_risk = {};  // why jobs with times are at risk or were dropped; empty: none is
+  std::string jobs_at_risk = {};  // why jobs are at risk or were lost; empty: none is
 };
 
 struct QueuePartition {

@@ -378,12 +378,16 @@ static void AddQueueTables(const QueueWatch& watch, std::vector<MetricTable>* ta
       count(&QueueCounts::scheduled));
   add("queue_jobs_at_risk",
       "1 while jobs of a queue wait for a limit or a clock, can be deleted before they are due, or "
-      "were dropped for an invalid time in the last day",
+      "were deleted unfinished or had an invalid time in the last day",
       [](const Sample& queue) { return !queue.jobs_at_risk.empty(); });
   add("queue_dying_records", "Dead records of a queue whose dead letters aren't written yet",
       count(&QueueCounts::dying));
-  add("queue_dead_records", "Records of a queue that have a dead letter and can be redriven",
+  add("queue_dead_records", "Dead records of a queue that can be redriven",
       count(&QueueCounts::dead));
+  add("queue_deleted_records",
+      "At most so many unfinished records of a queue were removed by retention, compaction or a "
+      "deletion since its last reset",
+      count(&QueueCounts::deleted));
   add("queue_behind_transactions_records",
       "Waiting records of a queue that no worker can get until an open transaction ends",
       count(&QueueCounts::behind_transactions));

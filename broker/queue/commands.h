@@ -18,6 +18,8 @@ inline constexpr size_t kQueueWaitersMax = 10'000;
 inline constexpr Duration kSettleTimeMax = std::chrono::seconds(10);
 // A partition that can't be inspected within this time gets the error that delays it.
 inline constexpr Duration kInspectTimeMax = std::chrono::seconds(4);
+// Health names a queue for this long after it has lost a record.
+inline constexpr Duration kLossNamedFor = std::chrono::hours(24);
 
 struct AcquireRequest {
   enum class Form : uint8_t {
@@ -164,9 +166,10 @@ struct QueueReport {
   // With QueueCounts::behind_transactions: the transaction that begins at `end`, and its age.
   ProducerId unstable_producer = kNoProducerId;
   int64_t unstable_age_ms = 0;
-  absl::Status limit = {};          // a limit that keeps records from being delivered
-  FinishedJobs finished_jobs = {};  // with `start`, the partition's position
-  std::string jobs_at_risk = {};    // catamaran.v1.QueueSummary.jobs_at_risk
+  absl::Status limit = {};           // a limit that keeps records from being delivered
+  FinishedJobs finished_jobs = {};   // with `start`, the partition's position
+  std::string jobs_at_risk = {};     // catamaran.v1.QueueSummary.jobs_at_risk, without deletions
+  bool has_recent_deletion = false;  // QueueCounts::deleted has risen within kLossNamedFor
 };
 using QueueReports = std::vector<absl::StatusOr<QueueReport>>;
 

@@ -141,6 +141,7 @@ void EncodeJobs(const DroppedJobs& jobs, internal::v1::DroppedJobs* out) {
   out->set_invalid(jobs.invalid);
   out->set_invalid_at_ms(jobs.invalid_at.value());
   out->set_fault(static_cast<int32_t>(jobs.fault));
+  out->set_deleted_at_ms(jobs.deleted_at.value());
 }
 
 std::optional<FinishedJobs> ParseJobs(const v1::FinishedJobs& message) {
@@ -149,10 +150,12 @@ std::optional<FinishedJobs> ParseJobs(const v1::FinishedJobs& message) {
 }
 
 std::optional<DroppedJobs> ParseJobs(const internal::v1::DroppedJobs& message) {
-  if (message.fault() < 0 || message.fault() > static_cast<int32_t>(kLastTimeFault))
+  if (message.fault() < 0 || message.fault() > static_cast<int32_t>(kLastTimeFault) ||
+      !IsStoredTime(message.deleted_at_ms())) {
     return std::nullopt;
+  }
   return DroppedJobs{message.expired(), message.invalid(), TimestampMs(message.invalid_at_ms()),
-                     static_cast<TimeFault>(message.fault())};
+                     static_cast<TimeFault>(message.fault()), TimestampMs(message.deleted_at_ms())};
 }
 
 }  // namespace catamaran::broker

@@ -77,12 +77,13 @@ struct FinishedJobs {
   bool operator==(const FinishedJobs&) const = default;
 };
 
-// Records that a queue without a topic for dead letters has dropped because of their times.
+// Records that a queue has dropped because of their times, and when it has last lost any.
 struct DroppedJobs {
   int64_t expired = 0;
   int64_t invalid = 0;
-  TimestampMs invalid_at{0};           // when the last invalid one was dropped,
+  TimestampMs invalid_at{0};           // when the last invalid one died without a letter,
   TimeFault fault = TimeFault::kNone;  // and why
+  TimestampMs deleted_at{0};           // when QueueWrite::deleted has last risen. 0: not known
   bool operator==(const DroppedJobs&) const = default;
 };
 

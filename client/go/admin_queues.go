@@ -20,11 +20,11 @@ type Queue struct {
 type QueueInfo struct {
 	Name            string
 	Topics          []string
-	DeadLetterTopic string // Empty: dead records are dropped.
+	DeadLetterTopic string // Empty: it writes no dead letters.
 	MemberCount     int    // Only Kafka's clients are members.
 	Counts          QueueCounts
 	Err             error  // Why a partition is missing in Counts.
-	JobsAtRisk      string // Why jobs with times are at risk or were dropped, and what to do. Empty: none is.
+	JobsAtRisk      string // Why jobs are at risk or were lost, and what to do. Empty: none is.
 
 	// Only from DescribeQueue.
 	Partitions []QueuePartition

@@ -16,6 +16,7 @@
 #include "metadata/image/open_names.h"
 #include "metadata/image/queue_author.h"
 #include "metadata/image/retention_rules.h"
+#include "metadata/image/safe_defaults.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
@@ -42,6 +43,8 @@ std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command
     return {kFeatureLevelOfBudgets, "of budgets"};
   }
   if (!command.group) return {kFeatureLevelOfConfigs, "at run time"};
+  if (command.set.contains(kDeadRecordsName))
+    return {kFeatureLevelOfSafeDefaults, "of dead records in queues"};
   for (const auto& [name, value] : command.set) {
     if (IsJobSetting(name)) return {kFeatureLevelOfJobs, "of delays, expiry and filters in queues"};
   }

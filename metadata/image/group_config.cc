@@ -13,6 +13,7 @@
 #include "metadata/image/commands.h"
 #include "metadata/image/nearest_name.h"
 #include "metadata/image/queue_author.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -45,7 +46,7 @@ constexpr ConfigDefinition kGroupDefinitions[] = {
      "say where the records are."},
     {kDeadLetterTopicName, ConfigType::kString, "", 0, 0, "", true,
      "The topic for a queue's records that are rejected or have no attempts left. That topic needs "
-     "errors.deadletterqueue.group.enable=true. Empty: such records are dropped."},
+     "errors.deadletterqueue.group.enable=true. Empty: they get no dead letter."},
     {"share.assignment.interval.ms", ConfigType::kInt, "0", 0, INT32_MAX, "", false,
      "Minimum time between two assignments in a queue. The coordinator always assigns at once."},
     {"share.assignor.offload.enable", ConfigType::kBool, "false", 0, 0, "", false,
@@ -53,7 +54,10 @@ constexpr ConfigDefinition kGroupDefinitions[] = {
     {kQueueStartName, ConfigType::kString, "latest", 0, 0, "", true,
      "Where a queue begins to read a topic: earliest, latest, or by_duration: and an age in "
      "ISO 8601, such as by_duration:PT1H. Partitions that are added later start at their first "
-     "record."},
+     "record. A new queue gets earliest."},
+    {kDeadRecordsName, ConfigType::kString, "drop", 0, 0, "drop|keep", true,
+     "What a queue without a topic for dead letters does with its dead records. With keep, they "
+     "can be redriven. A new queue gets keep. Needs feature level 25."},
     {kQueueDelayName, ConfigType::kLong, "0", 0, kJobWaitMsMax, "", true,
      "A queue delivers no record until this long after its timestamp, in milliseconds."},
     {"share.delivery.count.limit", ConfigType::kInt, "5", 1, 1'000, "", true,
@@ -69,7 +73,8 @@ constexpr ConfigDefinition kGroupDefinitions[] = {
      "a third of the session timeout."},
     {"share.isolation.level", ConfigType::kString, "read_uncommitted", 0, 0,
      "read_committed|read_uncommitted", true,
-     "With read_committed, a queue delivers no records of open or aborted transactions."},
+     "With read_committed, a queue delivers no records of open or aborted transactions. A new "
+     "queue gets read_committed."},
     {"share.ordering", ConfigType::kString, "none", 0, 0, "none|key", true,
      "With key, a queue delivers a record only after the earlier records with its key in its "
      "partition are finished."},
@@ -83,13 +88,13 @@ constexpr ConfigDefinition kGroupDefinitions[] = {
     {kQueueBackoffName, ConfigType::kList, "", 0, 0, "", true,
      "How long a record of a queue waits after its first, second and further failed attempts, in "
      "milliseconds. The last value repeats. At most 32 values, each up to 12 hours. Empty: no "
-     "delay."},
+     "delay. A new queue gets 1000,5000,30000,120000."},
     {kQueueSessionName, ConfigType::kInt, "45000", 1'000, 1'800'000, "", true,
      "One of Kafka's clients that sends no heartbeat for this long is removed from its queue, in "
      "milliseconds."},
     {kQueueTimesName, ConfigType::kString, "off", 0, 0, "off|headers", true,
      "With headers, a queue delivers no record before its header catamaran.deliver-at, or after "
-     "its header catamaran.expire-at."},
+     "its header catamaran.expire-at. A new queue gets headers."},
     {kQueueTopicsName, ConfigType::kList, "", 0, 0, "", true,
      "The topics of a queue, for workers that name none. At most 100."},
 };
@@ -291,7 +296,17 @@ QueueConfig EffectiveQueueConfig(const ConfigValues& configs) {
   config.jobs.obeys_headers = text(kQueueTimesName) == "headers";
   config.jobs.delay_ms = ParseNumber<int64_t>(text(kQueueDelayName)).value_or(0);
   config.jobs.expiry_ms = ParseNumber<int64_t>(text(kQueueExpiryName)).value_or(0);
+  config.keeps_dead_records = text(kDeadRecordsName) == "keep";
   return config;
+}
+
+ConfigValues DefaultsOfNewQueue(int32_t feature_level) {
+  ConfigValues values = {{kQueueStartName, "earliest"},
+                         {"share.isolation.level", "read_committed"},
+                         {kQueueBackoffName, "1000,5000,30000,120000"}};
+  if (feature_level >= kFeatureLevelOfJobs) values[kQueueTimesName] = "headers";
+  if (feature_level >= kFeatureLevelOfSafeDefaults) values[kDeadRecordsName] = "keep";
+  return values;
 }
 
 }  // namespace catamaran::metadata

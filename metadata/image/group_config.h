@@ -55,6 +55,9 @@ inline bool IsJobSetting(std::string_view name) {
          name == kQueueFilterName;
 }
 
+// It needs kFeatureLevelOfSafeDefaults (safe_defaults.h).
+inline constexpr char kDeadRecordsName[] = "share.dead.records";
+
 // Which records a queue delivers, and when.
 struct JobRules {
   bool obeys_headers = false;              // share.times
@@ -87,8 +90,20 @@ struct QueueConfig {
   bool orders_by_key = false;       // share.ordering
   std::vector<std::string> topics;  // share.topics: for workers that name none
   JobRules jobs;
+  bool keeps_dead_records = false;  // share.dead.records
+
+  bool drops_dead_records() const { return dead_letter_topic.empty() && !keeps_dead_records; }
+  // Whether only the queue's state remembers its dead records, so that it must forget none.
+  bool keeps_dead_without_letters() const {
+    return dead_letter_topic.empty() && keeps_dead_records;
+  }
   bool operator==(const QueueConfig&) const = default;
 };
 QueueConfig EffectiveQueueConfig(const ConfigValues& configs);
+
+// What a new queue stores at this feature level, unless the group has values of its own. The
+// defaults in GroupConfigDefinitions() are Kafka's, and must stay: older queues have stored
+// nothing.
+ConfigValues DefaultsOfNewQueue(int32_t feature_level);
 
 }  // namespace catamaran::metadata

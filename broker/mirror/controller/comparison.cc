@@ -11,6 +11,7 @@
 #include "metadata/image/group_config.h"
 #include "metadata/image/mirror_records.h"
 #include "metadata/image/open_names.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -385,6 +386,9 @@ absl::StatusOr<metadata::ConfigValues> Comparison::PlanQueue(const std::string& 
   // The controller would refuse the other settings with them. Offsets() has the remark.
   if (!HasJobs(*image))
     std::erase_if(set, [](const auto& one) { return metadata::IsJobSetting(one.first); });
+  // Likewise. The next comparison after the upgrade copies it.
+  if (image->feature_level() < metadata::kFeatureLevelOfSafeDefaults)
+    set.erase(metadata::kDeadRecordsName);
   if (absl::c_any_of(metadata::EffectiveQueueConfig(set).topics, is_local))
     return absl::PermissionDeniedError(
         "Its share.topics would name a topic that isn't this mirror's. Leave the queue out of "

@@ -34,6 +34,7 @@ struct QueueHeartbeatCommand {
   std::string client_host = {};
   QueueReply<QueueHeartbeatAnswer> reply = {};
   std::string owner = {};  // of the queue, if it's new (base/budget.h)
+  bool creates = true;     // false: a join of a missing queue gets kUnknownMember
 };
 
 // Errors: kQueueExists, kLimitExceeded.

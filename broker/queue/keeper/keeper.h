@@ -51,7 +51,8 @@ class QueueKeeper {
     bool proof = true;            // even a successful answer needs a record (G4)
   };
   static Needs NeedsOf(const QueueHeartbeatCommand& command) {
-    return {.can_create = command.member_epoch == 0, .proof = command.member_epoch <= 0};
+    return {.can_create = command.member_epoch == 0 && command.creates,
+            .proof = command.member_epoch <= 0};
   }
   static Needs NeedsOf(const CreateQueueCommand& command) {
     return {.can_create = true, .only_validates = command.validate_only};

@@ -107,6 +107,7 @@ absl::StatusOr<QueueHeartbeatAnswer> QueueKeeper::Decide(const QueueHeartbeatCom
   QueueMemberValue after = MemberAfter(command, is_member ? *before : QueueMemberValue());
   CATAMARAN_RETURN_IF_ERROR(CheckRoomForMember(queue, before, after));
   if (found != queues_.end()) return Hear(found->second, command, std::move(after), now);
+  if (!command.creates) return NoMemberOfQueue(command);
   CATAMARAN_RETURN_IF_ERROR(CheckRoomForQueue(command.owner));
   return Hear(Add(command.group, command.owner), command, std::move(after), now);
 }

@@ -123,6 +123,7 @@ void LedPartition::WriteDeadLetters() {
     return WakeBy(session_.dead_letter_pause.until());
   DeadLetters dead = {config_->dead_letter_topic, queue_->name(), topic_, id_.partition};
   dead.renames_times = config_->jobs.obeys_headers;
+  const bool copies = config_->copies_dead_records && !dead.to.empty();
   // The principal that turned on the copies might not be allowed to read other topics.
   const bool is_named = config_->topics.empty() || absl::c_count(config_->topics, topic_) > 0;
   std::vector<Offset> offsets;
@@ -131,9 +132,9 @@ void LedPartition::WriteDeadLetters() {
        run.has_value() && offsets.size() < kDeadLettersMax && bytes < kDeadLetterBytesMax;
        run = core.FindDying(run->first + 1)) {
     DeadLetter letter = {.record = {.offset = run->first}, .reason = run->state.reason};
-    if (config_->copies_dead_records && !is_named) {
+    if (copies && !is_named) {
       letter.omitted = "not in share.topics";
-    } else if (config_->copies_dead_records) {
+    } else if (copies) {
       const LogWindow* const window = WindowAt(run->first, /*decoded=*/true);
       const Record* const record = window == nullptr ? nullptr : window->RecordAt(run->first);
       const bool is_gone =
@@ -170,7 +171,7 @@ void LedPartition::OnDeadLettersWritten(const std::vector<Offset>& offsets,
   session_.dead_letter_pause.OnSuccess();
   if (absl::c_linear_search(offsets, session_.unreadable)) session_.unreadable = Offset(-1);
   const std::string& to = config_->dead_letter_topic;
-  if (to != topic_) {
+  if (to != topic_ && !config_->keeps_dead_without_letters()) {
     home_->counters->Add(to.empty() ? Counter::kQueueDropped : Counter::kQueueDeadLetters,
                          std::ssize(offsets));
   }

@@ -1,6 +1,7 @@
 // LedPartition: the clock and the limits for jobs with times, and what it reports about them.
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 
 #include "base/duration_text.h"
 #include "base/periodic.h"
@@ -18,7 +19,6 @@ constexpr int64_t kJobTimerMsMax = 3'600'000;
 constexpr int64_t kFutureTimestampMs = 60'000;
 constexpr int64_t kScheduleWarningPercent = 80;
 constexpr int64_t kOneDayMs = 86'400'000;
-constexpr int64_t kDropsNamedForMs = kOneDayMs;
 
 std::string WaitInWords(int64_t ms) {
   constexpr int64_t kCenturyMs = 100 * kJobWaitMsMax;
@@ -95,6 +95,11 @@ std::string LedPartition::WhyJobsWait() const {
              " ahead. Check the clock of its producer.");
 }
 
+bool LedPartition::IsRecent(TimestampMs time) const {
+  return time > TimestampMs(0) &&
+         std::abs(now_.wall - time) < kLossNamedFor / std::chrono::milliseconds(1);
+}
+
 std::string LedPartition::WhyJobsAreAtRisk(const QueueCounts& counts) const {
   if (!config_->jobs.any()) return "";
   const std::string name = Cat(topic_, "-", id_.partition.value());
@@ -113,7 +118,11 @@ std::string LedPartition::WhyJobsAreAtRisk(const QueueCounts& counts) const {
             " --set retention.ms=", counts.longest_wait_ms / kOneDayMs + 2, "d'."));
   }
   const DroppedJobs& dropped = session_.core->dropped_jobs();
-  if (dropped.invalid > 0 && dropped.invalid_at + kDropsNamedForMs > now_.wall) {
+  if (!IsRecent(dropped.invalid_at)) return all;
+  if (dropped.invalid == 0 && counts.dead + counts.dying > 0) {
+    add(Cat("Records of ", name, " have died of an invalid time. The time of the last one ",
+            ExplainTimeFault(dropped.fault)));
+  } else if (dropped.invalid > 0) {
     add(Cat("The queue has no topic for dead letters, and has dropped ", dropped.invalid,
             dropped.invalid == 1 ? " record of " : " records of ", name,
             " with an invalid time. The time of the last one ", ExplainTimeFault(dropped.fault)));

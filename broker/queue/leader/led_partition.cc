@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::broker {
 namespace {
@@ -76,6 +77,7 @@ bool LedPartition::FollowMetadata() {
   const QueueConfigRef before = std::exchange(config_, queue_->ConfigIn(*image));
   if (config_->jobs.any()) retention_ms_ = home_->seams->RetentionOf(id_);
   is_mirrored_ = named->mirror && named->mirror->follows();
+  names_losses_ = image->feature_level() >= metadata::kFeatureLevelOfSafeDefaults;
   if (before == config_ || stage_ != Stage::kServing) return true;
   if (before->read_committed == config_->read_committed) {
     session_.core->Configure(config_);
@@ -296,6 +298,7 @@ QueueReport LedPartition::Report() {
       std::max(counts.oldest_age_ms, age_of(core.oldest_due().earliest.value_or(kNoTimestamp)));
   report.jobs_at_risk = WhyJobsAreAtRisk(counts);
   UpdateCounters();
+  report.has_recent_deletion = IsRecent(core.dropped_jobs().deleted_at);
   outcomes_.AddTo(now_.mono, &counts);
   counts.behind_transactions = behind_transactions();
   if (counts.behind_transactions == 0) return report;
@@ -358,6 +361,11 @@ absl::Status LedPartition::Limit() const {
   if (runs.count(RecordPhase::kDelayed) >= kDelayedRecordsMax) {
     return limit(kDelayedRecordsMax, " that wait for a retry, and begins no new ones.");
   }
+  if (session_.core->is_full_of_dead()) {
+    return limit(kDeadRecordsMax,
+                 " that are dead and have no dead letters, and begins no new ones. Run 'catamaran "
+                 "queue redrive' or 'catamaran queue discard'.");
+  }
   if (runs.count(RecordPhase::kWaiting) >= kWaitingRecordsMax && runs.ready_count() == 0) {
     return limit(kWaitingRecordsMax,
                  " that wait for earlier ones of their keys, and looks no "
@@ -366,8 +374,8 @@ absl::Status LedPartition::Limit() const {
   if (!session_.is_over_memory_limit) return absl::OkStatus();
   return MakeError(Reason::kOverloaded,
                    "The queue's coordinator has used up its memory for queues, or their owner its "
-                   "budget, so they begin no new records. Let workers finish the delayed ones, or "
-                   "reset or delete queues.");
+                   "budget, so they begin no new records. Let workers finish the delayed ones, "
+                   "redrive or discard dead ones, or reset or delete queues.");
 }
 
 void LedPartition::CheckInvariants() const {
@@ -378,13 +386,14 @@ void LedPartition::CheckInvariants() const {
 void LedPartition::UpdateCounters() {
   const QueueTally tally = session_.core->TakeTally();
   session_.unreported_deleted += tally.deleted;
+  if (tally.all_deleted > 0 && names_losses_) session_.core->DateDeletion(now_.wall);
   outcomes_.Add(now_.mono, tally);
   for (const auto& [counter, count] : {std::pair(Counter::kQueueDeliveries, tally.delivered),
                                        {Counter::kQueueAccepted, tally.accepted},
                                        {Counter::kQueueReleased, tally.released},
                                        {Counter::kQueueExpired, tally.expired},
                                        {Counter::kQueueDropped, tally.dropped},
-                                       {Counter::kQueueDeleted, tally.deleted},
+                                       {Counter::kQueueDeleted, tally.all_deleted},
                                        {Counter::kQueueJobsExpired, tally.jobs_expired},
                                        {Counter::kQueueInvalidTimes, tally.invalid_times},
                                        {Counter::kQueueFiltered, tally.filtered}}) {

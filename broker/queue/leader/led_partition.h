@@ -126,6 +126,8 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   // These two return sentences, or nothing. The first is a part of the second.
   std::string WhyJobsWait() const;
   std::string WhyJobsAreAtRisk(const QueueCounts& counts) const;
+  // Whether a loss at that time is still to be named. A clock can be wrong in both directions.
+  bool IsRecent(TimestampMs time) const;
   // The fullest of the limits for scheduled records, if it's at least so full.
   std::string FullestScheduleLimit(int64_t percent) const;
 
@@ -177,6 +179,7 @@ class LedPartition : public std::enable_shared_from_this<LedPartition> {
   QueueConfigRef config_;
   int64_t retention_ms_ = -1;  // as in Circumstances; only with JobRules
   bool is_mirrored_ = false;   // the topic follows a mirror, which also sets the queue's position
+  bool names_losses_ = false;  // the cluster has metadata::kFeatureLevelOfSafeDefaults
   Times now_;
   Stage stage_ = Stage::kUnloaded;
   uint64_t generation_ = 0;  // rises in StartOver and Close, to void older callbacks

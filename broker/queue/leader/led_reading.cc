@@ -201,7 +201,8 @@ void LedPartition::OnRead(Offset offset, Purpose purpose, const absl::Status& st
     session_.is_reading = false;
     return;
   }
-  auto window = std::make_unique<LogWindow>(offset, outcome.data);
+  // A count would change the state that a mirror sets, and the source's workers have their own log.
+  auto window = std::make_unique<LogWindow>(offset, outcome.data, names_losses_ && !is_mirrored_);
   if (purpose == Purpose::kDueJob)
     window->Narrow(offset, EndOfReady(session_.core->runs(), offset, window->extents().to));
   const bool keeps_records =

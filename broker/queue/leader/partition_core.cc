@@ -96,7 +96,8 @@ void QueuePartitionCore::SettleHeld(RecordRun run, const SettledRange& range, co
     case Verdict::kReject:
       ++run.state.attempts;
       return DeadLetterOrDrop(std::move(run),
-                              range.reason.empty() ? "It was rejected." : range.reason);
+                              range.reason.empty() ? "It was rejected." : range.reason,
+                              config_->drops_dead_records());
     case Verdict::kRenew:
       run.state.until = std::max({run.state.until, run.state.promised,
                                   now.mono + range.duration.value_or(config_->lock_duration)});
@@ -123,7 +124,7 @@ void QueuePartitionCore::Fail(RecordRun run, std::optional<Duration> delay, std:
                               const Times& now) {
   const auto attempts = static_cast<size_t>(++run.state.attempts);
   if (run.state.attempts >= config_->attempts_max)
-    return DeadLetterOrDrop(std::move(run), std::move(reason));
+    return DeadLetterOrDrop(std::move(run), std::move(reason), config_->drops_dead_records());
   const std::vector<Duration>& backoff = config_->backoff;
   if (!delay.has_value() && !backoff.empty())
     delay = backoff[std::min(attempts, backoff.size()) - 1];
@@ -135,9 +136,9 @@ void QueuePartitionCore::Fail(RecordRun run, std::optional<Duration> delay, std:
                          .delay_ms = delay_ms});
 }
 
-void QueuePartitionCore::DeadLetterOrDrop(RecordRun run, std::string reason) {
+void QueuePartitionCore::DeadLetterOrDrop(RecordRun run, std::string reason, bool drops) {
   tally_.died += run.size();
-  if (config_->dead_letter_topic.empty()) {
+  if (drops) {
     tally_.dropped += run.size();
     return Store(std::move(run), {.phase = RecordPhase::kDone, .write = taken_ + 1});
   }
@@ -181,7 +182,13 @@ void QueuePartitionCore::OnDeadLettersWritten(Offset first, Offset end) {
   ForgetDead(kDeadRecordsMax);
 }
 
+bool QueuePartitionCore::is_full_of_dead() const {
+  return config_->keeps_dead_without_letters() &&
+         runs_.count(RecordPhase::kDead) >= kDeadRecordsMax;
+}
+
 void QueuePartitionCore::ForgetDead(int64_t kept) {
+  if (config_->keeps_dead_without_letters()) return;
   for (int64_t excess; (excess = runs_.count(RecordPhase::kDead) - kept) > 0;) {
     RecordRun oldest = *runs_.Find(RecordPhase::kDead);
     oldest.end = std::min(oldest.end, oldest.first + excess);

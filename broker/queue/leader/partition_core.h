@@ -29,7 +29,8 @@ inline constexpr int64_t kWaitingRecordsMax = 10'000;
 inline constexpr int64_t kDelayedRecordsMax = 100'000;
 // Nothing is delivered while this many records wait for their dead letters.
 inline constexpr int64_t kDyingRecordsMax = 10'000;
-// Above this many dead records, the lowest offsets are forgotten, and can't be redriven.
+// Above this many dead records, the lowest offsets are forgotten, and only their letters remain. If
+// they have no letters, the core learns no more records instead.
 inline constexpr int64_t kDeadRecordsMax = 100'000;
 
 // Records that fall due within this period of others wait for its end. Then they share a delivery
@@ -52,6 +53,9 @@ struct LogExtents {
   Offset from{0};
   Offset to{0};
   std::span<const Extent> extents;  // ascending
+  // The batches from which compaction has removed records; ascending. Their offsets without an
+  // extent count as deleted records.
+  std::span<const Extent> thinned = {};
 
   // The extents that end after `offset`.
   std::span<const Extent> From(Offset offset) const {
@@ -79,7 +83,8 @@ struct QueueTally {
   int64_t expired = 0;
   int64_t died = 0;
   int64_t dropped = 0;
-  int64_t deleted = 0;
+  int64_t deleted = 0;       // open records below the log's start, of which a worker is told
+  int64_t all_deleted = 0;   // also by compaction, and dead ones without a letter
   int64_t jobs_expired = 0;  // `expired` is of locks
   int64_t invalid_times = 0;
   int64_t filtered = 0;
@@ -114,7 +119,8 @@ class QueuePartitionCore {
   void Truncate(Offset end);
   // Drops the records below `log_start`, except locked and dying ones.
   void DeleteBefore(Offset log_start);
-  // Finishes the offsets without a record: markers, aborted records, compaction's gaps.
+  // Finishes the offsets without a record: markers, aborted records, and compaction's gaps, which
+  // count as deleted.
   void Verify(const LogExtents& log);
   // The offset where Learn can continue. Returns nullopt if only new records are left to learn, and
   // a limit is reached, there is an obstacle, or `begins_new` is false.
@@ -154,8 +160,10 @@ class QueuePartitionCore {
   std::optional<RecordRun> FindDying(Offset from = Offset(0)) const;
   // Marks the dying records in the range as dead, after their dead letters are written.
   void OnDeadLettersWritten(Offset first, Offset end);
-  // Forgets all dead records but the `kept` with the highest offsets.
+  // Forgets all dead records but the `kept` with the highest offsets, unless they have no letters.
   void ForgetDead(int64_t kept);
+  // Whether so many dead records have no letters that the core learns no more records.
+  bool is_full_of_dead() const;
   // Makes the dead records in the range wait again, unless `validate_only`. Returns their number.
   int64_t Redrive(Offset first, Offset end, bool validate_only);
   // Finishes the dead records in the range, unless `validate_only`. Returns their number.
@@ -171,6 +179,8 @@ class QueuePartitionCore {
   // Like TakeWrite, with the portable locks for the next leader. No call must follow.
   QueueWrite TakeLastWrite(const Times& now);
   void OnStored(int64_t number);
+  // Sets DroppedJobs::deleted_at.
+  void DateDeletion(TimestampMs now);
 
   const RunTable& runs() const { return runs_; }
   // The first offset that waits, or is locked, delayed or scheduled.
@@ -194,13 +204,17 @@ class QueuePartitionCore {
  private:
   void SettleHeld(RecordRun run, const SettledRange& range, const Times& now);
   void Fail(RecordRun run, std::optional<Duration> delay, std::string reason, const Times& now);
-  void DeadLetterOrDrop(RecordRun run, std::string reason);
+  void DeadLetterOrDrop(RecordRun run, std::string reason, bool drops);
   void EndLocksAndDelays(const Times& now);
   // Changes the run's state, and marks it for the next write. It keeps its key and attempts, and
   // its schedule while it's open.
   void Store(RecordRun run, RunState state);
   // Removes a run that needs no delivery any more.
   void Discard(const RecordRun& run);
+  // Whether the queue loses a record in this phase if the log no longer has it.
+  bool IsLostWithLog(RecordPhase phase) const;
+  // Counts records below `end` as deleted, so that no later leader delivers or counts them.
+  void CountDeleted(int64_t count, Offset end);
   void MarkPages(Offset first, Offset end);
   void RaiseEnd(Offset end);
   void ForgetKeys();

@@ -92,7 +92,8 @@ bool QueuePartitionCore::Screen(const LogExtents& log, RecordRun* run) {
 }
 
 void QueuePartitionCore::Refuse(RecordRun run, const JobTerms& terms, const Judgment& judgment) {
-  const int64_t dropped = config_->dead_letter_topic.empty() ? run.size() : 0;
+  const bool has_letter = !config_->dead_letter_topic.empty();
+  bool drops = config_->drops_dead_records();
   switch (judgment.kind) {
     case Judgment::Kind::kReady:
       return;
@@ -104,17 +105,18 @@ void QueuePartitionCore::Refuse(RecordRun run, const JobTerms& terms, const Judg
       return Store(std::move(run), {.phase = RecordPhase::kDone, .write = taken_ + 1});
     case Judgment::Kind::kExpired:
       tally_.jobs_expired += run.size();
-      dropped_jobs_.expired += dropped;
+      drops = !has_letter;  // no redrive would deliver it
+      if (drops) dropped_jobs_.expired += run.size();
       break;
     case Judgment::Kind::kInvalid:
       tally_.invalid_times += run.size();
-      if (dropped == 0) break;
-      dropped_jobs_.invalid += dropped;
+      if (has_letter) break;
+      if (drops) dropped_jobs_.invalid += run.size();
       dropped_jobs_.invalid_at = circumstances_.now;
       dropped_jobs_.fault = judgment.fault;
       break;
   }
-  DeadLetterOrDrop(std::move(run), DeathReasonOf(terms, judgment));
+  DeadLetterOrDrop(std::move(run), DeathReasonOf(terms, judgment), drops);
 }
 
 // Their stored form stays as it is.

@@ -12,7 +12,33 @@ bool IsIdle(RecordPhase phase) {
          phase == RecordPhase::kScheduled || phase == RecordPhase::kDead;
 }
 
+// The records that compaction has removed from `from` to before `to`, where `log` has no record.
+int64_t CompactedIn(const LogExtents& log, Offset from, Offset to) {
+  int64_t count = 0;
+  for (const Extent& batch : LogExtents{.extents = log.thinned}.From(from)) {
+    if (std::max(batch.first, from) >= to) break;
+    count += std::min(batch.end, to) - std::max(batch.first, from);
+  }
+  return count;
+}
+
 }  // namespace
+
+bool QueuePartitionCore::IsLostWithLog(RecordPhase phase) const {
+  return phase != RecordPhase::kDead || config_->keeps_dead_without_letters();
+}
+
+void QueuePartitionCore::CountDeleted(int64_t count, Offset end) {
+  if (count == 0) return;
+  deleted_ += count;
+  tally_.all_deleted += count;
+  RaiseEnd(end);
+}
+
+void QueuePartitionCore::DateDeletion(TimestampMs now) {
+  dropped_jobs_.deleted_at = std::max(now, TimestampMs(0));
+  needed_ = taken_ + 1;
+}
 
 void QueuePartitionCore::Truncate(Offset end) {
   if (end < finished_jobs_.below) {
@@ -28,26 +54,30 @@ void QueuePartitionCore::Truncate(Offset end) {
 
 void QueuePartitionCore::DeleteBefore(Offset log_start) {
   int64_t count = std::max<int64_t>(log_start - next_, 0);
+  tally_.deleted += count;
   next_ = std::max(next_, log_start);
   runs_.ForEach(Offset(0), log_start, [&](const RecordRun& run) {
     if (!IsIdle(run.state.phase)) return;
-    if (run.state.phase != RecordPhase::kDead) count += run.size();
+    if (IsLostWithLog(run.state.phase)) count += run.size();
+    if (IsOpen(run.state.phase)) tally_.deleted += run.size();
     Discard(run);
   });
   if (runs_.orders_by_key() && keyed_end_ < log_start) {
     SetKeys(std::exchange(keyed_end_, log_start), log_start, KeyHash::kNone);
   }
-  if (count == 0) return;
-  deleted_ += count;
-  tally_.deleted += count;
-  RaiseEnd(log_start);
+  CountDeleted(count, log_start);
+  // Or the next leader would count the markers there as deleted records.
+  if (end_ < log_start) RaiseEnd(log_start);
 }
 
 void QueuePartitionCore::Verify(const LogExtents& log) {
-  const auto finish = [this](Offset from, Offset to) {
+  const auto finish = [&](Offset from, Offset to) {
     if (from >= std::min(to, next_)) return;
-    runs_.ForEach(from, to, [this](const RecordRun& run) {
-      if (IsIdle(run.state.phase)) Discard(run);
+    runs_.ForEach(from, to, [&](const RecordRun& run) {
+      if (!IsIdle(run.state.phase)) return;
+      Discard(run);
+      if (IsLostWithLog(run.state.phase))
+        CountDeleted(CompactedIn(log, run.first, run.end), run.end);
     });
   };
   Offset at = log.from;
@@ -68,7 +98,8 @@ std::optional<Offset> QueuePartitionCore::FirstWithoutKey() const {
 std::optional<Offset> QueuePartitionCore::NextToLearn(bool begins_new) const {
   if (const std::optional<Offset> offset = FirstWithoutKey()) return offset;
   const bool has_room = runs_.count(RecordPhase::kWaiting) < kWaitingRecordsMax &&
-                        runs_.count(RecordPhase::kDelayed) < kDelayedRecordsMax;
+                        runs_.count(RecordPhase::kDelayed) < kDelayedRecordsMax &&
+                        !is_full_of_dead();
   return begins_new && has_room && obstacle() == nullptr ? std::optional(next_) : std::nullopt;
 }
 
@@ -84,7 +115,9 @@ void QueuePartitionCore::Learn(const LogExtents& log, bool begins_new) {
   }
   if (NextToLearn(begins_new) != next_ || next_ < log.from || next_ >= log.to) return;
   Offset learned = log.to;
+  Offset gap = next_;  // where the offsets without a record begin
   for (const Extent& extent : log.From(next_)) {
+    CountDeleted(CompactedIn(log, std::exchange(gap, extent.end), extent.first), extent.first);
     RecordRun rest = {std::max(extent.first, next_),
                       extent.end,
                       {.key = has_keys ? extent.key : KeyHash::kUnknown}};
@@ -96,6 +129,7 @@ void QueuePartitionCore::Learn(const LogExtents& log, bool begins_new) {
       break;
     }
   }
+  CountDeleted(CompactedIn(log, gap, learned), learned);
   keyed_end_ = next_ = learned;
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 
+#include "base/batch/filter.h"
 #include "base/error.h"
 #include "broker/replica/core/hidden_batches.h"
 
@@ -29,7 +30,7 @@ int64_t MemoryOf(const Record& record) {
 
 }  // namespace
 
-LogWindow::LogWindow(Offset from, const storage::ReadResult& data)
+LogWindow::LogWindow(Offset from, const storage::ReadResult& data, bool shows_compaction)
     : from_(from), to_(std::max(from, data.next_offset)) {
   HiddenBatches hidden(data.aborted);
   for (const Buffer& run : data.batches_runs) {
@@ -38,7 +39,10 @@ LogWindow::LogWindow(Offset from, const storage::ReadResult& data)
       const BatchHeader header = *ParseBatchHeader(run.view().substr(at));  // the read checked it
       const size_t begin = std::exchange(at, at + header.size_bytes());
       from_ = std::min(from_, header.base_offset);
-      if (hidden.Hides(header) || header.record_count == 0) continue;
+      if (hidden.Hides(header)) continue;
+      if (shows_compaction && IsThinned(header))
+        thinned_.push_back({header.base_offset, header.next_offset()});
+      if (header.record_count == 0) continue;
       has_gaps_ |= header.record_count <= header.last_offset_delta;
       is_compressed_ |= header.codec() != Codec::kNone;
       batches_.push_back({header, run.Sub(begin, header.size_bytes())});
@@ -131,7 +135,7 @@ LogExtents LogWindow::ExtentsOf(const Batch& batch) const {
                                           [from](const Extent& e) { return e.end <= from; });
   const auto end =
       std::partition_point(first, extents_.end(), [to](const Extent& e) { return e.first < to; });
-  return {from, to, {first, end}};
+  return {from, to, {first, end}, thinned_};
 }
 
 const Extent* LogWindow::ExtentAt(Offset offset) const {

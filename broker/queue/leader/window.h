@@ -23,7 +23,8 @@ class LogWindow {
   };
 
   // `data` is the result of a read at `from`. The window leaves out markers and aborted batches.
-  LogWindow(Offset from, const storage::ReadResult& data);
+  // Only with `shows_compaction` does it set LogExtents::thinned.
+  LogWindow(Offset from, const storage::ReadResult& data, bool shows_compaction = false);
 
   // Whether compaction has left gaps in a batch. If so, extents() is wrong until Decode.
   bool has_gaps() const { return has_gaps_; }
@@ -38,7 +39,7 @@ class LogWindow {
   absl::Status Decode(const metadata::QueueConfig& config, bool keeps_records,
                       size_t decompressed_bytes_max);
 
-  LogExtents extents() const { return {from_, to_, extents_}; }
+  LogExtents extents() const { return {from_, to_, extents_, thinned_}; }
   LogExtents ExtentsOf(const Batch& batch) const;
   bool Covers(Offset offset) const { return from_ <= offset && offset < to_; }
   // The first batch that ends after `offset`. Null: none.
@@ -60,6 +61,7 @@ class LogWindow {
   Offset to_;
   std::vector<Batch> batches_;
   std::vector<Extent> extents_;
+  std::vector<Extent> thinned_;
   int64_t bytes_ = 0;
   bool has_gaps_ = false;
   bool is_compressed_ = false;

@@ -20,6 +20,7 @@
 #include "broker/service/group_members.h"
 #include "broker/service/rights.h"
 #include "metadata/image/group_config.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::broker {
 namespace {
@@ -28,6 +29,15 @@ absl::Status QueueIsChanging(const std::string& name) {
   return MakeError(Reason::kOverloaded,
                    Cat("Another request is creating or deleting queue '", name,
                        "'. This request was rejected. Retry after a short pause."));
+}
+
+// For a client that has asked the coordinator, and knows nothing of the controller.
+absl::Status WhyNotCreated(const std::string& name, const absl::Status& settings_error) {
+  const Reason reason = ReasonOf(settings_error);
+  const bool can_pass = IsRetriable(reason) || OutcomeOf(settings_error) == Outcome::kUnknown;
+  return MakeError(can_pass ? Reason::kOverloaded : reason,
+                   Cat("Queue '", name, "' wasn't created, since its settings can't be stored. ",
+                       settings_error.message()));
 }
 
 void HideQueueTopics(const ServiceContext& context, const Caller& caller, QueueOutline* queue) {
@@ -206,6 +216,42 @@ void QueueAdmin::ChangeAlone(const std::string& queue, Reply<Value> reply,
       });
 }
 
+// An existing queue keeps its settings, and needs no controller.
+template <class Command>
+void QueueAdmin::SubmitCreating(const CallContext& call, Command command) {
+  if (context_->metadata->image()->feature_level() < metadata::kFeatureLevelOfSafeDefaults)
+    return Submit(std::move(command), /*creates=*/true);
+  const std::string queue = command.group;
+  CreateQueueCommand check{.group = queue, .validate_only = true, .owner = command.owner};
+  check.reply = [this, call, queue,
+                 asked = std::move(command)](const absl::StatusOr<bool>& is_free) mutable {
+    if (is_free.ok()) return CreateWithDefaults(call, std::move(asked));
+    if (ReasonOf(is_free.status()) != Reason::kQueueExists) return asked.reply(is_free.status());
+    asked.creates = false;  // if it's deleted meanwhile, it would return without its defaults
+    coordinators_->Submit(queue, std::move(asked));
+  };
+  coordinators_->Submit(queue, std::move(check));
+}
+
+// The queue itself comes last, since workers can use it at once.
+template <class Command>
+void QueueAdmin::CreateWithDefaults(const CallContext& call, Command command) {
+  const std::string queue = command.group;
+  auto reply = std::exchange(command.reply, nullptr);
+  using Done = decltype(reply);
+  absl::AnyInvocable<void(Done)> create = [this, call, queue,
+                                           asked = std::move(command)](Done done) mutable {
+    asked.reply = std::move(done);
+    StoreQueueDefaults(*context_, call, queue,
+                       [this, queue, last = std::move(asked)](
+                           const absl::StatusOr<metadata::ConfigValues>& stored) mutable {
+                         if (!stored.ok()) return last.reply(WhyNotCreated(queue, stored.status()));
+                         coordinators_->Submit(queue, std::move(last));
+                       });
+  };
+  ChangeAlone(queue, std::move(reply), std::move(create));
+}
+
 void QueueAdmin::Locate(const CallContext& call, Operation operation, const std::string& queue,
                         bool create, Reply<BrokerId> found) {
   // Also for the feature level, since an older broker lacks the methods.
@@ -229,7 +275,7 @@ void QueueAdmin::Heartbeat(const CallContext& call, QueueHeartbeatCommand comman
   command.client_host = MemberHostOf(call.caller);
   command.owner = OwnerOf(context_->security, call.caller);
   command.reply = WithAuthorizedAssignment(*context_, call.caller, std::move(command.reply));
-  if (command.member_epoch == 0) return Submit(std::move(command), /*creates=*/true);
+  if (command.member_epoch == 0) return SubmitCreating(call, std::move(command));
   std::string queue = command.group;
   coordinators_->Submit(std::move(queue), std::move(command));
 }
@@ -373,10 +419,17 @@ void QueueAdmin::Reset(const CallContext& call, ResetQueueCommand command) {
   }
   const bool creates = command.creates;
   command.owner = OwnerOf(context_->security, call.caller);
+  if (creates && !command.validate_only) return SubmitCreating(call, std::move(command));
   Submit(std::move(command), creates);
 }
 
 void QueueAdmin::Delete(const CallContext& call, DeleteQueueCommand command) {
+  // Or queues with throwaway names would use up the limit of groups with settings.
+  const metadata::ImageRef image = context_->metadata->image();
+  if (image->configs().OfGroup(command.group).values ==
+      metadata::DefaultsOfNewQueue(metadata::kFeatureLevelOfSafeDefaults)) {
+    return DeleteWithSettings(call, std::move(command));
+  }
   if (AdmitDeletion(call.caller, &command)) DeleteAdmitted(std::move(command));
 }
 

@@ -38,7 +38,7 @@ struct QueueTotals {
   absl::Status dead_letter_error;  // from the first partition that has such an error
   std::optional<int32_t> workers;  // without Kafka's members
   std::string held_up;             // catamaran.v1.QueueSummary.held_up
-  std::string jobs_at_risk;        // likewise, from the first partition that has some
+  std::string jobs_at_risk;        // likewise: deletions, and the first partition's other causes
 };
 QueueTotals TotalsOf(const InspectedQueue& queue);
 
@@ -83,7 +83,8 @@ class QueueAdmin {
   // answers.
   void Locate(const CallContext& call, Operation operation, const std::string& queue, bool create,
               Reply<BrokerId> found);
-  // Adds the caller's host to the command.
+  // Adds the caller's host to the command. A queue that it or Reset creates gets the defaults of a
+  // new queue, from metadata::kFeatureLevelOfSafeDefaults on.
   void Heartbeat(const CallContext& call, QueueHeartbeatCommand command);
   // Describes the queue from the coordinator's state alone.
   void Describe(const CallContext& call, DescribeQueueCommand command);
@@ -97,7 +98,7 @@ class QueueAdmin {
   // Replies with the queue's settings.
   void Create(const CallContext& call, NewQueue queue, Reply<metadata::ConfigValues> reply);
   // Reset and Delete notify the leaders before they reply. Delete leaves the settings, as Kafka
-  // does.
+  // does, unless they are just the defaults of a new queue.
   void Reset(const CallContext& call, ResetQueueCommand command);
   void Delete(const CallContext& call, DeleteQueueCommand command);
   // Also removes the settings of a queue that is already deleted, so the call can be repeated after
@@ -110,6 +111,11 @@ class QueueAdmin {
   absl::Status Admit(const Caller& caller, Operation operation, const std::string& queue) const;
   template <class Command>
   void Submit(Command command, bool creates = false);
+  // For a command of a Kafka client that creates the queue if it's missing.
+  template <class Command>
+  void SubmitCreating(const CallContext& call, Command command);
+  template <class Command>
+  void CreateWithDefaults(const CallContext& call, Command command);
   // Runs `change` with current metadata. Until it replies, no other request can create the queue.
   template <class Value>
   void ChangeAlone(const std::string& queue, Reply<Value> reply,

@@ -9,12 +9,14 @@
 #include "broker/queue/service/author.h"
 #include "broker/security/budgets.h"
 #include "broker/service/access.h"
+#include "broker/service/admin/audited.h"
 #include "broker/service/admin/changes.h"
 #include "metadata/image/batch_limit.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/kafka_settings.h"
 #include "metadata/image/queue_author.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::broker {
 namespace {
@@ -112,32 +114,41 @@ absl::StatusOr<QueuePlan> PlanQueue(const ServiceContext& context, const Caller&
   return plan;
 }
 
+// For the controller's answer to a change of a new queue's settings.
+Reply<metadata::Answer> WithStoredSettings(Reply<metadata::ConfigValues> reply) {
+  return [reply = std::move(reply)](const absl::StatusOr<metadata::Answer>& answer) mutable {
+    // Often by the client's own earlier attempt. It has named no version to correct.
+    if (ReasonOf(answer.status()) == Reason::kVersionMismatch) {
+      return reply(MakeError(Reason::kOverloaded,
+                             "The queue wasn't created, since another request has just changed its "
+                             "settings. Retry after a short pause."));
+    }
+    if (!answer.ok()) return reply(answer.status());
+    auto values = std::get<metadata::ConfigAnswer>(*answer).configs.values;
+    values.erase(metadata::kDeadLetterAuthorName);
+    reply(std::move(values));
+  };
+}
+
 void StoreQueueSettings(const ServiceContext& context, const Caller& caller,
                         metadata::UpdateConfigCommand settings, metadata::CommandOptions options,
                         Reply<metadata::ConfigValues> reply) {
   SubmitChange(context, caller, std::move(settings), std::move(options),
-               [reply = std::move(reply)](const absl::StatusOr<metadata::Answer>& answer) mutable {
-                 // Often by the client's own earlier attempt. It has named no version to correct.
-                 if (ReasonOf(answer.status()) == Reason::kVersionMismatch) {
-                   return reply(MakeError(Reason::kOverloaded,
-                                          "The queue wasn't created, since another request has "
-                                          "just changed its settings. Retry after a short pause."));
-                 }
-                 if (!answer.ok()) return reply(answer.status());
-                 auto values = std::get<metadata::ConfigAnswer>(*answer).configs.values;
-                 values.erase(metadata::kDeadLetterAuthorName);
-                 reply(std::move(values));
-               });
+               WithStoredSettings(std::move(reply)));
+}
+
+absl::Status CheckLevelOf(std::string_view what, int32_t needed, int32_t feature_level) {
+  if (feature_level >= needed) return absl::OkStatus();
+  return MakeError(
+      Reason::kUnsupportedVersion,
+      Cat(what, " needs feature level ", needed, ", and the cluster has level ", feature_level,
+          ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
 }
 
 }  // namespace
 
 absl::Status CheckJobsAvailable(int32_t feature_level, std::string_view what) {
-  if (feature_level >= metadata::kFeatureLevelOfJobs) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat(what, " needs feature level ", metadata::kFeatureLevelOfJobs,
-                       ", and the cluster has level ", feature_level,
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
+  return CheckLevelOf(what, metadata::kFeatureLevelOfJobs, feature_level);
 }
 
 absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
@@ -158,13 +169,9 @@ absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
   values[metadata::kQueueTopicsName] = absl::StrJoin(queue.topics, ",");
   // An insertion replaces nothing.
   values.insert(before.begin(), before.end());
-  values.insert({{"share.auto.offset.reset", "earliest"},
-                 {"share.isolation.level", "read_committed"},
-                 {"share.retry.backoff.ms", "1000,5000,30000,120000"},
-                 {metadata::kDeadLetterTopicName, Cat("dlq.", queue.name)},
+  values.merge(metadata::DefaultsOfNewQueue(feature_level));
+  values.insert({{metadata::kDeadLetterTopicName, Cat("dlq.", queue.name)},
                  {"errors.deadletterqueue.copy.record.enable", "true"}});
-  if (feature_level >= metadata::kFeatureLevelOfJobs)
-    values.insert({metadata::kQueueTimesName, "headers"});
   CATAMARAN_RETURN_IF_ERROR(metadata::ValidateGroupConfigs(values));
   if (feature_level < metadata::kFeatureLevelOfJobs &&
       !metadata::EffectiveQueueConfig(values).jobs.any())
@@ -173,6 +180,12 @@ absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
   for (const auto& [name, value] : values) {
     if (metadata::IsJobSetting(name))
       CATAMARAN_RETURN_IF_ERROR(CheckJobsAvailable(feature_level, Cat("The setting ", name)));
+  }
+  if (metadata::EffectiveQueueConfig(values).keeps_dead_records) {
+    CATAMARAN_RETURN_IF_ERROR(CheckLevelOf(Cat("The setting ", metadata::kDeadRecordsName),
+                                           metadata::kFeatureLevelOfSafeDefaults, feature_level));
+  } else if (feature_level < metadata::kFeatureLevelOfSafeDefaults) {
+    values.erase(metadata::kDeadRecordsName);  // it only names what such a cluster does anyway
   }
   return values;
 }
@@ -206,6 +219,22 @@ void PrepareQueue(const ServiceContext& context, const CallContext& call, const 
           PrepareQueue(context, call, queue, before, std::move(then));
         });
       });
+}
+
+void StoreQueueDefaults(const ServiceContext& context, const CallContext& call,
+                        const std::string& queue, Reply<metadata::ConfigValues> reply) {
+  const metadata::ImageRef image = context.metadata->image();
+  const metadata::ScopedConfigs before = image->configs().OfGroup(queue);
+  metadata::UpdateConfigCommand command{.expected_version = before.version, .group = queue};
+  command.owner = OwnerOf(context.security, call.caller);
+  command.set = metadata::DefaultsOfNewQueue(image->feature_level());
+  std::erase_if(command.set, [&](const auto& each) { return before.values.contains(each.first); });
+  if (command.set.empty()) return reply(before.values);
+  const AuditedChange change{"update_config", "group", queue,
+                             absl::StrJoin(command.set, ", ", absl::PairFormatter("="))};
+  context.metadata->Submit(
+      std::move(command), {.caller_deadline = call.deadline},
+      Audited(context.security.audit, call.caller, {change}, WithStoredSettings(std::move(reply))));
 }
 
 }  // namespace catamaran::broker

@@ -19,4 +19,10 @@ absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
 void PrepareQueue(const ServiceContext& context, const CallContext& call, const NewQueue& queue,
                   const metadata::ScopedConfigs& before, Reply<metadata::ConfigValues> reply);
 
+// Stores those of metadata::DefaultsOfNewQueue that the group lacks, for a queue that a Kafka
+// client is about to create. That needs no right: they only replace built-in defaults. They have
+// nothing about dead letters, which would need a topic and an author.
+void StoreQueueDefaults(const ServiceContext& context, const CallContext& call,
+                        const std::string& queue, Reply<metadata::ConfigValues> reply);
+
 }  // namespace catamaran::broker

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -60,6 +61,24 @@ std::string WhyHeldUp(const InspectedQueue& queue, const QueueTotals& totals) {
   return "";
 }
 
+// Sentences, or nothing.
+std::string WhatWasDeleted(const InspectedQueue& queue) {
+  int64_t deleted = 0;
+  std::set<std::string> topics;
+  for (const InspectedPartition& partition : queue.partitions) {
+    if (!partition.report.ok() || !partition.report->has_recent_deletion) continue;
+    deleted += partition.report->counts.deleted;
+    topics.insert(partition.topic);
+  }
+  if (topics.empty()) return "";
+  return Cat("Retention, compaction or a deletion has taken up to ", deleted,
+             deleted == 1 ? " record" : " records", " of topic '", *topics.begin(),
+             topics.size() > 1 ? "' and others" : "'",
+             " before the queue had finished them. Produce those jobs again, and check the "
+             "topic's retention.ms, retention.bytes and cleanup.policy. This warning ends ",
+             kLossNamedFor / std::chrono::hours(1), " hours after the last such loss.");
+}
+
 int64_t StateEpochIn(const QueueOutline& queue, const TopicPartitionId& partition) {
   const auto it = queue.state_epochs.find(partition);
   return it == queue.state_epochs.end() ? 0 : it->second;
@@ -97,6 +116,8 @@ QueueTotals TotalsOf(const InspectedQueue& queue) {
   if (queue.workers.has_value()) {
     totals.workers = queue.workers->streams + static_cast<int32_t>(queue.workers->pullers.size());
   }
+  if (const std::string deleted = WhatWasDeleted(queue); !deleted.empty())
+    totals.jobs_at_risk = Cat(deleted, totals.jobs_at_risk.empty() ? "" : " ", totals.jobs_at_risk);
   totals.held_up = WhyHeldUp(queue, totals);
   return totals;
 }

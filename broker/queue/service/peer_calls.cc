@@ -140,6 +140,7 @@ void MapReport(FieldMap<internal::v1::InspectQueuesResponse::Report> map,
   if (map.reads() || report->finished_jobs != FinishedJobs())
     map(report->finished_jobs, CATAMARAN_FIELD(finished_jobs), MapFinishedJobs);
   map(report->jobs_at_risk, CATAMARAN_FIELD(jobs_at_risk));
+  map(report->has_recent_deletion, CATAMARAN_FIELD(has_recent_deletion));
 }
 
 void MapWorkers(FieldMap<internal::v1::ListQueueWorkersResponse::Queue> map,

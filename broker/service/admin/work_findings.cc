@@ -89,15 +89,16 @@ void AddWorkFindings(const std::vector<QueueWatch::Sample>& queues,
                       "'catamaran queue list' shows all queues, and 'catamaran queue describe "
                       "QUEUE' the workers and partitions of one."));
   add(HealthKind::kQueueHasDeadRecords,
-      FindingOfQueues(queues, &QueueCounts::dead, DeadRecordsSentence,
-                      "'catamaran queue describe QUEUE' names the topic with their dead letters. "
-                      "Fix the cause, and then run 'catamaran queue redrive QUEUE'. If they "
-                      "were rightly rejected, run 'catamaran queue discard QUEUE', after which "
-                      "they can't be redriven."));
-  add(HealthKind::kJobsAtRisk,
-      FindingOfQueues(queues, &QueueCounts::scheduled, JobsAtRiskSentences,
-                      "'catamaran queue describe QUEUE' shows the scheduled jobs of each "
-                      "partition."));
+      FindingOfQueues(
+          queues, &QueueCounts::dead, DeadRecordsSentence,
+          "'catamaran queue describe QUEUE' names the topic with their dead letters, "
+          "if it has one. Fix the cause, and then run 'catamaran queue redrive QUEUE'. If they "
+          "were rightly rejected, run 'catamaran queue discard QUEUE', after which "
+          "they can't be redriven."));
+  add(HealthKind::kJobsAtRisk, FindingOfQueues(queues, &QueueCounts::scheduled, JobsAtRiskSentences,
+                                               "'catamaran queue describe QUEUE -o wide' shows the "
+                                               "scheduled and the deleted jobs of each "
+                                               "partition."));
   add(HealthKind::kTransactionOpenLong, FindingOfTransactions(transactions, image));
 }
 

@@ -173,6 +173,7 @@ inline constexpr std::pair<const char*, client::AclResource> kAclResources[] = {
 inline constexpr char kQueueTopics[] = "share.topics";
 inline constexpr char kDeadLetterTopic[] = "errors.deadletterqueue.topic.name";
 inline constexpr char kQueueTimes[] = "share.times";
+inline constexpr char kQueueDeadRecords[] = "share.dead.records";
 // From this level on, a cluster has kQueueTimes and client::FinishedJobs.
 inline constexpr int32_t kFeatureLevelOfJobs = 23;
 inline bool IsOfQueues(std::string_view setting) {
@@ -187,7 +188,7 @@ inline constexpr const char* kSettingsOfEachQueue[] = {
 // The cluster itself sets these when it creates a topic or a queue. So a file that leaves one out
 // doesn't reset it.
 inline bool IsSetAtCreation(std::string_view setting) {
-  return setting == "durability" || setting == kQueueTimes ||
+  return setting == "durability" || setting == kQueueTimes || setting == kQueueDeadRecords ||
          std::count(std::begin(kSettingsOfEachQueue), std::end(kSettingsOfEachQueue), setting) > 0;
 }
 

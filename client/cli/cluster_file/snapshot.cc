@@ -247,6 +247,7 @@ class ClusterReader {
         // Before the upgrade is finalized, an export must also suit the older version.
         if (!IsOfQueues(each.name) || (each.name == kQueueTimes && !now_.has_jobs)) continue;
         const bool is_own = own.erase(each.name) > 0;
+        if (each.name == kQueueDeadRecords && !is_own) continue;  // an older cluster refuses it
         if (each.name == kQueueTopics) {
           if (!each.value.empty()) queue.topics = cli::Split(each.value, ',');
         } else if (is_own || IsSetAtCreation(each.name)) {

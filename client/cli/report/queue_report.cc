@@ -1,5 +1,6 @@
 #include "client/cli/report/queue_report.h"
 
+#include <algorithm>
 #include <map>
 
 #include "client/cli/report/config_report.h"
@@ -151,13 +152,23 @@ std::string DroppedText(const client::QueueCounts& counts) {
   return Join(parts, ", ");
 }
 
-Report QueueOverview(const client::QueueSummary& queue, TimestampMs now) {
+std::string DeadLettersText(const client::QueueSummary& queue,
+                            const std::vector<client::ConfigValue>& settings) {
+  if (!queue.dead_letter_topic.empty()) return queue.dead_letter_topic;
+  if (settings.empty()) return "none";  // they can't be read
+  const bool keeps = std::any_of(settings.begin(), settings.end(), [](const auto& each) {
+    return each.name == "share.dead.records" && each.value == "keep";
+  });
+  return keeps ? "none: dead records are kept for a redrive" : "none: dead records are dropped";
+}
+
+Report QueueOverview(const client::QueueSummary& queue,
+                     const std::vector<client::ConfigValue>& settings, TimestampMs now) {
   const client::QueueCounts& counts = queue.counts;
   const std::string behind =
       counts.behind_transactions == 0
           ? ""
           : Cat(" (", FormatCount(counts.behind_transactions), " behind an open transaction)");
-  const bool drops = queue.dead_letter_topic.empty();
   return Itemize(
       {Column("Queue", queue.name), Column("Topics", Join(queue.topics, ", ")),
        Column("Held up", queue.held_up).If(!queue.held_up.empty()),
@@ -177,7 +188,7 @@ Report QueueOverview(const client::QueueSummary& queue, TimestampMs now) {
            .If(counts.deleted > 0),
        Column("Dropped", DroppedText(counts)).If(!DroppedText(counts).empty()),
        Column("Oldest", FormatDuration(counts.oldest_age)).If(counts.oldest_age > Duration(0)),
-       Column("Dead letters", drops ? "none: dead records are dropped" : queue.dead_letter_topic)});
+       Column("Dead letters", DeadLettersText(queue, settings))});
 }
 
 // One line for each cause, with its partitions.
@@ -214,7 +225,7 @@ Report QueueReport(const client::QueueDescription& description,
                    const TransactionsByProducer& transactions) {
   const JobColumns jobs = {now, description.queue.counts.scheduled > 0};
   std::erase_if(settings, [](const auto& each) { return each.name.starts_with("consumer."); });
-  const Report config = ConfigListReport({.group = description.queue.name}, {std::move(settings)});
+  const Report config = ConfigListReport({.group = description.queue.name}, {settings});
   const Report partitions =
       Tabulate(description.partitions, [&](const client::QueuePartition& each) {
         return QueuePartitionRow(each, transactions, jobs);
@@ -229,7 +240,7 @@ Report QueueReport(const client::QueueDescription& description,
   const std::string problems =
       OpenTransactionsText(held, transactions) + QueueProblems(description.partitions);
 
-  Report report = QueueOverview(description.queue, now);
+  Report report = QueueOverview(description.queue, settings, now);
   report.document = DocumentOf(QueueRow(description.queue, jobs));
   report.document.Add("partitions", partitions.document);
   report.document.Add("workers", workers.document);

@@ -869,9 +869,11 @@ type QueueCounts struct {
 	Delayed int64 `protobuf:"varint,3,opt,name=delayed,proto3" json:"delayed,omitempty"`
 	// Are dead, and their dead letters aren't written yet.
 	Dying int64 `protobuf:"varint,4,opt,name=dying,proto3" json:"dying,omitempty"`
-	// Have a dead letter, and can be redriven: the latest 100,000 of a partition, while it has them.
+	// Can be redriven, while their topic has them. With dead letters: the latest 100,000 of a
+	// partition.
 	Dead int64 `protobuf:"varint,5,opt,name=dead,proto3" json:"dead,omitempty"`
-	// Were deleted before they were finished, since the last reset.
+	// At most so many were removed by retention, compaction or DeleteRecords since the last reset,
+	// while they were unfinished, or dead without a dead letter.
 	Deleted int64 `protobuf:"varint,6,opt,name=deleted,proto3" json:"deleted,omitempty"`
 	// Age of the first record that is waiting, locked or delayed, in milliseconds by its timestamp.
 	// If it had to wait for its time, the age counts from then. For a queue, the highest of its
@@ -894,7 +896,7 @@ type QueueCounts struct {
 	LongestWaitMs int64 `protobuf:"varint,14,opt,name=longest_wait_ms,json=longestWaitMs,proto3" json:"longest_wait_ms,omitempty"`
 	// Expired since the last reset, and were dropped, since the queue has no topic for dead letters.
 	DroppedExpired int64 `protobuf:"varint,15,opt,name=dropped_expired,json=droppedExpired,proto3" json:"dropped_expired,omitempty"`
-	// Had an invalid time, and were dropped likewise.
+	// Had an invalid time, and were dropped likewise. Not with share.dead.records=keep.
 	DroppedInvalid int64 `protobuf:"varint,16,opt,name=dropped_invalid,json=droppedInvalid,proto3" json:"dropped_invalid,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
@@ -1112,7 +1114,8 @@ type QueueSummary struct {
 	Counts *QueueCounts `protobuf:"bytes,4,opt,name=counts,proto3" json:"counts,omitempty"`
 	// Why a partition is missing in the counts. Absent: none is.
 	Error *Error `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
-	// Empty: dead records are dropped.
+	// Empty: it writes no dead letters. Its setting share.dead.records then says whether dead records
+	// are kept.
 	DeadLetterTopic string `protobuf:"bytes,6,opt,name=dead_letter_topic,json=deadLetterTopic,proto3" json:"dead_letter_topic,omitempty"`
 	// The principal whose budget it counts in. Empty: none.
 	Owner string `protobuf:"bytes,7,opt,name=owner,proto3" json:"owner,omitempty"`
@@ -1121,7 +1124,8 @@ type QueueSummary struct {
 	WorkerCount *int32 `protobuf:"varint,8,opt,name=worker_count,json=workerCount,proto3,oneof" json:"worker_count,omitempty"`
 	// Why its work is held up, and what to do, as sentences. Empty: no cause is known.
 	HeldUp string `protobuf:"bytes,9,opt,name=held_up,json=heldUp,proto3" json:"held_up,omitempty"`
-	// Why jobs with times are at risk or were dropped, and what to do, as sentences. Empty: none is.
+	// Why jobs are at risk or were lost in the last day, and what to do, as sentences. Empty: none
+	// is.
 	JobsAtRisk    string `protobuf:"bytes,10,opt,name=jobs_at_risk,json=jobsAtRisk,proto3" json:"jobs_at_risk,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1510,8 +1514,8 @@ type CreateQueueRequest struct {
 	Topics []string `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
 	// Its settings. Unless they are set here or were set before, it reads committed records from the
 	// earliest on, has a backoff, and writes whole dead letters to the topic dlq.NAME. From feature
-	// level 23 on, it also has share.times=headers. Set errors.deadletterqueue.topic.name to "" to
-	// drop dead records.
+	// level 23 on, it also has share.times=headers, and from level 25 on share.dead.records=keep. Set
+	// errors.deadletterqueue.topic.name to "" for no dead letters.
 	Configs map[string]string `protobuf:"bytes,3,rep,name=configs,proto3" json:"configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Only checks the request.
 	ValidateOnly  bool `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`

@@ -1,3 +1,5 @@
+#include "catamaran/v1/queue_service.pb.h"
+#include "client/cli/command/queue/queue_command.h"
 #include "client/cli/command/settings.h"
 
 namespace catamaran::cli {
@@ -17,7 +19,22 @@ class ConfigSet : public ConfigCommand {
   }
 
   absl::Status Validate() override { return ParseSettings(words_, &change_.set); }
-  Outcome Run() override { return Change(); }
+  Outcome Run() override {
+    if (!scope_.group.empty() && change_.set.contains(kQueueDelaySetting))
+      CATAMARAN_RETURN_IF_ERROR(CheckDelayFitsRetention(admin_.get(), QueueTopics(), change_.set));
+    return Change();
+  }
+
+  // The topics of the group's queue after the change. Empty if it isn't a queue, or is hidden.
+  std::vector<std::string> QueueTopics() const {
+    if (change_.set.contains(kQueueTopicsSetting))
+      return Split(change_.set.at(kQueueTopicsSetting), ',');
+    v1::DescribeQueueRequest request;
+    request.set_queue(scope_.group);
+    const auto found = admin_->Call<v1::DescribeQueueResponse>(request);
+    if (!found.ok()) return {};
+    return {found->queue().topics().begin(), found->queue().topics().end()};
+  }
 
   std::vector<std::string> words_;
 };

@@ -49,6 +49,7 @@ class QueueAlter : public QueueCommand<> {
     CATAMARAN_RETURN_IF_ERROR(PrepareDeadLetters(description.queue));
     CATAMARAN_ASSIGN_OR_RETURN(const auto config,
                                admin_->AlterGroupConfig(queue_, change_, dry_run_));
+    WarnOfRemovedJobs(admin_.get(), topics_, console_);
     return Show(ConfigSetReport({{.group = queue_}, change_, dry_run_}, config));
   }
 

@@ -33,15 +33,18 @@ class QueueCreate : public QueueCommand<> {
     CATAMARAN_RETURN_IF_ERROR(created.status());
     const Value configs = Value::Object(created->begin(), created->end());
     const std::string& dead_letters = (*created)[kDeadLetterTopicSetting];
-    return Show(
-        {.document = Members({{"queue", queue_},
-                              {"outcome", dry_run_ ? "would_be_created" : "created"},
-                              {"configs", configs}}),
-         .names = {queue_},
-         .table = Cat(dry_run_ ? "Would create queue " : "Created queue ", queue_, " for ",
-                      Join(topics_, ", "), ". Dead records ",
-                      dead_letters.empty() ? "are dropped" : "go to topic ", dead_letters, ".\n"),
-         .next = dry_run_ ? kRepeatForReal : Cat("catamaran queue receive ", queue_)});
+    const std::string fate = !dead_letters.empty() ? Cat("go to topic ", dead_letters)
+                             : (*created)[kDeadRecordsSetting] == "keep"
+                                 ? "get no dead letters, and can be redriven"
+                                 : "are dropped";
+    WarnOfRemovedJobs(admin_.get(), topics_, console_);
+    return Show({.document = Members({{"queue", queue_},
+                                      {"outcome", dry_run_ ? "would_be_created" : "created"},
+                                      {"configs", configs}}),
+                 .names = {queue_},
+                 .table = Cat(dry_run_ ? "Would create queue " : "Created queue ", queue_, " for ",
+                              Join(topics_, ", "), ". Dead records ", fate, ".\n"),
+                 .next = dry_run_ ? kRepeatForReal : Cat("catamaran queue receive ", queue_)});
   }
 
   std::vector<std::string> topics_;

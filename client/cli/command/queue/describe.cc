@@ -28,10 +28,12 @@ class QueueDescribe : public QueueCommand<> {
     Report report = QueueReport(description, config.value_or(client::ConfigDescription()).settings,
                                 SystemClock().WallNow(), TryTransactions(global_, producers));
     const client::QueueSummary& queue = description.queue;
-    if (queue.counts.dead > 0 && !queue.dead_letter_topic.empty()) {
-      report.next = Cat("catamaran consume ", queue.dead_letter_topic,
-                        " --offset start:end -o wide, or catamaran queue redrive ",
-                        ShellWord(queue_), ", or catamaran queue discard ", ShellWord(queue_));
+    if (queue.counts.dead > 0) {
+      if (!queue.dead_letter_topic.empty())
+        report.next =
+            Cat("catamaran consume ", queue.dead_letter_topic, " --offset start:end -o wide, or ");
+      report.next += Cat("catamaran queue redrive ", ShellWord(queue_),
+                         ", or catamaran queue discard ", ShellWord(queue_));
     }
     return Show(report);
   }

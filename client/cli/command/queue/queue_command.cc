@@ -70,6 +70,24 @@ absl::Status CheckDelayFitsRetention(client::Admin* admin, const std::vector<std
   return absl::OkStatus();
 }
 
+void WarnOfRemovedJobs(client::Admin* admin, const std::vector<std::string>& topics,
+                       Console* console) {
+  for (const std::string& name : topics) {
+    const auto topic = admin->DescribeTopic(name);
+    if (!topic.ok() || !topic->retention.has_value()) continue;
+    std::vector<std::string> limits;
+    for (const auto& [setting, value] : {std::pair("retention.ms", topic->retention->age_ms),
+                                         {"retention.bytes", topic->retention->partition_bytes}}) {
+      if (value >= 0) limits.push_back(Cat(setting, "=", WithUnit(setting, Cat(value))));
+    }
+    if (topic->retention->is_compacted) limits.push_back("cleanup.policy=compact");
+    if (limits.empty()) continue;
+    console->Warn(Cat("Topic ", name, " has ", Join(limits, " and "),
+                      ", so it can delete jobs that no worker has finished. 'catamaran queue "
+                      "describe' counts such jobs, and health names the queue."));
+  }
+}
+
 void QueueSettingFlags::Define(Flags& flags, bool is_new) {
   const auto about = [is_new](std::string_view text, std::string_view usual) {
     return is_new ? Cat(text, ". Default: ", usual) : std::string(text);
@@ -92,7 +110,8 @@ void QueueSettingFlags::Define(Flags& flags, bool is_new) {
       about("The topic for copies of dead records. It's created if it's missing", "dlq.QUEUE"));
   dead_letters.Completes(Names::kTopics)
       .Excludes({flags.Switch("--no-dead-letters", &no_dead_letters_,
-                              "Drop dead records. They can't be redriven then")});
+                              "Write no dead letters. With share.dead.records=keep, which a new "
+                              "queue has, dead records can still be redriven")});
   flags
       .Parsed("--from", "START", &from_, ParseQueueStart,
               about("Where to start in topics that the queue hasn't read yet: earliest, latest, or "

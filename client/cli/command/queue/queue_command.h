@@ -11,6 +11,7 @@ inline constexpr char kQueueTimesSetting[] = "share.times";
 inline constexpr char kQueueDelaySetting[] = "share.delay.ms";
 inline constexpr char kQueueExpirySetting[] = "share.expiry.ms";
 inline constexpr char kQueueFilterSetting[] = "share.filter";
+inline constexpr char kDeadRecordsSetting[] = "share.dead.records";
 inline constexpr char kDeadLetterTopicSetting[] = "errors.deadletterqueue.topic.name";
 
 // A command about the queue queue_. It's connected when it runs.
@@ -40,6 +41,11 @@ class QueueCommand : public Base {
 // over topics whose settings it can't read.
 absl::Status CheckDelayFitsRetention(client::Admin* admin, const std::vector<std::string>& topics,
                                      const std::map<std::string, std::string>& settings);
+
+// Warns of each of `topics` whose retention or compaction can remove unfinished jobs. It passes
+// over topics that it can't describe.
+void WarnOfRemovedJobs(client::Admin* admin, const std::vector<std::string>& topics,
+                       Console* console);
 
 // The flags of `create` and `alter` for settings.
 class QueueSettingFlags {

@@ -269,7 +269,7 @@ class Admin:
         lock: how long a record stays locked unless its lock is renewed. Default: 30.
         backoff: the delay after each failed attempt. The last one repeats, and [] is none. Default: [1, 5, 30, 120].
         order_by_key: deliver a record only when all earlier ones with its key are finished.
-        dead_letters: the topic for copies of dead records, or False to drop them. Default: dlq.NAME.
+        dead_letters: the topic for copies of dead records, or False for none. Default: dlq.NAME.
         start: the flag `--from`: "earliest" (default), "latest", or a duration, to start with records of that age.
         if_not_exists: leave an existing queue unchanged, and return {}.
         dry_run: only validate the request.

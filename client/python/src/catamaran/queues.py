@@ -44,7 +44,7 @@ class QueueCounts:
 class QueueSummary:
     """`member_count` counts only Kafka's clients. `error` says why a partition is missing in `counts`.
 
-    `jobs_at_risk` says why jobs with times are at risk or were dropped, and what to do. It's empty if none is.
+    `jobs_at_risk` says why jobs are at risk or were lost, and what to do. It's empty if none is.
     """
 
     name: str
@@ -111,7 +111,7 @@ def to_queue_configs(
         words["share.ordering"] = "key"
     if dead_letters is not None:
         if dead_letters is not False and not isinstance(dead_letters, str):
-            raise TypeError(f"dead_letters {dead_letters!r} isn't valid: use a topic, or False to drop dead records")
+            raise TypeError(f"dead_letters {dead_letters!r} isn't valid: use a topic, or False for no dead letters")
         words["errors.deadletterqueue.topic.name"] = dead_letters or ""
     if start is not None:
         words["share.auto.offset.reset"] = _to_start(start)

@@ -67,7 +67,7 @@ export function DeadRecords({ name, topics = [], remedy }: { name: string; topic
         {({ records, failed }) => (
           <>
             <p>
-              <strong>{plural(records, "record")}</strong> {remedy.effect}. The dead letters stay in their topic.
+              <strong>{plural(records, "record")}</strong> {remedy.effect}. Any dead letters stay in their topic.
             </p>
             {failed.length > 0 && (
               <Notice tone="warning">

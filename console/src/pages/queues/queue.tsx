@@ -84,7 +84,7 @@ function Summary({ queue, partitions, time }: { queue: QueueSummary; partitions:
           <Facts
             of={{
               Topics: <Topics names={topics} />,
-              "Dead letters": dead_letter_topic ? <TopicLink name={dead_letter_topic} /> : "Dead records are dropped",
+              "Dead letters": dead_letter_topic ? <TopicLink name={dead_letter_topic} /> : "None",
               "Deleted unfinished": Number(counts?.deleted) > 0 && `Up to ${plural(counts?.deleted, "record")}`,
               "Dropped, expired": Number(counts?.dropped_expired) > 0 && <Failures of={counts?.dropped_expired} />,
               "Dropped, invalid time": Number(counts?.dropped_invalid) > 0 && <Failures of={counts?.dropped_invalid} />,

@@ -41,6 +41,7 @@ const ORIGINS: Record<ConfigOrigin, string> = {
 /** For settings that take one of a few words. */
 const CHOICES: [RegExp, Record<string, string>][] = [
   [/^protected$/, { true: "true: refuse what deletes the topic or its records", false: "false: no protection" }],
+  [/^share\.dead\.records$/, { drop: "drop: forget those without a dead letter", keep: "keep: allow a redrive" }],
   [
     /^share\.times$/,
     { off: "off: ignore times in headers", headers: "headers: obey catamaran.deliver-at and catamaran.expire-at" },
