@@ -92,12 +92,20 @@ absl::Status ErrnoError(std::string_view operation, const std::string& path, int
                        std::move(metadata));
     case EACCES:
     case EPERM:
+      return MakeError(
+          Reason::kStorageFailed,
+          absl::StrCat(
+              what,
+              ". Make the user of this process the owner of the data directory, then restart."),
+          std::move(metadata));
     case EROFS:
       return MakeError(
           Reason::kStorageFailed,
-          absl::StrCat(what,
-                       ". Make the user of this process the owner of the data directory, on a disk "
-                       "that is mounted for writing, then restart."),
+          absl::StrCat(
+              what,
+              ". If the kernel log (dmesg) shows that the file system has stopped after an "
+              "error, unmount it, and repair it with fsck. Mount it for writing, then "
+              "restart."),
           std::move(metadata));
     default:
       return MakeError(Reason::kStorageFailed,
@@ -371,7 +379,7 @@ class PosixFileSystem : public FileSystem {
     if (ReasonOf(fd.status()) == Reason::kLimitExceeded && syncfs_is_a_sync_) return SyncAll();
     CATAMARAN_RETURN_IF_ERROR(fd.status());
     if (::fsync(fd->get()) != 0) return SyncError("sync the directory", directory, errno);
-    return absl::OkStatus();
+    return ProveRunning();
   }
 
   absl::Status SyncAll() override {
@@ -385,6 +393,7 @@ class PosixFileSystem : public FileSystem {
     if (sync_failure_.ok() && ::syncfs(root_.get()) != 0) {
       sync_failure_ = SyncError("sync the file system of", root_path_, errno);
     }
+    if (sync_failure_.ok()) sync_failure_ = ProveRunning();
     return sync_failure_;
   }
 
@@ -405,6 +414,12 @@ class PosixFileSystem : public FileSystem {
       if (errno == EWOULDBLOCK) return DirectoryInUseError(root_path_ + "/" + path);
       return ErrnoError("lock", path, errno);
     }
+    if (syncfs_is_a_sync_) {
+      // Opened again, since a duplicate would keep the lock.
+      CATAMARAN_ASSIGN_OR_RETURN(Descriptor probe, OpenFile(path, O_RDWR));
+      MutexLock lock(&probe_mu_);
+      probe_ = std::move(probe);
+    }
     return std::make_unique<PosixLock>(std::move(fd));
   }
 
@@ -416,6 +431,21 @@ class PosixFileSystem : public FileSystem {
     Descriptor opened;
     std::string name;
   };
+
+  // Call it after a sync. An ext4 that has stopped after an error writes nothing anymore, but on
+  // Linux 6.1 syncfs() and the fsync() of a directory still succeed, as do appends. A change of a
+  // file's size fails. The lock file serves for that, since it has no content and exists even on a
+  // full disk. Every process that writes to a data directory has locked it.
+  absl::Status ProveRunning() {
+    MutexLock lock(&probe_mu_);
+    if (!probe_.valid()) return absl::OkStatus();
+    for (const off_t size : {1, 0}) {
+      if (Retrying([&] { return ::ftruncate(probe_.get(), size); }) == 0) continue;
+      if (errno == ENOSPC || errno == EDQUOT) break;  // only a running one looks for room
+      return ErrnoError("sync the file system of", root_path_, errno);
+    }
+    return absl::OkStatus();
+  }
 
   static FileInfo ToFileInfo(std::string name, const struct stat& info) {
     bool is_directory = S_ISDIR(info.st_mode);
@@ -495,6 +525,8 @@ class PosixFileSystem : public FileSystem {
   Mutex sync_mu_;
   std::atomic<uint64_t> syncs_begun_{0};  // raised under sync_mu_
   absl::Status sync_failure_ ABSL_GUARDED_BY(sync_mu_);
+  Mutex probe_mu_;
+  Descriptor probe_ ABSL_GUARDED_BY(probe_mu_);  // of the lock file, for ProveRunning
 };
 
 }  // namespace

@@ -13,6 +13,7 @@ import pathlib
 import re
 import shutil
 import signal
+import subprocess
 import sys
 import unittest
 from typing import Any
@@ -325,6 +326,23 @@ class Brokers(Operator):
         broker.start()
         self.await_no_finding()
         self.assertEqual([each["value"] for each in cluster.records("t")][:len(VALUES)], VALUES)
+
+    @unittest.skipUnless(os.environ.get("FAILING_SYNC"), "needs the library of failing_sync.cc")
+    def test_a_stopped_file_system_acknowledges_nothing(self) -> None:
+        cluster = self.cluster = self.enterContext(brokers.Cluster(1))
+        kind = subprocess.check_output(["stat", "--file-system", "--format=%T", cluster.directory], text=True)
+        if kind.strip() not in ("ext2/ext3", "xfs", "btrfs", "overlayfs"):
+            self.skipTest("a broker uses no syncfs() here")
+        (broker,) = cluster.brokers
+        broker.stop()
+        broker.start("--durability.sync_strategy=syncfs",
+                     env={**brokers.environment(), "LD_PRELOAD": os.environ["FAILING_SYNC"],
+                          "CATAMARAN_FAILING_SYNCS": str(cluster.directory)})
+        self.create("t")
+        (cluster.directory / f"{broker.process.pid}.stopped").touch()
+        produced = brokers.run(cluster.addresses, "--timeout", "1s", "produce", "t", "--value", "lost")
+        self.assertNotEqual(produced.returncode, 0)
+        self.await_finding("storage_failed", "fsck")
 
 
 class Damage(Operator):
