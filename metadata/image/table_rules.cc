@@ -132,13 +132,18 @@ absl::Status CheckKeysArePlaced(const TopicState& topic, const ConfigValues& aft
 }
 
 absl::Status CheckCanAddPartitions(const TopicState& topic) {
-  if (!IsWriteTable(topic)) return absl::OkStatus();
-  return MakeError(Reason::kInvalidArgument,
-                   Cat("Topic '", topic.name,
-                       "' has table=write, so it can't get more partitions: its keys would belong "
-                       "to other ones. Nothing was changed. Make a larger table with 'catamaran "
-                       "table create', and copy the keys."),
-                   {{"topic", topic.name}, {"config", kTableName}});
+  const TableMode mode = TableModeOf(topic.configs);
+  if (mode == TableMode::kOff) return absl::OkStatus();
+  const bool writes = mode == TableMode::kWrite;
+  return MakeError(
+      Reason::kInvalidArgument,
+      Cat("Topic '", topic.name, "' has table=", writes ? "write" : "read",
+          ", so it can't get more partitions: its keys would belong to other ones. "
+          "Nothing was changed. ",
+          writes ? "Make a larger table with 'catamaran table create', and copy the keys."
+                 : "Make a larger topic, and copy the records. If this one has no "
+                   "records, you can set table=off while you add partitions."),
+      {{"topic", topic.name}, {"config", kTableName}});
 }
 
 absl::Status CheckTableCanLoseRecords(const TopicState& topic) {

@@ -292,7 +292,12 @@ class Watches(TableCase):
         self.produce("old", "--value", "1")
         watch = self.start("list", "--watch")
         watch.await_keys(old="1")
+        # A table refuses partitions, and the watch must not see that this one is none for a moment.
+        watch.process.send_signal(signal.SIGSTOP)
+        self.cli("topic", "alter", self.name, "--set", "table=off", "--yes")
         self.cli("topic", "add-partitions", self.name, "--partitions", "2", "--yes")
+        self.cli("topic", "alter", self.name, "--set", "table=read", "--yes")
+        watch.process.send_signal(signal.SIGCONT)
         self.produce("new", "--value", "2", "--partition", "1")
         watch.await_keys(old="1", new="2")
         self.cli("topic", "delete-records", self.name, "--partition", "0", "--before", "1", "--yes")

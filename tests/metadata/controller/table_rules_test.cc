@@ -126,7 +126,10 @@ TEST_F(TableRulesTest, ATopicBecomesATableOnlyIfItIsCompacted) {
 
 TEST_F(TableRulesTest, NoKeyOfAWriteTableCanBeInAnotherPartition) {
   ASSERT_EQ(Create("r", {{"table", "read"}}, 1), "");
+  EXPECT_THAT(Try(CreatePartitionsCommand{"r", 2}), Says("table=read, so it can't get more"));
+  ASSERT_EQ(Alter("r", {{"table", "off"}}), "");
   EXPECT_EQ(Try(CreatePartitionsCommand{"r", 2}), "");
+  ASSERT_EQ(Alter("r", {{"table", "read"}}), "");
   EXPECT_THAT(Alter("r", {{"table", "write"}}), Says("it has 2 partitions"));
   ASSERT_EQ(Create("w", {{"table", "write"}}, 2), "");
   EXPECT_THAT(Try(CreatePartitionsCommand{"w", 3}), Says("can't get more partitions"));

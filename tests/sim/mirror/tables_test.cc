@@ -64,9 +64,10 @@ TEST_F(MirroredTableTest, TheCopyOnlyReadsUntilThePromotion) {
 
 TEST_F(MirroredTableTest, TheCopyFollowsChangesUnlessAPersonHasDecided) {
   Follow();
+  Change(source, metadata::UpdateTopicConfigCommand{"w", {{"table", "off"}}});
+  Change(source, metadata::CreatePartitionsCommand{"w", 3});
   Change(source,
          metadata::UpdateTopicConfigCommand{"w", {{"table", "read"}, {"table.bytes", "5555"}}});
-  Change(source, metadata::CreatePartitionsCommand{"w", 3});
   Run();
   EXPECT_EQ(Own("w", "table") + Own("w", "table.bytes"), "read5555");
   EXPECT_EQ(target.image()->FindTopic("w")->partitions.size(), 3u);

@@ -33,7 +33,7 @@ interface ActionsProps {
   table?: TableSettings;
 }
 
-/** A `write` table refuses producers, the deletion of records, and more partitions. */
+/** A `write` table refuses producers and the deletion of records. */
 const takesRecords = (isMirrored: boolean, table?: TableSettings) => !isMirrored && !!table && table.mode !== "write";
 
 /** Each write of the console has a condition, which needs the right to read. */
@@ -52,7 +52,7 @@ const Actions = ({ topic, rights, subjects, isMirrored, table }: ActionsProps) =
         <EmptyTopic topic={topic} />
       </DialogButton>
     )}
-    {takesRecords(isMirrored, table) && rights.canChange("ALTER") && (
+    {!isMirrored && table?.mode === "off" && rights.canChange("ALTER") && (
       <DialogButton text="Add partitions">
         <AddPartitions topic={topic} />
       </DialogButton>
