@@ -192,36 +192,73 @@ absl::StatusOr<std::vector<Record>> BatchRecords::ReadAll() const {
   return records;
 }
 
-bool RecordIterator::Fail(const char* what) {
+bool RecordIterator::Fail(int32_t index, const char* what) {
   status_ =
-      Corrupt(absl::StrCat("record ", index_, " ", what), {{"record_index", absl::StrCat(index_)}});
+      Corrupt(absl::StrCat("record ", index, " ", what), {{"record_index", absl::StrCat(index)}});
+  return false;
+}
+
+template <class Visit>
+bool RecordIterator::WalkHeaders(const Visit& visit) {
+  if (header_count_ == 0) return true;
+  const char* const problem =
+      VisitHeaders({.header_count = header_count_, .headers = headers_, .end = at_},
+                   [&visit](std::string_view key, auto value) -> const char* {
+                     visit(RecordHeader{key, value});
+                     return nullptr;
+                   });
+  return problem == nullptr || Fail(index_ - 1, problem);
+}
+
+bool RecordIterator::FillHeaders(Record* record) {
+  return WalkHeaders([record](const RecordHeader& header) { record->headers.push_back(header); });
+}
+
+bool RecordIterator::ForEachHeader(absl::FunctionRef<void(const RecordHeader&)> visit) {
+  return WalkHeaders(visit);
+}
+
+bool RecordIterator::DecodeHeaders(Record* record) {
+  if (!has_too_many_headers()) [[likely]] {
+    record->headers.reserve(static_cast<size_t>(header_count_));
+    return FillHeaders(record);
+  }
+  const int64_t offset = record->offset.value();
+  status_ = MakeError(
+      Reason::kRecordTooLarge,
+      absl::StrCat("The record at offset ", offset, " has ", header_count_,
+                   " headers, and a broker decodes at most ", kDecodedHeadersMax,
+                   ". It's still stored. Read it with 'catamaran consume' or a Kafka client, which "
+                   "decode batches themselves, or continue at offset ",
+                   offset + 1, "."),
+      {{"offset", absl::StrCat(offset)}, {"limit", absl::StrCat(kDecodedHeadersMax)}});
   return false;
 }
 
 bool RecordIterator::Next(Record* record) {
+  return NextWithoutHeaders(record) && (header_count_ == 0 || FillHeaders(record));
+}
+
+bool RecordIterator::NextWithoutHeaders(Record* record) {
   if (!status_.ok() || batch_ == nullptr) return false;
   const BatchHeader& header = batch_->header_;
   const std::string_view section = batch_->section();
   const char* end = section.data() + section.size();
   if (index_ >= header.record_count) {
-    if (header.record_count < 0) return Fail("can't be: the record count is negative");
-    return at_ == end ? false : Fail("isn't counted by the header: bytes are left over");
+    if (header.record_count < 0) return Fail(index_, "can't be: the record count is negative");
+    return at_ == end ? false : Fail(index_, "isn't counted by the header: bytes are left over");
   }
   ParsedRecord parsed;
   if (const char* problem = ParseRecord(at_, end, &parsed); problem != nullptr) {
-    return Fail(problem);
+    return Fail(index_, problem);
   }
   // Compaction leaves gaps, but never changes the order.
   if (parsed.offset_delta <= last_delta_ || parsed.offset_delta > header.last_offset_delta) {
-    return Fail("has an offset delta out of order or beyond the batch's last");
+    return Fail(index_, "has an offset delta out of order or beyond the batch's last");
   }
   record->headers.clear();
-  const char* problem = VisitHeaders(
-      parsed, [record](std::string_view key, std::optional<std::string_view> value) -> const char* {
-        record->headers.push_back({key, value});
-        return nullptr;
-      });
-  if (problem != nullptr) return Fail(problem);
+  headers_ = parsed.headers;
+  header_count_ = parsed.header_count;
   record->offset = header.base_offset + parsed.offset_delta;
   // Wraps around like Java's long, so that extreme values survive a round trip.
   record->timestamp =

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/ids.h"
@@ -22,6 +23,15 @@ inline constexpr size_t kBatchBytesLimit = 128u << 20;
 // A batch above this size is *large*, and needs an operator's consent (limits.batch_bytes). Large
 // batches have budgets of their own, so that usual ones don't wait behind them.
 inline constexpr int64_t kUsualBatchBytesMax = 8 << 20;
+
+// A header takes two bytes in a batch, which compress to nothing, and 40 bytes or more once it's
+// decoded. So their number has limits of its own: in a new record, and in a new batch.
+inline constexpr int32_t kRecordHeadersMax = 100'000;
+inline constexpr int64_t kBatchHeadersMax = 5'000'000;
+// A stored record can have any number, and a broker decodes up to this many. That is all that fit
+// into 1 MiB without compression.
+inline constexpr int32_t kDecodedHeadersMax = 1 << 19;
+static_assert(kRecordHeadersMax <= kDecodedHeadersMax && kRecordHeadersMax <= kBatchHeadersMax);
 
 enum class Codec : uint8_t { kNone = 0, kGzip = 1, kSnappy = 2, kLz4 = 3, kZstd = 4 };
 inline constexpr int kCodecs = 5;
@@ -104,6 +114,7 @@ class BatchRecords {
   static absl::StatusOr<BatchRecords> Open(std::string_view bytes, size_t decompressed_bytes_max);
 
   const BatchHeader& header() const { return header_; }
+  size_t decompressed_bytes() const { return decompressed_.size(); }  // 0 without a codec
   RecordIterator begin_reading() const;
   // All records, checked as they are read.
   absl::StatusOr<std::vector<Record>> ReadAll() const;
@@ -120,20 +131,35 @@ class BatchRecords {
 class RecordIterator {
  public:
   // Reads the next record. False at the end or after an error: see status(). Reuses the capacity of
-  // record->headers.
+  // record->headers, which can take 20 times the batch's decompressed bytes. So a broker uses the
+  // methods below instead.
   bool Next(Record* record);
+
+  // The same, but it leaves record->headers empty, and doesn't check the headers.
+  bool NextWithoutHeaders(Record* record);
+  // These are about the headers of the record that was read last. False after an error.
+  int32_t header_count() const { return header_count_; }
+  bool has_too_many_headers() const { return header_count_ > kDecodedHeadersMax; }
+  bool DecodeHeaders(Record* record);  // fails if it has too many
+  bool ForEachHeader(absl::FunctionRef<void(const RecordHeader&)> visit);  // takes no memory
+
   // OK, or kCorruptBatch: an invalid varint or length, a different number of records than in the
-  // header, or extra bytes at the end.
+  // header, or extra bytes at the end. kRecordTooLarge from DecodeHeaders.
   const absl::Status& status() const { return status_; }
 
  private:
   friend class BatchRecords;
-  bool Fail(const char* what);  // sets status_; returns false
+  bool Fail(int32_t index, const char* what);  // sets status_; returns false
+  bool FillHeaders(Record* record);
+  template <class Visit>
+  bool WalkHeaders(const Visit& visit);
 
   const BatchRecords* batch_ = nullptr;
   const char* at_ = nullptr;
   int32_t index_ = 0;
-  int32_t last_delta_ = -1;  // offset delta of the previous record; deltas rise
+  int32_t last_delta_ = -1;        // offset delta of the previous record; deltas rise
+  const char* headers_ = nullptr;  // of the previous record; they end at `at_`
+  int32_t header_count_ = 0;
   absl::Status status_;
 };
 
@@ -169,10 +195,10 @@ struct ValidationOptions {
 // codec, attributes (no control bit, unused bits zero, no log-append bit, no delete horizon), base
 // offset 0, counts, offset deltas equal to their index, timestamps and the max timestamp (unless
 // the topic uses log-append time, which overwrites it), keys on compacted topics, header keys
-// (UTF-8), producer fields (id >= 0 needs epoch >= 0 and sequence >= 0; without an id the others
-// don't matter; transactional needs an id), and reads every record without copying it. Errors:
-// kCorruptBatch, kInvalidRecord, kRecordTooLarge, kUnsupportedCompression, kInvalidTimestamp, each
-// with metadata (record_index, limit ...).
+// (UTF-8) and counts, producer fields (id >= 0 needs epoch >= 0 and sequence >= 0; without an id
+// the others don't matter; transactional needs an id), and reads every record without copying it.
+// Errors: kCorruptBatch, kInvalidRecord, kRecordTooLarge, kUnsupportedCompression,
+// kInvalidTimestamp, each with metadata (record_index, limit ...).
 absl::Status ValidateProducedBatch(std::string_view bytes, const ValidationOptions& options);
 // The indexes of all records that caused this error, if they were asked for. The error's own text
 // is about the first of them.

@@ -33,6 +33,13 @@ absl::Status RefuseRecord(Reason reason, int32_t index, const std::string& what)
       {{"record_index", absl::StrCat(index)}});
 }
 
+absl::Status TooManyHeadersInBatch() {
+  return Refuse(Reason::kRecordTooLarge,
+                absl::StrCat("The records of the batch have more than ", kBatchHeadersMax,
+                             " headers together. The batch was rejected. Send smaller batches."),
+                {{"limit", absl::StrCat(kBatchHeadersMax)}});
+}
+
 // a + b, limited to the range of int64_t.
 int64_t AddSaturated(int64_t a, int64_t b) {
   int64_t sum;
@@ -136,6 +143,8 @@ class RecordChecker {
         if (absl::Status status = CheckClosely(record, i); !status.ok()) {
           return ListFrom(i, at, end, std::move(status));
         }
+        header_count_ += record.header_count;
+        if (header_count_ > kBatchHeadersMax) return TooManyHeadersInBatch();
       }
       if constexpr (kHasRule) {
         if (absl::Status status = CheckRule(record, i); !status.ok()) [[unlikely]] {
@@ -199,6 +208,11 @@ class RecordChecker {
                           "has no key, which a compacted topic requires");
     }
     CATAMARAN_RETURN_IF_ERROR(CheckTimestamp(record, index));
+    if (record.header_count > kRecordHeadersMax) {
+      return RefuseRecord(Reason::kInvalidRecord, index,
+                          absl::StrCat("has ", record.header_count, " headers, and the limit is ",
+                                       kRecordHeadersMax));
+    }
     const char* problem = VisitHeaders(
         record, [](std::string_view key, std::optional<std::string_view>) -> const char* {
           return IsUtf8(key) ? nullptr : kHeaderKeyNotUtf8;
@@ -261,6 +275,7 @@ class RecordChecker {
   const int64_t earliest_;
   const int64_t latest_;
   int64_t max_timestamp_ = kNoTimestamp.value();  // of the records so far
+  int64_t header_count_ = 0;                      // likewise
   std::vector<RecordHeader> headers_;             // of one record, for the rule
 };
 

@@ -35,7 +35,7 @@ absl::Status ReplayRecords(const storage::ReadResult& data,
                                  BatchRecords::Open(batch, kDecompressedBytesMax));
       RecordIterator iterator = records.begin_reading();
       Record record;
-      while (iterator.Next(&record)) {
+      while (iterator.NextWithoutHeaders(&record)) {
         CATAMARAN_RETURN_IF_ERROR(
             steps.replay(record.key.value_or(std::string_view()), record.value));
       }

@@ -20,7 +20,8 @@ std::string JsonMember(std::string_view name, std::optional<std::string_view> by
   return Cat("\"", name, "_base64\":\"", absl::Base64Escape(ToAbsl(*bytes)), "\"");
 }
 
-std::string JsonLine(const RecordSelection& selection, const Record& record) {
+// Up to the first header.
+std::string StartOfJsonLine(const RecordSelection& selection, const Record& record) {
   std::string line =
       Cat("{\"partition\":", selection.partition.value(), ",\"offset\":", record.offset.value());
   if (!selection.transaction.empty())
@@ -28,11 +29,7 @@ std::string JsonLine(const RecordSelection& selection, const Record& record) {
   if (record.timestamp.value() >= 0) line += Cat(",\"timestamp_ms\":", record.timestamp.value());
   line += Cat(",", JsonMember("key", record.key), ",", JsonMember("value", record.value),
               ",\"headers\":[");
-  for (const RecordHeader& header : record.headers) {
-    line += Cat(line.ends_with('[') ? "{" : ",{", JsonMember("key", header.key), ",",
-                JsonMember("value", header.value), "}");
-  }
-  return line + "]}\n";
+  return line;
 }
 
 }  // namespace
@@ -49,8 +46,25 @@ absl::Status PrintJsonRecords(std::string_view batch, const RecordSelection& sel
   CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records, BatchRecords::Open(batch, INT32_MAX));
   RecordIterator it = records.begin_reading();
   std::string lines;
-  for (Record record; it.Next(&record) && record.offset < selection.to;) {
-    if (record.offset >= selection.from) lines += JsonLine(selection, record);
+  absl::Status printed;
+  // The text can be many times larger than the batch, and so can that of one record.
+  const auto add = [&](std::string_view text) {
+    constexpr size_t kBufferedBytesMax = 1 << 20;
+    lines += text;
+    if (lines.size() >= kBufferedBytesMax)
+      printed.Update(PrintOutput(std::exchange(lines, ""), out));
+  };
+  for (Record record; it.NextWithoutHeaders(&record) && record.offset < selection.to;) {
+    if (record.offset < selection.from) continue;
+    if (!it.ForEachHeader([](const RecordHeader&) {})) break;  // before a part of its line is out
+    add(StartOfJsonLine(selection, record));
+    const char* opening = "{";
+    it.ForEachHeader([&](const RecordHeader& header) {
+      add(Cat(std::exchange(opening, ",{"), JsonMember("key", header.key), ",",
+              JsonMember("value", header.value), "}"));
+    });
+    add("]}\n");
+    CATAMARAN_RETURN_IF_ERROR(printed);
   }
   CATAMARAN_RETURN_IF_ERROR(it.status());
   return PrintOutput(lines, out);

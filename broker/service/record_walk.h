@@ -16,6 +16,13 @@
 
 namespace catamaran::broker {
 
+// Which headers a walk decodes. A stored record can have too many (kDecodedHeadersMax).
+enum class WalkedHeaders : uint8_t {
+  kAll,            // it ends before such a record, or fails if that is its first one
+  kUnlessTooMany,  // it visits such a record without headers
+  kNone,
+};
+
 // What a walk can return.
 struct RecordLimits {
   Offset from{0};  // records below it are left out
@@ -23,6 +30,7 @@ struct RecordLimits {
   int64_t bytes_max =
       kFetchBytesDefault;  // with kStoredRecordOverheadBytes for records and headers
   size_t decompressed_bytes_max = 64u << 20;
+  WalkedHeaders headers = WalkedHeaders::kAll;
 };
 
 // Where the next read begins.
@@ -67,13 +75,21 @@ absl::StatusOr<WalkEnd> WalkRecords(const storage::ReadResult& data, const Recor
       CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
                                  BatchRecords::Open(batch, limits.decompressed_bytes_max));
       RecordIterator iterator = records.begin_reading();
-      while (iterator.Next(&record)) {
+      const auto end_before_record = [&] {
+        return WalkEnd{record.offset, record.offset == header.base_offset ? before : epoch};
+      };
+      while (iterator.NextWithoutHeaders(&record)) {
         if (record.offset < limits.from) continue;
+        const bool has_too_many = iterator.has_too_many_headers();
+        const bool decodes =
+            iterator.header_count() > 0 && (has_too_many ? limits.headers == WalkedHeaders::kAll
+                                                         : limits.headers != WalkedHeaders::kNone);
+        if (decodes && has_too_many && count > 0) return end_before_record();
+        if (decodes && !iterator.DecodeHeaders(&record)) break;
         bytes += PayloadBytesOf(record) +
                  kStoredRecordOverheadBytes * static_cast<int64_t>(1 + record.headers.size());
-        if (count >= limits.records_max || (count > 0 && bytes > limits.bytes_max)) {
-          return WalkEnd{record.offset, record.offset == header.base_offset ? before : epoch};
-        }
+        if (count >= limits.records_max || (count > 0 && bytes > limits.bytes_max))
+          return end_before_record();
         ++count;
         visit(record, epoch);
       }

@@ -73,7 +73,7 @@ absl::StatusOr<std::optional<OffsetAndTimestamp>> SearchBatch(std::string_view b
   const BatchHeader& header = records.header();
   RecordIterator iterator = records.begin_reading();
   Record record;
-  while (iterator.Next(&record)) {
+  while (iterator.NextWithoutHeaders(&record)) {
     const TimestampMs when = header.timestamp_type() == TimestampType::kLogAppendTime
                                  ? header.max_timestamp
                                  : record.timestamp;

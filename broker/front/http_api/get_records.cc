@@ -242,7 +242,8 @@ class RecordStream final : public HttpStream, public std::enable_shared_from_thi
     Counting& counting = countings_.back();
     const MonotonicTime start = web_.Now();
     const RecordLimits limits = {counting.next, INT32_MAX, 4 * kCountingBytesMax,
-                                 web_.api->limits.stored_decompressed_bytes_max()};
+                                 web_.api->limits.stored_decompressed_bytes_max(),
+                                 WalkedHeaders::kNone};
     int64_t bytes = 0;
     const auto visit = [&](const Record& record, LeaderEpoch) {
       counting.search.Add(record.offset);

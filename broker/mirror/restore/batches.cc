@@ -34,8 +34,8 @@ absl::Status CheckSavedRecords(std::string_view batch) {
   CATAMARAN_ASSIGN_OR_RETURN(const BatchRecords records,
                              BatchRecords::Open(batch, kBatchBytesLimit));
   RecordIterator reader = records.begin_reading();
-  for (Record record; reader.Next(&record);) {
-  }
+  for (Record record; reader.NextWithoutHeaders(&record);)
+    reader.ForEachHeader([](const RecordHeader&) {});
   return reader.status();
 }
 

@@ -38,9 +38,9 @@ struct CommittedScan {
   absl::Status AddBatch(std::string_view batch, Codec stored) {
     CATAMARAN_ASSIGN_OR_RETURN(const auto opened, BatchRecords::Open(batch, kBatchBytesLimit));
     RecordIterator records = opened.begin_reading();
-    for (Record record; records.Next(&record);) {
-      if (record.offset >= order.from.next && record.offset < order.end)
-        CATAMARAN_RETURN_IF_ERROR(Add(record, stored));
+    for (Record record; records.NextWithoutHeaders(&record);) {
+      if (record.offset < order.from.next || record.offset >= order.end) continue;
+      if (records.DecodeHeaders(&record)) CATAMARAN_RETURN_IF_ERROR(Add(record, stored));
     }
     return records.status();
   }

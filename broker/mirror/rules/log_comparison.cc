@@ -13,16 +13,20 @@ namespace {
 constexpr size_t kChecksumAt = 17;
 constexpr size_t kOpenRecordsMax = 10'000'000;
 constexpr int kTailsMax = 3;
+// A batch can have millions of records.
+constexpr size_t kKeyedAtATime = 4096;
 
 uint64_t HashOf(std::optional<std::string_view> text) {
   return text.has_value() ? std::hash<std::string_view>()(*text) : 0;
 }
 
-uint64_t ContentOf(const Record& record) {
+// `reader` has just read the record.
+uint64_t ContentOf(const Record& record, RecordIterator& reader) {
   if (!record.value.has_value()) return 0;
   uint64_t hash = HashOf(record.value) + static_cast<uint64_t>(record.timestamp.value());
-  for (const RecordHeader& header : record.headers)
+  reader.ForEachHeader([&hash](const RecordHeader& header) {
     hash = (hash * 31 + HashOf(header.key)) * 31 + HashOf(header.value);
+  });
   return hash | uint64_t{1} << 63;
 }
 
@@ -191,10 +195,11 @@ absl::Status LogComparison::NoteKeys(Step side, const BatchHeader& header, std::
   Keyed plain;
   Keyed& keyed = header.is_transactional() ? open[header.producer_id] : plain;
   RecordIterator reader = records.begin_reading();
-  for (Record record; reader.Next(&record);) {
+  for (Record record; reader.NextWithoutHeaders(&record);) {
     if (!record.key.has_value()) continue;  // Kafka's compaction drops it
-    keyed.push_back({HashOf(record.key), {record.offset, ContentOf(record)}});
+    keyed.push_back({HashOf(record.key), {record.offset, ContentOf(record, reader)}});
     open_records_ += header.is_transactional();
+    if (plain.size() >= kKeyedAtATime) Commit(side, std::exchange(plain, {}), header.base_offset);
   }
   Commit(side, plain, header.base_offset);
   return reader.status();

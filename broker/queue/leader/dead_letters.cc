@@ -37,7 +37,8 @@ absl::StatusOr<std::vector<std::string>> EncodeDeadLetters(const DeadLetters& de
     }
     std::optional<std::string_view> key = letter.record.key;
     std::optional<std::string_view> value = letter.record.value;
-    if (!letter.omitted.empty() || empty.SizeAfter(key, value, headers) > bytes_max) {
+    if (!letter.omitted.empty() || std::ssize(headers) > kRecordHeadersMax ||
+        empty.SizeAfter(key, value, headers) > bytes_max) {
       key = value = std::nullopt;
       headers.resize(own);
       headers.push_back(

@@ -21,6 +21,7 @@ bool IsPlain(const NewRecord& record, const metadata::TopicConfig& config, Times
   const int64_t ahead = record.timestamp.value_or(now).value() - now.value();
   return (record.key.has_value() || !config.compact) && ahead <= config.timestamp_after_max_ms &&
          -ahead <= config.timestamp_before_max_ms &&
+         std::ssize(record.headers) <= kRecordHeadersMax &&
          absl::c_all_of(record.headers, [](const RecordHeader& each) { return IsUtf8(each.key); });
 }
 
@@ -91,6 +92,7 @@ absl::StatusOr<std::string> Encode(const NewRecords& records, const PartitionRec
   }
   BatchBuilder builder(builder_options);
   bool is_plain = true;
+  int64_t headers = 0;
   NewRecord record;
   const TimestampMs now = context.clock->WallNow();
   for (const int32_t index : part.indexes) {
@@ -102,7 +104,8 @@ absl::StatusOr<std::string> Encode(const NewRecords& records, const PartitionRec
                        ". Use milliseconds since 1970, or leave it out."),
           {{"record_index", absl::StrCat(index)}});
     }
-    is_plain = is_plain && IsPlain(record, config, now);
+    headers += std::ssize(record.headers);
+    is_plain = is_plain && IsPlain(record, config, now) && headers <= kBatchHeadersMax;
     if (rule.has_value()) {
       CATAMARAN_RETURN_IF_ERROR(rule->Check(index, record.key, record.value, record.headers));
     }

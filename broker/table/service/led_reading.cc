@@ -110,10 +110,11 @@ absl::StatusOr<LedTable::Decoded> LedTable::Decode(const ReadOutcome& outcome, O
     // A topic can have records without a key from before it was compacted.
     if (record.key.has_value()) stretch.records.push_back(ToTableRecord(record, reads_headers));
   };
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const WalkEnd end,
-      WalkRecords(outcome.data,
-                  {from, kLookRecordsMax, kLookDecodedBytesMax, decompressed_bytes_max}, add));
+  // A record with too many headers isn't from a round, so they mean nothing here.
+  const RecordLimits limits = {
+      from, kLookRecordsMax, kLookDecodedBytesMax, decompressed_bytes_max,
+      reads_headers ? WalkedHeaders::kUnlessTooMany : WalkedHeaders::kNone};
+  CATAMARAN_ASSIGN_OR_RETURN(const WalkEnd end, WalkRecords(outcome.data, limits, add));
   stretch.next = end.offset;
   stretch.has_gaps = HasGaps(outcome.data, from);
   stretch.bounds = BoundsOf(outcome.view);

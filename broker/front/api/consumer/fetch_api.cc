@@ -118,6 +118,7 @@ class LedFetch : public std::enable_shared_from_this<LedFetch> {
                                                  request.topic(), request.topic_id()));
     CATAMARAN_RETURN_IF_ERROR(context_->catalog->CheckLeader(*topic_, partition_));
     CATAMARAN_ASSIGN_OR_RETURN(limits_, MakeLimits(request, context_->limits));
+    if (wants_only_time()) limits_.headers = WalkedHeaders::kNone;
     CATAMARAN_ASSIGN_OR_RETURN(read_committed_, IsReadCommitted(request.isolation_level()));
     return absl::OkStatus();
   }
