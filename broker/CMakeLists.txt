@@ -158,6 +158,7 @@ catamaran_part(
   service/admin/table_findings.cc service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
   service/schemas/registry.cc service/schemas/schema_cache.cc service/schemas/schema_reader.cc
   service/schemas/subject_rights.cc service/schemas/verdicts.cc service/transactions/manager.cc
+  service/transactions/marker_waits.cc
   service/transactions/peer_calls.cc service/transactions/peer_service.cc service/transactions/permitted.cc
   service/transactions/transact.cc service/transactions/transactions.cc service/transactions/watch.cc)
 catamaran_part(

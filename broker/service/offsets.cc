@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "broker/replica/driver/losses.h"
 #include "broker/service/admin/audited.h"
+#include "broker/service/transactions/transactions.h"
 #include "metadata/image/retention_rules.h"
 #include "metadata/image/table_rules.h"
 
@@ -29,6 +30,23 @@ FoundOffset ToFound(const OffsetAnswer& answer, const OffsetQuery& query) {
   const Offset start = query.place == kLocal ? answer.local_start : view.log_start;
   const Offset end = query.read_committed ? view.last_stable : view.high_watermark;
   return {query.earliest ? start : end, TimestampMs(-1), view.leader_epoch};
+}
+
+bool NeedsEnd(const OffsetQuery& query) { return query.at_or_after.has_value() || !query.earliest; }
+
+void AskReplicaForOffset(const ServiceContext& context, const FoundPartition& partition,
+                         const OffsetQuery& query, Reply<FoundOffset> reply) {
+  OffsetCommand command;
+  command.at_or_after = query.at_or_after;
+  command.wants_end = NeedsEnd(query);
+  command.read_committed = query.read_committed;
+  command.expected_epoch = partition.expected_epoch;
+  command.reply = [query,
+                   reply = std::move(reply)](const absl::StatusOr<OffsetAnswer>& answer) mutable {
+    if (!answer.ok()) return reply(answer.status());
+    reply(ToFound(*answer, query));
+  };
+  context.replicas->ListOffset(*partition.topic, partition.partition, std::move(command));
 }
 
 // Halves the times from `best` to `latest`, after which there is no record. Looking for a time
@@ -78,17 +96,15 @@ void FindOffset(const ServiceContext& context, const Caller& caller, const Offse
   const absl::StatusOr<FoundPartition> partition =
       FindLedPartition(context, caller, Operation::kDescribe, query.partition);
   if (!partition.ok()) return reply(partition.status());
-  OffsetCommand command;
-  command.at_or_after = query.at_or_after;
-  command.wants_end = by_time || !query.earliest;
-  command.read_committed = query.read_committed;
-  command.expected_epoch = partition->expected_epoch;
-  command.reply = [query,
-                   reply = std::move(reply)](const absl::StatusOr<OffsetAnswer>& answer) mutable {
-    if (!answer.ok()) return reply(answer.status());
-    reply(ToFound(*answer, query));
-  };
-  context.replicas->ListOffset(*partition->topic, partition->partition, std::move(command));
+  if (!query.awaits_markers || !query.read_committed || !NeedsEnd(query))
+    return AskReplicaForOffset(context, *partition, query, std::move(reply));
+  context.transactions->AwaitMarkers(
+      *partition, [&context, partition = *partition, query,
+                   reply = std::move(reply)](const absl::StatusOr<PartitionView>& view) mutable {
+        if (!view.ok()) return reply(view.status());
+        if (!query.at_or_after.has_value()) return reply(ToFound({*view, std::nullopt}, query));
+        AskReplicaForOffset(context, partition, query, std::move(reply));
+      });
 }
 
 void FindYoungest(const ServiceContext& context, const Caller& caller, const OffsetQuery& query,

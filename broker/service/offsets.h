@@ -22,6 +22,9 @@ struct OffsetQuery {
   // next.
   enum class Place : uint8_t { kAnywhere, kLocal, kUploaded, kPending };
   Place place = Place::kAnywhere;
+  // With `read_committed`: the end or the time is found among all transactions that were
+  // acknowledged before. Kafka's protocol only promises the last stable offset of the moment.
+  bool awaits_markers = false;
 };
 
 // All -1 if there is no record at or after the time.

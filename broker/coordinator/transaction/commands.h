@@ -195,11 +195,15 @@ struct InquiryAnswer {
   // The indexes of the inquiries whose transactions will never get a marker from a coordinator.
   std::vector<size_t> orphans;
   std::vector<Duration> ages;  // of each inquiry's transaction, or 0. Empty from version 0.3.0
+  // The rising indexes of the inquiries whose producer has an open transaction at the participant,
+  // and no decided one that might lack its marker there.
+  std::vector<size_t> undecided = {};
 };
 
 struct InquireCommand {
   std::vector<Inquiry> inquiries;
   TransactionReply<InquiryAnswer> reply;
+  bool asks_undecided = false;  // only for InquiryAnswer::undecided. The epochs don't count
 };
 
 using TransactionCommand =

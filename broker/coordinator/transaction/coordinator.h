@@ -128,6 +128,7 @@ class TransactionCoordinator {
   // Aborts the open transaction without a request from its client, which finds out later.
   void Abort(Id& id);
   void SendMarkers(Id& id);
+  std::vector<size_t> FindUndecided(const std::vector<Inquiry>& inquiries) const;
 
   Id* Find(const std::string& name);
   // Returns kLimitExceeded unless the limits and the owner's budgets have room for `growth`.

@@ -95,7 +95,33 @@ bool TransactionCoordinator::Decide(MarkedCommand& command) {
   return true;
 }
 
+std::vector<size_t> TransactionCoordinator::FindUndecided(
+    const std::vector<Inquiry>& inquiries) const {
+  std::multimap<ProducerId, const Transaction*> open, decided;
+  for (const std::string& name : busy_) {
+    const IdState& state = ids_.at(name);
+    if (state.open.has_value()) open.emplace(state.open->producer.id, &*state.open);
+    for (const Transaction& ending : state.ending) decided.emplace(ending.producer.id, &ending);
+  }
+  const auto has = [](const auto& transactions, const Inquiry& inquiry) {
+    const auto [first, end] = transactions.equal_range(inquiry.producer.id);
+    return std::any_of(first, end, [&](const auto& each) {
+      return each.second->participants.all.contains(inquiry.participant);
+    });
+  };
+  std::vector<size_t> undecided;
+  for (size_t i = 0; i < inquiries.size(); ++i) {
+    if (has(open, inquiries[i]) && !has(decided, inquiries[i])) undecided.push_back(i);
+  }
+  return undecided;
+}
+
 bool TransactionCoordinator::Decide(InquireCommand& command) {
+  if (command.asks_undecided) {
+    InquiryAnswer answer = {.undecided = FindUndecided(command.inquiries)};
+    needs_proof_ |= !answer.undecided.empty();  // a successor might have committed them
+    return AnswerUnproved(command.reply, std::move(answer));
+  }
   std::multimap<ProducerPair, const Transaction*> unfinished;
   for (const std::string& name : busy_) {
     const IdState& state = ids_.at(name);

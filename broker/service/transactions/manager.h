@@ -46,6 +46,7 @@ static_assert(kWritePartTimeMax < kWriteTimeout);
 struct Inquiries {
   PartitionIndex coordinator{0};
   std::vector<Inquiry> all;
+  bool asks_undecided = false;  // as in InquireCommand
 };
 
 struct TransactionManagerOptions {

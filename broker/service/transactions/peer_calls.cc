@@ -80,10 +80,12 @@ constinit const decltype(kInquireCall) kInquireCall = {
     [](auto map, Inquiries& inquiries) {
       map(inquiries.coordinator, CATAMARAN_FIELD(coordinator));
       map(inquiries.all, CATAMARAN_FIELD(questions), MapInquiry);
+      map(inquiries.asks_undecided, CATAMARAN_FIELD(asks_undecided));
     },
     [](auto map, InquiryAnswer& answer) {
       map(answer.orphans, CATAMARAN_FIELD(orphans));
       map(answer.ages, CATAMARAN_FIELD(ages_ms));
+      map(answer.undecided, CATAMARAN_FIELD(undecided));
     }};
 
 constinit const decltype(kAbortProducerCall) kAbortProducerCall = {

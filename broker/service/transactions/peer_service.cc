@@ -127,8 +127,9 @@ void TransactionManager::Inquire(BrokerId broker, Inquiries inquiries, Reply<Inq
                       std::move(reply));
     return;
   }
-  coordinators_->SubmitAt(inquiries.coordinator,
-                          InquireCommand{std::move(inquiries.all), std::move(reply)});
+  coordinators_->SubmitAt(
+      inquiries.coordinator,
+      InquireCommand{std::move(inquiries.all), std::move(reply), inquiries.asks_undecided});
 }
 
 void TransactionManager::AbortProducer(BrokerId broker, ProducerPair producer, Reply<bool> reply) {

@@ -10,6 +10,7 @@
 #include "broker/service/read.h"
 #include "broker/service/rights.h"
 #include "broker/service/transactions/manager.h"
+#include "broker/service/transactions/marker_waits.h"
 #include "broker/service/transactions/watch.h"
 
 namespace catamaran::broker {
@@ -28,6 +29,18 @@ Reply<bool> LoggingAbort(std::shared_ptr<TransactionManager> manager, const Call
 }
 
 }  // namespace
+
+Transactions::Transactions(const ServiceContext* context,
+                           std::shared_ptr<TransactionManager> manager,
+                           std::shared_ptr<TransactionWatch> watch)
+    : context_(context),
+      manager_(std::move(manager)),
+      watch_(std::move(watch)),
+      marker_waits_(std::make_shared<MarkerWaits>(context, manager_)) {}
+
+void Transactions::AwaitMarkers(FoundPartition partition, Reply<PartitionView> reply) {
+  marker_waits_->Await(std::move(partition), std::move(reply));
+}
 
 absl::Status Transactions::CheckEnabled() const {
   const int32_t level = context_->metadata->image()->feature_level();

@@ -14,6 +14,7 @@
 
 namespace catamaran::broker {
 
+class MarkerWaits;
 class TransactionManager;
 class TransactionWatch;
 
@@ -48,8 +49,7 @@ class Transactions {
  public:
   // `context` must outlive it and the calls.
   Transactions(const ServiceContext* context, std::shared_ptr<TransactionManager> manager,
-               std::shared_ptr<TransactionWatch> watch)
-      : context_(context), manager_(std::move(manager)), watch_(std::move(watch)) {}
+               std::shared_ptr<TransactionWatch> watch);
 
   // Whether the cluster's feature level has transactions. Otherwise kUnsupportedVersion.
   absl::Status CheckEnabled() const;
@@ -101,6 +101,11 @@ class Transactions {
   // On the partition's leader, or a follower that is in sync. Needs the right to read the topic.
   void DescribeProducers(const CallContext& call, const PartitionAddress& partition,
                          Reply<std::vector<storage::ProducerDescription>> reply);
+  // On the partition's leader, for a caller that has checked the rights. Replies with bounds whose
+  // last stable offset is past all that was committed before this call, or at a transaction that
+  // was still undecided during it (T7 in docs/invariants.md). kLeaderUnknown: a marker or its
+  // coordinator has taken too long.
+  void AwaitMarkers(FoundPartition partition, Reply<PartitionView> reply);
 
   OpenTransactionStats stats() const;
 
@@ -115,6 +120,7 @@ class Transactions {
   const ServiceContext* const context_;
   const std::shared_ptr<TransactionManager> manager_;
   const std::shared_ptr<TransactionWatch> watch_;
+  const std::shared_ptr<MarkerWaits> marker_waits_;
 };
 
 }  // namespace catamaran::broker

@@ -1,4 +1,4 @@
-// LedTable: its life, the look-ups, and the proof of its leadership.
+// LedTable: its life, the look-ups, the proof of its leadership, and the wait for markers.
 #include "broker/table/service/led_table.h"
 
 #include <algorithm>
@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/service/read.h"
+#include "broker/service/transactions/transactions.h"
 
 namespace catamaran::broker {
 namespace {
@@ -107,6 +108,7 @@ void LedTable::Advance() {
   MaybeBeginRound();
   MaybeLook();
   if (proof_wanted_ > proofs_begun_ && proofs_ended_ == proofs_begun_) Prove();
+  if (wait_wanted_ > waits_begun_ && !awaits_markers_) AwaitMarkers();
 }
 
 void LedTable::WakeBy(MonotonicTime time) {
@@ -172,7 +174,7 @@ void LedTable::AwaitCurrent(bool needs_proof, absl::AnyInvocable<void(absl::Stat
   Waiter& waiter = waiters_.emplace_back();
   if (needs_proof) proof_wanted_ = waiter.proof = proofs_begun_ + 1;
   if (knows_end()) {
-    waiter.end = core_->bounds().stable_end;
+    TellEnd(waiter);
   } else {
     look_wanted_ = waiter.look = looks_begun_ + 1;
   }
@@ -222,8 +224,9 @@ void LedTable::UnparkAll() {
 void LedTable::ReleaseWaiters() {
   if (!is_loaded()) return;
   const auto is_ready = [this](Waiter& waiter) {
-    if (!waiter.end && waiter.look <= last_good_look_) waiter.end = core_->bounds().stable_end;
-    return waiter.proof <= proofs_ended_ && waiter.end && *waiter.end <= core_->position();
+    if (!waiter.end && waiter.look <= last_good_look_) TellEnd(waiter);
+    return waiter.proof <= proofs_ended_ && waiter.wait == 0 && waiter.end &&
+           *waiter.end <= core_->position();
   };
   std::vector<Waiter> ready = TakeIf(waiters_, is_ready);
   if (ready.empty()) return;
@@ -262,6 +265,41 @@ void LedTable::OnProof(bool current) {
   if (!leads.ok()) {
     for (Waiter& failed : TakeIf(waiters_, [proof](Waiter& each) { return each.proof == proof; }))
       failed.then(leads);
+  }
+  Advance();
+}
+
+// ---- the wait for markers ----
+
+// The core's bounds are from after the waiter's arrival. A stale look-up depends on no other
+// broker.
+void LedTable::TellEnd(Waiter& waiter) {
+  waiter.end = core_->bounds().stable_end;
+  if (waiter.proof != 0 && unstable_producer_ != kNoProducerId)
+    wait_wanted_ = waiter.wait = waits_begun_ + 1;
+}
+
+void LedTable::AwaitMarkers() {
+  awaits_markers_ = true;
+  ++waits_begun_;
+  context_->transactions->AwaitMarkers(
+      {topic_, shape_.partition, epoch_},
+      lifeline_.Once([this](absl::StatusOr<PartitionView> view) { OnMarkers(view); }));
+}
+
+void LedTable::OnMarkers(const absl::StatusOr<PartitionView>& view) {
+  awaits_markers_ = false;
+  const auto has_waited = [this](const Waiter& each) { return each.wait == waits_begun_; };
+  if (!view.ok()) {
+    for (Waiter& failed : TakeIf(waiters_, has_waited)) failed.then(view.status());
+    return Advance();
+  }
+  for (Waiter& waiter : waiters_) {
+    if (!has_waited(waiter)) continue;
+    waiter.wait = 0;
+    waiter.end = view->last_stable;
+    // The marker might have gone to a new leader, and the producer's next transaction be open.
+    if (view->unstable_producer != kNoProducerId) proof_wanted_ = waiter.proof = proofs_begun_ + 1;
   }
   Advance();
 }

@@ -26,14 +26,16 @@ size_t RoundBytesMax(const metadata::TopicConfig& config);
 // Tables owns it, on the shard of its replica. Every method but sample() is called there, and
 // every reply comes there, exactly once.
 //
-// Three things go on at the same time, each one at a time:
+// Four things go on at the same time, each one at a time:
 //   a *look*   reads the log from the core's position, and tells its end   (led_reading.cc)
 //   a *proof*  has the metadata quorum confirm the leadership              (led_table.cc)
+//   a *wait*   lasts until decided transactions have their markers here    (led_table.cc)
 //   a *round*  appends the waiting writes and expiries as one batch        (led_writing.cc)
 // An event only records what has happened. Advance() then begins what is due.
 //
 // Invariant K2: a look-up is answered after a proof and a look that both began after its arrival,
-// from a whole core that has reached the end which that look has told.
+// from a whole core that has reached the end which that look has told. If a transaction
+// holds that end back, the end is that of a wait, which also began after the arrival (T7).
 class LedTable {
  public:
   // `broker_bytes` is the memory of all tables on this broker. It and `context` must outlive it.
@@ -60,6 +62,7 @@ class LedTable {
   struct Waiter {
     uint64_t proof = 0;  // the number of the proof that it needs. 0: none
     uint64_t look = 0;   // likewise, until `end` is known
+    uint64_t wait = 0;   // likewise, until that wait has ended
     std::optional<Offset> end;
     MonotonicTime deadline;
     absl::AnyInvocable<void(absl::Status)> then;
@@ -112,6 +115,9 @@ class LedTable {
   void FailLookUps(const absl::Status& why);
   void Prove();
   void OnProof(bool current);
+  void TellEnd(Waiter& waiter);
+  void AwaitMarkers();
+  void OnMarkers(const absl::StatusOr<PartitionView>& view);
   absl::Status WhyNotReady() const;
   TableMoment Moment() const;
   void Publish();
@@ -171,6 +177,9 @@ class LedTable {
   uint64_t proofs_begun_ = 0;
   uint64_t proofs_ended_ = 0;
   uint64_t proof_wanted_ = 0;
+  bool awaits_markers_ = false;
+  uint64_t waits_begun_ = 0;
+  uint64_t wait_wanted_ = 0;
   std::vector<Waiter> waiters_;
   Parked parked_;  // they wait for a change of their key
   std::map<std::pair<MonotonicTime, uint64_t>, Parked::iterator> parked_until_;  // the same ones

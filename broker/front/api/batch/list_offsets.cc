@@ -47,6 +47,7 @@ absl::StatusOr<OffsetQuery> ToQuery(const AskedOffset& query, bool read_committe
   OffsetQuery result;
   result.partition = ToAddress(query.partition());
   result.read_committed = read_committed;
+  result.awaits_markers = true;
   if (query.at_case() == AskedOffset::kTimestampMs) {
     result.at_or_after = TimestampMs(query.timestamp_ms());
     return result;
