@@ -58,10 +58,27 @@ absl::Status ConfigError(const char* file) {
                        "' (", why, "). Fix that file, or set OPENSSL_CONF to another one."));
 }
 
+// gRPC and libcurl replace the host's MinProtocol with TLS 1.2, but leave a context's options
+// alone. OpenSSL calls this for each new context, before it applies the host's configuration. So
+// another context, which is made only once, shows what that has.
+void KeepHostMinimum(void* context, void*, CRYPTO_EX_DATA*, int, long, void*) {
+  static thread_local bool is_probing = false;
+  if (is_probing) return;
+  static const bool needs_tls13 = [] {
+    is_probing = true;
+    const Owned<SSL_CTX, SSL_CTX_free> probe(SSL_CTX_new(TLS_method()));
+    is_probing = false;
+    return probe != nullptr && SSL_CTX_get_min_proto_version(probe.get()) >= TLS1_3_VERSION;
+  }();
+  if (!needs_tls13) return;
+  SSL_CTX_set_options(static_cast<SSL_CTX*>(context), SSL_OP_NO_SSL_MASK & ~SSL_OP_NO_TLSv1_3);
+}
+
 }  // namespace
 
 absl::Status SetUpOpenSsl() {
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  SSL_CTX_get_ex_new_index(0, nullptr, KeepHostMinimum, nullptr, nullptr);
   if (!kOwnOpenSsl) return absl::OkStatus();
   // gRPC finds the distribution's authorities itself, but has a variable of its own for others.
   if (const char* const file = Locate("SSL_CERT_FILE", {})) {

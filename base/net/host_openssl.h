@@ -14,6 +14,8 @@ namespace catamaran {
 // Loads $OPENSSL_CONF, or else the host's openssl.cnf. Fails if the file has an error, since TLS
 // would then lack the host's policy. Call it first in main(): before threads, OpenSSL and gRPC.
 //
+// With any OpenSSL, a MinProtocol of TLS 1.3 then also holds for gRPC and libcurl.
+//
 // It also keeps any OpenSSL from freeing its state in exit(), where threads of gRPC and libcurl can
 // still be in a handshake.
 absl::Status SetUpOpenSsl();

@@ -113,8 +113,39 @@ absl::Status UseKey(SSL_CTX* native, const std::string& pem) {
   return used ? absl::OkStatus() : Unusable("The key doesn't belong to the certificate.");
 }
 
+std::vector<const SSL_CIPHER*> SuitesOf(const SSL_CTX* native) {
+  const STACK_OF(SSL_CIPHER)* const stack = SSL_CTX_get_ciphers(native);
+  std::vector<const SSL_CIPHER*> suites;
+  for (int i = 0; i < sk_SSL_CIPHER_num(stack); ++i)
+    suites.push_back(sk_SSL_CIPHER_value(stack, i));
+  return suites;
+}
+
+// Leaves those of our suites that the host allows, and the versions of TLS that then have one.
+bool NarrowSuites(SSL_CTX* native) {
+  const std::vector<const SSL_CIPHER*> of_host = SuitesOf(native);
+  if (SSL_CTX_set_ciphersuites(native, kSuitesOfTls13) != 1 ||
+      SSL_CTX_set_cipher_list(native, kSuitesOfTls12) != 1) {
+    return false;
+  }
+  std::string of_tls13;
+  std::string of_tls12;
+  for (const SSL_CIPHER* suite : SuitesOf(native)) {
+    if (std::find(of_host.begin(), of_host.end(), suite) == of_host.end()) continue;
+    std::string& list = SSL_CIPHER_get_kx_nid(suite) == NID_kx_any ? of_tls13 : of_tls12;
+    list += Cat(list.empty() ? "" : ":", SSL_CIPHER_get_name(suite));
+  }
+  if (of_tls13.empty()) SSL_CTX_set_options(native, SSL_OP_NO_TLSv1_3);
+  if (SSL_CTX_set_ciphersuites(native, of_tls13.c_str()) != 1) return false;
+  if (of_tls12.empty() && !of_tls13.empty())
+    return SSL_CTX_set_min_proto_version(native, TLS1_3_VERSION) == 1;
+  return SSL_CTX_set_cipher_list(native, of_tls12.c_str()) == 1;  // fails if no suite is left
+}
+
+// A new context has the host's policy. This only makes it stricter.
 bool SetPolicy(SSL_CTX* native) {
-  SSL_CTX_set_security_level(native, kSecurityLevel);
+  SSL_CTX_set_security_level(native, std::max(kSecurityLevel, SSL_CTX_get_security_level(native)));
+  const long version = std::max<long>(TLS1_2_VERSION, SSL_CTX_get_min_proto_version(native));
   // Our protocols have lengths, so they notice a cut without TLS's last message.
   SSL_CTX_set_options(native, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
                                   SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_IGNORE_UNEXPECTED_EOF);
@@ -125,9 +156,7 @@ bool SetPolicy(SSL_CTX* native) {
   SSL_CTX_set_read_ahead(native, 1);
   SSL_CTX_set_default_read_buffer_len(native, kCiphertextAheadBytes);
   return SSL_CTX_set_num_tickets(native, 0) == 1 &&
-         SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION) == 1 &&
-         SSL_CTX_set_ciphersuites(native, kSuitesOfTls13) == 1 &&
-         SSL_CTX_set_cipher_list(native, kSuitesOfTls12) == 1;
+         SSL_CTX_set_min_proto_version(native, version) == 1 && NarrowSuites(native);
 }
 
 }  // namespace
@@ -183,7 +212,8 @@ absl::Status CheckForMutualTls(const TlsContext& context, const std::string& nam
     X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context.native()), own, chain);
     X509_STORE_CTX_set_purpose(check.get(), purpose);
     X509_STORE_CTX_set_time(check.get(), 0, now.value() / 1000);
-    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()), kSecurityLevel);
+    X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(check.get()),
+                                     SSL_CTX_get_security_level(context.native()));
     if (X509_verify_cert(check.get()) == 1) continue;
     ERR_clear_error();
     const int error = X509_STORE_CTX_get_error(check.get());

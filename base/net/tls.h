@@ -1,5 +1,6 @@
 // Certificates for TLS, checked and immutable. OpenSSL does the work. TLS is 1.3, or 1.2 for a peer
-// that has nothing newer, without resumption and renegotiation.
+// that has nothing newer, without resumption and renegotiation. Where the host's configuration of
+// OpenSSL is stricter about versions, ciphers or the security level, that counts.
 #pragma once
 
 #include <cstdint>
