@@ -74,7 +74,8 @@ bool HasJsonType(const HttpRequest& request) {
 }
 
 bool IsFromLoopback(const HttpCaller& client) {
-  return IsLoopbackHost(std::string(HostOfCaller(client.address)));
+  const std::string_view host = HostOfCaller(client.address);
+  return host == "127.0.0.1" || host == "::1";
 }
 
 bool IsLocalRequest(const HttpCaller& client, const HttpRequest& request) {

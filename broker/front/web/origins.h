@@ -25,7 +25,8 @@ absl::Status CheckOrigin(const HttpRequest& request, const HostNames& advertised
 // that origin's consent.
 bool HasJsonType(const HttpRequest& request);
 
-// Whether the connection comes from this machine.
+// Whether the connection comes from this machine: from 127.0.0.1 or ::1. A proxy can pass on those
+// of other machines from another loopback address, as Istio's sidecar does from 127.0.0.6.
 bool IsFromLoopback(const HttpCaller& client);
 // Whether the connection and Host are loopback, and the request has no header of a proxy.
 bool IsLocalRequest(const HttpCaller& client, const HttpRequest& request);

@@ -321,6 +321,13 @@ class Api(unittest.TestCase):
         self.assertEqual(self.web.values(topic), [])
         self.assertEqual(self.web.ask(path, {"value": "v"}, {"Origin": f"http://{self.web.address}"}).status, 200)
 
+    def test_a_sidecar_on_another_loopback_address_is_another_machine(self) -> None:
+        for source, read_only in (("127.0.0.1", False), ("127.0.0.6", True)):
+            with contextlib.closing(http.client.HTTPConnection(self.web.address, timeout=brokers.WAIT_SECONDS_MAX,
+                                                               source_address=(source, 0))) as connection:
+                connection.request("GET", "/api/session", headers={"Host": "localhost"})
+                self.assertEqual(json.load(connection.getresponse()).get("read_only", False), read_only, source)
+
     def test_without_a_login_other_machines_can_only_read(self):
         topic = self.create(1)
         for headers in ({"X-Forwarded-For": "192.0.2.1"},
