@@ -29,6 +29,12 @@ std::optional<IpAddress> ParseIpAddress(std::string_view text) {
   return std::nullopt;
 }
 
+IpNetwork::IpNetwork(const IpAddress& address, unsigned bits)
+    : address_(address), bits_(static_cast<uint8_t>(bits)) {
+  for (unsigned bit = bits; bit < kIpAddressBits; ++bit)
+    address_[bit / 8] &= static_cast<uint8_t>(~(0x80u >> (bit % 8)));
+}
+
 std::optional<IpNetwork> IpNetwork::Parse(std::string_view text) {
   const size_t slash = text.find('/');
   const std::optional<IpAddress> address = ParseIpAddress(text.substr(0, slash));
@@ -42,6 +48,13 @@ std::optional<IpNetwork> IpNetwork::Parse(std::string_view text) {
   const std::optional<unsigned> bits = ParseNumber<unsigned>(digits);
   if (!bits || *bits > width || is_four != IsMapped(*address)) return std::nullopt;
   return IpNetwork(*address, kIpAddressBits - width + *bits);
+}
+
+std::string IpNetwork::ToString() const {
+  const size_t skipped = IsMapped(address_) ? kMappedPrefixBytes : 0;
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  inet_ntop(skipped > 0 ? AF_INET : AF_INET6, &address_[skipped], text.data(), text.size());
+  return Cat(text.data(), "/", bits_ - 8 * skipped);
 }
 
 bool IpNetwork::Contains(const IpAddress& address) const {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace catamaran {
@@ -21,13 +22,15 @@ class IpNetwork {
   static std::optional<IpNetwork> Parse(std::string_view text);
 
   bool Contains(const IpAddress& address) const;
+  // The one text of all that mean this network: "10.0.0.0/8", "fd00::/8", "10.0.0.1/32".
+  std::string ToString() const;
+  bool operator==(const IpNetwork&) const = default;
 
  private:
-  IpNetwork(const IpAddress& first, unsigned bits)
-      : address_(first), bits_(static_cast<uint8_t>(bits)) {}
+  IpNetwork(const IpAddress& address, unsigned bits);
 
-  IpAddress address_;
-  uint8_t bits_;  // of all 128, so at least 96 for IPv4
+  IpAddress address_;  // Invariant: the bits after the prefix are 0
+  uint8_t bits_;       // of all 128, so at least 96 for IPv4
 };
 
 }  // namespace catamaran

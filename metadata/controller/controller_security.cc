@@ -1,5 +1,6 @@
 // The command for users, ACLs and quotas. It looks only at the entries that it names, except for
-// filters without a name.
+// filters without a name and for the ACLs of a deleted user.
+#include <iterator>
 #include <map>
 #include <set>
 #include <string>
@@ -12,6 +13,7 @@
 #include "metadata/controller/controller_decide.h"
 #include "metadata/image/acl_networks.h"
 #include "metadata/image/budgets.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/security_rules.h"
 
@@ -63,14 +65,21 @@ absl::Status ChangeUser(const UserChange& change, User& user) {
   return CheckRoom(user.groups.size(), kGroupsPerUserMax, "groups of one user");
 }
 
-absl::Status DecideUsers(const std::vector<UserChange>& changes, const SecurityState::Users& users,
-                         std::vector<Record>* records) {
+using Principals = std::set<std::string>;
+
+// Returns the users that it deletes. Kafka's tools delete one by removing its last credential. One
+// without a password that leaves its last group isn't deleted: its certificate or token remains.
+absl::StatusOr<Principals> DecideUsers(const std::vector<UserChange>& changes,
+                                       const SecurityState::Users& users,
+                                       std::vector<Record>* records) {
+  Principals deleted;
   SecurityState::Users changed;
   for (const UserChange& change : changes) {
     const auto before = users.find(change.name);
     const auto entry = changed.try_emplace(
         change.name, before == users.end() ? User{.name = change.name} : before->second);
     CATAMARAN_RETURN_IF_ERROR(ChangeUser(change, entry.first->second));
+    if (change.remove && before != users.end()) deleted.insert(Cat(kUserPrefix, change.name));
   }
   size_t count = users.size();
   for (const auto& [name, user] : changed) {
@@ -81,14 +90,23 @@ absl::Status DecideUsers(const std::vector<UserChange>& changes, const SecurityS
     auto* record = records->emplace_back().mutable_user();
     WriteUser(user, record);
     record->set_removed(!Exists(user));
+    if (!Exists(user) && !before->second.credentials.empty())
+      deleted.insert(Cat(kUserPrefix, name));
   }
-  return CheckRoom(count, kUsersMax, "users");
+  CATAMARAN_RETURN_IF_ERROR(CheckRoom(count, kUsersMax, "users"));
+  return deleted;
 }
 
 absl::Status FiltersTooWide() {
   return MakeError(Reason::kLimitExceeded,
                    "The filters cover too many ACLs for one request. Nothing was changed. Send "
                    "fewer filters at a time, or narrower ones, such as one for each principal.");
+}
+
+absl::Status TooManyRights() {
+  return MakeError(Reason::kLimitExceeded,
+                   "A user's ACLs are deleted with it, and they are too many for one request. "
+                   "Nothing was changed. Remove some of them first.");
 }
 
 absl::Status CheckNetworksLevel(const std::vector<Acl>& added, int32_t level) {
@@ -101,29 +119,58 @@ absl::Status CheckNetworksLevel(const std::vector<Acl>& added, int32_t level) {
                    {{"feature_level", Cat(level)}});
 }
 
+// A mirror removes only its own ACLs, and keeps the source's spellings of a host apart.
+bool CanRemove(const Acl& filter, const Acl& acl) {
+  return filter.mirror.empty() ||
+         (filter.mirror == acl.mirror && (filter.host.empty() || filter.host == acl.host));
+}
+
+// Adds what allows the `deleted` users something to `removed`, so that the next user of such a name
+// doesn't inherit it. Returns the placeholders without which that would open a name.
+std::set<Acl> WithdrawRights(const Principals& deleted, const MetadataImage& image,
+                             std::set<Acl>* removed) {
+  if (deleted.empty()) return {};
+  const SecurityState::Acls& acls = *image.security()->acls;
+  std::vector<const Acl*> rights;
+  for (const Acl& acl : acls) {
+    if (acl.effect != AclEffect::kAllow || !deleted.contains(acl.principal)) continue;
+    rights.push_back(&acl);
+    removed->insert(acl);
+  }
+  if (rights.empty() || !HasOpenNames(image)) return {};
+  SecurityState::Acls left;
+  absl::c_set_difference(acls, *removed, std::inserter(left, left.end()));
+  std::set<Acl> placeholders;
+  for (const Acl* right : rights) {
+    if (LeavesOpen(*right, left)) placeholders.insert(PlaceholderOf(*right));
+  }
+  return placeholders;
+}
+
 // Removes first, then adds.
 absl::StatusOr<SecurityAnswer> DecideAcls(const UpdateSecurityCommand& command,
-                                          const SecurityState::Acls& acls,
+                                          const Principals& deleted, const MetadataImage& image,
                                           std::vector<Record>* records) {
+  const SecurityState::Acls& acls = *image.security()->acls;
   std::set<const Acl*> matched;
   size_t compared = 0;
   for (const Acl& filter : command.remove_acls) {
     compared += ForEachMatch(acls, filter, [&](const Acl& acl) {
-      if (filter.mirror.empty() || filter.mirror == acl.mirror) matched.insert(&acl);
+      if (CanRemove(filter, acl)) matched.insert(&acl);
     });
     if (compared > kAclComparisonsMax) return FiltersTooWide();
   }
   std::set<Acl> removed;
   for (const Acl* acl : matched) removed.insert(*acl);
+  std::set<Acl> added = WithdrawRights(deleted, image, &removed);
   size_t bytes = 0;
   for (const Acl& acl : removed) {
     auto* record = records->emplace_back().mutable_acl();
     WriteAcl(acl, record);
     record->set_removed(true);
     bytes += record->ByteSizeLong();
-    if (bytes > kRemovedAclBytesMax) return FiltersTooWide();
+    if (bytes > kRemovedAclBytesMax) return deleted.empty() ? FiltersTooWide() : TooManyRights();
   }
-  std::set<Acl> added;
   std::set<Acl> claimed;  // from a mirror, which then leaves them alone
   for (const Acl& acl : command.add_acls) {
     if (!acls.contains(acl) || removed.contains(acl)) {
@@ -205,10 +252,11 @@ absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const Meta
   if (command.logout.has_value()) {
     CATAMARAN_RETURN_IF_ERROR(DecideLogout(*command.logout, command.now, image, &decision.records));
   }
-  CATAMARAN_RETURN_IF_ERROR(DecideUsers(command.users, *security.users, &decision.records));
+  CATAMARAN_ASSIGN_OR_RETURN(const Principals deleted,
+                             DecideUsers(command.users, *security.users, &decision.records));
   CATAMARAN_RETURN_IF_ERROR(DecideQuotas(command.quotas, *security.quotas, &decision.records));
   CATAMARAN_ASSIGN_OR_RETURN(decision.answer,
-                             DecideAcls(command, *security.acls, &decision.records));
+                             DecideAcls(command, deleted, image, &decision.records));
   return decision;
 }
 

@@ -71,6 +71,16 @@ bool LeavesOpen(const Acl& removed, const SecurityState::Acls& left) {
                                    : IsOpenName(left, removed.resource, removed.name);
 }
 
+Acl PlaceholderOf(const Acl& acl) {
+  return {.resource = acl.resource,
+          .pattern = acl.pattern,
+          .name = acl.name,
+          .principal = std::string(kEverybody),
+          .host = std::string(kWildcard),
+          .operation = AclOperation::kClusterAction,
+          .effect = AclEffect::kDeny};
+}
+
 absl::Status OpenTopicError(std::string_view name, std::string_view why) {
   const std::string shown = Shown(name.substr(0, kTopicNameBytesMax));
   return MakeError(Reason::kInvalidArgument,

@@ -31,6 +31,10 @@ bool IsOpenPrefix(const SecurityState::Acls& acls, AclResource resource, std::st
 // Whether a name that `removed` has covered is open with the ACLs that are `left`.
 bool LeavesOpen(const Acl& removed, const SecurityState::Acls& left);
 
+// An ACL that guards the names which `acl` covers, and changes nobody's rights otherwise: it denies
+// an operation that no call needs.
+Acl PlaceholderOf(const Acl& acl);
+
 // kInvalidArgument, for records that must not get to the open topic `name`. `why`: a sentence about
 // where they come from.
 absl::Status OpenTopicError(std::string_view name, std::string_view why);

@@ -100,6 +100,12 @@ bool Covers(const Acl& acl, std::string_view name) {
   return acl.name == name || acl.name == kWildcard;
 }
 
+bool IsSameNetwork(std::string_view a, std::string_view b) {
+  if (a == kWildcard || b == kWildcard) return false;
+  const std::optional<IpNetwork> network = IpNetwork::Parse(a);
+  return network.has_value() && network == IpNetwork::Parse(b);
+}
+
 }  // namespace
 
 absl::Status CheckUserChange(const UserChange& change) {
@@ -222,7 +228,8 @@ bool Matches(const Acl& filter, const Acl& acl) {
           : same(filter.pattern, acl.pattern) && same_text(filter.name, acl.name);
   return same_name && same(filter.resource, acl.resource) &&
          same(filter.operation, acl.operation) && same(filter.effect, acl.effect) &&
-         same_text(filter.principal, acl.principal) && same_text(filter.host, acl.host);
+         same_text(filter.principal, acl.principal) &&
+         (same_text(filter.host, acl.host) || IsSameNetwork(filter.host, acl.host));
 }
 
 size_t ForEachMatch(const SecurityState::Acls& acls, const Acl& filter,

@@ -45,6 +45,7 @@ absl::Status CheckSecurityCommand(const UpdateSecurityCommand& command);
 // By one of kQuotaNames.
 absl::StatusOr<QuotaKind> QuotaKindNamed(std::string_view name);
 
+// A host matches in any spelling: 10.0.0.0/8 finds 10.0.0.5/8.
 bool Matches(const Acl& filter, const Acl& acl);
 // Visits what `filter` matches, in order. Returns how many ACLs it had to look at: few for a filter
 // with a name, unless its pattern is kMatch.

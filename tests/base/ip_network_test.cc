@@ -9,6 +9,18 @@ bool NetworkHas(std::string_view network, std::string_view address) {
   return IpNetwork::Parse(network).value().Contains(ParseIpAddress(address).value());
 }
 
+TEST(IpNetworkTest, HasOneText) {
+  for (const auto& [written, text] : {std::pair("10.1.200.7/17", "10.1.128.0/17"),
+                                      {"10.0.0.1/0", "0.0.0.0/0"},
+                                      {"::ffff:10.0.0.1", "10.0.0.1/32"},
+                                      {"FDFF:0::1/007", "fc00::/7"},
+                                      {"0:0:0:0:0:0:0:1", "::1/128"}}) {
+    EXPECT_EQ(IpNetwork::Parse(written).value().ToString(), text);
+    EXPECT_TRUE(IpNetwork::Parse(written) == IpNetwork::Parse(text)) << written;
+  }
+  EXPECT_FALSE(IpNetwork::Parse("10.0.0.0/8") == IpNetwork::Parse("10.0.0.0/9"));
+}
+
 TEST(IpNetworkTest, HasTheAddressesWithItsPrefix) {
   for (const char* network : {"10.1.128.0/17", "10.1.200.7/17"}) {
     EXPECT_FALSE(NetworkHas(network, "10.1.127.255"));

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_join.h"
 #include "base/error.h"
+#include "base/ip_network.h"
 #include "base/text.h"
 #include "broker/runtime/logging.h"
 #include "broker/security/acl_index.h"
@@ -13,6 +14,7 @@
 #include "broker/service/access.h"
 #include "broker/service/admin/audited.h"
 #include "broker/service/rights.h"
+#include "metadata/image/acl_networks.h"
 #include "metadata/image/open_names.h"
 
 namespace catamaran::broker {
@@ -278,6 +280,11 @@ absl::StatusOr<std::vector<metadata::Acl>> ListAcls(const ServiceContext& contex
 void CreateAcls(const ServiceContext& context, const Caller& caller,
                 std::vector<metadata::Acl> acls, metadata::CommandOptions options,
                 Reply<SecurityAnswer> reply) {
+  // A network is stored in one form. An address stays as it is, since Kafka's tools use Java's.
+  for (metadata::Acl& acl : acls) {
+    const std::optional<IpNetwork> network = IpNetwork::Parse(acl.host);
+    if (network.has_value() && metadata::NamesNetwork(acl)) acl.host = network->ToString();
+  }
   ChangeSecurity(context, caller, Operation::kAlter, {.add_acls = std::move(acls)},
                  std::move(options), std::move(reply));
 }

@@ -40,12 +40,6 @@ class SecurityPlanner {
       }
       PlanGroupsOf(name, user ? user->groups : std::set<std::string>(), wanted.groups, &is_new);
     }
-    for (const auto& [name, user] : *now_.model.users) {
-      if (file_.users->contains(name) || !Owns(file_, "users", name)) continue;
-      plan_->AddDeletion({IsCaller(name) ? Stage::kLockOut : Stage::kTakeRights,
-                          DeleteUser{name},
-                          {{Change::Verb::kDelete, "user", name}}});
-    }
     if (random_passwords_ == 0) return;
     plan_->warnings.push_back(
         Cat("The password of ", Plural(random_passwords_, "user"),
@@ -69,6 +63,28 @@ class SecurityPlanner {
     }
     for (const auto& [stage, acls] : added) AddAclSteps(stage, acls, /*removes=*/false);
     for (const auto& [stage, acls] : removed) AddAclSteps(stage, acls, /*removes=*/true);
+  }
+
+  // After PlanAcls, so that the ACLs which the file removes leave no placeholders.
+  void PlanDeletionsOfUsers() {
+    std::set<std::string> with_rights;
+    if (file_.acls && plan_->deletes) {
+      for (const client::Acl& acl : *file_.acls) {
+        if (acl.effect == client::AclEffect::kAllow) with_rights.insert(acl.principal);
+      }
+    }
+    for (const auto& [name, user] : *now_.model.users) {
+      if (file_.users->contains(name) || !Owns(file_, "users", name)) continue;
+      if (with_rights.contains(Cat("User:", name))) {
+        plan_->refusals.push_back(Impossible({},
+                                             Cat("Deleting user ", Printable(name),
+                                                 " deletes its rights, which the file still has."),
+                                             "Remove its ACLs from the file, or keep the user."));
+      }
+      plan_->AddDeletion({IsCaller(name) ? Stage::kLockOut : Stage::kTakeRights,
+                          DeleteUser{name},
+                          {{Change::Verb::kDelete, "user", name, {"with all its rights"}}}});
+    }
   }
 
   // Of what the plan opens to everybody: by the cluster's setting, or by removing last ACLs.
@@ -230,6 +246,7 @@ void PlanSecurity(const Model& file, const Snapshot& now, Plan* plan) {
   SecurityPlanner planner(file, now, plan);
   if (file.users) planner.PlanUsers();
   if (file.acls) planner.PlanAcls();
+  if (file.users) planner.PlanDeletionsOfUsers();
   if (file.quotas) planner.PlanQuotas();
   planner.WarnOfOpenNames();
   planner.CheckLockOut();

@@ -219,18 +219,26 @@ class OpenClusterTest(Case):
         self.assertEqual(self.apply("topics: {}", "--delete"), ["delete topic cars"])
         self.assertEqual(self.export()["topics"], {})
 
+    def test_rights_go_with_their_user_and_a_network_has_one_form(self) -> None:
+        right = {"principal": "User:ada", "operation": "read", "resource": "topic", "name": "a", "host": "10.0.0.5/8"}
+        self.converges({"users": {"ada": {"groups": ["ops"]}}, "acls": [right]}, "--delete")
+        self.assertEqual([each["host"] for each in self.export()["acls"]], ["10.0.0.0/8"])
+        self.refuses({"users": {}, "acls": [right]}, "deletes its rights", "--delete", code=4)
+        self.converges({"users": {}}, "--delete")
+        self.assertEqual(self.export()["acls"], [])
+
     def test_a_team_deletes_only_what_it_owns(self) -> None:
         def of_team(team: str) -> Any:
             name = f"{team}.a"
             return {"topics": {name: {}}, "queues": {name: {"topics": [name]}}, "users": {name: {"groups": ["ops"]}},
                     "groups": {f"{team}.g": {"settings": {"consumer.session.timeout.ms": 50000}}},
                     "quotas": [{"user": name, "producer_byte_rate": 1}],
-                    "acls": [{"principal": "User:shop.a", "operation": "read", "resource": "topic", "name": name}]}
+                    "acls": [{"principal": "User:shop.b", "operation": "read", "resource": "topic", "name": name}]}
 
         self.apply(of_team("bank"))
         self.register("bank.a", '"int"')
         self.do("config set cluster topic.retention.ms=9d --yes", "config set broker/1 log.level=warning",
-                "schema settings --compatibility FULL", "acl allow shop.a --operation read --topic * --topic shop*")
+                "schema settings --compatibility FULL", "acl allow shop.b --operation read --topic * --topic shop*")
         before = self.export()
         self.apply(of_team("shop"))
         self.register("shop.a", '"int"')

@@ -105,6 +105,18 @@ class OpenNamesTest(unittest.TestCase):
         self.assertIn("Removed 1 ACL.", said)
         self.assertIn("last ACL on topic cars", said)
 
+    def test_a_removal_finds_an_equal_network_or_fails(self) -> None:
+        removal = ("acl", "remove", "ada", "--yes", "--host")
+        self.assertEqual(brokers.run(self.cluster.addresses, *removal, "10.0.0.0/9").returncode, 3)
+        self.cluster.run(*removal, "10.0.0.5/8")
+        self.assertEqual(self.cluster.ask("acl", "list")["acls"], [])
+
+    def test_a_deleted_user_loses_its_rights_and_opens_no_name(self) -> None:
+        self.cli("user create ada --group ops")
+        self.cli("user delete ada --yes")
+        self.cli("acl check ada --consumer-of pay --host 10.1.2.3", fails=True)
+        self.assertEqual([each["principal"] for each in self.cluster.ask("acl", "list")["acls"]], ["User:*"])
+
     def test_a_restore_gives_guarded_records_no_open_name(self) -> None:
         folder = self.cluster.directory / "backup"
         self.cli(f"backup create {folder}")

@@ -101,6 +101,48 @@ TEST_F(ControllerSecurityTest, OnlyANewPasswordIsANewVersion) {
   EXPECT_TRUE(state().users->empty());
 }
 
+TEST_F(ControllerSecurityTest, ADeletedUserLosesItsAllowancesAndKeepsItsDenials) {
+  Acl denial = Reading("wages");
+  denial.effect = AclEffect::kDeny;
+  const Acl of_another = Reading("cars", AclPattern::kLiteral, "User:adam");
+  const std::vector<Acl> acls = {Reading("cars"), Reading("b", AclPattern::kPrefixed), denial,
+                                 of_another};
+  for (const UserChange& deletion :
+       {UserChange{.name = "ada", .remove = true},
+        UserChange{.name = "ada", .credentials = {{ScramHash::kSha256, {}}}}}) {
+    ASSERT_TRUE(Change({.users = {WithPassword("ada")}, .add_acls = acls}).ok());
+    ASSERT_TRUE(Change({.users = {WithPassword("ada", "pepper")}}).ok());
+    EXPECT_EQ(state().acls->size(), acls.size());
+    ASSERT_TRUE(Change({.users = {deletion}}).ok());
+    EXPECT_THAT(*state().acls, testing::ElementsAre(of_another, denial));
+  }
+  // The user of a certificate is stored only while it has groups.
+  ASSERT_TRUE(Change({.users = {{.name = "adam", .add_groups = {"ops"}}}}).ok());
+  ASSERT_TRUE(Change({.users = {{.name = "adam", .remove_groups = {"ops"}}}}).ok());
+  EXPECT_TRUE(state().acls->contains(of_another));
+}
+
+TEST_F(ControllerSecurityTest, AFilterFindsAHostInAnySpellingExceptForAMirror) {
+  const auto from = [](const char* host, const char* mirror = "") {
+    Acl acl = Reading("cars");
+    acl.host = host;
+    acl.mirror = mirror;
+    return acl;
+  };
+  ASSERT_TRUE(
+      Change({.add_acls = {from("10.0.0.5/8"), from("10.0.0.6/8", "old"), from("10.0.0.7/8", "old"),
+                           from("10.0.0.0/9"), from("0:0:0:0:0:0:0:1"), from("*")}})
+          .ok());
+  const auto removed = [this](const Acl& filter) {
+    return Change({.remove_acls = {filter}}).value().acls_removed;
+  };
+  using testing::ElementsAre;
+  EXPECT_THAT(removed(from("10.0.0.6/8", "old")), ElementsAre(from("10.0.0.6/8")));
+  EXPECT_THAT(removed(from("10.0.0.0/8")), ElementsAre(from("10.0.0.5/8"), from("10.0.0.7/8")));
+  EXPECT_THAT(removed(from("::1")), ElementsAre(from("0:0:0:0:0:0:0:1")));
+  EXPECT_THAT(removed(from("no host")), ElementsAre());
+}
+
 TEST_F(ControllerSecurityTest, ARefusalChangesNothingAndARetrySucceeds) {
   UserChange create = WithPassword("ada");
   create.expect = Expect::kNew;

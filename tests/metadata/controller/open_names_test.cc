@@ -95,6 +95,24 @@ TEST_F(OpenNamesTest, AnAclIsTheLastUnlessAnotherCoversAllItsNames) {
   EXPECT_FALSE(LeavesOpen(On(kClusterResourceName, AclResource::kCluster), {}));
 }
 
+TEST_F(OpenNamesTest, DeletingAUserOpensNoName) {
+  Found(kFeatureLevelOfOpenNames);
+  ASSERT_EQ(Set(kOpenNamesName, "true"), "OK");
+  UpdateSecurityCommand grant = {
+      .users = {{.name = "ada", .add_groups = {"ops"}}},
+      .add_acls = {On("a"), On("b+"), On("shared"), On("*", AclResource::kTransactionalId),
+                   On(kClusterResourceName, AclResource::kCluster)}};
+  for (Acl& acl : grant.add_acls) acl.effect = AclEffect::kAllow;
+  grant.add_acls.push_back(On("sh+"));
+  ASSERT_EQ(Run(grant), "OK");
+  ASSERT_EQ(Run(UpdateSecurityCommand{.users = {{.name = "ada", .remove = true}}}), "OK");
+  EXPECT_THAT(*machine_.image()->security()->acls,
+              testing::ElementsAre(PlaceholderOf(On("a")), PlaceholderOf(On("b+")), On("sh+"),
+                                   PlaceholderOf(On("*", AclResource::kTransactionalId))));
+  for (const char* topic : {"a", "b1", "shared"})
+    EXPECT_FALSE(IsOpenTopic(*machine_.image(), topic)) << topic;
+}
+
 TEST_F(OpenNamesTest, BothWaitForTheirLevelAndTheUpgradeOpensNothing) {
   const Acl network = On("a", AclResource::kTopic, "10.0.0.0/8");
   for (const bool copies_acls : {false, true}) {

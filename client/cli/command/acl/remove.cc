@@ -2,6 +2,7 @@
 
 #include "client/cli/cluster_file/model.h"
 #include "client/cli/command/acl/acl_command.h"
+#include "client/cli/failure.h"
 #include "client/cli/open_names.h"
 
 namespace catamaran::cli {
@@ -10,7 +11,7 @@ class AclRemove : public AclCommand {
   void Define(Flags& flags) override {
     flags.Help(
         "Remove the ACLs that have exactly this principal, and these names and operations as far "
-        "as you pass any. Shows them and asks for confirmation",
+        "as you pass any. Shows them and asks for confirmation. Exits with 3 if none matches",
         "  catamaran acl remove sensors --producer-of cars\n"
         "  catamaran acl remove ada --yes                 # all that ada is allowed\n"
         "  catamaran acl remove Group:interns --deny --topic salaries");
@@ -32,11 +33,12 @@ class AclRemove : public AclCommand {
     effect_ = deny_ ? client::AclEffect::kDeny : client::AclEffect::kAllow;
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<client::Acl> acls, Find(Filters(only_literal_)));
     if (acls.empty()) {
-      console_->Warn("No ACL matches, so nothing was removed. catamaran acl list shows all ACLs.");
-    } else {
-      CATAMARAN_RETURN_IF_ERROR(WarnOfLastAcls(acls));
+      return MakeFailure(absl::StatusCode::kNotFound, "UNKNOWN_ACL",
+                         "No ACL matches, so nothing was removed.",
+                         "catamaran acl list shows all ACLs.");
     }
-    if (!acls.empty() && !dry_run_) {
+    CATAMARAN_RETURN_IF_ERROR(WarnOfLastAcls(acls));
+    if (!dry_run_) {
       if (asks() && IsForPeople(global_.output)) console_->WriteError(AclsReport(acls).table);
       CATAMARAN_RETURN_IF_ERROR(
           Confirm(Cat("Remove ", Plural(std::ssize(acls), "ACL"), "?"), "removed"));
