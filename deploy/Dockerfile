@@ -24,6 +24,7 @@ WORKDIR /var/lib/catamaran
 VOLUME /var/lib/catamaran
 EXPOSE 7400 7401 7402 7403 9092
 # You can mount your own file there. Environment variables such as CATAMARAN_NODE_ID take precedence over it.
+# The broker listens on all addresses, so it starts only with TLS and logins, or with CATAMARAN_SECURITY_PROFILE=open.
 ENV CATAMARAN_CONFIG=/etc/catamaran/broker.toml
 # The check asks only this broker. Missing other brokers or a long recovery don't make it unhealthy.
 # If the port requires TLS or a login, the check needs the command line's variables (docs/start/install.md).

@@ -11,7 +11,7 @@ rule_files:
 
 scrape_configs:
   - job_name: catamaran
-    # With tls.http and security.metrics_login, both jobs need:
+    # Where logins are required, both jobs need:
     #   scheme: https
     #   tls_config: {ca_file: ca.pem}
     #   basic_auth: {username: prometheus, password_file: prometheus.password}

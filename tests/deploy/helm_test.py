@@ -72,13 +72,15 @@ VARIANTS = {
     "open web ports": WEB,
     "closed web ports": {**CLOSED, **WEB, "networkPolicy": {"restrictClients": True},
                          "external": {"type": "LoadBalancer", "domain": "log.example"}},
-    "on the way to TLS": {"tls": {"secret": "one"}, "security": {"adminSecret": "admin"},
+    "on the way to TLS": {"tls": {"secret": "one"}, "security": {"profile": "open", "adminSecret": "admin"},
                           "config": {"tls": {"client": "optional", "http": "off"},
                                      "security": {"login": "optional", "metrics_login": False}}},
 }
 
 
 def helm(command, release, values, *flags):
+    """Values that don't have `security` are those of an open cluster."""
+    values = {"security": {"profile": "open"}, **values}
     done = subprocess.run(["helm", command, release, CHART, "--namespace=logs", "--values=-", *flags],
                           input=json.dumps(values), capture_output=True, text=True, check=False)
     if done.returncode != 0:
@@ -121,7 +123,11 @@ def comparable(value):
 def by_name(documents):
     found = {(each["kind"], each["metadata"]["name"]): each for each in comparable(documents)}
     # A patch changes their order.
-    pod_of(found.values())["containers"][0]["env"].sort(key=lambda variable: variable["name"])
+    variables = pod_of(found.values())["containers"][0]["env"]
+    variables.sort(key=lambda variable: variable["name"])
+    # The chart opens a cluster in the file, and an overlay by a variable.
+    if one(found.values(), "ConfigMap")["data"]["broker.toml"].pop("security", None) != {"profile": "open"}:
+        variables.remove({"name": "CATAMARAN_SECURITY_PROFILE", "value": "open"})
     # Kubernetes labels the claims itself.
     one(found.values(), "StatefulSet")["spec"]["volumeClaimTemplates"][0]["metadata"].pop("labels", None)
     return found
@@ -136,7 +142,8 @@ class HelmTest(unittest.TestCase):
                 self.assertEqual(by_name(render_chart(OVERLAYS[name])), by_name(documents))
 
     def test_lint(self):
-        done = subprocess.run(["helm", "lint", "--strict", CHART], capture_output=True, text=True, check=False)
+        done = subprocess.run(["helm", "lint", "--strict", "--set=security.profile=open", CHART], capture_output=True,
+                              text=True, check=False)
         self.assertEqual(done.returncode, 0, done.stdout)
 
     def test_the_broker_takes_each_configuration(self):
@@ -200,7 +207,7 @@ class HelmTest(unittest.TestCase):
 
     def test_each_broker_advertises_its_own_service(self):
         for name, host in (("load balancers", "catamaran-2.log.example"), ("node ports", "nodes.example"),
-                           ("open node ports", "192.0.2.1")):
+                           ("open node ports", "[192.0.2.1]")):
             documents = variant(name)
             service = one(documents, "Service", "catamaran-2-outside")["spec"]
             self.assertEqual(service["selector"]["statefulset.kubernetes.io/pod-name"], "catamaran-2")
@@ -336,7 +343,12 @@ class HelmTest(unittest.TestCase):
                 ({"tls": {"certManager": True, "secret": "a"}}, "Set either"),
                 ({"tls": {"issuerRef": {"name": "a"}}}, "needs tls.certManager"),
                 ({"security": {"adminSecret": "a"}}, "need TLS"),
-                ({"security": {"profile": "production"}}, "needs security.adminSecret"),
+                ({"security": {}}, "needs security.adminSecret.* --set security.profile=open"),
+                ({"config": {"security": {"profile": "production"}}}, "needs security.adminSecret"),
+                ({**VARIANTS["on the way to TLS"], "security": {"adminSecret": "a"}},
+                 "open: tls.client, tls.http, security.login, security.metrics_login. .* security.profile=open"),
+                ({**CLOSED, "config": {"listeners.a": {"protocol": "grpc", "listen": "0.0.0.0:1", "login": False,
+                                                       "tls": "optional"}}}, "listeners.a.login, listeners.a.tls"),
                 ({"external": {"type": "NodePort"}}, "open the cluster to everybody"),
                 ({"external": {**open_ports, "firstNodePorts": {"kafka": 31091}}}, "firstNodePorts"),
                 ({"external": open_ports, "replicas": 11}, "10 brokers at most"),

@@ -142,6 +142,11 @@ def check(root):
     run = re.search(r"^docker run [^`]*", (ROOT / "docs/start/install.md").read_text(), re.MULTILINE)[0]
     environment = re.findall(r"\S+=\S+", of("ENV")) + re.findall(r" -e (\S+)", run)
     health = json.loads(of("HEALTHCHECK").partition(" CMD ")[2])
+    closed = [each for each in environment if not each.startswith("CATAMARAN_SECURITY_PROFILE=")]
+    refused = subprocess.run(chroot(root, closed, json.loads(of("ENTRYPOINT"))), capture_output=True, text=True,
+                             check=False, timeout=brokers.WAIT_SECONDS_MAX)
+    if refused.returncode != 2 or "CATAMARAN_SECURITY_PROFILE=open" not in refused.stderr:
+        raise AssertionError(f"it doesn't ask before it opens its ports: {refused.stderr}")
     with brokers.BrokerProcess("the image's broker") as broker:
         broker.launch(chroot(root, environment, json.loads(of("ENTRYPOINT"))))
 

@@ -45,10 +45,13 @@ def render(folder):
 
 
 def render_overlays() -> dict[str, list[dict]]:
-    overlays = {folder.name: render(folder) for folder in sorted((K8S / "overlays").iterdir())}
-    # Production with all components, as an operator would switch them on.
+    """As an operator would switch components on: each overlay opened, and production with all."""
+    overlays = {}
     with tempfile.TemporaryDirectory(prefix="catamaran-k8s.") as copied:
         shutil.copytree(K8S, pathlib.Path(copied, "k8s"))
+        for file in sorted(pathlib.Path(copied).glob("k8s/overlays/*/kustomization.yaml")):
+            file.write_text(file.read_text().replace("# - ../../components/open", "- ../../components/open"))
+            overlays[file.parent.name] = render(file.parent)
         production = pathlib.Path(copied, "k8s/overlays/production/kustomization.yaml")
         text = production.read_text()
         for component in (K8S / "components").iterdir():
@@ -194,17 +197,26 @@ class ManifestsTest(unittest.TestCase):
         self.assertLess(timeout, pod["terminationGracePeriodSeconds"] * 1000)
         self.assertEqual(one(documents, "PodDisruptionBudget")["spec"]["maxUnavailable"], 1)
 
+    def test_no_overlay_opens_a_cluster_by_itself(self) -> None:
+        for folder in (K8S / "overlays").iterdir():
+            self.assertIn("set security.profile=open", print_config(render(folder)).stderr, folder.name)
+
     @in_each_overlay
     def test_the_broker_takes_the_configuration(self, documents):
-        container = one(documents, "StatefulSet")["spec"]["template"]["spec"]["containers"][0]
-        environment = environment_of(container, "catamaran-1", "default", 1)
-        with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
-            file.write(one(documents, "ConfigMap")["data"]["broker.toml"])
-            file.flush()
-            printed = subprocess.run([CATAMARAND, f"--config={file.name}", "--print-config"], capture_output=True,
-                                     text=True, check=False, env={"PATH": os.environ["PATH"], **environment})
+        printed = print_config(documents)
         self.assertEqual(printed.returncode, 0, printed.stderr)
         self.assertRegex(printed.stdout, r'client = "catamaran-1\.catamaran-peers\.default\.svc:7400"')
+
+
+def print_config(documents: list[dict]) -> subprocess.CompletedProcess[str]:
+    """In the second pod."""
+    container = one(documents, "StatefulSet")["spec"]["template"]["spec"]["containers"][0]
+    environment = environment_of(container, "catamaran-1", "default", 1)
+    with tempfile.NamedTemporaryFile("w", suffix=".toml") as file:
+        file.write(one(documents, "ConfigMap")["data"]["broker.toml"])
+        file.flush()
+        return subprocess.run([str(CATAMARAND), f"--config={file.name}", "--print-config"], capture_output=True,
+                              text=True, check=False, env={"PATH": os.environ["PATH"], **environment})
 
 
 def environment_of(container, pod, namespace, ordinal, address="192.0.2.2"):

@@ -109,7 +109,8 @@ class Pod(Host):
         environment = {"PATH": os.environ["PATH"], **{name: value for name, value in os.environ.items()
                                                       if name.endswith("SAN_OPTIONS")},
                        **environment_of(self.cluster.container, self.name, "default", self.ordinal, self.address),
-                       "CATAMARAN_DATA_DIRECTORY": str(self.volume / "data"), **self.cluster.settings}
+                       "CATAMARAN_DATA_DIRECTORY": str(self.volume / "data"), "CATAMARAN_SECURITY_PROFILE": "open",
+                       **self.cluster.settings}
         self.broker.launch(self.command(self.cluster.catamarand, f"--config={BASE / 'broker.toml'}"), env=environment)
 
     def probe(self, path):

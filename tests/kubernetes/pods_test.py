@@ -63,7 +63,11 @@ class PodsTest(unittest.TestCase):
 
     def install(self, values: dict[str, Any], chart: pathlib.Path = CHART) -> str:
         repository, tag = IMAGE.split(":")
-        return self.space.deploy("install", chart, {"image": {"repository": repository, "tag": tag}, **values})
+        # Earlier charts pass their own value on only with an administrator.
+        consent = {"security": {"profile": "open"}}
+        return self.space.deploy("install", chart, {
+            "image": {"repository": repository, "tag": tag}, **consent,
+            **({} if chart == CHART else {"config": consent}), **values})
 
     def upgrade(self, values: dict[str, Any], *flags: str, chart: pathlib.Path = CHART) -> None:
         self.space.deploy("upgrade", chart, values, "--reuse-values", *flags)
@@ -241,7 +245,7 @@ class PodsTest(unittest.TestCase):
             patch = [{"op": "add", "path": f"/spec/template/spec/{path}", "value": value}
                      for path, value in changes.items()]
             (self.folder / "kustomization.yaml").write_text(json.dumps({
-                "resources": ["k8s/overlays/production"],
+                "resources": ["k8s/overlays/production"], "components": ["k8s/components/open"],
                 "patches": [{"target": {"kind": "StatefulSet"}, "patch": json.dumps(patch)}]}))
             self.kubectl("apply", "--kustomize", self.folder)
 

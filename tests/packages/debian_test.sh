@@ -100,10 +100,10 @@ mkdir -p "$tree/run/systemd/system"
 printf '#!/bin/sh\necho "$*" >>/run/systemd/calls\nexit 1\n' >"$tree/usr/bin/systemctl"
 chmod +x "$tree/usr/bin/systemctl"
 
-# expect_call ARGUMENTS: the only call of systemctl since the last look, besides daemon-reload.
+# expect_call ARGUMENTS: the only call of systemctl since the last look, besides daemon-reload and show.
 expect_call() {
   local calls
-  calls=$(sed /daemon-reload/d "$tree/run/systemd/calls")
+  calls=$(sed '/daemon-reload/d; /^show /d' "$tree/run/systemd/calls")
   rm "$tree/run/systemd/calls"
   [[ $calls == "$1" ]] || fail "systemctl was called with '$calls' instead of '$1'"
 }
@@ -117,6 +117,17 @@ grep -q '^connections = 123$' "$tree/etc/catamaran/broker.toml" || fail "the edi
 run_broker
 [[ $(inside catamaran consume kept --offset start:end) == 'before the upgrade' ]] || fail "the record is gone"
 stop_broker
+
+say "a configuration that the new version refuses stops no broker"
+cp "$tree/etc/catamaran/broker.toml" "$folder/broker.toml"
+sed -i 's/^kafka = .*/kafka = "0.0.0.0:9092"/' "$tree/etc/catamaran/broker.toml"
+inside dpkg-reconfigure catamaran-broker 2>"$folder/refusal.log"
+expect_call ''
+grep -q 'set security.profile=open' "$folder/refusal.log" || fail "the refusal doesn't name the line"
+sed -i 's/^#profile = .*/profile = "open"/' "$tree/etc/catamaran/broker.toml"
+inside dpkg-reconfigure catamaran-broker 2>/dev/null
+expect_call 'try-restart --no-block catamaran.service'
+cp "$folder/broker.toml" "$tree/etc/catamaran/broker.toml"
 
 say "the administrator's policy can forbid the restart"
 printf '#!/bin/sh\nexit 101\n' >"$tree/usr/sbin/policy-rc.d"

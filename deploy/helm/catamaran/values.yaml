@@ -1,4 +1,4 @@
-# docs/operate/kubernetes.md explains the chart. Without changes, it installs three brokers without any security.
+# docs/operate/kubernetes.md explains the chart. It installs three brokers, and needs a choice in `security`.
 
 replicas: 3
 # The first voters of the metadata quorum. All further brokers join through them. Never change it after the installation.
@@ -62,8 +62,9 @@ tls:
   clientCaSecret: ""
 
 security:
-  # production: brokers refuse to start with an open port. It needs TLS and adminSecret.
-  profile: open
+  # production: every port has TLS and logins. It needs adminSecret.
+  # open: without adminSecret, whoever reaches a pod can read, change and delete everything.
+  profile: production
   # A secret with the keys username and password of the first administrator. It needs TLS. With it, clients and
   # Prometheus must log in, and permissions are enforced.
   adminSecret: ""
@@ -119,7 +120,7 @@ external:
   ports:
     grpc: 7404
     kafka: 9094
-  # NodePort: a broker advertises this name of one or more nodes. Empty: its node's IPv4 address, without TLS only.
+  # NodePort: a broker advertises this name of one or more nodes. Empty: its node's address, without TLS only.
   host: ""
   # NodePort: a broker's port is this plus its ordinal. They must end in 0, and there can be 10 brokers at most.
   firstNodePorts:

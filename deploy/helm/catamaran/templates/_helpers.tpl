@@ -116,9 +116,9 @@ tls:
   ca: /run/catamaran/client-ca/ca.crt
   {{- end }}
 {{- end }}
-{{- if .Values.security.adminSecret }}
 security:
   profile: {{ .Values.security.profile }}
+{{- if .Values.security.adminSecret }}
   login: required
   permissions: enforce
   metrics_login: true
@@ -164,6 +164,28 @@ listeners.outside_{{ . }}:
 {{ contains "." $key | ternary (quote $key) $key }} = {{ toRawJson $value }}
 {{- end }}
 {{- end }}
+{{- end }}
+
+{{/* The settings in `config` that the production profile refuses, as a YAML list. The broker has the same rule. */}}
+{{- define "catamaran.openSettings" -}}
+{{- $config := include "catamaran.config" . | fromYaml }}
+{{- $open := list }}
+{{- range concat (list "client" "kafka" "brokers") (include "catamaran.webPorts" . | fromYaml | keys | sortAlpha) }}
+  {{- if ne (dig "tls" . "off" $config) "required" }}{{ $open = append $open (print "tls." .) }}{{ end }}
+{{- end }}
+{{- if eq (include "catamaran.httpScheme" .) "HTTP" }}{{ $open = append $open "tls.http" }}{{ end }}
+{{- range $key, $closed := dict "login" "required" "permissions" "enforce" "metrics_login" "true" }}
+  {{- if ne (get $config.security $key | toString) $closed }}{{ $open = append $open (print "security." $key) }}{{ end }}
+{{- end }}
+{{- range $section, $keys := $config }}
+{{- if and (hasPrefix "listeners." $section) (not (regexMatch `^(127\.|localhost:|\[::1\])` (toString $keys.listen))) }}
+  {{- if ne (or $keys.login "required") "required" }}{{ $open = append $open (print $section ".login") }}{{ end }}
+  {{- if and (ne (or $keys.tls "required") "required") (ne (toString $keys.cleartext_logins) "true") }}
+    {{- $open = append $open (print $section ".tls") }}
+  {{- end }}
+{{- end }}
+{{- end }}
+{{- toYaml $open }}
 {{- end }}
 
 {{/* Of probes and scrapes: HTTP or HTTPS. */}}

@@ -13,8 +13,13 @@
 {{- if and (or .security.adminSecret .tls.brokerSecret .tls.clientCaSecret) (not $tls) }}
   {{- fail "security.adminSecret, tls.brokerSecret and tls.clientCaSecret need TLS. Set tls.certManager or tls.secret." }}
 {{- end }}
-{{- if and (eq .security.profile "production") (not .security.adminSecret) }}
-  {{- fail "The production profile needs security.adminSecret, and tls.certManager or tls.secret." }}
+{{- if eq (include "catamaran.config" $ | fromYaml).security.profile "production" }}
+{{- if not .security.adminSecret }}
+  {{- fail "A closed cluster needs security.adminSecret, and tls.certManager or tls.secret. Or, to accept that whoever reaches a pod can read, change and delete everything, add --set security.profile=open." }}
+{{- end }}
+{{- with include "catamaran.openSettings" $ | fromYamlArray }}
+  {{- fail (printf "The brokers wouldn't start, since config leaves ports open: %s. Remove that, or add --set security.profile=open." (join ", " .)) }}
+{{- end }}
 {{- end }}
 {{- if and .external.type (not .security.adminSecret) (not .external.withoutLogin) }}
   {{- fail "external.type would open the cluster to everybody. Set security.adminSecret, or external.withoutLogin." }}
@@ -65,7 +70,8 @@
 {{- if and (.Values.mirror).sourcesSecret ((.Values.config).mirror).sources }}
   {{- fail "Set either mirror.sourcesSecret or config.mirror.sources." }}
 {{- end }}
-{{- $login := dig "security" "metrics_login" false (include "catamaran.config" . | fromYaml) }}
+{{- $security := (include "catamaran.config" . | fromYaml).security }}
+{{- $login := eq (dig "metrics_login" (eq (toString $security.login) "required") $security | toString) "true" }}
 {{- if and .Values.podMonitor.enabled $login (not .Values.podMonitor.loginSecret) }}
   {{- fail "The metrics need a login. Set podMonitor.loginSecret." }}
 {{- end }}

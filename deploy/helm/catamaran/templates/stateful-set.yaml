@@ -139,7 +139,8 @@ spec:
               value: $(POD_NAME).{{ $external.domain }}:{{ get $external.ports . }}
               {{- else }}
               # Kubernetes can't add, so the ordinal is the port's last digit.
-              value: {{ or $external.host "$(NODE_ADDRESS)" }}:{{ div (get $external.firstNodePorts .) 10 }}$(CATAMARAN_NODE_ID)
+              {{- /* An IPv6 address needs the brackets, and the broker drops them from any other. */}}
+              value: "{{ or $external.host "[$(NODE_ADDRESS)]" }}:{{ div (get $external.firstNodePorts .) 10 }}$(CATAMARAN_NODE_ID)"
               {{- end }}
             {{- end }}
             {{- with .Values.extraEnv }}

@@ -5,5 +5,9 @@ kind: Kustomization
 resources:
   - ../../base
 
+components:
+  # Brokers start only with TLS and logins, or with this. It opens the cluster to whoever reaches a pod.
+  # - ../../components/open
+
 patches:
   - path: stateful-set.yaml

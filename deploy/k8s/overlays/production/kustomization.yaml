@@ -6,6 +6,8 @@ resources:
   - ../../base
 
 components:
+  # Brokers start only with TLS and logins, or with this. It opens the cluster to whoever reaches a pod.
+  # - ../../components/open
   # A rollout waits while another broker isn't ready. Needs Kubernetes 1.30, and rights to create admission policies.
   - ../../components/rollout-guard
   # Protects the ports between brokers, if the cluster's network enforces policies.
