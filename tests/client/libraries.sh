@@ -47,7 +47,7 @@ test_python() {
   # asyncio differs only in how it waits, so its quick part has just a case for each kind of wait.
   local few=()
   [[ -z $cases ]] || few=(--case={commit_in_reconnect,unknown_outcome,order,resume,typed_errors,writer_again,copy_once}
-    --case=queue_{outcomes,handler} --case=worker_{stop,lost_lock})
+    --case={lost_records,close_commits_nothing} --case=queue_{outcomes,handler} --case=worker_{stop,lost_lock})
   conform "build/tools/venv/bin/python client/python/tests/conformance_driver.py --aio" "${few[@]}"
 }
 

@@ -22,7 +22,7 @@ from google.protobuf import json_format
 
 import catamaran
 import catamaran.aio
-from catamaran import CatamaranError, Processed, Progress, Record, Reject, Security, Write, api
+from catamaran import CatamaranError, Gap, Processed, Progress, Record, Reject, Security, Write, api
 
 Json = dict[str, Any]
 SHOWN_BYTES_MAX = 1_000
@@ -59,7 +59,7 @@ def to_json(record: Record) -> Json:
 def failure(error: BaseException) -> Json:
     if not isinstance(error, CatamaranError):
         raise error
-    return {"error": {"reason": error.reason, "outcome": error.outcome, "message": error.message}}
+    return {"error": {name: getattr(error, name) for name in ("reason", "outcome", "message", "metadata")}}
 
 
 def to_security(token_file: str | None = None, **given: Any) -> Security:
@@ -145,6 +145,7 @@ class Driver:
         self.loop = asyncio.new_event_loop()
         self.sent: list[Any] = []
         self.consumers: dict[str, Any] = {}
+        self.gaps: list[Json] = []  # that handlers have got during this read
         self.writers: dict[str, Any] = {}
         self.copiers: dict[str, tuple[Any, Future[None]]] = {}
         self.workers: dict[str, tuple[Any, list[Any]]] = {}  # queue consumers, with their deliveries
@@ -185,21 +186,33 @@ class Driver:
     def list_topics(self) -> Json:
         return {"topics": [topic.name for topic in self.wait(self.admin.list_topics())]}
 
-    def send(self, topic: str, records: list[Json], partition: int | None = None) -> Json:
+    def send(self, topic: str, records: list[Json], partition: int | None = None, forget: bool = False) -> Json:
         for record in records:
             headers = [(name, to_bytes(value)) for name, value in record.get("headers", [])]
             key, value = to_bytes(record.get("key")), to_bytes(record.get("value"))
-            self.sent.append(self.wait(self.producer.send(topic, value, key=key, headers=headers, partition=partition)))
+            future = self.wait(self.producer.send(topic, value, key=key, headers=headers, partition=partition))
+            self.sent += [] if forget else [future]
         return {}
 
     def flush(self) -> Json:
         sent, self.sent = self.sent, []
-        self.wait(self.producer.flush())
         results = []
         for future in sent:
-            error = future.exception(0)
+            error = future.exception()
             results.append(failure(error) if error else {"partition": future.result()[1], "offset": future.result()[2]})
+        try:
+            self.wait(self.producer.flush())
+        except CatamaranError as error:
+            return {"results": results, **failure(error)}
         return {"results": results}
+
+    def close_producer(self) -> Json:
+        self.wait(self.producer.close())
+        return {}
+
+    def defaults(self) -> Json:
+        limit = inspect.signature(self.library.Consumer).parameters["poll_interval_max"].default
+        return {"poll_interval_max_ms": limit * 1000}
 
     def subscribe(
         self, reader: str, group: str, topics: list[str], session_timeout_ms: int | None = None, **options: Any
@@ -207,10 +220,15 @@ class Driver:
         if session_timeout_ms is not None:
             options["session_timeout"] = session_timeout_ms / 1000
         if "poll_interval_max_ms" in options:
-            options["poll_interval_max"] = options.pop("poll_interval_max_ms") / 1000
+            options["poll_interval_max"] = options.pop("poll_interval_max_ms") / 1000 or None
+        if options.pop("on_gap", False):
+            options["on_gap"] = self.note_gap
         options["security"] = self.security
         self.consumers[reader] = self.library.Consumer(self.bootstrap, topics, group=group, **options)
         return {}
+
+    def note_gap(self, gap: Gap) -> None:
+        self.gaps.append({name: value for name, value in gap._asdict().items() if name != "records"})
 
     def read(self, reader: str, count: int, timeout_ms: int, commit: bool = True) -> Json:
         records: list[Json] = []
@@ -223,8 +241,9 @@ class Driver:
                 records.append(to_json(record))
         except CatamaranError as error:
             return {"records": records, **failure(error)} if records else failure(error)
+        gaps, self.gaps = self.gaps, []
         try:
-            return {"records": records, **(self.commit(reader) if commit else {})}
+            return {"records": records, "gaps": gaps, **(self.commit(reader) if commit else {})}
         except CatamaranError as error:
             return {"records": records, "commit_error": failure(error)["error"]}
 

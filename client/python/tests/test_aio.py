@@ -87,6 +87,8 @@ class AioTest(unittest.IsolatedAsyncioTestCase):
             self.assertIsNotNone(await asyncio.to_thread(deliveries[0].exception, WAIT_SECONDS))
         with self.assertRaisesRegex(catamaran.CatamaranError, "closed"):
             await deliveries[-1]
+        with self.assertRaisesRegex(catamaran.CatamaranError, f"{len(deliveries) - 2} records failed"):
+            await producer.close()  # the canceled call has reported nothing
 
     async def test_a_canceled_poll_loses_no_record(self) -> None:
         consumer, stream = self.subscribe()

@@ -72,6 +72,16 @@ class ConsumerTest(unittest.TestCase):
         (commit,) = self.close(consumer, stream, kind=ValueError)
         self.assertEqual(1, commit.commit.offsets[0].offset)
 
+    def test_close_leaves_the_last_record_to_the_group(self) -> None:
+        consumer, stream = self.open(on_revoked=lambda consumer, _: consumer.commit(wait=False))
+        stream.send(records(1, range(3)))
+        next(consumer), next(consumer)
+        closing = threading.Thread(target=consumer.close)
+        closing.start()
+        self.assertEqual({1}, {request.commit.offsets[0].offset for request in iter(stream.receive, None)})
+        stream.finish()
+        closing.join(WAIT_SECONDS)
+
     def test_commit_reports_errors(self) -> None:
         consumer, stream = self.open()
         stream.send(records(1, range(2)))
@@ -256,6 +266,13 @@ class PartitionConsumerTest(unittest.TestCase):
             self.read({0: 99})
         self.assertEqual("OFFSET_OUT_OF_RANGE", raised.exception.reason)
         self.assertIn("cars-0: ", str(raised.exception))
+
+    def test_a_gap_is_an_error_once(self) -> None:
+        with PartitionConsumer(self.broker.address, "cars", {0: 2}, stop_at_end=True) as consumer:
+            with self.assertRaises(CatamaranError) as raised:
+                next(consumer)
+            self.assertEqual("5", raised.exception.metadata["resumes_at"])
+            self.assertEqual([5, 6, 7], [record.offset for record in consumer])
 
     def test_the_isolation_decides_where_the_end_is(self) -> None:
         """Offsets 1, 2 and 5 are markers. A transaction is open from 3 on, which the first answer doesn't know yet."""

@@ -199,7 +199,7 @@ class FailoverTest(unittest.TestCase):
         consumer, stream = self.subscribe()
         stream.end()
         stream = self.second.next_stream()
-        closing = self.pool.submit(consumer.close)
+        closing = self.pool.submit(consumer.__exit__, None, None, None)
         admit(stream, resumed=True)
         self.assertEqual(1, dismiss(stream)[-1].commit.offsets[0].offset)
         closing.result(WAIT_SECONDS)

@@ -1,19 +1,25 @@
 from __future__ import annotations
 
+import contextlib
 import os
 import pickle
 import subprocess
 import sys
+import tempfile
 import threading
 import unittest
 from collections.abc import Callable
+from concurrent.futures import Future
 from functools import partial
 from unittest import mock
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
 
 from catamaran import CatamaranError, OutcomeUnknownError, Producer, RecordMetadata, UnknownTopicError, _proto, _session
+from catamaran._delivery import KEPT_ERRORS_MAX, DeliveryFuture, Failures, Results, set_results
+from catamaran._exit import STARTS_THREADS
 from catamaran._stream import start_thread
+from catamaran.errors import make_error
 
 
 def open_session(stream: Stream) -> _proto.ProduceSessionRequest.Open:
@@ -185,12 +191,74 @@ class ProducerTest(unittest.TestCase):
         (warning,) = logs.output
         self.assertIn(f"Records for cars can't be sent, and will be retried. Cause: {self.broker.address}", warning)
 
-    def test_warns_if_the_program_ends_before_its_records_have_results(self) -> None:
-        start = f"import catamaran; producer = catamaran.Producer('{self.broker.address}')"
-        for rest, warns in (("producer.send('cars', b'x')", True), ("producer.flush()", False)):
-            command = [sys.executable, "-c", f"{start}; {rest}"]
-            ended = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_SECONDS, check=True)
-            self.assertEqual(warns, "ends without closing a producer" in ended.stderr, ended.stderr)
+    def start_program(self, code: str) -> subprocess.Popen[str]:
+        start = f"import atexit, catamaran; address = '{self.broker.address}'"
+        command = [sys.executable, "-c", f"{start}; {code}"]
+        program = subprocess.Popen(command, stderr=subprocess.PIPE, text=True, close_fds=False)  # without a fork
+        self.addCleanup(program.kill)
+        return program
+
+    @unittest.skipUnless(STARTS_THREADS, "this Python starts no thread at its exit")
+    def test_the_end_of_the_program_stores_its_records(self) -> None:
+        program = self.start_program("catamaran.Producer(address).send('cars', b'x')")
+        stream = self.broker.next_stream()
+        open_session(stream)
+        acknowledge(stream, stream.receive(), 0)
+        self.assertEqual(("", 0), (program.communicate(timeout=WAIT_SECONDS)[1], program.returncode))
+
+    def test_a_program_that_loses_records_fails_and_still_cleans_up(self) -> None:
+        self.broker.close()
+        send = "producer = catamaran.Producer(address, delivery_timeout=0.2); producer.send('cars', b'x')"
+        for end in ("pass", "atexit.register(producer.close)"):
+            with tempfile.NamedTemporaryFile("r") as file:
+                program = self.start_program(f"file = open({file.name!r}, 'w'); file.write('buffered'); {send}; {end}")
+                self.assertIn("1 record failed", program.communicate(timeout=WAIT_SECONDS)[1])
+                self.assertEqual((120, "buffered"), (program.returncode, file.read()))
+
+    def test_flush_reports_once_what_no_future_or_callback_has_taken(self) -> None:
+        with Producer(self.broker.address) as producer:
+            has_failed, can_take = threading.Event(), threading.Event()
+
+            def take_late(future: Future[RecordMetadata]) -> None:
+                has_failed.set()
+                can_take.wait(WAIT_SECONDS)
+                future.exception()
+
+            futures = [DeliveryFuture() for _ in range(4)]
+            futures[0].add_done_callback(take_late)
+            futures[1].add_done_callback(lambda _: None)
+            results: Results = [(future, make_error("OVERLOADED", "full")) for future in futures]
+            start_thread("test", partial(producer._start("cars")._step, lambda: results))
+            self.assertTrue(has_failed.wait(WAIT_SECONDS))
+            self.assertRaises(CatamaranError, futures[2].result)
+            self.assertRaises(TimeoutError, producer.flush, 0)
+            can_take.set()
+            with self.assertRaisesRegex(CatamaranError, "^2 records failed. The first error: full") as raised:
+                producer.flush()
+            self.assertEqual({"failed_records": "2"}, raised.exception.metadata)
+            self.assertRaises(CatamaranError, futures[3].result)
+
+    def test_the_callback_of_a_failed_record_can_close(self) -> None:
+        producer = Producer(self.broker.address)
+        closed = threading.Event()
+
+        def close(future: Future[RecordMetadata]) -> None:
+            with contextlib.suppress(CatamaranError):
+                producer.close()
+            closed.set()
+
+        producer.send("cars", b"x").add_done_callback(close)
+        start_thread("test", partial(producer.close, 0))
+        self.assertTrue(closed.wait(WAIT_SECONDS))
+
+    def test_failures_are_counted_with_a_limited_number_of_errors(self) -> None:
+        failures = Failures()
+        for number in range(2 * KEPT_ERRORS_MAX):
+            future, error = DeliveryFuture(), make_error("OVERLOADED", f"error {number}")
+            failures.add([(future, error)])
+            set_results([(future, error)])
+        self.assertEqual((KEPT_ERRORS_MAX, 1), (len(failures._kept), len(failures.unsettled())))
+        self.assertIn("2000 records failed. The first error: error 0", str(failures.report()))
 
     def test_a_full_buffer_limits_the_wait(self) -> None:
         with Producer(self.broker.address, delivery_timeout=0.5, buffer_bytes=100) as producer:
@@ -201,10 +269,11 @@ class ProducerTest(unittest.TestCase):
                     for future in futures:
                         raise future.exception(WAIT_SECONDS) or AssertionError
             self.assertIn(raised.exception.reason, ("OVERLOADED", "DEADLINE_EXCEEDED"))
+            self.assertIsNotNone(futures[-1].exception(WAIT_SECONDS))
 
     def test_one_record_of_any_size_fits_into_a_half_empty_buffer(self) -> None:
         producer = Producer(self.broker.address, buffer_bytes=1000)
-        self.addCleanup(producer.close, 0)
+        self.addCleanup(self.assertRaises, CatamaranError, producer.close, 0)
         with mock.patch.object(producer._completed, "wait", lambda attempt, _: attempt()):  # no time to wait
             producer.send("cars", b"s" * 400)
             producer.send("cars", b"x" * 2000)
@@ -238,7 +307,8 @@ class ProducerTest(unittest.TestCase):
     def test_close_gives_every_record_a_result(self) -> None:
         producer = Producer(self.broker.address)
         future = producer.send("cars", b"x")
-        producer.close(timeout=0)
+        self.assertRaisesRegex(CatamaranError, "^1 record failed", producer.close, timeout=0)
+        producer.close()
         error = future.exception(0)
         assert isinstance(error, CatamaranError)
         self.assertEqual("rejected", error.outcome)

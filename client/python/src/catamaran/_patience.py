@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator
 
+LIMIT_SECONDS_DEFAULT = 300.0
 LIMIT_SECONDS_MIN = 1
 LIMIT_SECONDS_MAX = 24 * 3600
 

@@ -12,7 +12,7 @@ from google.protobuf.message import DecodeError
 
 from catamaran import _proto
 from catamaran._brokers import Brokers
-from catamaran._delivery import DeliveryFuture, Results, announce, set_results
+from catamaran._delivery import DeliveryFuture, Failures, Results, announce, set_results
 from catamaran._route import Route
 from catamaran._router import Router
 from catamaran._session import Limits
@@ -38,13 +38,20 @@ class Sender:
     """`lock` is the producer's, and protects the router. `completed` is notified when records got their results."""
 
     def __init__(
-        self, brokers: Brokers, limits: Limits, settings: Open, completed: Signal, lock: threading.Lock
+        self,
+        brokers: Brokers,
+        limits: Limits,
+        settings: Open,
+        completed: Signal,
+        failures: Failures,
+        lock: threading.Lock,
     ) -> None:
         self.router = Router(settings.topic, limits)
         self._brokers = brokers
         self._settings = settings
         self._lock = lock
         self._completed = completed
+        self._failures = failures
         self._runners: dict[Route, _Runner] = {}
         self._closed = False
         self._warn_at = time.monotonic()
@@ -96,20 +103,24 @@ class Sender:
         """Passes an event to the router, and completes futures. Only an answer waits for earlier callbacks."""
         with self._lock:
             results = event()
+            failed = [(future, result) for future, result in results if isinstance(result, CatamaranError)]
+            if failed:
+                self._failures.add(failed)
             watched = set_results(results)
             if watched and is_answer:
                 self._watched.append(watched)
             self.wake()
-        errors = [result for _, result in results if isinstance(result, CatamaranError)]
-        if errors:
-            logger.warning("%d records for %s failed: %s", len(errors), self._settings.topic, errors[-1])
+        if failed:
+            logger.warning("%d records for %s failed: %s", len(failed), self._settings.topic, failed[-1][1])
         if results:
             self._completed.notify()
         if watched and is_answer:
             with self._announcing:
                 announce(self._watched.popleft())
-        else:
+        elif watched:
             announce(watched)
+        if watched:
+            self._completed.notify()  # `flush` waits for the callbacks of failed records
 
     def _run(self, runner: _Runner) -> None:
         route = runner.route

@@ -110,18 +110,20 @@ class Producer(BaseProducer):
         return delivery
 
     async def flush(self, timeout: float | None = None) -> None:
-        """Waits until every record that was sent before has its result. Raises TimeoutError after `timeout` seconds."""
+        """Waits until every record that was sent before has its result. Raises the failures that weren't taken."""
         if not await self._completed.wait_async(self._start_flush(), timeout):
             raise TimeoutError(f"some records have no result after {timeout:g} s")
+        self._raise_failures()
 
     async def close(self, timeout: float | None = None) -> None:
-        """Waits for the results as `flush` does. Records that are left after `timeout` or a cancellation fail."""
+        """Waits and raises as `flush` does. Records that are left after `timeout` or a cancellation fail."""
         if self._fork.is_forked:
             return
         try:
             await self._completed.wait_async(self._start_flush(), timeout)
         finally:
             await _in_thread(self._stop)
+        self._raise_failures()
 
     async def __aenter__(self) -> Producer:
         return self
@@ -163,8 +165,8 @@ class Consumer(BaseConsumer):
             await self._member.changed.wait_async(lambda: commit.is_done or None, timeout)
 
     async def close(self) -> None:
-        """Commits the offsets of all returned records, and leaves the group."""
-        await self._end(is_processed=True)
+        """Leaves the group, which reads the last returned record again unless `commit` was called after it."""
+        await self._end(is_processed=False)
 
     async def __aenter__(self) -> Consumer:
         return self

@@ -15,10 +15,10 @@ from catamaran import _proto
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
 from catamaran._member import Member
 from catamaran._membership import Commit
-from catamaran._patience import Patience
+from catamaran._patience import LIMIT_SECONDS_DEFAULT, Patience
 from catamaran._rebalances import Name, Rebalance, by_topic
 from catamaran.errors import make_error
-from catamaran.records import Gap, Record, to_isolation
+from catamaran.records import Gap, Record, raise_gap, to_isolation
 from catamaran.records import log_gap as log_gap
 from catamaran.security import Security
 
@@ -45,14 +45,14 @@ class BaseConsumer:
         start: str = "earliest",
         isolation: str = "read_committed",
         instance_id: str | None = None,
-        on_gap: Callable[[Gap], object] = log_gap,
+        on_gap: Callable[[Gap], object] = raise_gap,
         on_assigned: OnRebalance | None = None,
         on_revoked: OnRebalance | None = None,
         on_lost: OnRebalance | None = None,
         prefetch_records: int | None = None,
         prefetch_bytes: int | None = None,
         session_timeout: float = 45.0,
-        poll_interval_max: float | None = None,
+        poll_interval_max: float | None = LIMIT_SECONDS_DEFAULT,
         security: Security | None = None,
         client_id: str = CLIENT_ID,
         options: Iterable[tuple[str, Any]] = (),
@@ -173,15 +173,15 @@ class BaseConsumer:
 class Consumer(BaseConsumer):
     """An iterator over the records of topics. The members of a group share the partitions.
 
-    A record counts as processed when the next one is asked for. The broker then commits its offset. So a crash repeats
-    records and loses none. One thread at a time can use a consumer.
+    A record counts as processed when the next one is asked for, at `commit`, and at the normal end of a `with` block.
+    The broker then commits its offset. So a crash repeats records and loses none. One thread at a time can use it.
 
     bootstrap: addresses of brokers, such as "localhost:7400" or a list of them. One that answers is enough.
     topics: their names. A topic that doesn't exist yet is read as soon as it is created.
     start: where a new group starts: "earliest", "latest", or "error" to raise an error instead.
     isolation: "read_committed" waits for open transactions and skips aborted ones. "read_uncommitted" does neither.
     instance_id: a name that this member keeps across restarts. Its partitions then stay assigned to it.
-    on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
+    on_gap: called when records can't be read any more. Without it, `poll` raises OFFSET_OUT_OF_RANGE once.
     on_assigned, on_revoked, on_lost: called by `poll` and the loop, with the consumer and the partitions by topic.
         `on_assigned` runs before their first record, and can `seek`. `on_revoked` runs after their last record and
         in `close`, and can `commit`. `on_lost` runs instead if offsets can't be committed. Default: `on_revoked`.
@@ -190,7 +190,7 @@ class Consumer(BaseConsumer):
         the last second, from 1,000 to 1,000,000 records and from 4 to 32 MiB. Older brokers stay at the lower end.
     session_timeout: after how many seconds without a connection the group excludes this member.
     poll_interval_max: after so many seconds without a request for a record, from 1 to 86,400, this member leaves the
-        group. The next request calls `on_lost`, and joins again. Default: no limit.
+        group. The next request calls `on_lost`, and joins again. None: no limit.
     security: TLS and the login. Default: neither.
     client_id: the name of this client for the brokers' quotas.
     options: more gRPC channel options.
@@ -209,7 +209,8 @@ class Consumer(BaseConsumer):
         """The next record. None after `timeout` seconds, or when the consumer is closed.
 
         Raises a CatamaranError if a partition can't be read any further: its metadata has `topic`, `partition` and
-        `offset`. The other partitions continue, and `seek` continues behind that offset.
+        `offset`. The other partitions continue, and `seek` continues behind that offset. The error for a gap has the
+        fields of `Gap` in its metadata instead, and the next call continues behind the gap.
         """
         record = next(self._core.records, None)
         if record is not None:
@@ -230,8 +231,12 @@ class Consumer(BaseConsumer):
             self._member.changed.wait(lambda: commit.is_done or None, timeout)
 
     def close(self) -> None:
-        """Commits the offsets of all returned records, and leaves the group. Other members then take over at once."""
-        self._end(is_processed=True)
+        """Leaves the group. Other members then take over at once.
+
+        The last returned record doesn't count as processed, since `finally` also closes after its failure. Call
+        `commit` first, or the group reads it again.
+        """
+        self._end(is_processed=False)
 
     def __enter__(self) -> Consumer:
         return self

@@ -16,7 +16,7 @@ from catamaran._brokers import CLIENT_ID, SILENCE_SECONDS_MAX, Backoff, Bootstra
 from catamaran._columns import Columns
 from catamaran._signal import Signal
 from catamaran.errors import CatamaranError, in_partition, logger, make_error
-from catamaran.records import Gap, Record, log_gap, to_isolation
+from catamaran.records import Gap, Record, raise_gap, to_isolation
 from catamaran.security import Security
 
 Offset = Union[int, str]
@@ -55,7 +55,7 @@ class BasePartitionConsumer:
         *,
         stop_at_end: bool = False,
         isolation: str = "read_committed",
-        on_gap: Callable[[Gap], object] = log_gap,
+        on_gap: Callable[[Gap], object] = raise_gap,
         timeout: float = 30.0,
         security: Security | None = None,
         client_id: str = CLIENT_ID,
@@ -227,7 +227,7 @@ class PartitionConsumer(BasePartitionConsumer):
     offsets: where to start in each partition: an offset, "earliest" or "latest". A single value is for all partitions.
     stop_at_end: whether to end after the records that exist now. Otherwise the iterator waits for new records.
     isolation: "read_committed" waits for open transactions and skips aborted ones. "read_uncommitted" does neither.
-    on_gap: called when records can't be read any more. Default: a warning of the logger `catamaran`.
+    on_gap: called when records can't be read any more. Without it, `poll` raises OFFSET_OUT_OF_RANGE once.
     timeout: after how many seconds of failed requests for a partition an error is raised.
     security: TLS and the login. Default: neither.
     client_id: the name of this client for the brokers' quotas.

@@ -12,11 +12,11 @@ from typing import Any
 
 from catamaran._brokers import CLIENT_ID, RETRY_SECONDS_MAX, RETRY_SECONDS_MIN, Bootstrap, parse
 from catamaran._membership import Bunch
-from catamaran._patience import check_limit
+from catamaran._patience import LIMIT_SECONDS_DEFAULT, check_limit
 from catamaran._stream import TICK_SECONDS
 from catamaran.consumer import BaseConsumer
 from catamaran.errors import CatamaranError, logger
-from catamaran.records import Gap, Record, log_gap
+from catamaran.records import Gap, Record, raise_gap
 from catamaran.security import Security
 from catamaran.writer import Processed, Progress, Write, Writer
 
@@ -66,11 +66,11 @@ class BaseProcessor:
         writer: str | None = None,
         start: str = "earliest",
         instance_id: str | None = None,
-        on_gap: Callable[[Gap], object] = log_gap,
+        on_gap: Callable[[Gap], object] = raise_gap,
         prefetch_records: int = 2_000,
         prefetch_bytes: int = 1 << 20,
         session_timeout: float = 45.0,
-        poll_interval_max: float | None = None,
+        poll_interval_max: float | None = LIMIT_SECONDS_DEFAULT,
         compression: str | None = None,
         timeout: float = 30.0,
         security: Security | None = None,
@@ -173,7 +173,8 @@ class Processor(BaseProcessor):
     def run(self, handler: Callable[[list[Record]], Iterable[Write] | None]) -> None:
         """Calls the handler with each bunch of records, until `stop`.
 
-        An exception of the handler ends the loop, and so does an error that no retry can fix. Both are raised.
+        An exception of the handler ends the loop, and so do an error that no retry can fix, and a gap without
+        `on_gap`. All are raised.
         """
         self._begin()
         try:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import atexit
 import contextlib
 import threading
 import time
@@ -12,15 +11,15 @@ from functools import partial
 from types import TracebackType
 from typing import Any, Optional, Union
 
-from catamaran import _proto
+from catamaran import _exit, _proto
 from catamaran._batch import Headers, encode, size_of
 from catamaran._brokers import CLIENT_ID, Bootstrap, Brokers
-from catamaran._delivery import DeliveryFuture, RecordMetadata
+from catamaran._delivery import DeliveryFuture, Failures, RecordMetadata, is_in_callback, is_settled
 from catamaran._sender import Sender
 from catamaran._session import Limits
 from catamaran._signal import Signal
 from catamaran._stream import TICK_SECONDS, start_thread
-from catamaran.errors import CatamaranError, logger, make_error
+from catamaran.errors import CatamaranError, make_error
 from catamaran.security import Security
 
 Bytes = Union[bytes, bytearray, memoryview, str]
@@ -98,13 +97,14 @@ class BaseProducer:
         self._request_timeout = min(REQUEST_SECONDS_MAX, delivery_timeout / 4)
         self._lock = threading.Lock()
         self._completed = Signal()
+        self._failures = Failures()
         self._senders: dict[str, Sender] = {}
         self._waiters: list[_Waiter] = []  # in the order of their arrival
         self._is_closed = False
         self._fork = self._brokers.fork
         self._stopped = threading.Event()
         self._watch = start_thread("produce-timeouts", self._watch_timeouts)
-        atexit.register(self._warn_of_loss)
+        _exit.closers.add(self._close)
 
     def _offer(
         self,
@@ -156,17 +156,21 @@ class BaseProducer:
         return make_error("OVERLOADED", f"The buffer of {self._buffer_bytes} bytes is full: the record wasn't sent.")
 
     def _start_flush(self) -> Callable[[], bool | None]:
-        """Returns an attempt that succeeds when all records so far have their results."""
+        """Returns an attempt that succeeds when all records so far have their results.
+
+        It also waits for the callbacks of failed records, which can take their errors. A callback can't wait for those.
+        """
         self._fork.check()
-        pending = []
+        is_over = DeliveryFuture.done if is_in_callback() else is_settled
         with self._lock:
+            pending = self._failures.unsettled()
             for sender in self._senders.values():
                 pending += sender.router.pending()
                 sender.router.seal()
                 sender.wake()
 
         def attempt() -> bool | None:
-            while pending and pending[-1].done():
+            while pending and is_over(pending[-1]):
                 pending.pop()
             return None if pending else True
 
@@ -182,7 +186,8 @@ class BaseProducer:
             unordered=True,
             report_layout=True,
         )
-        sender = self._senders[topic] = Sender(self._brokers, self._limits, settings, self._completed, self._lock)
+        sender = Sender(self._brokers, self._limits, settings, self._completed, self._failures, self._lock)
+        self._senders[topic] = sender
         return sender
 
     def _watch_timeouts(self) -> None:
@@ -195,22 +200,38 @@ class BaseProducer:
             for sender in senders:
                 sender.tick(pause, self._request_timeout * 1.5)
 
-    def _warn_of_loss(self) -> None:
-        """The program ends, and the producer is still open."""
-        if self._limits.buffered_bytes and not self._fork.is_forked:
-            logger.warning("The program ends without closing a producer. Its records without a result might be lost.")
+    def _raise_failures(self) -> None:
+        if self._is_closed:
+            _exit.closers.discard(self._close)  # only now: after an interrupted `close`, the program's end reports
+        if (error := self._failures.report()) is not None:
+            _exit.fail_if_ending()
+            raise error
+
+    def _close(self, timeout: float | None = None) -> None:
+        """It blocks."""
+        if self._fork.is_forked:
+            return
+        try:
+            self._completed.wait(self._start_flush(), timeout)
+        except BaseException:
+            _exit.fail_if_ending()
+            raise
+        finally:
+            self._stop()
+        self._raise_failures()
 
     def _stop(self) -> None:
         """Fails the records that are left, and waits a moment for their callbacks."""
-        atexit.unregister(self._warn_of_loss)
         with self._lock:
             self._is_closed = True
             senders = list(self._senders.values())
-        self._stopped.set()
         self._completed.notify()
         for sender in senders:
             sender.close()
-        self._brokers.close()
+        # To close or free a channel hangs if a call didn't get its thread. The running watch keeps the channels alive.
+        if _exit.STARTS_THREADS or not _exit.is_ending():
+            self._stopped.set()
+            self._brokers.close()
         deadline = time.monotonic() + CALLBACK_SECONDS_MAX
         for thread in self._threads():
             if thread is not threading.current_thread():
@@ -224,6 +245,8 @@ class BaseProducer:
 
 class Producer(BaseProducer):
     """Sends records to topics, in order and without duplicates. Thread-safe.
+
+    The end of the program closes it. If that reports failed records, the program's exit code is 120.
 
     bootstrap: addresses of brokers, such as "localhost:7400" or a list of them. One that answers is enough.
     acks: "all" (in-sync replicas) or "leader".
@@ -282,19 +305,16 @@ class Producer(BaseProducer):
     def flush(self, timeout: float | None = None) -> None:
         """Waits until every record that was sent before has its result. Raises TimeoutError after `timeout` seconds.
 
-        Failed records raise nothing here: their futures have the errors, and the logger `catamaran` gets a warning.
+        Raises a CatamaranError if records have failed whose errors the program hasn't got from their futures or an
+        earlier call. It's the first of these errors, and its metadata `failed_records` is their number.
         """
         if not self._completed.wait(self._start_flush(), timeout):
             raise TimeoutError(f"some records have no result after {timeout:g} s")
+        self._raise_failures()
 
     def close(self, timeout: float | None = None) -> None:
-        """Waits for the results as `flush` does, then ends the threads. Records that are left after `timeout` fail."""
-        if self._fork.is_forked:
-            return
-        try:
-            self._completed.wait(self._start_flush(), timeout)
-        finally:
-            self._stop()
+        """Waits and raises as `flush` does, and ends the threads. Records that are left after `timeout` fail."""
+        self._close(timeout)
 
     def __enter__(self) -> Producer:
         return self

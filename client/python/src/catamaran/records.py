@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from catamaran import _proto
-from catamaran.errors import logger
+from catamaran.errors import logger, make_error
 
 _ISOLATIONS = {
     "read_committed": _proto.ISOLATION_LEVEL_READ_COMMITTED,
@@ -48,7 +48,17 @@ def to_isolation(name: str) -> int:
     return _ISOLATIONS[name]
 
 
+def raise_gap(gap: Gap) -> None:
+    """What a consumer does without another `on_gap`."""
+    message = (
+        f"{gap.topic}-{gap.partition}: up to {gap.records} records can't be read any more ({gap.cause}). "
+        f"Read again to continue at offset {gap.resumes_at}, or set on_gap to handle gaps."
+    )
+    raise make_error("OFFSET_OUT_OF_RANGE", message, {name: str(value) for name, value in gap._asdict().items()})
+
+
 def log_gap(gap: Gap) -> None:
+    """An `on_gap` that only warns."""
     logger.warning(
         "%s-%d: up to %d records can't be read any more (%s). Reading resumes at offset %d.",
         gap.topic,
