@@ -155,6 +155,7 @@ catamaran_part(
   service/admin/partitions.cc service/admin/quorum.cc service/admin/restart_check.cc service/admin/security.cc
   service/admin/size_survey.cc
   service/admin/deletion_count.cc service/admin/settings.cc service/admin/settings_finding.cc
+  service/admin/missed_records.cc service/admin/room_finding.cc
   service/admin/table_findings.cc service/admin/tier_findings.cc service/admin/work_findings.cc service/schemas/drafts.cc
   service/schemas/registry.cc service/schemas/schema_cache.cc service/schemas/schema_reader.cc
   service/schemas/subject_rights.cc service/schemas/verdicts.cc service/transactions/manager.cc

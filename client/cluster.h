@@ -141,8 +141,10 @@ enum class HealthFindingKind : uint8_t {
   kJobsAtRisk = 44,
   kTableFull = 45,
   kTableKeysMisplaced = 46,
+  kRecordsMissed = 47,
+  kDiskFilling = 48,
 };
-inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kTableKeysMisplaced;
+inline constexpr HealthFindingKind kHealthFindingKindLast = HealthFindingKind::kDiskFilling;
 
 struct PartitionHealth {
   std::string topic;

@@ -95,6 +95,8 @@ struct GroupProgress {
   std::optional<Duration> lag;  // age of the first record that it still has to read
   std::string member_id;        // empty: no member has this partition
   std::optional<OpenTransaction> open_transaction = {};
+  // Offsets past the committed one whose records are deleted, so that the group can't read them.
+  int64_t missed_records = 0;
 };
 
 struct GroupDescription {

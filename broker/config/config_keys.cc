@@ -75,6 +75,7 @@ std::optional<int64_t> ParseWithUnit(std::string_view text, KeyType type) {
 
 absl::StatusOr<ParsedValue> ParseNumberValue(const ConfigKey& key, std::string_view text) {
   if (text == kAuto && key.default_value == kAuto) return ParsedValue{.number = kAutomatic};
+  if (text == "-1" && key.default_value == "-1") return ParsedValue{.number = -1};
   std::optional<int64_t> number = ParseWithUnit(text, key.type);
   std::string range = Cat(key.min, " to ", key.max);
   if (key.type == KeyType::kBytes) range = Cat(FormatBytes(key.min), " to ", FormatBytes(key.max));
@@ -82,6 +83,7 @@ absl::StatusOr<ParsedValue> ParseNumberValue(const ConfigKey& key, std::string_v
     range = Cat(FormatMilliseconds(key.min), " to ", FormatMilliseconds(key.max));
   }
   if (key.default_value == kAuto) range += ", or auto";
+  if (key.default_value == "-1") range += ", or -1 for no limit";
   if (!number) {
     return Invalid(key, text, Cat("use ", TypeName(key.type), " from ", range, "."));
   }
@@ -256,7 +258,8 @@ std::string QuoteToml(std::string_view text) {
 }
 
 std::string AsToml(const ConfigKey& key, const BrokerConfig& config) {
-  if (key.number != nullptr && config.*key.number == kAutomatic) return QuoteToml(kAuto);
+  if (key.default_value == kAuto && key.number != nullptr && config.*key.number == kAutomatic)
+    return QuoteToml(kAuto);
   if (key.number != nullptr) return Cat(config.*key.number);
   if (key.flag != nullptr) return config.*key.flag ? "true" : "false";
   return QuoteToml(config.*key.text);

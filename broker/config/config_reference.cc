@@ -30,8 +30,8 @@ std::string Range(const ConfigKey& key) {
     case KeyType::kBytes:
       return Cat("bytes, ", FormatBytes(key.min), " to ", FormatBytes(key.max), or_auto);
     case KeyType::kMilliseconds:
-      return Cat("milliseconds, ", FormatMilliseconds(key.min), " to ",
-                 FormatMilliseconds(key.max));
+      return Cat("milliseconds, ", FormatMilliseconds(key.min), " to ", FormatMilliseconds(key.max),
+                 key.default_value == "-1" ? ", or -1" : "");
     case KeyType::kBool:
       return "true, false";
     case KeyType::kEnum: {
@@ -78,7 +78,8 @@ std::string TopicRange(const metadata::ConfigDefinition& definition) {
                    definition.type == ConfigType::kDouble;
   if (!is_number) return std::string(ConfigTypeName(definition.type));
   if (definition.max == INT64_MAX) return Cat("from ", definition.min);
-  return Cat(definition.min, " to ", definition.max);
+  const bool takes_none = definition.default_value == "-1" && definition.min > -1;
+  return Cat(definition.min, " to ", definition.max, takes_none ? ", or -1" : "");
 }
 
 // Wraps a comment into lines.

@@ -356,9 +356,10 @@ constexpr ConfigKey kKeys[] = {
            "percent. A higher value makes a replay faster, and the slowest writes slower. 100: no "
            "limit.",
            &Config::old_reads_percent),
-    Number("groups", "offsets_retention_ms", kMilliseconds, "168h", 60'000, 315'360'000'000,
-           "A consumer group without members is deleted, with its committed offsets, if it has "
-           "committed none for this long. Use the same value on all brokers.",
+    Number("groups", "offsets_retention_ms", kMilliseconds, "-1", 60'000, 315'360'000'000,
+           "A consumer group is deleted, with its committed offsets, if it has had no members and "
+           "no commits for this long. -1: offsets stay as long as their topic. Use the same value "
+           "on all brokers.",
            &Config::groups_offsets_retention_ms),
     Number("startup", "in_sync_timeout_ms", kMilliseconds, "600s", 0, 86'400'000,
            "How long /readyz fails after a start while the broker's replicas aren't in sync yet. A "

@@ -28,8 +28,11 @@ CoordinatorOptions<GroupCoordinator> ToCoordinatorOptions(GroupCoordinatorsOptio
   result.make_core = [groups = options.groups] {
     return std::make_unique<GroupCoordinator>(groups);
   };
-  result.on_output = [counters = options.counters](const GroupCoordinator::Output& output) {
+  result.on_output = [counters = options.counters,
+                      warn = options.warn](const GroupCoordinator::Output& output) {
     counters->Add(Counter::kGroupRebalances, output.rebalances);
+    if (warn == nullptr) return;
+    for (const std::string& removal : output.removals) warn(removal);
   };
   result.warn = std::move(options.warn);
   return result;

@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
+
+#include "base/crc32c.h"
 
 namespace catamaran::broker {
 
@@ -25,7 +28,7 @@ std::vector<ReadPosition> PositionsIn(const Group& group, const metadata::Metada
       const bool has_one =
           it != group.offsets.end() && it->first == TopicPartitionId{id, PartitionIndex(partition)};
       const int64_t offset = has_one ? (it++)->second.offset.value() : 0;
-      positions.push_back({topic->name, id.uuid.ToBytes(), partition, offset});
+      positions.push_back({topic->name, id.uuid.ToBytes(), partition, offset, has_one});
     }
     it = group.offsets.upper_bound({id, PartitionIndex(INT32_MAX)});
   }
@@ -35,7 +38,15 @@ std::vector<ReadPosition> PositionsIn(const Group& group, const metadata::Metada
 }  // namespace
 
 struct GroupMetrics::Round {
+  metadata::ImageRef image;
+  // A group without members is measured if its name's checksum has this remainder.
+  size_t turn = 0;
+  size_t turns = 1;
+  size_t idle_positions = 0;
+  bool has_all = false;  // no coordinator was loading
   std::map<std::string, Sample> groups;
+  std::set<std::string> waiting;  // for their turn
+  std::set<std::string> spare;    // measured, and GroupCoordinator::IsSpare()
   std::vector<ReadPosition> positions;
   std::vector<std::string> group_of;  // by position
 };
@@ -69,54 +80,102 @@ std::map<std::string, ActivityApi::Lag> GroupMetrics::Watch() {
   return lags;
 }
 
+void GroupMetrics::AddFindings(StorageTrouble* trouble) const {
+  MutexLock lock(&mu_);
+  if (HealthFinding finding = missed_.Finding(); finding.count > 0)
+    trouble->losses[HealthKind::kRecordsMissed][context_->self] = std::move(finding);
+}
+
 void GroupMetrics::Measure(uint64_t number) {
+  auto round = std::make_shared<Round>();
   {
     MutexLock lock(&mu_);
     if (stopped_ || number != planned_) return;
     earliest_ = kNever;
+    round->turns = 1 + idle_positions_ / (kMeasuredPositionsMax / 2);
+    round->turn = rounds_++ % round->turns;
   }
-  auto round = std::make_shared<Round>();
-  const metadata::ImageRef image = context_->catalog->service()->image();
+  round->image = context_->catalog->service()->image();
   coordinators_->Visit(
-      [round, image](const GroupCoordinator& core) {
-        for (const auto& [name, group] : core.groups()) {
-          Sample& sample = round->groups[name];
-          sample.group = name;
-          sample.members = static_cast<int64_t>(MemberCount(group));
-          std::vector<ReadPosition> positions = PositionsIn(group, *image);
-          if (round->positions.size() + positions.size() > kMeasuredPositionsMax) {
-            sample.lag_records = sample.lag_ms = -1;
-            continue;
-          }
-          for (ReadPosition& position : positions) {
-            round->positions.push_back(std::move(position));
-            round->group_of.push_back(name);
-          }
-        }
+      [round](const GroupCoordinator& core) {
+        for (const auto& [name, group] : core.groups()) AddToRound(core, group, round.get());
       },
-      [self = shared_from_this(), round](bool) { self->OnVisited(round); });
+      [self = shared_from_this(), round](bool has_all) {
+        round->has_all = has_all;
+        self->OnVisited(round);
+      });
+}
+
+void GroupMetrics::AddToRound(const GroupCoordinator& core, const Group& group, Round* round) {
+  Sample& sample = round->groups[group.name];
+  sample = {group.name, static_cast<int64_t>(MemberCount(group)), -1, -1};
+  std::vector<ReadPosition> positions = PositionsIn(group, *round->image);
+  if (sample.members == 0) {
+    round->idle_positions += positions.size();
+    if (Crc32c(group.name) % round->turns != round->turn) {
+      round->waiting.insert(group.name);
+      return;
+    }
+  }
+  if (round->positions.size() + positions.size() > kMeasuredPositionsMax) return;
+  sample.lag_records = sample.lag_ms = 0;
+  if (core.IsSpare(group)) round->spare.insert(group.name);
+  for (ReadPosition& position : positions) {
+    round->positions.push_back(std::move(position));
+    round->group_of.push_back(group.name);
+  }
 }
 
 void GroupMetrics::OnVisited(std::shared_ptr<Round> round) {
-  std::vector<ReadPosition> positions = std::move(round->positions);
-  LagProbe::Start(context_, std::move(positions),
+  LagProbe::Start(context_, round->positions,
                   [self = shared_from_this(), round](const std::vector<PartitionLag>& lags) {
+                    self->MakeRoom(*round, lags);
                     self->OnMeasured(*round, lags);
                   });
 }
 
+// A group stays if any of its partitions hasn't answered. The coordinator refuses once it has room.
+void GroupMetrics::MakeRoom(const Round& round, const std::vector<PartitionLag>& lags) {
+  std::set<std::string> spare = round.spare;
+  for (size_t i = 0; i < lags.size(); ++i) {
+    if (lags[i].records != 0) spare.erase(round.group_of[i]);
+  }
+  for (const std::string& name : spare) {
+    coordinators_->Submit(
+        name, DeleteGroupCommand{.group = name, .reply = [](const auto&) {}, .for_room = true});
+  }
+}
+
 void GroupMetrics::OnMeasured(const Round& round, const std::vector<PartitionLag>& lags) {
   std::map<std::string, Sample> groups = round.groups;
-  for (size_t i = 0; i < lags.size(); ++i) {
-    Sample& sample = groups[round.group_of[i]];
-    sample.lag_records += std::max<int64_t>(lags[i].records, 0);
-    sample.lag_ms = std::max(sample.lag_ms, lags[i].ms);
-  }
-  MutexLock lock(&mu_);
-  samples_.clear();
-  for (auto& [name, sample] : groups) samples_.push_back(std::move(sample));
-  if (stopped_) return;
   const MonotonicTime now = context_->clock->Now();
+  MutexLock lock(&mu_);
+  for (size_t i = 0; i < lags.size(); ++i) {
+    const PartitionLag& lag = lags[i];
+    Sample& sample = groups[round.group_of[i]];
+    sample.lag_records += std::max<int64_t>(lag.records, 0);
+    sample.lag_ms = std::max(sample.lag_ms, lag.ms);
+    const ReadPosition& position = round.positions[i];
+    if (!position.is_committed || lag.records < 0) continue;
+    const std::string line = missed_.Note(
+        {sample.group, PartitionName(position.topic, PartitionIndex(position.partition)),
+         position.offset, lag.log_start, lag.log_end - lag.records},
+        now);
+    if (!line.empty() && warn_ != nullptr) warn_(line);
+  }
+  missed_.Forget([&](const std::string& name) { return !round.has_all || groups.contains(name); },
+                 now);
+  for (const Sample& former : std::exchange(samples_, {})) {
+    if (!round.waiting.contains(former.group)) continue;
+    groups[former.group].lag_records = former.lag_records;
+    groups[former.group].lag_ms = former.lag_ms;
+  }
+  for (auto& [name, sample] : groups) {
+    sample.missed_records = missed_.Of(name);
+    samples_.push_back(std::move(sample));
+  }
+  idle_positions_ = round.idle_positions;
+  if (stopped_) return;
   earliest_ = now + std::min(kWatchedPause + std::ssize(lags) * kWatchedPausePerPosition,
                              kGroupMetricsInterval);
   MeasureAt(now + kGroupMetricsInterval);

@@ -145,8 +145,8 @@ BrokerNode::BrokerNode(NodeSeams seams, std::vector<Executor*> shards, NodeOptio
           std::make_shared<QueueManager>(&context_, shards, groups_, Random(~options.seed))),
       queue_admin_(std::make_unique<QueueAdmin>(&context_, groups_.get())),
       queue_watch_(std::make_shared<QueueWatch>(&context_, GroupExecutor(options, shards))),
-      group_metrics_(
-          std::make_shared<GroupMetrics>(&context_, groups_, GroupExecutor(options, shards))),
+      group_metrics_(std::make_shared<GroupMetrics>(&context_, groups_,
+                                                    GroupExecutor(options, shards), seams.warn)),
       mirrors_(std::make_shared<Mirrors>(&context_, groups_.get(), GroupExecutor(options, shards),
                                          seams.warn)),
       tables_(std::make_shared<Tables>(&context_)) {

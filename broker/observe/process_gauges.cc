@@ -344,15 +344,22 @@ static std::vector<MetricTable> GroupTables(const GroupMetrics& metrics) {
       .name = "group_lag_seconds",
       .help = "Age in seconds of the oldest record that a consumer group hasn't read yet",
       .series = {}};
+  MetricTable missed{.name = "group_missed_records",
+                     .help =
+                         "Records that were deleted before a consumer group had committed "
+                         "them. Absent a day after the group has moved on",
+                     .series = {}};
   constexpr double kMsPerSecond = 1'000;
   for (const GroupMetrics::Sample& group : metrics.samples()) {
     const std::vector<std::pair<std::string, std::string>> labels = {{"group", group.group}};
     members.series.push_back({labels, static_cast<double>(group.members)});
+    if (group.missed_records > 0)
+      missed.series.push_back({labels, static_cast<double>(group.missed_records)});
     if (group.lag_records < 0) continue;  // not measured
     records.series.push_back({labels, static_cast<double>(group.lag_records)});
     seconds.series.push_back({labels, static_cast<double>(group.lag_ms) / kMsPerSecond});
   }
-  return {std::move(members), std::move(records), std::move(seconds)};
+  return {std::move(members), std::move(records), std::move(seconds), std::move(missed)};
 }
 
 static void AddQueueTables(const QueueWatch& watch, std::vector<MetricTable>* tables) {

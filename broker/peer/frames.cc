@@ -6,6 +6,7 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/varint.h"
+#include "storage/compaction/clean_history.h"
 
 namespace catamaran::broker {
 namespace {
@@ -30,6 +31,7 @@ enum class Kind : uint8_t {
   kPiece = 19,
   kPieceTaken = 20,
   kBatchesAsFed = 21,
+  kDatedBatches = 22,
 };
 
 // In place of BatchAnswer::Verdict::kDamaged, if `damaged_to` follows.
@@ -111,7 +113,13 @@ void WriteRuns(uint32_t binding, const std::vector<Buffer>& runs, Writer& out) {
   for (const Buffer& run : runs) out.Share(run);
 }
 void WriteBody(const TopicPartitionId& at, const CopiedBatches& body, Writer& out) {
-  out.Begin(body.as_fed ? Kind::kBatchesAsFed : Kind::kCopiedBatches, at, body.session);
+  if (body.dates.has_value()) {
+    out.Begin(Kind::kDatedBatches, at, body.session);
+    out.Byte(body.as_fed).Number<int64_t>(body.dates->first.value());
+    out.Number<int64_t>(body.dates->last.value());
+  } else {
+    out.Begin(body.as_fed ? Kind::kBatchesAsFed : Kind::kCopiedBatches, at, body.session);
+  }
   out.At(body.high_watermark).At(body.log_start).At(body.sync_before);
   WriteRuns(body.binding, body.runs, out);
 }
@@ -196,12 +204,19 @@ std::vector<Buffer> ReadRuns(const Buffer& frame, ByteReader& in) {
 CopiedBatches ReadCopies(Kind kind, uint64_t session, const Buffer& frame, ByteReader& in) {
   CopiedBatches copies;
   copies.session = session;
+  copies.as_fed = kind == Kind::kBatchesAsFed;
+  if (kind == Kind::kDatedBatches) {
+    copies.as_fed = in.ReadBigEndian<uint8_t>() != 0;
+    const TimestampMs first(in.ReadBigEndian<int64_t>());
+    const TimestampMs last(in.ReadBigEndian<int64_t>());
+    if (first < TimestampMs(0) || last < first || last >= storage::kUndated) in.Fail();
+    copies.dates = {first, last};
+  }
   copies.high_watermark = ReadOffset(in);
   copies.log_start = ReadOffset(in);
   copies.sync_before = ReadOffset(in);
   copies.binding = in.ReadBigEndian<uint32_t>();
   copies.runs = ReadRuns(frame, in);
-  copies.as_fed = kind == Kind::kBatchesAsFed;
   return copies;
 }
 
@@ -284,6 +299,7 @@ PeerMessage ReadPeerMessage(Kind kind, const Buffer& frame, ByteReader& in) {
     }
     case Kind::kCopiedBatches:
     case Kind::kBatchesAsFed:
+    case Kind::kDatedBatches:
       message.body = ReadCopies(kind, session, frame, in);
       return message;
     case Kind::kRepairRequest:

@@ -292,6 +292,7 @@ StorageTrouble BrokerProcessImpl::OwnTrouble() {
   const std::vector<QueueWatch::Sample> queues = broker_->node().queue_watch().samples();
   AddStuckDeadLetters(queues, self, &trouble);
   AddWorkFindings(queues, broker_->node().context().transactions->stats(), *image, self, &trouble);
+  broker_->node().group_metrics().AddFindings(&trouble);
   AddTableFindings(broker_->node().context().tables->samples(), self, &trouble);
   AddTierFindings(*broker_->node().context().tier->status(), *image, self, &trouble);
   broker_->node().context().mirrors->AddFindings(&trouble);

@@ -176,7 +176,9 @@ ProduceCommand ToProduceCommand(const ServiceContext& context, const FoundPartit
   if (!budget_owner.empty()) command.producers = context.security.budgets->producers.get();
   command.budget_owner = budget_owner;
   command.transaction = transaction;
-  command.acks = policy.acks;
+  const bool topic_decides =
+      policy.acks == Acks::kLeader && policy.is_answered && partition.topic->config.durability_sync;
+  command.acks = topic_decides ? Acks::kAll : policy.acks;
   command.raise_to_sync = policy.raise_to_sync;
   command.can_wait = policy.batches >= context.limits.wide_request_batches;
   command.deadline = policy.deadline;

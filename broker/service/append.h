@@ -20,6 +20,9 @@ struct AckPolicy {
   bool raise_to_sync = false;  // waits for the sync on a topic whose durability is async
   MonotonicTime deadline = kNever;
   size_t batches = 1;  // in the request; set by the function that has all of them
+  // False: no client gets the outcome, so `acks` counts as it is. Otherwise a `sync` topic
+  // acknowledges only what its in-sync replicas have, and takes kLeader for kAll.
+  bool is_answered = true;
 };
 
 // The protocol whose validation rules apply to a batch.

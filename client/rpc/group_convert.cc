@@ -209,6 +209,7 @@ GroupDescription FromProto(const v1::DescribeGroupResponse& response) {
     if (position.lag_records() >= 0) converted.lag_records = position.lag_records();
     if (position.lag_ms() >= 0) converted.lag = milliseconds(position.lag_ms());
     converted.member_id = position.member_id();
+    converted.missed_records = position.missed_records();
     if (position.has_open_transaction()) {
       const v1::OpenTransaction& open = position.open_transaction();
       converted.open_transaction = {ProducerId(open.producer_id()), Offset(open.first_offset())};

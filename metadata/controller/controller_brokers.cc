@@ -10,6 +10,8 @@
 #include "metadata/controller/controller_decide.h"
 #include "metadata/controller/slow_disks.h"
 #include "metadata/image/acl_networks.h"
+#include "metadata/image/agreed_settings.h"
+#include "metadata/image/safe_defaults.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
@@ -345,6 +347,15 @@ absl::StatusOr<Decision> Decide(const RaiseFeatureLevelCommand& command, const M
     auto* const setting = decision.records.emplace_back().mutable_cluster_config();
     setting->set_name(kTrashRetentionName);
     setting->set_value("0");
+  }
+  // They might also rely on records leaving after a week. The cluster's setting would override a
+  // broker's, which can be longer.
+  constexpr char kDefaultRetentionName[] = "topic.retention.ms";
+  if (image.configs().keeps_a_week && level >= kFeatureLevelOfSafeDefaults &&
+      !MightBeSet(image, kDefaultRetentionName)) {
+    auto* const setting = decision.records.emplace_back().mutable_cluster_config();
+    setting->set_name(kDefaultRetentionName);
+    setting->set_value(kWeekMsText);
   }
   // Otherwise the upgrade would give the rights that a mirror has left out so far.
   if (image.feature_level() < kFeatureLevelOfAclNetworks && level >= kFeatureLevelOfAclNetworks &&

@@ -29,6 +29,9 @@ std::string NameOf(const UpdateConfigCommand& command) {
 
 // The feature level that a command needs, and for which settings.
 std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
+  const auto offsets_kept = command.set.find(kOffsetsRetentionName);
+  if (offsets_kept != command.set.end() && offsets_kept->second == "-1")
+    return {kFeatureLevelOfSafeDefaults, "of committed offsets to no limit"};
   if (command.set.contains(kBatchLimitName))
     return {kFeatureLevelOfLargeBatches, "of large batches"};
   if (command.set.contains(kOpenNamesName)) return {kFeatureLevelOfOpenNames, "of open names"};
@@ -271,7 +274,8 @@ absl::StatusOr<Decision> Decide(const ReportSettingsCommand& command, const Meta
   if (broker->settings && *broker->settings == command.settings) return decision;
   WriteBrokerSettings(command.broker, command.settings,
                       decision.records.emplace_back().mutable_broker_settings());
-  DynamicConfigs configs{.cluster = image.configs().cluster};
+  DynamicConfigs configs{.cluster = image.configs().cluster,
+                         .keeps_a_week = image.configs().keeps_a_week};
   configs.agreed = AgreedAfterReport(image, command.broker, command.settings, limits.members);
   if (configs.agreed == image.configs().agreed) return decision;
   WriteAgreedSettings(configs.agreed, decision.records.emplace_back().mutable_agreed_settings());

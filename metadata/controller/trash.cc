@@ -237,6 +237,11 @@ absl::StatusOr<Decision> Decide(const UndeleteTopicCommand& command, const Metad
     AddDeletion(*other, command.principal, kept_ms, image, limits, &decision);
   }
   AddPlace(*topic, name, nullptr, &decision);
+  if (image.feature_level() >= kFeatureLevelOfTrashStays) {
+    const int64_t length_ms = std::max<int64_t>(limits.now - topic->deletion->time, 0);
+    WriteTrashStay({limits.now, topic->trash_stay.length_ms + length_ms},
+                   decision.records.back().mutable_topic_place()->mutable_trash_stay());
+  }
   return decision;
 }
 

@@ -42,11 +42,12 @@ bool IsGoverned(std::string_view name) {
 
 // A default that is spelled out equals one that isn't. That of min.insync.replicas depends on the
 // topic, and so is no number.
-std::string ReportedValue(const ConfigValues& settings, const std::string& name) {
+std::string ReportedValue(const MetadataImage& image, const ConfigValues& settings,
+                          const std::string& name) {
   if (const auto it = settings.find(name); it != settings.end()) return it->second;
   const ConfigDefinition* const definition = FindClusterSetting(name);
   const bool has_default = definition != nullptr && name != "topic.min.insync.replicas";
-  return has_default ? std::string(definition->default_value) : "";
+  return has_default ? std::string(BuiltInDefault(image.configs(), *definition)) : "";
 }
 
 SettingReports ReportsIn(const MetadataImage& image) {
@@ -67,11 +68,12 @@ std::set<std::string> NamesIn(const SettingReports& reports, const AgreedSetting
 }
 
 // A version that lacks a setting of the other kind doesn't report it, and differs from no broker.
-BrokersByValue ValuesOf(const std::string& name, const SettingReports& reports) {
+BrokersByValue ValuesOf(const MetadataImage& image, const std::string& name,
+                        const SettingReports& reports) {
   BrokersByValue values;
   for (const auto& [id, settings] : reports) {
     if (IsGoverned(name) || settings->contains(name))
-      values[ReportedValue(*settings, name)].insert(id);
+      values[ReportedValue(image, *settings, name)].insert(id);
   }
   return values;
 }
@@ -111,6 +113,19 @@ ConfigValues ReadSettingRecords(const Settings& settings) {
 
 }  // namespace
 
+ConfigValues AsReported(const DynamicConfigs& configs, ConfigValues own) {
+  const auto kept = own.find(kOffsetsRetentionName);
+  if (kept != own.end() && kept->second == "-1")
+    kept->second = BuiltInDefault(configs, *FindClusterSetting(kOffsetsRetentionName));
+  return own;
+}
+
+bool MightBeSet(const MetadataImage& image, const std::string& name) {
+  const SettingReports reports = ReportsIn(image);
+  return reports.size() < image.brokers().size() || image.configs().cluster.values.contains(name) ||
+         NamesIn(reports, image.configs().agreed).contains(name);
+}
+
 AgreedSettings AgreedAfterReport(const MetadataImage& image, BrokerId broker,
                                  const ConfigValues& settings,
                                  const std::vector<BrokerId>& members) {
@@ -127,7 +142,7 @@ AgreedSettings AgreedAfterReport(const MetadataImage& image, BrokerId broker,
   };
   for (const std::string& name : NamesIn(reports, before)) {
     if (!IsGoverned(name)) continue;
-    const BrokersByValue values = ValuesOf(name, reports);
+    const BrokersByValue values = ValuesOf(image, name, reports);
     const bool is_disputed = before.disputed.contains(name);
     if (values.size() > 1) {
       if (before.is_complete && !is_disputed) continue;  // the last agreed value holds
@@ -137,7 +152,7 @@ AgreedSettings AgreedAfterReport(const MetadataImage& image, BrokerId broker,
     }
     // The reports can also be equal because the brokers that differed were removed. So only a
     // broker that has changed its value ends a difference.
-    const bool has_changed = former && ReportedValue(*former, name) != values.begin()->first;
+    const bool has_changed = former && ReportedValue(image, *former, name) != values.begin()->first;
     if ((before.is_complete || is_disputed) && !has_changed) continue;
     after.disputed.erase(name);
     const bool is_stored = after.is_complete && settings.contains(name);
@@ -168,9 +183,10 @@ std::vector<SettingDifference> FindDifferences(const MetadataImage& image) {
   if (reports.empty()) return differences;
   for (const std::string& name : NamesIn(reports, agreed)) {
     if (image.configs().cluster.values.contains(name)) continue;
-    SettingDifference found{name, ValuesOf(name, reports), {}, agreed.disputed.contains(name)};
+    SettingDifference found{
+        name, ValuesOf(image, name, reports), {}, agreed.disputed.contains(name)};
     if (IsGoverned(name) && (agreed.is_complete || found.is_disputed))
-      found.in_force = ReportedValue(agreed.values, name);
+      found.in_force = ReportedValue(image, agreed.values, name);
     const bool is_overruled = found.in_force && !found.brokers.contains(*found.in_force);
     if (found.brokers.size() > 1 || is_overruled) differences.push_back(std::move(found));
   }

@@ -29,6 +29,13 @@ inline constexpr size_t kReportedSettingsMax = 256;
 
 inline constexpr char kOffsetsRetentionName[] = "groups.offsets_retention_ms";
 
+// What a broker with the configuration `own` reports. A broker of 0.5.0 would take -1 for the
+// offsets' retention as a time, so below the level of safe_defaults.h it's reported as the week.
+ConfigValues AsReported(const DynamicConfigs& configs, ConfigValues own);
+
+// Whether the cluster or any broker sets that setting, or might: one that hasn't reported.
+bool MightBeSet(const MetadataImage& image, const std::string& name);
+
 // The agreed settings after `broker` has reported `settings`. `members`: those of the quorum, which
 // can include founders that haven't registered yet.
 AgreedSettings AgreedAfterReport(const MetadataImage& image, BrokerId broker,

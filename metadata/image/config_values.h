@@ -37,6 +37,9 @@ struct DynamicConfigs {
   std::map<BrokerId, ScopedConfigs> brokers;         // without empty ones
   std::map<std::string, ScopedConfigs> groups = {};  // likewise
   AgreedSettings agreed = {};
+  // The built-in defaults still keep records and offsets for a week (safe_defaults.h). It follows
+  // from the feature level, so it's neither stored nor hashed.
+  bool keeps_a_week = false;
   ScopedConfigs OfGroup(const std::string& group) const {
     const auto it = groups.find(group);
     return it == groups.end() ? ScopedConfigs() : it->second;

@@ -12,6 +12,7 @@
 #include "metadata/image/group_config.h"
 #include "metadata/image/nearest_name.h"
 #include "metadata/image/open_names.h"
+#include "metadata/image/safe_defaults.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
@@ -46,9 +47,9 @@ constexpr DynamicSetting kSettings[] = {
       "Set by Kafka's reassignment tool. Has no effect: only the sender of a copy limits its "
       "speed."},
      true},
-    {{kOffsetsRetentionName, kLong, "604800000", 60'000, 3'650 * kDayMs, "", true,
-      "A consumer group without members is deleted, with its committed offsets, if it has "
-      "committed none for this long, in milliseconds."},
+    {{kOffsetsRetentionName, kLong, "-1", 60'000, 3'650 * kDayMs, "", true,
+      "A consumer group is deleted, with its committed offsets, if it has had no members and no "
+      "commits for this long, in milliseconds. -1: offsets stay as long as their topic."},
      false},
     {{"leader.replication.throttled.rate", kLong, "0", 0, INT64_MAX, "", true,
       "Set by Kafka's reassignment tool. While it is above 0, it replaces moves.bytes_per_second."},
@@ -157,6 +158,12 @@ const ConfigDefinition* FindClusterSetting(std::string_view name) {
                             : FindTopicConfigDefinition(TopicSettingOf(name));
 }
 
+std::string_view BuiltInDefault(const DynamicConfigs& configs, const ConfigDefinition& definition) {
+  const bool was_week =
+      definition.name == "retention.ms" || definition.name == kOffsetsRetentionName;
+  return was_week && configs.keeps_a_week ? kWeekMsText : definition.default_value;
+}
+
 absl::Status CheckDynamicConfigName(BrokerId broker, std::string_view name) {
   CATAMARAN_RETURN_IF_ERROR(CheckCanBeDefault(TopicSettingOf(name)));
   const DynamicSetting* setting = FindSetting(name);
@@ -212,14 +219,16 @@ ConfigValues ClusterTopicDefaults(const DynamicConfigs& configs) {
 TopicDefaults WithClusterDefaults(const DynamicConfigs& configs, const TopicDefaults& own) {
   TopicDefaults defaults = ClusterTopicDefaults(configs);
   defaults.merge(InPlaceOfOwn(configs.agreed, own, kTopicDefaultPrefix));  // those not set yet
+  if (configs.keeps_a_week) defaults.try_emplace("retention.ms", kWeekMsText);
   return defaults;
 }
 
 int64_t OffsetsRetentionMs(const DynamicConfigs& configs, int64_t own) {
   if (const auto set = DynamicNumber(configs, kNoBroker, kOffsetsRetentionName)) return *set;
-  ConfigValues agreed = InPlaceOfOwn(configs.agreed, {{kOffsetsRetentionName, Cat(own)}});
+  ConfigValues agreed =
+      InPlaceOfOwn(configs.agreed, AsReported(configs, {{kOffsetsRetentionName, Cat(own)}}));
   agreed.try_emplace(kOffsetsRetentionName,
-                     FindClusterSetting(kOffsetsRetentionName)->default_value);
+                     BuiltInDefault(configs, *FindClusterSetting(kOffsetsRetentionName)));
   return ParseNumber<int64_t>(agreed.at(kOffsetsRetentionName)).value_or(own);
 }
 
@@ -250,8 +259,11 @@ std::vector<DescribedSetting> DescribeDynamicConfig(const DynamicConfigs& config
       described.origin = of_broker ? ConfigOrigin::kBrokerOverride : ConfigOrigin::kCluster;
     } else if (own.has_value()) {
       const auto it = configured.find(described.name);
-      const bool is_default = it == configured.end();
-      described.value = is_default ? std::string(definition.default_value) : it->second;
+      const std::string_view built_in = BuiltInDefault(configs, definition);
+      // Brokers report the offsets' retention also if it isn't configured.
+      const bool is_default = it == configured.end() ||
+                              (described.name == kOffsetsRetentionName && it->second == built_in);
+      described.value = is_default ? std::string(built_in) : it->second;
       described.origin = is_default ? ConfigOrigin::kDefault : ConfigOrigin::kBroker;
     }
     if (described.origin != ConfigOrigin::kUnknown) {

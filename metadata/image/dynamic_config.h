@@ -35,6 +35,10 @@ std::span<const DynamicSetting> DynamicSettings();
 // One of them, or the default of a topic setting. nullptr: there is none.
 const ConfigDefinition* FindClusterSetting(std::string_view name);
 
+// The value of a setting of the cluster or of a topic that nobody has set, at the cluster's feature
+// level. The definition has that of the highest level.
+std::string_view BuiltInDefault(const DynamicConfigs& configs, const ConfigDefinition& definition);
+
 // kInvalidConfig: an unknown name (the message suggests the nearest one), a cluster setting for a
 // broker, or an invalid value. `broker`: kNoBroker for the cluster.
 absl::Status ValidateDynamicConfig(BrokerId broker, std::string_view name, std::string_view value);
@@ -51,7 +55,7 @@ std::optional<int64_t> DynamicNumber(const DynamicConfigs& configs, BrokerId bro
 ConfigValues ClusterTopicDefaults(const DynamicConfigs& configs);
 // The same, and for the other settings what the brokers have agreed on, or else `own`.
 TopicDefaults WithClusterDefaults(const DynamicConfigs& configs, const TopicDefaults& own);
-// groups.offsets_retention_ms, on a broker whose configuration has `own`.
+// groups.offsets_retention_ms, on a broker whose configuration has `own`. -1: no limit.
 int64_t OffsetsRetentionMs(const DynamicConfigs& configs, int64_t own);
 // `own`, overridden by the cluster's settings.
 ControllerLimits WithClusterLimits(const DynamicConfigs& configs, const ControllerLimits& own);

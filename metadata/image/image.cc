@@ -92,6 +92,10 @@ void HashTopic(const TopicState& topic, StableHash& hash) {
     hash.AddString(value);
   }
   if (!topic.other_directory.empty()) hash.AddString(topic.other_directory);
+  if (topic.trash_stay != TrashStay()) {
+    hash.AddSigned(topic.trash_stay.ended.value());
+    hash.AddSigned(topic.trash_stay.length_ms);
+  }
   if (!topic.deletion) return;
   const TopicDeletion& deletion = *topic.deletion;
   hash.AddString(deletion.principal);

@@ -103,6 +103,13 @@ struct TopicDeletion {
   bool operator==(const TopicDeletion&) const = default;
 };
 
+// The time that an undeleted topic has spent in the trash. It doesn't count for its records' age.
+struct TrashStay {
+  TimestampMs ended{0};
+  int64_t length_ms = 0;  // of all its stays. 0: it had none
+  bool operator==(const TrashStay&) const = default;
+};
+
 struct TopicState {
   // Its partitions' directories are named after this, and it chooses their shards. Invariant: it
   // never changes, and no other topic has it (E3 in docs/invariants.md).
@@ -119,6 +126,7 @@ struct TopicState {
   SharedValue<TopicMirror> mirror = {};
   std::string other_directory = {};          // Invariant: empty if directory() is the name
   SharedValue<TopicDeletion> deletion = {};  // set while it's in the trash
+  TrashStay trash_stay = {};
   bool operator==(const TopicState&) const = default;
 };
 using TopicRef = std::shared_ptr<const TopicState>;

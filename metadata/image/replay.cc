@@ -3,6 +3,7 @@
 #include "metadata/image/agreed_settings.h"
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay_state.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::metadata {
 
@@ -176,6 +177,11 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::FeatureLevelRecord&
     return Corrupt("the feature level falls");
   }
   next.feature_level_ = level;
+  const bool keeps_a_week = level < kFeatureLevelOfSafeDefaults;
+  if (keeps_a_week != next.configs().keeps_a_week) {
+    (void)OwnConfigs(kNoBroker);  // subscribers see a change of the cluster's settings
+    configs->keeps_a_week = keeps_a_week;
+  }
   return absl::OkStatus();
 }
 

@@ -59,6 +59,8 @@ void WriteTopic(const TopicState& topic, Sink& sink) {
   record->set_was_async(topic.was_async);
   record->set_directory(topic.other_directory);
   if (topic.deletion) WriteDeletion(*topic.deletion, record->mutable_deletion());
+  if (topic.trash_stay != TrashStay())
+    WriteTrashStay(topic.trash_stay, record->mutable_trash_stay());
   if (topic.mirror) WriteTopicMirror(topic.id, *topic.mirror, &sink.Next());
   for (size_t i = 0; i < topic.partitions.size(); ++i) {
     auto* partition = sink.Next().mutable_partition();
@@ -222,7 +224,8 @@ std::shared_ptr<const MetadataDelta> DiffImages(const MetadataImage& before,
   if (before.configs() == after.configs()) return delta;
   delta->configs = after.shared_configs();
   if (before.configs().cluster != after.configs().cluster ||
-      before.configs().agreed != after.configs().agreed) {
+      before.configs().agreed != after.configs().agreed ||
+      before.configs().keeps_a_week != after.configs().keeps_a_week) {
     delta->configs_changed.push_back(kNoBroker);
   }
   std::set<BrokerId> ids;

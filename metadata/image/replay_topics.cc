@@ -84,6 +84,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TopicRecord& record
   topic.name = record.name();
   if (record.directory() != record.name()) topic.other_directory = record.directory();
   if (record.has_deletion()) topic.deletion = ReadDeletion(record.deletion());
+  topic.trash_stay = ReadTrashStay(record.trash_stay());
   if (!IsValidDirectory(topic.directory())) return Corrupt("the directory of a topic isn't valid");
   if ((!topic.deletion && next.FindTopic(topic.name) != nullptr) ||
       next.FindTopic(*id) != nullptr || next.FindTopicByDirectory(topic.directory()) != nullptr) {
@@ -131,6 +132,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TopicPlaceRecord& r
   const std::string directory = topic.directory();
   topic.name = record.name();
   topic.other_directory = directory == topic.name ? "" : directory;
+  if (record.has_trash_stay()) topic.trash_stay = ReadTrashStay(record.trash_stay());
   topic.deletion = {};
   if (record.has_deletion()) topic.deletion = ReadDeletion(record.deletion());
   NoteVersion(topic);

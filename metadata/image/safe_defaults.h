@@ -6,7 +6,10 @@
 
 namespace catamaran::metadata {
 
-// From this level on, no built-in default deletes or skips records.
+// From this level on, no built-in default deletes or skips records, or lets offsets expire.
 inline constexpr int32_t kFeatureLevelOfSafeDefaults = 25;
+
+// The default of retention.ms and of groups.offsets_retention_ms below that level.
+inline constexpr char kWeekMsText[] = "604800000";
 
 }  // namespace catamaran::metadata

@@ -129,10 +129,9 @@ constexpr ConfigDefinition kDefinitions[] = {
     {"retention.bytes", kLong, "-1", -kMaxLong - 1, kMaxLong, "", true,
      "Size of a partition above which its oldest segments are deleted, in bytes. -1 or less: no "
      "limit."},
-    {"retention.ms", kLong, "604800000", -1, kMaxLong, "", true,
-     "A segment is deleted when its newest record is older than this, in milliseconds. -1: no "
-     "limit. If records are already older when they arrive, their age counts from the time of "
-     "arrival."},
+    {"retention.ms", kLong, "-1", -1, kMaxLong, "", true,
+     "A segment is deleted when its last record arrived this long ago, in milliseconds, whether "
+     "it was read or not. -1: no limit."},
     {"schema.strategy.key", kString, "topic", 0, 0, "topic|record|topic_record", true,
      "The subject that must have a key's schema. topic: TOPIC-key. record: the full name of the "
      "record or message. topic_record: TOPIC-NAME."},
@@ -207,16 +206,19 @@ absl::Status CheckNumber(const ConfigDefinition& definition, std::string_view va
                    Cat("use a number from ", definition.min, " to ", definition.max, "."));
   }
   std::optional<int64_t> number = ParseNumber<int64_t>(value);
-  if (number && *number >= definition.min && *number <= definition.max) {
-    return absl::OkStatus();
-  }
+  // A default of -1 means no limit, also where a limit has a minimum.
+  const bool takes_none = definition.default_value == "-1" && definition.min > -1;
+  if (number && *number >= definition.min && *number <= definition.max) return absl::OkStatus();
+  if (takes_none && value == "-1") return absl::OkStatus();
   const std::string_view unit = definition.name.ends_with(".ms")      ? " of milliseconds"
                                 : definition.name.ends_with(".bytes") ? " of bytes"
                                                                       : "";
   // The limits of the type say nothing to a person.
   const std::string from = definition.min == INT64_MIN ? "" : Cat(" from ", definition.min);
   const std::string to = definition.max == INT64_MAX ? "" : Cat(" to ", definition.max);
-  return Invalid(definition.name, value, Cat("use a whole number", unit, from, to, "."));
+  return Invalid(
+      definition.name, value,
+      Cat("use a whole number", unit, from, to, takes_none ? ", or -1 for no limit." : "."));
 }
 
 absl::Status CheckAllowed(const ConfigDefinition& definition, std::string_view value) {

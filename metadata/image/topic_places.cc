@@ -55,4 +55,13 @@ TopicDeletion ReadDeletion(const internal::v1::TopicDeletionRecord& record) {
           record.kept_ms(), TimestampMs(record.purge_time_ms())};
 }
 
+void WriteTrashStay(const TrashStay& stay, internal::v1::TrashStayRecord* out) {
+  out->set_ended_ms(stay.ended.value());
+  out->set_length_ms(stay.length_ms);
+}
+
+TrashStay ReadTrashStay(const internal::v1::TrashStayRecord& record) {
+  return {TimestampMs(record.ended_ms()), record.length_ms()};
+}
+
 }  // namespace catamaran::metadata

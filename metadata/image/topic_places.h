@@ -10,12 +10,16 @@
 
 namespace catamaran::internal::v1 {
 class TopicDeletionRecord;
+class TrashStayRecord;
 }  // namespace catamaran::internal::v1
 
 namespace catamaran::metadata {
 
 // From this level on, there are a trash, protected topics, and delete.topic.enable.
 inline constexpr int32_t kFeatureLevelOfTrash = 19;
+
+// From this level on, the time in the trash doesn't count for the age of records.
+inline constexpr int32_t kFeatureLevelOfTrashStays = 25;
 
 inline constexpr char kTrashRetentionName[] = "trash.retention.ms";
 inline constexpr char kDeletionEnabledName[] = "delete.topic.enable";
@@ -35,5 +39,7 @@ std::string AdviceIfInTrash(const TopicState& topic);
 
 void WriteDeletion(const TopicDeletion& deletion, internal::v1::TopicDeletionRecord* out);
 TopicDeletion ReadDeletion(const internal::v1::TopicDeletionRecord& record);
+void WriteTrashStay(const TrashStay& stay, internal::v1::TrashStayRecord* out);
+TrashStay ReadTrashStay(const internal::v1::TrashStayRecord& record);
 
 }  // namespace catamaran::metadata

@@ -70,14 +70,16 @@ void MetadataService::Impl::Beat() {
 bool MetadataService::Impl::OwesSettings(const BrokerInfo& self) const {
   return options_.own_settings.has_value() &&
          machine_.image()->feature_level() >= kFeatureLevelOfAgreedSettings &&
-         (!self.settings || *self.settings != *options_.own_settings);
+         (!self.settings ||
+          *self.settings != AsReported(machine_.image()->configs(), *options_.own_settings));
 }
 
 void MetadataService::Impl::ReportSettings() {
   if (std::exchange(own_session_->reporting, true)) return;
   PendingCommand pending;
   pending.command =
-      ReportSettingsCommand{own_session_->broker, own_session_->epoch, *options_.own_settings};
+      ReportSettingsCommand{own_session_->broker, own_session_->epoch,
+                            AsReported(machine_.image()->configs(), *options_.own_settings)};
   pending.reply = [weak = weak_from_this()](const absl::StatusOr<Answer>& answer) {
     auto self = weak.lock();
     if (self == nullptr || !self->own_session_) return;

@@ -138,7 +138,8 @@ absl::StatusOr<std::optional<Appended>> PartitionLog::Impl::CheckProducer(
 
 absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& runs,
                                                    LeaderEpoch epoch_max, TimestampMs now,
-                                                   Offset known_before, bool as_fed) {
+                                                   Offset known_before, bool as_fed,
+                                                   std::optional<SegmentDates> dates) {
   Impl& impl = *impl_;
   CATAMARAN_CHECK(!impl.write_in_flight, "staged while a write is in flight");
   CATAMARAN_CHECK(!impl.closed && holes().empty(), "staged on a closed log, or behind a hole");
@@ -146,6 +147,7 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
   Impl::WritePlan plan = impl.BeginWrite(now);
   plan.job->check_batches = true;
   plan.job->known_before = known_before;
+  plan.job->dates = dates;
   if (as_fed) plan.compactor = CompactedBy::kSource;
   LeaderEpoch epoch = last_epoch();
   for (const Buffer& run : runs) {
@@ -248,8 +250,9 @@ void PartitionLog::Impl::ForgetCopiedProducers() {
 
 void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan) {
   WriteJob::State& job = *plan->job;
+  const TimestampMs begun = job.dates.has_value() ? job.dates->first : job.now;
   const bool full = plan->bytes + bytes.size() > static_cast<uint64_t>(config.segment_bytes) ||
-                    job.now - plan->created >= config.segment_ms ||
+                    begun - plan->created >= config.segment_ms ||
                     plan->aborted >= kAbortedPerSegmentMax;
   // What compaction has left of a batch goes into a file that no other form of it was ever in.
   int32_t own_generation = 0;
@@ -265,7 +268,7 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
     plan->bytes = 0;
     plan->batches = 0;
     plan->aborted = 0;
-    plan->created = job.now;
+    plan->created = begun;
     plan->takes_more = true;
     plan->begin_extent = true;
   }
@@ -350,12 +353,13 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
     }
     Segment& segment = state.segments.back();
     impl.KeepForJournal(segment, batch);
-    ApplyBatch(batch.header, done.now, impl.config.index_interval_bytes, &segment, &state.epochs);
+    const TimestampMs arrived = done.dates.has_value()
+                                    ? std::max(segment.appended, done.dates->last)
+                                    : impl.Stamp(done.now);
+    ApplyBatch(batch.header, done.dates.has_value() ? done.dates->first : done.now,
+               impl.config.index_interval_bytes, &segment, &state.epochs);
     state.transactions.Apply(batch.step, batch.header, &segment);
-    segment.appended = impl.Stamp(done.now);
-    if (batch.header.base_offset >= done.known_before) {
-      NoteArrival(batch.header, impl.config, done.now, &segment);
-    }
+    segment.appended = arrived;
     state.end = segment.end;
     state.cleaned.Note(batch.header);
     impl.unchecked_bytes += batch.bytes.size();

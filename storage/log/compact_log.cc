@@ -253,7 +253,6 @@ std::vector<Segment> PartitionLog::Impl::TakeSwap(const SegmentSwap& swap, Times
     for (const Segment& segment : old) {
       begin->appended = std::max(begin->appended, segment.appended);
       begin->max_timestamp = std::max(begin->max_timestamp, segment.max_timestamp);
-      begin->came_old = std::max(begin->came_old, segment.came_old);
     }
     if (end == state.segments.end()) {
       begin->index = swap.index;  // for the checkpoint

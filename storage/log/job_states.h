@@ -14,6 +14,7 @@
 #include "base/mutex.h"
 #include "storage/compaction/compaction.h"
 #include "storage/log/aside_copy.h"
+#include "storage/log/log_part.h"
 #include "storage/log/log_state.h"
 #include "storage/log/producer_state.h"
 #include "storage/log/scrub.h"
@@ -74,7 +75,8 @@ struct WriteJob::State {
   std::vector<Extent> extents;
   ProducerOverlay producers;
   TimestampMs now{0};
-  Offset known_before{0};  // as in StageCopies()
+  Offset known_before{0};             // as in StageCopies()
+  std::optional<SegmentDates> dates;  // likewise
   absl::Status status;
 
   absl::Status shared;  // of the syncs of ShareSyncs()

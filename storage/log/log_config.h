@@ -1,6 +1,7 @@
 // The configuration of a partition's log: its identity, and the settings of its topic.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -30,9 +31,11 @@ struct LogConfig {
   TimestampType timestamp_type = TimestampType::kCreateTime;
   // No client writes, so the log needs only the producers with an open transaction.
   bool is_read_only_copy = false;
-  // Records that are older than retention_ms when they arrive still stay for that long. False is
-  // for rules whose deletions lose nothing.
+  // A record's age counts from its arrival. False is for rules whose deletions lose nothing.
   bool spares_old_arrivals = true;
+  // Retention has paused for so long, until that time. The pause adds nothing to an age.
+  int64_t paused_ms = 0;
+  TimestampMs paused_until{0};
   bool uses_journal = false;    // keeps small appends for SyncTarget::entries
   bool widens_journal = false;  // its files can grow with the number of logs
   // A damaged log opens with what it has, and remembers that its end was cut.
@@ -47,6 +50,12 @@ struct LogConfig {
   std::shared_ptr<RecoveryBudget> recovery_budget = nullptr;  // of all logs of the broker, or none
   // For the latest batches; null: TailPool(). It doesn't change while the log is open.
   std::shared_ptr<CachePool> tail_cache = nullptr;
+
+  // retention_ms, with the pause while records from before its end can be left.
+  int64_t AgeLimitMs(TimestampMs now) const {
+    if (retention_ms < 0 || now - paused_until > retention_ms) return retention_ms;
+    return retention_ms + std::min(paused_ms, INT64_MAX - retention_ms);
+  }
 };
 
 struct LogIdentity {

@@ -1,4 +1,4 @@
-// Sizes and dates of a log's records, for their copy in a bucket.
+// Sizes and dates of a log's records, for their copy in a bucket or on another replica.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,13 @@ struct RecordDates {
   TimestampMs stamped = kNoTimestamp;  // the latest of their own timestamps, or later
   TimestampMs appended{0};
   bool operator==(const RecordDates&) const = default;
+};
+
+// When the first and the last batch of a segment arrived in the cluster.
+struct SegmentDates {
+  TimestampMs first{0};
+  TimestampMs last{0};
+  bool operator==(const SegmentDates&) const = default;
 };
 
 // The records from an offset on.

@@ -139,7 +139,7 @@ std::string EncodeLogCheckpoint(const LogState& state) {
     AppendBigEndian<int64_t>(&body, segment.end.value());
     AppendBigEndian<uint64_t>(&body, segment.bytes);
     AppendBigEndian<uint64_t>(&body, segment.batches);
-    AppendBigEndian<int64_t>(&body, std::max(segment.max_timestamp, segment.came_old).value());
+    AppendBigEndian<int64_t>(&body, segment.max_timestamp.value());
     AppendBigEndian<int64_t>(&body, segment.created.value());
     AppendBigEndian<int64_t>(&body, segment.appended.value());
   }

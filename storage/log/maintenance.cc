@@ -31,7 +31,6 @@ void KeepDates(const LogState& before, LogState* after) {
     }
     segment.created = old.created;
     segment.appended = old.appended;
-    segment.came_old = old.came_old;
     // The batches of a hole are new to it.
     const TimestampMs filled = before.holes.empty() ? kNoTimestamp : segment.max_timestamp;
     segment.max_timestamp = std::max(old.max_timestamp, filled);
@@ -162,7 +161,6 @@ void PartitionLog::OnClockStep(TimestampMs now, int64_t step_ms) {
     // this clock is behind, its time would make the segment too old for the next clock.
     if (step_ms < 0) continue;
     segment.appended = moved(segment.appended);
-    segment.came_old = moved(segment.came_old);
   }
   if (step_ms > 0) {  // likewise, or tombstones and producers would expire early
     state.cleaned.OnClockStep(moved);

@@ -140,6 +140,8 @@ class PartitionLog {
   void SetHighWatermark(Offset high_watermark);
   LeaderEpoch last_epoch() const;
   LogStats stats() const;
+  // Of the segment with that record. nullopt: there is none, or no confirmed clock has dated it.
+  std::optional<SegmentDates> DatesAt(Offset offset) const;
   LogPart PartFrom(Offset from, int64_t dated_bytes) const;  // dates at least about so many
   // OK, or the latched I/O error (kStorageFailed) or damage (kCorruptLog). The log then rejects
   // appends until it is opened again.
@@ -165,10 +167,12 @@ class PartitionLog {
   // run is a concatenation of whole batches, and the first one begins at end(). The batches are
   // checked and sealed for this log. None can have an epoch above `epoch_max`. kCorruptBatch (here
   // or from FinishWrite) changes nothing. No write can be in flight. Batches below `known_before`
-  // were in the leader's log for an unknown time. `as_fed`: see as_fed_from().
+  // were in the leader's log for an unknown time. `as_fed`: see as_fed_from(). `dates`: of the
+  // leader's segment, so that the copies keep their age. Without them, they arrive `now`.
   absl::StatusOr<WriteJob> StageCopies(const std::vector<Buffer>& runs, LeaderEpoch epoch_max,
                                        TimestampMs now, Offset known_before = Offset(0),
-                                       bool as_fed = false);
+                                       bool as_fed = false,
+                                       std::optional<SegmentDates> dates = std::nullopt);
   // Call it after job.Run(). OK: end() has moved, and the decisions are final. kStorageFull:
   // nothing was written, and later writes can succeed. Any other error latches (health()).
   // `expects_readers`: keeps the batches in the tail cache, which all logs of the process share.

@@ -202,13 +202,21 @@ absl::StatusOr<ReadJob> PartitionLog::PlanRead(Offset from, size_t max_bytes, Of
   return job;
 }
 
+std::optional<SegmentDates> PartitionLog::DatesAt(Offset offset) const {
+  const size_t index = impl_->SegmentOf(offset);
+  if (index == impl_->state.segments.size()) return std::nullopt;
+  const Segment& segment = impl_->state.segments[index];
+  if (segment.appended >= kUndated || segment.created < TimestampMs(0)) return std::nullopt;
+  return SegmentDates{std::min(segment.created, segment.appended), segment.appended};
+}
+
 LogPart PartitionLog::PartFrom(Offset from, int64_t dated_bytes) const {
   LogPart part{.dated_end = from};
   for (const Segment& segment : impl_->state.segments) {
     if (segment.end <= from) continue;
     if (part.bytes <= dated_bytes) {
       part.dated_end = segment.end;
-      part.dates = {std::max({part.dates.stamped, segment.max_timestamp, segment.came_old}),
+      part.dates = {std::max(part.dates.stamped, segment.max_timestamp),
                     std::max(part.dates.appended, segment.appended)};
     }
     if (segment.base >= from) part.bytes_min += static_cast<int64_t>(segment.bytes);

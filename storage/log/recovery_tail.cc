@@ -274,7 +274,6 @@ void Loader::ApplyScanned(const SegmentCursor& batch, SegmentBinds& binds) {
              &state_.epochs);
   const TransactionStep step = ReplayProducerBatch(header, now_, &state_.producers, batch.bytes());
   state_.transactions.Apply(step, header, &segment);
-  NoteArrival(header, config_, now_, &segment);
   state_.end = segment.end;
   state_.cleaned.Note(header);
   state_.recovered_bytes += static_cast<int64_t>(header.size_bytes());

@@ -12,19 +12,16 @@ struct Dated {
 
 // The time that counts as the age of a segment's youngest record. The time of the append might come
 // from a clock that wasn't set yet after the machine started, so it alone never makes data old.
-Dated DateOf(const RecordDates& dates, TimestampMs came_old, int64_t retention_ms,
-             TimestampMs now) {
+Dated DateOf(const RecordDates& dates, bool spares_old_arrivals, TimestampMs now) {
   const auto [own, appended] = dates;
-  if (own < TimestampMs(0) || own > now) return {appended, true};
-  // Also checked with the current retention.ms, which might have changed since.
-  const TimestampMs came = appended - own > retention_ms ? appended : came_old;
-  return came > own ? Dated{came, true} : Dated{own, false};
+  const bool is_usable = own >= TimestampMs(0) && own <= now;
+  if (!is_usable || (spares_old_arrivals && appended > own)) return {appended, true};
+  return {own, false};
 }
 
 Dated DateOf(const Segment& segment, const RetentionRules& rules) {
-  const RecordDates dates = {segment.max_timestamp, segment.appended};
-  if (!rules.config.spares_old_arrivals) return DateOf(dates, kNoTimestamp, INT64_MAX, rules.now);
-  return DateOf(dates, segment.came_old, rules.config.retention_ms, rules.now);
+  return DateOf({segment.max_timestamp, segment.appended}, rules.config.spares_old_arrivals,
+                rules.now);
 }
 
 bool MayAge(const RetentionRules& rules) {
@@ -33,7 +30,7 @@ bool MayAge(const RetentionRules& rules) {
 
 bool IsTooOld(const RetentionRules& rules, Dated dated, Segment* segment) {
   const int64_t age = rules.now - dated.from;
-  if (!MayAge(rules) || age <= rules.config.retention_ms) return false;
+  if (!MayAge(rules) || age <= rules.config.AgeLimitMs(rules.now)) return false;
   segment->deletion.reason = DeletionReason::kAge;
   segment->deletion.limit = rules.config.retention_ms;
   segment->deletion.actual = age;
@@ -65,7 +62,7 @@ bool IsLastTooOld(const RetentionRules& rules, Segment* last) {
 bool RecordDates::is_dated(TimestampMs now) const { return appended <= now + kStampAheadMaxMs; }
 
 bool RecordDates::AreTooOld(int64_t retention_ms, TimestampMs now) const {
-  return now - DateOf(*this, kNoTimestamp, retention_ms, now).from > retention_ms;
+  return now - DateOf(*this, /*spares_old_arrivals=*/true, now).from > retention_ms;
 }
 
 ExpiredPart FindExpired(const RetentionRules& rules, std::vector<Segment>* segments,
@@ -89,15 +86,6 @@ ExpiredPart FindExpired(const RetentionRules& rules, std::vector<Segment>* segme
   return expired;
 }
 
-void NoteArrival(const BatchHeader& header, const LogConfig& config, TimestampMs now,
-                 Segment* segment) {
-  if (config.retention_ms < 0 || header.record_count == 0) return;
-  const bool ours = header.timestamp_type() == TimestampType::kLogAppendTime;
-  const TimestampMs oldest =
-      ours ? header.max_timestamp : std::min(header.base_timestamp, header.max_timestamp);
-  if (oldest < now - config.retention_ms) segment->came_old = std::max(segment->came_old, now);
-}
-
 bool DateByConfirmedClock(TimestampMs now, LogState* state) {
   const auto date = [now](TimestampMs* stamp) {
     const bool ahead = *stamp > now + kStampAheadMaxMs;
@@ -107,7 +95,7 @@ bool DateByConfirmedClock(TimestampMs now, LogState* state) {
   for (auto& [id, producer] : state->producers) date(&producer.last_seen);
   bool moved = state->cleaned.DateMarks(date);
   for (Segment& segment : state->segments) {
-    for (TimestampMs* stamp : {&segment.created, &segment.appended, &segment.came_old}) {
+    for (TimestampMs* stamp : {&segment.created, &segment.appended}) {
       moved = date(stamp) || moved;
     }
   }

@@ -1,14 +1,12 @@
 // Selects the segments that retention deletes by age or size, with the reason. Pure.
 //
-// The age counts from a record's timestamp, except where clients have set an unusable one. It
-// counts from the time of arrival if the record was already older than retention.ms when it
-// arrived, such as one of a restored backup, if it has no timestamp, and if its timestamp is in the
-// future. The first exception doesn't hold for local retention (LogConfig::spares_old_arrivals).
+// A record's age counts from its arrival in the cluster, or from its timestamp if that is later and
+// not in the future. For local retention (LogConfig::spares_old_arrivals), it counts from any
+// timestamp that isn't missing or in the future.
 #pragma once
 
 #include <cstddef>
 
-#include "base/batch/batch.h"
 #include "base/ids.h"
 #include "storage/log/log_state.h"
 #include "storage/log/partition_log.h"
@@ -34,10 +32,6 @@ struct ExpiredPart {
 // Sets Segment::deletion of these segments.
 ExpiredPart FindExpired(const RetentionRules& rules, std::vector<Segment>* segments,
                         Offset log_start);
-
-// A batch was appended to the segment `now`.
-void NoteArrival(const BatchHeader& header, const LogConfig& config, TimestampMs now,
-                 Segment* segment);
 
 // Sets stamps from a clock that was ahead or not confirmed (kUndated) to `now`, which is confirmed.
 // True: a checkpoint should be written soon. Changes of producers alone can wait for the next one.

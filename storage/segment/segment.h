@@ -158,11 +158,10 @@ struct Segment {
   // The maximum of all batches, or later. Retention uses it for the age, which doesn't grow if this
   // broker's clock is set forward.
   TimestampMs max_timestamp = kNoTimestamp;
-  TimestampMs created{0};   // when its first batch was appended, by this broker's clock
-  TimestampMs appended{0};  // when its last batch was appended, by this broker's clock
-  // When the last batch arrived that had a record older than retention.ms, by this broker's clock.
-  // If it's later than max_timestamp, the checkpoint stores it as that.
-  TimestampMs came_old = kNoTimestamp;
+  // When its first and its last batch were appended, by this broker's clock. A replica that catches
+  // up takes both from the leader.
+  TimestampMs created{0};
+  TimestampMs appended{0};
   DeletedSegment deletion;  // why retention deletes it, if it does
   bool finished = false;    // takes no more batches, is synced, and has its index on disk
   SparseIndex index;        // of a segment that isn't finished, and of the last one

@@ -76,6 +76,7 @@ class SimBroker {
     options.self = kSelf;
     options.limits = limits;
     options.seed = 7;
+    options.groups = groups;
     options.replicas.scrub = scrub;
     options.replicas.read_bytes_max = read_bytes_max.value_or(options.replicas.read_bytes_max);
     options.authorizer = authorizer_in_use;
@@ -202,12 +203,13 @@ class SimBroker {
   TestAuthorizer authorizer;
   bool cut_off = false;              // what ServiceContext::is_cut_off says
   metadata::DiskReport disk_report;  // what its heartbeats say
-  // These seven apply from the next Start() on.
+  // These apply from the next Start() on.
   const Authorizer* authorizer_in_use = &authorizer;
   Audit* audit = nullptr;
   std::function<void(const metadata::ImageRef&)> on_image;
   ApiLimits limits;
   ScrubPace scrub;
+  GroupOptions groups;
   std::optional<int64_t> read_bytes_max;
   metadata::ControllerLimits controller_limits;
   std::map<std::string, std::string> endpoints;  // of its registration

@@ -18,6 +18,7 @@ NOT_ABOUT_DATA = {
     "certificate_expiring", "disk_slow", "files_exhausted", "kafka_listener_missing", "listener_missing",
     "partition_not_preferred", "permissions_not_enforced", "quorum_even", "quorum_small", "security_optional",
     "table_full", "table_keys_misplaced", "upgrade_not_finalized",
+    "records_missed",  # the records are gone already, and no advice changes stored ones
     "metadata_differs",  # it concerns one broker's image of the metadata, and only a bug causes it
 }
 CLAIM = re.compile(r"(?:#|//) Follows the advice of ([^.]*)\.\n")

@@ -22,13 +22,13 @@ def values(process, kind):
 class Client:
     """The tests of one library."""
     LANGUAGE = ""
-    FOLLOWS_THE_NAME = True  # its producer creates a missing topic, and writes to whichever topic has the name
+    FOLLOWS_THE_NAME = True  # its producer writes to whichever topic has the name
 
-    def prepare(self, creates_topics):
+    def prepare(self):
         if harness.options.kafka:
             self.skipTest("needs brokers of Catamaran")
         harness.fetch(self.LANGUAGE)
-        self.cluster = self.enterContext(harness.Cluster(1, {"kafka.auto_create_topics": creates_topics}))
+        self.cluster = self.enterContext(harness.Cluster(1))
         self.witness = Witness(self.cluster)
         self.witness.create(TOPIC)
         self.witness.commit(GROUP, TOPIC, [0])  # Java and librdkafka would begin at the end
@@ -57,7 +57,7 @@ class Client:
         consumer.wait_for("all records", lambda: set(stored) <= set(values(consumer, "record")))
 
     def test_continues_after_an_undelete(self):
-        self.prepare(creates_topics="false")
+        self.prepare()
         producer, consumer = self.start("produce", "first"), self.start("consume", GROUP)
         consumer.wait_for("a record", lambda: values(consumer, "record"))
         self.delete_under(producer)
@@ -76,16 +76,15 @@ class Client:
         self.swap(stops_consumer=False)
 
     def swap(self, stops_consumer):
-        self.prepare(creates_topics="true")
+        self.prepare()
         self.witness.write(TOPIC, [{"value": value} for value in BACKLOG])
         producers = [producer := self.start("produce", "first")]
         self.wait_for_new_record(producer)
+        self.delete_under(producer)
+        self.witness.create(TOPIC)
         if self.FOLLOWS_THE_NAME:
-            self.cluster.run("topic", "delete", TOPIC, "--yes")
             self.wait_for_new_record(producer)
         else:
-            self.delete_under(producer)
-            self.witness.create(TOPIC)
             producer.wait_for("a failure", lambda: values(producer, "failed"))
 
         # This consumer's position would lie within the backlog.

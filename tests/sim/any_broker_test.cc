@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/batch/batch.h"
 #include "base/error.h"
+#include "broker/service/admin/brokers.h"
 #include "tests/broker/front/api/test_writer.h"
 #include "tests/sim/sim_broker.h"
 #include "tests/sim/sim_network.h"
@@ -65,6 +66,11 @@ class AnyBrokerTest : public testing::Test {
       return absl::DeadlineExceededError("no answer");
     }
     return **answer;
+  }
+  absl::StatusOr<metadata::Answer> Submit(metadata::Command command) {
+    return Await<metadata::Answer>([&](auto reply) {
+      At(1).context().metadata->Submit(std::move(command), {}, std::move(reply));
+    });
   }
   absl::StatusOr<v1::ProduceResponse> Produce(int broker, const v1::ProduceRequest& request,
                                               const broker::CallContext& call = {}) {
@@ -124,6 +130,57 @@ class AnyBrokerTest : public testing::Test {
   SimNetwork network_{world_, SimLinkOptions(), /*send_bytes_max=*/256 << 20};
   std::vector<std::unique_ptr<SimBroker>> brokers_;
 };
+
+TEST_F(AnyBrokerTest, OnlyAnAsyncTopicLetsItsLeaderAcknowledgeAlone) {
+  const int leader = LeaderOf(0);
+  metadata::CreateTopicCommand create{.name = "loose", .configs = {{"durability", "async"}}};
+  create.assignments = {{BrokerId(leader), BrokerId(leader % 3 + 1)}};
+  ASSERT_TRUE(Submit(create).ok());
+  world_.RunFor(seconds(1));
+  CutOff(leader);
+  const auto is_acknowledged = [&](const char* topic) {
+    v1::ProduceRequest request;
+    request.set_topic(topic);
+    request.set_partition(0);
+    request.set_acks(v1::ACKS_LEADER);
+    request.set_timeout_ms(500);
+    request.add_records()->set_value("v");
+    const auto produced = Produce(leader, request);
+    return produced.ok() && produced->results(0).has_receipt();
+  };
+  EXPECT_FALSE(is_acknowledged(kTopic));
+  EXPECT_TRUE(is_acknowledged("loose"));
+}
+
+TEST_F(AnyBrokerTest, AMoveDoesNotRestartTheAgeOfRecords) {
+  for (int broker = 1; broker <= 3; ++broker) {
+    ASSERT_TRUE(broker::ConfirmOwnClock(At(broker).context(), broker::BrokerItself(), false).ok());
+  }
+  metadata::CreateTopicCommand create{.name = "moved", .configs = {{"retention.ms", "60000"}}};
+  create.assignments = {{BrokerId(1)}};
+  ASSERT_TRUE(Submit(create).ok());
+  world_.RunFor(seconds(3));
+  v1::ProduceRequest request;
+  request.set_topic("moved");
+  request.add_records()->set_value("v");
+  ASSERT_TRUE(Produce(1, request)->results(0).has_receipt());
+  world_.RunFor(seconds(40));
+  ASSERT_TRUE(
+      Submit(metadata::ReassignPartitionsCommand{{{.topic = "moved", .replicas = {BrokerId(2)}}}})
+          .ok());
+  const auto read = [this] {
+    v1::FetchRequest fetch;
+    fetch.set_topic("moved");
+    return Await<v1::FetchResponse>([&](auto reply) {
+             At(2).fetch_api().Fetch({.forwarded = true}, fetch, std::move(reply));
+           })
+        .status();
+  };
+  world_.RunFor(seconds(15));
+  EXPECT_EQ(read(), absl::OkStatus());
+  world_.RunFor(seconds(15));
+  EXPECT_EQ(ReasonOf(read()), Reason::kOffsetOutOfRange);
+}
 
 TEST_F(AnyBrokerTest, EveryBrokerServesEveryPartition) {
   std::set<int> leaders;

@@ -185,11 +185,11 @@ void History::OnAppendAnswer(const client::core::SendAppend& send,
     absl::StatusOr<std::vector<BatchContent>> batches = ReadBatches(entry.batch.view());
     CATAMARAN_CHECK(batches.ok() && batches->size() == 1, "a producer sends whole batches");
     const TopicPlan* plan = PlanOf(entry.partition.topic);
-    // Of several replicas the leader alone promises nothing that outlives it: such a record counts
-    // from when somebody reads it.
-    const bool kept = plan_.brokers == 1 || send.acks == client::Acks::kAll;
-    const bool durable =
-        (plan != nullptr && plan->sync) || send.durability == client::Durability::kSync;
+    // On an async topic of several replicas, the leader alone promises nothing that outlives it:
+    // such a record counts from when somebody reads it.
+    const bool is_sync = plan != nullptr && plan->sync;
+    const bool kept = plan_.brokers == 1 || send.acks == client::Acks::kAll || is_sync;
+    const bool durable = is_sync || send.durability == client::Durability::kSync;
     int64_t offset = result.receipt().base_offset();
     const int32_t epoch = result.receipt().leader_epoch();
     for (const std::optional<ValueId>& value : batches->front().values) {

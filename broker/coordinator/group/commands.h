@@ -165,6 +165,8 @@ struct DeleteGroupCommand {
   std::string group;
   bool validate_only = false;
   GroupReply<bool> reply;
+  // Deletes it only if GroupCoordinator::IsSpare() still holds, and otherwise answers false.
+  bool for_room = false;
 };
 
 struct CopiedOffset {

@@ -7,7 +7,9 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/duration_text.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/queue/keeper/keeper.h"
 #include "metadata/image/dynamic_config.h"
 
@@ -304,26 +306,51 @@ int64_t GroupCoordinator::OffsetsKeptMs() const {
 }
 
 void GroupCoordinator::PutOffExpiry(MonotonicTime now) {
-  expiry_at_ = now + std::clamp<Duration>(std::chrono::milliseconds(OffsetsKeptMs()),
-                                          kExpiryInterval, kExpiryAfterLoadMax);
+  const int64_t kept_ms = OffsetsKeptMs();
+  spare_before_ = kNoTimestamp;
+  expiry_at_ =
+      now + std::clamp<Duration>(
+                kept_ms < 0 ? options_.spare_after : Duration(std::chrono::milliseconds(kept_ms)),
+                kExpiryInterval, kExpiryAfterLoadMax);
 }
 
-void GroupCoordinator::ExpireGroups(const Times& now) {
-  const int64_t kept_ms = OffsetsKeptMs();
-  const auto is_in_trash = [this](const auto& offset) {
+bool GroupCoordinator::IsIdleSince(const Group& group, TimestampMs time) const {
+  // Never while the group has members, even if they haven't committed for a long time
+  // (KAFKA-13636).
+  if (MemberCount(group) > 0 || !group.pending.empty()) return false;
+  if (std::max(group.last_commit, group.empty_since) > time) return false;
+  const auto is_in_trash = [this](const auto& offset) {  // E1: the topic might return
     const metadata::TopicRef topic = image_->FindTopic(offset.first.topic);
     return topic != nullptr && topic->deletion;
   };
+  return absl::c_none_of(group.offsets, is_in_trash) && !WasMirroredSince(group, time);
+}
+
+bool GroupCoordinator::IsSpare(const Group& group) const {
+  const auto is_near = [](int64_t used, int64_t limit) {
+    return used * 100 >= limit * kCrowdedPercent;
+  };
+  const auto is_near_budget = [&](const Ledger& ledger) {
+    return !group.owner.empty() && is_near(ledger.Used(group.owner), ledger.budget());
+  };
+  const bool is_crowded = is_near(std::ssize(groups_), kGroupsPerCoordinatorMax) ||
+                          is_near(offsets_.bytes(), options_.position_bytes_max) ||
+                          is_near_budget(*own_groups_) || is_near_budget(offsets_.own_bytes());
+  return is_crowded && spare_before_ != kNoTimestamp && IsIdleSince(group, spare_before_);
+}
+
+void GroupCoordinator::ExpireGroups(const Times& now) {
+  spare_before_ = WallTime(now) - options_.spare_after / std::chrono::milliseconds(1);
+  const int64_t kept_ms = OffsetsKeptMs();
+  if (kept_ms < 0) return;
   std::vector<std::string> expired;
   for (const auto& [name, group] : groups_) {
-    // Never while the group has members, even if they haven't committed for a long time
-    // (KAFKA-13636).
-    if (MemberCount(group) > 0) continue;
-    const TimestampMs last = std::max(group.last_commit, group.empty_since);
-    if (!group.pending.empty() || WallTime(now) - last < kept_ms) continue;
-    // E1: the topic might return.
-    if (std::any_of(group.offsets.begin(), group.offsets.end(), is_in_trash)) continue;
-    if (!WasMirroredSince(group, WallTime(now) - kept_ms)) expired.push_back(name);
+    if (!IsIdleSince(group, WallTime(now) - kept_ms)) continue;
+    expired.push_back(name);
+    if (group.offsets.empty()) continue;
+    output_.removals.push_back(
+        Cat("Deleted group '", Shown(name), "' with its committed offsets: it was idle for ",
+            InWords(std::chrono::milliseconds(kept_ms)), " (groups.offsets_retention_ms)."));
   }
   for (const std::string& name : expired) RemoveGroup(name);
 }

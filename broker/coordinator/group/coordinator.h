@@ -39,8 +39,9 @@ namespace catamaran::broker {
 
 struct GroupOptions {
   // A group that has had no members and no commits for this long is deleted with its committed
-  // offsets.
-  Duration offsets_retention = std::chrono::hours(24 * 7);
+  // offsets. Negative: never.
+  Duration offsets_retention = std::chrono::milliseconds(-1);
+  Duration spare_after = std::chrono::hours(24 * 7);  // see kCrowdedPercent
   // Limit for the memory of all committed and pending offsets: about a million without metadata.
   int64_t position_bytes_max = 128 << 20;
   // Limit for the memory of all classic members together.
@@ -72,6 +73,9 @@ inline constexpr int kVacantLooksMax = 3;
 // is shorter. This gives groups time to come back after the whole cluster was off or started with a
 // wrong clock.
 inline constexpr Duration kExpiryAfterLoadMax = std::chrono::hours(12);
+// Offsets that never expire would fill every limit with groups of throwaway names. So from this
+// part of a limit on, a group can go that has been idle for `spare_after` and has nothing unread.
+inline constexpr int64_t kCrowdedPercent = 95;
 // The wall clock counts as set when it differs by this much from what the monotonic clock predicts.
 inline constexpr int64_t kGroupClockStepMs = 60'000;
 // Group::empty_since of a group that became idle while the wall clock wasn't confirmed. The group
@@ -93,7 +97,8 @@ class GroupCoordinator {
   struct Output {
     std::vector<GroupLogRecord> records;  // in this order; any prefix is consistent
     GroupAnswers answers;
-    int64_t rebalances = 0;  // groups in which members' assignments changed
+    int64_t rebalances = 0;             // groups in which members' assignments changed
+    std::vector<std::string> removals;  // for the log: which groups lose their offsets, and why
   };
 
   using Command = GroupCommand;
@@ -142,6 +147,10 @@ class GroupCoordinator {
   void Close(const absl::Status& reason);
 
   const std::map<std::string, Group>& groups() const { return groups_; }
+  // Whether the group is idle, and counts for a limit that is nearly reached. It's as of the last
+  // tick. The caller can then delete it with DeleteGroupCommand::for_room, if it has nothing
+  // unread.
+  bool IsSpare(const Group& group) const;
   // The first `count_max` queues that follow `after` and pass the filter, by name.
   std::vector<QueueOutline> ListQueues(const std::string& after, size_t count_max,
                                        absl::FunctionRef<bool(const std::string&)> is_listed) const;
@@ -237,6 +246,7 @@ class GroupCoordinator {
   void RemoveGroup(const std::string& name);
   int64_t OffsetsKeptMs() const;
   void PutOffExpiry(MonotonicTime now);
+  bool IsIdleSince(const Group& group, TimestampMs time) const;
   void ExpireGroups(const Times& now);
   absl::Status StoreQueueStarts(ResetQueueCommand command, const Times& now);
   bool HasCopy(const CopiedOffset& copy) const;
@@ -288,6 +298,8 @@ class GroupCoordinator {
   MonotonicTime proved_;      // time of the last such proof
   Times loaded_;
   MonotonicTime ticked_;
+  // Groups that were idle by this time can make room. kNoTimestamp: none can yet.
+  TimestampMs spare_before_ = kNoTimestamp;
   MonotonicTime expiry_at_;
   MonotonicTime vacant_look_at_;
   bool undated_ = true;  // DateIdleGroups() might find groups

@@ -113,6 +113,9 @@ class OffsetStore {
   // `groups` must be all groups.
   void CheckInvariants(const std::vector<const GroupOffsets*>& groups) const;
 
+  int64_t bytes() const { return bytes_; }
+  const Ledger& own_bytes() const { return *own_bytes_; }
+
  private:
   // The pending offsets of one producer in one group.
   struct OpenTransaction {

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
+#include "base/text.h"
 #include "broker/coordinator/group/classic_errors.h"
 #include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/refusal.h"
@@ -247,6 +248,13 @@ void GroupCoordinator::DeleteGroup(DeleteGroupCommand command) {
   }
   if (MemberCount(*group) > 0) {
     return Answer<bool>(std::move(command.reply), NotEmpty(*group, "Stop all members first."));
+  }
+  if (command.for_room) {
+    if (!IsSpare(*group)) return Answer<bool>(std::move(command.reply), false);
+    output_.removals.push_back(
+        Cat("Deleted group '", Shown(command.group),
+            "' with its committed offsets, since a limit of groups is nearly reached. It was idle "
+            "for over a week, and had nothing unread."));
   }
   if (!command.validate_only) RemoveGroup(command.group);
   Answer<bool>(std::move(command.reply), true);

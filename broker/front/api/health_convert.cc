@@ -18,7 +18,7 @@ using raft::RaftNodeStatus;
 using raft::ReplicaId;
 using raft::RoleName;
 
-static_assert(static_cast<int>(HealthKind::kTableKeysMisplaced) == v1::HealthFindingKind_MAX);
+static_assert(static_cast<int>(HealthKind::kDiskFilling) == v1::HealthFindingKind_MAX);
 static_assert(static_cast<int>(HealthSeverity::kCritical) == v1::HealthSeverity_MAX);
 static_assert(static_cast<int>(ObstacleKind::kReplicaNotInSync) == v1::RestartObstacleKind_MAX);
 // The API's numbers are these plus one.

@@ -113,11 +113,14 @@ class MissingTopics : public std::enable_shared_from_this<MissingTopics> {
   MissingTopics(Call call, MetadataRequest request, Respond<MetadataResponse> respond)
       : call_(std::move(call)), request_(std::move(request)), respond_(std::move(respond)) {}
 
-  void Start(const std::set<std::string>& names) {
+  void Start(std::set<std::string> names) {
     const auto self = shared_from_this();
     timer_ = call_.executor->PostAt(call_.context->service->clock->Now() + kCreationWaitMax,
                                     [self] { self->Answer(); });
     if (request_.allow_auto_topic_creation && call_.context->config->kafka_auto_create_topics) {
+      // A running client would otherwise take a deleted topic's name, without its settings.
+      const metadata::ImageRef image = call_.context->metadata->image();
+      for (const auto& [directory, topic] : image->trash()) names.erase(topic->name);
       for (const std::string& name : names) Create(name);
     }
     // A topic might just have been created or deleted through another broker.
@@ -196,7 +199,8 @@ void ServeMetadata(const Call& call, MetadataRequest request, Respond<MetadataRe
   if (request.topics.has_value() && missing.empty()) {
     return respond(DescribeAsked(call, request, {}));
   }
-  std::make_shared<MissingTopics>(call, std::move(request), std::move(respond))->Start(missing);
+  std::make_shared<MissingTopics>(call, std::move(request), std::move(respond))
+      ->Start(std::move(missing));
 }
 
 }  // namespace catamaran::broker::kafka

@@ -57,6 +57,7 @@ struct ReplicaConfig {
   bool keeps_aside = false;
   // It has BatchRequest, committed marks, and leaders that report (kFeatureLevelOfIntactCopies).
   bool seeks_intact_copies = false;
+  bool dates_copies = false;        // it has CopiedBatches::dates
   int32_t min_insync_replicas = 1;  // at most the number of replicas
   // A follower that hasn't caught up for this long leaves the in-sync set.
   Duration replica_lag_max = std::chrono::seconds(10);

@@ -213,10 +213,12 @@ void Follower::StageCopies() {
   size_t bytes = 0;
   size_t count = 0;
   const bool as_fed = session_.copies.front().as_fed;
+  const std::optional<storage::SegmentDates> dates = session_.copies.front().dates;
   for (CopiedBatches& copies : session_.copies) {
     size_t more = 0;
     for (const Buffer& run : copies.runs) more += run.size();
-    if (count > 0 && (bytes + more > storage::kStageBytesMax || copies.as_fed != as_fed)) break;
+    const bool is_alike = copies.as_fed == as_fed && copies.dates == dates;
+    if (count > 0 && (bytes + more > storage::kStageBytesMax || !is_alike)) break;
     if (storage::BindingOfRuns(replica_.identity.partition, copies.runs) != copies.binding) {
       return AbandonSession();  // the batches have the wrong offsets or are damaged
     }
@@ -226,8 +228,8 @@ void Follower::StageCopies() {
   }
   session_.copies.erase(session_.copies.begin(),
                         session_.copies.begin() + static_cast<ptrdiff_t>(count));
-  absl::StatusOr<storage::WriteJob> job =
-      log_.StageCopies(runs, replica_.epoch(), replica_.now.wall, session_.high_watermark, as_fed);
+  absl::StatusOr<storage::WriteJob> job = log_.StageCopies(
+      runs, replica_.epoch(), replica_.now.wall, session_.high_watermark, as_fed, dates);
   if (!job.ok()) return AbandonSession();
   replica_.StartWrite(WriteKind::kCopies, *std::move(job));
 }

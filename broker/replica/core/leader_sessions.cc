@@ -365,6 +365,10 @@ void Leader::SendCopies(Copying* copying, storage::ReadResult result, int64_t re
   copies.binding = storage::BindingOfRuns(replica_.identity.partition, result.batches_runs);
   copies.runs = std::move(result.batches_runs);
   copies.as_fed = as_fed;
+  if (replica_.config.dates_copies &&
+      !metadata::Holds(replica_.partition.in_sync_replicas, copying->to)) {
+    copies.dates = log_.DatesAt(result.next_offset - 1);
+  }
   replica_.SendToFollower(copying->to, std::move(copies));
 }
 

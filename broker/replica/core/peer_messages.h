@@ -30,6 +30,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -38,6 +39,7 @@
 #include "base/ids.h"
 #include "base/log_mark.h"
 #include "broker/replica/core/agreement.h"
+#include "storage/log/log_part.h"
 
 namespace catamaran::broker {
 
@@ -90,6 +92,9 @@ struct CopiedBatches {
   // Only a mirror's source has compacted them (storage::PartitionLog::as_fed_from). Only a sealed
   // log knows that, so no broker of an earlier version gets it.
   bool as_fed = false;
+  // Of the leader's segment, for a follower that isn't in sync. So a move doesn't restart the age
+  // of records.
+  std::optional<storage::SegmentDates> dates = {};
 };
 
 // Asks for the batches starting at `from`, which the sender's disk has lost. `session` is only a

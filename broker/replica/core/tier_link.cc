@@ -98,13 +98,14 @@ void TierLink::Describe(const Leader& leader, LedLog* report) {
   report->deleted = reported_deleted_ = leader.requested_start();
   report->expired = first_kept();
   if (std::exchange(rules.delete_old_segments, true)) {
-    report->retention_ms = rules.retention_ms;
+    report->retention_ms = rules.AgeLimitMs(replica_.now.wall);
     report->retention_bytes = rules.retention_bytes;
   }
   rules.retention_ms = config.local_retention_ms;
   rules.retention_bytes = config.local_retention_bytes;
   // Only uploaded records leave the disks, so a copy of a long history needn't fit on them.
   rules.spares_old_arrivals = false;
+  rules.paused_ms = 0;
   report->expired_locally = first_kept();
 
   report->pending = log.PartFrom(tier.end(), config.object_bytes);

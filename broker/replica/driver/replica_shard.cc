@@ -281,6 +281,9 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic, PartitionIndex p
   // From this level on, logs have a history and sealed batches (docs/formats.md).
   constexpr int32_t kFeatureLevelOfSeals = 18;
   config.log.seals = image->feature_level() >= kFeatureLevelOfSeals;
+  // From this level on, a replica that catches up learns when its records arrived.
+  constexpr int32_t kFeatureLevelOfDatedCopies = 25;
+  config.dates_copies = image->feature_level() >= kFeatureLevelOfDatedCopies;
   config.log.salt = seams_.salt;
   config.log.recovery_budget = seams_.recovery_budget;
   config.log.tail_cache = tail_cache_;

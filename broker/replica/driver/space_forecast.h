@@ -22,7 +22,7 @@ class SpaceForecast {
     while (now - samples_.front().at > kWindow) samples_.pop_front();
   }
   // nullopt: the disk isn't filling, won't be full within a year, or has been measured for less
-  // than 10 minutes.
+  // than 10 minutes. A shorter time is enough if the disk is full within ten times that.
   std::optional<Duration> FullIn() const {
     MutexLock lock(&mu_);
     if (samples_.empty()) return std::nullopt;
@@ -30,7 +30,8 @@ class SpaceForecast {
     const Sample& last = samples_.back();
     if (last.free_bytes <= 0) return Duration(0);
     const int64_t filled = first.free_bytes - last.free_bytes;
-    if (filled <= 0 || last.at - first.at < kWindowMin) return std::nullopt;
+    if (filled <= 0) return std::nullopt;
+    if (last.at - first.at < kWindowMin && last.free_bytes / 10 >= filled) return std::nullopt;
     const double left = static_cast<double>(last.free_bytes) / static_cast<double>(filled) *
                         static_cast<double>((last.at - first.at).count());
     if (left > static_cast<double>(Duration(kFarAway).count())) return std::nullopt;

@@ -73,6 +73,9 @@ ReplicaConfig ToReplicaConfig(const CatalogTopic& topic,
     replica.log.retention_bytes = replica.log.retention_ms = -1;
     replica.log.compact = false;
   }
+  if (topic.topic->deletion) replica.log.retention_ms = -1;  // the trash keeps its word
+  replica.log.paused_ms = topic.topic->trash_stay.length_ms;
+  replica.log.paused_until = topic.topic->trash_stay.ended;
   replica.log.index_interval_bytes = config.index_interval_bytes;
   replica.log.timestamp_type =
       config.log_append_time ? TimestampType::kLogAppendTime : TimestampType::kCreateTime;

@@ -63,12 +63,14 @@ enum class HealthKind : uint8_t {
   kJobsAtRisk,
   kTableFull,
   kTableKeysMisplaced,
+  kRecordsMissed,
+  kDiskFilling,
 };
 // Such findings leave the cluster's status as it is, since rolling restarts wait for that.
 constexpr bool LeavesStatus(HealthKind kind) {
   return (kind >= HealthKind::kQueueHeldUp && kind <= HealthKind::kTransactionOpenLong) ||
          (kind >= HealthKind::kMirrorStopped && kind <= HealthKind::kSettingsDiffer) ||
-         (kind >= HealthKind::kJobsAtRisk && kind <= HealthKind::kTableKeysMisplaced);
+         (kind >= HealthKind::kJobsAtRisk && kind <= HealthKind::kDiskFilling);
 }
 enum class HealthSeverity : uint8_t { kInfo = 1, kWarning, kCritical };
 

@@ -7,6 +7,7 @@
 #include "base/mutex.h"
 #include "broker/service/access.h"
 #include "broker/service/admin/other_brokers.h"
+#include "broker/service/admin/room_finding.h"
 
 namespace catamaran::broker {
 namespace {
@@ -71,6 +72,27 @@ class TroubleGatherer {
   Reply<HealthReport> reply_;
 };
 
+// Adds to this broker's own trouble that of the others, and makes the report.
+void GatherTrouble(const ServiceContext& context, bool asks_others, StorageTrouble own,
+                   Reply<HealthReport> reply) {
+  const metadata::ImageRef image = context.metadata->image();
+  std::vector<BrokerId> asked;
+  for (const auto& [id, broker] : image->brokers()) {
+    // A broker with a very slow disk might be fenced for stale metadata, but can still answer.
+    const bool answers = !broker.fenced || (broker.slow_disk && !broker.stopped_cleanly);
+    if (id != context.self && answers) asked.push_back(id);
+  }
+  if (!asks_others || asked.empty()) return reply(AssessWith(context, std::move(own)));
+  const auto gatherer =
+      std::make_shared<TroubleGatherer>(&context, asked.size(), std::move(own), std::move(reply));
+  const MonotonicTime deadline = context.clock->Now() + kStorageTroubleWait;
+  for (BrokerId id : asked) {
+    AskForHealth(context.router, id, deadline, [gatherer, id](const auto& findings) {
+      gatherer->Add(id, findings.value_or(std::vector<HealthFinding>()));
+    });
+  }
+}
+
 // For the kinds whose texts come from other brokers, and can name any topic. Null for the others.
 const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kRecordsUnreadable) return "Some records are damaged, and can't be read.";
@@ -79,6 +101,8 @@ const char* MessageWithoutNames(HealthKind kind) {
   if (kind == HealthKind::kJobsAtRisk) return "Some queues have jobs that are at risk.";
   if (kind == HealthKind::kTableFull) return "Some tables have reached a limit of their memory.";
   if (kind == HealthKind::kTableKeysMisplaced) return "Some tables have misplaced keys.";
+  if (kind == HealthKind::kRecordsMissed) return "Some groups have missed deleted records.";
+  if (kind == HealthKind::kDiskFilling) return "Some disks are full, or will be within 30 days.";
   if (kind == HealthKind::kTransactionOpenLong) return "An open transaction holds up readers.";
   if (kind == HealthKind::kTierStalled) return "Some tiered partitions can't use the bucket.";
   if (kind == HealthKind::kTierDamaged) return "Some objects in the bucket are missing or damaged.";
@@ -128,22 +152,17 @@ void CheckHealth(const ServiceContext& context, const CallContext& call,
     whole(std::move(report));
   };
   StorageTrouble own = context.own_trouble ? context.own_trouble() : StorageTrouble();
-  std::vector<BrokerId> asked;
-  for (const auto& [id, broker] : (*image)->brokers()) {
-    // A broker with a very slow disk might be fenced for stale metadata, but can still answer.
-    const bool answers = !broker.fenced || (broker.slow_disk && !broker.stopped_cleanly);
-    if (id != context.self && answers) asked.push_back(id);
-  }
-  if (!context.router.Forwards(call) || asked.empty())
-    return reply(AssessWith(context, std::move(own)));
-  const auto gatherer =
-      std::make_shared<TroubleGatherer>(&context, asked.size(), std::move(own), std::move(reply));
-  const MonotonicTime deadline = context.clock->Now() + kStorageTroubleWait;
-  for (BrokerId id : asked) {
-    AskForHealth(context.router, id, deadline, [gatherer, id](const auto& findings) {
-      gatherer->Add(id, findings.value_or(std::vector<HealthFinding>()));
-    });
-  }
+  const bool asks_others = context.router.Forwards(call);
+  const std::optional<Duration> full_in = context.replicas->disk_full_in();
+  if (!IsRoomShort(full_in))
+    return GatherTrouble(context, asks_others, std::move(own), std::move(reply));
+  AskForSizes(context, context.self, /*of_trash=*/false, context.clock->Now() + kStorageTroubleWait,
+              [&context, asks_others, full_in, own = std::move(own),
+               reply = std::move(reply)](const absl::StatusOr<BrokerSizes>& sizes) mutable {
+                own.losses[HealthKind::kDiskFilling][context.self] =
+                    FindingOfRoom(context.self, *full_in, sizes.value_or(BrokerSizes()));
+                GatherTrouble(context, asks_others, std::move(own), std::move(reply));
+              });
 }
 
 }  // namespace catamaran::broker

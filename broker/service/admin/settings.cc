@@ -104,12 +104,19 @@ std::vector<metadata::DescribedConfig> SettingsOfTopic(const ServiceContext& con
   if (!context.authorizer->May(caller, Operation::kDescribeConfigs, TopicNamed(topic.name)))
     return {};
   const metadata::ImageRef image = context.metadata->image();
-  return metadata::DescribeTopic(
+  std::vector<metadata::DescribedConfig> all = metadata::DescribeTopic(
       topic,
       metadata::InPlaceOfOwn(image->configs().agreed, context.topic_defaults,
                              metadata::kTopicDefaultPrefix),
       metadata::ClusterTopicDefaults(image->configs()), static_cast<bool>(image->bucket()),
       metadata::BatchLimitOf(image->configs()));
+  for (metadata::DescribedConfig& setting : all) {
+    if (setting.name != "retention.ms" || setting.origin != metadata::ConfigOrigin::kDefault)
+      continue;
+    setting.value =
+        BuiltInDefault(image->configs(), *metadata::FindTopicConfigDefinition(setting.name));
+  }
+  return all;
 }
 
 }  // namespace catamaran::broker

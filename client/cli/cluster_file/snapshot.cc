@@ -136,9 +136,7 @@ class ClusterReader {
     Settings& defaults = model_.settings->broker_defaults;
     defaults = WithOrigin(config.settings, client::ConfigOrigin::kBroker);
     std::erase_if(defaults, [](const auto& each) {
-      // A broker reports this one as its own also if it isn't configured.
-      if (each.first == "groups.offsets_retention_ms") return each.second == "604800000";
-      return !each.first.starts_with("topic.");
+      return !each.first.starts_with("topic.") && each.first != "groups.offsets_retention_ms";
     });
     now_.effective_after = now_.effective = EffectiveOf(config.settings);
     return absl::OkStatus();

@@ -123,6 +123,7 @@ Row PositionRow(const GroupDescription& group, const GroupProgress& position, Ti
           .As(reader == nullptr ? "" : ShortName(*reader)),
       Column("CAUSE", "lag_cause", LagCauseName(cause))
           .As(std::string(CauseText(cause, committed.has_value()))),
+      Field("missed_records", position.missed_records),
       Field("open_transaction", OpenTransactionDocument(position.open_transaction, transactions))};
 }
 
@@ -172,6 +173,14 @@ Report DescribeGroup(const GroupDescription& group, TimestampMs now,
   }
   const std::string open = OpenTransactionsText(held, transactions);
   if (!open.empty()) report.Append({.table = open});
+  std::string missed;
+  for (const GroupProgress& position : group.positions) {
+    if (position.missed_records == 0) continue;
+    missed +=
+        Cat("The group has missed up to ", Plural(position.missed_records, "record"), " of ",
+            NameOf(position.partition), ": they were deleted before it had committed them.\n");
+  }
+  if (!missed.empty()) report.Append({.table = missed});
   return report;
 }
 

@@ -1,7 +1,9 @@
 // Retention by age on a node, in virtual time.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "broker/service/admin/health.h"
 #include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker {
@@ -19,6 +21,52 @@ TEST(NodeTest, ASegmentCountsAsDeletedWhenRetentionEmptiesItsPartition) {
   ASSERT_TRUE(broker.Produce("t", "next")->results(0).has_receipt());
   broker.world.RunFor(std::chrono::minutes(2));
   EXPECT_EQ(deleted(), 2);
+}
+
+TEST(NodeTest, TheWeekOfAnUpgradedClusterHoldsUntilSomebodyRemovesIt) {
+  SimBroker broker(9);
+  broker.controller_limits.first_feature_level = 24;
+  ASSERT_TRUE(broker.Start().ok());
+  ASSERT_TRUE(broker.CreateTopic("t").ok());
+  const auto kept_ms = [&] {
+    return (*broker.node().context().catalog->FindByName("t", ""))->config.retention_ms;
+  };
+  EXPECT_EQ(kept_ms(), 604'800'000);
+  const int64_t epoch = broker.metadata().image()->brokers().at(SimBroker::kSelf).epoch;
+  ASSERT_TRUE(broker.Submit(metadata::ReportSettingsCommand{SimBroker::kSelf, epoch, {}}).ok());
+  ASSERT_TRUE(broker.Submit(metadata::RaiseFeatureLevelCommand{0}).ok());
+  EXPECT_EQ(kept_ms(), 604'800'000);
+  ASSERT_TRUE(broker.Submit(metadata::UpdateConfigCommand{.remove = {"topic.retention.ms"}}).ok());
+  EXPECT_EQ(kept_ms(), -1);
+}
+
+// Follows the advice of disk_filling.
+TEST(NodeTest, HealthSaysHowLongTheRoomLastsAndWhichTopicsTakeIt) {
+  SimBroker broker(9);
+  ASSERT_TRUE(broker.Start().ok());
+  ASSERT_TRUE(broker.CreateTopic("large").ok() && broker.CreateTopic("small").ok());
+  const auto disk_filling = [&] {
+    const auto report = broker.Await<HealthReport>(
+        [&](auto reply) { CheckHealth(broker.node().context(), {}, std::move(reply)); });
+    for (const HealthFinding& finding : report.value().findings) {
+      if (finding.kind == HealthKind::kDiskFilling) return finding.message;
+    }
+    return std::string();
+  };
+  broker.disk.SetCapacity(100 << 20);
+  ASSERT_TRUE(broker.Produce("small", "v").ok());
+  EXPECT_EQ(disk_filling(), "");
+  for (int i = 0; i < 12; ++i) {
+    ASSERT_TRUE(broker.Produce("large", std::string(500'000, 'v'))->results(0).has_receipt());
+    broker.world.RunFor(std::chrono::seconds(10));
+  }
+  EXPECT_THAT(
+      disk_filling(),
+      testing::ContainsRegex("will be full in [0-9]+ minutes.*topics: large .5.7 MiB., small"));
+  broker.disk.SetCapacity(int64_t{100} << 30);
+  broker.world.RunFor(std::chrono::minutes(1));
+  EXPECT_EQ(disk_filling(), "");
+  EXPECT_TRUE(broker.Fetch("large", 0).ok());
 }
 
 // Their shards skip the turns of idle replicas.

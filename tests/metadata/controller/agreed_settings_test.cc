@@ -5,6 +5,7 @@
 
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/retention_rules.h"
+#include "metadata/image/safe_defaults.h"
 #include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
@@ -12,7 +13,11 @@ namespace {
 
 class AgreedSettingsTest : public testing::Test {
  protected:
-  AgreedSettingsTest() {
+  AgreedSettingsTest() { Found(); }
+  // At the last level whose default is a week, which differs from every cautious value.
+  void Found() {
+    machine_ = Machine();
+    machine_.limits.first_feature_level = kFeatureLevelOfSafeDefaults - 1;
     EXPECT_TRUE(machine_.Run(ClaimControllerCommand{BrokerId(1)}).ok());
     for (int32_t id = 1; id <= 3; ++id) Register(id);
   }
@@ -41,6 +46,53 @@ class AgreedSettingsTest : public testing::Test {
 
   Machine machine_;
 };
+
+TEST_F(AgreedSettingsTest, AnUpgradeKeepsTheRetentionAndStoresTheWeekOnlyIfNobodySetsOne) {
+  const auto finalize = [this] {
+    EXPECT_TRUE(machine_.Run(RaiseFeatureLevelCommand{0}).ok());
+    return machine_.image()->configs().cluster.values;
+  };
+  for (const char* in_files : {"-1", "2592000000"}) {
+    Found();
+    ReportAll(Age(in_files));
+    EXPECT_EQ(finalize(), ConfigValues());
+    EXPECT_EQ(InForce(), in_files);
+  }
+  Found();
+  ReportAll({});
+  EXPECT_EQ(InForce(), kWeekMsText);
+  EXPECT_EQ(finalize(), Age(kWeekMsText));
+  ASSERT_TRUE(machine_.Run(UpdateConfigCommand{.remove = {"topic.retention.ms"}}).ok());
+  EXPECT_EQ(InForce(), "-1");
+
+  Found();
+  ReportAll({});
+  ASSERT_TRUE(machine_.Run(UpdateConfigCommand{.set = Age("-1")}).ok());
+  EXPECT_EQ(finalize(), Age("-1"));
+  Found();
+  ReportAll({});
+  Report(2, Age("-1"));
+  EXPECT_EQ(finalize(), ConfigValues()) << "one broker sets it";
+  Found();
+  for (const int32_t id : {1, 2}) Report(id, {});
+  EXPECT_EQ(finalize(), ConfigValues()) << "the third one might set it";
+}
+
+TEST_F(AgreedSettingsTest, OffsetsStayWithoutALimitOnlyOnceTheUpgradeIsFinalized) {
+  const ConfigValues own = {{kOffsetsRetentionName, "-1"}};
+  const auto configs = [this] { return machine_.image()->configs(); };
+  EXPECT_EQ(OffsetsRetentionMs(configs(), -1), 604'800'000);
+  Report(1, {{kOffsetsRetentionName, kWeekMsText}});  // as 0.5.0 does
+  for (const int32_t id : {2, 3}) Report(id, AsReported(configs(), own));
+  EXPECT_EQ(Differences(), 0u);
+  EXPECT_EQ(OffsetsRetentionMs(configs(), -1), 604'800'000);
+  EXPECT_EQ(ReasonIn(machine_.Run(UpdateConfigCommand{.set = own})), Reason::kUnsupportedVersion);
+  ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{0}).ok());
+  ReportAll(AsReported(configs(), own));
+  EXPECT_EQ(OffsetsRetentionMs(configs(), -1), -1);
+  EXPECT_TRUE(machine_.Run(UpdateConfigCommand{.set = own}).ok());
+  EXPECT_FALSE(machine_.Run(UpdateConfigCommand{.set = {{kOffsetsRetentionName, "0"}}}).ok());
+}
 
 TEST_F(AgreedSettingsTest, ANewBrokerWithoutTheKeyChangesNothing) {
   ReportAll(Age("-1"));

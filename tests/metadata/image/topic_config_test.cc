@@ -65,7 +65,7 @@ TEST(TopicConfig, KnowsEveryNameOfKafka) {
 
 TEST(TopicConfig, DefaultsInForce) {
   TopicConfig config = EffectiveTopicConfig({});
-  EXPECT_EQ(config.retention_ms, 604'800'000);
+  EXPECT_EQ(config.retention_ms, -1);
   EXPECT_EQ(config.retention_bytes, -1);
   EXPECT_EQ(config.segment_bytes, 1 << 30);
   EXPECT_EQ(config.max_message_bytes, 1'048'588);

@@ -142,12 +142,30 @@ TEST_F(RetentionTest, ACrashDuringARestoreLosesNothingOfIt) {
   EXPECT_EQ(start(), Offset(0));
 }
 
-TEST_F(RetentionTest, WhatIsYoungCountsFromItsOwnTime) {
-  Append(30, 5 * kDay);
-  Append(5, 0);
-  Pass(2 * kDay + 1);
+TEST_F(RetentionTest, ABackfillOfAlmostTheRetentionStaysForAllOfIt) {
+  Append(30, 7 * kDay - kHour);
+  Pass(7 * kDay);
+  EXPECT_EQ(start(), Offset(0));
+  Pass(1);
+  EXPECT_EQ(start(), Offset(30));
+}
+
+TEST_F(RetentionTest, APauseAddsNothingToAnAge) {
+  Append(30, 0);
+  LogConfig config = Weekly();
+  config.paused_ms = 3 * kDay;
+  config.paused_until = h_.now + 8 * kDay;
+  h_.log().SetConfig(config);
+  Pass(8 * kDay);
+  Append(30, 0);
+  Pass(2 * kDay);
+  EXPECT_EQ(start(), Offset(0));
+  Pass(1);
   EXPECT_GT(start(), Offset(0));
+  Pass(5 * kDay - 1);
   EXPECT_LE(start(), Offset(30));
+  Pass(1);
+  EXPECT_EQ(start(), Offset(60)) << "they came after the pause";
 }
 
 // With retention lifted for the import, and set again afterwards.
@@ -176,24 +194,31 @@ TEST_F(RetentionTest, TheFutureKeepsNothingLonger) {
 
 // ---- copies ----
 
-// A partition that moves: its new replica gets records that are as old as records may become,
-// beside younger ones. If these counted from now, the log would keep twice its time.
-TEST_F(RetentionTest, ACopyOfAnOrdinaryLogGrowsNoOlder) {
-  std::vector<std::string> batches;
-  for (int i = 0; i < 60; ++i) {
-    std::string batch = MakeBatch({.timestamp = h_.now - (8 * kDay - i * 3 * kHour)});
-    PatchBaseOffset(batch.data(), Offset(i));
-    batches.push_back(std::move(batch));
-  }
-  std::vector<Buffer> runs;
-  for (const std::string& batch : batches) runs.push_back(Buffer::FromString(batch));
-  auto job = h_.log().StageCopies(runs, LeaderEpoch(1), h_.now, /*known_before=*/Offset(60));
-  ASSERT_TRUE(job.ok()) << job.status();
-  job->Run();
-  ASSERT_TRUE(h_.log().FinishWrite(*std::move(job)).ok());
-  Pass(2 * kDay);
-  EXPECT_GT(start(), Offset(0));
-  EXPECT_LT(start(), Offset(60));
+// A partition that moves: if its records counted from now, the log would keep twice its time.
+TEST_F(RetentionTest, CopiesKeepTheAgeAndTheSegmentsOfTheirLeader) {
+  const auto copy = [&](int offset, std::optional<SegmentDates> dates) {
+    std::string batch = MakeBatch({.timestamp = h_.now - 30 * kDay});
+    PatchBaseOffset(batch.data(), Offset(offset));
+    auto job = h_.log().StageCopies({Buffer::FromString(batch)}, LeaderEpoch(1), h_.now, Offset(2),
+                                    /*as_fed=*/false, dates);
+    ASSERT_TRUE(job.ok()) << job.status();
+    job->Run();
+    ASSERT_TRUE(h_.log().FinishWrite(*std::move(job)).ok());
+  };
+  const SegmentDates older = {h_.now - 13 * kDay, h_.now - 6 * kDay};
+  const SegmentDates newer = {h_.now - 6 * kDay, h_.now - kDay};
+  h_.log().SetAging(false);  // as on a new broker
+  copy(0, older);
+  copy(1, newer);
+  EXPECT_EQ(h_.log().DatesAt(Offset(0)), older);
+  EXPECT_EQ(h_.log().DatesAt(Offset(1)), newer);
+  copy(2, std::nullopt);
+  EXPECT_EQ(h_.log().DatesAt(Offset(2)), std::nullopt) << "no confirmed clock has dated it";
+  h_.log().SetAging(true);
+  Pass(kDay);
+  EXPECT_EQ(start(), Offset(0));
+  Pass(1);
+  EXPECT_EQ(start(), Offset(1));
 }
 
 TEST_F(RetentionTest, CopiedProducersThatWereIdleForLongAreForgottenSoon) {
@@ -241,22 +266,24 @@ class DeletionReport : public RetentionTest {
 };
 
 TEST_F(DeletionReport, EachSegmentIsToldOnceWithItsAge) {
-  Append(30, 3 * kDay);
+  Append(30, 0);
   EXPECT_TRUE(Maintain().empty());
   const auto segments = static_cast<size_t>(h_.log().stats().segments);
   ASSERT_GT(segments, 2u);
   h_.now = h_.now + 5 * kDay;
+  Append(1, 0);
+  h_.now = h_.now + 3 * kDay;
   const auto deleted = Maintain();
-  EXPECT_EQ(deleted.size(), segments - 1) << "the one that takes appends goes by the last of them";
+  EXPECT_EQ(h_.log().stats().segments, 1) << "the one that takes appends goes by the last of them";
   ExpectAllOnce(deleted, Offset(0), start());
   EXPECT_EQ(deleted[0].reason, DeletionReason::kAge);
   EXPECT_EQ(deleted[0].limit, 7 * kDay);
   EXPECT_EQ(deleted[0].actual, 8 * kDay);
   EXPECT_EQ(deleted[0].counted_from, h_.now - 8 * kDay);
   EXPECT_FALSE(deleted[0].from_arrival);
-  h_.now = h_.now + 3 * kDay;
+  h_.now = h_.now + 5 * kDay;
   const Offset rest = start();
-  ExpectAllOnce(Maintain(), rest, Offset(30));
+  ExpectAllOnce(Maintain(), rest, Offset(31));
   // Its file goes with the next append; that is no news.
   Append(1, 0);
   EXPECT_TRUE(Maintain().empty());

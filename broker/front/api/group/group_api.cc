@@ -293,6 +293,9 @@ void DescribeGroupHere(const ServiceContext* context, const CallContext& call,
                         position->set_log_end_offset(lags[i].log_end);
                         position->set_lag_records(lags[i].records);
                         position->set_lag_ms(lags[i].ms);
+                        const int64_t committed = position->committed().offset();
+                        if (committed >= 0 && lags[i].log_start > committed)
+                          position->set_missed_records(lags[i].log_start - committed);
                         if (!lags[i].open_transaction.has_value()) continue;
                         *position->mutable_open_transaction() = *lags[i].open_transaction;
                       }

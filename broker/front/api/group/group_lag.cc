@@ -60,7 +60,13 @@ void LagProbe::Ask(size_t index, int64_t from, Step step) {
 void LagProbe::OnAnswer(size_t index, int64_t from, Step step,
                         const absl::StatusOr<v1::FetchResponse>& response) {
   const int64_t log_start = NumberIn(response.status(), "log_start");
-  if (step < Step::kAtLogStart && log_start > from) return Ask(index, log_start, Step::kAtLogStart);
+  if (step < Step::kAtLogStart && log_start > from) {
+    {
+      MutexLock lock(&mu_);
+      lags_[index].log_start = log_start;
+    }
+    return Ask(index, log_start, Step::kAtLogStart);
+  }
   if (step < Step::kUnstable && response.ok() && response->records().empty() &&
       response->has_open_transaction() &&
       response->next_offset() >= response->last_stable_offset()) {
@@ -69,10 +75,11 @@ void LagProbe::OnAnswer(size_t index, int64_t from, Step step,
   if (step < Step::kPastEnd && ReasonOf(response.status()) == Reason::kCorruptLog) {
     return Ask(index, kOffsetPastEveryEnd, Step::kPastEnd);
   }
-  const PartitionLag lag = LagOf(positions_[index], response);
+  PartitionLag lag = LagOf(positions_[index], response);
   std::vector<PartitionLag> all;
   {
     MutexLock lock(&mu_);
+    lag.log_start = lags_[index].log_start;
     lags_[index] = lag;
     if (++answered_ == positions_.size()) all = std::move(lags_);
   }

@@ -19,7 +19,8 @@ struct ReadPosition {
   std::string topic;
   std::string topic_id;
   int32_t partition = 0;
-  int64_t offset = -1;  // -1: unknown, and so is the lag
+  int64_t offset = -1;        // -1: unknown, and so is the lag
+  bool is_committed = false;  // not a start that stands in for it
 };
 
 // -1: not known.
@@ -27,7 +28,8 @@ struct PartitionLag {
   int64_t log_end = -1;  // the high watermark
   // The offsets up to it from the first unread record, which is committed or not decided yet.
   int64_t records = -1;
-  int64_t ms = -1;  // the age of that record
+  int64_t ms = -1;         // the age of that record
+  int64_t log_start = -1;  // known only if the position is below it
   std::optional<v1::OpenTransaction> open_transaction = std::nullopt;
 };
 

@@ -8,11 +8,13 @@
 #include "base/error.h"
 #include "base/join.h"
 #include "base/text.h"
+#include "broker/front/api/handlers.h"
 #include "broker/front/api/pages.h"
 #include "broker/front/api/proto_convert.h"
 #include "broker/front/api/topic/replica_sizes.h"
 #include "broker/front/api/topic/topic_convert.h"
 #include "broker/service/admin/changes.h"
+#include "broker/service/groups.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/topic_places.h"
 
@@ -96,6 +98,41 @@ absl::Status CheckTrashLevel(const ServiceContext& context, const Caller& caller
       {{"feature_level", Cat(level)}});
 }
 
+// Kafka's consumers know a topic by its name. After a swap they would keep their positions from the
+// newer topic, and skip records of the one that comes back. So no group with members may read it,
+// also none that the caller can't describe. Looks at the groups from `page_token` on.
+void CheckNoGroupRuns(const ServiceContext* context, const CallContext& call,
+                      const std::string& topic, const std::string& page_token,
+                      absl::AnyInvocable<void(absl::Status)> done) {
+  v1::ListGroupsRequest request;
+  request.set_topic(topic);
+  request.set_page_token(page_token);
+  auto on_page = [context, call, topic, done = std::move(done)](
+                     const absl::StatusOr<v1::ListGroupsResponse>& page) mutable {
+    const auto refuse = [&](const std::string& readers) {
+      done(MakeError(Reason::kGroupNotEmpty,
+                     Cat(readers, " still read the newer topic ", topic,
+                         ". Kafka's consumers would keep their positions, and skip records of the "
+                         "topic that comes back. Nothing was changed. Stop the consumers first."),
+                     {{"topic", topic}}));
+    };
+    if (!page.ok()) return done(page.status());
+    for (const v1::ListGroupsResponse::Summary& group : page->groups()) {
+      if (group.member_count() == 0) continue;
+      const bool is_named =
+          context->groups->Authorize(call, Operation::kDescribe, group.group()).ok();
+      return refuse(is_named ? Cat("Consumers of group ", Shown(group.group())) : "Consumers");
+    }
+    if (page->has_incomplete()) return refuse("Not all groups have answered, so consumers might");
+    if (page->next_page_token().empty()) return done(absl::OkStatus());
+    CheckNoGroupRuns(context, call, topic, page->next_page_token(), std::move(done));
+  };
+  CallContext own;
+  own.caller = BrokerItself();
+  own.deadline = call.deadline;
+  GroupApi(context).ListGroups(own, std::move(request), std::move(on_page));
+}
+
 }  // namespace
 
 void ListTrash(const ServiceContext& context, const CallContext& call, int32_t page_size,
@@ -149,8 +186,22 @@ void TopicApi::UndeleteTopic(const CallContext& call, v1::UndeleteTopicRequest r
     ToProtoWithSettings(*context, caller, *std::get<metadata::TopicAnswer>(answer).topic,
                         out->mutable_topic());
   };
-  SubmitChange(*context_, call.caller, std::move(command), OptionsOf(call, request),
-               Translating<metadata::Answer>(std::move(reply), fill));
+  const std::string name = request.new_name().empty() ? request.name() : request.new_name();
+  auto submit = [context = context_, caller = call.caller, command, fill,
+                 options = OptionsOf(call, request),
+                 reply = std::move(reply)](const absl::Status& checked) mutable {
+    if (!checked.ok()) return reply(checked);
+    SubmitChange(*context, caller, std::move(command), std::move(options),
+                 Translating<metadata::Answer>(std::move(reply), fill));
+  };
+  // A repeated request has swapped already. The controller refuses a caller without the right, who
+  // mustn't learn who reads the topic.
+  const bool checks =
+      request.swap() && !request.force() &&
+      context_->metadata->image()->FindRequestResult(request.request_id()) == nullptr &&
+      context_->authorizer->May(call.caller, Operation::kDelete, TopicNamed(name));
+  if (!checks) return submit(absl::OkStatus());
+  CheckNoGroupRuns(context_, call, name, "", std::move(submit));
 }
 
 void TopicApi::PurgeTopic(const CallContext& call, v1::PurgeTopicRequest request,

@@ -96,7 +96,8 @@ std::string BuiltInValue(const Context& context, const metadata::MetadataImage& 
   if (definition.name == "min.insync.replicas") {
     return Cat(metadata::DefaultMinInSync(image.brokers().size()));
   }
-  if (definition.name != metadata::kFlushMessagesName) return std::string(definition.default_value);
+  if (definition.name != metadata::kFlushMessagesName)
+    return std::string(BuiltInDefault(image.configs(), definition));
   ConfigValues of_new_topic;
   metadata::SetFirstDurability(
       metadata::WithClusterDefaults(image.configs(), context.config->topic_defaults),
@@ -104,14 +105,15 @@ std::string BuiltInValue(const Context& context, const metadata::MetadataImage& 
   return metadata::FlushMessagesOf(of_new_topic);
 }
 
-std::string DefaultIn(const metadata::TopicState& topic, const ConfigDefinition& definition) {
+std::string DefaultIn(const metadata::MetadataImage& image, const metadata::TopicState& topic,
+                      const ConfigDefinition& definition) {
   if (definition.name == "min.insync.replicas") {
     return Cat(metadata::DefaultMinInSync(metadata::FewestReplicas(topic)));
   }
   // A tool that writes back what it has read must not change the durability.
   if (definition.name == metadata::kFlushMessagesName)
     return metadata::FlushMessagesOf(topic.configs);
-  return std::string(definition.default_value);
+  return std::string(BuiltInDefault(image.configs(), definition));
 }
 
 // As in Kafka, a listener without a name is called after its security.protocol.
@@ -146,9 +148,11 @@ void AddFixedSettings(const Context& context, const metadata::MetadataImage& ima
   add("listeners", ConfigType::kList, absl::StrJoin(listening, ","));
   add("log.dirs", ConfigType::kList, config.data_directory);
   add("node.id", ConfigType::kInt, Cat(config.node_id));
+  // Kafka has no value for no limit, so its highest one stands for that.
+  const int64_t offsets_kept_ms =
+      metadata::OffsetsRetentionMs(image.configs(), config.groups_offsets_retention_ms);
   add("offsets.retention.minutes", ConfigType::kInt,
-      Cat(metadata::OffsetsRetentionMs(image.configs(), config.groups_offsets_retention_ms) /
-          60'000));
+      Cat(offsets_kept_ms < 0 ? INT32_MAX : offsets_kept_ms / 60'000));
   add("process.roles", ConfigType::kList, "broker,controller");
   add("socket.request.max.bytes", ConfigType::kInt,
       Cat(metadata::RequestLimitFor(metadata::BatchLimitOf(image.configs()),
@@ -184,7 +188,8 @@ std::vector<ListedSetting> ListTopicSettings(const Context& context,
     if (!unlisted) {
       MaybeAddLevel(image->configs().cluster.values, of_broker, kFromCluster, &setting);
       MaybeAddLevel(file, of_broker, kFromFile, &setting);
-      AddLevel(KafkaNameOf(of_broker), DefaultIn(topic, definition), kFromDefault, &setting);
+      AddLevel(KafkaNameOf(of_broker), DefaultIn(*image, topic, definition), kFromDefault,
+               &setting);
     }
     if (!setting.value.has_value()) continue;
     if (definition.name == "max.message.bytes") {

@@ -54,7 +54,8 @@ class Producing : public std::enable_shared_from_this<Producing> {
     // Also without an answer, a request takes its place until it's stored. That slows the client
     // down, where a full queue would drop its records.
     append_.policy.acks = request.acks == -1 ? Acks::kAll : Acks::kLeader;
-    const int32_t timeout_ms = request.timeout_ms > 0 && request.acks == -1
+    append_.policy.is_answered = wants_answer_;
+    const int32_t timeout_ms = request.timeout_ms > 0 && wants_answer_
                                    ? std::min(request.timeout_ms, kProduceTimeoutMsMax)
                                    : kProduceTimeoutMsDefault;
     append_.policy.deadline = service.clock->Now() + std::chrono::milliseconds(timeout_ms);

@@ -26,12 +26,36 @@ class ClusterFinalizeUpgrade : public AdminCommand {
       CATAMARAN_ASSIGN_OR_RETURN(change, admin_->FinalizeUpgrade(change.feature_level));
     }
     Show(FeatureLevelReport(change, dry_run_));
+    if (!dry_run_ && change.previous_feature_level < kFeatureLevelOfSafeDefaults &&
+        change.feature_level >= kFeatureLevelOfSafeDefaults) {
+      TellRetention();
+    }
     CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
     const std::string rest = UnfinishedUpgrade(cluster.brokers);
     if (!changes && !rest.empty()) console_->Warn(rest);
     return ExitCode::kOk;
   }
 
+  // The upgrade has stored the former default, unless somebody had chosen a retention.
+  void TellRetention() {
+    const auto config = admin_->DescribeClusterConfig();
+    if (!config.ok()) return console_->Warn("Check the default retention: topic.retention.ms.");
+    for (const auto& setting : config->settings) {
+      if (setting.name != "topic.retention.ms") continue;
+      if (setting.value == "-1") {
+        console_->Note(
+            "Topics without a retention.ms of their own keep their records without a limit, so "
+            "disks fill. 'catamaran config set cluster topic.retention.ms=7d' sets one.");
+      } else if (setting.origin == client::ConfigOrigin::kCluster) {
+        console_->Note(Cat(
+            "Topics without a retention.ms of their own still delete old records, by the "
+            "cluster's setting topic.retention.ms=",
+            setting.value, ". 'catamaran config unset cluster topic.retention.ms' keeps them."));
+      }
+    }
+  }
+
+  static constexpr int32_t kFeatureLevelOfSafeDefaults = 25;
   static constexpr int32_t kLevelMax = 1'000'000;
 
   int32_t level_ = 0;  // 0: the highest that all brokers support

@@ -78,27 +78,8 @@ class TopicUndelete : public TrashCommand {
     const absl::Status status = admin_->DescribeTopic(name).status();
     if (ReasonOf(status) == Reason::kUnknownTopic) return absl::OkStatus();
     CATAMARAN_RETURN_IF_ERROR(status);
-    CATAMARAN_RETURN_IF_ERROR(CheckNoGroupRuns(name));
     newer_.insert(name);
     return absl::OkStatus();
-  }
-
-  // A consumer of Kafka knows a topic by its name. It keeps its position in the newer topic, and
-  // its next commit replaces the offset that has come back. So a restart after the swap is too
-  // late. The API doesn't tell these groups from those of our libraries.
-  absl::Status CheckNoGroupRuns(const std::string& name) {
-    if (forces_) return absl::OkStatus();
-    std::set<std::string> groups;
-    const bool is_complete = AddRunningGroups(name, &groups);
-    if (groups.empty() && is_complete) return absl::OkStatus();
-    return MakeFailure(
-        absl::StatusCode::kFailedPrecondition, "CONSUMERS_RUNNING",
-        Cat(groups.empty() ? "Consumers might" : Cat("Consumers of ", NameGroups(groups)),
-            " still read the newer topic ", name,
-            ". Kafka's consumers would keep their positions, and skip records of the topic that "
-            "comes back. Nothing was changed."),
-        "Stop the consumers, and repeat the command. If all use Catamaran's own libraries, pass "
-        "--force instead.");
   }
 
   static std::string NameGroups(const std::set<std::string>& groups) {
@@ -165,6 +146,7 @@ class TopicUndelete : public TrashCommand {
     request.set_topic_id(topic.id.uuid.ToBytes());
     request.set_new_name(new_name_.value_or(""));
     request.set_swap(swap);
+    request.set_force(forces_);
     request.set_validate_only(validate_only);
     return request;
   }
@@ -172,6 +154,8 @@ class TopicUndelete : public TrashCommand {
   absl::Status Call(const DeletedTopic& topic, bool swap, bool validate_only) {
     const absl::Status status =
         admin_->Call<v1::UndeleteTopicResponse>(RequestFor(topic, swap, validate_only)).status();
+    if (ReasonOf(status) == Reason::kGroupNotEmpty)
+      return WithHint(status, "If all consumers use Catamaran's own libraries, pass --force.");
     if (ReasonOf(status) != Reason::kTopicExists) return status;
     return WithHint(
         status, "Pass --swap to put the newer topic into the trash, or --as NAME to have both.");
@@ -183,9 +167,7 @@ class TopicUndelete : public TrashCommand {
     const bool swaps = newer_.contains(name);  // only those that the question has named
     std::set<std::string> groups;
     if (swaps && forces_) AddRunningGroups(name, &groups);
-    // A consumer can have started while the question was open.
-    absl::Status status = swaps && asks() ? CheckNoGroupRuns(name) : absl::OkStatus();
-    if (status.ok()) status = Call(topic, swaps, dry_run_);
+    const absl::Status status = Call(topic, swaps, dry_run_);
     TopicOutcome outcome = OutcomeOf(topic, status, dry_run_ ? "would_be_undeleted" : "undeleted",
                                      Cat(dry_run_ ? "Would undelete topic " : "Undeleted topic ",
                                          topic.name, name == topic.name ? "" : " as " + name, "."));
@@ -213,15 +195,14 @@ class TopicUndelete : public TrashCommand {
     return outcome;
   }
 
-  // False: some might be missing. Each search is new, since its time runs from its start.
-  bool AddRunningGroups(const std::string& topic, std::set<std::string>* groups) {
+  // Each search is new, since its time runs from its start.
+  void AddRunningGroups(const std::string& topic, std::set<std::string>* groups) {
     absl::StatusOr<ReaderSearch> search = ReaderSearch::Open(global_, console_);
-    if (!search.ok()) return false;
+    if (!search.ok()) return;
     const TopicReaders readers = search->ReadersOf(topic);
     for (const TopicReader& reader : readers.all) {
       if (!reader.is_queue && reader.members != 0) groups->insert(reader.name);
     }
-    return readers.is_complete;
   }
 
   static constexpr size_t kGroupsNamedMax = 10;

@@ -50,8 +50,14 @@ function Summary({ group, time }: { group: Group; time: number }) {
   const lags = group.positions.map(lagOf);
   const records = lags.includes(-1) ? undefined : sum(lags);
   const oldest = group.positions.reduce((highest, { lag_ms }) => Math.max(highest, Number(lag_ms)), 0);
+  const missed = sum(group.positions.map(({ missed_records }) => Number(missed_records)));
   return (
     <>
+      {missed > 0 && (
+        <Notice tone="warning" title={`Missed records: up to ${count(missed)}`}>
+          They were deleted before the group had committed them.
+        </Notice>
+      )}
       <Figures
         of={{
           Lag: <Aged ms={oldest}>{count(records)}</Aged>,

@@ -78,7 +78,7 @@ function Undelete({ topic }: { topic: Deleted }) {
         <>
           <h3>The other topic</h3>
           <Deletion {...deletion} />
-          {deletion.isAllowed && <p>Restart its consumers afterwards: they might keep its offsets.</p>}
+          {deletion.isAllowed && <p>Stop its consumers first: they might keep its offsets.</p>}
         </>
       )}
     </Action>

@@ -96,6 +96,16 @@ bool Says(GroupScript& script, const std::string& line, const char* expected) {
   return absl::StrContains(script.Run(line), expected);
 }
 
+TEST(CoordinatorTest, ByDefaultOffsetsStayAsLongAsTheirTopic) {
+  GroupScript script;
+  script.Run("create t partitions=1");
+  script.Run("commit t:0@1");
+  script.Run("clock ahead_days=400 confirmed");
+  script.Run("restart");
+  script.Run("wait seconds=50000");
+  EXPECT_TRUE(Says(script, "fetch", "t:0@1"));
+}
+
 TEST(CoordinatorTest, NothingExpiresWithoutAConfirmedClock) {
   GroupScript script({.offsets_retention = std::chrono::minutes(5)});
   script.Run("create t partitions=1");

@@ -130,6 +130,34 @@ TEST_F(UndoTest, NoGroupExpiresWhileItsTopicIsInTheTrashOrJustAfterwards) {
   EXPECT_THAT(Offsets(), Not(HasSubstr("offset: 1")));
 }
 
+TEST_F(UndoTest, TheTimeInTheTrashDoesNotCountForRetention) {
+  ASSERT_TRUE(broker_.ConfirmClock().ok());
+  ASSERT_TRUE(
+      broker_.Submit(metadata::UpdateTopicConfigCommand{"t", {{"retention.ms", "100000"}}}).ok());
+  ASSERT_TRUE(broker_.Produce("t", "d").ok());
+  Run(40);
+  ASSERT_THAT(Delete(), StartsWith("OK"));
+  Run(300);
+  ASSERT_THAT(Undelete(), StartsWith("OK"));
+  Run(50);
+  EXPECT_EQ(Values(), "abcd");
+  Run(20);
+  EXPECT_EQ(Values(), "OFFSET_OUT_OF_RANGE");
+}
+
+TEST_F(UndoTest, ASwapWaitsForGroupsAlsoThoseThatTheCallerCannotDescribe) {
+  ASSERT_THAT(Delete(), StartsWith("OK"));
+  ASSERT_TRUE(broker_.CreateTopic("t").ok());
+  ASSERT_THAT(Ask(api().groups, &GroupApi::GroupHeartbeat,
+                  "group: 'g' member_id: 'm' subscription { topics: 't' }"),
+              StartsWith("OK"));
+  broker_.authorizer.denies = [](const Right& right) {
+    return right == Right(Operation::kDescribe, Resource::kGroup, "g");
+  };
+  EXPECT_EQ(Undelete("swap: true"), "GROUP_NOT_EMPTY");
+  EXPECT_THAT(Undelete("swap: true force: true"), StartsWith("OK"));
+}
+
 TEST_F(UndoTest, AStreamDoesNotFollowItsTopicToAnotherName) {
   const auto writer = std::make_shared<TestWriter<v1::FetchStreamResponse>>();
   const auto stream = api().batch->FetchStream({}, writer);
@@ -238,7 +266,7 @@ TEST_F(UndoTest, APreviewCountsRecordsAndReadersAndChangesNothing) {
   Run(10);
   ASSERT_TRUE(broker_.Produce("t", "d").ok());
   const std::string by_age = Preview("set_configs { key: 'retention.ms' value: '5000' }");
-  EXPECT_THAT(by_age, HasSubstr("retention.ms falls from 7d to 5s\" records: 3 bytes: "));
+  EXPECT_THAT(by_age, HasSubstr("retention.ms falls from no limit to 5s\" records: 3 bytes: "));
   EXPECT_THAT(by_age,
               HasSubstr("total_records: 4 readers { name: \"q\" is_queue: true member_count: 1 "
                         "unread_records: 1 } readers { name: \"g\" unread_records: 2 } }"));

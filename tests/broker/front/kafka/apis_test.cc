@@ -165,6 +165,8 @@ TEST_F(KafkaDiscoveryTest, MetadataCreatesTopicsOnlyIfClientAndBrokerAllowIt) {
   EXPECT_EQ(describe("__consumer_offsets", true).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(describe("__transaction_state", true).error_code, kUnknownTopicOrPartition);
   EXPECT_EQ(describe("new", true).partitions.at(0).leader_id, 0);
+  ASSERT_TRUE(broker().DeleteTopic("new").ok());
+  EXPECT_EQ(describe("new", true).error_code, kUnknownTopicOrPartition) << "it's in the trash";
   client_->config.kafka_auto_create_topics = false;
   EXPECT_EQ(describe("other", true).error_code, kUnknownTopicOrPartition);
 }

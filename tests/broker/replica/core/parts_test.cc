@@ -463,6 +463,20 @@ TEST(ReplicationFramesTest, CopiesSayThatOnlyASourceHasCompactedThem) {
   EXPECT_TRUE(std::get<CopiedBatches>(std::get<PeerMessage>(read.at(0)).body).as_fed);
 }
 
+TEST(ReplicationFramesTest, CopiesSayWhenTheirSegmentArrived) {
+  const auto through_frame = [](storage::SegmentDates dates) {
+    OutgoingFrame frame;
+    AppendMessage(PeerMessage{Partition(), CopiedBatches{.as_fed = true, .dates = dates}}, &frame);
+    return ParseFrame(JoinParts(frame.Take()));
+  };
+  const storage::SegmentDates dates = {TimestampMs(5), TimestampMs(9)};
+  const std::vector<LinkMessage> read = through_frame(dates).value();
+  const auto& copies = std::get<CopiedBatches>(std::get<PeerMessage>(read.at(0)).body);
+  EXPECT_EQ(copies.dates, dates);
+  EXPECT_TRUE(copies.as_fed);
+  EXPECT_FALSE(through_frame({TimestampMs(9), TimestampMs(5)}).ok());
+}
+
 // A leader has one copy of a batch, however many followers get it.
 TEST(ReplicationFramesTest, LargeBatchesAreShared) {
   const Buffer large = Buffer::Copy(std::string(100'000, 'b'));
