@@ -13,6 +13,7 @@
 #include <tuple>
 #include <vector>
 
+#include "base/ip_network.h"
 #include "client/queue_admin.h"
 #include "client/schema_registry.h"
 
@@ -98,10 +99,16 @@ struct User {
 
 struct AclOrder {
   static auto Key(const client::Acl& acl) {
-    return std::tie(acl.principal, acl.resource, acl.name, acl.pattern, acl.operation, acl.effect,
-                    acl.host);
+    return std::tie(acl.principal, acl.resource, acl.name, acl.pattern, acl.operation, acl.effect);
   }
-  bool operator()(const client::Acl& a, const client::Acl& b) const { return Key(a) < Key(b); }
+  // All spellings of a host are equal, as in the broker's filters.
+  static std::string Host(const client::Acl& acl) {
+    const std::optional<IpNetwork> network = IpNetwork::Parse(acl.host);
+    return network.has_value() ? network->ToString() : acl.host;
+  }
+  bool operator()(const client::Acl& a, const client::Acl& b) const {
+    return Key(a) != Key(b) ? Key(a) < Key(b) : a.host != b.host && Host(a) < Host(b);
+  }
 };
 using Acls = std::set<client::Acl, AclOrder>;  // every field is set
 
