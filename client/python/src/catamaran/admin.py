@@ -338,7 +338,7 @@ class Admin:
         return self._update_user(name, password, add_groups, remove_groups, _proto.USER_EXPECTATION_EXISTING)
 
     def delete_user(self, name: str) -> None:
-        """Deletes a user, and ends its connections and tokens. Its ACLs and quotas stay. Reason: UNKNOWN_USER."""
+        """Deletes a user and its allowances, and ends its connections and tokens. Reason: UNKNOWN_USER."""
         self.call(_proto.DeleteUserRequest(name=name))
 
     def list_users(self) -> list[User]:
