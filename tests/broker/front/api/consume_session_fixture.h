@@ -30,9 +30,9 @@ class ConsumeSessionTest : public testing::Test {
     const auto session = broker_.node().group_api().Consume(call_, client);
     client->session = session.get();
     streams_.emplace_back(client, session);
-    v1::ConsumeRequest request = ScriptedConsumer::Request(
-        "open { group: 'g' topics: 't' offset_reset: OFFSET_RESET_EARLIEST "
-        "session_timeout_ms: 10000 }");
+    v1::ConsumeRequest request =
+        ScriptedConsumer::Request("open { group: 'g' topics: 't' session_timeout_ms: 10000 }");
+    request.mutable_open()->set_offset_reset(offset_reset_);
     request.MergeFrom(ScriptedConsumer::Request(Cat("open { ", fields, " }")));
     request.mutable_open()->set_resume_token(token);
     session->OnMessage(request);
@@ -74,6 +74,7 @@ class ConsumeSessionTest : public testing::Test {
 
   SimBroker broker_{9};
   CallContext call_;
+  v1::OffsetReset offset_reset_ = v1::OFFSET_RESET_EARLIEST;
   std::vector<std::pair<std::shared_ptr<ScriptedConsumer>, std::shared_ptr<const void>>> streams_;
 };
 

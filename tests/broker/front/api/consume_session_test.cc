@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "broker/service/transactions/transactions.h"
 #include "gmock/gmock.h"
+#include "metadata/image/safe_defaults.h"
 #include "tests/broker/front/api/consume_session_fixture.h"
 
 namespace catamaran::broker {
@@ -511,6 +512,29 @@ TEST_F(ConsumeSessionTest, AnOldStreamJoinsAgainUnlessItsBrokerWasPaused) {
   Run(25);
   EXPECT_EQ(client.end(), "LEADER_UNKNOWN") << "a stream went on after a pause";
   EXPECT_EQ(Group().members_size(), 0);
+}
+
+class ConsumeStartTest : public ConsumeSessionTest {
+ protected:
+  void SetUp() override {}
+  // Where a new group starts that doesn't say.
+  int64_t StartAt(int32_t feature_level) {
+    broker_.controller_limits.first_feature_level = feature_level;
+    ConsumeSessionTest::SetUp();
+    offset_reset_ = v1::OFFSET_RESET_UNSPECIFIED;
+    Open();
+    Run(5);
+    EXPECT_TRUE(Group().positions(0).has_committed());
+    return Committed();
+  }
+};
+
+TEST_F(ConsumeStartTest, IsTheFirstRecord) {
+  EXPECT_EQ(StartAt(metadata::kFeatureLevelOfSafeDefaults), 0);
+}
+
+TEST_F(ConsumeStartTest, IsTheEndUntilTheUpgradeIsFinalized) {
+  EXPECT_EQ(StartAt(metadata::kFeatureLevelOfSafeDefaults - 1), 10);
 }
 
 }  // namespace

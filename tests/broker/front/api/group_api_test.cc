@@ -5,7 +5,6 @@
 
 #include "base/error.h"
 #include "broker/service/consume/consume_session.h"
-#include "metadata/image/safe_defaults.h"
 #include "tests/broker/sim_broker.h"
 
 namespace catamaran::broker {
@@ -279,32 +278,6 @@ TEST_F(ConsumeTest, HandsAPartitionOverWhenItsRecordsAreAcknowledged) {
   Run(12);
   EXPECT_EQ(second.client->values, (std::vector<std::string>{"0", "1", "2"}));
   second.session->OnClosed();
-}
-
-class ConsumeStartTest : public ConsumeTest {
- protected:
-  void SetUp() override {}
-  // What a new group that names no start gets of one earlier and one later record.
-  std::vector<std::string> ReadAt(int32_t feature_level) {
-    broker_.controller_limits.first_feature_level = feature_level;
-    ConsumeTest::SetUp();
-    offset_reset_ = v1::OFFSET_RESET_UNSPECIFIED;
-    Produce(0, 1);
-    Stream stream = Open();
-    Run(5);
-    Produce(1, 2);
-    Run(1);
-    stream.session->OnClosed();
-    return stream.client->values;
-  }
-};
-
-TEST_F(ConsumeStartTest, IsTheFirstRecord) {
-  EXPECT_EQ(ReadAt(metadata::kFeatureLevelOfSafeDefaults), (std::vector<std::string>{"0", "1"}));
-}
-
-TEST_F(ConsumeStartTest, IsTheEndUntilTheUpgradeIsFinalized) {
-  EXPECT_EQ(ReadAt(metadata::kFeatureLevelOfSafeDefaults - 1), std::vector<std::string>{"1"});
 }
 
 TEST_F(ConsumeTest, WhoBeganAtTheEndLeavesItsPlaceToTheNext) {
