@@ -55,6 +55,7 @@ JobTerms TermsOf(const Record& record, const metadata::JobRules& rules) {
 
 Judgment Judge(const JobTerms& terms, const Circumstances& circumstances) {
   using Kind = Judgment::Kind;
+  if (terms.has_too_many_headers) return {Kind::kUndecodable};
   if (terms.is_filtered) return {Kind::kFiltered};
   if (terms.fault != TimeFault::kNone) return {.kind = Kind::kInvalid, .fault = terms.fault};
   const TimestampMs due = std::max(terms.scheduled, terms.delayed);
@@ -76,6 +77,8 @@ Judgment Judge(const JobTerms& terms, const Circumstances& circumstances) {
 
 std::string DeathReasonOf(const JobTerms& terms, const Judgment& judgment) {
   if (judgment.kind == Judgment::Kind::kExpired) return "It expired before a worker finished it.";
+  if (judgment.kind == Judgment::Kind::kUndecodable)
+    return Cat("It has more than ", kDecodedHeadersMax, " headers. Read it from its topic.");
   return Cat("Its header ", terms.expiry_has_fault ? kExpireAtHeader : kDeliverAtHeader, " ",
              ExplainTimeFault(judgment.fault));
 }

@@ -20,6 +20,8 @@ struct JobTerms {
   TimeFault fault = TimeFault::kNone;
   bool expiry_has_fault = false;  // `fault` is that of the other header
   bool is_filtered = false;
+  // They weren't decoded (kDecodedHeadersMax), so it can be neither judged nor copied.
+  bool has_too_many_headers = false;
   bool operator==(const JobTerms&) const = default;
 };
 
@@ -41,7 +43,7 @@ struct Circumstances {
 inline constexpr TimestampMs kOnceClockIsTrusted{1};
 
 struct Judgment {
-  enum class Kind : uint8_t { kReady, kLater, kExpired, kInvalid, kFiltered };
+  enum class Kind : uint8_t { kReady, kLater, kExpired, kInvalid, kFiltered, kUndecodable };
   Kind kind = Kind::kReady;
   TimestampMs due{0};                  // kLater. Invariant: the circumstances haven't reached it
   TimeFault fault = TimeFault::kNone;  // kInvalid
@@ -50,7 +52,8 @@ struct Judgment {
 // A record that is due is never refused for its distance or for the topic's retention.
 Judgment Judge(const JobTerms& terms, const Circumstances& circumstances);
 
-// The reason in the dead letter of an expired or invalid record. It has no text of the record.
+// The reason in the dead letter of an expired, invalid or undecodable record. It has no text of the
+// record.
 std::string DeathReasonOf(const JobTerms& terms, const Judgment& judgment);
 
 }  // namespace catamaran::broker

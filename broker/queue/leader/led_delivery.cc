@@ -140,7 +140,9 @@ void LedPartition::WriteDeadLetters() {
       const bool is_gone =
           run->first < session_.view.log_start || run->first == session_.unreadable;
       if (window == nullptr && !is_gone) break;
-      if (record != nullptr) {
+      if (record != nullptr && window->ExtentAt(run->first)->terms.has_too_many_headers) {
+        letter.omitted = "too large";
+      } else if (record != nullptr) {
         letter.record = CopyOf(*record);
       } else {
         letter.omitted = run->first == session_.unreadable ? "unreadable" : "deleted";

@@ -75,9 +75,10 @@ RunState QueuePartitionCore::Postponed(const RecordRun& run, const JobTerms& ter
 }
 
 bool QueuePartitionCore::Screen(const LogExtents& log, RecordRun* run) {
-  if (!config_->jobs.any()) return true;
+  const bool has_rules = config_->jobs.any();
   for (const Extent& extent : log.From(run->first)) {
     if (extent.first >= run->end) break;
+    if (!has_rules && !extent.terms.has_too_many_headers) continue;
     const Judgment judgment = Judge(extent.terms, circumstances_);
     if (judgment.kind == Judgment::Kind::kReady) continue;
     if (extent.first > run->first) {
@@ -107,6 +108,8 @@ void QueuePartitionCore::Refuse(RecordRun run, const JobTerms& terms, const Judg
       tally_.jobs_expired += run.size();
       drops = !has_letter;  // no redrive would deliver it
       if (drops) dropped_jobs_.expired += run.size();
+      break;
+    case Judgment::Kind::kUndecodable:
       break;
     case Judgment::Kind::kInvalid:
       tally_.invalid_times += run.size();

@@ -12,6 +12,10 @@ namespace {
 
 constexpr int64_t kQuickWindowBytesMax = 64 << 10;
 constexpr int64_t kDecodedWindowBytesMax = 4 << 20;
+// A small batch can decompress to millions of records or headers, which take many times more once
+// they are listed. Above this, a window has only a part of the batch.
+constexpr size_t kListedBytesMax = 32 << 20;
+static_assert(kListedBytesMax > kDecodedWindowBytesMax, "such a part ends its window");
 constexpr int64_t kFieldOverheadBytes = 32;
 
 KeyHash HashOfKey(const std::optional<std::string_view>& key) {
@@ -19,19 +23,21 @@ KeyHash HashOfKey(const std::optional<std::string_view>& key) {
   return KeyHash(std::hash<std::string_view>()(*key) | 2);
 }
 
-int64_t MemoryOf(const Record& record) {
-  size_t bytes = sizeof(Record) + sizeof(Extent) + record.key.value_or("").size() +
-                 record.value.value_or("").size();
-  for (const RecordHeader& header : record.headers) {
-    bytes += sizeof(RecordHeader) + header.key.size() + header.value.value_or("").size();
-  }
-  return static_cast<int64_t>(bytes);
+size_t ListedBytesOf(const Record& record) {
+  return sizeof(Record) + sizeof(Extent) + record.headers.size() * sizeof(RecordHeader);
+}
+
+size_t ContentBytesOf(const Record& record) {
+  size_t bytes = record.key.value_or("").size() + record.value.value_or("").size();
+  for (const RecordHeader& header : record.headers)
+    bytes += header.key.size() + header.value.value_or("").size();
+  return bytes;
 }
 
 }  // namespace
 
 LogWindow::LogWindow(Offset from, const storage::ReadResult& data, bool shows_compaction)
-    : from_(from), to_(std::max(from, data.next_offset)) {
+    : asked_(from), from_(from), to_(std::max(from, data.next_offset)) {
   HiddenBatches hidden(data.aborted);
   for (const Buffer& run : data.batches_runs) {
     bytes_ += static_cast<int64_t>(run.size());
@@ -96,21 +102,37 @@ absl::StatusOr<int64_t> LogWindow::DecodeBatch(const metadata::QueueConfig& conf
                              BatchRecords::Open(batch->bytes.view(), decompressed_bytes_max));
   batch->opened = std::make_unique<BatchRecords>(std::move(opened));
   const bool has_rules = config.jobs.any();
-  const bool holds_all = batch->header.codec() != Codec::kNone;
-  int64_t memory = 0;
+  size_t listed = 0;
+  size_t content = 0;
   RecordIterator records = batch->opened->begin_reading();
-  for (Record record; records.Next(&record);) {
-    if (holds_all || Covers(record.offset)) memory += MemoryOf(record);
-    if (record.offset >= to_ && !holds_all) break;
+  for (Record record; records.NextWithoutHeaders(&record) && record.offset < to_;) {
     if (!Covers(record.offset)) continue;
+    if (listed > kListedBytesMax && record.offset > asked_) {
+      Narrow(from_, record.offset);
+      break;
+    }
+    if (listed > kListedBytesMax) {  // this is the first batch, and nobody has asked for these
+      Narrow(record.offset, to_);
+      extents_.clear();
+      batch->records.clear();
+      listed = content = 0;
+    }
+    JobTerms terms;
+    if (has_rules || is_decoded_) {
+      terms.has_too_many_headers = records.has_too_many_headers();
+      if (!terms.has_too_many_headers && !records.DecodeHeaders(&record)) break;
+    }
+    if (has_rules && !terms.has_too_many_headers) terms = TermsOf(record, config.jobs);
+    listed += ListedBytesOf(record);
+    content += ContentBytesOf(record);
     Extend({record.offset, record.offset + 1,
-            config.orders_by_key ? HashOfKey(record.key) : KeyHash::kUnknown,
-            has_rules ? TermsOf(record, config.jobs) : JobTerms()});
+            config.orders_by_key ? HashOfKey(record.key) : KeyHash::kUnknown, terms});
     if (is_decoded_) batch->records.push_back(std::move(record));
   }
   CATAMARAN_RETURN_IF_ERROR(records.status());
+  content = std::max(content, batch->opened->decompressed_bytes());
   if (!is_decoded_) batch->opened.reset();
-  return memory;
+  return static_cast<int64_t>(listed + content);
 }
 
 const LogWindow::Batch* LogWindow::BatchFrom(Offset offset) const {

@@ -34,7 +34,8 @@ class LogWindow {
   void Narrow(Offset from, Offset to);
   bool is_narrow() const { return is_narrow_; }
   // Gives extents() the keys and terms that `config` needs. Only with `keeps_records` is the window
-  // decoded afterwards. Ends the window early if its records need much memory. Errors: those of
+  // decoded afterwards. Ends the window early if its records need much memory. It then becomes
+  // narrow if a single batch needs too much, but still covers `from`. Errors: those of
   // BatchRecords.
   absl::Status Decode(const metadata::QueueConfig& config, bool keeps_records,
                       size_t decompressed_bytes_max);
@@ -57,6 +58,7 @@ class LogWindow {
   absl::StatusOr<int64_t> DecodeBatch(const metadata::QueueConfig& config,
                                       size_t decompressed_bytes_max, Batch* batch);
 
+  Offset asked_;  // the offset of the read
   Offset from_;
   Offset to_;
   std::vector<Batch> batches_;
