@@ -12,6 +12,7 @@ class QueueDescribe : public QueueCommand<> {
         "  catamaran queue describe mails\n"
         "  catamaran queue describe mails -o json");
     DefineQueue(flags);
+    flags.AllowPartial(&allows_partial_, "the counts are incomplete");
   }
 
   Outcome Run() override {
@@ -35,8 +36,11 @@ class QueueDescribe : public QueueCommand<> {
       report.next += Cat("catamaran queue redrive ", ShellWord(queue_),
                          ", or catamaran queue discard ", ShellWord(queue_));
     }
-    return Show(report);
+    return Show(report,
+                queue.incomplete.ok() || allows_partial_ ? ExitCode::kOk : ExitCode::kPartial);
   }
+
+  bool allows_partial_ = false;
 };
 
 template std::unique_ptr<Command> New<QueueDescribe>();
