@@ -104,12 +104,11 @@ class Bench {
     ProducerRecord record;
     record.topic = topic;
     record.value = value;
-    int64_t delivered = 0;
     const double own = OwnCpuSeconds(), theirs = CpuSecondsOfProcess(broker_->pid(1));
     const MonotonicTime start = SystemClock().Now();
     for (int64_t i = 0; i < records_; ++i) {
       if (callbacks) {
-        Require((*producer)->Send(record, [&](const auto& d) { delivered += d.ok() ? 1 : 0; }),
+        Require((*producer)->Send(record, [](const auto& d) { Require(d.status(), "store"); }),
                 "send");
       } else {
         Require((*producer)->Send(record), "send");
