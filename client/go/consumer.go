@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -30,11 +31,11 @@ type ConsumerOptions struct {
 	StartAtEnd     bool          // A new group reads only new records. Default: it starts at the first record.
 	InstanceID     string        // A name that this member keeps across restarts, so that it keeps its partitions.
 	SessionTimeout time.Duration // If the connection is broken for this long, other members get the partitions. 0: 45 s.
-	OnGap          func(Gap)     // Called by Next when records can't be read any more. Default: logs a warning.
+	OnGap          func(Gap)     // Called by Next when records can't be read any more. Default: Next returns an error, once.
 
 	// If Next isn't called for this long, the consumer commits what was processed and leaves the group, so that other members
 	// get its partitions. The next call of Next reports them as lost, and joins again. The time in which Next waits for records
-	// doesn't count. From 1 s to 24 h. 0: no limit.
+	// doesn't count. From 1 s to 24 h, or NoPollIntervalMax. 0: 5 minutes.
 	PollIntervalMax time.Duration
 
 	// The broker sends ahead until it reaches one of these limits, and always one record. A rebalance waits until all is
@@ -71,6 +72,18 @@ type Gap struct {
 	Position  int64  // The next offset without the gap.
 	ResumesAt int64  // The offset at which reading resumes.
 	Records   int64  // The maximum number of affected records.
+}
+
+// asError is the report for a program without OnGap.
+func (g *Gap) asError() *Error {
+	message := fmt.Sprintf("Up to %d records of %s-%d can't be read any more (cause: %s), and reading resumes at offset %d. "+
+		"Read again to continue behind the gap, or set a handler for gaps. Process needs that handler, OnGap.",
+		g.Records, g.Topic, g.Partition, g.Cause, g.ResumesAt)
+	return newError(ReasonOffsetOutOfRange, message, map[string]string{
+		"topic": g.Topic, "partition": strconv.Itoa(int(g.Partition)), "cause": g.Cause,
+		"position": strconv.FormatInt(g.Position, 10), "resumes_at": strconv.FormatInt(g.ResumesAt, 10),
+		"records": strconv.FormatInt(g.Records, 10),
+	})
 }
 
 var gapCauses = map[v1.ConsumeResponse_Gap_Cause]string{
@@ -112,14 +125,14 @@ func (o *ConsumerOptions) prepare() (*connections, error) {
 	if o.PrefetchRecords < 0 || o.PrefetchRecords > prefetchRecordsMax || o.PrefetchBytes < 0 || o.PrefetchBytes > 64<<20 {
 		return nil, invalid("prefetch", "PrefetchRecords or PrefetchBytes isn't valid. Use 0 to 1,000,000 records, and 0 to 64 MiB.")
 	}
-	if o.PollIntervalMax != 0 && (o.PollIntervalMax < pollIntervalMin || o.PollIntervalMax > pollIntervalLimit) {
+	if o.PollIntervalMax == 0 {
+		o.PollIntervalMax = DefaultPollIntervalMax
+	}
+	if o.PollIntervalMax != NoPollIntervalMax && (o.PollIntervalMax < pollIntervalMin || o.PollIntervalMax > pollIntervalLimit) {
 		return nil, invalid("poll_interval_max",
-			fmt.Sprintf("%v isn't a valid PollIntervalMax. Use 1 s to 24 h, or 0 for no limit.", o.PollIntervalMax))
+			fmt.Sprintf("%v isn't a valid PollIntervalMax. Use 1 s to 24 h, or NoPollIntervalMax.", o.PollIntervalMax))
 	}
 	o.Topics = slices.Clone(o.Topics)
-	if o.OnGap == nil {
-		o.OnGap = func(gap Gap) { slog.Warn("catamaran: records can't be read any more", "gap", gap) }
-	}
 	return connect(o.Brokers, o.ClientID, o.Security)
 }
 
@@ -155,6 +168,9 @@ func startConsumer(connections *connections, m *member, checkDelay time.Duration
 // Next returns the next record. It counts the previous one as processed. If ctx is done, it returns the error of ctx, even
 // if records are waiting, and can be called again.
 //
+// Without OnGap, a gap is an *Error with OFFSET_OUT_OF_RANGE and the metadata "resumes_at". It counts like a record: the next
+// call continues behind it, but after Close the group gets it again.
+//
 // An *Error with the metadata "offset" means that this partition can't be read any further, for example because its data
 // is damaged. Other partitions continue with the next call. After any other *Error, the consumer can't continue, and Next
 // and Commit return that error again. That is also the case if another consumer has taken its InstanceID.
@@ -163,6 +179,9 @@ func (c *Consumer) Next(ctx context.Context) (*StoredRecord, error) {
 		record, gap, err := c.member.take(ctx)
 		if record != nil || err != nil {
 			return record, err
+		}
+		if gap != nil && c.member.options.OnGap == nil {
+			return nil, gap.asError()
 		}
 		if gap != nil {
 			c.member.options.OnGap(*gap)

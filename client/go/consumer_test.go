@@ -234,6 +234,20 @@ func TestGapsAndStoppedPartitionsAreReported(t *testing.T) {
 	wantNext(t, consumer, "b", 9)
 }
 
+func TestAGapWithoutAHandlerIsAnErrorOnce(t *testing.T) {
+	consumer, group := newTestConsumer(t, ConsumerOptions{})
+	member := group.join()
+	member.sendRecords(1, 2, "a")
+	member.send(gapMessage(2, 3, 7))
+	member.sendRecords(3, 7, "b")
+	wantNext(t, consumer, "a", 2)
+	_, err := consumer.Next(testContext(t))
+	wantFailure(t, err, ReasonOffsetOutOfRange, "offset 7")
+	wantNext(t, consumer, "b", 7)
+	member.wantAcknowledged(1)
+	member.wantAcknowledged(2)
+}
+
 func TestCloseCommitsAndLeaves(t *testing.T) {
 	before := clientGoroutines()
 	consumer, group := newTestConsumer(t, ConsumerOptions{})

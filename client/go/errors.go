@@ -32,6 +32,7 @@ const (
 	ReasonDeadlineExceeded  = "DEADLINE_EXCEEDED"
 	ReasonFencedMemberEpoch = "FENCED_MEMBER_EPOCH"
 	ReasonLoginExpired      = "LOGIN_EXPIRED"
+	ReasonOffsetOutOfRange  = "OFFSET_OUT_OF_RANGE"
 	ReasonOutcomeUnknown    = "OUTCOME_UNKNOWN"
 	ReasonPermissionDenied  = "PERMISSION_DENIED"
 	ReasonRecordTooLarge    = "RECORD_TOO_LARGE"

@@ -120,7 +120,8 @@ func (m *member) take(ctx context.Context) (*StoredRecord, *Gap, error) {
 	return nil, nil, nil
 }
 
-// takeBunch is like take, but returns as much as one transaction can process. Nil: nothing has arrived.
+// takeBunch is like take, but returns as much as one transaction can process. Nil: nothing has arrived. Without
+// OnGap, a bunch ends before a gap, which is then the error of the next call.
 func (m *member) takeBunch(ctx context.Context, recordsMax int) (*bunch, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -130,9 +131,16 @@ func (m *member) takeBunch(ctx context.Context, recordsMax int) (*bunch, error) 
 	var b *bunch
 	for len(m.stream.queue) > 0 && (b == nil || len(b.records) < recordsMax && b.accepts(m.stream.queue[0])) {
 		first := m.stream.queue[0]
+		isError := first.message.GetGap() != nil && m.options.OnGap == nil
+		if isError && b != nil {
+			break
+		}
 		record, gap, err := m.takeFirst()
 		if err != nil {
 			return nil, err
+		}
+		if isError && gap != nil {
+			return nil, gap.asError()
 		}
 		if record == nil && gap == nil {
 			continue
@@ -158,7 +166,7 @@ func (m *member) beginTake(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// takeFirst takes from the first message in the queue. It returns nothing for a record that is skipped.
+// takeFirst takes from the first message in the queue. It returns nothing for a record or a gap that is skipped.
 func (m *member) takeFirst() (*StoredRecord, *Gap, error) {
 	first := m.stream.queue[0]
 	if records := first.message.GetRecords(); records != nil {
@@ -214,17 +222,24 @@ func (m *member) takeRecord(message *v1.ConsumeResponse_Records, c *claim) *Stor
 		stream.dropFirst()
 	}
 	next.isRepeated = c.hasProcessed(record)
-	if next.isRepeated && len(m.inHand) == 0 { // An acknowledgment also covers all earlier messages.
-		m.acknowledge(next)
-	} else {
-		m.inHand = append(m.inHand, next)
-	}
 	if next.isRepeated {
+		m.skip(next)
 		return nil
 	}
+	m.inHand = append(m.inHand, next)
 	return record
 }
 
+// skip passes a repeated step. It waits for what the caller has in hand, since an acknowledgment covers all earlier messages.
+func (m *member) skip(repeated step) {
+	if len(m.inHand) == 0 {
+		m.acknowledge(repeated)
+	} else {
+		m.inHand = append(m.inHand, repeated)
+	}
+}
+
+// takeGap returns nil for deleted records that the caller has already passed: by a seek, or by this gap on an earlier stream.
 func (m *member) takeGap(gap *v1.ConsumeResponse_Gap, c *claim) *Gap {
 	next := step{claim: c, offset: gap.GetResumesAt(), leaderEpoch: -1, isGap: true, completes: gap.GetMessageId()}
 	if c.version > 0 && c.offset == gap.GetResumesAt() {
@@ -234,6 +249,11 @@ func (m *member) takeGap(gap *v1.ConsumeResponse_Gap, c *claim) *Gap {
 		next.isRepeated, next.offset = true, c.offset
 	} else {
 		c.sought = nil
+	}
+	if gap.GetCause() == v1.ConsumeResponse_Gap_CAUSE_DELETED && c.version > 0 && c.offset >= gap.GetResumesAt() {
+		next.isRepeated, next.offset = true, c.offset
+		m.skip(next)
+		return nil
 	}
 	m.inHand = append(m.inHand, next)
 	return &Gap{

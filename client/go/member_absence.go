@@ -12,6 +12,12 @@ import (
 // The time is counted in steps, like a broker's silence. So no record costs a look at the clock, and a pause of the whole
 // process is only one step.
 
+// Values of ConsumerOptions.PollIntervalMax.
+const (
+	DefaultPollIntervalMax               = 5 * time.Minute
+	NoPollIntervalMax      time.Duration = -1 // A consumer whose application hangs keeps its partitions.
+)
+
 const (
 	pollIntervalMin   = time.Second
 	pollIntervalLimit = 24 * time.Hour

@@ -61,6 +61,15 @@ func TestWaitingForRecordsIsNoHang(t *testing.T) {
 	}
 }
 
+func TestPollIntervalMaxIsOnUnlessItIsTurnedOff(t *testing.T) {
+	for given, want := range map[time.Duration]time.Duration{0: 5 * time.Minute, NoPollIntervalMax: NoPollIntervalMax} {
+		consumer, _ := newTestConsumer(t, ConsumerOptions{PollIntervalMax: given})
+		if got := consumer.member.options.PollIntervalMax; got != want {
+			t.Errorf("%v becomes %v", given, got)
+		}
+	}
+}
+
 func TestPollIntervalMaxIsChecked(t *testing.T) {
 	for _, limit := range []time.Duration{-time.Second, time.Second - 1, 24*time.Hour + 1} {
 		_, err := NewConsumer(ConsumerOptions{Group: "g", Topics: []string{"t"}, PollIntervalMax: limit})

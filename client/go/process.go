@@ -31,6 +31,7 @@ type Handler func(ctx context.Context, records []*StoredRecord) ([]Record, error
 //
 // If a transaction fails because of a rebalance or of brokers that don't answer, Process logs a warning and continues at
 // the committed offsets. It returns when ctx is done, with the error of ctx, and after any other error, also of the handler.
+// Without Consumer.OnGap, a gap is such an error.
 func Process(ctx context.Context, options ProcessOptions, handler Handler) error {
 	if options.Consumer.ReadUncommitted {
 		return invalid("isolation_level", "Process reads only committed records. Don't set ReadUncommitted.")

@@ -125,6 +125,14 @@ func TestAnErrorOfTheHandlerEndsTheLoop(t *testing.T) {
 	}
 }
 
+func TestAGapWithoutAHandlerEndsTheLoopAndIsNotCommitted(t *testing.T) {
+	l := startLoop(t)
+	member := l.group.join()
+	member.send(gapMessage(1, 7, 20))
+	member.wantLeft(-1)
+	wantFailure(t, <-l.ended, ReasonOffsetOutOfRange, "OnGap")
+}
+
 func TestStoppingTheLoopInATransactionAcknowledgesNothing(t *testing.T) {
 	l := startLoop(t)
 	member := l.group.join()
@@ -165,7 +173,7 @@ type bunchTest struct {
 }
 
 func newBunchTest(t *testing.T) bunchTest {
-	b := bunchTest{newMember(&ConsumerOptions{Group: "g"}), t}
+	b := bunchTest{newMember(&ConsumerOptions{Group: "g", OnGap: func(Gap) {}}), t}
 	b.open(nil)
 	b.assigned(1)
 	return b
@@ -225,6 +233,41 @@ func TestAGapIsPartOfItsBunch(t *testing.T) {
 	b.arrived(1, 1, 1, 0)
 	b.receive(gapMessage(2, 7, 20))
 	b.want("m at 1, t-1 0..1, t-0 7..20")
+}
+
+func TestABunchEndsBeforeAGapWithoutAHandler(t *testing.T) {
+	b := newBunchTest(t)
+	b.options.OnGap = nil
+	b.arrived(1, 1, 1, 0)
+	b.receive(gapMessage(2, 7, 20))
+	b.want("m at 1, t-1 0..1")
+	_, err := b.takeBunch(context.Background(), 100)
+	wantFailure(t, err, ReasonOffsetOutOfRange, "offset 20")
+}
+
+func TestDeletedRecordsThatTheCallerHasPassedAreNoGap(t *testing.T) {
+	b, ctx := newBunchTest(t), context.Background()
+	deleted := func(id, position, resumesAt int64) *Gap {
+		message := gapMessage(id, position, resumesAt)
+		message.GetGap().Cause = v1.ConsumeResponse_Gap_CAUSE_DELETED
+		b.receive(message)
+		_, gap, err := b.take(ctx)
+		wantNoError(t, err)
+		return gap
+	}
+	if deleted(1, 7, 20) == nil {
+		t.Error("the gap isn't reported")
+	}
+	b.ended(errEnded)
+	b.open(nil)
+	b.assigned(1)
+	if deleted(1, 7, 20) != nil {
+		t.Error("the next stream reports the gap again")
+	}
+	wantNoError(t, b.seek(topicPartition{"t", 0}, 30))
+	if deleted(2, 20, 30) != nil || deleted(3, 30, 31) == nil {
+		t.Error("after a seek, only a gap beyond it must be reported")
+	}
 }
 
 func TestAGapThatLeadsBackLeavesNoFirstOffsetAboveTheNextOne(t *testing.T) {

@@ -2,6 +2,8 @@ package catamaran
 
 import (
 	"context"
+	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -39,6 +41,7 @@ type Producer struct {
 	options     ProducerOptions
 	connections *connections
 	buffer      buffer
+	failures    failures
 	ctx         context.Context
 	cancel      context.CancelFunc
 	running     sync.WaitGroup // The goroutines of the sessions.
@@ -53,7 +56,8 @@ type Delivery struct {
 	done      atomic.Pointer[chan struct{}] // Nil until there is a result or a caller waits: most records need no channel.
 	partition int32
 	offset    int64
-	err       error
+	err       *Error
+	untaken   atomic.Pointer[failureRun] // Counts the failure until Wait returns it.
 }
 
 // Done returns a channel that is closed when the result is known.
@@ -79,19 +83,25 @@ func (d *Delivery) complete() {
 }
 
 // Wait waits for the result and returns the partition and offset of the stored record. The offset is -1 if the broker no
-// longer knows it, which can happen after a retry. If the record wasn't stored, or if that isn't known, the error is an *Error.
+// longer knows it, which can happen after a retry. If the record wasn't stored, or if that isn't known, the error is an *Error,
+// which Flush and Close then don't report any more.
 func (d *Delivery) Wait(ctx context.Context) (partition int32, offset int64, err error) {
 	select {
 	case <-d.Done():
-		return d.partition, d.offset, d.err
 	default:
+		select {
+		case <-d.Done():
+		case <-ctx.Done():
+			return 0, 0, ctx.Err()
+		}
 	}
-	select {
-	case <-d.Done():
-		return d.partition, d.offset, d.err
-	case <-ctx.Done():
-		return 0, 0, ctx.Err()
+	if d.err == nil {
+		return d.partition, d.offset, nil
 	}
+	if run := d.untaken.Swap(nil); run != nil {
+		run.take()
+	}
+	return d.partition, d.offset, d.err
 }
 
 // NewProducer returns a producer. It connects when the first record is sent.
@@ -149,9 +159,17 @@ func (p *Producer) start(s *session) {
 	}()
 }
 
-// Flush waits until all records that were sent before have a result. It returns an error only if ctx is done first: the
-// results are in the deliveries.
+// Flush waits until all records that were sent before have a result. If records have failed whose errors neither Wait nor
+// an earlier Flush has returned, it returns the first of these errors, with their number as the metadata "failed_records".
+// The producer stays usable. If ctx is done first, Flush returns its error, and leaves the failures to the next call.
 func (p *Producer) Flush(ctx context.Context) error {
+	if err := p.awaitResults(ctx); err != nil {
+		return err
+	}
+	return p.failures.report()
+}
+
+func (p *Producer) awaitResults(ctx context.Context) error {
 	for _, delivery := range p.outstanding() {
 		select {
 		case <-delivery.Done():
@@ -162,20 +180,29 @@ func (p *Producer) Flush(ctx context.Context) error {
 	return nil
 }
 
-// Close rejects new records, waits like Flush, and then closes the connections. If ctx is done first, the remaining
-// records fail.
+// Close rejects new records, waits for the results, closes the connections, and reports failed records like Flush. If ctx
+// is done first, the remaining records fail, and the error also matches that of ctx. Close logs failed records too,
+// since `defer` drops its error. A program that ends without Close loses the records that have no result yet.
 func (p *Producer) Close(ctx context.Context) error {
 	p.mu.Lock()
 	p.closed = true
 	p.mu.Unlock()
-	err := p.Flush(ctx)
+	err := p.awaitResults(ctx)
 	p.cancel()
 	p.running.Wait()
 	for _, r := range p.routers { // Send adds none after `closed`.
 		r.abandon()
 	}
 	p.connections.close()
-	return err
+	failure := p.failures.report()
+	if failure == nil {
+		return err
+	}
+	slog.Error("catamaran: the producer is closed, and some of its records have failed", "cause", failure)
+	if err == nil {
+		return failure
+	}
+	return errors.Join(failure, err)
 }
 
 func (p *Producer) outstanding() []*Delivery {

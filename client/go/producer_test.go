@@ -246,6 +246,50 @@ func TestUnknownTopic(t *testing.T) {
 	wantStored(t, sendValues(t, producer, 0, "b"), 0, 0)
 }
 
+func TestFlushReportsEachFailureThatWaitHasNotReturned(t *testing.T) {
+	topic, ctx := newFakeTopic(1), testContext(t)
+	topic.openError = ReasonUnknownTopic
+	producer := newTestProducer(t, ProducerOptions{Brokers: []string{topic.serve(t)}})
+	failed := sendValues(t, producer, 0, "a", "b", "c")
+	for range 2 {
+		wantError(t, failed[0], ReasonUnknownTopic, Rejected)
+	}
+	<-failed[1].Done() // That isn't the error.
+	wantFailure(t, producer.Flush(ctx), ReasonUnknownTopic, "2 records failed. The first error: ")
+	wantNoError(t, producer.Flush(ctx))
+
+	<-sendValues(t, producer, 0, "d")[0].Done()
+	wantError(t, failed[1], ReasonUnknownTopic, Rejected) // It was reported, so it doesn't stand for "d".
+	gate := make(chan struct{})
+	topic.change(func() {
+		topic.openError = ""
+		topic.judge = func(*v1.ProduceSessionRequest_Send) verdict { <-gate; return verdict{} }
+	})
+	sendValues(t, producer, 0, "e")
+	canceled, cancel := context.WithCancel(ctx)
+	cancel()
+	if err := producer.Flush(canceled); err != context.Canceled {
+		t.Errorf("Flush returned %v", err)
+	}
+	close(gate)
+	wantFailure(t, producer.Close(ctx), ReasonUnknownTopic, "1 record failed: ")
+	wantValues(t, topic, 0, []string{"e"})
+}
+
+func TestFailuresHaveABoundedSizeAndAnExactCount(t *testing.T) {
+	var f failures
+	var runs []*failureRun
+	for _, message := range numbers(0, 3*failureRunsMax) {
+		runs = append(runs, f.add(newError(ReasonUnknownTopic, message, nil)))
+	}
+	if len(f.runs) != failureRunsMax {
+		t.Errorf("there are %d runs", len(f.runs))
+	}
+	runs[0].take()
+	runs[len(runs)-1].take()
+	wantFailure(t, f.report(), ReasonUnknownTopic, "2998 records failed. The first error: 1")
+}
+
 func TestSendWaitsWhileTheBufferIsFull(t *testing.T) {
 	topic := newFakeTopic(1)
 	gate := make(chan struct{})
@@ -280,9 +324,11 @@ func TestCloseFailsWhatHasNoResultAndEndsAllGoroutines(t *testing.T) {
 	queued := sendValues(t, producer, 0, "b")
 	canceled, cancel := context.WithCancel(context.Background())
 	cancel()
-	if err := producer.Close(canceled); !errors.Is(err, context.Canceled) {
+	err := producer.Close(canceled)
+	if wantFailure(t, err, ReasonOutcomeUnknown, "2 records failed"); !errors.Is(err, context.Canceled) {
 		t.Errorf("Close returned %v", err)
 	}
+	wantNoError(t, producer.Close(canceled))
 	wantError(t, sent[0], ReasonOutcomeUnknown, Unknown)
 	wantError(t, queued[0], ReasonDeadlineExceeded, Rejected)
 	if _, err := producer.Send(testContext(t), Record{Topic: "t"}); !errors.Is(err, ErrClosed) {

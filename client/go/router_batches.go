@@ -224,6 +224,7 @@ func (r *router) fail(p *pending, inDoubt bool, e *Error) {
 func (r *router) finish(p *pending, e *Error) {
 	if !p.finished {
 		p.finished, p.delivery.err = true, e
+		p.delivery.untaken.Store(r.producer.failures.add(e))
 		p.delivery.complete()
 		r.producer.buffer.give(p.size)
 	}

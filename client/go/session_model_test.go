@@ -1,7 +1,6 @@
 package catamaran
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -428,9 +427,9 @@ func (w *sessionWorld) checkResults() {
 	for number, r := range w.records {
 		d, storable := r.delivery, len(r.Value) > 1 && len(r.Value) < modelMessageBytesMax
 		bytes += r.size()
-		var e *Error
 		w.check(d.done.Load() != nil && r.copies <= 1, "record %d has no result, or %d copies", number, r.copies)
-		if !errors.As(d.err, &e) {
+		e := d.err
+		if e == nil {
 			w.check(r.copies == 1 && d.partition == r.log.partition && w.logs[r.log][d.offset] == int64(number),
 				"record %d isn't at its offset", number)
 			continue

@@ -4,10 +4,12 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"time"
@@ -36,7 +38,9 @@ type command struct {
 	Topics            []string          `json:"topics"`
 	InstanceID        string            `json:"instance_id"`
 	SessionTimeoutMs  int64             `json:"session_timeout_ms"`
-	PollIntervalMaxMs int64             `json:"poll_interval_max_ms"`
+	PollIntervalMaxMs *int64            `json:"poll_interval_max_ms"`
+	OnGap             bool              `json:"on_gap"`
+	Forget            bool              `json:"forget"`
 	Commit            *bool             `json:"commit"`
 	Count             int               `json:"count"`
 	TimeoutMs         int64             `json:"timeout_ms"`
@@ -150,6 +154,7 @@ type driver struct {
 	admin      *catamaran.Admin
 	deliveries []*catamaran.Delivery
 	readers    map[string]*catamaran.Consumer
+	gaps       map[string][]answer // By reader, since its last `read`.
 	writers    map[string]*catamaran.Writer
 	copiers    map[string]func() error // Each stops its loop.
 	workers    map[string]*worker
@@ -161,7 +166,7 @@ type answer map[string]any
 func main() {
 	d := driver{
 		readers: map[string]*catamaran.Consumer{}, writers: map[string]*catamaran.Writer{}, copiers: map[string]func() error{},
-		workers: map[string]*worker{}, handlers: map[string]*handler{},
+		workers: map[string]*worker{}, handlers: map[string]*handler{}, gaps: map[string][]answer{},
 	}
 	input := bufio.NewReader(os.Stdin)
 	output := json.NewEncoder(os.Stdout)
@@ -213,17 +218,18 @@ func (d *driver) run(ctx context.Context, c *command) (answer, error) {
 	case "send":
 		return answer{}, d.send(ctx, c)
 	case "flush":
-		return answer{"results": d.flush(ctx)}, nil
+		return d.flush(ctx), nil
+	case "close_producer":
+		return answer{}, d.producer.Close(ctx)
+	case "defaults":
+		return answer{"poll_interval_max_ms": catamaran.DefaultPollIntervalMax.Milliseconds()}, nil
 	case "subscribe":
-		reader, err := catamaran.NewConsumer(catamaran.ConsumerOptions{
-			Brokers: d.bootstrap, Security: d.security, Group: c.Group, Topics: c.Topics,
-			InstanceID: c.InstanceID, SessionTimeout: time.Duration(c.SessionTimeoutMs) * time.Millisecond,
-			PollIntervalMax: time.Duration(c.PollIntervalMaxMs) * time.Millisecond,
-		})
-		d.readers[c.Reader] = reader
-		return answer{}, err
+		return answer{}, d.subscribe(c)
 	case "read":
-		return d.read(ctx, c), nil
+		result := d.read(ctx, c)
+		result["gaps"] = append([]answer{}, d.gaps[c.Reader]...)
+		delete(d.gaps, c.Reader)
+		return result, nil
 	case "commit":
 		return answer{}, d.readers[c.Reader].Commit(ctx)
 	case "close_reader":
@@ -252,12 +258,14 @@ func (d *driver) send(ctx context.Context, c *command) error {
 		if err != nil {
 			return err
 		}
-		d.deliveries = append(d.deliveries, delivery)
+		if !c.Forget {
+			d.deliveries = append(d.deliveries, delivery)
+		}
 	}
 	return nil
 }
 
-func (d *driver) flush(ctx context.Context) []answer {
+func (d *driver) flush(ctx context.Context) answer {
 	results := []answer{}
 	for _, delivery := range d.deliveries {
 		partition, offset, err := delivery.Wait(ctx)
@@ -268,7 +276,29 @@ func (d *driver) flush(ctx context.Context) []answer {
 		}
 	}
 	d.deliveries = nil
-	return results
+	if err := d.producer.Flush(ctx); err != nil {
+		return answer{"results": results, "error": describe(err)}
+	}
+	return answer{"results": results}
+}
+
+func (d *driver) subscribe(c *command) (err error) {
+	options := catamaran.ConsumerOptions{
+		Brokers: d.bootstrap, Security: d.security, Group: c.Group, Topics: c.Topics,
+		InstanceID: c.InstanceID, SessionTimeout: time.Duration(c.SessionTimeoutMs) * time.Millisecond,
+	}
+	if c.PollIntervalMaxMs != nil {
+		options.PollIntervalMax = cmp.Or(time.Duration(*c.PollIntervalMaxMs)*time.Millisecond, catamaran.NoPollIntervalMax)
+	}
+	if c.OnGap {
+		options.OnGap = func(gap catamaran.Gap) {
+			d.gaps[c.Reader] = append(d.gaps[c.Reader], answer{
+				"topic": gap.Topic, "partition": gap.Partition, "cause": gap.Cause, "position": gap.Position, "resumes_at": gap.ResumesAt,
+			})
+		}
+	}
+	d.readers[c.Reader], err = catamaran.NewConsumer(options)
+	return err
 }
 
 func (d *driver) read(ctx context.Context, c *command) answer {
@@ -313,10 +343,12 @@ func (d *driver) close() {
 
 func describe(err error) answer {
 	var e *catamaran.Error
+	metadata := map[string]string{}
 	if errors.As(err, &e) {
-		return answer{"reason": e.Reason, "outcome": e.Outcome, "message": e.Message}
+		maps.Copy(metadata, e.Metadata)
+		return answer{"reason": e.Reason, "outcome": e.Outcome, "message": e.Message, "metadata": metadata}
 	}
-	return answer{"reason": err.Error(), "outcome": catamaran.Unknown}
+	return answer{"reason": err.Error(), "outcome": catamaran.Unknown, "metadata": metadata}
 }
 
 func (d *driver) call(ctx context.Context, c *command) (answer, error) {
