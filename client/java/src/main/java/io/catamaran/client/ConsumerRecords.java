@@ -27,7 +27,7 @@ public final class ConsumerRecords extends AbstractList<ConsumerRecord> {
     return !records.isEmpty() || !gaps.isEmpty();
   }
 
-  /** Records that can't be read any more. Each gap is reported until a later {@code poll} or a commit. */
+  /** The gap that {@link GroupConsumerOptions#onGap} has just got, if any. There are no records then. */
   public List<Gap> gaps() {
     return Collections.unmodifiableList(gaps);
   }

@@ -9,13 +9,14 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
  * Reads topics as a member of a consumer group, at least once: {@link #poll} commits the offsets of the
  * records that the {@code poll} before returned. Only {@link #wakeup} can be called on another thread.
  *
- * <p>A background thread keeps the membership alive, and resumes it at another broker if its broker fails. With
+ * <p>A background thread keeps the membership alive, and resumes it at another broker if its broker fails. After
  * {@link GroupConsumerOptions#pollIntervalMax}, that thread leaves the group for an application that hangs.
  */
 public final class GroupConsumer implements AutoCloseable {
@@ -28,6 +29,7 @@ public final class GroupConsumer implements AutoCloseable {
 
   private final String group;
   private final Brokers brokers;
+  private final Consumer<Gap> onGap; // null: a gap is an error
   private final LongSupplier clock; // as System.nanoTime()
   private final Loop loop = new Loop("catamaran-consumer"); // its monitor guards everything below
   private final Link<ConsumeRequest, ConsumeResponse> link;
@@ -67,6 +69,7 @@ public final class GroupConsumer implements AutoCloseable {
         .build(); // without a credit: the broker lets it follow what the application takes
     this.group = group;
     this.brokers = brokers;
+    this.onGap = options.onGap;
     this.clock = options.clock;
     this.link = new Link<>("Group " + group, brokers, loop,
         (channel, responses) -> GroupServiceGrpc.newStub(channel).consume(responses), new Events());
@@ -92,6 +95,9 @@ public final class GroupConsumer implements AutoCloseable {
    * Commits what was returned before, and waits for records. Returns none when the time is over, or after
    * {@link #wakeup}. Reconnects automatically.
    *
+   * @throws CatamaranException with OFFSET_OUT_OF_RANGE and the metadata {@code resumes_at} for a gap, unless
+   *     {@link GroupConsumerOptions#onGap} is set. The gap counts like a record: the next call continues behind it, but
+   *     after {@link #close} the group gets it again.
    * @throws CatamaranException if a partition can't be read any further, with {@code topic}, {@code partition} and
    *     {@code offset} in its metadata. The next call continues with the other partitions. Any other error is final,
    *     such as when another consumer has taken this one's instance id: each later call throws it again.
@@ -106,6 +112,15 @@ public final class GroupConsumer implements AutoCloseable {
   }
 
   private ConsumerRecords poll(Duration timeout, int recordsMax, Bunch bunch) throws InterruptedException {
+    ConsumerRecords records = awaitRecords(timeout, recordsMax, bunch);
+    for (Gap gap : records.gaps) { // without the monitor, so that a slow handler doesn't stop the signs of life
+      if (onGap == null) throw gap.asError();
+      onGap.accept(gap);
+    }
+    return records;
+  }
+
+  private ConsumerRecords awaitRecords(Duration timeout, int recordsMax, Bunch bunch) throws InterruptedException {
     long deadline = Loop.deadlineAfter(timeout);
     synchronized (loop) {
       isPolling = true;

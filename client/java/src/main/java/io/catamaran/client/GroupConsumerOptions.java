@@ -3,6 +3,7 @@ package io.catamaran.client;
 import io.catamaran.v1.IsolationLevel;
 import io.catamaran.v1.OffsetReset;
 import java.time.Duration;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /** Settings of a {@link GroupConsumer}. */
@@ -10,7 +11,8 @@ public final class GroupConsumerOptions {
   OffsetReset offsetReset = OffsetReset.OFFSET_RESET_EARLIEST;
   IsolationLevel isolationLevel = IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED;
   Duration sessionTimeout = Duration.ZERO;
-  Duration pollIntervalMax; // null: no limit
+  Duration pollIntervalMax = Duration.ofMinutes(5); // null: no limit
+  Consumer<Gap> onGap; // null: a gap is an error
   String instanceId = "";
   Security security;
   String clientId = Channels.CLIENT_ID_DEFAULT;
@@ -44,13 +46,25 @@ public final class GroupConsumerOptions {
   /**
    * If the application doesn't call {@code poll} for this long, the consumer leaves the group, so that other members
    * get its partitions: at once, or with an {@link #instanceId} after the session timeout. The next {@code poll} joins
-   * again. Time inside {@code poll} doesn't count. 1 second to 24 hours. Default: no limit.
+   * again. Time inside {@code poll} doesn't count. 1 second to 24 hours. Default: 5 minutes.
    */
   public GroupConsumerOptions pollIntervalMax(Duration interval) {
     if (interval.compareTo(Duration.ofSeconds(1)) < 0 || interval.compareTo(Duration.ofHours(24)) > 0) {
       throw new IllegalArgumentException("pollIntervalMax must be from 1 second to 24 hours, not " + interval);
     }
     pollIntervalMax = interval;
+    return this;
+  }
+
+  /** The consumer keeps its partitions, also if the application hangs. */
+  public GroupConsumerOptions noPollIntervalMax() {
+    pollIntervalMax = null;
+    return this;
+  }
+
+  /** {@code poll} calls this on its thread when records can't be read any more. Default: it throws, once. */
+  public GroupConsumerOptions onGap(Consumer<Gap> handler) {
+    onGap = handler;
     return this;
   }
 

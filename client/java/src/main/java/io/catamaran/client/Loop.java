@@ -1,6 +1,7 @@
 package io.catamaran.client;
 
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +59,13 @@ final class Loop {
 
   boolean isCurrentThread() {
     return Thread.currentThread() == thread;
+  }
+
+  /** Whether a task has called System.exit, which never returns. */
+  boolean isExiting() {
+    Thread current = thread;
+    return current != null && Arrays.stream(current.getStackTrace())
+        .anyMatch(frame -> frame.getClassName().equals("java.lang.Runtime") && frame.getMethodName().equals("exit"));
   }
 
   /** No further task starts. */

@@ -247,8 +247,8 @@ final class Member {
   // ---- reading ----
 
   /**
-   * The next records and gaps. Call {@link #markProcessed} before each call, and after one that returned nothing: it
-   * might have skipped records.
+   * The next records, or one gap: that comes alone, since it can become an exception. Call {@link #markProcessed} before
+   * each call, and after one that returned nothing: it might have skipped records.
    *
    * @throws IOException if the next batch can't be decoded. End the stream: the next one asks for no batches.
    */
@@ -268,12 +268,12 @@ final class Member {
         if (result.hasContent()) break;
         throw stopped(stream.inbox.removeFirst().response.getStopped());
       }
-      inHand.add(message.claim);
       if (message.response.hasGap()) {
-        if (bunch != null) bunch.addGap(message.assignment, message.response.getGap());
-        takeGap(message.response.getGap(), message.claim, result);
+        if (!result.hasContent()) takeGap(message, bunch, result);
+        if (result.hasContent()) break;
         continue;
       }
+      inHand.add(message.claim);
       try {
         takeRecords(message, recordsMax, bunch, result);
       } catch (IOException e) {
@@ -290,12 +290,17 @@ final class Member {
         && (bunch == null || bunch.accepts(message.assignment));
   }
 
-  private void takeGap(ConsumeResponse.Gap gap, Claim claim, ConsumerRecords result) {
-    result.gaps.add(new Gap(gap));
-    boolean leadsBack = gap.getCause() == ConsumeResponse.Gap.Cause.CAUSE_LOST;
-    if (leadsBack || claim.position == null || claim.position.getOffset() < gap.getResumesAt()) {
-      claim.moveTo(gap.getResumesAt(), -1);
+  /** Skips deleted records that the user has already passed, by this gap on an earlier stream. */
+  private void takeGap(Message message, Bunch bunch, ConsumerRecords result) {
+    ConsumeResponse.Gap gap = message.response.getGap();
+    Claim claim = message.claim;
+    inHand.add(claim);
+    boolean leadsOn = claim.position == null || claim.position.getOffset() < gap.getResumesAt();
+    if (leadsOn || gap.getCause() != ConsumeResponse.Gap.Cause.CAUSE_DELETED) {
+      result.gaps.add(new Gap(gap));
+      if (bunch != null) bunch.addGap(message.assignment, gap);
     }
+    if (leadsOn || gap.getCause() == ConsumeResponse.Gap.Cause.CAUSE_LOST) claim.moveTo(gap.getResumesAt(), -1);
     finishMessage(gap.getMessageId(), gap.getResumesAt());
   }
 

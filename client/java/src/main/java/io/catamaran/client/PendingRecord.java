@@ -1,6 +1,5 @@
 package io.catamaran.client;
 
-import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 
 /** A record from {@code send} until its result. After {@code send}, only the producer's thread uses it. */
@@ -15,19 +14,21 @@ final class PendingRecord {
   Record record; // null while a batch has its bytes
   final int bytes; // in a batch
   final long deadline; // as System.nanoTime()
-  final CompletableFuture<Delivery> result = new CompletableFuture<>();
+  final RecordFuture<Delivery> result = new RecordFuture<>();
   long number; // the order in which its topic got its records
 
+  private final Failures failures;
   private IntConsumer release; // null: it has its result
 
   /** {@code release} gets {@link #bufferBytes} once, with the result. */
-  PendingRecord(Record record, long deadline, IntConsumer release) {
+  PendingRecord(Record record, long deadline, IntConsumer release, Failures failures) {
     this.topic = record.topic();
     this.partition = record.partition();
     this.record = record;
     this.bytes = record.encodedBytes() + BATCH_OVERHEAD_BYTES * (1 + record.headerCount());
     this.deadline = deadline;
     this.release = release;
+    this.failures = failures;
   }
 
   int bufferBytes() {
@@ -50,8 +51,9 @@ final class PendingRecord {
   }
 
   void fail(CatamaranException error) {
+    if (isFinished()) return;
     finish();
-    result.completeExceptionally(error);
+    result.fail(error, failures);
   }
 
   private void finish() {

@@ -59,6 +59,7 @@ public final class Processor {
   /**
    * Runs on this thread until {@link #stop}. If a transaction fails because of a rebalance or of brokers that don't
    * answer, it logs a warning and continues at the committed offsets. It throws any other error, also of the handler.
+   * Without {@link GroupConsumerOptions#onGap}, a gap is such an error.
    */
   public <E extends Exception> void run(Handler<E> handler) throws E, InterruptedException {
     while (!isStopped()) {
@@ -95,7 +96,6 @@ public final class Processor {
         Bunch bunch = new Bunch();
         ConsumerRecords input = consumer.poll(bunch, options.recordsMax);
         if (!input.hasContent()) continue;
-        for (Gap gap : input.gaps()) LOG.log(System.Logger.Level.WARNING, "Group {0} has a gap in {1}", group, gap);
         List<Record> output = handler.handle(input);
         try {
           writer.transact(output, bunch.progress(group), null);

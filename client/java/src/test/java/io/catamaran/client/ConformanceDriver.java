@@ -42,6 +42,7 @@ public final class ConformanceDriver {
   private Admin admin;
   private Producer producer;
   private final Map<String, GroupConsumer> readers = new HashMap<>();
+  private final List<Map<String, Object>> gaps = new ArrayList<>(); // of the current `read`
   private final Map<String, Writer> writers = new HashMap<>();
   private final Map<String, Processor> copiers = new HashMap<>();
   private final Map<String, FutureTask<Void>> copies = new HashMap<>(); // the runs of the copiers
@@ -65,7 +66,11 @@ public final class ConformanceDriver {
     driver.writers.values().forEach(Writer::close);
     driver.copiers.values().forEach(Processor::stop); // The process ends after their threads.
     if (driver.queues != null) driver.queues.close();
-    if (driver.producer != null) driver.producer.close();
+    try {
+      if (driver.producer != null) driver.producer.close();
+    } catch (CatamaranException e) {
+      System.err.println(e.getMessage()); // a case can end before it has looked at its results
+    }
   }
 
   @SuppressWarnings("unchecked")
@@ -114,15 +119,22 @@ public final class ConformanceDriver {
         break;
       case "send":
         for (JsonElement record : command.getAsJsonArray("records")) {
-          sent.add(producer.send(record(command, record.getAsJsonObject())));
+          CompletableFuture<Delivery> result = producer.send(record(command, record.getAsJsonObject()));
+          if (!isSet(command, "forget")) sent.add(result);
         }
         break;
       case "flush":
-        producer.flush();
         JsonArray results = new JsonArray();
         sent.forEach(result -> results.add(result(result)));
         sent = new ArrayList<>();
         answer.add("results", results);
+        producer.flush();
+        break;
+      case "close_producer":
+        producer.close();
+        break;
+      case "defaults":
+        answer.addProperty("poll_interval_max_ms", new GroupConsumerOptions().pollIntervalMax.toMillis());
         break;
       case "subscribe":
         readers.put(command.get("reader").getAsString(),
@@ -130,7 +142,12 @@ public final class ConformanceDriver {
                 readerOptions(command)));
         break;
       case "read":
-        read(readers.get(command.get("reader").getAsString()), command, answer);
+        try {
+          read(readers.get(command.get("reader").getAsString()), command, answer);
+        } finally {
+          answer.add("gaps", GSON.toJsonTree(gaps));
+          gaps.clear();
+        }
         break;
       case "commit":
         readers.get(command.get("reader").getAsString()).commitSync();
@@ -246,9 +263,18 @@ public final class ConformanceDriver {
       options.sessionTimeout(Duration.ofMillis(command.get("session_timeout_ms").getAsLong()));
     }
     if (command.has("poll_interval_max_ms")) {
-      options.pollIntervalMax(Duration.ofMillis(command.get("poll_interval_max_ms").getAsLong()));
+      Duration interval = Duration.ofMillis(command.get("poll_interval_max_ms").getAsLong());
+      options = interval.isZero() ? options.noPollIntervalMax() : options.pollIntervalMax(interval);
+    }
+    if (isSet(command, "on_gap")) {
+      options.onGap(gap -> gaps.add(Map.of("topic", gap.topic(), "partition", gap.partition(), "position", gap.position(),
+          "cause", gap.cause().name().replace("CAUSE_", "").toLowerCase(Locale.ROOT), "resumes_at", gap.resumesAt())));
     }
     return options;
+  }
+
+  private static boolean isSet(JsonObject command, String field) {
+    return command.has(field) && command.get(field).getAsBoolean();
   }
 
   private static void read(GroupConsumer reader, JsonObject command, JsonObject answer) throws InterruptedException {
@@ -316,6 +342,7 @@ public final class ConformanceDriver {
     error.addProperty("reason", e.reason());
     error.addProperty("outcome", e.outcome().name().toLowerCase());
     error.addProperty("message", e.getMessage());
+    error.add("metadata", GSON.toJsonTree(e.metadata()));
     return error;
   }
 

@@ -68,6 +68,11 @@ class GroupConsumerTest {
     return ConsumeResponse.newBuilder().setRecords(records).build();
   }
 
+  private static ConsumeResponse gap(long messageId) {
+    return ConsumeResponse.newBuilder().setGap(ConsumeResponse.Gap.newBuilder().setMessageId(messageId).setTopic("cars")
+        .setCause(ConsumeResponse.Gap.Cause.CAUSE_DELETED).setPosition(5).setRecords(3).setResumesAt(8)).build();
+  }
+
   private static ConsumeResponse alive(int intervalMs) {
     return ConsumeResponse.newBuilder().setAlive(ConsumeResponse.Alive.newBuilder().setIntervalMs(intervalMs)).build();
   }
@@ -326,10 +331,40 @@ class GroupConsumerTest {
   }
 
   @Test
-  void reportsGapsAndErrors() throws Exception {
-    member.answer(ConsumeResponse.newBuilder().setGap(
-        ConsumeResponse.Gap.newBuilder().setMessageId(1).setTopic("cars").setRecords(3).setResumesAt(8)).build());
-    assertEquals(8, consumer.poll(LONG).gaps().get(0).resumesAt());
+  void aGapIsAnErrorOnceAlsoThroughAReconnect() throws Exception {
+    join(false);
+    member.answer(records(1, 4, "a"));
+    member.answer(gap(2));
+    assertEquals(4, consumer.poll(LONG).get(0).offset());
+    CatamaranException error = assertThrows(CatamaranException.class, () -> consumer.poll(LONG));
+    assertEquals("OFFSET_OUT_OF_RANGE", error.reason());
+    assertEquals(List.of("deleted", "8"), List.of(error.metadata().get("cause"), error.metadata().get("resumes_at")));
+    member.breakConnection();
+    assertEquals(5, acceptResume().getProcessed(0).getOffset());
+    join(true);
+    member.answer(gap(1));
+    member.answer(records(2, 8, "b"));
+    assertEquals(8, consumer.poll(LONG).get(0).offset());
+  }
+
+  @Test
+  void aHandlerOfGapsThatThrowsLosesNoRecord() throws Exception {
+    consumer.close();
+    consumer = new GroupConsumer(broker.brokers(), "billing", List.of("cars"), new GroupConsumerOptions().onGap(gap -> {
+      throw new IllegalStateException(gap.position() + ".." + gap.resumesAt());
+    }));
+    accept();
+    join(false);
+    member.answer(gap(1));
+    member.answer(records(2, 8, "b"));
+    member.answer(alive(FakeBroker.NEVER_MS));
+    assertTrue(member.next().hasAlive()); // so both have arrived
+    assertEquals("5..8", assertThrows(IllegalStateException.class, () -> consumer.poll(LONG)).getMessage());
+    assertEquals(8, consumer.poll(LONG).get(0).offset());
+  }
+
+  @Test
+  void reportsErrors() throws Exception {
     member.fail(Status.Code.INVALID_ARGUMENT, "INVALID_ARGUMENT");
     CatamaranException error = assertThrows(CatamaranException.class, () -> consumer.poll(LONG));
     assertEquals("INVALID_ARGUMENT", error.reason());

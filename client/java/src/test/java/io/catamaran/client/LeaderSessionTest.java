@@ -34,7 +34,7 @@ class LeaderSessionTest {
   }
 
   private CompletableFuture<Delivery> add(Record record) {
-    PendingRecord pending = new PendingRecord(record, now + TIMEOUT.toNanos(), bytes -> {});
+    PendingRecord pending = new PendingRecord(record, now + TIMEOUT.toNanos(), bytes -> {}, new Failures());
     router.add(pending);
     return pending.result;
   }

@@ -74,6 +74,7 @@ class ProcessorTest {
   class Running {
     private final String group = "g".repeat(249);
     private final CatamaranException ofHandler = new CatamaranException("OVERLOADED", "The handler has failed.");
+    private final GroupConsumerOptions reading = new GroupConsumerOptions().onGap(gap -> {});
     private FakeBroker broker;
     private Processor processor;
     private FutureTask<Void> run;
@@ -82,7 +83,7 @@ class ProcessorTest {
     @BeforeEach
     void start() throws Exception {
       broker = new FakeBroker();
-      processor = new Processor(broker.brokers(), group, List.of("t"), new ProcessorOptions().recordsMax(1));
+      processor = new Processor(broker.brokers(), group, List.of("t"), new ProcessorOptions().consumer(reading).recordsMax(1));
       run = new FutureTask<>(() -> {
         processor.run(input -> {
           if (input.isEmpty()) return List.of();
@@ -143,6 +144,18 @@ class ProcessorTest {
     }
 
     @Test
+    void endsAtAGapWithoutAHandler() throws Exception {
+      join(records(1, 0, "a", 5));
+      reading.onGap(null); // for the next consumer
+      WriterTest.answer(broker, "FENCED_MEMBER_EPOCH");
+      join(records(1, 0, "a", 5), gap(2, 6, 20));
+      WriterTest.answer(broker, OK);
+      assertLeftAfter("ack 1");
+      Throwable error = assertThrows(ExecutionException.class, run::get).getCause();
+      assertEquals("OFFSET_OUT_OF_RANGE", ((CatamaranException) error).reason());
+    }
+
+    @Test
     void endsWithAnErrorOfTheHandler() throws Exception {
       join(records(1, 0, "bad", 5));
       assertLeftAfter("");
@@ -174,7 +187,8 @@ class ProcessorTest {
       receive(assignment(1), records(1, 0, "a", 5, 6), records(2, 1, "b", 0), records(3, 0, "after a marker", 8),
           assignment(2), gap(4, 9, 20), records(5, 0, "c", 20), assignment(3));
       assertNext("", "m at 1, t-0 5..9, t-1 0..1");
-      assertNext("ack 3", "m at 2, t-0 9..21");
+      assertNext("ack 3", "m at 2, t-0 9..20");
+      assertNext("ack 4", "m at 2, t-0 20..21");
       assertNext("ack 5", "");
     }
 

@@ -17,11 +17,14 @@ import io.catamaran.v1.ProduceSessionResume;
 import io.catamaran.v1.ProducerIdentity;
 import io.catamaran.v1.Receipt;
 import io.grpc.Status;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +49,11 @@ class ProducerTest {
   @AfterEach
   void stop() {
     Thread.currentThread().interrupt(); // doesn't wait for results
-    producer.close();
+    try {
+      producer.close();
+    } catch (CatamaranException e) {
+      // Many tests leave records without a result.
+    }
     Thread.interrupted();
     broker.close();
   }
@@ -435,6 +442,89 @@ class ProducerTest {
     assertFalse(flush.isDone());
     session.answer(stored(1, 1));
     assertTrue(flush.get());
+  }
+
+  @Test
+  void flushReportsEachFailureThatTheApplicationHasNotTaken() throws Exception {
+    startWith(new ProducerOptions().deliveryTimeout(SHORT));
+    send("callback").whenComplete((delivery, error) -> {});
+    send("later stage").thenApply(Delivery::offset).exceptionally(error -> -1L);
+    send("callback without errors").thenAccept(delivery -> {});
+    CompletableFuture<Delivery> lateCallback = send("a");
+    CompletableFuture<Delivery> reported = send("b");
+    CompletableFuture<Delivery> twice = send("c");
+    errorOf(twice);
+    assertThrows(CompletionException.class, twice::join);
+    lateCallback.handle((delivery, error) -> null);
+    CatamaranException error = assertThrows(CatamaranException.class, producer::flush);
+    assertEquals(List.of("DEADLINE_EXCEEDED", "2"), List.of(error.reason(), error.metadata().get("failed_records")));
+    assertTrue(error.getMessage().contains("2 records failed. The first error: The record"), error.getMessage());
+    producer.flush();
+
+    send("d");
+    errorOf(reported);
+    assertEquals("1", assertThrows(CatamaranException.class, producer::close).metadata().get("failed_records"));
+    producer.close();
+  }
+
+  @Test
+  void closeReportsRecordsThatItGivesUpOrThatFoundNoRoom() {
+    startWith(new ProducerOptions().bufferBytes(1));
+    send("given up").cancel(false);
+    Thread.currentThread().interrupt();
+    send("no room");
+    CatamaranException error = assertThrows(CatamaranException.class, producer::close);
+    assertEquals(List.of("OVERLOADED", "2"), List.of(error.reason(), error.metadata().get("failed_records")));
+  }
+
+  @Test
+  void countsAnyNumberOfDifferentFailures() {
+    Failures failures = new Failures();
+    List<Failures.Run> runs = new ArrayList<>();
+    for (int i = 0; i < 3_000; i++) runs.add(failures.add(new CatamaranException("INTERNAL", "" + i)));
+    assertEquals(1_000, Set.copyOf(runs).size());
+    runs.get(0).take();
+    runs.get(2_999).take();
+    assertEquals("2998 records failed. The first error: 1", failures.summary().text());
+  }
+
+  /** A program that ends without {@code close}. Its broker refuses the record only when the JVM shuts down. */
+  static final class Forgetful {
+    public static void main(String[] args) throws Exception {
+      FakeBroker broker = new FakeBroker();
+      Runtime.getRuntime().addShutdownHook(new Thread(new FutureTask<Void>(() -> {
+        FakeBroker.take(broker.sessions).fail(Status.Code.PERMISSION_DENIED, "PERMISSION_DENIED");
+        return null;
+      })));
+      CompletableFuture<Delivery> result = new Producer(broker.brokers(), new ProducerOptions()).send(Record.of("cars", null, "a"));
+      if (args[0].equals("exit in a callback")) {
+        result.whenComplete((delivery, error) -> System.exit(1)); // blocks the producer's thread for ever
+      }
+      System.exit(0);
+    }
+  }
+
+  private static String runForgetful(String mode) throws Exception {
+    Process process = new ProcessBuilder(System.getProperty("java.home") + "/bin/java", "-cp",
+        System.getProperty("java.class.path"), Forgetful.class.getName(), mode).redirectErrorStream(true).start();
+    try {
+      process.waitFor();
+      return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+
+  @Test
+  void theEndOfAProgramWaitsForItsRecordsAndPrintsFailures() throws Exception {
+    String output = runForgetful("no callback");
+    assertTrue(output.contains("hasn't closed a producer. PERMISSION_DENIED: 1 record failed"), output);
+  }
+
+  @Test
+  void aCallbackCanEndTheProgram() throws Exception {
+    String output = runForgetful("exit in a callback");
+    assertFalse(output.contains("1 record failed"), output);
   }
 
   @Test

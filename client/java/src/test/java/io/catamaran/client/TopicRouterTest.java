@@ -137,7 +137,7 @@ class TopicRouterTest {
       String value = (hasRejections && random.nextInt(25) == 0 ? invalid : "") + records.size();
       Record record = Record.of("cars", random.nextInt(3) == 0 ? null : "key " + random.nextInt(10), value);
       if (random.nextInt(4) == 0) record = record.withPartition(0);
-      PendingRecord pending = new PendingRecord(record, now + timeout, bytes -> bufferBytes -= bytes);
+      PendingRecord pending = new PendingRecord(record, now + timeout, bytes -> bufferBytes -= bytes, new Failures());
       pending.result.whenComplete((delivery, error) -> {
         if (error != null && !pending.isExpired(now)) failedEarly.add(pending);
       });
