@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   Admin, CatamaranError, Consumer, openWriter, processQueue, processRecords, Producer, QueueConsumer, RejectError,
 } from './index.js';
+import { POLL_INTERVAL_MS_DEFAULT } from './src/consumer.js';
 
 const SHOWN_BYTES_MAX = 1_000;
 const SLOW_MS = 3_000;
@@ -29,6 +30,8 @@ let client;
 const results = [];
 /** @type {Record<string, Consumer>} */
 const readers = {};
+/** @type {Record<string, object[]>} by reader, since its last `read` */
+const gaps = {};
 /** @type {Record<string, Writer>} */
 const writers = {};
 /** @type {Record<string, { stop: AbortController, ended: Promise<object | void> }>} */
@@ -67,7 +70,7 @@ const deliveryToJson = (delivery) => ({ ...toJson(delivery), delivery_count: del
 /** @param {unknown} error */
 function failure(error) {
   if (!(error instanceof CatamaranError)) throw error;
-  return { error: { reason: error.reason, outcome: error.outcome, message: error.message } };
+  return { error: { reason: error.reason, outcome: error.outcome, message: error.message, metadata: error.metadata } };
 }
 
 /** @type {Record<string, (command: any) => Promise<object | void>>} */
@@ -98,25 +101,33 @@ const commands = {
 
   list_topics: async () => ({ topics: (await client.admin.listTopics()).map(({ name }) => name) }),
 
-  /** @param {{ topic: string, partition?: number, records: GivenRecord[] }} _ */
-  async send({ topic, partition, records }) {
+  /** @param {{ topic: string, partition?: number, records: GivenRecord[], forget?: boolean }} _ */
+  async send({ topic, partition, records, forget }) {
     for (const record of records) {
       await client.producer.ready();
-      results.push(client.producer.send(topic, { partition, ...toRecord(record) }).catch(failure));
+      const result = client.producer.send(topic, { partition, ...toRecord(record) });
+      if (!forget) results.push(result.catch(failure));
     }
   },
 
   async flush() {
-    await client.producer.flush();
-    return { results: await Promise.all(results.splice(0)) };
+    return { results: await Promise.all(results.splice(0)), ...await client.producer.flush().then(() => ({}), failure) };
   },
+
+  close_producer: () => client.producer.close(),
+
+  defaults: async () => ({ poll_interval_max_ms: POLL_INTERVAL_MS_DEFAULT }),
 
   async subscribe({
     reader, group, topics, instance_id: instanceId, session_timeout_ms: sessionTimeoutMs,
-    poll_interval_max_ms: pollIntervalMaxMs,
+    poll_interval_max_ms: intervalMs, on_gap: hasHandler,
   }) {
-    const options = { ...client.options, instanceId, sessionTimeoutMs, pollIntervalMaxMs };
-    readers[reader] = new Consumer(client.bootstrap, group, topics, options);
+    gaps[reader] = [];
+    readers[reader] = new Consumer(client.bootstrap, group, topics, {
+      ...client.options, instanceId, sessionTimeoutMs, pollIntervalMaxMs: intervalMs === 0 ? Infinity : intervalMs,
+      onGap: !hasHandler ? undefined : ({ topic, partition, cause, position, resumes_at }) => (
+        gaps[reader].push({ topic, partition, cause: cause.replace('CAUSE_', '').toLowerCase(), position, resumes_at })),
+    });
   },
 
   async read({ reader, count, timeout_ms: timeoutMs, commit = true }) {
@@ -129,15 +140,15 @@ const commands = {
         records.push(toJson(record));
       }
     } catch (error) {
-      return { ...(records.length > 0 && { records }), ...failure(error) };
+      return { ...(records.length > 0 && { records }), gaps: gaps[reader].splice(0), ...failure(error) };
     }
     const failed = commit && await readers[reader].commit().catch(failure);
-    return { records, ...(failed && { commit_error: failed.error }) };
+    return { records, gaps: gaps[reader].splice(0), ...(failed && { commit_error: failed.error }) };
   },
 
   commit: ({ reader }) => readers[reader].commit(),
 
-  close_reader: ({ reader }) => readers[reader].close({ processed: true }),
+  close_reader: ({ reader }) => readers[reader].close(),
 
   async open_writer({ writer, name }) {
     const { sequence, state } = writers[writer] = await openWriter(client.bootstrap, name, client.options);

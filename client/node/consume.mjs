@@ -17,8 +17,7 @@ function onGap({ topic, partition, records, resumes_at: offset }) {
   console.error(`${topic}-${partition}: ${records} records can't be read any more; resumes at offset ${offset}`);
 }
 
-const options = { signal: stop.signal, onGap, pollIntervalMaxMs: 300_000 };
-for await (const { value } of consume(address, group, topics, options)) {
+for await (const { value } of consume(address, group, topics, { signal: stop.signal, onGap })) {
   // Once it's printed, the group needn't read it again.
   await new Promise((resolve) => { process.stdout.write(`${value}\n`, resolve); });
 }

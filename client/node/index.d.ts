@@ -43,6 +43,8 @@ export interface Gap {
   cause: string;
   /** The highest possible number of affected records. */
   records: number;
+  /** The next offset without the gap. */
+  position: number;
   resumes_at: number;
 }
 
@@ -128,19 +130,27 @@ export interface ProducerOptions extends ConnectionOptions {
   onWarning?: (text: string) => void;
 }
 
-/** Stores records in order and without duplicates. It connects with its first record. */
+/**
+ * Stores records in order and without duplicates. It connects with its first record. If the process ends without `close`
+ * while records have no result, or have failures that `flush` would report, it prints that, and exit code 0 becomes 1.
+ */
 export class Producer {
   constructor(bootstrap: Bootstrap, options?: ProducerOptions);
   /**
    * Copies the record and sends it. Call it again without waiting: the records then share their requests. A failure
-   * rejects the promise and causes a warning, but never an unhandled rejection. A wrong argument throws at once.
+   * rejects the promise and causes a warning. If nothing awaits or handles the promise, that is no unhandled rejection:
+   * `flush` or `close` reports it. A wrong argument throws at once.
    */
   send(topic: string, record: ProducerRecord): Promise<Place>;
   /** Waits until the buffer is less than half full. In a busy loop, it also lets the event loop send the records. */
   ready(): Promise<void>;
-  /** Waits until each record that was sent before has its result. Failed records don't make it throw. */
+  /**
+   * Waits until each record that was sent before has its result. If records have failed whose promises nothing has awaited
+   * or handled, it rejects with the first of their errors, and their number as `metadata.failed_records`. It reports each
+   * failure once, and the producer stays usable.
+   */
   flush(): Promise<void>;
-  /** Waits as `flush` does, then disconnects. Records that have no result after `timeoutMs` fail. */
+  /** Waits, disconnects, and reports failed records as `flush` does. Records that have no result after `timeoutMs` fail. */
   close(options?: { timeoutMs?: number }): Promise<void>;
 }
 
@@ -159,14 +169,18 @@ export interface ConsumerOptions extends ConnectionOptions {
   prefetchBytes?: number;
   /**
    * If the application doesn't ask for a record for so long, the member commits what was processed and leaves the
-   * group. The next request joins again. Waiting for a record doesn't count. From 1 s to 24 h. Default: no limit.
+   * group. The next request joins again. Waiting for a record doesn't count. From 1 s to 24 h, or Infinity.
+   * Default: 300,000.
    */
   pollIntervalMaxMs?: number;
   /** Ends the loop after the current record, commits that record too, and leaves the group. */
   signal?: AbortSignal;
-  /** It's awaited. If it throws, the gap comes again. Default: a warning, and console.error for `consume`. */
+  /**
+   * It's awaited. If it throws, the gap comes again. Default: `poll` fails once with OFFSET_OUT_OF_RANGE and
+   * `metadata.resumes_at`, and a loop ends with that error. The next `poll` or `commit` passes the gap, but `close` doesn't.
+   */
   onGap?: (gap: Gap) => unknown;
-  /** Like `onGap`. The other partitions continue. */
+  /** Like `onGap`. The other partitions continue. Default: the broker's error, once, with `metadata.offset`. */
   onStopped?: (stopped: Stopped) => unknown;
   /** Learns of failed commits, outages and missing topics, once per minute each. Default: process.emitWarning. */
   onWarning?: (text: string) => void;

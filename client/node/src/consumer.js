@@ -1,7 +1,7 @@
 // Reads topics as a member of a consumer group: runs a Member, and lets the user wait for it.
-/** @import { Bootstrap, ConsumerOptions, Gap, Processed, Progress, Stopped, StoredRecord } from '../index.js' */
+/** @import { Bootstrap, ConsumerOptions, Gap, Processed, Progress, StoredRecord } from '../index.js' */
 /** @import { Failure } from './errors.js' */
-/** @import { Bunch } from './member.js' */
+/** @import { Bunch, Message } from './member.js' */
 /** @import { ConsumeResponse, WireRecord } from './messages.js' */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
@@ -16,8 +16,10 @@ const METHOD = 'GroupService/Consume';
 const STARTS = { latest: 1, earliest: 2, error: 3 };
 const ISOLATIONS = { read_committed: 2, read_uncommitted: 1 };
 const SESSION_MS_MAX = 1_800_000;
+export const POLL_INTERVAL_MS_DEFAULT = 300_000;
 const POLL_INTERVAL_MS_MAX = 86_400_000;
 const UNCOMPRESSED = 1; // Compression.COMPRESSION_NONE
+const OUT_OF_RANGE = 11; // gRPC's status code
 const LEAVE_MS_MAX = 15_000;
 const COMMIT_INTERVAL_MS = 1_000; // while the records of one message are processed
 const BUSY_MS_MAX = 100; // then the event loop gets its turn, even if more records are buffered
@@ -29,6 +31,21 @@ export const toStoredRecord = ({ topic, partition }, { offset, timestamp_ms: tim
   topic, partition, offset, timestamp: new Date(time), key: key ?? null, value: value ?? null,
   headers: headers.map((header) => [header.key, header.value ?? null]),
 });
+
+/** @param {Gap} gap */
+function gapError({ topic, partition, cause: name, position, resumes_at: offset, records }) {
+  const cause = name.replace('CAUSE_', '').toLowerCase();
+  const metadata = { topic, partition: `${partition}`, cause, position: `${position}`, resumes_at: `${offset}`, records: `${records}` };
+  return new CatamaranError('OFFSET_OUT_OF_RANGE', `Up to ${records} records of ${topic}-${partition} can't be read any more `
+    + `(cause: ${cause}), and reading resumes at offset ${offset}. Read again to continue behind the gap, or set a handler `
+    + 'for gaps. `for await` and processRecords need that handler, onGap.', { metadata, code: OUT_OF_RANGE });
+}
+
+/** @param {NonNullable<Message['stopped']>} stopped */
+function stoppedError({ topic, partition, offset, error }) {
+  const metadata = { topic, partition: `${partition}`, offset: `${offset}` };
+  return new CatamaranError(error.reason, `${topic}-${partition}: ${error.message}`, { metadata, code: error.code });
+}
 
 /** @typedef {{ records: StoredRecord[], progress: Omit<Progress, 'group'> }} Input of one transaction */
 
@@ -73,9 +90,7 @@ export class Consumer {
   #settings;
   #signal;
   #warn;
-  /** @type {(gap: Gap) => unknown} */
   #onGap;
-  /** @type {(stopped: Stopped) => unknown} */
   #onStopped;
   #ticker;
   #waits = 0; // the ticker keeps the process alive while the user waits for something
@@ -104,8 +119,8 @@ export class Consumer {
    */
   constructor(bootstrap, group, topics, options = {}) {
     const { start = 'earliest', instanceId = '', sessionTimeoutMs = 45_000 } = options;
-    const { prefetchRecords, prefetchBytes, pollIntervalMaxMs } = options;
-    this.#pollIntervalMaxMs = pollIntervalMaxMs === undefined ? Infinity
+    const { prefetchRecords, prefetchBytes, pollIntervalMaxMs = POLL_INTERVAL_MS_DEFAULT } = options;
+    this.#pollIntervalMaxMs = pollIntervalMaxMs === Infinity ? Infinity
       : integer('pollIntervalMaxMs', pollIntervalMaxMs, 1_000, POLL_INTERVAL_MS_MAX);
     this.#settings = {
       group: text('group', group),
@@ -124,11 +139,8 @@ export class Consumer {
     };
     const warn = warner(options.onWarning);
     this.#warn = (/** @type {string} */ cause, /** @type {string} */ what) => warn(cause, `Group ${group}: ${what}`);
-    this.#onGap = options.onGap ?? (({ topic, partition, records, resumes_at: offset }) => this.#warn(
-      `gap ${topic}-${partition}`,
-      `up to ${records} records of ${topic}-${partition} can't be read any more. Resuming at offset ${offset}.`));
-    this.#onStopped = options.onStopped ?? (({ topic, partition, offset, error }) => this.#warn(
-      `stop ${topic}-${partition}`, `${topic}-${partition} can't be read from offset ${offset} on: ${error.message}`));
+    this.#onGap = options.onGap;
+    this.#onStopped = options.onStopped;
     this.#brokers = new Brokers(bootstrap, options);
     if (this.#settings.topics.length === 0) this.#warn('no topics', 'this member has no topics, and will get no records.');
     this.#member = new Member((request) => this.#link.stream?.write(encode(METHOD, request)), this.#warn, !!instanceId);
@@ -221,9 +233,7 @@ export class Consumer {
         if (bunch) return toInput(bunch);
         if (message?.records && record) return toStoredRecord(message.records, record);
         if (message) {
-          if (message.gap) await this.#onGap(message.gap);
-          if (message.stopped) await this.#onStopped(message.stopped);
-          member.pass(message);
+          await this.#announce(message);
         } else if (!await this.#waitForNews(deadline)) {
           return undefined;
         }
@@ -231,6 +241,19 @@ export class Consumer {
     } finally {
       this.#isPolling = false;
     }
+  }
+
+  /** @param {Message} message a gap or a stopped partition, for its handler. Without one, it's an error once */
+  async #announce(message) {
+    const { gap, stopped } = message;
+    if (gap && !this.#onGap) {
+      this.#member.handOver(message);
+      throw gapError(gap);
+    }
+    if (gap) await this.#onGap?.(gap);
+    if (stopped) await this.#onStopped?.(stopped);
+    this.#member.pass(message);
+    if (stopped && !this.#onStopped) throw stoppedError(stopped);
   }
 
   /**

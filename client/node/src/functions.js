@@ -96,9 +96,8 @@ export async function produce(address, topic, records, options = {}) {
  * @returns {AsyncGenerator<StoredRecord, void, void>}
  */
 export async function* consume(address, group, topics, options = {}) {
-  const { onGap = console.error, onStopped = console.error } = options;
   try {
-    yield* new Consumer(toBootstrap(address), group, topics, { ...options, onGap, onStopped });
+    yield* new Consumer(toBootstrap(address), group, topics, options);
   } catch (error) {
     throw withStatus(error);
   }

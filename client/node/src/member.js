@@ -77,6 +77,13 @@ function processedCount(records, processed) {
   return first < 0 ? records.length : first;
 }
 
+/**
+ * Whether the user must learn of this gap. The user might have passed deleted records already: by a seek, or by this gap on
+ * an earlier stream.
+ * @param {Message} message
+ */
+const isNewGap = ({ claim, gap }) => !!gap && (gap.cause !== 'CAUSE_DELETED' || gap.resumes_at > (claim.processed?.offset ?? -1));
+
 /** @type {(message: Message) => WireRecord[]} */
 const unprocessed = ({ claim, records }) => records?.read().slice(processedCount(records.read(), claim.processed)) ?? [];
 
@@ -98,7 +105,7 @@ export class Member {
   #claims = new Map();
   /** @type {Fifo<Message>} of the current stream, and not acknowledged yet */
   #messages = new Fifo();
-  /** @type {{ message: Message, record: WireRecord } | undefined} what the user is processing */
+  /** @type {{ message: Message, record?: WireRecord } | undefined} what the user is processing: a record or a gap */
   #hand;
   /** @type {Bunch | undefined} what the user is processing in a transaction */
   #bunch;
@@ -144,7 +151,7 @@ export class Member {
   // ---- the user ----
 
   /**
-   * Returns the next record, which is then in the user's hands, or a notice. A notice stays the next until `pass`.
+   * Returns the next record, which is then in the user's hands, or a notice. A notice stays the next until `pass` or `handOver`.
    * @returns {{ message: Message, record?: WireRecord, bunch?: undefined } | undefined}
    */
   take() {
@@ -152,7 +159,7 @@ export class Member {
     for (let message; (message = this.#messages.first);) {
       const { claim, records } = message;
       // A handler couldn't seek in a partition that has left.
-      if (message.gap || (message.stopped && this.#has(claim))) return { message };
+      if (isNewGap(message) || (message.stopped && this.#has(claim))) return { message };
       if (records && records.generation >= claim.generation) {
         message.next ||= processedCount(records.read(), claim.processed);
         const record = records.read()[message.next++];
@@ -163,12 +170,13 @@ export class Member {
     return undefined;
   }
 
-  /** The record in the user's hands is processed. */
+  /** The record or gap in the user's hands is processed. */
   settle() {
     if (!this.#hand) return;
     const { message, record } = this.#hand;
     const { claim } = message;
     this.#hand = undefined;
+    if (!record) return this.#moveBehind(message);
     this.#advance(claim, { offset: record.offset + 1, leader_epoch: record.leader_epoch }, false);
     if (message !== this.#messages.first || message.next !== message.records?.read().length) return;
     claim.told = claim.processed;
@@ -181,7 +189,7 @@ export class Member {
    */
   takeBunch() {
     for (let first; (first = this.#messages.first); this.#acknowledge()) {
-      if (first.gap || (first.stopped && this.#has(first.claim))) return { message: first };
+      if (isNewGap(first) || (first.stopped && this.#has(first.claim))) return { message: first };
       if (unprocessed(first).length === 0) continue;
       const { after } = first;
       const messages = this.#messages.peek(BUNCH_MESSAGES_MAX);
@@ -205,14 +213,25 @@ export class Member {
 
   /** @param {Message} message a notice that the user has taken note of */
   pass(message) {
-    if (message !== this.#messages.first) return; // its stream has ended, and it comes again
+    if (message === this.#messages.first) this.#moveBehind(message); // otherwise its stream has ended, and it comes again
+  }
+
+  /** @param {Message} message a gap that the user gets as an error. Like a record, it's passed only by `settle` */
+  handOver(message) {
+    this.#hand = { message };
+  }
+
+  /** @param {Message} message a notice, also of an earlier stream */
+  #moveBehind(message) {
     const { claim, gap } = message;
     const at = claim.processed?.offset ?? -1;
-    this.#acknowledge();
+    const isOfThisStream = message === this.#messages.first;
+    if (isOfThisStream) this.#acknowledge();
     if (!gap || (claim.isSought && gap.position !== at)) return; // it was sent before the seek
     if (gap.resumes_at > at || gap.cause === 'CAUSE_LOST') {
       claim.isRewound ||= gap.resumes_at < gap.position;
-      this.#advance(claim, claim.told = { offset: gap.resumes_at, leader_epoch: NO_EPOCH }, false);
+      this.#advance(claim, { offset: gap.resumes_at, leader_epoch: NO_EPOCH }, false);
+      if (isOfThisStream) claim.told = claim.processed;
     }
   }
 
@@ -225,7 +244,10 @@ export class Member {
   seek(topic, partition, offset) {
     const claim = this.#claims.get(keyOf({ topic, partition }));
     if (!claim) return false;
-    if (this.#hand?.message.claim === claim) this.#hand = undefined;
+    if (this.#hand?.message.claim === claim) {
+      if (!this.#hand.record) this.settle(); // or the gap would be an error again
+      this.#hand = undefined;
+    }
     this.#advance(claim, { offset, leader_epoch: NO_EPOCH }, true);
     if (this.isJoined) this.#sendSeek(claim);
     return true;

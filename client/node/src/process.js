@@ -18,12 +18,6 @@ function randomName(group) {
   return text('group', group).slice(0, NAME_BYTES_MAX - suffix.length) + suffix;
 }
 
-/** @param {import('../index.js').Stopped} stopped */
-function onStopped({ topic, partition, offset, error }) {
-  const metadata = { topic, partition: `${partition}`, offset: `${offset}` };
-  throw new CatamaranError(error.reason, `${topic}-${partition}: ${error.message}`, { metadata });
-}
-
 /**
  * @param {Bootstrap} bootstrap
  * @param {string} group
@@ -46,7 +40,8 @@ export async function processRecords(bootstrap, group, topics, handler, options 
     try {
       writer = await openWriter(bootstrap, options.writer ?? randomName(group), options);
       consumer = new Consumer(bootstrap, group, topics, {
-        ...options, prefetchRecords, prefetchBytes, sessionTimeoutMs, onStopped, isolation: 'read_committed', [IN_LOOP]: true,
+        ...options, prefetchRecords, prefetchBytes, sessionTimeoutMs, onStopped: undefined, isolation: 'read_committed',
+        [IN_LOOP]: true,
       });
       const bunches = bunchesOf(consumer);
       for (let bunch; (bunch = await bunches.next());) {

@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Brokers } from './brokers.js';
 import { choice, integer, invalid, text } from './checks.js';
 import { CatamaranError, warner } from './errors.js';
+import { checkAtExit, Failures, RecordPromise, recordsText } from './failures.js';
 import { TICK_MS } from './link.js';
 import { hashOfKey, measure, NO_SLAB } from './records.js';
 import { Sender } from './sender.js';
@@ -20,7 +21,7 @@ const BUSY_MS_MAX = 10; // then `ready` gives the event loop a turn, without whi
 
 /**
  * @typedef {object} Result
- * @property {Promise<Place>} promise
+ * @property {RecordPromise} promise
  * @property {(place: Place) => void} resolve
  * @property {(error: CatamaranError) => void} reject
  *
@@ -48,6 +49,7 @@ export class Producer {
   #awaitingRoom = [];
   /** @type {Set<{ below: number, left: number, resolve: () => void }>} */
   #flushes = new Set();
+  #failures = new Failures();
   /** @type {Promise<void> | undefined} */
   #closed;
 
@@ -98,8 +100,7 @@ export class Producer {
     let resolve = ignore;
     /** @type {Delivery['reject']} */
     let reject = ignore;
-    /** @type {Promise<Place>} */
-    const promise = new Promise((onStored, onFailed) => {
+    const promise = new RecordPromise((onStored, onFailed) => {
       resolve = onStored;
       reject = onFailed;
     });
@@ -131,6 +132,11 @@ export class Producer {
 
   /** @returns {Promise<void>} */
   flush() {
+    return this.#awaitResults().then(() => this.#report());
+  }
+
+  /** @returns {Promise<void>} */
+  #awaitResults() {
     if (this.#pending === 0) return RESOLVED;
     for (const sender of this.#senders.values()) sender.flush();
     return new Promise((resolve) => { this.#flushes.add({ below: this.#sent, left: this.#pending, resolve }); });
@@ -141,9 +147,25 @@ export class Producer {
     // Also for a second call, whose limit might be shorter.
     const timer = timeoutMs === undefined ? undefined
       : setTimeout(() => this.#stop(), integer('timeoutMs', timeoutMs, 0));
-    this.#closed ??= this.flush().then(() => this.#stop());
-    return this.#closed.finally(() => clearTimeout(timer));
+    this.#closed ??= this.#awaitResults().then(() => this.#stop());
+    return this.#closed.then(() => {
+      clearTimeout(timer);
+      checkAtExit(this.#describeLoss, false);
+      this.#report();
+    });
   }
+
+  #report() {
+    const error = this.#failures.report();
+    if (error) throw error;
+  }
+
+  /** Records wait only if the process ends by force, as with `process.exit`. */
+  #describeLoss = () => {
+    const error = this.#failures.report();
+    if (error) return `${error.reason}: ${error.message}`;
+    return this.#pending > 0 ? `${recordsText(this.#pending)} might not have been stored.` : undefined;
+  };
 
   /** The other half of the buffer is for callers that pass `ready` at the same time. */
   get #hasRoom() {
@@ -163,6 +185,7 @@ export class Producer {
     /** @type {Sender<Delivery>} */
     const sender = new Sender(topic, this.#context, (delivery, result) => this.#settle(topic, delivery, result));
     this.#senders.set(topic, sender);
+    checkAtExit(this.#describeLoss, true);
     this.#ticker ??= setInterval(() => this.#tick(), TICK_MS).unref();
     return sender;
   }
@@ -177,6 +200,7 @@ export class Producer {
     if (this.#senders.size > 0) return;
     clearInterval(this.#ticker);
     this.#ticker = undefined;
+    checkAtExit(this.#describeLoss, !this.#failures.isEmpty);
   }
 
   /**
@@ -200,13 +224,13 @@ export class Producer {
   }
 
   /**
-   * A caller might look at the promise only much later. So a failure is a warning, not an unhandled rejection.
+   * The warning is for a program that runs long without a `flush`.
    * @param {string} topic
    * @param {Delivery} delivery
    * @param {CatamaranError} error
    */
   #fail(topic, { promise, reject }, error) {
-    promise.catch(ignore);
+    RecordPromise.expectFailure(promise, error, this.#failures);
     reject(error);
     this.#context.warn(error.reason, `Records for ${topic} failed with ${error.reason}: ${error.message}`);
   }

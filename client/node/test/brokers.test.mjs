@@ -153,7 +153,7 @@ describe('a producer whose stream fails', { timeout: 120_000 }, () => {
   async function start(test) {
     const brokers = [await FakeBroker.start(test), await FakeBroker.start(test)];
     const producer = new Producer(brokers.map(({ address }) => address), { onWarning() {} });
-    test.after(() => producer.close({ timeoutMs: 1 }));
+    test.after(() => producer.close({ timeoutMs: 1 }).catch(() => {}));
     producer.send('t', { value: 'a' });
     const accept = (broker) => broker.acceptProducer().then((stream) => ({ broker, stream }));
     const next = new Map(brokers.map((broker) => [broker, accept(broker)]));

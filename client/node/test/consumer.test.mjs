@@ -1,6 +1,7 @@
 // Uses a Consumer with a fake broker.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Consumer } from '../index.js';
 import { FakeBroker, runProgram, stopClock } from './fake_broker.mjs';
 
@@ -104,6 +105,32 @@ describe('a consumer', { timeout: 120_000 }, () => {
     stream.fail('PERMISSION_DENIED');
   });
 
+  it('fails once for a gap or a stopped partition without a handler, also through a reconnect', async (test) => {
+    const { broker, consumer, stream } = await start(test);
+    const gap = { gap: { message_id: 1, topic: 't', cause: 'CAUSE_DELETED', position: 2, resumes_at: 5, records: 3 } };
+    stream.write(gap);
+    const metadata = { topic: 't', partition: '0', cause: 'deleted', position: '2', resumes_at: '5', records: '3' };
+    await assert.rejects(consumer.poll(), { reason: 'OFFSET_OUT_OF_RANGE', metadata });
+    stream.fail('SHUTTING_DOWN');
+    const next = await broker.acceptMember(true);
+    assert.equal(next.open.processed, undefined);
+    next.write(gap, { stopped: { topic: 't', offset: 5, error: { reason: 'CORRUPT_LOG' } } });
+    next.records(2, 5);
+    await assert.rejects(consumer.poll(), { reason: 'CORRUPT_LOG', metadata: { topic: 't', partition: '0', offset: '5' } });
+    assert.equal((await consumer.poll())?.offset, 5);
+    next.fail('PERMISSION_DENIED');
+  });
+
+  it('ends a loop at a gap without a handler, and commits only what came before', async (test) => {
+    const { consumer, stream } = await start(test);
+    stream.records(1, 1);
+    stream.write({ gap: { message_id: 2, topic: 't', cause: 'CAUSE_DELETED', position: 2, resumes_at: 5 } });
+    void stream.halfClosed.then(stream.end);
+    await assert.rejects(async () => { for await (const _ of consumer); }, { reason: 'OFFSET_OUT_OF_RANGE' });
+    assert.equal((await stream.read()).acknowledge.message_id, '1');
+    assert.equal(await Promise.race([stream.read(), nextTurn()]), undefined);
+  });
+
   it('commits between records that block the event loop, and asks for a session that outlasts them', async (test) => {
     const { broker, consumer, stream } = await start(test, { sessionTimeoutMs: 6_000 });
     const block = stopClock(test);
@@ -160,24 +187,24 @@ describe('a consumer', { timeout: 120_000 }, () => {
     const advance = stopClock(test);
     const ticks = test.mock.method(globalThis, 'setInterval');
     const warnings = /** @type {string[]} */ ([]);
-    const { broker, consumer, stream } = await start(test, { pollIntervalMaxMs: 1_000, onWarning: (text) => warnings.push(text) });
+    const { broker, consumer, stream } = await start(test, { sessionTimeoutMs: 1_800_000, onWarning: (text) => warnings.push(text) });
     const pass = (milliseconds) => {
       advance(milliseconds);
       /** @type {any} */ (ticks.mock.calls.at(-1)).arguments[0]();
     };
     const first = consumer.poll();
-    pass(1_001);
+    pass(300_001);
     stream.records(1, 0, 1, 2);
     await first;
-    pass(1_000);
+    pass(300_000);
     assert.deepEqual([(await consumer.poll())?.offset, warnings], [1, []]);
-    pass(1_001);
+    pass(300_001);
     const record = consumer.poll();
     assert.deepEqual(await leave(stream), [1]);
     const next = await broker.acceptMember();
     next.records(1, 1);
     assert.deepEqual([next.open.resume_token, (await record)?.offset], [undefined, 1]);
-    assert.match(warnings.join(), /hasn't asked for a record for 1000 ms.*lost its partitions/);
+    assert.match(warnings.join(), /hasn't asked for a record for 300000 ms.*lost its partitions/);
     next.fail('PERMISSION_DENIED');
     for (const pollIntervalMaxMs of [999, 86_400_001]) {
       assert.throws(() => new Consumer(broker.address, 'g', 't', { pollIntervalMaxMs }), TypeError);

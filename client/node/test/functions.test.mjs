@@ -96,6 +96,7 @@ describe('with a broker', { timeout: 2 * TIMEOUT_MS }, () => {
     await read('gap', 1);
     await produce(address, 'gap', texts('b', 'c', 'd'));
     run('--brokers', address, 'topic', 'delete-records', 'gap', '--partition=0', '--before=3', '--yes');
+    await assert.rejects(read('gap', 1), { reason: 'OFFSET_OUT_OF_RANGE' });
     const gaps = [];
     assert.deepEqual(valuesOf(await read('gap', 1, { onGap: (gap) => gaps.push(gap) })), ['d']);
     assert.deepEqual(gaps.map((gap) => [gap.topic, gap.records, gap.resumes_at]), [['gap', 2, 3]]);

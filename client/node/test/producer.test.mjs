@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { produce, Producer } from '../index.js';
+import { CatamaranError } from '../src/errors.js';
+import { Failures } from '../src/failures.js';
 import { hashOfKey } from '../src/records.js';
 import { FakeBroker, refusal, runProgram, stopClock } from './fake_broker.mjs';
 
@@ -10,7 +12,7 @@ const GRPC_BYTES_MAX = 4 << 20;
 async function start(test, options = {}) {
   const broker = await FakeBroker.start(test);
   const producer = new Producer(broker.address, { onWarning() {}, ...options });
-  test.after(() => producer.close({ timeoutMs: 0 }));
+  test.after(() => producer.close({ timeoutMs: 0 }).catch(() => {}));
   return { broker, producer };
 }
 
@@ -96,7 +98,7 @@ describe('a producer', { timeout: 120_000 }, () => {
       await producer.ready();
       return { place: producer.send('t', { value: Buffer.alloc(size) }) };
     }));
-    await producer.close({ timeoutMs: 0 });
+    await assert.rejects(producer.close({ timeoutMs: 0 }), { message: /^2 records failed/ });
     for (const { place } of results) await assert.rejects(place, { reason: 'DEADLINE_EXCEEDED' });
   });
 
@@ -122,7 +124,8 @@ describe('a producer', { timeout: 120_000 }, () => {
     await assert.rejects(sent, { reason: 'OUTCOME_UNKNOWN', outcome: 'unknown' });
     await assert.rejects(unsent, { reason: 'DEADLINE_EXCEEDED', outcome: 'rejected' });
     const last = producer.send('t', {});
-    await producer.close({ timeoutMs: 0 });
+    await assert.rejects(producer.close({ timeoutMs: 0 }), { reason: 'DEADLINE_EXCEEDED', message: /^1 record failed: .*closed/ });
+    await producer.close();
     await assert.rejects(last, { reason: 'DEADLINE_EXCEEDED', message: /closed/ });
     assert.throws(() => producer.send('t', {}), /closed/);
   });
@@ -167,13 +170,54 @@ describe('a producer', { timeout: 120_000 }, () => {
     await new Producer(['my_broker_1:7400', '[::1]:7400']).close();
   });
 
-  it('keeps the process alive only until its records have results, and warns of a failure that nobody awaits', async (test) => {
-    const broker = await FakeBroker.start(test);
-    const ended = runProgram(broker.address, "new Producer(address).send('t', {});");
-    const stream = await broker.acceptProducer();
-    await stream.read();
-    stream.write({ message_id: 0, results: [{ record_indexes: [0], error: { reason: 'INVALID_RECORD', message: 'No.' } }] });
-    assert.match((await ended).stderr, /CatamaranWarning: Records for t failed with INVALID_RECORD: No\./);
+  it('reports each failure that the program has not taken, once', async (test) => {
+    const { broker, producer } = await start(test);
+    const [early, awaited, joined, late] = Array.from({ length: 6 }, () => producer.send('t', {}));
+    assert.ok(early instanceof Promise);
+    early.catch(() => {});
+    void broker.accept().then((stream) => stream.fail('PERMISSION_DENIED', { topic: 't' }));
+    await assert.rejects(async () => { await awaited; }, { reason: 'PERMISSION_DENIED' });
+    for (let i = 0; i < 2; i++) await Promise.allSettled([joined]);
+    await assert.rejects(producer.flush(),
+      { reason: 'PERMISSION_DENIED', message: /^3 records failed\. The first error: /, metadata: { topic: 't', failed_records: '3' } });
+    await producer.flush();
+
+    producer.send('t', {});
+    await assert.rejects(late, { metadata: { topic: 't' } });
+    await assert.rejects(producer.close({ timeoutMs: 0 }), { metadata: { failed_records: '1' } });
+  });
+
+  it('counts any number of different failures', () => {
+    const failures = new Failures();
+    const takes = Array.from({ length: 3_000 }, (_, i) => failures.add(new CatamaranError('INTERNAL', `${i}`)));
+    takes[0]();
+    takes[2_999]();
+    assert.equal(failures.report()?.message, '2998 records failed. The first error: 1');
+    failures.add(new CatamaranError('INTERNAL', '1'));
+    takes[1]();
+    assert.equal(failures.report()?.message, '1 record failed: 1');
+  });
+
+  it('keeps the process alive only until its records have results, and fails it for a failure that nobody took', async (test) => {
+    const run = async (source) => {
+      const broker = await FakeBroker.start(test);
+      const ended = runProgram(broker.address, source);
+      const stream = await broker.acceptProducer();
+      await stream.read();
+      stream.write({ message_id: 0, results: [{ record_indexes: [0], error: { reason: 'INVALID_RECORD', message: 'No.' } }] });
+      return ended;
+    };
+    await assert.rejects(run("new Producer(address).send('t', {});"),
+      { code: 1, stderr: /CatamaranWarning: Records for t failed with INVALID_RECORD: No\.[^]*1 record failed: No\./ });
+    await run("new Producer(address).send('t', {}).catch(() => {});");
+  });
+
+  it('fails a process that exits while records have no result, but keeps its own exit code', async (test) => {
+    const { address } = await FakeBroker.start(test);
+    for (const [given, code] of [[0, 1], [7, 7]]) {
+      await assert.rejects(runProgram(address, `new Producer(address).send('t', {}); process.exit(${given});`),
+        { code, stderr: /1 record might not have been stored/ });
+    }
   });
 });
 
