@@ -43,6 +43,7 @@ export function grpcRecipes({ listener, addresses, user }: Target): Recipes {
       isSecure && `\tSecurity: &catamaran.Security{CAFile: "ca.pem"${login(`, User: ${name}, Password: password`)}},`,
       "})\nif err != nil {\n\treturn err\n}\ndefer producer.Close(ctx)",
       `_, err = producer.Send(ctx, catamaran.Record{Topic: "hello", Value: []byte("Hello, Catamaran")})`,
+      "if err != nil {\n\treturn err\n}\nreturn producer.Flush(ctx)",
     ),
     Java: lines(
       isSecure &&
