@@ -134,6 +134,9 @@ absl::Status RunFromKafkaCommand(const std::vector<std::string>& words, std::FIL
   CATAMARAN_RETURN_IF_ERROR(WriteTranslation(folder, translation));
   return PrintOutput(
       Cat("Start the broker with: catamarand --config=", (folder / "broker.toml").string(),
+          translation.is_open ? "\nIt's open to its network, as Kafka is. To accept that, add: "
+                                "--security.profile=open"
+                              : "",
           "\nBefore clients connect, run: catamaran cluster apply ",
           (folder / "cluster.yaml").string(), "\n",
           translation.broker_toml.find("catamaran-admin") == std::string::npos

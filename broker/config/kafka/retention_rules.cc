@@ -50,7 +50,8 @@ void TranslateAges(TranslationDraft* draft) {
   if (age.key.empty()) {
     draft->Note(Cat(draft->Lacks("age for records", {"log.retention.ms", "log.retention.minutes",
                                                      "log.retention.hours"}),
-                    ", so they stay for Kafka's default of 7 days."));
+                    ", so they stay for Kafka's default of 7 days. To keep them without a limit, "
+                    "which is Catamaran's default, add --override log.retention.ms=-1."));
   }
 
   const ChosenTime roll =
@@ -61,6 +62,11 @@ void TranslateAges(TranslationDraft* draft) {
   const ChosenTime offsets =
       ChooseTime({{"offsets.retention.minutes", kKafkaMinuteMs}}, kKafkaWeekMs, draft);
   if (offsets.ms < 0) draft->Refuse(offsets.key, "Kafka doesn't start with it. Use a time from 1.");
+  if (offsets.key.empty()) {
+    draft->Note(Cat("An idle group keeps its offsets for Kafka's default of 7 days. To keep them ",
+                    "as long as their topic, remove ", metadata::kOffsetsRetentionName,
+                    " from both files."));
+  }
   const int64_t longest = metadata::FindClusterSetting(metadata::kOffsetsRetentionName)->max;
   draft->SetSetting(metadata::kOffsetsRetentionName, Cat(std::min(offsets.ms, longest)),
                     offsets.key);

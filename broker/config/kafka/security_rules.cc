@@ -119,7 +119,7 @@ void TranslatePermissions(TranslationDraft* draft) {
   } else if (const std::optional<bool> allows = draft->Flag(kAllowEveryoneKey); allows == true) {
     draft->SetSetting(std::string(kAllowEveryoneKey), "true", kAllowEveryoneKey);
     draft->Say(kAllowEveryoneKey, KeyFate::kTaken,
-               "A topic is open until it has an ACL, so add the ACLs before the records.");
+               "A name is open until it has an ACL, so apply this before you create the mirror.");
   } else {
     draft->Say(kAllowEveryoneKey, KeyFate::kNotNeeded, "false is the default.");
   }
@@ -200,6 +200,8 @@ void CloseOwnPorts(TranslationDraft* draft) {
   draft->SetKey("tls.client", "required");
   draft->SetKey("tls.http", "optional");
   draft->SetKey("security.login", "required");
+  // Required logins would otherwise turn ACLs on, and there are none.
+  if (!HasAuthorizer(draft)) draft->SetKey("security.permissions", "off");
   draft->SetKey("security.mechanisms", "plain");
   draft->SetKey("security.metrics_login", "true");
   // Kafka often has a user "admin", whom the default name would hide.

@@ -125,7 +125,13 @@ void TranslateOldTimestampLimit(TranslationDraft* draft) {
     if (!draft->settings().contains(name)) TakeSetting(kOld, name, draft);
   }
   constexpr char kAhead[] = "topic.message.timestamp.after.max.ms";
-  if (!draft->Has("zookeeper.connect") || draft->settings().contains(kAhead)) return;
+  if (draft->settings().contains(kAhead)) return;
+  if (!draft->Has("zookeeper.connect")) {
+    return draft->Note(
+        Cat("As in Kafka 4, a timestamp can be 1 hour in the future. Kafka 3 takes "
+            "any. If producers need that, raise the cluster's ",
+            kAhead, "."));
+  }
   draft->SetSetting(kAhead, Cat(INT64_MAX));
   draft->Note(Cat("Kafka with ZooKeeper takes any timestamp in the future, so ", kAhead,
                   " has no limit. Catamaran's default is 1 hour."));
@@ -139,8 +145,11 @@ void NoteSaferDefaults(TranslationDraft* draft) {
     draft->Note("With 3 or more replicas, min.insync.replicas is 2. Kafka's default is 1.");
   }
   draft->Note(
-      "Records are synced before they are acknowledged. For Kafka's behavior, set the "
-      "cluster's topic.durability=async.");
+      "Records are synced before they are acknowledged, and acks=1 waits for all in-sync "
+      "replicas. For Kafka's behavior, set the cluster's topic.durability=async.");
+  draft->Note(
+      "A new share group begins at its topic's first record, and reads only committed records. For "
+      "Kafka's start, give the group share.auto.offset.reset=latest.");
 }
 
 }  // namespace

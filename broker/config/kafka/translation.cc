@@ -42,12 +42,19 @@ std::string ClusterYaml(const TranslationDraft::Values& settings) {
   return out;
 }
 
-// The checks of a broker that starts with these keys, and of a controller that gets these settings.
-absl::Status CheckTranslated(const TranslationDraft& draft, const std::string& broker_toml) {
+// The checks of a broker that starts with these keys.
+absl::Status CheckTranslatedKeys(TranslationDraft::Values keys, const std::string& profile) {
+  keys["security.profile"] = profile;
   ConfigSources sources;
   sources.file_name = "broker.toml";
-  sources.file_text = broker_toml;
-  absl::Status status = LoadConfig(sources).status();
+  sources.file_text = BrokerToml(keys);
+  return LoadConfig(sources).status();
+}
+
+// The same, and those of a controller that gets these settings. Only a person opens a broker, so an
+// open result is valid, and its file lacks the profile.
+absl::Status CheckTranslated(const TranslationDraft& draft) {
+  absl::Status status = CheckTranslatedKeys(draft.keys(), "open");
   metadata::DynamicConfigs configs;
   configs.cluster.values = draft.settings();
   for (const auto& [name, value] : draft.settings()) {
@@ -75,8 +82,16 @@ Translation TranslateProperties(const std::vector<Property>& properties,
 
   std::string broker_toml = BrokerToml(draft.keys());
   std::string cluster_yaml = ClusterYaml(draft.settings());
-  const absl::Status checked = CheckTranslated(draft, broker_toml);
+  const absl::Status checked = CheckTranslated(draft);
+  const bool is_open = !CheckTranslatedKeys(draft.keys(), "production").ok();
+  if (is_open) {
+    draft.Note(
+        "As in Kafka, a listener beyond loopback lacks TLS, a login or ACLs. Such a broker starts "
+        "only with security.profile=open, which is profile = \"open\" under [security] in "
+        "broker.toml. To close it instead, set what 'catamarand --check-config' names.");
+  }
   Translation translation = std::move(draft).Finish();
+  translation.is_open = is_open;
   std::vector<KeyOutcome>& outcomes = translation.outcomes;
   if (std::any_of(outcomes.begin(), outcomes.end(),
                   [](const KeyOutcome& each) { return each.fate == KeyFate::kRefused; })) {

@@ -25,6 +25,7 @@ struct Translation {
   // have accepted them.
   std::string broker_toml;   // for catamarand --config
   std::string cluster_yaml;  // for catamaran cluster apply
+  bool is_open = false;      // a broker starts with it only if a person adds security.profile=open
 
   bool has_failed() const { return broker_toml.empty(); }
 };

@@ -79,6 +79,14 @@ class FromKafka(unittest.TestCase):
         self.assertIn(b"login", brokers.run(self.broker.client, *apply).stderr)
         self.ask(*apply, "--user", "catamaran-admin", "--password-file", password)
 
+    def test_an_open_kafka_needs_the_line_that_the_command_names(self) -> None:
+        done = self.translate("listeners=PLAINTEXT://:9092\nadvertised.listeners=PLAINTEXT://kafka.example:9092\n")
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertIn("add: --security.profile=open\n", done.stdout)
+        check = ("--check-config", f"--config={self.output / 'broker.toml'}")
+        self.assertEqual(catamarand(*check).returncode, 2)
+        self.assertEqual(catamarand(*check, "--security.profile=open").returncode, 0)
+
     def test_writes_both_files_or_none(self) -> None:
         done = self.translate("log.retention.hours=${HOURS}")
         self.assertEqual(done.returncode, 2)

@@ -24,6 +24,7 @@ struct Translated : Translation {
     ConfigSources sources;
     sources.file_name = "broker.toml";
     sources.file_text = broker_toml;
+    if (is_open) sources.flags = {{"security.profile", "open"}};
     return LoadConfig(sources).value().config;
   }
 

@@ -106,6 +106,34 @@ TEST(KafkaRetention, FailsRatherThanGuess) {
   EXPECT_FALSE(Translated("broker.id=1\nretention.ms=-1", {"retention.ms"}).has_failed());
 }
 
+TEST(KafkaRetention, AFileWithoutItGetsKafkasWeekAndSaysSo) {
+  const Translated result("broker.id=1");
+  EXPECT_EQ(result.setting("groups.offsets_retention_ms"), "604800000");
+  EXPECT_EQ(result.config().groups_offsets_retention_ms, 604'800'000);
+  EXPECT_THAT(result.report(), HasSubstr("--override log.retention.ms=-1"));
+  EXPECT_THAT(result.report(), HasSubstr("remove groups.offsets_retention_ms"));
+}
+
+// ---- the safer defaults ----
+
+TEST(KafkaTranslation, NamesTheLineThatOpensABrokerAndDoesNotWriteIt) {
+  const std::string logins =
+      "listeners=SASL_SSL://:9092\nsasl.enabled.mechanisms=PLAIN\n"
+      "security.inter.broker.protocol=SASL_SSL\n";
+  for (const auto& [text, is_open] : std::vector<std::pair<std::string, bool>>{
+           {"listeners=PLAINTEXT://:9092", true},
+           {"listeners=PLAINTEXT://127.0.0.1:9092", false},
+           {logins, true},
+           {logins + "authorizer.class.name=kafka.security.authorizer.AclAuthorizer", false}}) {
+    const Translated result(text);
+    EXPECT_FALSE(result.has_failed()) << result.report();
+    EXPECT_EQ(result.is_open, is_open) << text;
+    EXPECT_EQ(result.report().find("security.profile=open") != std::string::npos, is_open) << text;
+    EXPECT_THAT(result.broker_toml, Not(HasSubstr("profile")));
+  }
+  EXPECT_EQ(Translated(logins).config().security_permissions, "off") << "Kafka has no ACLs";
+}
+
 // ---- the report ----
 
 TEST(KafkaTranslation, SaysOfEachLineWhatBecomesOfIt) {
