@@ -78,7 +78,8 @@ class Jobs(ConsoleTest):
         tab = self.tab
         expired = job(in_days(-1), header="catamaran.expire-at")
         self.api.create_topic("late", [expired, expired, job(int(time.time()))])
-        self.create_queue("drops", ["late"], 0, configs={"errors.deadletterqueue.topic.name": ""})
+        self.create_queue("drops", ["late"], 0,
+                          configs={"errors.deadletterqueue.topic.name": "", "share.dead.records": "drop"})
         self.wait_for_count("drops", "dropped_invalid", 1)
         dropped = "3 dropped jobs: 2 expired, 1 with an invalid time"
         tab.open("overview")

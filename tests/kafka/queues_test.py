@@ -74,7 +74,9 @@ class Queue(harness.ClusterTest):
         self.witness.create(self.name)
 
     def configure(self, settings: Mapping[str, str] | None = None) -> None:
-        for name, value in {"share.auto.offset.reset": "earliest", **(settings or {})}.items():
+        """Unless `settings` differ, the queue starts at the first record, and retries at once as in Kafka."""
+        no_backoff = {"share.retry.backoff.ms": "0"} if self.is_catamaran else {}
+        for name, value in {"share.auto.offset.reset": "earliest", **no_backoff, **(settings or {})}.items():
             self.witness.set(self.name, name, value, kind="group")
 
     def write(self, values: Iterable[str], **record: int) -> None:
@@ -90,7 +92,27 @@ class Queue(harness.ClusterTest):
 class Cases(Queue):
     LOCK_LOST = ""  # the library's name for the error
 
-    def test_works_without_settings(self) -> None:
+    def test_a_queue_without_settings_loses_and_hurries_no_job(self) -> None:
+        self.needs_catamaran()
+        self.write(["old"])
+        producer = confluent_kafka.Producer(
+            {"bootstrap.servers": self.cluster.bootstrap, "transactional.id": self.name, "log_level": 0})
+        producer.init_transactions(WAIT_SECONDS_MAX)
+        producer.begin_transaction()
+        producer.produce(self.name, "aborted")
+        producer.flush(WAIT_SECONDS_MAX)
+        producer.abort_transaction(WAIT_SECONDS_MAX)
+        tomorrow = str(int(time.time() + 86_400) * 1000)
+        self.witness.write(self.name, [{"value": "later", "headers": {"catamaran.deliver-at": tomorrow}},
+                                       {"value": "new"}])
+        worker = self.worker()
+        self.assertEqual(worker.take(2, "reject"), delivered(["new", "old"]))
+        eventually(lambda: self.cluster.ask("queue", "describe", self.name)["dead"], 2)
+        self.cluster.run("queue", "redrive", self.name, "--yes")
+        self.assertEqual(worker.take(2), delivered(["new", "old"]))
+
+    def test_starts_at_the_end_and_acknowledges_implicitly(self) -> None:
+        self.configure({"share.auto.offset.reset": "latest"})
         self.write(["old"])
         worker = self.worker({})
 

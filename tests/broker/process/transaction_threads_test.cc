@@ -94,6 +94,7 @@ class TransactionThreadsTest : public ::testing::Test {
         {{32,
           "q",
           {{"share.auto.offset.reset", 0, "earliest"},
+           {"share.retry.backoff.ms", 0, "0"},
            {"share.isolation.level", 0, "read_committed"}}}}};
     Insist(socket, settings, [](const auto& answer) { return answer.responses.at(0); });
   }

@@ -169,7 +169,7 @@ class Jobs(unittest.TestCase):
         self.assertEqual(self.queue("receive", "--wait", "100ms"), "")
 
     def test_dropped_jobs_are_counted(self) -> None:
-        self.create("--no-dead-letters")
+        self.create("--no-dead-letters", "-c", "share.dead.records=drop")
         records = [{"headers": {EXPIRE: "1600000000000"}}, {"headers": {DELIVER: "17"}}, {"value": "good"}]
         self.cli("produce", self.name, "--json", stdin=json.dumps(records))
         self.assertEqual(self.queue("receive", "-n", "1"), "good\n")
@@ -222,6 +222,13 @@ class Jobs(unittest.TestCase):
         self.create("--delay", "2h")
         self.assertIn(f"Queue {self.name} delays the jobs in {self.name} by up to 2h, so",
                       self.cli("topic", "alter", self.name, "--set", "retention.ms=1h", "--dry-run"))
+
+    def test_a_delay_above_the_retention_is_refused(self) -> None:
+        self.cli("topic", "alter", self.name, "--set", "retention.ms=1d", "--yes")
+        self.create()
+        self.assertIn("would delete records before they are due",
+                      self.cli("config", "set", f"group/{self.name}", "share.delay.ms=2d", "--yes", code=USAGE))
+        self.cli("config", "set", f"group/{self.name}", "share.delay.ms=1h", "--yes")
 
     # Follows the advice of jobs_at_risk.
     def test_health_names_jobs_that_retention_can_delete(self) -> None:

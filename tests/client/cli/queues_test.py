@@ -172,6 +172,28 @@ class Queues(unittest.TestCase):
         self.run_cli("topic", "purge", self.name, "--yes")
         self.assertRegex(self.queue("describe").stdout.decode(), f"Incomplete: .*'{self.name}' doesn't exist")
 
+    def test_a_dead_record_needs_no_letter_for_a_redrive(self) -> None:
+        self.create(["bad"], "--no-dead-letters", "--attempts", "1")
+        self.queue("receive", "-n", "1", "--", "false")
+        self.await_counts(dead=1)
+        self.assertRegex(self.queue("describe").stdout.decode(), "Dead letters: +none: dead records are kept")
+        self.queue("redrive", "--yes")
+        self.assertEqual(self.queue("receive", "-n", "1").stdout, b"bad\n")
+
+    def test_says_what_can_delete_jobs_and_what_has(self) -> None:
+        self.assertNotIn(b"can delete jobs", self.queue("create", "-t", self.name, "--dry-run").stderr)
+        self.run_cli("topic", "create", "brief", "-c", "retention.ms=1h", "-c", "cleanup.policy=compact,delete")
+        warning = b"Topic brief has retention.ms=1h and cleanup.policy=compact, so it can delete jobs"
+        self.assertIn(warning, self.queue("create", "-t", "brief", "--dry-run").stderr)
+        self.create("abc")
+        self.addCleanup(self.queue, "delete", "--yes")
+        self.assertIn(warning, self.queue("alter", "-t", "brief", "--dry-run").stderr)
+        self.run_cli("topic", "delete-records", self.name, "-p", "0", "--before", "2", "--yes")
+        self.await_counts(waiting=1, deleted=2)
+        self.assertRegex(self.queue("describe").stdout.decode(), "Jobs at risk: .* up to 2 records")
+        gauge = f'catamaran_queue_deleted_records{{queue="{self.name}"}} 2\n'
+        brokers.wait_for(gauge, lambda: gauge in self.broker.get("/metrics")[1])
+
     def test_other_dead_letters(self):
         self.create(["bad"], "--no-dead-letters", "--attempts", "1")
         self.run_cli("topic", "create", "plain")

@@ -8,111 +8,10 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "tests/sim/queues/evidence.h"
 
 namespace catamaran::sim::queues {
 namespace {
-
-// In true time: a broker's clock runs up to 2% fast, and due times are whole milliseconds.
-Duration AtLeast(Duration duration) { return duration * 98 / 100 - std::chrono::milliseconds(1); }
-
-bool Ends(Verdict verdict) { return verdict == kAccept || verdict == kReject; }
-
-bool HasOneLeader(const Job& job, const Span& span) {
-  return absl::c_none_of(job.partition->unrest, [&](const Span& each) { return each.Meets(span); });
-}
-
-bool WasReset(const Job& job, const Span& span) {
-  return absl::c_any_of(job.partition->revivals, [&](const Revival& each) {
-    return each.is_reset && each.span.Meets(span);
-  });
-}
-
-bool WasRevived(const Job& job, const Span& span) {
-  return WasReset(job, span) || absl::c_any_of(job.partition->revivals, [&](const Revival& each) {
-           return each.first <= job.offset && job.offset < each.end && each.span.Meets(span);
-         });
-}
-
-// Its holder surely had the lock from the moment of locking until then.
-MonotonicTime HeldUntil(const Delivery& delivery, Duration lock) {
-  MonotonicTime promised = std::min(delivery.locked.from + AtLeast(lock), delivery.let_go);
-  MonotonicTime proven = delivery.locked.from;
-  for (const Settlement& settlement : delivery.settlements) {
-    if (settlement.verdict != kExtend) promised = std::min(promised, settlement.span.from);
-    if (settlement.is_confirmed() && !(delivery.is_repeatable && Ends(settlement.verdict))) {
-      proven = std::max(proven, settlement.span.from);
-    }
-  }
-  for (const Settlement& extension : delivery.settlements) {
-    if (extension.verdict != kExtend || !extension.is_confirmed()) continue;
-    MonotonicTime until = extension.span.from + AtLeast(extension.duration.value_or(lock));
-    for (const Settlement& other : delivery.settlements) {
-      if (other.verdict != kExtend) until = std::min(until, other.span.from);
-    }
-    proven = std::max(proven, std::min(until, delivery.let_go));
-  }
-  return std::max(promised, proven);
-}
-
-// Whether `attempts` of the record might have begun by `time`.
-bool MightHaveHad(const Job& job, int32_t attempts, MonotonicTime time) {
-  int64_t had = 0;
-  for (const Delivery& delivery : job.deliveries) {
-    const auto undoes = [](const auto& each) {
-      return each.verdict == kReturn && each.is_confirmed();
-    };
-    if (delivery.count > attempts || delivery.locked.from > time) continue;
-    if (absl::c_none_of(delivery.settlements, undoes)) had = std::max<int64_t>(had, delivery.count);
-  }
-  for (const auto& [id, sent_at] : job.partition->blind_fetches) had += sent_at <= time;
-  return had >= attempts;
-}
-
-// Whether a worker might have done that to the record within `span`.
-bool MightHaveGot(const Job& job, Verdict verdict, const Span& span) {
-  return absl::c_any_of(job.deliveries, [&](const Delivery& delivery) {
-    return absl::c_any_of(delivery.settlements, [&](const Settlement& each) {
-      return each.verdict == verdict && !each.is_refused && each.span.Meets(span);
-    });
-  });
-}
-
-bool MightBeDeleted(const Job& job, MonotonicTime time) {
-  const Partition& partition = *job.partition;
-  return absl::c_any_of(partition.deletions, [&](const auto& each) {
-    return each.first <= time && job.offset < each.second;
-  });
-}
-
-// Each replica compacts at its own time, so the last reader can still have found the record.
-bool MightBeCompacted(const Job& job) {
-  return job.partition->topic->compacted &&
-         absl::c_any_of(job.partition->jobs, [&](const Job* other) {
-           return other->key == job.key && (other->offset > job.offset || other->offset < 0);
-         });
-}
-
-// Whether a record that nobody has seen can have had this offset. Only an async topic gives an
-// offset twice, and the last reader has seen all records that the log hasn't dropped.
-bool MightHideRecord(const Partition& partition, int64_t offset) {
-  if (!partition.topic->sync) return true;
-  return (partition.topic->compacted || offset < partition.log_start) &&
-         absl::c_none_of(partition.jobs, [&](const Job* job) { return job->offset == offset; });
-}
-
-// What was before a revival doesn't count, unless a reset to an earlier position has undone that.
-Span SinceLastRevival(const Job& job) {
-  const std::deque<Revival>& revivals = job.partition->revivals;
-  Span span;
-  for (const Revival& each : revivals) {
-    if (!each.is_sure || job.offset < each.first || job.offset >= each.end) continue;
-    const auto undoes = [&](const Revival& other) {
-      return other.is_to_position && other.span.Meets(each.span);
-    };
-    if (absl::c_none_of(revivals, undoes)) span.from = std::max(span.from, each.span.from);
-  }
-  return span;
-}
 
 // Records of a partition that have died without a worker, in a queue without dead letters.
 struct Drops {
@@ -134,6 +33,8 @@ class Checker {
  private:
   Chances ChancesOf(const Job& job, const Span& span) const;
   void CheckTime(const Job& job, const Delivery& delivery);
+  void CheckKeptDead(const Partition& partition);
+  int64_t CountCompactedUnseen(const Partition& partition) const;
   void CheckDrops(const Partition& partition, const Drops& least);
   bool HasHeadersOf(const Job& job, const v1::StoredRecord& letter) const;
   bool MightBeGone(const Job& job) const;
@@ -430,7 +331,8 @@ void Checker::CheckEnds(const Partition& partition) {
     if (MightHaveGot(*job, kAccept, span) || is_dead || MightBeSkipped(*job, span)) continue;
     if (MightBeCompacted(*job) || chances.filter) continue;
     if (chances.die() && !plan_.has_dead_letters) {
-      if (is_deleted) continue;  // it's in either count
+      if (is_deleted) continue;                                  // it's in either count
+      if (plan_.keeps_dead_records && chances.refuse) continue;  // see CheckKeptDead
       drops = {drops.expired + !chances.refuse, drops.invalid + !chances.expire, drops.all + 1};
       continue;
     }
@@ -442,14 +344,49 @@ void Checker::CheckEnds(const Partition& partition) {
     ++deleted;
   }
   CheckDrops(partition, drops);
+  if (plan_.keeps_dead_records) CheckKeptDead(partition);
+  deleted += CountCompactedUnseen(partition);
+  // Compaction takes offsets above the start, too, and an async topic can give them twice.
+  const int64_t reused = partition.topic->sync ? 0 : std::ssize(partition.jobs);
+  const int64_t most = partition.topic->compacted
+                           ? std::max(partition.log_start, partition.report.end_offset()) + reused
+                           : partition.log_start;
   const int64_t counted = partition.report.counts().deleted();
   const bool was_reset = absl::c_any_of(partition.revivals, std::mem_fn(&Revival::is_reset));
   if (deleted > 0) chronicle_.Count("deleted before it was finished");
-  if ((counted < deleted && !was_reset) || counted > partition.log_start) {
+  if ((counted < deleted && !was_reset) || counted > most) {
     chronicle_.Violate(absl::StrCat("Q3: ", deleted, " unfinished records of ", partition.name(),
-                                    " were deleted below offset ", partition.log_start,
+                                    " were compacted or deleted below offset ", partition.log_start,
                                     ", and the queue counts ", counted));
   }
+}
+
+// Of the records that no worker has had, and that the queue can't have ended itself.
+int64_t Checker::CountCompactedUnseen(const Partition& partition) const {
+  if (!partition.topic->compacted || !partition.topic->sync || plan_.awaits_upgrade ||
+      !partition.blind_fetches.empty()) {
+    return 0;
+  }
+  return absl::c_count_if(partition.jobs, [&](const Job* job) {
+    return job->is_stored && !job->is_in_log && job->offset < partition.report.end_offset() &&
+           job->sent_at > partition.has_state_at && job->deliveries.empty() &&
+           !ChancesOf(*job, {}).end() && !MightBeSkipped(*job, {});
+  });
+}
+
+// Nothing waits any more, so what the log has and nothing has finished must be dead.
+void Checker::CheckKeptDead(const Partition& partition) {
+  if (absl::c_any_of(partition.revivals, std::mem_fn(&Revival::is_reset))) return;
+  const int64_t dead = absl::c_count_if(partition.jobs, [&](const Job* job) {
+    const Chances chances = ChancesOf(*job, {});
+    return job->is_in_log && !MightHaveGot(*job, kAccept, {}) && !MightBeSkipped(*job, {}) &&
+           !MightBeCompacted(*job) && !chances.filter && !chances.expire;
+  });
+  if (dead > 0) chronicle_.Count("dead record kept without a letter");
+  if (partition.report.counts().dead() >= dead) return;
+  chronicle_.Violate(absl::StrCat("Q3: ", dead, " records of ", partition.name(),
+                                  " are dead without letters, and the queue keeps ",
+                                  partition.report.counts().dead()));
 }
 
 void Checker::CheckDrops(const Partition& partition, const Drops& least) {

@@ -69,7 +69,8 @@ QueuePlan::QueuePlan(const Plan& plan) {
   workers.resize(static_cast<size_t>(random.Between(2, 4)));
   for (WorkerKind& kind : workers) kind = static_cast<WorkerKind>(random.Below(has_kafka ? 3 : 2));
   trouble_chance = random.Unit() * (is_large ? 0.1 : 0.6);
-  redrives = has_dead_letters && random.OneIn(2);
+  keeps_dead_records = !has_dead_letters && !plan.feature_level.has_value() && random.OneIn(2);
+  redrives = (has_dead_letters || keeps_dead_records) && random.OneIn(2);
 
   if (plan.brokers > 1 && !random.OneIn(3)) {
     isolation_mean = milliseconds(random.Between(6'000, 20'000));
@@ -99,6 +100,7 @@ std::map<std::string, std::string> QueuePlan::Configs() const {
       {"share.ordering", orders_by_key ? "key" : "none"},
       {"share.isolation.level", read_committed ? "read_committed" : "read_uncommitted"},
       {"share.auto.offset.reset", starts_at_latest ? "latest" : "earliest"},
+      {"share.dead.records", keeps_dead_records ? "keep" : "drop"},
       {"errors.deadletterqueue.topic.name", has_dead_letters ? kDeadLetterTopic : ""},
       {"errors.deadletterqueue.copy.record.enable", copies_dead_records ? "true" : "false"}};
   if (!awaits_upgrade) configs.merge(jobs.rules.Configs());

@@ -32,7 +32,8 @@ struct QueuePlan {
   bool starts_at_latest = false;
   bool has_dead_letters = false;
   bool copies_dead_records = false;
-  bool awaits_upgrade = false;  // the settings for jobs are refused at first
+  bool keeps_dead_records = false;  // only without dead letters
+  bool awaits_upgrade = false;      // the settings for jobs are refused at first
   JobPlan jobs;
 
   std::vector<TopicPlan> topics;

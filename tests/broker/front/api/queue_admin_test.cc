@@ -124,7 +124,7 @@ TEST_F(QueueAdminTest, KnowsNoQueueBeforeAnyGroupIsUsed) {
   EXPECT_EQ(Outcome(Call(&Admin::ResetQueue, "queue: 'mail' starts { topic: 'jobs' }")),
             "UNKNOWN_QUEUE");
   EXPECT_THAT(Call(&Admin::ListQueues, "").value().queues(), IsEmpty());
-  EXPECT_EQ(Call(&Admin::CreateQueue, Cat(kMail, "validate_only: true")).value().configs_size(), 7);
+  EXPECT_EQ(Call(&Admin::CreateQueue, Cat(kMail, "validate_only: true")).value().configs_size(), 8);
   EXPECT_THAT(NextSamples(), IsEmpty());
   EXPECT_EQ(StoredStateOf(broker_), before);
 }
@@ -134,14 +134,15 @@ TEST_F(QueueAdminTest, ANewQueueHasSafeSettingsAndATopicThatKeepsItsDeadLetters)
   Configure("mail", {{"share.retry.backoff.ms", "7"}, {"share.delivery.count.limit", "2"}});
   ASSERT_EQ(Create(Cat(kMail, "topics: 'large' ", Setting("share.delivery.count.limit", "9"))),
             "OK");
-  EXPECT_THAT(SettingsOf("mail"),
-              ElementsAre(Pair("errors.deadletterqueue.copy.record.enable", "true"),
-                          Pair("errors.deadletterqueue.topic.name", "dlq.mail"),
-                          Pair("share.auto.offset.reset", "earliest"),
-                          Pair("share.delivery.count.limit", "9"),
-                          Pair("share.isolation.level", "read_committed"),
-                          Pair("share.retry.backoff.ms", "7"), Pair("share.times", "headers"),
-                          Pair("share.topics", "jobs,large")));
+  EXPECT_THAT(
+      SettingsOf("mail"),
+      ElementsAre(Pair("errors.deadletterqueue.copy.record.enable", "true"),
+                  Pair("errors.deadletterqueue.topic.name", "dlq.mail"),
+                  Pair("share.auto.offset.reset", "earliest"), Pair("share.dead.records", "keep"),
+                  Pair("share.delivery.count.limit", "9"),
+                  Pair("share.isolation.level", "read_committed"),
+                  Pair("share.retry.backoff.ms", "7"), Pair("share.times", "headers"),
+                  Pair("share.topics", "jobs,large")));
   const metadata::TopicRef topic = broker_.metadata().image()->FindTopic("dlq.mail");
   ASSERT_NE(topic, nullptr);
   EXPECT_EQ(topic->partitions.size(), 1u);
@@ -334,7 +335,7 @@ TEST_F(QueueAdminTest, DeletionRemovesOnlyTheQueueAndItsOwnSettings) {
   ASSERT_EQ(Create(kMail), "OK");
   ASSERT_EQ(Work("ACCEPT"), 0);
   ASSERT_TRUE(Call(&Admin::DeleteQueue, "queue: 'mail' validate_only: true").ok());
-  EXPECT_EQ(SettingsOf("mail").size(), 8u);
+  EXPECT_EQ(SettingsOf("mail").size(), 9u);
   Deny(Operation::kAlterConfigs, Resource::kGroup, "mail");
   ASSERT_TRUE(Call(&Admin::DeleteQueue, "queue: 'mail'").ok());
   broker_.authorizer.denies = nullptr;
@@ -351,7 +352,7 @@ TEST_F(QueueAdminTest, DeletionRemovesOnlyTheQueueAndItsOwnSettings) {
             broker_.node().context().queue_admin->Delete({}, {"mail", false, std::move(reply)});
           })
           .ok());
-  EXPECT_EQ(SettingsOf("mail").size(), 8u);
+  EXPECT_EQ(SettingsOf("mail").size(), 9u);
   EXPECT_TRUE(Call(&Admin::DeleteQueue, "queue: 'mail'").ok());
   EXPECT_EQ(SettingsOf("mail").size(), 1u);
 }
@@ -362,7 +363,7 @@ TEST_F(QueueAdminTest, MembersShowAndPreventADeletion) {
   EXPECT_EQ(Mail().queue().member_count(), 1);
   EXPECT_EQ(Mail().members(0).client_host(), "10.0.0.7");
   EXPECT_EQ(Outcome(Call(&Admin::DeleteQueue, "queue: 'mail'")), "GROUP_NOT_EMPTY");
-  EXPECT_EQ(SettingsOf("mail").size(), 7u);
+  EXPECT_EQ(SettingsOf("mail").size(), 8u);
 }
 
 TEST_F(QueueAdminTest, ListsInPagesWhatTheCallerCanDescribe) {

@@ -10,6 +10,7 @@ namespace {
 class KafkaShareRecordsTest : public KafkaSharesTest {
  protected:
   KafkaShareRecordsTest() {
+    Set("share.retry.backoff.ms", "0");
     EXPECT_EQ(Join().error_code, kNone);
     EXPECT_EQ(ProduceRecords(10), kNone);
   }
