@@ -43,6 +43,7 @@ Check::Check(SourceContext source_context, Selection selection, std::string own_
       fan_out_(&source_context_, [this](const std::string& address, const absl::Status& why) {
         verdict_.Fail(std::string(why.message()), address);
       }) {
+  verdict_.has_registry = source_context_.source.http != nullptr;
   for (const HostPort& address : source_context_.source.brokers) {
     fan_out_.Add(address, [this, address](Visit& visit) {
       Greet(visit, [this, address] { entrance_ = entrance_.value_or(address); });
@@ -154,7 +155,7 @@ void Check::OnAcls(const kafka::DescribeAclsResponse& listing) {
   } else if (listing.error_code != kNone && !selection_.acls) {
     verdict_.Warn(
         "An ACL at the source might hide topics or groups from a pattern. The check can't read the "
-        "ACLs, which needs Describe on that cluster.");
+        "ACLs, which needs Describe on that cluster. A clean promotion needs that right, too.");
   } else if (listing.error_code == kClusterAuthorizationFailed) {
     verdict_.Miss({.operation = "Describe"});
   } else if (listing.error_code != kNone) {
@@ -162,6 +163,7 @@ void Check::OnAcls(const kafka::DescribeAclsResponse& listing) {
   } else if (selection_.acls) {
     grants_.emplace(listing, source_context_.source.login.user);
   }
+  verdict_.acls = AclsIn(listing);
   for (const auto& acls : listing.resources) {
     const auto resource = static_cast<SourceResource>(acls.resource_type);
     if (resource == SourceResource::kGroup) AddGuarded(acls, selection_.groups, &groups_);
@@ -318,6 +320,7 @@ void Check::ReportAbsent(SourceResource resource, const NameChoice& choice, cons
       verdict_.Fail(Cat("The source has no such ", NameOf(resource), "."), name);
   }
   for (const NamePattern& pattern : choice.patterns) {
+    if (resource == SourceResource::kGroup && pattern.text() == "*") continue;  // it's no typo
     if (!found.patterns.contains(pattern.text()) && !might_be_hidden(false, pattern.text()))
       verdict_.Warn(Cat("No ", NameOf(resource), " that the user can see matches."),
                     pattern.text());

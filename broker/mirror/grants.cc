@@ -1,7 +1,5 @@
 #include "broker/mirror/grants.h"
 
-#include "metadata/image/security.h"
-
 namespace catamaran::broker::mirror {
 
 kafka::DescribeAclsRequest AllAcls() {
@@ -9,6 +7,19 @@ kafka::DescribeAclsRequest AllAcls() {
           .pattern_type_filter = static_cast<int8_t>(metadata::AclPattern::kAny),
           .operation = static_cast<int8_t>(metadata::AclOperation::kAny),
           .permission_type = static_cast<int8_t>(metadata::AclEffect::kAny)};
+}
+
+metadata::SecurityState::Acls AclsIn(const kafka::DescribeAclsResponse& listing) {
+  metadata::SecurityState::Acls all;
+  for (const auto& resource : listing.resources) {
+    for (const auto& acl : resource.acls)
+      all.insert({metadata::AclResource(resource.resource_type),
+                  metadata::AclPattern(resource.pattern_type),
+                  resource.resource_name.substr(0, 2 * kSelectedNameBytesMax), acl.principal,
+                  acl.host, metadata::AclOperation(acl.operation),
+                  metadata::AclEffect(acl.permission_type)});
+  }
+  return all;
 }
 
 Grants::Grants(const kafka::DescribeAclsResponse& listing, const std::string& own_user) {

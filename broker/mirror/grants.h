@@ -6,11 +6,14 @@
 
 #include "broker/kafka_wire/admin.h"
 #include "broker/mirror/selection.h"
+#include "metadata/image/security.h"
 
 namespace catamaran::broker::mirror {
 
 // Asks for all ACLs.
 kafka::DescribeAclsRequest AllAcls();
+// All of an answer, also those that aren't valid here.
+metadata::SecurityState::Acls AclsIn(const kafka::DescribeAclsResponse& listing);
 
 // An index of one listing of ACLs, as a value. It finds the names that are open to applications
 // only because no ACL covers them, as with allow.everyone.if.no.acl.found. A copy of the ACLs gives

@@ -55,6 +55,7 @@ struct Selection {
   NameChoice groups;
   bool acls = false;
   NameChoice subjects;
+  bool subjects_are_default = false;  // so they count only if the source has a registry
 };
 
 // By its name alone, since sources don't mark all of them.

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "broker/mirror/selection.h"
+#include "metadata/image/security.h"
 
 namespace catamaran::broker::mirror {
 
@@ -62,7 +63,9 @@ struct Verdict {
   std::set<MissingRight> missing;
   std::map<Problem, std::set<std::string>> problems;  // with their addresses, topics or groups
   bool is_truncated = false;
-  std::optional<Outlook> outlook;  // only if the source has granted all rights for a copy
+  bool has_registry = false;           // the source's file names one
+  metadata::SecurityState::Acls acls;  // of the source, if the check has read them
+  std::optional<Outlook> outlook;      // only if the source has granted all rights for a copy
 
  private:
   void Note(Problem problem, std::string subject) {

@@ -9,6 +9,8 @@ namespace catamaran::metadata {
 
 // A setting that Kafka's DescribeConfigs gives only by this name.
 inline constexpr char kDescentName[] = "mirror.descent";
+// Likewise: the revision of the metadata at which a promoted topic began to take writes.
+inline constexpr char kPromotionRevisionName[] = "mirror.promotion.revision";
 
 ConfigValues DescribeDescent(const TopicState& topic);
 // The first states of our partitions. `theirs`: the other cluster's settings, with the descent.

@@ -21,7 +21,7 @@ TOPICS = {"plain": {}, "latest": {"cleanup.policy": "compact"}, "paid": {}}
 
 def mirror(cluster, verb, *words):
     done = brokers.run(cluster.addresses, "mirror", verb, "other", *words, "-o", "json")
-    assert done.returncode in (0, 10), done.stderr
+    assert done.returncode in (0, 10) or (verb, done.returncode) == ("verify", 8), done.stderr
     return json.loads(done.stdout)
 
 

@@ -23,7 +23,7 @@ import brokers  # isort: skip (harness has made it importable)
 import certificates  # isort: skip
 
 COMPACTED = {"cleanup.policy": "compact", "segment.ms": "1000", "min.cleanable.dirty.ratio": "0"}
-UNHEALTHY = 10
+PARTIAL, UNHEALTHY = 8, 10
 
 
 def content(witness, topic):
@@ -103,11 +103,13 @@ class Move(unittest.TestCase):
 
     def mirror(self, verb, *words):
         done = brokers.run(self.target.addresses, "mirror", verb, "old", *words, "-o", "json")
-        self.assertIn(done.returncode, (0, UNHEALTHY), done.stderr)
-        return json.loads(done.stdout)
+        self.assertIn(done.returncode, (0, PARTIAL, UNHEALTHY), done.stderr)
+        answer = json.loads(done.stdout)
+        self.assertEqual(done.returncode == PARTIAL, verb == "verify" and answer["equal"] and answer["partial"])
+        return answer
 
     def create(self):
-        wait_for(lambda: self.mirror("check", "--groups=*"), lambda: self.mirror("create", "--groups=*")["changed"])
+        wait_for(lambda: self.mirror("check"), lambda: self.mirror("create")["changed"])
 
     def expect_description(self, pattern, *words):
         def describe():

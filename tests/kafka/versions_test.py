@@ -18,7 +18,7 @@ from witness import CODECS, Witness, only
 
 import brokers  # isort: skip (harness has made it importable)
 
-UNHEALTHY = 10
+PARTIAL, UNHEALTHY = 8, 10
 RECORD_BYTES_MAX = 100_000
 TOPICS = {"plain": {"max.message.bytes": str(RECORD_BYTES_MAX)}, "latest": {"cleanup.policy": "compact"}, "paid": {}}
 SMALL = ("offsets.topic.num.partitions=2", "transaction.state.log.num.partitions=2",
@@ -117,7 +117,7 @@ class ThereAndBack:
 
     def mirror(self, verb, *words):
         done = brokers.run(self.target.addresses, "mirror", verb, "old", *words, "-o", "json")
-        self.assertIn(done.returncode, (0, UNHEALTHY), done.stderr)
+        self.assertIn(done.returncode, (0, UNHEALTHY, *[PARTIAL] * (verb == "verify")), done.stderr)
         return json.loads(done.stdout)
 
     def allow_reading(self):

@@ -323,6 +323,7 @@ SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImag
     if (scope.adoptable.contains(topic->name)) continue;
     selection.topics.names.insert(topic->name);
     if (!topic->mirror->follows()) scope.promoted.insert(topic->name);
+    scope.has_adopted |= topic->mirror->follows() && topic->mirror->adopted_at != kNoTimestamp;
   }
   return scope;
 }
@@ -365,6 +366,8 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopi
   const metadata::ConfigValues own = ours != nullptr ? ours->configs : metadata::ConfigValues();
   CATAMARAN_ASSIGN_OR_RETURN(command.set, FollowSettings(theirs.settings, own, &command.state));
   FollowTable(theirs.settings, own, image->feature_level(), &command.set, &command.state);
+  if (mirror.copies_safeguards)
+    FollowSafeguards(theirs.settings, own, !mirror.subjects.empty(), &command.set, &command.state);
   const bool is_current = ours != nullptr && command.set.empty() &&
                           command.state == *ours->mirror &&
                           ours->partitions.size() >= theirs.partitions.size();
@@ -468,7 +471,17 @@ AclPlan Comparison::Acls(bool foresees) const {
     if (IsPrintableName(name) && absl::c_any_of(group.offsets, is_mirrored))
       names.insert({kGroup, name});
   }
-  if (foresees) return PlanAcls(*source.acls, names, {}, mirror.name, terms);
+  const auto plan_for = [&](const AclSet& present) {
+    AclPlan plan = PlanAcls(*source.acls, names, present, mirror.name, terms);
+    AclSet opened = OpenedNames();
+    std::erase_if(opened, [&](const metadata::Acl& acl) {
+      return LeavesToPerson(acl) || (acl.pattern == metadata::AclPattern::kLiteral &&
+                                     names.contains({acl.resource, acl.name}));
+    });
+    PlanPlaceholders(opened, present, &plan);
+    return plan;
+  };
+  if (foresees) return plan_for({});
   // A right is also withdrawn from what the source has deleted, but not from a group that has
   // moved.
   const AclSet& here = *image->security()->acls;
@@ -482,7 +495,36 @@ AclPlan Comparison::Acls(bool foresees) const {
                              : scope.promoted.empty() && scope.selection.groups.Matches(acl.name);
     if (follows) names.insert({acl.resource, acl.name});
   }
-  return PlanAcls(*source.acls, names, here, mirror.name, terms);
+  return plan_for(here);
+}
+
+AclSet Comparison::OpenedNames() const {
+  if (mirror.is_promoted || !HasOpenNames(*image) || !source.acls || !source.has_all_topics)
+    return {};
+  AclSet opened = LackingPlaceholders(*source.acls, ScopeOf(mirror, *image).selection,
+                                      *image->security()->acls);
+  std::erase_if(opened, [this](const metadata::Acl& acl) {
+    return acl.resource == metadata::AclResource::kTopic &&
+           acl.pattern == metadata::AclPattern::kLiteral && source.topics.contains(acl.name);
+  });
+  return opened;
+}
+
+// The image has no groups or transactional ids, so any open topic in use counts against closing
+// all of those.
+bool Comparison::LeavesToPerson(const metadata::Acl& placeholder) const {
+  if (!mirror.copies_acls) return true;
+  const bool is_prefix = placeholder.pattern == metadata::AclPattern::kPrefixed;
+  const bool is_all = !is_prefix && placeholder.name == metadata::kWildcard;
+  if (!is_all && placeholder.resource != metadata::AclResource::kTopic) return false;
+  const std::string start = is_all ? "" : placeholder.name;
+  for (auto it = image->topics().lower_bound(start); it != image->topics().end(); ++it) {
+    const auto& [name, topic] = *it;
+    if (is_prefix || is_all ? !name.starts_with(start) : name != start) break;
+    const bool follows = topic->mirror && topic->mirror->IsOf(mirror) && topic->mirror->follows();
+    if (!follows && IsOpenTopic(*image, name)) return true;
+  }
+  return false;
 }
 
 void Comparison::FindDenied(Remarks* remarks, const std::set<std::string>& only) const {

@@ -31,6 +31,11 @@ struct OffsetSet {
 // What it means for the groups that their offsets haven't waited for these topics.
 std::string ExplainStoppedTopics(const std::set<std::string>& stopped);
 
+// What SourceSnapshot::might_hide means.
+inline constexpr char kMightHide[] =
+    "The source might hide topics or groups from the mirror's patterns. That isn't checked, since "
+    "the mirror's user can't read the ACLs, which needs Describe on that cluster.";
+
 // The selection, and the topics that are mirrored already.
 SurveyScope ScopeOf(const metadata::Mirror& mirror, const metadata::MetadataImage& image);
 
@@ -55,6 +60,12 @@ struct Comparison {
   // and as if there were no ACLs. With open names, a topic gets its ACLs before it's created, and a
   // mirror that copies no ACLs adds placeholders.
   AclPlan Acls(bool foresees = false) const;
+  // The placeholders for what the source guards, and what is open to everybody here, other than
+  // the source's topics themselves.
+  AclSet OpenedNames() const;
+  // Whether the mirror leaves one of those to a person: it copies no ACLs, or the placeholder could
+  // lock out applications that use this cluster's open names already.
+  bool LeavesToPerson(const metadata::Acl& placeholder) const;
   // Records that were written to the source after a promotion, or lost by it.
   void FindStrays(Remarks* remarks) const;
   // The selected groups that the source hides, and such topics: all, or those among `only`.

@@ -40,6 +40,7 @@ struct ControllerContext {
   std::set<std::string> rejected_topics;       // the metadata refuses to create or extend them
   TimestampMs offsets_read_at = kNoTimestamp;  // of the group offsets that were stored last
   std::set<std::string> stopped_topics;        // for which those offsets haven't waited
+  Remarks cautions;  // for a promotion by force: what the last search has found about rights
 };
 
 }  // namespace catamaran::broker::mirror

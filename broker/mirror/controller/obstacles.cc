@@ -40,6 +40,7 @@ bool MightRead(const SourceGroup& group, const std::set<std::string>& topics) {
 void Obstacles::OfSource(const PromotionRequest& request) const {
   found->AddAll(now.source.gaps);
   now.FindDenied(found, request.topics.empty() ? request.topics : topics);
+  OfHiddenNames(request.topics.empty());
   if (!now.source.has_all_topics) return;
   OfGroups();
   now.FindOffsetsPastEnds(found);
@@ -57,6 +58,14 @@ void Obstacles::OfSource(const PromotionRequest& request) const {
                      "' is new or has changed at the source. Wait until the mirror has followed."));
     }
   }
+}
+
+// A hidden topic doesn't matter to the promotion of others, but a hidden group might read them.
+void Obstacles::OfHiddenNames(bool is_whole) const {
+  if (!now.source.might_hide) return;
+  if (!is_whole && ScopeOf(now.mirror, *now.image).selection.groups.patterns.empty()) return;
+  found->Add(Cat(kMightHide, " Grant that right, or select topics and groups by their names with ",
+                 "'catamaran mirror alter ", now.mirror.name, "'."));
 }
 
 void Obstacles::OfTopic(const std::string& name) const {

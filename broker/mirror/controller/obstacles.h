@@ -24,6 +24,7 @@ struct Obstacles {
 
  private:
   void OfTopic(const std::string& name) const;
+  void OfHiddenNames(bool is_whole) const;
   void OfFences() const;
   void OfGroups() const;
 };

@@ -17,18 +17,14 @@ bool Omissions::OfSelection() const {
   const SourceSnapshot& source = now.source;
   Add("These topics aren't copied, since their names begin with __", source.reserved_topics,
       "If an application needs one, copy its records to a topic with another name.");
-  if (source.might_hide)
-    notes->Add(
-        "The source might hide topics or groups from the mirror's patterns. That isn't checked, "
-        "since the mirror's user can't read the ACLs, which needs Describe on that cluster.");
+  if (source.might_hide) notes->Add(kMightHide);
   Add("These topics of the source aren't selected", source.unselected_topics);
   if (now.mirror.groups.empty())
     notes->Add("The mirror selects no groups, so their offsets aren't copied.");
   Add("These groups of the source aren't selected", source.unselected_groups);
   OfAcls();
   if (now.mirror.adopts_since > 0)
-    notes->Add(
-        "Users, passwords and quotas aren't compared. Repeat here what was changed at the source.");
+    notes->Add("Quotas aren't compared. Repeat here what was changed at the source.");
   return source.might_hide || !source.reserved_topics.empty();
 }
 

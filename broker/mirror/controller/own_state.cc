@@ -1,6 +1,8 @@
 #include "broker/mirror/controller/own_state.h"
 
 #include "base/text.h"
+#include "metadata/image/descent.h"
+#include "metadata/image/open_names.h"
 #include "metadata/image/security_rules.h"
 
 namespace catamaran::broker::mirror {
@@ -15,13 +17,14 @@ std::optional<Offset> CommittedIn(const SourceGroup& group, const std::string& t
 }
 
 // One on each line.
-std::string ListOfAcls(const AclSet& acls) {
+std::string ListOfAcls(const AclSet& acls,
+                       std::string (*describe)(const metadata::Acl&) = metadata::Describe) {
   constexpr size_t kShownMax = 20;
   std::string text;
   size_t shown = 0;
   for (const metadata::Acl& acl : acls) {
     if (shown++ == kShownMax) return Cat(text, "  and ", acls.size() - kShownMax, " more\n");
-    text += Cat("  ", Shown(Describe(acl)), "\n");
+    text += Cat("  ", Shown(describe(acl)), "\n");
   }
   return text;
 }
@@ -34,7 +37,8 @@ bool OwnState::IsAdopted(const std::string& topic) const {
 }
 
 void OwnState::AddConflict(const std::string& fact, std::string_view cure) const {
-  if (conflicts == nullptr) return notes->Add(Cat(fact, "That stays, because of --keep-own."));
+  if (conflicts == nullptr)
+    return notes->Add(Cat(fact, "That stays, because of ", accepted_by, "."));
   conflicts->Add(Cat(fact, cure, " To keep what this cluster has, promote with --keep-own."));
 }
 
@@ -83,10 +87,16 @@ std::set<std::string> OwnState::OfGroups(const CopiedGroups& here) const {
   return differing;
 }
 
+void OwnState::OfRights() const {
+  OfAcls();
+  OfOpenNames();
+  OfUsers();
+}
+
 // An ACL has no time, so on an adopted topic each one counts as being from before the failover.
 void OwnState::OfAcls() const {
   using enum metadata::AclResource;
-  if (!now.mirror.copies_acls || !now.source.acls.has_value()) return;
+  if (!now.source.acls.has_value()) return;
   AclNames adopted;
   AclNames others;
   for (const std::string& name : topics)
@@ -111,11 +121,94 @@ void OwnState::OfAcls() const {
                     "source:\n",
                     ListOfAcls(revoked)),
                 "If they were removed there, remove them here with 'catamaran acl remove'.");
+  if (!now.mirror.copies_acls) {
+    AclSet denials = AclsOnlyHere(here, adopted, *now.source.acls, now.mirror.name);
+    std::erase_if(
+        denials, [](const metadata::Acl& acl) { return acl.effect != metadata::AclEffect::kDeny; });
+    if (!denials.empty())
+      AddConflict(Cat("These denials apply to adopted topics or their groups at the source, but "
+                      "not here:\n",
+                      ListOfAcls(denials)),
+                  "Add them here with 'catamaran acl deny'.");
+    return;
+  }
   AclSet added = AclsOnlyHere(*now.source.acls, others, here, now.mirror.name);
   std::erase_if(added, [&](const metadata::Acl& acl) { return revoked.contains(acl); });
   if (!added.empty())
     notes->Add(Cat("These ACLs apply to selected topics or groups here, but not at the source:\n",
                    ListOfAcls(added), "They stay."));
+}
+
+void OwnState::OfOpenNames() const {
+  if (now.source.hides_acls && HasOpenNames(*now.image) && !now.mirror.is_promoted)
+    return AddConflict(
+        Cat("Names that the source guards might be open to everybody here (",
+            metadata::kOpenNamesName, "), since the mirror's user can't read its ACLs. "),
+        "Give that user Describe on that cluster.");
+  AclSet opened = now.OpenedNames();
+  std::erase_if(opened, [this](const metadata::Acl& acl) { return !now.LeavesToPerson(acl); });
+  if (opened.empty()) return;
+  AddConflict(Cat("ACLs guard these names at the source, and they are open to everybody here (",
+                  metadata::kOpenNamesName, "):\n", ListOfAcls(opened, NamesUnder)),
+              "Give their applications rights with 'catamaran acl allow', which closes the names "
+              "to all others.");
+}
+
+// Each cluster salts its own passwords, so they can't be compared. One that the source has changed
+// since its promotion counts as different until it's set here after the adoption.
+void OwnState::OfUsers() const {
+  std::optional<int64_t> promoted_at;  // the source's revision
+  for (const std::string& name : topics) {
+    if (!IsAdopted(name)) continue;
+    const metadata::ConfigValues& settings = now.source.topics.at(name).settings;
+    const auto given = settings.find(metadata::kPromotionRevisionName);
+    promoted_at =
+        std::min(promoted_at.value_or(INT64_MAX),
+                 given == settings.end() ? 0 : ParseNumber<int64_t>(given->second).value_or(0));
+  }
+  if (!promoted_at.has_value()) return;
+  if (!now.source.users.has_value())
+    return AddConflict("The users aren't compared, since the source doesn't show them. ",
+                       "Give the mirror's user Describe on that cluster.");
+  const auto& theirs = *now.source.users;
+  const auto& ours = *now.image->security()->users;
+  const int64_t adopted_at =
+      now.mirror.adopts_since > 0 ? now.mirror.adopts_since : now.mirror.revision;
+  const bool shows_all = theirs.empty() || theirs.begin()->second.groups.has_value();
+  std::set<std::string> only_here;
+  std::set<std::string> only_there;
+  std::set<std::string> other_groups;
+  std::set<std::string> other_passwords;
+  for (const auto& [name, user] : ours) {
+    if (!theirs.contains(name) && (shows_all || !user.credentials.empty())) only_here.insert(name);
+  }
+  for (const auto& [name, user] : theirs) {
+    if (name == now.source.own_user) continue;
+    const auto here = ours.find(name);
+    if (here == ours.end()) {
+      only_there.insert(name);
+      continue;
+    }
+    if (user.groups.has_value() && *user.groups != here->second.groups) other_groups.insert(name);
+    if (user.has_password == here->second.credentials.empty() ||
+        (user.password_version > *promoted_at &&
+         here->second.password_version.value() <= adopted_at))
+      other_passwords.insert(name);
+  }
+  const auto add = [this](std::string_view fact, const std::set<std::string>& names,
+                          std::string_view cure) {
+    if (!names.empty()) AddConflict(Cat(fact, ": ", ListOfNames(names), ". "), cure);
+  };
+  add("These users exist here, but not at the source", only_here,
+      "If they were deleted there, delete them here with 'catamaran user delete'.");
+  add("These users exist at the source, but not here", only_there,
+      "Create them with 'catamaran user create'.");
+  add("These users are in other groups at the source", other_groups,
+      "Give them the same groups here.");
+  add("The source has changed or removed the passwords of these users", other_passwords,
+      "Set or remove them here, too.");
+  if (!shows_all)
+    notes->Add("The source's version doesn't show its users' groups and changes of passwords.");
 }
 
 void OwnState::OfTopics() const {

@@ -14,7 +14,8 @@ namespace catamaran::broker::mirror {
 struct OwnState {
   // Returns the groups with a conflict. `here` is the coordinators' answer about `topics`.
   std::set<std::string> OfGroups(const CopiedGroups& here) const;
-  void OfAcls() const;
+  // Who can do what: ACLs, open names and, after an adoption, users.
+  void OfRights() const;
   // Topics that were prepared for an adoption, and that the source doesn't have.
   void OfTopics() const;
 
@@ -22,8 +23,12 @@ struct OwnState {
   const std::set<std::string>& topics;  // that follow
   Remarks* const conflicts;             // null: a person has accepted them, so they are notes
   Remarks* const notes;
+  const std::string_view accepted_by = "--keep-own";
 
  private:
+  void OfAcls() const;
+  void OfOpenNames() const;
+  void OfUsers() const;
   bool IsAdopted(const std::string& topic) const;
   void AddConflict(const std::string& fact, std::string_view cure) const;
 };

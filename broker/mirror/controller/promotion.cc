@@ -101,6 +101,7 @@ void Promotion::Begin() {
   }
   if (request_.is_forced) {
     NoteStoppedTopics();
+    if (!topics_.empty()) notes_.AddAll(controller_.cautions.all());
     NoteForcedTables(Named(), controller_.context.metadata->image()->feature_level(), &notes_);
     return request_.is_dry_run ? DateOffsets() : Submit();
   }
@@ -180,7 +181,7 @@ void Promotion::JudgeSource() {
   if (!now.source.has_all_topics || !now.source.gaps.empty()) return;
   const OwnState own{now, topics_, request_.keeps_own ? nullptr : &obstacles_, &notes_};
   own.OfGroups(groups_here_);
-  own.OfAcls();
+  own.OfRights();
   if (command_.is_whole) own.OfTopics();
 }
 

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/mirror/controller/own_state.h"
 #include "broker/mirror/rules/copy.h"
 #include "broker/mirror/rules/tables.h"
 #include "broker/mirror/service/changes.h"
@@ -49,6 +50,8 @@ void Rounds::Begin() {
                     if (searches && snapshot_.gaps.empty() && snapshot_.denied_topics.empty() &&
                         snapshot_.denied_groups.empty())
                       search_at_ = controller_.context.clock->Now() + kSearchInterval;
+                    if (searches && snapshot_.has_all_topics && snapshot_.gaps.empty())
+                      NoteCautions();
                     std::erase_if(controller_.rejected_topics, [this](const std::string& name) {
                       return !snapshot_.topics.contains(name);
                     });
@@ -61,6 +64,19 @@ void Rounds::Begin() {
                       return UpdateTopics("");
                     UpdateAcls([this] { UpdateTopics(""); });
                   }));
+}
+
+// A promotion by force doesn't ask the source, so it reports what would have blocked a clean one.
+void Rounds::NoteCautions() {
+  const Comparison now = Compare();
+  std::set<std::string> copies;
+  for (const auto& [name, theirs] : snapshot_.topics) {
+    if (now.CopyOf(name) != nullptr) copies.insert(name);
+  }
+  Remarks& cautions = controller_.cautions = {};
+  if (snapshot_.might_hide) cautions.Add(kMightHide);
+  now.FindDenied(&cautions);
+  OwnState{now, copies, nullptr, &cautions, "--force"}.OfRights();
 }
 
 void Rounds::UpdateTopics(const std::string& after) {

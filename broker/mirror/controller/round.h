@@ -48,6 +48,7 @@ class Rounds {
 
   Comparison Compare() const { return controller_.Compare(snapshot_); }
   void Begin();
+  void NoteCautions();
   void UpdateTopics(const std::string& after);
   void EndFirstTopics();
   void UpdateQueues();

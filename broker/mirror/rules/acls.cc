@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/mirror/source/hidden_names.h"
 #include "metadata/image/acl_networks.h"
 #include "metadata/image/open_names.h"
 #include "metadata/image/security_rules.h"
@@ -29,7 +30,23 @@ bool IsFence(const Acl& acl) {
          acl.operation == metadata::AclOperation::kWrite && acl.effect == AclEffect::kDeny;
 }
 
-bool IsPlaceholder(const Acl& acl) { return acl == PlaceholderFor(acl.resource, acl.name, ""); }
+// The empty prefix stands for all names.
+Acl PlaceholderForPrefix(AclResource resource, const std::string& prefix) {
+  Acl acl =
+      PlaceholderFor(resource, prefix.empty() ? std::string(metadata::kWildcard) : prefix, "");
+  if (!prefix.empty()) acl.pattern = AclPattern::kPrefixed;
+  return acl;
+}
+
+bool IsPlaceholder(const Acl& acl) {
+  return acl == PlaceholderFor(acl.resource, acl.name, "") ||
+         acl == PlaceholderForPrefix(acl.resource, acl.name);
+}
+
+std::string TooManyAcls() {
+  return Cat("The cluster would have over ", kMirroredAclsMax,
+             " ACLs. Give the topics and groups ACLs with prefixes here, and use --no-acls.");
+}
 
 // Finds the ACLs of a set that cover a name: by that name, by *, or by a prefix.
 class CoveringAcls {
@@ -114,6 +131,47 @@ class AclNarrower {
   AclPlan& plan_;
 };
 
+// Whether the source lets everybody do everything with the names that `guard` covers, as after the
+// manual's recipe for a Kafka that allows everyone.
+bool AllowsEverybody(const CoveringAcls& source, const Acl& guard) {
+  bool allows_all = false;
+  bool denies_some = false;
+  source.ForEach(guard.resource, guard.name, [&](const Acl& acl) {
+    const bool is_narrower = guard.pattern == AclPattern::kPrefixed &&
+                             acl.pattern == AclPattern::kLiteral && acl.name != metadata::kWildcard;
+    if (is_narrower || IsFence(acl) || IsPlaceholder(acl)) return;
+    denies_some |= acl.effect != AclEffect::kAllow;
+    allows_all |= acl.principal == metadata::kEverybody && acl.host == metadata::kWildcard &&
+                  acl.operation == metadata::AclOperation::kAll;
+  });
+  return allows_all && !denies_some;
+}
+
+// The placeholders for the names under `acl` that move with `choice`. A prefix moves as a whole
+// with any of its names. An ACL on all names reaches only as far as the patterns do.
+std::vector<Acl> PlaceholdersWithin(const Acl& acl, const NameChoice& choice) {
+  const auto stem = [](const NamePattern& pattern) {
+    return pattern.text().substr(0, pattern.text().find('*'));
+  };
+  std::vector<Acl> all;
+  if (acl.pattern == AclPattern::kPrefixed) {
+    const auto name = choice.names.lower_bound(acl.name);
+    const auto is_within = [&](const NamePattern& one) { return stem(one).starts_with(acl.name); };
+    if ((name != choice.names.end() && name->starts_with(acl.name)) ||
+        absl::c_any_of(choice.patterns, is_within) ||
+        SelectedNameUnder(acl.name, /*is_prefix=*/true, choice))
+      all.push_back(PlaceholderForPrefix(acl.resource, acl.name));
+  } else if (acl.name == metadata::kWildcard) {
+    for (const NamePattern& pattern : choice.patterns)
+      all.push_back(PlaceholderForPrefix(acl.resource, stem(pattern)));
+    for (const std::string& name : choice.names)
+      all.push_back(PlaceholderFor(acl.resource, name, ""));
+  } else if (choice.Matches(acl.name)) {
+    all.push_back(PlaceholderFor(acl.resource, acl.name, ""));
+  }
+  return all;
+}
+
 size_t ChangesOf(const metadata::UpdateSecurityCommand& command) {
   return command.add_acls.size() + command.remove_acls.size();
 }
@@ -174,6 +232,48 @@ Acl PlaceholderFor(AclResource resource, const std::string& name, const std::str
           .mirror = mirror};
 }
 
+AclSet LackingPlaceholders(const AclSet& source, const Selection& selection, const AclSet& here) {
+  const NameChoice every_id{.patterns = {NamePattern("*")}};
+  const CoveringAcls theirs(source);
+  AclSet lacking;
+  const Acl* last = nullptr;
+  for (const Acl& acl : source) {
+    const bool is_repeat = last != nullptr && last->resource == acl.resource &&
+                           last->pattern == acl.pattern && last->name == acl.name;
+    last = &acl;
+    const NameChoice* choice = acl.resource == AclResource::kTopic             ? &selection.topics
+                               : acl.resource == AclResource::kGroup           ? &selection.groups
+                               : acl.resource == AclResource::kTransactionalId ? &every_id
+                                                                               : nullptr;
+    if (is_repeat || choice == nullptr) continue;
+    for (Acl& guard : PlaceholdersWithin(acl, *choice)) {
+      if (CheckAcl(guard).ok() && LeavesOpen(guard, here) && !AllowsEverybody(theirs, guard))
+        lacking.insert(std::move(guard));
+    }
+  }
+  return lacking;
+}
+
+std::string NamesUnder(const Acl& acl) {
+  return Cat(acl.resource == AclResource::kTopic   ? "topic"
+             : acl.resource == AclResource::kGroup ? "group"
+                                                   : "transactional id",
+             " '", Shown(acl.name.substr(0, kSelectedNameBytesMax)),
+             acl.pattern == AclPattern::kPrefixed ? "*'" : "'");
+}
+
+void PlanPlaceholders(const AclSet& placeholders, const AclSet& here, AclPlan* plan) {
+  int64_t room = kMirroredAclsMax - std::ssize(here);
+  for (const auto& command : plan->commands) room -= std::ssize(command.add_acls);
+  for (const Acl& acl : placeholders) {
+    if (room-- <= 0) return plan->problems.Add(TooManyAcls());
+    if (plan->commands.empty() || ChangesOf(plan->commands.back()) >= kAclChangesAtOnce)
+      plan->commands.emplace_back();
+    plan->commands.back().add_acls.push_back(acl);
+    plan->notes.Add(kPlaceholderNote);
+  }
+}
+
 AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here,
                  const std::string& mirror, AclTerms terms) {
   AclPlan plan;
@@ -202,10 +302,7 @@ AclPlan PlanAcls(const AclSet& source, const AclNames& names, const AclSet& here
       plan.commands.push_back(std::exchange(command, {}));
   }
   if (ChangesOf(command) > 0) plan.commands.push_back(std::move(command));
-  if (is_full)
-    plan.problems.Add(
-        Cat("The cluster would have over ", kMirroredAclsMax,
-            " ACLs. Give the topics and groups ACLs with prefixes here, and use --no-acls."));
+  if (is_full) plan.problems.Add(TooManyAcls());
   return plan;
 }
 

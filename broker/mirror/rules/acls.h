@@ -35,6 +35,15 @@ inline constexpr char kPlaceholderNote[] =
     "here (allow.everyone.if.no.acl.found). Give its applications their rights with 'catamaran acl "
     "allow'.";
 
+// With open names, a name that no ACL covers is open, also if the source guards it. These are the
+// placeholders that `here` lacks to prevent that: for the source's ACLs on transactional ids, and
+// for its names and prefixes that overlap the selection. They name no mirror, so none removes them.
+AclSet LackingPlaceholders(const AclSet& source, const Selection& selection, const AclSet& here);
+// "topic 'payments.*'"
+std::string NamesUnder(const metadata::Acl& acl);
+// Adds commands for as many `placeholders` as the cluster has room for, or else a problem.
+void PlanPlaceholders(const AclSet& placeholders, const AclSet& here, AclPlan* plan);
+
 // Each of `names` gets a literal copy of the ACLs that cover it at the source, and loses the other
 // ones that `mirror` has added. With open names, a placeholder replaces the last of them, and
 // stands in for ACLs that guard the name and can't be copied.

@@ -106,6 +106,31 @@ absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValu
   return set;
 }
 
+void FollowSafeguards(const metadata::ConfigValues& theirs, const metadata::ConfigValues& ours,
+                      bool copies_schemas, metadata::ConfigValues* set,
+                      metadata::TopicMirror* state) {
+  using metadata::kProtectedName;
+  if (metadata::IsProtected(theirs) && !metadata::IsProtected(ours))
+    (ours.contains(kProtectedName) ? state->differing : *set)[kProtectedName] = "true";
+  for (const std::string name : kCopiedSchemaSettings) {
+    const std::string usual(metadata::FindTopicConfigDefinition(name)->default_value);
+    const std::string given = SourceValue(theirs, name).value_or(usual);
+    const bool is_set = ours.contains(name);
+    if (given == (is_set ? ours.at(name) : usual)) {
+      if (is_set) state->copied[name] = given;
+      continue;
+    }
+    const bool can_change =
+        !is_set || (state->copied.contains(name) && state->copied.at(name) == ours.at(name));
+    if (can_change && (copies_schemas || given == usual) &&
+        metadata::ValidateTopicConfig(name, given).ok()) {
+      (*set)[name] = state->copied[name] = given;
+    } else if (given != usual) {
+      state->differing[name] = given;
+    }
+  }
+}
+
 absl::StatusOr<metadata::ConfigValues> FollowQueueSettings(const metadata::ConfigValues& theirs,
                                                            metadata::ConfigValues ours) {
   if (theirs.empty())

@@ -27,6 +27,16 @@ inline constexpr const char* kCopiedSettings[] = {"cleanup.policy",
                                                   "segment.bytes",
                                                   "segment.ms"};
 
+// With `protected`, these are a topic's *safeguards*.
+inline constexpr const char* kCopiedSchemaSettings[] = {"confluent.key.schema.validation",
+                                                        "confluent.key.subject.name.strategy",
+                                                        "confluent.value.schema.validation",
+                                                        "confluent.value.subject.name.strategy",
+                                                        "schema.strategy.key",
+                                                        "schema.strategy.value",
+                                                        "schema.validation.key",
+                                                        "schema.validation.value"};
+
 inline constexpr int8_t kGroupSettings = 32;  // a resource type of DescribeConfigs
 
 // Before Kafka 3.6, it stands for both limits.
@@ -50,6 +60,13 @@ std::vector<std::string> OtherEffects(const metadata::ConfigValues& theirs, int6
 absl::StatusOr<metadata::ConfigValues> FollowSettings(const metadata::ConfigValues& theirs,
                                                       const metadata::ConfigValues& ours,
                                                       metadata::TopicMirror* state);
+
+// Continues FollowSettings, whose result is `set`. It never ends a protection, and leaves a value
+// that a person has set here. Validation stays a difference in `state` unless the mirror
+// `copies_schemas`, since the topic would refuse all records after its promotion.
+void FollowSafeguards(const metadata::ConfigValues& theirs, const metadata::ConfigValues& ours,
+                      bool copies_schemas, metadata::ConfigValues* set,
+                      metadata::TopicMirror* state);
 
 // The settings of a queue to change. Without them, it would drop the jobs that fail. A setting
 // that the source doesn't know, as Kafka those of metadata::JobRules, stays as it is here.

@@ -1,8 +1,10 @@
 #include "broker/mirror/schemas/check.h"
 
+#include "broker/mirror/rules/acls.h"
 #include "broker/mirror/schemas/pass.h"
 #include "broker/mirror/sources.h"
 #include "metadata/image/batch_limit.h"
+#include "metadata/image/open_names.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -38,13 +40,40 @@ struct RegistryCheck {
   std::optional<SchemaPass> pass;
 };
 
+// The topics themselves, and with --acls their groups, get ACLs by other rules.
+void WarnOfOpenedNames(const metadata::MetadataImage& image, const Selection& selection,
+                       Verdict* verdict) {
+  if (!HasOpenNames(image)) return;
+  const std::string warning =
+      Cat("ACLs guard these names at the source, and they are open to everybody here (",
+          metadata::kOpenNamesName, "). ",
+          selection.acls
+              ? "No ACL on a prefix or a transactional id is copied, so the mirror closes them "
+                "to everybody."
+              : "A clean promotion waits until they have ACLs here.",
+          " Give their applications rights with 'catamaran acl allow'.");
+  for (const metadata::Acl& acl :
+       LackingPlaceholders(verdict->acls, selection, *image.security()->acls)) {
+    const bool is_name =
+        acl.pattern == metadata::AclPattern::kLiteral && acl.name != metadata::kWildcard;
+    if (is_name && (acl.resource == metadata::AclResource::kTopic ||
+                    (acl.resource == metadata::AclResource::kGroup && selection.acls)))
+      continue;
+    verdict->Warn(warning, NamesUnder(acl));
+  }
+}
+
 }  // namespace
 
 void CheckWithRegistry(const ServiceContext* context, const std::string& name,
                        const Selection& selection, std::function<void(Verdict)> done) {
   const MonotonicTime deadline = context->clock->Now() + kSourceCheckTime;
-  auto then = [=, sources = context->sources, subjects = selection.subjects](Verdict verdict) {
-    if (subjects.empty() || sources->is_stopped()) return done(std::move(verdict));
+  auto then = [=, sources = context->sources](Verdict verdict) {
+    WarnOfOpenedNames(*context->metadata->image(), selection, &verdict);
+    const NameChoice& subjects = selection.subjects;
+    if (subjects.empty() || (selection.subjects_are_default && !verdict.has_registry) ||
+        sources->is_stopped())
+      return done(std::move(verdict));
     const std::shared_ptr<RegistryCheck> check(
         new RegistryCheck{{sources->executor(), context->clock}, std::move(verdict), done});
     check->life.After(std::max<Duration>(deadline - context->clock->Now(), Duration(0)), [check] {

@@ -7,6 +7,7 @@
 #include "metadata/controller/placement.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/mirror_records.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -38,6 +39,9 @@ absl::StatusOr<metadata::Mirror> CreatedState(const NewMirror& request,
     return MakeError(Reason::kInvalidArgument, "`from_ms` can't be negative.");
   state.from = request.from.value_or(kNoTimestamp);
   state.has_first_topics = known.has_first_topics;
+  state.copies_safeguards = known.revision != 0
+                                ? known.copies_safeguards
+                                : image.feature_level() >= metadata::kFeatureLevelOfSafeDefaults;
   if (request.adopts)
     state.adopts_since = known.adopts_since > 0 ? known.adopts_since : image.revision().value();
   if (known.revision == 0 || state == known) return state;
@@ -101,11 +105,24 @@ void GatherReports(const ServiceContext& context, const std::string& source,
 
 }  // namespace
 
+SelectedNames WithDefaults(SelectedNames selected, const std::string& source,
+                           const metadata::MetadataImage& image) {
+  const absl::StatusOr<metadata::Mirror> known = FindMirror(image, source);
+  const std::vector<std::string> all = {"*"};
+  if (selected.groups.empty() && !selected.no_groups)
+    selected.groups = known.ok() ? known->groups : all;
+  if (selected.subjects.empty() && !selected.no_subjects) {
+    selected.subjects = known.ok() ? known->subjects : all;
+    selected.subjects_are_default = !known.ok();
+  }
+  return selected;
+}
+
 absl::StatusOr<Selection> SelectionOf(const SelectedNames& selected) {
   using enum SourceResource;
   if (selected.topics.empty())
     return MakeError(Reason::kInvalidArgument, "Select topics, or all of them with \"*\".");
-  Selection selection{.acls = selected.acls};
+  Selection selection{.acls = selected.acls, .subjects_are_default = selected.subjects_are_default};
   CATAMARAN_ASSIGN_OR_RETURN(selection.topics, NameChoice::Of(kTopic, selected.topics));
   CATAMARAN_ASSIGN_OR_RETURN(selection.groups, NameChoice::Of(kGroup, selected.groups));
   CATAMARAN_ASSIGN_OR_RETURN(selection.subjects, NameChoice::Of(kSubject, selected.subjects));
@@ -167,8 +184,9 @@ void MirrorInspection::CheckHere(const std::string& source, const Selection& sel
 
 void MirrorInspection::PreviewAcls(const std::string& source, SelectedNames selection,
                                    Reply<AclPlan> reply) const {
-  metadata::Mirror planned =
-      FindMirror(*context_->metadata->image(), source).value_or(metadata::Mirror{source});
+  const metadata::ImageRef image = context_->metadata->image();
+  metadata::Mirror planned = FindMirror(*image, source).value_or(metadata::Mirror{source});
+  selection = WithDefaults(std::move(selection), source, *image);
   selection.acls = true;
   absl::Status valid = CheckSourceName(source);
   valid.Update(SetSelectedNames(selection, &planned));
@@ -232,18 +250,36 @@ void MirrorChange::Submit(Commands commands, Value value, Reply<Value> reply) co
                 });
 }
 
-void MirrorChange::Create(const NewMirror& request, CheckEverywhere check,
-                          Reply<bool> reply) const {
+void MirrorChange::Create(NewMirror request, CheckEverywhere check, Reply<bool> reply) const {
+  request.selection = WithDefaults(request.selection, request.source, *image_);
   const absl::StatusOr<metadata::Mirror> planned = CreatedState(request, *image_);
   if (!planned.ok()) return reply(planned.status());
   if (planned->revision != 0) return reply(true);
-  check([change = *this, state = *planned, reply = std::move(reply)](
+  check([change = *this, state = *planned, by_registry = request.selection.subjects_are_default,
+         reply = std::move(reply)](
             const absl::StatusOr<std::optional<std::string>>& cluster_id) mutable {
     if (!cluster_id.ok()) return reply(cluster_id.status());
     if (!cluster_id->has_value()) return reply(false);
     state.cluster_id = **cluster_id;
+    if (by_registry) return change.CreateByRegistry(std::move(state), std::move(reply));
     change.Submit({metadata::UpdateMirrorCommand{state}}, true, std::move(reply));
   });
+}
+
+// The check has passed, so this broker has sources.
+void MirrorChange::CreateByRegistry(metadata::Mirror state, Reply<bool> reply) const {
+  const auto opened = [change = *this, state,
+                       reply = std::make_shared<Reply<bool>>(std::move(reply))](
+                          const absl::StatusOr<SourceContext>& file) {
+    if (!file.ok())
+      return (*reply)(MakeError(Reason::kInvalidConfig,
+                                Cat(file.status().message(), " No mirror was created.")));
+    metadata::UpdateMirrorCommand command{state};
+    if (file->source.http == nullptr) command.state.subjects.clear();
+    change.Submit({command}, true, std::move(*reply));
+  };
+  Sources* const sources = context_->sources;
+  sources->executor()->Post([sources, name = state.name, opened] { sources->Open(name, opened); });
 }
 
 void MirrorChange::Update(const MirrorUpdate& request, Reply<bool> reply) const {

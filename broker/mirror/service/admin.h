@@ -16,7 +16,13 @@ struct SelectedNames {
   std::vector<std::string> groups;
   std::vector<std::string> subjects;
   bool acls = false;
+  bool no_groups = false;
+  bool no_subjects = false;
+  bool subjects_are_default = false;  // as in Selection. WithDefaults sets it
 };
+// For a check, a preview or a creation: fills the empty lists of groups and subjects.
+SelectedNames WithDefaults(SelectedNames selected, const std::string& source,
+                           const metadata::MetadataImage& image);
 // kInvalidArgument, kLimitExceeded.
 absl::StatusOr<Selection> SelectionOf(const SelectedNames& selected);
 
@@ -122,7 +128,7 @@ class MirrorChange {
   // Has all brokers check the source, and replies with its cluster id if all checks have passed.
   using CheckEverywhere = absl::AnyInvocable<void(Reply<std::optional<std::string>>)>;
   // False: the check has failed. Repeating a creation succeeds without a check.
-  void Create(const NewMirror& request, CheckEverywhere check, Reply<bool> reply) const;
+  void Create(NewMirror request, CheckEverywhere check, Reply<bool> reply) const;
   // Both reply whether something has changed.
   void Update(const MirrorUpdate& request, Reply<bool> reply) const;
   void Delete(const std::string& source, Reply<bool> reply) const;
@@ -142,6 +148,8 @@ class MirrorChange {
   MirrorChange(const ServiceContext* context, Caller caller, metadata::ImageRef image)
       : context_(context), caller_(std::move(caller)), image_(std::move(image)) {}
 
+  // Submits a new mirror, without its subjects if the source's file names no registry.
+  void CreateByRegistry(metadata::Mirror state, Reply<bool> reply) const;
   static absl::Status Authorize(const ServiceContext& context, const CallContext& call);
   static void WhenCurrent(const ServiceContext* context, const CallContext& call,
                           Reply<MirrorChange> then);

@@ -1,6 +1,9 @@
 #include "broker/mirror/source/bounds.h"
 
+#include "absl/algorithm/container.h"
+#include "base/text.h"
 #include "broker/kafka_wire/records.h"
+#include "broker/mirror/source/listing.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -111,8 +114,44 @@ class Portion : public std::enable_shared_from_this<Portion> {
                      missing = absl::UnavailableError("The source's leader gives no valid offset.");
                    }
                    for (const auto& [key, one] : *left) one->status.Update(missing);
-                   if (--self->awaited_ == 0) self->done_(std::move(self->all_));
+                   if (--self->awaited_ == 0) self->AskWitnesses();
                  }));
+  }
+
+  void AskWitnesses() {
+    std::map<int32_t, std::vector<Bounds*>> by_witness;
+    for (Bounds& one : all_) {
+      if (!one.status.ok()) continue;
+      for (const int32_t witness : one.witnesses) by_witness[witness].push_back(&one);
+    }
+    if (by_witness.empty()) return done_(std::move(all_));
+    awaited_ = static_cast<int>(by_witness.size());
+    for (const auto& entry : by_witness) {
+      std::set<std::string> topics;
+      for (const Bounds* one : entry.second) topics.insert(one->topic);
+      kafka::MetadataRequest request{.allow_auto_topic_creation = false};
+      request.topics.emplace();
+      for (const std::string& name : topics) request.topics->push_back({.name = name});
+      const auto answered = [self = shared_from_this(),
+                             entry](const absl::StatusOr<kafka::MetadataResponse>& answer) {
+        const Listing listing(answer);
+        for (Bounds* one : entry.second) one->status.Update(Confirm(*one, entry.first, listing));
+        if (--self->awaited_ == 0) self->done_(std::move(self->all_));
+      };
+      client_.Call(entry.first, std::move(request), life_.Bind(answered));
+    }
+  }
+
+  static absl::Status Confirm(const Bounds& one, int32_t witness, const Listing& listing) {
+    const auto known = listing.Find(one.topic, TopicId(), PartitionIndex(one.partition));
+    if (known.ok() && LeaderEpoch(known->leader_epoch) <= one.epoch) return absl::OkStatus();
+    const std::string why = known.ok() ? "It knows a later leader."
+                            : absl::IsNotFound(known.status())
+                                ? "It doesn't know the partition."
+                                : std::string(known.status().message());
+    return absl::UnavailableError(Cat("The source's broker ", witness,
+                                      " doesn't confirm that broker ", one.leader, " still leads. ",
+                                      why, " Repeat the command when the source is healthy."));
   }
 
   SourceClient& client_;
@@ -123,6 +162,18 @@ class Portion : public std::enable_shared_from_this<Portion> {
 };
 
 }  // namespace
+
+std::vector<int32_t> WitnessesOf(const kafka::MetadataResponse::Partition& partition,
+                                 const kafka::MetadataResponse& listing) {
+  std::vector<int32_t> witnesses;
+  for (const int32_t replica : partition.replica_nodes) {
+    const auto is_it = [replica](const auto& broker) { return broker.node_id == replica; };
+    if (replica != partition.leader_id && (absl::c_linear_search(partition.isr_nodes, replica) ||
+                                           absl::c_any_of(listing.brokers, is_it)))
+      witnesses.push_back(replica);
+  }
+  return witnesses;
+}
 
 size_t ReadBounds(SourceClient& client, const Lifeline& life, const std::vector<Bounds>& all,
                   const std::function<void(std::vector<Bounds>)>& each) {

@@ -18,6 +18,8 @@ struct Bounds {
   TimestampMs time = kNoTimestamp;      // asks for `at_time`
   bool wants_start = false;
   bool wants_stable = false;
+  // Brokers that must know of no later leader after this one has answered. See WitnessesOf.
+  std::vector<int32_t> witnesses;
 
   // The answer.
   absl::Status status;
@@ -28,6 +30,11 @@ struct Bounds {
   LeaderEpoch ended_epoch = kNoLeaderEpoch;  // the last one up to `end_of`
   Offset epoch_end{-1};
 };
+
+// A former leader that is cut off from its cluster still names its old end. Its successor is one of
+// the other replicas, and knows that it leads. So these are all that are in sync or running.
+std::vector<int32_t> WitnessesOf(const kafka::MetadataResponse::Partition& partition,
+                                 const kafka::MetadataResponse& listing);
 
 // Passes the answers to `each` in portions, as they come. Returns the number of portions.
 size_t ReadBounds(SourceClient& client, const Lifeline& life, const std::vector<Bounds>& all,

@@ -28,8 +28,9 @@ constexpr UsedApi kUsedApis[] = {
     {"DescribeAcls", 1, 3},
     {"DescribeConfigs", 1, 4},
     {"DescribeGroups", 0, 5},
-    {"DescribeLogDirs", 1, 4},            // only if it's offered
-    {"DescribeShareGroupOffsets", 0, 1},  // only if it lists a share group; since Kafka 4.1
+    {"DescribeLogDirs", 1, 4},               // only if it's offered
+    {"DescribeShareGroupOffsets", 0, 1},     // only if it lists a share group; since Kafka 4.1
+    {"DescribeUserScramCredentials", 0, 0},  // only after an adoption, so of a Catamaran
     {"Fetch", 10, 13},
     {"FindCoordinator", 1, 3},  // only if it has groups, or it could create their topic
     {"ListGroups", 0, 4},

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "base/text.h"
+#include "broker/mirror/grants.h"
 #include "broker/mirror/rules/settings.h"
 #include "broker/mirror/rules/tables.h"
 #include "broker/mirror/source/hidden_names.h"
@@ -100,7 +101,7 @@ void Survey::OnBrokers(const absl::StatusOr<kafka::MetadataResponse>& listing) {
       if (absl::c_any_of(topic.partitions, [](const auto& each) { return each.leader_id < 0; }))
         snapshot_.gaps.insert("Some groups have no coordinator at the source.");
     } else if (topic.error_code == kafka::ErrorCode::kTopicAuthorizationFailed) {
-      AddTopic(topic);
+      AddTopic(*listing, topic);
     }
   }
   for (const auto& broker : listing->brokers) {
@@ -254,21 +255,9 @@ void Survey::ReadAcls() {
   client_.Call(any_broker_, AclsOf(metadata::AclResource::kAny, metadata::AclEffect::kAny),
                life_.Bind([this](const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
                  snapshot_.hides_acls = HidesAcls(response);
-                 if (Passes(StatusOfAcls(response))) TakeAcls(*response);
+                 if (Passes(StatusOfAcls(response))) snapshot_.acls = AclsIn(*response);
                  OnAnswered();
                }));
-}
-
-void Survey::TakeAcls(const kafka::DescribeAclsResponse& response) {
-  snapshot_.acls.emplace();
-  for (const auto& resource : response.resources) {
-    for (const auto& acl : resource.acls)
-      snapshot_.acls->insert({metadata::AclResource(resource.resource_type),
-                              metadata::AclPattern(resource.pattern_type),
-                              resource.resource_name.substr(0, 2 * kSelectedNameBytesMax),
-                              acl.principal, acl.host, metadata::AclOperation(acl.operation),
-                              metadata::AclEffect(acl.permission_type)});
-  }
 }
 
 // ---- topics ----
@@ -279,7 +268,7 @@ void Survey::ListTopics() {
                life_.Bind([this](const absl::StatusOr<kafka::MetadataResponse>& listing) {
                  snapshot_.has_all_topics &= Passes(listing.status());
                  if (!listing.ok()) return Finish();
-                 for (const auto& topic : listing->topics) AddTopic(topic);
+                 for (const auto& topic : listing->topics) AddTopic(*listing, topic);
                  ReadSettings();
                }));
 }
@@ -294,7 +283,8 @@ void Survey::NoteOmitted(const kafka::MetadataResponse::Topic& topic) {
       .insert(name);
 }
 
-void Survey::AddTopic(const kafka::MetadataResponse::Topic& topic) {
+void Survey::AddTopic(const kafka::MetadataResponse& listing,
+                      const kafka::MetadataResponse::Topic& topic) {
   const std::string name = topic.name.value_or("");
   if (topic.is_internal || IsInternalTopic(name) || !scope_.selection.topics.Matches(name))
     return NoteOmitted(topic);
@@ -320,6 +310,7 @@ void Survey::AddTopic(const kafka::MetadataResponse::Topic& topic) {
     bounds.wants_stable = scope_.is_thorough;
     bounds.wants_start = scope_.is_thorough || has_queues_;
     if (scope_.is_thorough) bounds.end_of = bounds.epoch;  // which ends where the log does
+    if (scope_.promoting.contains(name)) bounds.witnesses = WitnessesOf(partition, listing);
   }
   for (const Bounds& bounds : added.partitions) added.unfenced.insert(bounds.leader);
 }
@@ -327,7 +318,9 @@ void Survey::AddTopic(const kafka::MetadataResponse::Topic& topic) {
 // Each leader must show the fence. For the settings, one is enough.
 void Survey::ReadSettings() {
   std::vector<std::string> keys(std::begin(kCopiedSettings), std::end(kCopiedSettings));
-  keys.insert(keys.end(), {kOldTimestampLimit, metadata::kWritesName});
+  keys.insert(keys.end(), {kOldTimestampLimit, metadata::kWritesName, metadata::kProtectedName});
+  keys.insert(keys.end(), std::begin(kCopiedSchemaSettings), std::end(kCopiedSchemaSettings));
+  if (scope_.has_adopted) keys.push_back(metadata::kPromotionRevisionName);
   keys.insert(keys.end(), std::begin(kCopiedTableSettings), std::end(kCopiedTableSettings));
   std::map<int32_t, std::vector<kafka::DescribeConfigsRequest>> requests;
   for (auto& [name, topic] : snapshot_.topics) {
@@ -422,12 +415,13 @@ void Survey::FindHidden() {
   const bool searches = scope_.finds_omissions &&
                         !(selection.topics.patterns.empty() && selection.groups.patterns.empty());
   const Step next = scope_.finds_omissions ? &Survey::TryTopicNames : &Survey::Finish;
-  if (selection.acls || !(searches || scope_.wants_acls)) return (this->*next)();
+  const bool wants_acls = scope_.wants_acls || (scope_.finds_omissions && scope_.has_adopted);
+  if (selection.acls || !(searches || wants_acls)) return (this->*next)();
   const auto answered = [this, searches,
                          next](const absl::StatusOr<kafka::DescribeAclsResponse>& response) {
     if (response.ok() && (response->error_code == kafka::ErrorCode::kNone ||
                           response->error_code == kafka::ErrorCode::kSecurityDisabled)) {
-      TakeAcls(*response);
+      snapshot_.acls = AclsIn(*response);
     } else if (HidesAcls(response)) {
       snapshot_.hides_acls = true;
     } else {
@@ -485,6 +479,28 @@ void Survey::TryGroupNames() {
             snapshot_.denied_groups.insert(text);
         });
   }
+  Await(&Survey::ReadUsers);
+}
+
+// ---- users ----
+
+// Only a Catamaran's topics can be adopted, so the source offers the request.
+void Survey::ReadUsers() {
+  if (!scope_.has_adopted) return Finish();
+  using Request = kafka::DescribeUserScramCredentialsRequest;
+  snapshot_.own_user = client_.user();
+  Ask(any_broker_, Request{.wants_accounts = true}, [this](const Request::Response& response) {
+    if (response.error_code == kafka::ErrorCode::kClusterAuthorizationFailed ||
+        !Passes(SourceError(Request::kApi, response.error_code)))
+      return;
+    auto& users = snapshot_.users.emplace();
+    for (const auto& result : response.results) users[result.user] = {};
+    for (const auto& account : response.accounts) {
+      users[account.name] = {account.password_version >= 0,
+                             std::set<std::string>(account.groups.begin(), account.groups.end()),
+                             account.password_version};
+    }
+  });
   Await(&Survey::Finish);
 }
 

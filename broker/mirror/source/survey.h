@@ -37,6 +37,13 @@ struct SourceGroup {
   std::vector<std::string> subscriptions;  // of its members, if a thorough survey can get them
 };
 
+struct SourceUser {
+  bool has_password = true;
+  // A source of version 0.5.0 shows neither of these, nor the users without a password.
+  std::optional<std::set<std::string>> groups;
+  int64_t password_version = -1;  // a revision of the source's metadata
+};
+
 struct SourceSnapshot {
   std::map<std::string, SourceTopic> topics;
   std::map<std::string, SourceGroup> groups;
@@ -56,6 +63,9 @@ struct SourceSnapshot {
   std::set<std::string> reserved_topics;    // a pattern matches them, but they begin with __
   std::set<std::string> unselected_topics;  // only known if the selection has a pattern
   std::set<std::string> unselected_groups;  // only known if it has any group
+  // With SurveyScope::has_adopted. Absent: the mirror's user can't read them.
+  std::optional<std::map<std::string, SourceUser>> users;
+  std::string own_user;  // as which the mirror logs in. Empty: it isn't known
 };
 
 struct SurveyScope {
@@ -66,7 +76,9 @@ struct SurveyScope {
   // Also searches for what the source hides, and notes what the selection leaves out.
   bool finds_omissions = false;
   bool wants_acls = false;  // reads them also if the selection has none
-  // For a promotion: all bounds, and only stable offsets.
+  // An adopted topic follows. With `finds_omissions`, it then also reads the ACLs and the users.
+  bool has_adopted = false;
+  // For a promotion: all bounds, from confirmed leaders, and only stable offsets.
   bool is_thorough = false;
   bool wants_fences = false;           // asks each leader whether it refuses writes
   std::set<std::string> promoting;     // only their offsets are read
@@ -75,7 +87,8 @@ struct SurveyScope {
 
 // Takes one snapshot of a source. It asks in these steps, each when the one before is answered:
 //
-//   brokers, groups and ACLs, unlisted groups, topics, settings and fences, ends, hidden names
+//   brokers, groups and ACLs, unlisted groups, topics, settings and fences, ends, hidden names,
+//   users
 //
 // It retries nothing: a failure becomes a gap, and only a failed listing ends it early. Whoever
 // wants the snapshot owns it, and uses it on the source's executor. `client` must outlive it. It
@@ -99,10 +112,10 @@ class Survey {
   void TakeFinishedJobs(const std::string& name,
                         const kafka::DescribeShareGroupOffsetsResponse::Topic& topic);
   void ReadAcls();
-  void TakeAcls(const kafka::DescribeAclsResponse& response);
   void ListTopics();
   void NoteOmitted(const kafka::MetadataResponse::Topic& topic);
-  void AddTopic(const kafka::MetadataResponse::Topic& topic);
+  void AddTopic(const kafka::MetadataResponse& listing,
+                const kafka::MetadataResponse::Topic& topic);
   void ReadSettings();
   void OnSettings(int32_t broker, const kafka::DescribeConfigsResponse& response);
   void OnFences(int32_t broker, const kafka::DescribeAclsResponse& response);
@@ -111,6 +124,7 @@ class Survey {
   void FindHidden();
   void TryTopicNames();
   void TryGroupNames();
+  void ReadUsers();
   void Finish() { done_(std::move(snapshot_)); }
 
   template <class Request, class Then>

@@ -96,6 +96,7 @@ class RecordsVerification : public Verification {
     source_ = {topic().name, id_.partition.value(), found->leader_id,
                LeaderEpoch(found->leader_epoch)};
     source_.wants_start = true;
+    if (!logs_.has_value()) source_.witnesses = WitnessesOf(*found, *listing);
     ReadBounds(client_, life_, {source_}, [this](const std::vector<Bounds>& answers) {
       source_ = answers.front();
       if (!source_.status.ok()) return Retry(source_.status);

@@ -83,7 +83,7 @@ class StateVerification : public Verification {
     if (!now.source.has_all_topics || !now.source.gaps.empty()) return {};
     const OwnState own{now, following_, &result_.differences, &result_.notes};
     own.OfTopics();
-    own.OfAcls();
+    own.OfRights();
     Omissions{now, following_, &result_.notes}.OfDeletedGroups(here);
     return own.OfGroups(here);
   }

@@ -20,6 +20,8 @@ void SetMirrorSelection(const MirrorSelection& selection, v1::SourceSelection* o
   out->mutable_groups()->Assign(selection.groups.begin(), selection.groups.end());
   out->mutable_subjects()->Assign(selection.subjects.begin(), selection.subjects.end());
   out->set_acls(selection.acls);
+  out->set_no_groups(selection.groups.empty() && !selection.omits_groups);
+  out->set_no_subjects(selection.subjects.empty() && !selection.omits_subjects);
 }
 
 Mirror MirrorOf(const v1::Mirror& described) {

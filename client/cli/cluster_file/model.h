@@ -121,6 +121,9 @@ struct MirrorSelection {
   std::vector<std::string> groups;
   std::vector<std::string> subjects;
   bool acls = false;
+  // The file lacks the key, so a mirror keeps its list, and a new one gets the default.
+  bool omits_groups = false;
+  bool omits_subjects = false;
   bool operator==(const MirrorSelection&) const = default;
 };
 

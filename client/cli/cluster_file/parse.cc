@@ -362,7 +362,9 @@ class Parser : public ValueReader {
     const Node& topics = Required(node, "topics");
     Mirror mirror{
         .selection = {ReadSelected(topics), ReadSelected(Optional(node, "groups")),
-                      ReadSelected(Optional(node, "subjects")), Flag(node, "acls").value_or(false)},
+                      ReadSelected(Optional(node, "subjects")), Flag(node, "acls").value_or(false),
+                      /*omits_groups=*/Child(node, "groups") == nullptr,
+                      /*omits_subjects=*/Child(node, "subjects") == nullptr},
         .adopts = Flag(node, "adopt").value_or(false),
         .is_paused = Flag(node, "paused"),
         .is_promoted = Flag(node, "promoted").value_or(false),

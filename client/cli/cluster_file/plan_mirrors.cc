@@ -1,6 +1,7 @@
 // The plan for mirrors, and what a file leaves to them. A plan never promotes a mirror, and never
 // deletes one that still copies.
 #include <algorithm>
+#include <utility>
 
 #include "client/cli/cluster_file/advice.h"
 #include "client/cli/cluster_file/ownership.h"
@@ -21,6 +22,14 @@ Settings KeysOfMirror(const Mirror& mirror) {
     if (key != "copies") keys[key] = YamlLine(value);
   }
   return keys;
+}
+
+// Only the brokers know whether the source of a new mirror has a registry.
+void FillOmitted(const Mirror* now, MirrorSelection* wanted) {
+  if (std::exchange(wanted->omits_groups, false))
+    wanted->groups = now != nullptr ? now->selection.groups : std::vector<std::string>{"*"};
+  if (now != nullptr && std::exchange(wanted->omits_subjects, false))
+    wanted->subjects = now->selection.subjects;
 }
 
 void PlanMirror(const std::string& name, const Mirror* now, Mirror wanted, Plan* plan) {
@@ -139,19 +148,22 @@ class CopyKeeper {
   }
 
   // The file can have a copied right, and lack the denial that the source has limited it with
-  // since. A client can't tell which ACLs are copies, but all copies are literal.
+  // since. A client can't tell which ACLs are copies, but all copies are literal. A placeholder,
+  // which keeps a name of the source from being open, can be on any name.
   void KeepDenials(const Mirror& mirror) {
     int64_t kept = 0;
     for (const client::Acl& acl : *now_.model.acls) {
-      if (acl.effect != client::AclEffect::kDeny || acl.pattern != client::AclPattern::kLiteral ||
-          acl.name == "*" || !Owns(file_, acl))
-        continue;
+      if (acl.effect != client::AclEffect::kDeny || !Owns(file_, acl)) continue;
+      const bool is_placeholder = acl.principal == "User:*" &&
+                                  acl.operation == client::AclOperation::kClusterAction &&
+                                  acl.resource != client::AclResource::kCluster;
+      const bool is_name = acl.pattern == client::AclPattern::kLiteral && acl.name != "*";
       const bool might_be_copy =
           acl.resource == client::AclResource::kGroup
               ? SelectsGroup(mirror, acl.name)
               : acl.resource == client::AclResource::kTopic &&
                     (mirror.copies.contains(acl.name) || mirror.promoted_topics.contains(acl.name));
-      if (might_be_copy) kept += file_.acls->insert(acl).second;
+      if (is_placeholder || (is_name && might_be_copy)) kept += file_.acls->insert(acl).second;
     }
     if (kept == 0 || !plan_->deletes) return;
     plan_->warnings.push_back(
@@ -226,8 +238,10 @@ class CopyKeeper {
 }  // namespace
 
 Model PlanMirrors(Model file, const Snapshot& now, Plan* plan) {
-  for (const auto& [name, wanted] : *file.mirrors) {
-    PlanMirror(name, Lookup(*now.model.mirrors, name), wanted, plan);
+  for (auto& [name, wanted] : *file.mirrors) {
+    const Mirror* const here = Lookup(*now.model.mirrors, name);
+    FillOmitted(here, &wanted.selection);
+    PlanMirror(name, here, wanted, plan);
   }
   for (const auto& [name, mirror] : *now.model.mirrors) {
     if (!file.mirrors->contains(name) && Owns(file, "mirrors", name))

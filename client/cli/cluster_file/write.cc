@@ -219,17 +219,20 @@ Value QuotaDocument(const QuotaKey& key, const client::QuotaLimits& limits) {
 
 Value MirrorDocument(const Mirror& mirror) {
   const MirrorSelection& selection = mirror.selection;
-  return WithoutEmpty(
-      {{"topics", selection.topics},
-       {"groups", selection.groups},
-       {"subjects", selection.subjects},
-       {"acls", Unless(!selection.acls, true)},
+  // An empty list is written, too, since a missing one has a default.
+  Value document = Members({{"topics", selection.topics}});
+  if (!selection.omits_groups) document.Add("groups", selection.groups);
+  if (!selection.omits_subjects) document.Add("subjects", selection.subjects);
+  const Value rest = WithoutEmpty(
+      {{"acls", Unless(!selection.acls, true)},
        {"bytes_per_second", Unless(mirror.bytes_per_second == 0, mirror.bytes_per_second)},
        {"from_ms", mirror.from_ms},
        {"adopt", Unless(!mirror.adopts, true)},
        {"paused", Unless(mirror.is_paused != true, true)},
        {"promoted", Unless(!mirror.is_promoted, true)},
        {"copies", Value::Array(mirror.copies.begin(), mirror.copies.end())}});
+  for (const auto& [key, value] : *rest.object()) document.Add(key, value);
+  return document;
 }
 
 Value SchemaSettingsDocument(const client::SchemaSettings& settings) {

@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include "absl/strings/str_join.h"
 #include "base/text.h"
 
 namespace catamaran::broker::mirror {
@@ -89,6 +90,36 @@ TEST_F(AclRulesTest, OpensNoNameThatEverybodyCanOnlyRead) {
                   testing::ElementsAre(PlaceholderFor(resource, "a", "old")));
     }
   }
+}
+
+class OpenedNamesTest : public AclRulesTest {
+ protected:
+  std::string Lacking(const AclSet& source, const std::vector<std::string>& topics) {
+    const Selection selection{.topics = NameChoice::Of(SourceResource::kTopic, topics).value()};
+    return absl::StrJoin(LackingPlaceholders(source, selection, here_), " ",
+                         [](std::string* out, const auto& acl) { *out += NamesUnder(acl); });
+  }
+};
+
+TEST_F(OpenedNamesTest, AreThoseThatOverlapTheSelection) {
+  const AclSet source = {On("pay.+", "ada"), On("later", "ada"), On("later", "bob")};
+  EXPECT_EQ(Lacking(source, {"*"}), "topic 'later' topic 'pay.*'");
+  for (const char* selected : {"pay.in", "pay.in*", "p*"})
+    EXPECT_EQ(Lacking(source, {selected}), "topic 'pay.*'") << selected;
+  EXPECT_EQ(Lacking(source, {"other*", "pay"}), "");
+  EXPECT_EQ(Lacking({On("*", "ada")}, {"*"}), "topic '*'");
+  EXPECT_EQ(Lacking({On("*", "ada")}, {"a*", "b"}), "topic 'b' topic 'a*'");
+  here_ = {On("p+", "own"), On("later", "own")};
+  EXPECT_EQ(Lacking(source, {"*"}), "");
+}
+
+TEST_F(OpenedNamesTest, AreAllTransactionalIdsButNothingThatEverybodyCanUse) {
+  metadata::Acl id = On("tx-+", "ada");
+  id.resource = metadata::AclResource::kTransactionalId;
+  metadata::Acl open = On("a+", "*");
+  open.operation = metadata::AclOperation::kAll;
+  EXPECT_EQ(Lacking({id, open, On("ab", "ada"), On("a+", "!*")}, {"*"}), "transactional id 'tx-*'");
+  EXPECT_EQ(Lacking({open, On("ab", "!eve")}, {"*"}), "topic 'ab'");
 }
 
 TEST_F(AclRulesTest, KeepsEachNameInOneCommandUpToItsLimit) {

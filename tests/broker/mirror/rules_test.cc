@@ -254,6 +254,32 @@ TEST(FollowSettings, TranslatesValuesThatArentValidHere) {
   EXPECT_EQ(TombstoneLifeMs(state), INT64_MAX);
 }
 
+TEST(FollowSafeguards, EndsNoProtectionAndLeavesWhatAPersonHasSet) {
+  using metadata::ConfigValues;
+  ConfigValues ours;
+  metadata::TopicMirror state;
+  const auto follow = [&](const ConfigValues& theirs, bool copies_schemas) {
+    ConfigValues set;
+    state.differing.clear();
+    FollowSafeguards(theirs, ours, copies_schemas, &set, &state);
+    for (const auto& [name, value] : set) ours[name] = value;
+  };
+  const ConfigValues both = {{"protected", "true"}, {"schema.validation.value", "id"}};
+  follow(both, /*copies_schemas=*/false);
+  EXPECT_EQ(ours, (ConfigValues{{"protected", "true"}}));
+  EXPECT_EQ(state.differing, (ConfigValues{{"schema.validation.value", "id"}}));
+  follow(both, true);
+  EXPECT_EQ(ours, both);
+  follow({{"protected", "false"}}, true);
+  EXPECT_EQ(ours, (ConfigValues{{"protected", "true"}, {"schema.validation.value", "off"}}));
+  EXPECT_TRUE(state.differing.empty());
+  const ConfigValues own = {{"protected", "false"}, {"schema.validation.value", "full"}};
+  ours = own;
+  follow(both, true);
+  EXPECT_EQ(ours, own);
+  EXPECT_EQ(state.differing, both);
+}
+
 TEST(FollowSettings, NeverDeletesWhatOneSideKeeps) {
   metadata::ConfigValues theirs = {{"cleanup.policy", "delete"},
                                    {"retention.ms", "50"},

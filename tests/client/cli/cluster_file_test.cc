@@ -290,7 +290,7 @@ TEST(ClusterFile, NoPlanEndsACopyOrBeginsOneAgain) {
 topics: {cars: , own: }
 schemas: {subjects: {cars-value: {settings: {mode: IMPORT}}}}
 mirrors:
-  old: {topics: "*", subjects: "*", paused: true, copies: [cars]}
+  old: {topics: "*", groups: [], subjects: "*", paused: true, copies: [cars]}
   done: {topics: a, promoted: true}
 )";
   const auto plan = [&cluster](const char* mirrors) {
@@ -299,6 +299,9 @@ mirrors:
   EXPECT_EQ(plan(R"({old: {topics: "*", subjects: "*"}, former: {topics: b, promoted: true}})"),
             "- mirror done\n- topic own");
   EXPECT_EQ(plan(R"({old: {topics: "*", subjects: "*", paused: false}, done: {topics: b}})"),
+            "mirror old\n- topic own");
+  EXPECT_EQ(plan(R"({old: {topics: "*"}, done: {topics: a}})"), "- topic own") << "lists stay";
+  EXPECT_EQ(plan(R"({old: {topics: "*", subjects: []}, done: {topics: a}})"),
             "mirror old\n- topic own");
   EXPECT_THAT(plan("{}"), HasSubstr("these topics still follow it: cars."));
   EXPECT_THAT(plan(R"({old: {topics: "*", from_ms: 5}})"), HasSubstr("can't change"));

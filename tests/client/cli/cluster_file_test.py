@@ -507,6 +507,7 @@ class MirrorTest(Case):
         self.directory = self.enterContext(brokers.Workspace()).directory
         self.flags = []
         [self.broker] = self.enterContext(brokers.Cluster(1, kafka=True)).brokers
+        self.source = self.broker
         self.do("topic create cars -p 2")
         (self.directory / "old.toml").write_text(f"brokers = '{self.broker.kafka}'\ntls = false\n")
         self.start(f"--mirror.sources={self.directory}")
@@ -521,8 +522,8 @@ class MirrorTest(Case):
         self.await_the_copy()
         self.do("topic alter cars --set segment.jitter.ms=5", "queue create wash -t cars --no-dead-letters")
         file = self.export()
-        self.assertEqual(file["mirrors"], {"old": {"topics": ["c*", "!cats"], "groups": ["*"], "from_ms": 1000,
-                                                   "bytes_per_second": 1 << 20, "copies": ["cars"]}})
+        self.assertEqual(file["mirrors"], {"old": {"topics": ["c*", "!cats"], "groups": ["*"], "subjects": [],
+                                                   "from_ms": 1000, "bytes_per_second": 1 << 20, "copies": ["cars"]}})
         self.assertEqual(self.apply(file, "--mirrors", "--delete"), [])
         self.cli("backup", "create", self.directory / "backup")
         [saved] = (self.directory / "backup").glob("cluster-*.yaml")
@@ -534,6 +535,25 @@ class MirrorTest(Case):
         self.await_the_copy()
         self.assertEqual(self.converges(file, "--mirrors"), ["change topic cars", "create queue wash"])
         self.assertEqual(self.export(), file)
+
+    def test_a_new_mirror_copies_all_groups_unless_it_is_told_otherwise(self) -> None:
+        file: dict[str, Any] = {"mirrors": {"old": {"topics": ["none*"]}}}
+        self.converges(file, "--mirrors")
+        self.assertEqual(self.export()["mirrors"]["old"]["groups"], ["*"])
+        self.do("mirror delete old")
+        self.cli("mirror", "create", "old", "--topics=none*", "--groups", "")
+        self.assertEqual(self.apply(file, "--mirrors"), [])
+        self.assertEqual(self.export()["mirrors"]["old"]["groups"], [])
+
+    def test_a_comparison_that_leaves_records_out_is_no_success(self) -> None:
+        self.do("mirror create old --topics cars")
+        self.await_the_copy()
+        target, self.broker = self.broker, self.source
+        self.cli("produce", "cars", "--partition=0", stdin="old\n")
+        brokers.wait_for("the record", lambda: brokers.run(target.client, "mirror", "verify", "old").returncode == 0)
+        self.do("topic delete-records cars --partition 0 --before 1 --yes")
+        done = brokers.run(target.client, "mirror", "verify", "old", "cars")
+        self.assertEqual((done.returncode, done.stdout.split(b":")[0]), (8, b"Equal where compared"))
 
     def test_delete_keeps_the_denials_that_a_mirror_might_have_copied(self) -> None:
         def acl(effect: str, resource: str, name: str) -> dict[str, str]:

@@ -26,6 +26,7 @@ KAFKA_PORT, HTTP_PORT = 9092, 7401
 JOBS, LATER = "app.jobs", "app.later"
 DELAY_MS_MAX = 30_000  # longer than the time between two faults
 VERIFY_SECONDS_MAX = 1200  # it reads all records again, most of them from the bucket
+PARTLY_COMPARED = 8  # `mirror verify` can't compare what retention has deleted, or a group that is committing
 RESTARTED, LASTING, TARGET = "with restarts", "without restarts", "of the mirror"
 
 
@@ -161,7 +162,7 @@ class Soak:
         def is_equal() -> bool:
             done = brokers.run(self._target.addresses, "mirror", "verify", "storm", seconds=VERIFY_SECONDS_MAX)
             said[0] = done.stdout + done.stderr
-            return done.returncode == 0
+            return done.returncode in (0, PARTLY_COMPARED)
 
         try:
             brokers.wait_for(lambda: f"an equal mirror:\n{said[0].decode()}", is_equal)

@@ -1,5 +1,6 @@
 // What `verify` and a clean promotion must notice, and what they must name.
 #include "broker/service/authorizer.h"
+#include "metadata/image/open_names.h"
 #include "tests/sim/mirror/fixture.h"
 #include "tests/sim/mirror/verify.h"
 
@@ -133,8 +134,97 @@ TEST_F(ProofTest, WithoutTheAclsNothingIsKnownAboutHiddenNames) {
   EXPECT_EQ(Differences(), "");
   EXPECT_TRUE(is_partial_);
   EXPECT_THAT(notes_, HasSubstr("might hide topics"));
-  EXPECT_EQ(DryRun(), "");
+  EXPECT_THAT(DryRun(), HasSubstr("might hide topics"));
+  EXPECT_THAT(TryPromotion(Vouched("t")), HasSubstr("might hide topics or groups"));
+  Run(70s);
+  v1::PromoteMirrorRequest force;
+  force.set_force(true);
+  EXPECT_EQ(DryRun(force), "");
   EXPECT_THAT(notes_, HasSubstr("might hide topics"));
+  v1::UpdateMirrorRequest by_name;
+  by_name.mutable_selection()->add_topics("t");
+  Update(by_name);
+  EXPECT_EQ(TryPromotion(Vouched()), "");
+}
+
+// ---- open names ----
+
+class OpenNamesProofTest : public ProofTest {
+ protected:
+  static constexpr auto kTopic = metadata::AclResource::kTopic;
+  static constexpr auto kGroup = metadata::AclResource::kGroup;
+  static constexpr auto kId = metadata::AclResource::kTransactionalId;
+
+  void SetUp() override {
+    Change(target, metadata::UpdateConfigCommand{.set = {{metadata::kOpenNamesName, "true"}}});
+    Allow(source, {Reads("pay.+", "app"), Reads("later", "app"), Reads("idle", "app", kGroup),
+                   Reads("pay-tx", "app", kId)});
+  }
+  bool IsOpen(metadata::AclResource resource, const std::string& name) {
+    return IsOpenName(*target.image()->security()->acls, resource, name);
+  }
+};
+
+TEST_F(OpenNamesProofTest, AMoveOpensNothingThatTheSourceGuards) {
+  v1::CheckSourceRequest check;
+  check.set_source(kMirrorName);
+  check.mutable_selection()->add_topics("*");
+  const auto checked = target.Call(&broker::MirrorApi::CheckSource, check).value();
+  ASSERT_EQ(checked.problems_size(), 1);
+  EXPECT_THAT(checked.problems(0).message(), HasSubstr("open to everybody"));
+  EXPECT_THAT(checked.problems(0).subjects(),
+              testing::ElementsAre("group 'idle'", "topic 'pay.*'", "transactional id 'pay-tx'"));
+  FollowWithAcls();
+  EXPECT_EQ(Differences(), "");
+  EXPECT_EQ(TryPromotion(Vouched()), "");
+  EXPECT_FALSE(IsOpen(kTopic, "pay.refunds") || IsOpen(kTopic, "later") || IsOpen(kGroup, "idle") ||
+               IsOpen(kId, "pay-tx"));
+  EXPECT_TRUE(IsOpen(kTopic, "t") && IsOpen(kGroup, "g") && IsOpen(kId, "other"));
+}
+
+TEST_F(OpenNamesProofTest, APersonDecidesAboutAPrefixThatIsInUseHere) {
+  AddTopic(target, "pay.own");
+  FollowWithAcls();
+  EXPECT_TRUE(IsOpen(kTopic, "pay.own"));
+  ExpectRefusal(
+      AllOf(HasSubstr("open to everybody"), HasSubstr("topic 'pay.*'"), Not(HasSubstr("pay-tx"))));
+  Allow(target, {Reads("pay.+", "app")});
+  EXPECT_EQ(TryPromotion(Vouched()), "");
+}
+
+TEST_F(OpenNamesProofTest, WithoutCopiesOfAclsAPromotionWaits) {
+  Follow();
+  ExpectRefusal(AllOf(HasSubstr("transactional id 'pay-tx'"), HasSubstr("group 'idle'")));
+  EXPECT_TRUE(target.image()->security()->acls->empty());
+  EXPECT_EQ(KeepOwn(), "");
+}
+
+// ---- a former leader ----
+
+class FormerLeaderTest : public ProofTest {
+ protected:
+  FormerLeaderTest() : ProofTest(3, 1) {}
+};
+
+TEST_F(FormerLeaderTest, ItsOldEndProvesNothing) {
+  Write("a");
+  Follow();
+  EXPECT_TRUE(Verify(*this, "t")->differences().empty());
+  const auto leader = [this] { return source.image()->FindTopic("t")->partitions[0].leader; };
+  const int former = leader().value();
+  for (int other = 1; other <= 3; ++other) {
+    if (other == former) continue;
+    for (const std::string& host : {BrokerHost(former), MirrorHost(1)}) {
+      source.network.Cut(BrokerHost(other), host);
+      source.network.Cut(host, BrokerHost(other));
+    }
+  }
+  Run(30s);
+  ASSERT_NE(leader().value(), former);
+  const auto verified = Verify(*this, "t");
+  ASSERT_EQ(verified.status(), absl::OkStatus());
+  EXPECT_THAT(absl::StrJoin(verified->differences(), " "), HasSubstr("can't be compared"));
+  EXPECT_THAT(TryPromotion(Vouched()), HasSubstr("doesn't confirm"));
 }
 
 TEST_F(ProofTest, ADryRunNamesAllThatIsLeftOutAndChangesNothing) {
@@ -220,16 +310,68 @@ TEST_F(ProofTest, AnOffsetPastTheEndIsAnObstacle) {
 class FailbackProofTest : public ProofTest {
  protected:
   // `meanwhile` runs while the second cluster has the clients.
-  void FailOverAndAdopt(const std::function<void()>& meanwhile) {
+  void FailOverAndAdopt(const std::function<void()>& meanwhile, bool with_acls = true) {
     FollowWithAcls();
     ASSERT_EQ(TryPromotion(Vouched()), "");
     meanwhile();
     Reverse();
     Restart(source);
     Fence();
-    FollowWithAcls(/*adopts=*/true);
+    if (with_acls) return FollowWithAcls(/*adopts=*/true);
+    v1::CreateMirrorRequest request;
+    request.set_adopt(true);
+    Follow(request);
+    Run();
+  }
+  void SetPassword(SimCluster& side, const std::string& user, char password = 'a') {
+    const metadata::ScramCredential credential{4096, std::string(16, password),
+                                               std::string(32, password), std::string(32, 'k')};
+    ChangeUser(side, {.name = user, .credentials = {{metadata::ScramHash::kSha256, credential}}});
+  }
+  void ChangeUser(SimCluster& side, const metadata::UserChange& change) {
+    Change(side, metadata::UpdateSecurityCommand{.users = {change}});
   }
 };
+
+TEST_F(FailbackProofTest, ARemovedUserOrPasswordDoesNotReturn) {
+  for (SimCluster* side : {&source, &target}) {
+    for (const char* user : {"same", "gone", "leaked"}) SetPassword(*side, user);
+    ChangeUser(*side, {.name = "demoted", .add_groups = {"admins", "staff"}});
+  }
+  const auto change_users = [this](SimCluster& side) {
+    ChangeUser(side, {.name = "gone", .remove = true});
+    ChangeUser(side, {.name = "demoted", .remove_groups = {"admins"}});
+    SetPassword(side, "leaked", 'b');
+    SetPassword(side, "new");
+  };
+  FailOverAndAdopt([&] { change_users(target); });
+  const auto all = AllOf(HasSubstr("not at the source: 'gone'."), HasSubstr("not here: 'new'."),
+                         HasSubstr("groups at the source: 'demoted'."),
+                         HasSubstr("passwords of these users: 'leaked'."));
+  ExpectRefusal(all);
+  Run(60s);
+  v1::PromoteMirrorRequest force;
+  force.set_force(true);
+  EXPECT_EQ(DryRun(force), "");
+  EXPECT_THAT(notes_, all);
+  change_users(source);
+  EXPECT_EQ(Differences(), "");
+  EXPECT_EQ(TryPromotion(Vouched()), "");
+}
+
+TEST_F(FailbackProofTest, RightsAreComparedAlsoIfTheMirrorCopiesNone) {
+  metadata::Acl denial = Reads("t", "mallory");
+  denial.effect = metadata::AclEffect::kDeny;
+  Allow(source, {Reads("t", "eve")});
+  FailOverAndAdopt(
+      [&] {
+        Change(target, metadata::UpdateSecurityCommand{.add_acls = {denial},
+                                                       .remove_acls = {Reads("t", "eve")}});
+      },
+      /*with_acls=*/false);
+  ExpectRefusal(AllOf(HasSubstr("User:eve"), HasSubstr("User:mallory")));
+  EXPECT_EQ(KeepOwn(), "");
+}
 
 TEST_F(FailbackProofTest, ARevokedRightAndADeletedGroupDoNotReturnUnnoticed) {
   Write("ab");

@@ -2,6 +2,7 @@
 #include "broker/mirror/schemas/copier.h"
 #include "broker/mirror/sources.h"
 #include "broker/service/schemas/registry.h"
+#include "metadata/image/safe_defaults.h"
 #include "schema/json_text.h"
 #include "tests/sim/mirror/fixture.h"
 
@@ -125,6 +126,63 @@ TEST_F(MirroredSchemas, OnlyCopiedSubjectsAreReadOnly) {
   Update(update);
   EXPECT_EQ(Register("t-value"), "1000901");
   EXPECT_THAT(Register("part"), HasSubstr("IMPORT"));
+}
+
+class MirrorDefaults : public MirroredSchemas {
+ protected:
+  MirrorDefaults() {
+    request_.mutable_selection()->clear_subjects();
+    Commit(source, "g", 0);
+    Set(source, {{"protected", "true"}});
+    Change(source, metadata::UpdateConfigCommand{.set = {{"topic.schema.validation.value", "id"}}});
+  }
+};
+
+TEST_F(MirrorDefaults, ANewMirrorLeavesNothingBehind) {
+  Follow(request_);
+  Run();
+  EXPECT_EQ(Offsets(), "t-0:0");
+  EXPECT_EQ(Versions(), Cat("other/1=11 ", kAll));
+  EXPECT_EQ(Setting("protected") + Setting("schema.validation.value"), "trueid");
+  EXPECT_EQ(Create(request_), absl::OkStatus()) << "a repeat";
+}
+
+TEST_F(MirrorDefaults, ASourceWithoutARegistryHasNoSubjects) {
+  http_ = nullptr;
+  Follow(request_);
+  EXPECT_EQ(Offsets() + Problems(), "t-0:0");
+  EXPECT_TRUE(Describe()->mirrors(0).selection().subjects().empty());
+  EXPECT_EQ(Describe()->mirrors(0).topics(0).differing_settings().at("schema.validation.value"),
+            "id");
+}
+
+TEST_F(MirrorDefaults, APersonCanSelectNoneAndARepeatChangesNothing) {
+  v1::CreateMirrorRequest none = request_;
+  none.mutable_selection()->set_no_groups(true);
+  none.mutable_selection()->set_no_subjects(true);
+  Follow(none);
+  Follow(request_);
+  Run();
+  EXPECT_EQ(Offsets() + Versions(), "");
+}
+
+class EarlierMirrorTest : public MirroringFixture {
+ protected:
+  EarlierMirrorTest() : MirroringFixture(1, 1, metadata::kFeatureLevelOfSafeDefaults - 1) {}
+};
+
+TEST_F(EarlierMirrorTest, CopiesNoSafeguardsButTheSourcesDefaultRetention) {
+  Set(source, {{"protected", "true"}});
+  Follow();
+  EXPECT_FALSE(target.image()->FindTopic("t")->configs.contains("protected"));
+  EXPECT_EQ(Setting("retention.ms"), "-1") << "this cluster's default is a week";
+}
+
+TEST_F(MirroredSchemas, ACopyGetsTheRetentionThatItsSourceHasByDefault) {
+  Change(source, metadata::UpdateConfigCommand{.set = {{"topic.retention.ms", "604800000"}}});
+  Follow(request_);
+  Run();
+  EXPECT_EQ(Setting("retention.ms"), "604800000");
 }
 
 TEST_F(MirroredSchemas, ACleanPromotionNeedsAllAndRemovesNone) {

@@ -182,7 +182,8 @@ void MirrorApi::CheckSource(const CallContext& call, v1::CheckSourceRequest requ
   if (!inspection.ok()) return reply(inspection.status());
   if (const absl::Status named = CheckSourceName(request.source()); !named.ok())
     return reply(named);
-  const auto selection = mirror::SelectionOf(SelectedNamesOf(request.selection()));
+  const auto selection = mirror::SelectionOf(mirror::WithDefaults(
+      SelectedNamesOf(request.selection()), request.source(), *context_->metadata->image()));
   if (!selection.ok()) return reply(selection.status());
   const Router& router = context_->router;
   const std::vector<BrokerId> others = inspection->OtherCheckers();

@@ -100,7 +100,9 @@ mirror::SelectedNames SelectedNamesOf(const v1::SourceSelection& selected) {
   return {.topics = {selected.topics().begin(), selected.topics().end()},
           .groups = {selected.groups().begin(), selected.groups().end()},
           .subjects = {selected.subjects().begin(), selected.subjects().end()},
-          .acls = selected.acls()};
+          .acls = selected.acls(),
+          .no_groups = selected.no_groups(),
+          .no_subjects = selected.no_subjects()};
 }
 
 void MirrorApi::CreateMirror(const CallContext& call, v1::CreateMirrorRequest request,

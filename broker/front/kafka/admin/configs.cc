@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_join.h"
 #include "base/text.h"
+#include "broker/config/config.h"
 #include "broker/front/kafka/admin/changes.h"
 #include "broker/front/kafka/admin/handlers.h"
 #include "broker/front/kafka/admin/settings.h"
@@ -14,6 +15,7 @@
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 #include "metadata/image/mirror_records.h"
+#include "metadata/image/retention_rules.h"
 #include "metadata/image/table_rules.h"
 
 namespace catamaran::broker::kafka {
@@ -72,8 +74,8 @@ constexpr auto kResourceKey = [](const auto& resource) {
   return std::pair(resource.resource_type, resource.resource_name);
 };
 
-// Only by their names, so that a mirror sees the fence and the tables, and MirrorMaker doesn't copy
-// them to a cluster that would reject them.
+// Only by their names, so that a mirror sees the fence, the safeguards and the tables, and
+// MirrorMaker doesn't copy them to a cluster that would reject them.
 void AddSettingsForMirrors(const Call& call, const metadata::TopicState& state,
                            const std::vector<std::string>& keys,
                            DescribeConfigsResponse::Result* result) {
@@ -81,7 +83,7 @@ void AddSettingsForMirrors(const Call& call, const metadata::TopicState& state,
   const auto topic =
       FindTopic(*call.context->service, call.caller, Operation::kDescribeConfigs, state.id);
   if (!topic.ok()) return;
-  const auto add = [&](const char* name, std::string_view value) {
+  const auto add = [&](const std::string& name, std::string_view value) {
     if (std::count(keys.begin(), keys.end(), name) > 0)
       result->configs.push_back({.name = name, .value = std::string(value), .config_source = 0});
   };
@@ -89,6 +91,16 @@ void AddSettingsForMirrors(const Call& call, const metadata::TopicState& state,
   add(metadata::kTableName,
       metadata::EffectiveTopicSetting(metadata::kTableName, state.configs, {}));
   add(metadata::kTableBytesName, Cat((*topic)->config.table_bytes));
+  add(metadata::kProtectedName, metadata::IsProtected(state.configs) ? "true" : "false");
+  // Of schema validation, a topic's own values are listed already, but not those that it has from
+  // the cluster.
+  const metadata::TopicDefaults defaults = metadata::WithClusterDefaults(
+      call.context->metadata->image()->configs(), call.context->config->topic_defaults);
+  for (const auto& [name, value] : defaults) {
+    if (metadata::IsSchemaSetting(name) && !state.configs.contains(name)) add(name, value);
+  }
+  if (state.mirror && IsSealed(state) && state.partitions.front().feed)
+    add(metadata::kPromotionRevisionName, Cat(state.partitions.front().feed->revision));
 }
 
 DescribeConfigsResponse::Result DescribeResource(const Call& call,

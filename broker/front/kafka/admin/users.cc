@@ -113,6 +113,13 @@ void ServeDescribeUserScramCredentials(const Call& call,
   DescribeUserScramCredentialsResponse response;
   SetOutcome(users.status(), &response);
   if (!users.ok()) return respond(std::move(response));
+  if (request.wants_accounts) {
+    for (const auto& [name, user] : **users) {
+      response.accounts.push_back({name,
+                                   {user.groups.begin(), user.groups.end()},
+                                   user.credentials.empty() ? -1 : user.password_version.value()});
+    }
+  }
   auto asked = std::move(request.users).value_or(decltype(request.users)::value_type());
   if (asked.empty()) {
     for (const auto& [name, user] : **users) {

@@ -9,7 +9,7 @@ class MirrorAlter : public MirrorCommand {
         "  catamaran mirror alter old --topics 'orders*,payments'\n"
         "  catamaran mirror alter old --rate 0");
     flags.Argument("SOURCE", &source_);
-    DefineSelection(flags, "as before", "as before");
+    DefineSelection(flags, /*changes=*/true);
     flags.Switch("--no-acls", &ends_acls_, "Stop copying ACLs. Those that are here stay");
     DefineRate(flags);
     DefineAdoption(flags);

@@ -10,9 +10,9 @@ class MirrorCheck : public MirrorCommand {
         "needs, whether the way back works, and the settings that would block the move. It reads "
         "and writes no record. The exit code is 10 if the check fails",
         "  catamaran mirror check old\n"
-        "  catamaran mirror check old --topics 'orders-*,payments' --groups '*' --acls");
+        "  catamaran mirror check old --topics 'orders-*,payments' --groups 'billing*' --acls");
     flags.Argument("SOURCE", &source_);
-    DefineSelection(flags, "*", "none");
+    DefineSelection(flags);
   }
 
   absl::Status Explain(const absl::Status& failure) override {

@@ -5,14 +5,15 @@ namespace catamaran::cli {
 class MirrorCreate : public MirrorCommand {
   void Define(Flags& flags) override {
     flags.Help(
-        "Check a source, and begin to copy its topics and group offsets. The topics keep their "
+        "Check a source, and begin to copy its topics, group offsets and schemas. The topics keep "
+        "their "
         "offsets, and are read-only until they are promoted. With --acls, it shows them and asks "
         "for confirmation. The exit code is 10 if the check "
         "fails",
-        "  catamaran mirror create old --groups '*' --subjects '*' --acls\n"
+        "  catamaran mirror create old --acls\n"
         "  catamaran mirror create old --topics 'orders*' --from 2026-12-01 --rate 20MiB");
     flags.Argument("SOURCE", &source_);
-    DefineSelection(flags, "*", "none");
+    DefineSelection(flags);
     DefineRate(flags);
     DefineAdoption(flags);
     const auto parse = [now = flags.now(), rule = flags.AnyTime()](std::string_view word) {

@@ -13,17 +13,17 @@ void SetSelectedNames(const std::vector<std::string>& lists,
 
 }  // namespace
 
-void MirrorCommand::DefineSelection(Flags& flags, std::string_view usual_topics,
-                                    std::string_view usual_others) {
-  flags.Plain("--topics", "NAME,...", &topics_,
-              Cat("Topics to read. A * matches any text, and !NAME leaves one out. Default: ",
-                  usual_topics));
+void MirrorCommand::DefineSelection(Flags& flags, bool changes) {
+  const auto usual = [changes](const char* of_new) { return changes ? "as before" : of_new; };
+  flags.Plain(
+      "--topics", "NAME,...", &topics_,
+      Cat("Topics to read. A * matches any text, and !NAME leaves one out. Default: ", usual("*")));
   flags.Plain("--groups", "NAME,...", &groups_,
               Cat("Groups whose offsets to read, with the same patterns, or '' for none. Default: ",
-                  usual_others));
-  flags.Plain(
-      "--subjects", "NAME,...", &subjects_,
-      Cat("Subjects to read from the source's schema registry, likewise. Default: ", usual_others));
+                  usual("*")));
+  flags.Plain("--subjects", "NAME,...", &subjects_,
+              Cat("Subjects to read from the source's schema registry, likewise. Default: ",
+                  usual("* if the source's file names a registry")));
   flags.Switch("--acls", &acls_, "Also read the ACLs of these topics and groups");
 }
 
@@ -49,9 +49,11 @@ absl::Status MirrorCommand::Validate() {
 void MirrorCommand::Select(v1::SourceSelection* selection) const {
   SetSelectedNames(topics_, selection->mutable_topics());
   SetSelectedNames(groups_, selection->mutable_groups());
-  if (groups_ == std::vector<std::string>{""}) selection->clear_groups();
+  selection->set_no_groups(groups_ == std::vector<std::string>{""});
+  if (selection->no_groups()) selection->clear_groups();
   SetSelectedNames(subjects_, selection->mutable_subjects());
-  if (subjects_ == std::vector<std::string>{""}) selection->clear_subjects();
+  selection->set_no_subjects(subjects_ == std::vector<std::string>{""});
+  if (selection->no_subjects()) selection->clear_subjects();
   if (acls_) selection->set_acls(true);
   if (selection->topics().empty()) selection->add_topics("*");
 }

@@ -8,12 +8,14 @@ namespace catamaran::cli {
 
 class MirrorCommand : public AdminCommand {
  protected:
-  void DefineSelection(Flags& flags, std::string_view usual_topics, std::string_view usual_others);
+  // `changes`: a list without its flag stays as it is.
+  void DefineSelection(Flags& flags, bool changes = false);
   void DefineRate(Flags& flags);
   void DefineAdoption(Flags& flags);
   absl::Status Validate() override;
 
-  // Replaces the lists whose flags were given. Without any topics, it selects all.
+  // Replaces the lists whose flags were given. Without any topics, it selects all. The brokers have
+  // the defaults of the other lists.
   void Select(v1::SourceSelection* selection) const;
   // Shows the ACLs of a selection that has any.
   absl::Status ConfirmAcls(const v1::SourceSelection& selection);

@@ -21,7 +21,8 @@ class MirrorPromote : public MirrorCommand {
                  "1,000,000,000 later");
     flags.Switch(
         "--keep-own", &keeps_own_,
-        "Keep group offsets, ACLs and topics of this cluster that differ from the source's");
+        "Keep group offsets, ACLs, open names, users and topics of this cluster that differ from "
+        "the source's");
     flags.DryRun(&dry_run_);
     flags.Yes(&yes_);
   }

@@ -29,7 +29,8 @@ class MirrorVerify : public MirrorCommand {
     flags.Help(
         "Read both sides again, and compare the records, settings, group offsets, ACLs and "
         "schemas. It names what it leaves out. With topics, it compares only their records. The "
-        "exit code is 10 if something differs, is hidden or can't be read",
+        "exit code is 10 if something differs, is hidden or can't be read, and 8 if something that "
+        "is selected wasn't compared",
         "  catamaran mirror verify old\n"
         "  catamaran mirror verify old orders payments");
     flags.Argument("SOURCE", &source_);
@@ -155,7 +156,8 @@ class MirrorVerify : public MirrorCommand {
                                      : Cat("Not equal:\n", Bulleted(differences_), "Compared: "),
                             Plural(partitions_, "partition"), ", ", Plural(records, "record"), ", ",
                             Plural(groups_equal_, "group"), ".\n", Bulleted(notes_))};
-    return Show(report, is_equal ? ExitCode::kOk : ExitCode::kUnhealthy);
+    if (!is_equal) return Show(report, ExitCode::kUnhealthy);
+    return Show(report, is_partial_ ? ExitCode::kPartial : ExitCode::kOk);
   }
 
   const int64_t attempt_ = (SystemClock().Now() - MonotonicTime()).count();

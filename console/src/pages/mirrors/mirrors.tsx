@@ -94,10 +94,10 @@ const NoMirrors = () => (
   <Card>
     <Empty icon="mirrors" title="No mirrors to show">
       <p>
-        A mirror copies topics from Kafka or another Catamaran cluster, with the same offsets. It needs the file{" "}
+        A mirror copies topics and groups from Kafka or another Catamaran, with the same offsets. It needs the file{" "}
         <code>SOURCE.toml</code> in each broker's folder <code>mirror.sources</code>. This creates one:
       </p>
-      <Command words={["mirror", "create", "SOURCE", "--groups", "*"]} />
+      <Command words={["mirror", "create", "SOURCE"]} />
     </Empty>
   </Card>
 );
