@@ -22,15 +22,19 @@ const BUSY_MS_MAX = 10; // then `ready` gives the event loop a turn, without whi
 /**
  * @typedef {object} Result
  * @property {RecordPromise} promise
- * @property {(place: Place) => void} resolve
- * @property {(error: CatamaranError) => void} reject
+ * @property {(result: Place | PromiseLike<Place>) => void} resolve
  *
  * @typedef {Entry & Encoded & Result} Delivery
  */
 
 const RESOLVED = Promise.resolve();
-const ignore = () => {};
 const closedError = () => new CatamaranError('DEADLINE_EXCEEDED', 'The producer was closed before it could send the record.');
+
+// A record has no executor and no `reject` of its own, since the garbage collector takes most of a producer's time.
+/** @type {Result['resolve']} */
+let lastResolve;
+/** @param {Result['resolve']} resolve */
+const keepResolve = (resolve) => { lastResolve = resolve; };
 
 export class Producer {
   /** @type {Context} */
@@ -96,17 +100,10 @@ export class Producer {
     const sender = this.#senders.get(topic) ?? this.#start(text('topic', topic));
     const measured = measure(record);
     const { size, weight } = measured;
-    /** @type {Delivery['resolve']} */
-    let resolve = ignore;
-    /** @type {Delivery['reject']} */
-    let reject = ignore;
-    const promise = new RecordPromise((onStored, onFailed) => {
-      resolve = onStored;
-      reject = onFailed;
-    });
+    const promise = new RecordPromise(keepResolve);
     const keyHash = partition === undefined ? hashOfKey(measured.key) : undefined;
     const number = this.#sent++;
-    const delivery = { number, size, weight, partition, keyHash, slab: NO_SLAB, start: 0, promise, resolve, reject };
+    const delivery = { number, size, weight, partition, keyHash, slab: NO_SLAB, start: 0, promise, resolve: lastResolve };
     if (this.#chargedBytes >= this.#bufferBytes) {
       const advice = "The record wasn't sent. Await ready() before each send().";
       this.#fail(topic, delivery, new CatamaranError('OVERLOADED', `The producer's buffer is full. ${advice}`));
@@ -229,9 +226,10 @@ export class Producer {
    * @param {Delivery} delivery
    * @param {CatamaranError} error
    */
-  #fail(topic, { promise, reject }, error) {
+  #fail(topic, { promise, resolve }, error) {
     RecordPromise.expectFailure(promise, error, this.#failures);
-    reject(error);
+    // Unlike Promise.reject, this lets the record's handlers run before a `flush` ends.
+    resolve({ then: (_, reject) => /** @type {any} */ (reject)(error) });
     this.#context.warn(error.reason, `Records for ${topic} failed with ${error.reason}: ${error.message}`);
   }
 

@@ -187,6 +187,15 @@ describe('a producer', { timeout: 120_000 }, () => {
     await assert.rejects(producer.close({ timeoutMs: 0 }), { metadata: { failed_records: '1' } });
   });
 
+  it('runs the handlers of failed records before a flush ends', async (test) => {
+    const { broker, producer } = await start(test);
+    let isHandled = false;
+    producer.send('t', {}).catch(() => { isHandled = true; });
+    void broker.accept().then((stream) => stream.fail('PERMISSION_DENIED'));
+    await producer.flush();
+    assert.ok(isHandled);
+  });
+
   it('counts any number of different failures', () => {
     const failures = new Failures();
     const takes = Array.from({ length: 3_000 }, (_, i) => failures.add(new CatamaranError('INTERNAL', `${i}`)));
