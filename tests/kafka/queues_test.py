@@ -107,7 +107,7 @@ class Cases(Queue):
                                        {"value": "new"}])
         worker = self.worker()
         self.assertEqual(worker.take(2, "reject"), delivered(["new", "old"]))
-        eventually(lambda: self.cluster.ask("queue", "describe", self.name)["dead"], 2)
+        eventually(lambda: self.cluster.ask("queue", "describe", self.name, "--allow-partial")["dead"], 2)
         self.cluster.run("queue", "redrive", self.name, "--yes")
         self.assertEqual(worker.take(2), delivered(["new", "old"]))
 
@@ -258,7 +258,7 @@ class Java(Cases):
         worker = self.worker()
         self.assertEqual(worker.take(1), ["a#1"])
         self.configure({"share.auto.offset.reset": "latest"})
-        self.cluster.run("topic", "add-partitions", self.name, "-p", 2)
+        self.cluster.run("topic", "add-partitions", self.name, "-p", 2, "--yes")
         self.write("b", partition=1)
         self.assertEqual(worker.take(1), ["b#1"])
 

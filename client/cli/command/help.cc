@@ -130,7 +130,7 @@ on standard error: `{"error":{"code","reason","message","hint","metadata"}}`.
 | --- | --- |
 | 0 | done, and the answer is complete |
 | 1 | another failure |
-| 2 | usage: the command line, a name, a setting or a record of the input is wrong, or `--yes` is missing |
+| 2 | usage: a flag, a name, a setting or a record of the input is wrong, or `--yes` is missing |
 | 3 | not found: topic, partition, queue, broker, member, user, context, schema, program, cluster |
 | 4 | conflict: exists already, changed meanwhile, offset outside the log, member not ready |
 | 5 | not authenticated, not allowed, or TLS failed |

@@ -59,7 +59,7 @@ class Jobs(unittest.TestCase):
         return self.cli("produce", self.name, "--value", value, *flags, code=code)
 
     def described(self) -> Any:
-        return json.loads(self.queue("describe", "-q", "-o", "json"))
+        return json.loads(self.queue("describe", "-q", "-o", "json", "--allow-partial"))
 
     def await_counts(self, **counts: int) -> None:
         brokers.wait_for(lambda: f"{counts} in {self.described()}", lambda: counts.items() <= self.described().items())
@@ -184,6 +184,9 @@ class Jobs(unittest.TestCase):
         self.assertIn("discards up to 1 scheduled job.", self.queue("reset", "--shift-by", "1", "--dry-run"))
         self.assertNotIn("discards", self.queue("reset", "--to-earliest", "--dry-run"))
         self.assertIn("2 scheduled jobs. With share.times=off", self.queue("alter", "--times", "off", "--dry-run"))
+        for words in (("queue", "alter", self.name, "--times", "off"),
+                      ("config", "set", f"group/{self.name}", "share.times=off")):
+            self.assertIn("2 scheduled jobs. With share.times=off", self.cli(*words, code=USAGE))
         self.assertIn("This discards 2 scheduled jobs.", self.queue("delete", "--yes"))
 
     def test_the_way_back_from_a_reset_repeats_no_finished_job(self) -> None:
@@ -215,7 +218,7 @@ class Jobs(unittest.TestCase):
         said = self.cli("topic", "delete", self.name, "--dry-run")
         self.assertIn("hasn't finished 2 of these records", said)
         self.assertIn(has, said)
-        self.cli("topic", "alter", self.name, "--set=cleanup.policy=compact", "--set=retention.ms=2d")
+        self.cli("topic", "alter", self.name, "--set=cleanup.policy=compact", "--set=retention.ms=2d", "--yes")
         self.assertIn(too_short, alter("cleanup.policy=compact,delete"))
 
     def test_a_delay_counts_without_records(self) -> None:
@@ -235,7 +238,7 @@ class Jobs(unittest.TestCase):
         def is_named() -> bool:
             return "jobs_at_risk" in self.cli("cluster", "health", "-o", "name")
         self.schedule_two()
-        self.cli("topic", "alter", self.name, "--set", "retention.ms=1d")
+        self.cli("topic", "alter", self.name, "--set", "retention.ms=1d", "--yes")
         finding = f"Queue '{self.name}' has jobs at risk"
         brokers.wait_for(finding, lambda: finding in self.cli("cluster", "health"))
         self.assertTrue(is_named())

@@ -49,7 +49,8 @@ class Queues(unittest.TestCase):
         return self.run_cli("queue", command, self.name, *words, code=code)
 
     def json_of(self, command, *words):
-        return json.loads(self.queue(command, *words, "-o", "json").stdout)
+        polls = ["--allow-partial"] if command == "describe" else []
+        return json.loads(self.queue(command, *words, *polls, "-o", "json").stdout)
 
     def create(self, values, *flags):
         self.queue("create", "--topic", self.name, "--backoff", "none", *flags)
@@ -168,9 +169,23 @@ class Queues(unittest.TestCase):
     def test_a_queue_without_its_topic_says_so(self):
         self.create("a")
         self.run_cli("topic", "delete", self.name, "--yes")
-        self.assertRegex(self.queue("describe").stdout.decode(), f"Incomplete: .*'{self.name}' is in the trash")
+        self.assertRegex(self.queue("describe", code=8).stdout.decode(),
+                         f"Incomplete: .*'{self.name}' is in the trash")
+        self.run_cli("queue", "list", code=8)
+        self.addCleanup(self.queue, "delete", "--yes")
         self.run_cli("topic", "purge", self.name, "--yes")
-        self.assertRegex(self.queue("describe").stdout.decode(), f"Incomplete: .*'{self.name}' doesn't exist")
+        self.assertRegex(self.queue("describe", "--allow-partial").stdout.decode(),
+                         f"Incomplete: .*'{self.name}' doesn't exist")
+
+    def test_a_worker_fails_if_records_were_deleted(self) -> None:
+        self.create("abcd")
+        self.queue("receive", "-n", "1")
+        for before, words, code, value in (("2", (), 8, b"c\n"), ("4", ("--allow-partial",), 0, b"e\n")):
+            self.run_cli("produce", self.name, "--value", "e")
+            self.run_cli("topic", "delete-records", self.name, "-p", "0", "--before", before, "--yes")
+            done = self.queue("receive", "-n", "1", *words, code=code)
+            self.assertEqual(done.stdout, value)
+            self.assertIn(b"were deleted before the queue", done.stderr)
 
     def test_a_dead_record_needs_no_letter_for_a_redrive(self) -> None:
         self.create(["bad"], "--no-dead-letters", "--attempts", "1")
