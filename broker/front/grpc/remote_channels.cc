@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <climits>
 #include <optional>
 #include <utility>
 
@@ -31,9 +32,10 @@ constexpr Duration kLookUpAgain = std::chrono::seconds(1);
 constexpr int kLinkKeepaliveMs = 20'000;
 constexpr int kLinkKeepaliveTimeoutMs = 10'000;
 constexpr int kBrokerLookaheadBytes = 4 << 20;
-// A broker's listener for brokers closes idle connections after 30 s. This end closes them first,
-// so that no call is sent on a connection that is being closed.
-constexpr int kCloseIdleMs = 15'000;
+// A broker's listener for brokers closes idle connections after 30 s. This end gives them up
+// earlier, so that no call is sent on a connection that is being closed. gRPC's own idle timeout
+// must stay off: in version 1.51, a call that begins just when it strikes crashes the process.
+constexpr Duration kRetireIdleAfter = std::chrono::seconds(15);
 constexpr int kBrokerFrameBytesMax = 1 << 20;
 
 grpc::ChannelArguments ArgumentsForBrokers() {
@@ -49,8 +51,8 @@ grpc::ChannelArguments ArgumentsForBrokers() {
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   arguments.SetInt(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, kBrokerLookaheadBytes);
   arguments.SetInt(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, kBrokerFrameBytesMax);
-  arguments.SetInt(GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS, kCloseIdleMs);
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);  // a connection of its own
+  arguments.SetInt(GRPC_ARG_CLIENT_IDLE_TIMEOUT_MS, INT_MAX);  // never
+  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);     // a connection of its own
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
@@ -88,16 +90,16 @@ absl::Status Unreached(BrokerId broker, const std::string& why) {
 }  // namespace
 
 struct RemoteChannels::Connection {
-  // Whether a new one should be made: to look the name up again, or since a tunnel is one
-  // connection, which gRPC doesn't make again.
+  // Whether a new one should be made: since this one has been idle, to look the name up again, or
+  // since a tunnel is one connection, which gRPC doesn't make again.
   bool IsStale(MonotonicTime now) const {
+    if (calls == 0 && now - used > kRetireIdleAfter) return true;
     if (tunnel != nullptr) {
       const Tunnel::Phase phase = tunnel->phase;
       if (phase == Tunnel::kFailed) {
         return now - made > std::chrono::milliseconds(kReconnectBackoffInitialMs);
       }
-      const bool idle = calls == 0 && now - used > std::chrono::milliseconds(kCloseIdleMs);
-      return phase == Tunnel::kEnded || broken || idle;
+      return phase == Tunnel::kEnded || broken;
     }
     const grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/false);
     const bool unconnected = state == GRPC_CHANNEL_IDLE || state == GRPC_CHANNEL_TRANSIENT_FAILURE;

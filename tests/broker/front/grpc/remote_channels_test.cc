@@ -40,6 +40,7 @@ class OtherBroker final : public v1::ConsumerService::CallbackService {
       return new Silent;
     }
     response->set_next_offset(context->client_metadata().count(kCallerKey) > 0 ? 1 : 0);
+    response->set_topic_id(context->peer());  // names the connection
     auto* reactor = context->DefaultReactor();
     reactor->Finish(grpc::Status::OK);
     return reactor;
@@ -94,6 +95,35 @@ TEST(RemoteChannelsTest, CarriesAnswersAndTheCaller) {
   v1::FetchResponse response;
   ASSERT_TRUE(response.ParseFromString(*asked.Wait()));
   EXPECT_EQ(response.next_offset(), 1) << "it names the caller";
+}
+
+// gRPC's own idle timeout can crash the process, and wouldn't follow this clock.
+TEST(RemoteChannelsTest, ReplacesAnIdleConnectionItself) {
+  // It tells when the end of a call reads it, which comes after the call's answer.
+  struct SkippingClock final : Clock {
+    MonotonicTime Now() const override {
+      const MonotonicTime now = SystemClock().Now() + skipped.load();
+      if (is_answered.exchange(false)) ended.Notify();
+      return now;
+    }
+    TimestampMs WallNow() const override { return SystemClock().WallNow(); }
+    std::atomic<Duration> skipped{Duration(0)};
+    mutable std::atomic<bool> is_answered{false};
+    mutable Notification ended;
+  } clock;
+  OtherBroker other;
+  RemoteChannels channels(&clock, At(other.address()));
+  v1::FetchResponse first, second;
+  channels.Call(kOther, Method::kFetch, Caller(), "", kNever,
+                [&](absl::StatusOr<std::string> answer) {
+                  EXPECT_TRUE(first.ParseFromString(answer.value()));
+                  clock.is_answered = true;
+                });
+  ASSERT_TRUE(clock.ended.Wait(std::chrono::seconds(60)));
+  clock.skipped = std::chrono::seconds(16);
+  Asked asked(channels, v1::FetchRequest(), kRemoteCallTimeMax);
+  ASSERT_TRUE(second.ParseFromString(asked.Wait().value()));
+  EXPECT_NE(second.topic_id(), first.topic_id());
 }
 
 TEST(RemoteChannelsTest, ACallWithoutATunnelIsRejectedAndNeverSentInPlaintext) {
