@@ -14,7 +14,16 @@ namespace {
 constexpr size_t kResolutionStepsMax = 2'000'000;
 constexpr size_t kStepsPerPair = 8;
 
-enum class Rule : uint8_t { kType, kName, kSize, kSymbols, kBranch, kDefault, kAmbiguousField };
+enum class Rule : uint8_t {
+  kType,
+  kLogicalType,
+  kName,
+  kSize,
+  kSymbols,
+  kBranch,
+  kDefault,
+  kAmbiguousField
+};
 
 struct Flaw {
   Rule rule;
@@ -46,6 +55,34 @@ bool IsPromotable(Kind writer, Kind reader) {
 
 bool KindsMatch(const Type& reader, const Type& writer) {
   return reader.kind == writer.kind || IsPromotable(writer.kind, reader.kind);
+}
+
+// Those of the specification, apart from `decimal`. Readers ignore any other.
+bool HasKnownLogicalType(const Type& type) {
+  constexpr std::string_view kKnown[] = {"big-decimal",
+                                         "uuid",
+                                         "date",
+                                         "time-millis",
+                                         "time-micros",
+                                         "timestamp-millis",
+                                         "timestamp-micros",
+                                         "timestamp-nanos",
+                                         "local-timestamp-millis",
+                                         "local-timestamp-micros",
+                                         "local-timestamp-nanos",
+                                         "duration"};
+  return std::find(std::begin(kKnown), std::end(kKnown), type.logical_type) != std::end(kKnown);
+}
+
+// Whether the reader gets the value that the writer meant. Readers convert nothing, so 12.34 would
+// become 1.234. A plain number or string can get or lose a logical type, which only names it.
+bool MeaningsMatch(const Type& reader, const Type& writer) {
+  if (reader.IsDecimal() || writer.IsDecimal()) {
+    return writer.IsDecimal() && reader.scale == writer.scale &&
+           reader.precision >= writer.precision;
+  }
+  return reader.logical_type == writer.logical_type || !HasKnownLogicalType(reader) ||
+         !HasKnownLogicalType(writer);
 }
 
 bool NamesMatch(const Type& reader, const Type& writer) {
@@ -94,6 +131,8 @@ class PairGraph {
       ExpandChoice(pair);
     } else if (!KindsMatch(reader, writer)) {
       pair->flaws.push_back({Rule::kType});
+    } else if (!MeaningsMatch(reader, writer)) {
+      pair->flaws.push_back({Rule::kLogicalType});
     } else if (reader.items != nullptr) {
       AddPart(pair, *reader.items, *writer.items);
     } else if (IsNamed(reader.kind)) {
@@ -126,6 +165,11 @@ class PairGraph {
   void ExpandChoice(Pair* pair) {
     const Type& writer = pair->writer;
     pair->is_choice = true;
+    // A reader takes the branch of the same primitive type, also if its logical type is another.
+    if (const auto same = pair->reader.Find(writer.name); same && IsPrimitive(writer.kind)) {
+      const Type& branch = *pair->reader.branches[*same];
+      if (branch.kind == writer.kind) return AddPart(pair, branch, writer);
+    }
     for (const Type* branch : IndexOf(pair->reader)[IndexKey(writer, writer.name)]) {
       steps_ += 1 + branch->aliases.size();
       if (KindsMatch(*branch, writer) && (!IsNamed(writer.kind) || NamesMatch(*branch, writer))) {
@@ -196,6 +240,11 @@ std::string TypeLabel(const Type& type) {
   return IsNamed(type.kind) ? Cat(KindName(type.kind), " ", Abridged(type.name)) : type.name;
 }
 
+std::string MeaningLabel(const Type& type) {
+  if (type.IsDecimal()) return Cat("decimal(", type.precision, ", ", type.scale, ")");
+  return HasKnownLogicalType(type) ? type.logical_type : TypeLabel(type);
+}
+
 std::string PathTo(const std::string& outer, const Field* field) {
   return field == nullptr ? outer : Abridged(Cat(outer, ".", field->name), kPathBytesMax);
 }
@@ -219,6 +268,11 @@ Incompatibility Describe(const Pair& pair, const Flaw& flaw, const std::string& 
                   reads, "."),
               either(Cat("Keep ", writes, ", alone or as a branch of a union."),
                      Cat("Keep ", reads, ", and add a new field for the other type."))};
+    case Rule::kLogicalType:
+      return {path, "LOGICAL_TYPE_MISMATCH",
+              Cat("The ", writer, " writes ", MeaningLabel(pair.writer), ", but the ", reader,
+                  " reads ", MeaningLabel(pair.reader), ", so its readers can get other values."),
+              Cat("Keep ", MeaningLabel(older), ", and add a new field for the other type.")};
     case Rule::kName:
       return {path, "NAME_MISMATCH",
               Cat("The ", writer, " writes ", writes, ", but the ", reader, " reads ", reads, "."),

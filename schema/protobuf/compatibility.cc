@@ -62,6 +62,27 @@ std::string_view ScalarGroupOf(const Field& field) {
   }
 }
 
+// Whether `read` has room for every value of `written`, which is of the same scalar group.
+bool HoldsValuesOf(const Field& read, const Field& written) {
+  const auto range_of = [](const Field& field) -> std::pair<int64_t, uint64_t> {
+    switch (field.cpp_type()) {
+      case Field::CPPTYPE_BOOL:
+        return {0, 1};
+      case Field::CPPTYPE_INT32:
+      case Field::CPPTYPE_ENUM:
+        return {INT32_MIN, INT32_MAX};
+      case Field::CPPTYPE_UINT32:
+        return {0, UINT32_MAX};
+      case Field::CPPTYPE_INT64:
+        return {INT64_MIN, INT64_MAX};
+      default:
+        return {0, UINT64_MAX};  // also for what isn't an integer: its group has one range
+    }
+  };
+  const auto room = range_of(read), values = range_of(written);
+  return room.first <= values.first && room.second >= values.second;
+}
+
 const Field* FieldOrExtension(const pb::Descriptor& type, int number) {
   const Field* field = type.FindFieldByNumber(number);
   return field ? field : type.file()->pool()->FindExtensionByNumber(&type, number);
@@ -90,11 +111,11 @@ class FileComparison {
       Declared(reader.FindMessageTypeByName(written.name()), written);
     }
     // A queue, since a chain of types can be thousands long.
-    for (size_t fields = 0; !queue_.empty() && found_.size() < kIncompatibilitiesMax;) {
+    while (!queue_.empty() && found_.size() < kIncompatibilitiesMax) {
       const auto [read, written] = queue_.front();
       queue_.pop_front();
-      fields += Messages(*read, *written);
-      if (fields <= kComparedFieldsMax) continue;
+      Messages(*read, *written);
+      if (compared_ <= kComparedFieldsMax) continue;
       Add(LocalName(*read), "TOO_COMPLEX", "The schemas have too many pairs of types to compare.",
           "Change fewer imports in one version.");
       break;
@@ -141,10 +162,13 @@ class FileComparison {
     }
   }
 
-  // Returns the number of fields.
-  size_t Messages(const pb::Descriptor& reader, const pb::Descriptor& writer) {
+  void Messages(const pb::Descriptor& reader, const pb::Descriptor& writer) {
     const std::vector<const Field*> reads = FieldsOf(reader), writes = FieldsOf(writer);
     for (const Field* read : reads) {
+      if (!read->is_extension()) {
+        SameNumber(*read, writer.FindFieldByName(read->name()), "FIELD_NUMBER_CHANGED",
+                   PathOf(*read));
+      }
       const Field* written = FieldOrExtension(writer, read->number());
       if (written) {
         const std::string path = PathOf(Newer(*read, *written));
@@ -163,7 +187,32 @@ class FileComparison {
       OneofMembers(reader, *writer.oneof_decl(i));
     }
     for (int i = 0; i < reader.real_oneof_decl_count(); ++i) Oneof(*reader.oneof_decl(i), writer);
-    return reads.size() + writes.size();
+    compared_ += reads.size() + writes.size();
+  }
+
+  // A record has only the numbers of fields and of enum values. So a name that moves to another
+  // number loses its values, or gets those of another name.
+  template <class Named>
+  void SameNumber(const Named& read, const Named* written, const char* rule,
+                  const std::string& path) {
+    if (written == nullptr || written->number() == read.number()) return;
+    const int older = Older(read, *written).number();
+    Add(path, rule,
+        Cat("The number of ", read.name(), " changed from ", older, " to ",
+            Newer(read, *written).number(), ", so readers would miss or confuse its values."),
+        Cat("Keep the number ", older, ". For another number, use another name."));
+  }
+
+  void Enums(const pb::EnumDescriptor* reader, const pb::EnumDescriptor* writer,
+             const std::string& path) {
+    if (reader == nullptr || writer == nullptr || compared_ > kComparedFieldsMax ||
+        !seen_enums_.emplace(reader, writer).second)
+      return;
+    compared_ += static_cast<size_t>(reader->value_count());
+    for (int i = 0; i < reader->value_count(); ++i) {
+      const pb::EnumValueDescriptor& read = *reader->value(i);
+      SameNumber(read, writer->FindValueByName(read.name()), "ENUM_NUMBER_CHANGED", path);
+    }
   }
 
   void Required(const Field& field, const char* rule, bool is_new) {
@@ -178,15 +227,17 @@ class FileComparison {
       Add(path, rule,
           Cat("The type changed from ", TypeText(older), " to ", TypeText(Newer(read, written)),
               "."),
-          Cat("Use ", allowed, ", or give the field a new number and reserve the old one."));
+          Cat("Use ", allowed, ", or add a field with a new name and number."));
       return false;
     };
     if (KindOf(read) != KindOf(written)) return refuse("FIELD_KIND_CHANGED", TypeText(older));
     const pb::Descriptor* reader = read.message_type();
     const pb::Descriptor* writer = written.message_type();
     if (KindOf(read) == FieldKind::kScalar) {
-      return ScalarGroupOf(read) == ScalarGroupOf(written) ||
-             refuse("FIELD_SCALAR_KIND_CHANGED", ScalarGroupOf(older));
+      if (ScalarGroupOf(read) != ScalarGroupOf(written))
+        return refuse("FIELD_SCALAR_KIND_CHANGED", TypeText(older));
+      Enums(read.enum_type(), written.enum_type(), path);
+      return HoldsValuesOf(read, written) || refuse("FIELD_RANGE_CHANGED", TypeText(older));
     }
     if (KindOf(read) == FieldKind::kMap) {
       return Types(*reader->map_key(), *writer->map_key(), path + ".key") &&
@@ -203,9 +254,13 @@ class FileComparison {
     if (read.is_repeated() == written.is_repeated() && read.is_required() == written.is_required())
       return;
     const bool is_number = !read.message_type() && read.cpp_type() != Field::CPPTYPE_STRING;
-    if (!is_number && !read.is_required()) return;
+    const bool keeps_one_of_many = written.is_repeated() && !read.is_repeated();
+    if (!is_number && !read.is_required() && !keeps_one_of_many) return;
     const char* older = LabelText(Older(read, written));
-    Add(path, is_number ? "FIELD_NUMERIC_LABEL_CHANGED" : "REQUIRED_FIELD_ADDED",
+    Add(path,
+        is_number            ? "FIELD_NUMERIC_LABEL_CHANGED"
+        : read.is_required() ? "REQUIRED_FIELD_ADDED"
+                             : "FIELD_LABEL_CHANGED",
         Cat("The field changed from ", older, " to ", LabelText(Newer(read, written)), "."),
         Cat("Keep the field ", older, ", and add another field with a new number."));
   }
@@ -250,7 +305,9 @@ class FileComparison {
   }
 
   const bool is_reader_newer_;
+  size_t compared_ = 0;  // fields and enum values
   std::set<Pair> seen_;
+  std::set<std::pair<const pb::EnumDescriptor*, const pb::EnumDescriptor*>> seen_enums_;
   std::deque<Pair> queue_;
   std::vector<Incompatibility> found_;
 };

@@ -33,6 +33,44 @@ TEST(AvroResolution, PromotesOnlyWhatTheSpecificationLists) {
             "string>bytes ");
 }
 
+TEST(AvroResolution, RefusesLogicalTypesThatAlterValues) {
+  const auto logical = [](const char* kind, const char* name) {
+    return Cat("{'type':'", kind, "','logicalType':'", name, "'}");
+  };
+  const auto decimal = [](int precision, int scale, const char* kind = "'bytes'") {
+    return Cat("{'type':", kind, ",'logicalType':'decimal','precision':", precision,
+               ",'scale':", scale, "}");
+  };
+  const char* const fixed = "'fixed','name':'F','size':8";
+  const std::string millis = logical("long", "timestamp-millis");
+  const std::string micros = logical("long", "timestamp-micros");
+  struct Case {
+    std::string reader, writer;
+    bool is_refused;
+  };
+  const Case cases[] = {
+      {decimal(9, 3), decimal(9, 2), true},
+      {decimal(9, 3, fixed), decimal(9, 2, fixed), true},
+      {decimal(8, 2), decimal(9, 2), true},
+      {decimal(10, 2), decimal(9, 2), false},
+      {decimal(9, 0), "'bytes'", true},
+      {"'string'", decimal(9, 0), true},
+      {micros, millis, true},
+      {logical("long", "local-timestamp-millis"), millis, true},
+      {millis, logical("int", "date"), true},
+      {"['null','double'," + micros + "]", "['null'," + millis + "]", true},
+      {"['null','double'," + millis + "]", millis, false},
+      {millis, "'long'", false},
+      {"'long'", millis, false},
+      {logical("long", "unknown"), millis, false},
+  };
+  for (const auto& [reader, writer, is_refused] : cases) {
+    EXPECT_EQ(Reasons(RecordOf("R", FieldOf("a", reader)), RecordOf("R", FieldOf("a", writer))),
+              is_refused ? "LOGICAL_TYPE_MISMATCH at R.a" : "")
+        << reader << " reads " << writer;
+  }
+}
+
 TEST(AvroResolution, NamesTheRuleAndTheField) {
   const std::string a = FieldOf("a", "'int'");
   const std::string b = FieldOf("b", "'int'");

@@ -37,18 +37,15 @@ TEST(ProtobufCompatibility, EverydayChangesThatAreCompatible) {
                              {"string a = 1; int32 b = 2;", "string a = 1; reserved 2;", ""},
                              {"string a = 1;", "string b = 1;", ""},
                              {"int32 a = 1;", "int64 a = 1;", ""},
-                             {"uint64 a = 1;", "int32 a = 1;", ""},
+                             {"uint32 a = 1;", "int64 a = 1;", ""},
                              {"bool a = 1;", "uint32 a = 1;", ""},
                              {"sint32 a = 1;", "sint64 a = 1;", ""},
                              {"string a = 1;", "bytes a = 1;", ""},
                              {"bytes a = 1;", "string a = 1;", ""},
-                             {"fixed32 a = 1;", "sfixed32 a = 1;", ""},
-                             {"sfixed64 a = 1;", "fixed64 a = 1;", ""},
                              {"int32 a = 1;", "Color a = 1;", ""},
-                             {"Color a = 1;", "uint64 a = 1;", ""},
+                             {"Color a = 1;", "int64 a = 1;", ""},
                              {"string a = 1;", "oneof o { string a = 1; int32 b = 2; }", ""},
                              {"string a = 1;", "repeated string a = 1;", ""},
-                             {"repeated A a = 1;", "A a = 1;", ""},
                          });
 }
 
@@ -79,6 +76,30 @@ TEST(ProtobufCompatibility, EverydayChangesThatAreNot) {
                              {"A a = 1; oneof o { B b = 2; }", "oneof o { A a = 1; B b = 2; }",
                               "FIELD_MOVED_TO_EXISTING_ONEOF Car.o"},
                          });
+}
+
+// Confluent's registry accepts these.
+TEST(ProtobufCompatibility, ChangesThatAlterValues) {
+  const char* number = "FIELD_NUMBER_CHANGED Car.a";
+  const char* range = "FIELD_RANGE_CHANGED Car.a";
+  ExpectVerdicts(
+      Proto3, {
+                  {"int64 a = 1;", "int64 a = 2;", number},
+                  {"int64 a = 1;", "reserved 1; string a = 2;", number},
+                  {"int64 a = 1;", "reserved 1; string b = 2;", ""},
+                  {"bool a = 1; bool b = 2;", "bool b = 1; bool a = 2;",
+                   "FIELD_NUMBER_CHANGED Car.b, FIELD_NUMBER_CHANGED Car.a"},
+                  {"enum E { X = 0; Y = 1; } E a = 1;", "enum E { X = 0; Z = 1; Y = 2; } E a = 1;",
+                   "ENUM_NUMBER_CHANGED Car.a"},
+                  {"int64 a = 1;", "int32 a = 1;", range},
+                  {"int32 a = 1;", "uint64 a = 1;", range},
+                  {"uint64 a = 1;", "int64 a = 1;", range},
+                  {"uint32 a = 1;", "bool a = 1;", range},
+                  {"sint64 a = 1;", "sint32 a = 1;", range},
+                  {"fixed32 a = 1;", "sfixed32 a = 1;", range},
+                  {"map<int64, A> a = 1;", "map<int32, A> a = 1;", "FIELD_RANGE_CHANGED Car.a.key"},
+                  {"repeated A a = 1;", "A a = 1;", "FIELD_LABEL_CHANGED Car.a"},
+              });
 }
 
 TEST(ProtobufCompatibility, OneofsMapsEnumsAndNestedMessages) {
@@ -144,7 +165,7 @@ TEST(ProtobufCompatibility, TextsAreAboutTheNewerSchemaInBothDirections) {
   for (const auto& reasons : {backward, forward}) {
     EXPECT_EQ(reasons[0].advice, "Keep the package a.");
     EXPECT_EQ(reasons.back().problem, "The type changed from sint32 to string.");
-    EXPECT_THAT(reasons.back().advice, HasSubstr("Use sint32 or sint64"));
+    EXPECT_THAT(reasons.back().advice, HasSubstr("Use sint32, or"));
   }
 }
 

@@ -89,9 +89,11 @@ final class Comparison {
     List<String> ours = answer.subList(2, answer.size());
     List<String> java = SchemaCompatibility.checkReaderWriterCompatibility(reader, writer).getResult()
         .getIncompatibilities().stream().map(reason -> reason.getType().name()).toList();
-    expect(java.isEmpty(), ours.isEmpty(), "the verdict, with " + java + " and " + ours);
+    // Java ignores logical types.
+    boolean altersValues = ours.contains("LOGICAL_TYPE_MISMATCH");
+    if (!altersValues) expect(java.isEmpty(), ours.isEmpty(), "the verdict, with " + java + " and " + ours);
     // Where Java only says that no branch fits, we say what is wrong inside the branch.
-    if (!java.contains("MISSING_UNION_BRANCH") && !java.contains("TYPE_MISMATCH")) {
+    if (!altersValues && !java.contains("MISSING_UNION_BRANCH") && !java.contains("TYPE_MISMATCH")) {
       expect(true, ours.containsAll(java), "the rules, with " + java + " and " + ours);
     }
     count(ours.isEmpty() ? "compatible pairs" : "incompatible pairs");
