@@ -19,6 +19,7 @@ constexpr size_t kRetainedScratchBytes = 4u << 20;
 
 // An error's text takes long to make, and a batch can have millions of records.
 constexpr size_t kListedByRuleMax = 100;
+constexpr size_t kListedMax = 100'000;  // each has an entry in Kafka's answer
 
 constexpr char kInvalidRecordsPayload[] = "catamaran/invalid_records";
 
@@ -174,6 +175,7 @@ class RecordChecker {
            !CheckRule(record, index).ok())) {
         AppendBigEndian<int32_t>(&indexes, index);
       }
+      if (indexes.size() == kListedMax * sizeof(index)) break;
       at = record.end;
     }
     first.SetPayload(kInvalidRecordsPayload, absl::Cord(std::move(indexes)));

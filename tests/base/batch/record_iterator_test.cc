@@ -203,5 +203,25 @@ TEST(RecordIteratorTest, ReusedRecordForgetsTheOneBefore) {
   EXPECT_TRUE(iterator.status().ok());
 }
 
+TEST(StoredHeadersTest, TooManyAreVisitedButNotDecoded) {
+  BatchBuilder builder({});
+  builder.Add(kTestNow, "k", "most", std::vector<RecordHeader>(kDecodedHeadersMax));
+  builder.Add(kTestNow, "k", "more", std::vector<RecordHeader>(kDecodedHeadersMax + 1));
+  const std::string bytes = *builder.Build();
+  const BatchRecords batch = *BatchRecords::Open(bytes, 0);
+  RecordIterator reader = batch.begin_reading();
+  Record record;
+  ASSERT_TRUE(reader.NextWithoutHeaders(&record) && reader.DecodeHeaders(&record));
+  EXPECT_EQ(std::ssize(record.headers), kDecodedHeadersMax);
+  ASSERT_TRUE(reader.NextWithoutHeaders(&record));
+  int32_t visited = 0;
+  EXPECT_TRUE(reader.ForEachHeader([&visited](const RecordHeader&) { ++visited; }));
+  EXPECT_EQ(visited, kDecodedHeadersMax + 1);
+  EXPECT_FALSE(reader.DecodeHeaders(&record));
+  EXPECT_EQ(ReasonOf(reader.status()), Reason::kRecordTooLarge);
+  EXPECT_TRUE(record.headers.empty());
+  EXPECT_EQ(batch.ReadAll()->back().headers.size(), kDecodedHeadersMax + 1u) << "for clients";
+}
+
 }  // namespace
 }  // namespace catamaran

@@ -331,5 +331,28 @@ TEST(ValidateTest, DecompressionIsBounded) {
   }
 }
 
+TEST(ValidateTest, BoundsTheHeadersOfARecordAndOfABatch) {
+  const auto refusal = [](int records, size_t headers) {
+    BatchBuilder builder({});
+    const std::vector<RecordHeader> all(headers);
+    for (int i = 0; i < records; ++i) builder.Add(kTestNow, "k", "v", all);
+    ValidationOptions options = Options();
+    options.batch_bytes_max = kBatchBytesLimit;
+    return Refusal(*builder.Build(), options);
+  };
+  EXPECT_EQ(refusal(1, kRecordHeadersMax), std::nullopt);
+  EXPECT_EQ(refusal(1, kRecordHeadersMax + 1), Reason::kInvalidRecord);
+  EXPECT_EQ(refusal(kBatchHeadersMax / kRecordHeadersMax + 1, kRecordHeadersMax),
+            Reason::kRecordTooLarge);
+}
+
+TEST(ValidateTest, ListsABoundedNumberOfInvalidRecords) {
+  BatchBuilder builder({});
+  for (int i = 0; i < 100'001; ++i) builder.Add(kTestNow, std::nullopt, std::nullopt);
+  ValidationOptions options = Options();
+  options.key_required = options.lists_invalid_records = true;
+  EXPECT_EQ(InvalidRecordsOf(ValidateProducedBatch(*builder.Build(), options)).size(), 100'000u);
+}
+
 }  // namespace
 }  // namespace catamaran
