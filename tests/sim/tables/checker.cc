@@ -269,6 +269,11 @@ void Judge::CheckSight(const Sight& sight) const {
       return Violate("K2", "an answer is outdated: " + Story(sight));
     return Violate("K3", "an answer isn't what the committed log gives: " + Story(sight));
   }
+  if (!sight.is_stale && sight.call.acknowledged_end > from) {
+    chronicle_.Count("look-up between a commit and its marker");
+    if (!IsTrueBetween(sight, sight.call.acknowledged_end, to, /*with_token=*/true))
+      return Violate("T7", "an answer misses an acknowledged transaction: " + Story(sight));
+  }
   if (sight.refused != nullptr && stored_at_.contains(sight.refused->number) &&
       !IsTrueBetween(sight, from, std::min(to, stored_at_.at(sight.refused->number)), true))
     Violate("K4", "a stored request gets a mismatch: " + Describe(*sight.refused));

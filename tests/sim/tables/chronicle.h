@@ -26,6 +26,8 @@ struct Moment {
   int64_t tombstones_from = 0;
   // The lowest log start among the replicas. A new leader needn't know of the last retention.
   int64_t common_start = 0;
+  // The end of the last transaction whose commit was acknowledged. It can be above `end`.
+  int64_t acknowledged_end = 0;
 };
 
 // A record that such a reader gets, copied before compaction could remove it.
@@ -143,10 +145,11 @@ class Chronicle {
   std::deque<Write> writes;  // by number
   std::deque<Sight> sights;
   std::vector<Expectation> expectations;
-  int64_t produced = 0;    // records
-  int deposed_broker = 0;  // it's cut off or paused, and takes itself for the leader. 0: none
-  bool is_calm = false;    // the faults have ended, and clients write no more
-  bool is_final = false;   // all replicas are in sync again
+  int64_t produced = 0;         // records
+  int deposed_broker = 0;       // it's cut off or paused, and takes itself for the leader. 0: none
+  bool awaits_markers = false;  // all brokers have the feature level of T7
+  bool is_calm = false;         // the faults have ended, and clients write no more
+  bool is_final = false;        // all replicas are in sync again
 };
 
 std::string ToString(const Shown& shown);

@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/service/record_walk.h"
+#include "broker/service/transactions/marker_waits.h"
 #include "broker/table/records.h"
 
 namespace catamaran::sim::tables {
@@ -78,6 +79,11 @@ void NoteReplica(BrokerId broker, const broker::ReplicaCore& core, Chronicle* ch
 }  // namespace
 
 void NoteCommits(const Trial::Brokers& brokers, Chronicle* chronicle) {
+  const auto awaits_markers = [](const auto& broker) {
+    const metadata::ImageRef image = broker->newest_image();
+    return image != nullptr && image->feature_level() >= broker::kFeatureLevelOfMarkerWaits;
+  };
+  chronicle->awaits_markers = chronicle->awaits_markers || absl::c_all_of(brokers, awaits_markers);
   for (const auto& broker : brokers) {
     if (broker->broker_node() == nullptr) continue;
     const auto note = [&](const broker::ReplicaCore& core) {

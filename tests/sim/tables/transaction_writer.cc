@@ -41,6 +41,7 @@ void TransactionWriter::Ask(int32_t broker, Request request, Done done) {
 }
 
 void TransactionWriter::Init() {
+  ends_.clear();
   sequences_.clear();
   if (!coordinator_.has_value()) {
     return Ask(AnyBroker(),
@@ -69,7 +70,8 @@ void TransactionWriter::Produce() {
                         .producer_epoch = pair_->epoch,
                         .base_sequence = Sequence(sequence),
                         .transactional = true});
-  for (int64_t left = random_.Between(1, 3); left > 0; --left, ++sequence) {
+  const int64_t count = random_.Between(1, 3);
+  for (int64_t left = count; left > 0; --left, ++sequence) {
     const auto [key, value] = chronicle_.NewRecord(partition, random_);
     builder.Add(node_.clock().WallNow(), key, value, {});
   }
@@ -77,9 +79,12 @@ void TransactionWriter::Produce() {
   EntryOf(table.topic->name, &request.topic_data)
       .partition_data.push_back(
           {partition.index, kafka::Records{{Buffer::FromString(*builder.Build())}}});
-  Ask(leader->second.broker, std::move(request), [](const kafka::ProduceResponse& response) {
-    return response.responses.at(0).partition_responses.at(0).error_code;
-  });
+  Ask(leader->second.broker, std::move(request),
+      [this, index = partition.index, count](const kafka::ProduceResponse& response) {
+        const auto& result = response.responses.at(0).partition_responses.at(0);
+        ends_[index] = result.base_offset + count;
+        return result.error_code;
+      });
 }
 
 void TransactionWriter::End() {
@@ -91,6 +96,11 @@ void TransactionWriter::End() {
         chronicle_.Count(commits ? "transaction committed" : "transaction aborted");
         pair_ = {ProducerId(response.producer_id), ProducerEpoch(response.producer_epoch)};
         sequences_.clear();
+        // No other producer has transactions, so no open one is before these records.
+        for (const auto& [index, end] : std::exchange(ends_, {})) {
+          if (commits && chronicle_.awaits_markers)
+            chronicle_.read_table.partitions[static_cast<size_t>(index)].now.acknowledged_end = end;
+        }
         return response.error_code;
       });
 }

@@ -31,6 +31,7 @@ class TransactionWriter final : public KafkaClient {
   std::optional<int32_t> coordinator_;
   std::optional<ProducerPair> pair_;
   std::map<int32_t, int32_t> sequences_;  // of the open transaction, by partition
+  std::map<int32_t, int64_t> ends_;       // of its records, likewise
 };
 
 }  // namespace catamaran::sim::tables

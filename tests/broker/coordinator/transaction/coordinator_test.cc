@@ -241,6 +241,23 @@ TEST_F(TransactionCoreTest, TheAgeOutlastsAMoveWhileNoClockIsConfirmed) {
   }
 }
 
+TEST_F(TransactionCoreTest, OnlyTheCurrentCoordinatorCallsATransactionUndecided) {
+  const ProducerPair producer = Open();
+  const auto ask = [&] {
+    return Send<InquiryAnswer>(InquireCommand{{{producer, kFirst}}, {}, /*asks_undecided=*/true});
+  };
+  EXPECT_EQ(Got(ask()).undecided.size(), 1);
+  can_store = false;
+  EXPECT_EQ(Said(ask()), "OUTCOME_UNKNOWN");
+  Got(End(producer, kCommit));
+  EXPECT_EQ(Got(ask()).undecided.size(), 0);
+  const auto next = Permit(producer, {kFirst});
+  EXPECT_EQ(Got(ask()).undecided.size(), 0) << "the first one still lacks its marker";
+  MarkAll();
+  Got(next);
+  EXPECT_EQ(Got(ask()).undecided.size(), 1);
+}
+
 TEST_F(TransactionCoreTest, AnUnconfirmedClockShowsNoAbsurdAgeAndEndsNothing) {
   now.may_age = false;
   Open();

@@ -12,7 +12,7 @@
 #include "broker/table/service/write_check.h"
 #include "gmock/gmock.h"
 #include "google/protobuf/text_format.h"
-#include "tests/broker/sim_broker.h"
+#include "tests/broker/sim_transactions.h"
 
 namespace catamaran::broker {
 namespace {
@@ -91,6 +91,31 @@ class TableApiTest : public testing::Test {
   }
   static std::string PutOf(const std::string& key, size_t bytes) {
     return Cat("{ key: '", key, "' value: '", std::string(bytes, 'v'), "' }");
+  }
+
+  // Returns with its answer, which is before its marker.
+  void Commit(int sequence, const std::string& value) {
+    v1::TransactRequest request;
+    request.set_writer("w");
+    request.set_sequence(sequence);
+    v1::TransactRequest::Write* const write = request.add_records();
+    write->set_topic("t");
+    write->mutable_record()->set_key("k");
+    write->mutable_record()->set_value(value);
+    const auto answer = broker_.Await<v1::TransactResponse>([&](auto reply) {
+      broker_.node().transaction_api().Transact({}, request, std::move(reply));
+    });
+    ASSERT_EQ(answer.status(), absl::OkStatus());
+  }
+  int64_t CommittedEnd() {
+    v1::ListOffsetsRequest request;
+    auto* const query = request.add_queries();
+    query->mutable_partition()->set_topic_id(
+        broker_.metadata().image()->FindTopic("t")->id.uuid.ToBytes());
+    query->set_position(v1::OFFSET_POSITION_LATEST);
+    const auto answer = broker_.Await<v1::ListOffsetsResponse>(
+        [&](auto reply) { broker_.node().batch_api().ListOffsets({}, request, std::move(reply)); });
+    return answer.value().results(0).has_error() ? -1 : answer->results(0).offset();
   }
 
   SimBroker broker_{3};
@@ -336,6 +361,31 @@ TEST_F(TableApiTest, NoLeaseExpiresWhileTheDiskIsFullNorRightAfterwards) {
   EXPECT_EQ(Get("key: 'a'"), "1");
   broker_.world.RunFor(seconds(2));
   EXPECT_EQ(Get("key: 'a'"), "none");
+}
+
+TEST_F(TableApiTest, LookUpsAndEndsShowACommitRightAfterItsAnswer) {
+  Begin("read");
+  for (int round = 0; round < 3; ++round) {
+    Commit(3 * round + 1, Cat("got ", round));
+    EXPECT_EQ(Get("key: 'k'"), Cat("got ", round));
+    Commit(3 * round + 2, Cat("listed ", round));
+    EXPECT_EQ(Call(&TableApi::ListKeys, "")->entries(0).value(), Cat("listed ", round));
+    Commit(3 * round + 3, "counted");
+    EXPECT_EQ(CommittedEnd(), 6 * (round + 1));
+  }
+}
+
+TEST_F(TableApiTest, LookUpsAndEndsDoNotWaitForAnOpenTransaction) {
+  Begin("read");
+  Commit(1, "before");
+  SimTransactions producers(&broker_);
+  producers.Write("p", "open");
+  const MonotonicTime began = broker_.world.Now();
+  const v1::GetKeyResponse got = Call(&TableApi::GetKey, "key: 'k'").value();
+  EXPECT_EQ(got.entry().value(), "before");
+  EXPECT_EQ(got.holds_size(), 1);
+  EXPECT_EQ(CommittedEnd(), got.holds(0).first_offset());
+  EXPECT_LT(broker_.world.Now() - began, std::chrono::milliseconds(500));
 }
 
 }  // namespace
