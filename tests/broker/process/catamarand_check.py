@@ -26,6 +26,13 @@ IDLE_MIB_MAX = 40
 # With gRPC and the others as shared libraries, as from conda-forge, pages of a hundred files are resident, too.
 SHARED_LIBRARIES_MIB_MAX = 20
 FIRST_BYTES = {"client": b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "peer": b"\0\0\0\5CTMR\1"}
+IDENTITY_OF_0_5_0 = """version=1
+cluster.id=00112233-4455-4677-8899-aabbccddeeff
+node.id=4
+directory.id=ffeeddcc-bbaa-4998-8776-655443322110
+start.counter=7
+checksum=269fc882
+"""
 
 
 def says_something(connection, first_bytes):
@@ -199,6 +206,55 @@ class CatamarandTest(unittest.TestCase):
                          "--listen.peer=127.0.0.1:0", "--listen.replication=127.0.0.1:0")
             self.assertEqual(second.returncode, 4, second.stderr)
             self.assertIn(address.split(":")[1], second.stderr)
+
+    def test_an_open_port_needs_consent(self) -> None:
+        refused = run(f"--data={self.data}", "--listen=0.0.0.0:0", "--check-config")
+        self.assertEqual(refused.returncode, 2)
+        self.assertIn("set security.profile=open", refused.stderr)
+        self.assertEqual(run("--listen=0.0.0.0:0", "--security.profile=open", "--check-config").returncode, 0)
+
+    def test_an_earlier_release_gets_no_stricter_default_unasked(self) -> None:
+        logins = ("--listeners.a.protocol=kafka", "--listeners.a.listen=127.0.0.1:0", "--listeners.a.login=required",
+                  "--security.admins=User:ada")
+        self.start(*logins).stop()
+        self.start(*logins).stop()  # its own directory isn't one of an earlier release
+
+        old = self.folder / "old"
+        old.mkdir()
+        (old / "meta.properties").write_text(IDENTITY_OF_0_5_0)
+        flags = (*self.broker.command()[1:], *logins, f"--data={old}", "--node-id=4", f"--audit.file={old}/audit")
+        for check in ((), ("--check-config",)):
+            refused = run(*flags, *check)
+            self.assertEqual(refused.returncode, 2)
+            self.assertIn("To continue as before, set security.permissions=off", refused.stderr)
+        self.assertEqual({file.name: file.read_text() for file in old.iterdir()},
+                         {"meta.properties": IDENTITY_OF_0_5_0})
+        for choice in ("off", "enforce"):
+            self.assertEqual(run(*flags, f"--security.permissions={choice}", "--check-config").returncode, 0)
+
+    def test_it_waits_for_an_address_that_comes_late(self) -> None:
+        user = [] if os.geteuid() == 0 else ["--user"]
+        # In a network of its own, which reaches nothing.
+        command = ["unshare", "--net", *(["--map-root-user"] if user else []), "sh", "-c",
+                   'ip link set lo up && exec "$@"', "sh", *self.broker.command(), "--listen.kafka=192.0.2.1:0",
+                   "--security.profile=open"]
+
+        def await_log(words: str) -> None:
+            def has_them() -> bool:
+                self.broker.check()
+                return words in self.broker.log()
+
+            brokers.wait_for(words, has_them)
+
+        self.broker.launch(command)
+        await_log("waits for the address '192.0.2.1'")
+        self.assertEqual(self.broker.stop(), 0)
+        self.assertFalse(self.data.exists())
+        self.broker.launch(command)
+        await_log("waits for the address '192.0.2.1'")
+        subprocess.run(["nsenter", f"--target={self.broker.process.pid}", "--net", *user, "--preserve-credentials",
+                        "ip", "address", "add", "192.0.2.1/32", "dev", "lo"], check=True)
+        await_log("broker_started")
 
     def test_configuration_errors(self):
         wrong = run("--limits.request_byte=1")

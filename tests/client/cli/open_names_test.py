@@ -112,7 +112,7 @@ class OpenNamesTest(unittest.TestCase):
         self.assertEqual(self.cluster.ask("acl", "list")["acls"], [])
 
     def test_a_deleted_user_loses_its_rights_and_opens_no_name(self) -> None:
-        self.cli("user create ada --group ops")
+        self.cluster.run("user", "create", "ada", "--new-password-file", "-", stdin="a long password")
         self.cli("user delete ada --yes")
         self.cli("acl check ada --consumer-of pay --host 10.1.2.3", fails=True)
         self.assertEqual([each["principal"] for each in self.cluster.ask("acl", "list")["acls"]], ["User:*"])

@@ -42,7 +42,7 @@ class Fixture(unittest.TestCase):
     def start_closed(self, *flags):
         secret = self.directory / "password"
         secret.write_text("the first secret")
-        self.start("--tls.client=required", "--security.login=required", "--security.permissions=enforce",
+        self.start("--tls.client=required", "--security.login=required", "--security.metrics_login=false",
                    "--security.admin_user=admin", f"--security.admin_password_file={secret}", *flags)
         self.admin = self.client(ADMIN, ca=self.ca)
 

@@ -86,6 +86,53 @@ class HttpsTest(unittest.TestCase):
         done = brokers.run(broker.client, f"--tls-ca={self.authority.certificate}", "topic", "list")
         self.assertEqual(done.returncode, 0, done.stderr)
 
+    def test_required_logins_close_the_metrics_and_turn_permissions_on(self) -> None:
+        (self.folder / "password").write_text(PASSWORD)
+        broker = self.start("--tls.client=required", "--security.login=required",
+                            f"--security.admin_password_file={self.folder}/password")
+        self.assertEqual(broker.get("/metrics")[0], 401)
+        with contextlib.closing(http.client.HTTPConnection(broker.http, timeout=brokers.WAIT_SECONDS_MAX)) as plain:
+            plain.request("GET", "/metrics", headers=basic(PASSWORD))
+            self.assertEqual(plain.getresponse().status, 200, "a port on loopback needs no TLS")
+        ada = self.authority.issue("ada")
+        done = brokers.run(broker.client, f"--tls-ca={ada.ca}", f"--tls-certificate={ada.certificate}",
+                           f"--tls-key={ada.key}", "topic", "create", "cars")
+        self.assertEqual(done.returncode, 5, done.stderr)
+
+    def test_a_stricter_policy_of_the_host_counts(self) -> None:
+        broker = self.enterContext(contextlib.ExitStack()).push(brokers.Broker(
+            *self.server.flags(), "--tls.client=required", "--tls.http=required", "--tls.kafka=required", kafka=True))
+
+        def with_policy(lines: str) -> dict[str, str]:
+            file = self.folder / "openssl.cnf"
+            file.write_text(f"openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\n{lines}\n")
+            return {**brokers.environment(), "OPENSSL_CONF": str(file)}
+
+        def suite(port: str, version: ssl.TLSVersion) -> str:
+            context = ssl.create_default_context(cafile=self.authority.certificate)
+            context.maximum_version = version
+            context.set_alpn_protocols(["h2"])
+            try:
+                with context.wrap_socket(broker.connect(port), server_hostname="localhost") as connection:
+                    return (connection.cipher() or ("",))[0]
+            except OSError:
+                return "refused"
+
+        broker.start(env=with_policy("MinProtocol = TLSv1.3"))
+        for port in ("client", "http", "kafka"):
+            self.assertEqual(suite(port, ssl.TLSVersion.TLSv1_2), "refused", port)
+            self.assertRegex(suite(port, ssl.TLSVersion.TLSv1_3), "^TLS_", port)
+        broker.stop()
+        broker.start(env=with_policy("CipherString = ECDHE+AES256\nCiphersuites = TLS_AES_256_GCM_SHA384"))
+        for port in ("client", "http", "kafka"):
+            self.assertEqual(suite(port, ssl.TLSVersion.TLSv1_3), "TLS_AES_256_GCM_SHA384", port)
+        self.assertRegex(suite("client", ssl.TLSVersion.TLSv1_2), "^ECDHE")
+        self.assertEqual(suite("kafka", ssl.TLSVersion.TLSv1_2), "ECDHE-ECDSA-AES256-GCM-SHA384")
+        broker.stop()
+        broker.spawn(env=with_policy("CipherString = DEFAULT:@SECLEVEL=4"))  # P-256 has level 3
+        self.assertEqual(broker.wait(), 2)
+        self.assertIn("too weak", broker.log())
+
     def test_metrics_need_a_login_and_a_right_but_probes_do_not(self):
         broker = self.start_closed("optional")
         ops, stranger = self.authority.issue("ops"), self.authority.issue("stranger")
