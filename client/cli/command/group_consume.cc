@@ -96,6 +96,8 @@ class GroupConsumeRun {
   void CommitSometimes();
   // Without this, a misspelled topic would be waited for silently.
   void WarnOfMissingTopics();
+  // At the end of a range, which can come before the consumer knows of them.
+  absl::Status LookForMissingTopics();
   // Waits until the output's reader has taken everything, but at most `wait_max`.
   void SettleOutput(Duration wait_max);
   void OnRevoked(const Partitions& partitions);
@@ -228,6 +230,21 @@ void GroupConsumeRun::WarnOfMissingTopics() {
   missing_topics_ = std::move(missing);
 }
 
+absl::Status GroupConsumeRun::LookForMissingTopics() {
+  std::vector<std::string> unassigned = command_.topics;
+  for (const auto& [partition, end] : ends_) std::erase(unassigned, partition.first);
+  if (unassigned.empty()) return absl::OkStatus();
+  CATAMARAN_ASSIGN_OR_RETURN(const auto admin, OpenAdmin(global_));
+  for (const std::string& topic : unassigned) {
+    const absl::Status found = admin->DescribeTopic(topic).status();
+    if (found.ok()) continue;  // other members have its partitions
+    if (!absl::IsNotFound(found) && !absl::IsPermissionDenied(found)) return found;
+    if (!IsIn(missing_topics_, topic)) console_->Warn(MissingTopicText(topic));
+    lacks_records_ = true;
+  }
+  return absl::OkStatus();
+}
+
 void GroupConsumeRun::SettleOutput(Duration wait_max) {
   const StandardOutput& output = console_->output();
   const Duration doubt = output.has_reader() ? kReaderDoubtAtEnd : Duration(0);
@@ -294,7 +311,7 @@ absl::StatusOr<bool> GroupConsumeRun::HasReadToEnds() {
     console_->Warn(Cat("Reading ends before an open transaction: ", Join(held, ", "),
                        ". catamaran transaction list shows it."));
   }
-  lacks_records_ |= has_read && (!held.empty() || !missing_topics_.empty());
+  lacks_records_ |= has_read && !held.empty();
   trouble_.Observe(now, *consumer_, /*got_records=*/false);
   const absl::Status trouble = trouble_.error();
   stalled_since_ = all.empty() || !trouble.ok() ? std::min(stalled_since_, now) : kNever;
@@ -321,7 +338,7 @@ absl::Status GroupConsumeRun::ReadAll() {
     notes_.Look(consumer_->trouble());
     if (!command_.offsets.until.has_value()) continue;
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_done, HasReadToEnds());
-    if (is_done) break;
+    if (is_done) return LookForMissingTopics();
   }
   return absl::OkStatus();
 }

@@ -131,6 +131,7 @@ class Jobs(unittest.TestCase):
         def settings() -> list[str]:
             values = {each["name"]: each["value"] for each in self.described()["settings"]}
             return [values[f"share.{name}"] for name in ("times", "delay.ms", "expiry.ms", "filter")]
+        self.cli("topic", "alter", self.name, "--set", "retention.ms=7d", "--yes")
         self.assertIn("before they are due", self.queue("create", "-t", self.name, "--delay", "8d", code=USAGE))
         self.create("--delay", "30m", "--expiry", "1d", "--filter", "type=mail,sms")
         self.assertEqual(settings(), ["headers", "1800000", "86400000", "type=mail,sms"])

@@ -183,6 +183,8 @@ class Queues(unittest.TestCase):
         for before, words, code, value in (("2", (), 8, b"c\n"), ("4", ("--allow-partial",), 0, b"e\n")):
             self.run_cli("produce", self.name, "--value", "e")
             self.run_cli("topic", "delete-records", self.name, "-p", "0", "--before", before, "--yes")
+            brokers.wait_for("the queue's new start", lambda start=int(before): (
+                self.json_of("describe")["partitions"][0]["start_offset"] == start))
             done = self.queue("receive", "-n", "1", *words, code=code)
             self.assertEqual(done.stdout, value)
             self.assertIn(b"were deleted before the queue", done.stderr)

@@ -141,7 +141,7 @@ class TierTest(unittest.TestCase):
         for is_denied in (False, True):
             if is_denied:  # then the worker can't ask whether the queue has records
                 self.broker.stop()
-                self.broker.start("--security.permissions=enforce")
+                self.broker.start("--security.permissions=enforce", "--security.admins=User:admin")
                 self.cli("queue describe work", code=5)
             done = brokers.run(self.broker.client, "--timeout", "5s", "queue", "receive", "work", "--wait", "100ms")
             self.assertNotEqual(done.returncode, 0)

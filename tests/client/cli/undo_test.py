@@ -88,6 +88,7 @@ class WithBroker(unittest.TestCase):
 
 class Previews(WithBroker):
     def test_a_person_is_asked_before_a_setting_deletes(self) -> None:
+        self.cli("config set cluster topic.retention.ms=7d --yes")
         self.fill("ledger", "abcde")
         self.cli("queue create bookings --topic ledger")
         self.cli("consume ledger --group audit -n 2")
@@ -104,7 +105,7 @@ class Previews(WithBroker):
         self.assertNotIn("[y/N]", self.at_terminal("topic alter ledger --set retention.ms=20d --yes", "n", 0))
         self.assertIn("no records of ledger now", self.at_terminal("topic alter ledger --unset retention.ms", "y", 0))
         self.cli("config set cluster topic.retention.ms=-1")
-        self.assertIn("[y/N]", self.at_terminal("config unset cluster topic.retention.ms", "n", 1))
+        self.assertIn("[y/N]", self.at_terminal("config set cluster topic.retention.ms=9d", "n", 1))
         self.assertEqual(self.values("ledger"), "abcde")
         self.assertIn("only for this long? [y/N]", self.at_terminal("config set cluster trash.retention.ms=3", "n", 1))
         self.assertIn("warning: This deletes all 5 records", self.cli("-q topic alter ledger --set retention.ms=1 -y"))
