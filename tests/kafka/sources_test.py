@@ -190,7 +190,7 @@ class Catamaran(OfEverySource, Target):
         robot = self.authority.issue("robot")
         self.allow("CN=robot", "READ", "TOPIC", "orders")
         self.write(user=None, password_file=None, mechanism=None, tls_certificate=robot.certificate, tls_key=robot.key)
-        eventually(lambda: self.findings("--topics=orders", "--groups", ""), ["DescribeConfigs topic orders"])
+        eventually(lambda: self.findings("--topics=orders", "--no-groups"), ["DescribeConfigs topic orders"])
 
     def test_a_queue_is_a_group(self):
         self.source.run("queue", "create", "mails", "--topic", "orders")

@@ -541,8 +541,10 @@ class MirrorTest(Case):
         self.converges(file, "--mirrors")
         self.assertEqual(self.export()["mirrors"]["old"]["groups"], ["*"])
         self.do("mirror delete old")
-        self.cli("mirror", "create", "old", "--topics=none*", "--groups", "")
+        self.do("mirror create old --topics none* --no-groups")
         self.assertEqual(self.apply(file, "--mirrors"), [])
+        self.assertEqual(self.export()["mirrors"]["old"]["groups"], [])
+        self.do("mirror alter old --groups g", "mirror alter old --no-groups")
         self.assertEqual(self.export()["mirrors"]["old"]["groups"], [])
 
     def test_a_comparison_that_leaves_records_out_is_no_success(self) -> None:
@@ -571,7 +573,7 @@ class MirrorTest(Case):
         self.assertCountEqual(self.export()["acls"], kept)
 
     def test_a_clean_promotion_with_yes_first_says_what_is_left_out(self) -> None:
-        self.do("mirror create old")
+        self.do("mirror create old --no-groups")
         self.await_the_copy()
         self.cli("mirror", "promote", "old", "--yes", code=10)  # the source accepts writes
         self.assertIn("The promotion leaves this out", self.said)

@@ -26,7 +26,8 @@ class MirrorAlter : public MirrorCommand {
     v1::UpdateMirrorRequest request;
     if (rate_.has_value()) request.set_bytes_per_second(*rate_);
     if (adopts_ || ends_adoption_) request.set_adopt(adopts_);
-    if (!topics_.empty() || !groups_.empty() || !subjects_.empty() || acls_ || ends_acls_) {
+    if (!topics_.empty() || !groups_.empty() || !subjects_.empty() || no_groups_ || no_subjects_ ||
+        acls_ || ends_acls_) {
       CATAMARAN_ASSIGN_OR_RETURN(const auto before, Describe());
       for (const v1::Mirror& mirror : before.mirrors())
         *request.mutable_selection() = mirror.selection();

@@ -19,11 +19,12 @@ void MirrorCommand::DefineSelection(Flags& flags, bool changes) {
       "--topics", "NAME,...", &topics_,
       Cat("Topics to read. A * matches any text, and !NAME leaves one out. Default: ", usual("*")));
   flags.Plain("--groups", "NAME,...", &groups_,
-              Cat("Groups whose offsets to read, with the same patterns, or '' for none. Default: ",
-                  usual("*")));
+              Cat("Groups whose offsets to read, with the same patterns. Default: ", usual("*")));
   flags.Plain("--subjects", "NAME,...", &subjects_,
               Cat("Subjects to read from the source's schema registry, likewise. Default: ",
                   usual("* if the source's file names a registry")));
+  flags.Switch("--no-groups", &no_groups_, "Read no group's offsets");
+  flags.Switch("--no-subjects", &no_subjects_, "Read no subjects");
   flags.Switch("--acls", &acls_, "Also read the ACLs of these topics and groups");
 }
 
@@ -40,6 +41,8 @@ void MirrorCommand::DefineAdoption(Flags& flags) {
 }
 
 absl::Status MirrorCommand::Validate() {
+  if (no_groups_ && !groups_.empty()) return WrongUsage("Use --groups or --no-groups.");
+  if (no_subjects_ && !subjects_.empty()) return WrongUsage("Use --subjects or --no-subjects.");
   if (IsUtf8(Cat(source_, ",", topic_, ",", Join(topics_, ","), ",", Join(groups_, ","), ",",
                  Join(subjects_, ","))))
     return absl::OkStatus();
@@ -49,11 +52,11 @@ absl::Status MirrorCommand::Validate() {
 void MirrorCommand::Select(v1::SourceSelection* selection) const {
   SetSelectedNames(topics_, selection->mutable_topics());
   SetSelectedNames(groups_, selection->mutable_groups());
-  selection->set_no_groups(groups_ == std::vector<std::string>{""});
-  if (selection->no_groups()) selection->clear_groups();
+  selection->set_no_groups(no_groups_);
+  if (no_groups_) selection->clear_groups();
   SetSelectedNames(subjects_, selection->mutable_subjects());
-  selection->set_no_subjects(subjects_ == std::vector<std::string>{""});
-  if (selection->no_subjects()) selection->clear_subjects();
+  selection->set_no_subjects(no_subjects_);
+  if (no_subjects_) selection->clear_subjects();
   if (acls_) selection->set_acls(true);
   if (selection->topics().empty()) selection->add_topics("*");
 }

@@ -34,6 +34,8 @@ class MirrorCommand : public AdminCommand {
   std::vector<std::string> topics_;  // lists with commas
   std::vector<std::string> groups_;
   std::vector<std::string> subjects_;
+  bool no_groups_ = false;
+  bool no_subjects_ = false;
   bool acls_ = false;
   bool adopts_ = false;
   std::optional<int64_t> rate_;

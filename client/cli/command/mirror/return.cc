@@ -45,8 +45,6 @@ class MirrorReturn : public MirrorCommand {
     v1::SourceSelection selection;
     Select(&selection);
     *request.mutable_groups() = selection.groups();
-    if (!groups_.empty() && request.groups().empty())
-      return WrongUsage("--groups can't be empty. Use '*,!*' for no groups.");
     v1::ReturnMirrorResponse response;
     while (!response.finished()) {
       console_->Progress(only_checks
