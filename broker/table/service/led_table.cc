@@ -108,7 +108,7 @@ void LedTable::Advance() {
   MaybeBeginRound();
   MaybeLook();
   if (proof_wanted_ > proofs_begun_ && proofs_ended_ == proofs_begun_) Prove();
-  if (wait_wanted_ > waits_begun_ && !awaits_markers_) AwaitMarkers();
+  if (wants_next_wait_ && !awaits_markers_) AwaitMarkers();
 }
 
 void LedTable::WakeBy(MonotonicTime time) {
@@ -225,7 +225,7 @@ void LedTable::ReleaseWaiters() {
   if (!is_loaded()) return;
   const auto is_ready = [this](Waiter& waiter) {
     if (!waiter.end && waiter.look <= last_good_look_) TellEnd(waiter);
-    return waiter.proof <= proofs_ended_ && waiter.wait == 0 && waiter.end &&
+    return waiter.proof <= proofs_ended_ && waiter.wait == Waiter::Wait::kNone && waiter.end &&
            *waiter.end <= core_->position();
   };
   std::vector<Waiter> ready = TakeIf(waiters_, is_ready);
@@ -275,13 +275,17 @@ void LedTable::OnProof(bool current) {
 // broker.
 void LedTable::TellEnd(Waiter& waiter) {
   waiter.end = core_->bounds().stable_end;
-  if (waiter.proof != 0 && unstable_producer_ != kNoProducerId)
-    wait_wanted_ = waiter.wait = waits_begun_ + 1;
+  if (waiter.proof == 0 || unstable_producer_ == kNoProducerId) return;
+  waiter.wait = Waiter::Wait::kNext;
+  wants_next_wait_ = true;
 }
 
 void LedTable::AwaitMarkers() {
   awaits_markers_ = true;
-  ++waits_begun_;
+  wants_next_wait_ = false;
+  for (Waiter& waiter : waiters_) {
+    if (waiter.wait == Waiter::Wait::kNext) waiter.wait = Waiter::Wait::kRunning;
+  }
   context_->transactions->AwaitMarkers(
       {topic_, shape_.partition, epoch_},
       lifeline_.Once([this](absl::StatusOr<PartitionView> view) { OnMarkers(view); }));
@@ -289,14 +293,14 @@ void LedTable::AwaitMarkers() {
 
 void LedTable::OnMarkers(const absl::StatusOr<PartitionView>& view) {
   awaits_markers_ = false;
-  const auto has_waited = [this](const Waiter& each) { return each.wait == waits_begun_; };
+  const auto has_waited = [](const Waiter& each) { return each.wait == Waiter::Wait::kRunning; };
   if (!view.ok()) {
     for (Waiter& failed : TakeIf(waiters_, has_waited)) failed.then(view.status());
     return Advance();
   }
   for (Waiter& waiter : waiters_) {
     if (!has_waited(waiter)) continue;
-    waiter.wait = 0;
+    waiter.wait = Waiter::Wait::kNone;
     waiter.end = view->last_stable;
     // The marker might have gone to a new leader, and the producer's next transaction be open.
     if (view->unstable_producer != kNoProducerId) proof_wanted_ = waiter.proof = proofs_begun_ + 1;

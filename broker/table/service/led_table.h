@@ -62,7 +62,8 @@ class LedTable {
   struct Waiter {
     uint64_t proof = 0;  // the number of the proof that it needs. 0: none
     uint64_t look = 0;   // likewise, until `end` is known
-    uint64_t wait = 0;   // likewise, until that wait has ended
+    enum class Wait : uint8_t { kNone, kNext, kRunning };
+    Wait wait = Wait::kNone;  // the one that it needs
     std::optional<Offset> end;
     MonotonicTime deadline;
     absl::AnyInvocable<void(absl::Status)> then;
@@ -178,8 +179,7 @@ class LedTable {
   uint64_t proofs_ended_ = 0;
   uint64_t proof_wanted_ = 0;
   bool awaits_markers_ = false;
-  uint64_t waits_begun_ = 0;
-  uint64_t wait_wanted_ = 0;
+  bool wants_next_wait_ = false;
   std::vector<Waiter> waiters_;
   Parked parked_;  // they wait for a change of their key
   std::map<std::pair<MonotonicTime, uint64_t>, Parked::iterator> parked_until_;  // the same ones
