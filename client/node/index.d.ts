@@ -322,12 +322,12 @@ export interface QueueCounts {
 export interface QueueSummary {
   name: string;
   topics: string[];
-  /** Null: dead records are dropped. */
+  /** Null: it writes no dead letters. */
   deadLetterTopic: string | null;
   /** Only Kafka's clients are members. */
   memberCount: number;
   counts: QueueCounts;
-  /** Why jobs with times are at risk or were dropped, and what to do. Null: none is. */
+  /** Why jobs are at risk or were lost, and what to do. Null: none is. */
   jobsAtRisk: string | null;
   /** Why a partition is missing in the counts. */
   error: CatamaranError | null;
