@@ -575,6 +575,7 @@ class MirrorTest(Case):
     def test_a_clean_promotion_with_yes_first_says_what_is_left_out(self) -> None:
         self.do("mirror create old --no-groups")
         self.await_the_copy()
+        self.cli("mirror", "promote", "old", "--writers-stopped", code=2)  # it needs --yes
         self.cli("mirror", "promote", "old", "--yes", code=10)  # the source accepts writes
         self.assertIn("The promotion leaves this out", self.said)
 
