@@ -35,7 +35,7 @@ class Jobs(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.broker = cls.enterClassContext(brokers.Broker())
+        cls.broker = cls.enterClassContext(brokers.Broker("--topic.retention.ms=7d"))
 
     def setUp(self) -> None:
         self.name = self.id().rsplit(".", 1)[1].replace("_", "-")
