@@ -249,7 +249,7 @@ TEST_F(TransactionCoreTest, OnlyTheCurrentCoordinatorCallsATransactionUndecided)
   EXPECT_EQ(Got(ask()).undecided.size(), 1);
   can_store = false;
   EXPECT_EQ(Said(ask()), "OUTCOME_UNKNOWN");
-  Got(End(producer, kCommit));
+  Got(EndOn(now.mono, producer, kCommit));  // the next transaction has the same epoch
   EXPECT_EQ(Got(ask()).undecided.size(), 0);
   const auto next = Permit(producer, {kFirst});
   EXPECT_EQ(Got(ask()).undecided.size(), 0) << "the first one still lacks its marker";
