@@ -105,10 +105,12 @@ TEST_F(MirroredQueueTest, GetsItsSettingsButNoTopicOfThisClusterForDeadLetters) 
   EXPECT_EQ(Start(), 1) << "or a forced promotion would skip its jobs";
   Change(target, metadata::DeleteTopicCommand{.name = "dead"});
   Run();
-  EXPECT_EQ(target.image()->configs().OfGroup("q").values, settings);
+  const metadata::ConfigValues theirs = source.image()->configs().OfGroup("q").values;
+  EXPECT_THAT(theirs, testing::IsSupersetOf(settings));
+  EXPECT_EQ(target.image()->configs().OfGroup("q").values, theirs);
   Change(source, metadata::UpdateConfigCommand{.remove = {settings.begin()->first}, .group = "q"});
   Run();
-  EXPECT_EQ(target.image()->configs().OfGroup("q").values, settings) << "dead letters stay on";
+  EXPECT_EQ(target.image()->configs().OfGroup("q").values, theirs) << "dead letters stay on";
 }
 
 TEST_F(MirroredQueueTest, LeavesAQueueOfThisClusterAlone) {

@@ -239,6 +239,7 @@ TEST_F(AdoptionTest, ALogThatWasDeletedPastTheCopyStartsOver) {
 }
 
 TEST_F(AdoptionTest, OldOffsetsAreReplacedAndTheLongerRetentionStays) {
+  Set(source, {{"retention.ms", "604800000"}});
   Write("ab");
   Commit(source, "g", 2);
   FailOver([] {});

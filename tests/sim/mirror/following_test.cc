@@ -192,6 +192,7 @@ TEST_F(FollowingTest, KeepsToItsRate) {
 // ---- deletions at the source ----
 
 TEST_F(FollowingTest, AWrongDeletionEmptiesNothing) {
+  Set(source, {{"retention.ms", "604800000"}});
   Write("ab");
   Follow();
   Purge(2);

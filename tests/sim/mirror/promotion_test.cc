@@ -94,6 +94,8 @@ TEST_F(CopiedOffsetsTest, NoneIsReplacedByAnOlderOneOrAfterThePromotion) {
 }
 
 TEST_F(CopiedOffsetsTest, AgeOnlyFromThePromotionOn) {
+  Change(target,
+         metadata::UpdateConfigCommand{.set = {{"groups.offsets_retention_ms", "604800000"}}});
   Commit(source, "g", 0);
   Follow();
   Commit(target, "own", 0);

@@ -203,28 +203,45 @@ TEST_F(OpenNamesProofTest, WithoutCopiesOfAclsAPromotionWaits) {
 
 class FormerLeaderTest : public ProofTest {
  protected:
-  FormerLeaderTest() : ProofTest(3, 1) {}
+  FormerLeaderTest() : ProofTest(3, 1) {
+    Write("a");
+    Follow();
+  }
+  int Leader(size_t partition) {
+    return source.image()->FindTopic("t")->partitions[partition].leader.value();
+  }
+  void Separate(const std::string& one, const std::string& other) {
+    source.network.Cut(one, other);
+    source.network.Cut(other, one);
+  }
+  std::string OfRecords() { return absl::StrJoin(Verify(*this, "t").value().differences(), " "); }
 };
 
-TEST_F(FormerLeaderTest, ItsOldEndProvesNothing) {
-  Write("a");
-  Follow();
-  EXPECT_TRUE(Verify(*this, "t")->differences().empty());
-  const auto leader = [this] { return source.image()->FindTopic("t")->partitions[0].leader; };
-  const int former = leader().value();
-  for (int other = 1; other <= 3; ++other) {
-    if (other == former) continue;
-    for (const std::string& host : {BrokerHost(former), MirrorHost(1)}) {
-      source.network.Cut(BrokerHost(other), host);
-      source.network.Cut(host, BrokerHost(other));
+TEST_F(FormerLeaderTest, ItsOldEndIsNotEqual) {
+  EXPECT_EQ(OfRecords(), "");
+  WhilePaused([this] {
+    const int former = Leader(0);
+    for (int other = 1; other <= 3; ++other) {
+      if (other != former) Separate(BrokerHost(former), BrokerHost(other));
     }
-  }
-  Run(30s);
-  ASSERT_NE(leader().value(), former);
-  const auto verified = Verify(*this, "t");
-  ASSERT_EQ(verified.status(), absl::OkStatus());
-  EXPECT_THAT(absl::StrJoin(verified->differences(), " "), HasSubstr("can't be compared"));
-  EXPECT_THAT(TryPromotion(Vouched()), HasSubstr("doesn't confirm"));
+    Run(15s);
+    ASSERT_NE(Leader(0), former);
+    broker::BrokerNode& next = *source.At(Leader(0)).broker_node();
+    next.replicas().Produce(**next.context().catalog->FindByName("t"), PartitionIndex(0),
+                            {.batch = Batch("b"), .reply = [](const auto&) {}});
+    Run(1s);
+    for (int turn = 0; turn < 6; ++turn)  // the mirror asks the brokers in turn who leads
+      EXPECT_EQ(OfRecords(), "The copy lacks offset 1.");
+  });
+}
+
+TEST_F(FormerLeaderTest, ALeaderThatAnotherReplicaDoesNotConfirmIsAnObstacle) {
+  int follower_only = 1;
+  while (follower_only == Leader(0) || follower_only == Leader(1)) ++follower_only;
+  Separate(BrokerHost(follower_only), MirrorHost(1));
+  const auto reason = HasSubstr(Cat("broker ", follower_only, " doesn't confirm"));
+  EXPECT_THAT(OfRecords(), reason);
+  EXPECT_THAT(TryPromotion(Vouched()), reason);
 }
 
 TEST_F(ProofTest, ADryRunNamesAllThatIsLeftOutAndChangesNothing) {

@@ -101,6 +101,7 @@ class ReturnTest : public MirroringFixture {
 };
 
 TEST_F(ReturnTest, WritesTheCommittedRecordsAndTranslatesOffsets) {
+  Set(source, {{"retention.ms", "604800000"}});
   Move();
   Put(Batch("xy", 7));
   Put(Batch("cd", 8));
@@ -343,6 +344,7 @@ TEST_F(ReturnTest, MovesTheStartOfAQueueAndOnlyTheNamedGroups) {
         {}, {.group = "q", .starts = {{id, start}}, .creates = true, .reply = done});
   });
   ASSERT_EQ(reset.status(), absl::OkStatus());
+  Change(target, metadata::UpdateConfigCommand{.set = {{"share.times", "off"}}, .group = "q"});
   request_.add_groups("q");
   ASSERT_EQ(TryReturn(), "");
   v1::DescribeQueueRequest queue;

@@ -42,6 +42,7 @@ TEST_F(VerifyTest, SaysEqualAndWhatItHasLeftOut) {
 }
 
 TEST_F(VerifyTest, NamesWhatHasNotFollowedAndChangesNothing) {
+  Set(source, {{"retention.ms", "604800000"}});
   Write("ab");
   Commit(source, "g", 1);
   Follow();
