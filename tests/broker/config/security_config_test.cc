@@ -18,7 +18,7 @@ using testing::Not;
 using Variables = std::map<std::string, std::string>;
 
 constexpr char kWithCertificate[] = "tls.certificate='c'\ntls.key='k'\ntls.ca='a'\n";
-constexpr char kOpen[] = "security.profile='open'\nsecurity.permissions='off'\n";
+constexpr char kOpenProfile[] = "security.profile='open'\nsecurity.permissions='off'\n";
 
 absl::StatusOr<LoadedConfig> LoadText(const std::string& text, Variables environment = {}) {
   return LoadConfig({.file_name = "b.toml", .file_text = text, .environment = environment});
@@ -28,7 +28,7 @@ std::string ConfigErrorOf(const std::string& text, Variables environment = {}) {
 }
 
 TEST(SecurityConfigTest, NamedListenersInheritWhatTheyDoNotSet) {
-  const auto loaded = LoadText(Cat(kOpen, kWithCertificate, R"(
+  const auto loaded = LoadText(Cat(kOpenProfile, kWithCertificate, R"(
       tls.kafka = "required"
       security.login = "required"
       tls.client = "optional"
@@ -59,7 +59,8 @@ TEST(SecurityConfigTest, CleartextLoginsNeedTheirKey) {
   const std::string mesh = "[listeners.my_mesh]\nprotocol='kafka'\nlisten='0.0.0.0:9096'\n";
   const std::string named = mesh + "login='required'\nmechanisms='plain,scram-sha-256'\n";
   const auto warnings = [](const std::string& text, Variables environment = {}) {
-    return MechanismsWithoutTls(LoadText(kOpen + text, std::move(environment)).value().config);
+    return MechanismsWithoutTls(
+        LoadText(kOpenProfile + text, std::move(environment)).value().config);
   };
   EXPECT_THAT(warnings(named), ElementsAre(HasSubstr("'listeners.my_mesh.cleartext_logins'")));
   EXPECT_THAT(warnings("security.mechanisms='oauthbearer'\n" + mesh + "login='optional'"),
@@ -71,14 +72,15 @@ TEST(SecurityConfigTest, CleartextLoginsNeedTheirKey) {
 
   const std::string plain = mesh + "login='required'\nmechanisms='plain'\n";
   const std::string on = "cleartext_logins=true\n";
-  EXPECT_THAT(ConfigErrorOf(kOpen + plain),
+  EXPECT_THAT(ConfigErrorOf(kOpenProfile + plain),
               HasSubstr("'listeners.my_mesh.cleartext_logins' to true"));
   EXPECT_THAT(ConfigErrorOf(plain + "cleartext_logins='yes'"), HasSubstr("true, false"));
-  EXPECT_THAT(ConfigErrorOf(kOpen + mesh + on), HasSubstr("has no login"));
-  EXPECT_THAT(ConfigErrorOf(Cat(kOpen, kWithCertificate, plain, on, "tls='required'")),
+  EXPECT_THAT(ConfigErrorOf(kOpenProfile + mesh + on), HasSubstr("has no login"));
+  EXPECT_THAT(ConfigErrorOf(Cat(kOpenProfile, kWithCertificate, plain, on, "tls='required'")),
               HasSubstr("requires TLS"));
-  EXPECT_THAT(ConfigErrorOf(kOpen + mesh + on + "login='required'\nmechanisms='certificate'"),
-              HasSubstr("neither plain nor oauthbearer"));
+  EXPECT_THAT(
+      ConfigErrorOf(kOpenProfile + mesh + on + "login='required'\nmechanisms='certificate'"),
+      HasSubstr("neither plain nor oauthbearer"));
   const std::string production =
       "security={profile='production',permissions='enforce',admins='User:ada'}\n";
   EXPECT_THAT(ConfigErrorOf(production + named), HasSubstr("listeners.my_mesh.tls=required"));
