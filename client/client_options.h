@@ -16,8 +16,8 @@ namespace catamaran::client {
 // When a write is acknowledged.
 enum class Acks : uint8_t {
   kNone,    // immediately: without an offset, and without a confirmation that it was stored
-  kLeader,  // when the leader has it (and has synced it, on a topic with durability=sync)
-  kAll,     // when all in-sync replicas have it (and have synced it, as above)
+  kLeader,  // when the leader has it, on a topic with durability=async; otherwise as kAll
+  kAll,     // when all in-sync replicas have it (and have synced it, unless durability=async)
 };
 
 // When a replica counts as having a record: as the topic is configured, after the write, or after a

@@ -15,7 +15,8 @@ void SendingCommand::DefineSending(Flags& flags) {
   flags.Choice("--acks", &options_.acks,
                {{"all", Acks::kAll}, {"leader", Acks::kLeader}, {"none", Acks::kNone}},
                "Replicas that must have a record before it is acknowledged: all in-sync replicas, "
-               "only the leader, or none. Default: all");
+               "only the leader, or none. leader counts as all unless the topic has "
+               "durability=async. Default: all");
   flags.Choice("--durability", &options_.durability,
                {{"topic", Durability::kTopicDefault},
                 {"sync", Durability::kSync},

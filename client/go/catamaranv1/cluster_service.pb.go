@@ -301,13 +301,18 @@ const (
 	// A broker is being decommissioned, but no other disk has room for some of its partitions.
 	HealthFindingKind_HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES HealthFindingKind = 43
 	// A queue's jobs with times wait for a limit or a clock, retention can delete them before they
-	// are due, or some were dropped for an invalid time.
+	// are due, or some were dropped for an invalid time. Or retention, a deletion or compaction has
+	// taken unfinished jobs within the last day.
 	HealthFindingKind_HEALTH_FINDING_KIND_JOBS_AT_RISK HealthFindingKind = 44
 	// A table has reached a limit of its memory. A `write` table refuses growth, and a `read` table
 	// refuses look-ups.
 	HealthFindingKind_HEALTH_FINDING_KIND_TABLE_FULL HealthFindingKind = 45
 	// A table has keys in other partitions than murmur2 chooses for them.
 	HealthFindingKind_HEALTH_FINDING_KIND_TABLE_KEYS_MISPLACED HealthFindingKind = 46
+	// Records were deleted before a consumer group had read them.
+	HealthFindingKind_HEALTH_FINDING_KIND_RECORDS_MISSED HealthFindingKind = 47
+	// At its present rate, a broker's disk will be full within 30 days.
+	HealthFindingKind_HEALTH_FINDING_KIND_DISK_FILLING HealthFindingKind = 48
 )
 
 // Enum value maps for HealthFindingKind.
@@ -360,6 +365,8 @@ var (
 		44: "HEALTH_FINDING_KIND_JOBS_AT_RISK",
 		45: "HEALTH_FINDING_KIND_TABLE_FULL",
 		46: "HEALTH_FINDING_KIND_TABLE_KEYS_MISPLACED",
+		47: "HEALTH_FINDING_KIND_RECORDS_MISSED",
+		48: "HEALTH_FINDING_KIND_DISK_FILLING",
 	}
 	HealthFindingKind_value = map[string]int32{
 		"HEALTH_FINDING_KIND_UNSPECIFIED":                 0,
@@ -409,6 +416,8 @@ var (
 		"HEALTH_FINDING_KIND_JOBS_AT_RISK":                44,
 		"HEALTH_FINDING_KIND_TABLE_FULL":                  45,
 		"HEALTH_FINDING_KIND_TABLE_KEYS_MISPLACED":        46,
+		"HEALTH_FINDING_KIND_RECORDS_MISSED":              47,
+		"HEALTH_FINDING_KIND_DISK_FILLING":                48,
 	}
 )
 
@@ -2845,7 +2854,7 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"\x1bHEALTH_SEVERITY_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14HEALTH_SEVERITY_INFO\x10\x01\x12\x1b\n" +
 	"\x17HEALTH_SEVERITY_WARNING\x10\x02\x12\x1c\n" +
-	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xd6\x0f\n" +
+	"\x18HEALTH_SEVERITY_CRITICAL\x10\x03*\xa4\x10\n" +
 	"\x11HealthFindingKind\x12#\n" +
 	"\x1fHEALTH_FINDING_KIND_UNSPECIFIED\x10\x00\x12%\n" +
 	"!HEALTH_FINDING_KIND_NO_CONTROLLER\x10\x01\x12(\n" +
@@ -2894,7 +2903,9 @@ const file_catamaran_v1_cluster_service_proto_rawDesc = "" +
 	"%HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES\x10+\x12$\n" +
 	" HEALTH_FINDING_KIND_JOBS_AT_RISK\x10,\x12\"\n" +
 	"\x1eHEALTH_FINDING_KIND_TABLE_FULL\x10-\x12,\n" +
-	"(HEALTH_FINDING_KIND_TABLE_KEYS_MISPLACED\x10.*\xa3\x01\n" +
+	"(HEALTH_FINDING_KIND_TABLE_KEYS_MISPLACED\x10.\x12&\n" +
+	"\"HEALTH_FINDING_KIND_RECORDS_MISSED\x10/\x12$\n" +
+	" HEALTH_FINDING_KIND_DISK_FILLING\x100*\xa3\x01\n" +
 	"\n" +
 	"ClockState\x12\x1b\n" +
 	"\x17CLOCK_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +

@@ -32,7 +32,8 @@ const (
 	// Immediately, before the write. The answer has no offset and doesn't confirm that the records
 	// were stored.
 	Acks_ACKS_NONE Acks = 1
-	// When the leader has written the batch and, on a topic whose durability is sync, synced it.
+	// On a topic whose durability is async: when the leader has written the batch. Otherwise as
+	// ACKS_ALL.
 	Acks_ACKS_LEADER Acks = 2
 	// When every in-sync replica has the batch (and has synced it, on a topic whose durability is
 	// sync).

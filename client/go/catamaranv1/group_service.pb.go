@@ -3255,8 +3255,11 @@ type DescribeGroupResponse_Position struct {
 	MemberId string `protobuf:"bytes,6,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
 	// The transaction that holds back readers of committed records. Absent: none is open.
 	OpenTransaction *OpenTransaction `protobuf:"bytes,7,opt,name=open_transaction,json=openTransaction,proto3" json:"open_transaction,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Offsets from the committed offset to the log start offset: their records were deleted before
+	// the group had committed them. Markers of transactions count, too.
+	MissedRecords int64 `protobuf:"varint,8,opt,name=missed_records,json=missedRecords,proto3" json:"missed_records,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DescribeGroupResponse_Position) Reset() {
@@ -3336,6 +3339,13 @@ func (x *DescribeGroupResponse_Position) GetOpenTransaction() *OpenTransaction {
 		return x.OpenTransaction
 	}
 	return nil
+}
+
+func (x *DescribeGroupResponse_Position) GetMissedRecords() int64 {
+	if x != nil {
+		return x.MissedRecords
+	}
+	return 0
 }
 
 var File_catamaran_v1_group_service_proto protoreflect.FileDescriptor
@@ -3554,7 +3564,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x15coordinator_broker_id\x18\x04 \x01(\x05R\x13coordinatorBrokerId\x12\x14\n" +
 	"\x05owner\x18\x05 \x01(\tR\x05owner\",\n" +
 	"\x14DescribeGroupRequest\x12\x14\n" +
-	"\x05group\x18\x01 \x01(\tR\x05group\"\xbb\b\n" +
+	"\x05group\x18\x01 \x01(\tR\x05group\"\xe2\b\n" +
 	"\x15DescribeGroupResponse\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12.\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x18.catamaran.v1.GroupStateR\x05state\x12\x1f\n" +
@@ -3578,7 +3588,7 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"\x05owned\x18\b \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\x05owned\x125\n" +
 	"\x06target\x18\t \x03(\v2\x1d.catamaran.v1.TopicPartitionsR\x06target\x121\n" +
 	"\x15last_heartbeat_ago_ms\x18\n" +
-	" \x01(\x03R\x12lastHeartbeatAgoMs\x1a\xb4\x02\n" +
+	" \x01(\x03R\x12lastHeartbeatAgoMs\x1a\xdb\x02\n" +
 	"\bPosition\x12;\n" +
 	"\tcommitted\x18\x01 \x01(\v2\x1d.catamaran.v1.PartitionOffsetR\tcommitted\x12&\n" +
 	"\x0fcommitted_at_ms\x18\x02 \x01(\x03R\rcommittedAtMs\x12$\n" +
@@ -3587,7 +3597,8 @@ const file_catamaran_v1_group_service_proto_rawDesc = "" +
 	"lagRecords\x12\x15\n" +
 	"\x06lag_ms\x18\x05 \x01(\x03R\x05lagMs\x12\x1b\n" +
 	"\tmember_id\x18\x06 \x01(\tR\bmemberId\x12H\n" +
-	"\x10open_transaction\x18\a \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransaction\"O\n" +
+	"\x10open_transaction\x18\a \x01(\v2\x1d.catamaran.v1.OpenTransactionR\x0fopenTransaction\x12%\n" +
+	"\x0emissed_records\x18\b \x01(\x03R\rmissedRecords\"O\n" +
 	"\x12DeleteGroupRequest\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +

@@ -1388,11 +1388,14 @@ type UndeleteTopicRequest struct {
 	// The name that it gets. Empty: the one that it had.
 	NewName string `protobuf:"bytes,3,opt,name=new_name,json=newName,proto3" json:"new_name,omitempty"`
 	// If another topic has that name, whether to put that one into the trash, in the same step.
+	// Rejected (GROUP_NOT_EMPTY) while a consumer group with members reads the other topic.
 	Swap bool `protobuf:"varint,4,opt,name=swap,proto3" json:"swap,omitempty"`
 	// See TopicService.
 	RequestId string `protobuf:"bytes,5,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
 	// See TopicService.
-	ValidateOnly  bool `protobuf:"varint,6,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	ValidateOnly bool `protobuf:"varint,6,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	// Swaps although consumer groups read the other topic. Kafka's consumers can then skip records.
+	Force         bool `protobuf:"varint,7,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1465,6 +1468,13 @@ func (x *UndeleteTopicRequest) GetRequestId() string {
 func (x *UndeleteTopicRequest) GetValidateOnly() bool {
 	if x != nil {
 		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *UndeleteTopicRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
 	}
 	return false
 }
@@ -2289,7 +2299,7 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\x13DeleteTopicResponse\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\fR\atopicId\x12,\n" +
 	"\x12trash_retention_ms\x18\x02 \x01(\x03R\x10trashRetentionMs\x12\x18\n" +
-	"\awarning\x18\x03 \x01(\tR\awarning\"\xb8\x01\n" +
+	"\awarning\x18\x03 \x01(\tR\awarning\"\xce\x01\n" +
 	"\x14UndeleteTopicRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\fR\atopicId\x12\x19\n" +
@@ -2297,7 +2307,8 @@ const file_catamaran_v1_topic_service_proto_rawDesc = "" +
 	"\x04swap\x18\x04 \x01(\bR\x04swap\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x05 \x01(\tR\trequestId\x12#\n" +
-	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\"B\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\x12\x14\n" +
+	"\x05force\x18\a \x01(\bR\x05force\"B\n" +
 	"\x15UndeleteTopicResponse\x12)\n" +
 	"\x05topic\x18\x01 \x01(\v2\x13.catamaran.v1.TopicR\x05topic\"\xb3\x01\n" +
 	"\x11PurgeTopicRequest\x12\x12\n" +

@@ -712,6 +712,7 @@ class DescribeGroupResponse(Message):
         member_id: str
         @property
         def open_transaction(self) -> OpenTransaction: ...
+        missed_records: int
         def __init__(
             self,
             *,
@@ -722,6 +723,7 @@ class DescribeGroupResponse(Message):
             lag_ms: int | None = ...,
             member_id: str | None = ...,
             open_transaction: OpenTransaction | None = ...,
+            missed_records: int | None = ...,
         ) -> None: ...
 
     group: str
@@ -1493,6 +1495,7 @@ class UndeleteTopicRequest(Message):
     swap: bool
     request_id: str
     validate_only: bool
+    force: bool
     def __init__(
         self,
         *,
@@ -1502,6 +1505,7 @@ class UndeleteTopicRequest(Message):
         swap: bool | None = ...,
         request_id: str | None = ...,
         validate_only: bool | None = ...,
+        force: bool | None = ...,
     ) -> None: ...
 
 class UndeleteTopicResponse(Message):
@@ -1714,6 +1718,8 @@ HEALTH_FINDING_KIND_NO_ROOM_FOR_MOVES: int
 HEALTH_FINDING_KIND_JOBS_AT_RISK: int
 HEALTH_FINDING_KIND_TABLE_FULL: int
 HEALTH_FINDING_KIND_TABLE_KEYS_MISPLACED: int
+HEALTH_FINDING_KIND_RECORDS_MISSED: int
+HEALTH_FINDING_KIND_DISK_FILLING: int
 CLOCK_STATE_UNSPECIFIED: int
 CLOCK_STATE_SETTLING: int
 CLOCK_STATE_CONTRADICTED: int
