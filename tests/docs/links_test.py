@@ -15,9 +15,12 @@ import run_blocks
 
 LINK = re.compile(r"\]\((?!\w+:)([^)#\s]*)(?:#([^)\s]+))?\)")
 NOT_OURS = {"build", "node_modules", "target"}
-# The pages that versions up to 0.4.0 name in their messages, or in the comments of their public APIs.
+# The pages that versions up to 0.5.0 name in their messages, or in the comments of their public APIs.
 RELEASED_PAGES = ("configuration.md", "consuming.md", "errors.md", "formats.md", "operations/backup.md",
-                  "quorum-recovery.md", "transactions.md")
+                  "quorum-recovery.md", "transactions.md", "develop/http.md", "develop/schemas.md", "develop/tables.md",
+                  "metrics.md", "operate/backup.md", "operate/brokers.md", "operate/kubernetes.md",
+                  "operate/mirrors.md", "operate/sizing.md", "operate/tiering.md", "start/install.md",
+                  "troubleshoot/quorum-recovery.md")
 RELEASED_ALERTS = """
     AuditIncomplete BrokerDown BrokerFenced BrokerRestarts BucketContested CertificateExpired CertificateExpiring
     CertificateRefused ClockContradicted CommittedDataMissing DeadLettersStuck DiskSlow Down FilesRunOut
@@ -27,6 +30,8 @@ RELEASED_ALERTS = """
     QuorumMemberLags QuorumUnstable RecordsUnreadable RequestsFail StorageFillsSoon StorageFull StorageLow SyncSlow
     TierDamaged TierStalled TierUploadsLag TransactionStaysOpen
 """
+# 0.5.0 has these, too, and names them all on another page.
+LATER_ALERTS = "QueueJobsAtRisk ScrubOverdue TableFull TablesNearBrokerLimit"
 PRODUCT_FOLDERS = ("base", "broker", "client/cli", "deploy", "metadata", "raft", "schema", "storage")
 # In a string or a URL of this repository, so not in a comment.
 SHOWN_ADDRESS = re.compile(r'(?:^[^"\n]*"[^"\n]*|/blob/main/)docs/([\w/-]+\.md(?:#[\w-]+)?)', re.MULTILINE)
@@ -70,6 +75,8 @@ class LinksTest(unittest.TestCase):
 
     def test_the_addresses_of_released_versions_still_work(self) -> None:
         alerts = [f"operations/alerts.md#catamaran{name.lower()}" for name in RELEASED_ALERTS.split()]
+        alerts += [f"troubleshoot/alerts.md#catamaran{name.lower()}"
+                   for name in f"{RELEASED_ALERTS} {LATER_ALERTS}".split()]
         self.assertEqual([address for address in [*RELEASED_PAGES, *alerts] if not exists(address)], [])
 
     def test_the_addresses_in_messages_and_alerts_work(self) -> None:
