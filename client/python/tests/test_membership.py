@@ -414,6 +414,13 @@ class MembershipTest(unittest.TestCase):
             core.on_end(None, has_failed=True)
             self.assertEqual(processed, [one.offset for one in resume(core, resumed=True).processed])
 
+    def test_a_gap_that_was_reported_is_not_reported_again(self) -> None:
+        core = joined()
+        receive(core, Response(gap=Response.Gap(message_id=1, topic="t", resumes_at=9)))
+        self.assertIsInstance(core.advance(), Gap)
+        receive(core, Response(gap=Response.Gap(message_id=2, topic="t", resumes_at=9)))
+        self.assertFalse(core.advance())
+
     def test_a_gap_does_not_pass_records_that_a_pause_has_dropped(self) -> None:
         core = joined()
         take(core, 1, range(3))

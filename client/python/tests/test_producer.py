@@ -215,6 +215,15 @@ class ProducerTest(unittest.TestCase):
                 self.assertIn("1 record failed", program.communicate(timeout=WAIT_SECONDS)[1])
                 self.assertEqual((120, "buffered"), (program.returncode, file.read()))
 
+    def test_a_forked_worker_that_loses_records_fails(self) -> None:
+        self.broker.close()
+        program = self.start_program(
+            "import multiprocessing; send = lambda: catamaran.Producer(address, delivery_timeout=0.2).send('c', b'x'); "
+            "worker = multiprocessing.get_context('fork').Process(target=send); worker.start(); worker.join(); "
+            "exit(worker.exitcode)")
+        self.assertIn("1 record failed", program.communicate(timeout=WAIT_SECONDS)[1])
+        self.assertEqual(120, program.returncode)
+
     def test_flush_reports_once_what_no_future_or_callback_has_taken(self) -> None:
         with Producer(self.broker.address) as producer:
             has_failed, can_take = threading.Event(), threading.Event()

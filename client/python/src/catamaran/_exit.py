@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import atexit
+import multiprocessing.util
+import os
 import sys
 import threading
 from collections.abc import Callable
@@ -14,6 +16,7 @@ STARTS_THREADS = not (3, 12) <= sys.version_info < (3, 12, 3)  # in a function o
 
 # Each closes a producer, and raises the failures that weren't reported yet.
 closers: set[Callable[[], None]] = set()
+_workers: set[int] = set()  # the processes that have a finalizer
 
 
 class _Unflushed:
@@ -51,12 +54,31 @@ def fail_if_ending() -> None:
         sys.stderr = _Unflushed(sys.stderr)
 
 
-def _close_all() -> None:
+def _close_all() -> bool:
+    """Whether all records were stored."""
+    is_stored = True
     for close in list(closers):
         try:
             close()
         except CatamaranError as error:
             print(f"catamaran: the program has ended, and {error}", file=sys.__stderr__)
+            is_stored = False
+    return is_stored
+
+
+def _end_worker() -> None:
+    if not _close_all():
+        for stream in filter(None, (sys.stdout, sys.stderr)):
+            stream.flush()
+        os._exit(120)
+
+
+def close_at_end(close: Callable[[], None]) -> None:
+    """A forked worker of `multiprocessing` ends without `atexit`, but runs that module's finalizers."""
+    if multiprocessing.parent_process() is not None and os.getpid() not in _workers:
+        _workers.add(os.getpid())
+        multiprocessing.util.Finalize(None, _end_worker, exitpriority=0)
+    closers.add(close)
 
 
 atexit.register(_close_all)  # at the import, so it runs after the functions of a program that still send

@@ -333,6 +333,10 @@ class Membership:
                     self._messages.appendleft(message)
                     return rebalance
             elif isinstance(message.content, Gap):
+                gap, claim = message.content, message.claim
+                if claim.sought is None and gap.position < gap.resumes_at <= (claim.offset or 0):
+                    self._acknowledge(message)  # a new stream repeats a gap that was reported
+                    continue
                 message.is_before_seek = message.claim.sought not in (None, message.content.position)
                 if not message.is_before_seek:
                     message.claim.sought = None

@@ -104,7 +104,7 @@ class BaseProducer:
         self._fork = self._brokers.fork
         self._stopped = threading.Event()
         self._watch = start_thread("produce-timeouts", self._watch_timeouts)
-        _exit.closers.add(self._close)
+        _exit.close_at_end(self._close)
 
     def _offer(
         self,

@@ -102,6 +102,8 @@ final class RecordFuture<T> extends CompletableFuture<T> {
 
   @Override
   public CompletableFuture<T> whenComplete(BiConsumer<? super T, ? super Throwable> action) {
+    // orTimeout and completeOnTimeout only cancel their timer this way. The application sees no error by that.
+    if (action.getClass().getEnclosingClass() == CompletableFuture.class) return super.whenComplete(action);
     return handled(super.whenComplete(action));
   }
 

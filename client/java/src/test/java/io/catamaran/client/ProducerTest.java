@@ -449,7 +449,7 @@ class ProducerTest {
     startWith(new ProducerOptions().deliveryTimeout(SHORT));
     send("callback").whenComplete((delivery, error) -> {});
     send("later stage").thenApply(Delivery::offset).exceptionally(error -> -1L);
-    send("callback without errors").thenAccept(delivery -> {});
+    send("callback without errors").orTimeout(1, java.util.concurrent.TimeUnit.HOURS).thenAccept(delivery -> {});
     CompletableFuture<Delivery> lateCallback = send("a");
     CompletableFuture<Delivery> reported = send("b");
     CompletableFuture<Delivery> twice = send("c");
