@@ -146,7 +146,7 @@ class Jobs(ConsoleTest):
         tab.open("topics/soon/settings")
         tab.click("Change retention.ms")
         self.try_setting("2d")
-        tab.see(WARNING, "Queue both has 3 scheduled jobs in soon, with waits of up to 4d", "from 7d to 2d.")
+        tab.see(WARNING, "Queue both has 3 scheduled jobs in soon, with waits of up to 4d", "from no limit to 2d.")
         self.assertEqual(tab.accessibility_problems(), [])
         self.try_setting("5d")
         self.assertNotIn("scheduled job", tab.text(), "only the job in the other topic waits so long")

@@ -427,6 +427,20 @@ tests:
         exp_samples:
           - labels: 'ALERTS{alertname="CatamaranGroupFallsBehind", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", group="bills"}'
             value: 1
+  - name: CatamaranGroupMissedRecords
+    interval: 1m
+    input_series:
+      - series: 'catamaran_group_missed_records{instance="a:7401", job="catamaran", group="bills"}'
+        values: _x4 90x10
+    promql_expr_test:
+      - expr: ALERTS{alertname="CatamaranGroupMissedRecords", alertstate="firing"}
+        eval_time: 0m
+        exp_samples: []
+      - expr: ALERTS{alertname="CatamaranGroupMissedRecords", alertstate="firing"}
+        eval_time: 10m
+        exp_samples:
+          - labels: 'ALERTS{alertname="CatamaranGroupMissedRecords", alertstate="firing", severity="warning", instance="a:7401", job="catamaran", group="bills"}'
+            value: 1
   - name: CatamaranTableFull
     interval: 1m
     input_series:

@@ -68,11 +68,11 @@ class SiteTest(unittest.TestCase):
 
     def test_enter_opens_the_first_result_also_on_the_same_page(self) -> None:
         tab = self.open("docs/start/tutorial.html")
-        self.search(tab, "keep records longer than seven days")
+        self.search(tab, "limit how long records stay")
         self.assertEqual(tab.accessibility_problems(), [])
         tab.press("Enter")
         tab.see("Everyday tasks")
-        self.assertEqual(tab.evaluate("location.hash"), "#keep-records-longer-than-seven-days")
+        self.assertEqual(tab.evaluate("location.hash"), "#limit-how-long-records-stay")
 
     def test_wide_pages_fit_a_phone(self) -> None:
         for page in ("index.html", "docs/configuration.html", "docs/troubleshoot/health-findings.html"):

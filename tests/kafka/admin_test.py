@@ -161,7 +161,7 @@ class HealthyClusterTest(AdminTest):
             values = {name: entry.value for name, entry in self.settings().items()}
             only(self.admin.alter_configs([self.resource(None, set_config=values)]))
         self.assertEqual([values["retention.ms"], values["retention.bytes"], values["min.insync.replicas"]],
-                         ["604800000", "9", "2"])
+                         [harness.default_retention_ms(), "9", "2"])
         self.assert_durability("sync", "1")
 
     def test_edits_lists(self):

@@ -37,6 +37,10 @@ def fetch(*languages):
     subprocess.run([HERE / "fetch.sh", *languages], check=True)
 
 
+def default_retention_ms():
+    return "604800000" if options.kafka else "-1"
+
+
 def eventually(function, expected):
     """Waits until function() returns what is expected: a change reaches the brokers one after the other."""
     wait_for(lambda: f"{expected!r:.2000}, but it's {function()!r:.2000}", lambda: function() == expected)

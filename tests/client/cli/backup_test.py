@@ -220,8 +220,9 @@ class RestoreTest(Case):
         self.assertEqual(new.run("queue receive mails --num 1").stdout, b"s\n")
 
     def test_no_default_of_the_new_cluster_takes_records(self):  # K6
-        old = Side(self, "--topic.retention.ms=-1")
-        new = Side(self, "--topic.cleanup.policy=compact,delete", "--topic.retention.bytes=1MiB")
+        old = Side(self)
+        new = Side(self, "--topic.cleanup.policy=compact,delete", "--topic.retention.bytes=1MiB",
+                   "--topic.retention.ms=7d")
         old.fill("ledger", "ab")
         old.fill("own", "ab", "-c retention.ms=1d -c cleanup.policy=delete -c retention.bytes=2MiB")
         old.cli("backup create FOLDER")

@@ -299,15 +299,15 @@ class OpenClusterTest(Case):
     def test_the_defaults_of_brokers_are_noted_and_compared(self) -> None:
         plain = self.broker
         self.assertEqual(("broker_defaults" in self.export(), self.said), (False, ""))
-        self.start("--topic.retention.ms=-1")
+        self.start("--topic.retention.ms=1234")
         file = self.export()
-        self.assertIn("configuration sets topic.retention.ms=-1", self.said)
-        self.assertEqual((file["settings"], file["broker_defaults"]), ({}, {"topic.retention.ms": -1}))
+        self.assertIn("configuration sets topic.retention.ms=1234", self.said)
+        self.assertEqual((file["settings"], file["broker_defaults"]), ({}, {"topic.retention.ms": 1234}))
         self.apply(file, "--delete", "--fail-on-drift")
         self.assertEqual(self.said, "")
         self.broker = plain
         self.assertEqual(self.apply(file), [])
-        self.assertIn("had topic.retention.ms=-1 from its brokers' configuration, but this cluster has 604800000",
+        self.assertIn("had topic.retention.ms=1234 from its brokers' configuration, but this cluster has -1",
                       self.said)
         self.assertEqual(self.apply(file | {"settings": file["broker_defaults"]}), ["change settings"])
         self.assertEqual(self.said, "")
@@ -362,7 +362,8 @@ class OpenClusterTest(Case):
         file = {"topics": {"cars": {"settings": {"segment.bytes": 1 << 27, "max.message.bytes": 1_000_001}}},
                 "quotas": [{"user": "ada", "producer_byte_rate": 2_000_000}]}
         shown = self.cli("cluster", "apply", "-", "--dry-run", stdin=yaml.safe_dump(file))
-        for part in ("segment.bytes: 64MiB -> 128MiB", "bytes: 1000001;", "retention.ms: 1d -> default of 7d", "2MB"):
+        for part in ("segment.bytes: 64MiB -> 128MiB", "bytes: 1000001;", "retention.ms: 1d -> default of no limit",
+                     "2MB"):
             self.assertIn(part, shown)
 
     def test_a_queue_that_could_not_work_is_named(self) -> None:
@@ -404,11 +405,11 @@ class OpenClusterTest(Case):
         def file(own: dict[str, str], cluster: dict[str, str] | None = None) -> Any:
             return {"topics": {"cars": {"settings": own}}, "settings": cluster or {}}
 
-        month = {"retention.ms": "30d"}
-        self.converges(file(month))
+        month, week = {"retention.ms": "30d"}, {"topic.retention.ms": "7d"}
+        self.converges(file(month, week))
         for own in ({"retention.ms": "29d"}, {}, month | {"retention.bytes": "1GB"},
                     month | {"cleanup.policy": "compact"}):
-            self.refuses(file(own), "can delete records", code=4)
+            self.refuses(file(own, week), "can delete records", code=4)
         self.refuses({"settings": {"topic.retention.bytes": "1GB"}}, "can delete records", code=4)
         # At no moment does the topic have the shorter one.
         self.assertEqual(self.converges(file({}, {"topic.retention.ms": "-1"})),

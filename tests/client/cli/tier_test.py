@@ -218,6 +218,7 @@ class TierTest(unittest.TestCase):
         self.cli("tier enable --yes")
         self.assertIn("directly below tier.url", self.cli("tier restore cars", code=2))
         self.assertEqual(self.cli(f"-q tier list --cluster {lost.name} -o name"), "cars\n")
+        self.cli("config set cluster topic.retention.ms=7d --yes")
         self.assertIn("retention.ms=-1 instead of 604800000", self.cli(f"tier restore cars --folder {lost.name}"))
         self.assertEqual(self.cli("-q consume cars --offset start:end -f %o,"), "0,1,")
         self.assertEqual(self.register("cars-value", "int"), ids[1])

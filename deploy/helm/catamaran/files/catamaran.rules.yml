@@ -261,6 +261,14 @@ groups:
           summary: 'The lag of consumer group {{ $labels.group }} keeps growing'
           description: 'The oldest record that it hasn''t read yet is {{ $value | humanizeDuration }} old.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarangroupfallsbehind
+      - alert: CatamaranGroupMissedRecords
+        expr: catamaran_group_missed_records > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Consumer group {{ $labels.group }} has missed records'
+          description: 'Up to {{ $value }} records were deleted before it had committed them.'
+          runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarangroupmissedrecords
       - alert: CatamaranTableFull
         # A write table reports a refusal for 5 minutes, so a longer wait would hide single ones.
         expr: sum by (job, topic) (catamaran_table_partitions_full) > 0
