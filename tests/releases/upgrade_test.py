@@ -128,6 +128,39 @@ class Upgrade(unittest.TestCase):
         cluster.run("cluster", "finalize-upgrade", "--yes")
         self.assertEqual((register(), read()), (ids, sold))
 
+    def test_no_step_of_the_upgrade_changes_a_retention(self):
+        week, month = "604800000", "2592000000"
+        for in_files, kept in (((), week), (("--topic.retention.ms=-1",), "-1"), (("--topic.retention.ms=30d",), month)):
+            brokers.use(*self.old)
+            with self.subTest(in_files), brokers.Cluster(2, *in_files) as cluster:
+                def setting(broker, scope, name):
+                    return brokers.run(broker.client, "config", "get", scope, name).stdout.decode().strip()
+
+                def restart(broker, programs):
+                    self.assertEqual(broker.stop(), 0)
+                    brokers.use(*programs)
+                    broker.start()
+                    cluster.wait_until_healthy()
+
+                def check(offsets_kept, kept=kept):
+                    for broker in cluster.brokers:
+                        brokers.wait_for("the offsets' retention", lambda broker=broker: setting(
+                            broker, "cluster", "groups.offsets_retention_ms") == offsets_kept)
+                        self.assertEqual(setting(broker, "topic/t", "retention.ms"), kept)
+                    self.assertNotIn("settings_differ", cluster.run("cluster", "health", "-o", "name"))
+
+                cluster.run("topic", "create", "t")
+                first, second = cluster.brokers
+                for broker, programs in ((first, self.new), (second, self.new), (first, self.old), (first, self.new)):
+                    restart(broker, programs)
+                    check(week)
+                said = brokers.run(cluster.addresses, "cluster", "finalize-upgrade", "--yes").stderr.decode()
+                check("-1")
+                self.assertEqual(f"topic.retention.ms={week}" in said, not in_files, said)
+                if not in_files:
+                    cluster.run("config", "unset", "cluster", "topic.retention.ms")
+                    self.assertEqual(cluster.run("config", "get", "topic/t", "retention.ms").strip(), "-1")
+
     def test_the_release_reads_what_the_new_version_has_recovered_and_repaired(self):
         cluster = self.enterContext(damage.Trio())
         cluster.run("topic", "create", "t", "--assignment", "1,2,3", "--config", "segment.bytes=64KiB")

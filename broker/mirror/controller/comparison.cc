@@ -510,10 +510,10 @@ AclSet Comparison::OpenedNames() const {
   return opened;
 }
 
-// The image has no groups or transactional ids, so any open topic in use counts against closing
-// all of those.
+// The image has no groups or transactional ids, so any topic in use counts against closing all of
+// those. A mirror from before level 25 closes nothing, or the upgrade would lock applications out.
 bool Comparison::LeavesToPerson(const metadata::Acl& placeholder) const {
-  if (!mirror.copies_acls) return true;
+  if (!mirror.copies_acls || !mirror.copies_safeguards) return true;
   const bool is_prefix = placeholder.pattern == metadata::AclPattern::kPrefixed;
   const bool is_all = !is_prefix && placeholder.name == metadata::kWildcard;
   if (!is_all && placeholder.resource != metadata::AclResource::kTopic) return false;
@@ -522,7 +522,8 @@ bool Comparison::LeavesToPerson(const metadata::Acl& placeholder) const {
     const auto& [name, topic] = *it;
     if (is_prefix || is_all ? !name.starts_with(start) : name != start) break;
     const bool follows = topic->mirror && topic->mirror->IsOf(mirror) && topic->mirror->follows();
-    if (!follows && IsOpenTopic(*image, name)) return true;
+    const bool is_of_topics = placeholder.resource == metadata::AclResource::kTopic;
+    if (!follows && (is_of_topics ? IsOpenTopic(*image, name) : !topic->internal)) return true;
   }
   return false;
 }

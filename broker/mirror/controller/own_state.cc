@@ -183,10 +183,9 @@ void OwnState::OfUsers() const {
     if (!theirs.contains(name) && (shows_all || !user.credentials.empty())) only_here.insert(name);
   }
   for (const auto& [name, user] : theirs) {
-    if (name == now.source.own_user) continue;
     const auto here = ours.find(name);
     if (here == ours.end()) {
-      only_there.insert(name);
+      if (name != now.source.own_user) only_there.insert(name);
       continue;
     }
     if (user.groups.has_value() && *user.groups != here->second.groups) other_groups.insert(name);

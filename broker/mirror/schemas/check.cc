@@ -5,6 +5,7 @@
 #include "broker/mirror/sources.h"
 #include "metadata/image/batch_limit.h"
 #include "metadata/image/open_names.h"
+#include "metadata/image/safe_defaults.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -44,10 +45,12 @@ struct RegistryCheck {
 void WarnOfOpenedNames(const metadata::MetadataImage& image, const Selection& selection,
                        Verdict* verdict) {
   if (!HasOpenNames(image)) return;
+  const bool closes =
+      selection.acls && image.feature_level() >= metadata::kFeatureLevelOfSafeDefaults;
   const std::string warning =
       Cat("ACLs guard these names at the source, and they are open to everybody here (",
           metadata::kOpenNamesName, "). ",
-          selection.acls
+          closes
               ? "No ACL on a prefix or a transactional id is copied, so the mirror closes them "
                 "to everybody."
               : "A clean promotion waits until they have ACLs here.",
@@ -57,7 +60,7 @@ void WarnOfOpenedNames(const metadata::MetadataImage& image, const Selection& se
     const bool is_name =
         acl.pattern == metadata::AclPattern::kLiteral && acl.name != metadata::kWildcard;
     if (is_name && (acl.resource == metadata::AclResource::kTopic ||
-                    (acl.resource == metadata::AclResource::kGroup && selection.acls)))
+                    (acl.resource == metadata::AclResource::kGroup && closes)))
       continue;
     verdict->Warn(warning, NamesUnder(acl));
   }

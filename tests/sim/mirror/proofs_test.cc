@@ -192,6 +192,17 @@ TEST_F(OpenNamesProofTest, APersonDecidesAboutAPrefixThatIsInUseHere) {
   EXPECT_EQ(TryPromotion(Vouched()), "");
 }
 
+TEST_F(OpenNamesProofTest, AMirrorFromBeforeTheUpgradeLocksNobodyOut) {
+  Follow();
+  metadata::Mirror older = target.image()->mirrors().at(kMirrorName);
+  older.copies_acls = true;
+  older.copies_safeguards = false;
+  Change(target, metadata::UpdateMirrorCommand{older});
+  Run();
+  ExpectRefusal(HasSubstr("transactional id 'pay-tx'"));
+  EXPECT_TRUE(IsOpen(kId, "pay-tx") && IsOpen(kGroup, "idle"));
+}
+
 TEST_F(OpenNamesProofTest, WithoutCopiesOfAclsAPromotionWaits) {
   Follow();
   ExpectRefusal(AllOf(HasSubstr("transactional id 'pay-tx'"), HasSubstr("group 'idle'")));
