@@ -439,8 +439,9 @@ class PosixFileSystem : public FileSystem {
   absl::Status ProveRunning() {
     MutexLock lock(&probe_mu_);
     if (!probe_.valid()) return absl::OkStatus();
+    const int probe = probe_.get();
     for (const off_t size : {1, 0}) {
-      if (Retrying([&] { return ::ftruncate(probe_.get(), size); }) == 0) continue;
+      if (Retrying([&] { return ::ftruncate(probe, size); }) == 0) continue;
       if (errno == ENOSPC || errno == EDQUOT) break;  // only a running one looks for room
       return ErrnoError("sync the file system of", root_path_, errno);
     }

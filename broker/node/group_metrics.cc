@@ -130,8 +130,33 @@ void GroupMetrics::OnVisited(std::shared_ptr<Round> round) {
   LagProbe::Start(context_, round->positions,
                   [self = shared_from_this(), round](const std::vector<PartitionLag>& lags) {
                     self->MakeRoom(*round, lags);
-                    self->OnMeasured(*round, lags);
+                    self->RereadOffsets(round, lags);
                   });
+}
+
+// A group can have committed and then deleted its records meanwhile, as Kafka Streams does. So an
+// offset that is below the log start counts only if the group still has it.
+void GroupMetrics::RereadOffsets(std::shared_ptr<Round> round, std::vector<PartitionLag> lags) {
+  std::vector<size_t> behind;
+  for (size_t i = 0; i < lags.size(); ++i) {
+    if (round->positions[i].is_committed && lags[i].log_start >= 0) behind.push_back(i);
+  }
+  if (behind.empty()) return OnMeasured(*round, lags);
+  coordinators_->Visit(
+      [round, behind = std::move(behind)](const GroupCoordinator& core) {
+        for (const size_t i : behind) {
+          const auto group = core.groups().find(round->group_of[i]);
+          if (group == core.groups().end()) continue;
+          ReadPosition& position = round->positions[i];
+          const auto stored = group->second.offsets.find(
+              {*ParseTopicId(position.topic_id), PartitionIndex(position.partition)});
+          if (stored != group->second.offsets.end())
+            position.offset = stored->second.offset.value();
+        }
+      },
+      [self = shared_from_this(), round, lags = std::move(lags)](bool) {
+        self->OnMeasured(*round, lags);
+      });
 }
 
 // A group stays if any of its partitions hasn't answered. The coordinator refuses once it has room.

@@ -60,6 +60,7 @@ class GroupMetrics : public std::enable_shared_from_this<GroupMetrics> {
   static void AddToRound(const GroupCoordinator& core, const Group& group, Round* round);
   void OnVisited(std::shared_ptr<Round> round);
   void MakeRoom(const Round& round, const std::vector<PartitionLag>& lags);
+  void RereadOffsets(std::shared_ptr<Round> round, std::vector<PartitionLag> lags);
   void OnMeasured(const Round& round, const std::vector<PartitionLag>& lags);
 
   const ServiceContext* const context_;

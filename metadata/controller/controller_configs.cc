@@ -274,8 +274,7 @@ absl::StatusOr<Decision> Decide(const ReportSettingsCommand& command, const Meta
   if (broker->settings && *broker->settings == command.settings) return decision;
   WriteBrokerSettings(command.broker, command.settings,
                       decision.records.emplace_back().mutable_broker_settings());
-  DynamicConfigs configs{.cluster = image.configs().cluster,
-                         .keeps_a_week = image.configs().keeps_a_week};
+  DynamicConfigs configs = image.configs().OfClusterOnly();
   configs.agreed = AgreedAfterReport(image, command.broker, command.settings, limits.members);
   if (configs.agreed == image.configs().agreed) return decision;
   WriteAgreedSettings(configs.agreed, decision.records.emplace_back().mutable_agreed_settings());

@@ -50,6 +50,8 @@ struct DynamicConfigs {
     const auto it = brokers.find(broker);
     return it == brokers.end() ? ScopedConfigs() : it->second;
   }
+  // A cheap copy, to try a change on: without the settings of brokers and groups.
+  DynamicConfigs OfClusterOnly() const { return {cluster, {}, {}, agreed, keeps_a_week}; }
   bool empty() const { return cluster.values.empty() && brokers.empty() && groups.empty(); }
   bool operator==(const DynamicConfigs&) const = default;
 };

@@ -50,10 +50,9 @@ void WarnOfOpenedNames(const metadata::MetadataImage& image, const Selection& se
   const std::string warning =
       Cat("ACLs guard these names at the source, and they are open to everybody here (",
           metadata::kOpenNamesName, "). ",
-          closes
-              ? "No ACL on a prefix or a transactional id is copied, so the mirror closes them "
-                "to everybody."
-              : "A clean promotion waits until they have ACLs here.",
+          closes ? "No ACL on a prefix or a transactional id is copied, so the mirror closes them "
+                   "to everybody."
+                 : "A clean promotion waits until they have ACLs here.",
           " Give their applications rights with 'catamaran acl allow'.");
   for (const metadata::Acl& acl :
        LackingPlaceholders(verdict->acls, selection, *image.security()->acls)) {

@@ -69,9 +69,8 @@ absl::StatusOr<std::vector<PlannedDeletion>> PlanDeletions(
     const SettingEdits& of_cluster, const std::map<TopicId, TopicChange>& of_topics) {
   for (const auto& [name, value] : of_cluster.set)
     CATAMARAN_RETURN_IF_ERROR(metadata::ValidateDynamicConfig(kNoBroker, name, value));
-  const metadata::DynamicConfigs changed{
-      .cluster = {AfterEdits(image.configs().cluster.values, of_cluster)},
-      .agreed = image.configs().agreed};
+  metadata::DynamicConfigs changed = image.configs().OfClusterOnly();
+  changed.cluster.values = AfterEdits(changed.cluster.values, of_cluster);
   const metadata::TopicDefaults before = metadata::WithClusterDefaults(image.configs(), own);
   const metadata::TopicDefaults after = metadata::WithClusterDefaults(changed, own);
   const bool changes_defaults = before != after;

@@ -21,8 +21,7 @@ DescribedSettings SettingsIn(const ServiceContext& context, const SettingsScope&
                              const metadata::ScopedConfigs& of_scope) {
   if (scope.group) return {metadata::DescribeGroupConfig(of_scope.values), of_scope.version};
   const metadata::ImageRef image = context.metadata->image();
-  metadata::DynamicConfigs configs{.cluster = image->configs().cluster,
-                                   .agreed = image->configs().agreed};
+  metadata::DynamicConfigs configs = image->configs().OfClusterOnly();
   (scope.broker == kNoBroker ? configs.cluster : configs.brokers[scope.broker]) = of_scope;
   std::optional<metadata::ConfigValues> own;
   if (scope.broker == kNoBroker || scope.broker == context.self) own = context.own_config;

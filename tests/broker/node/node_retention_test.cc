@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "base/error.h"
+#include "base/versions/message_text.h"
 #include "broker/service/admin/health.h"
 #include "tests/broker/sim_broker.h"
 
@@ -32,6 +33,18 @@ TEST(NodeTest, TheWeekOfAnUpgradedClusterHoldsUntilSomebodyRemovesIt) {
     return (*broker.node().context().catalog->FindByName("t", ""))->config.retention_ms;
   };
   EXPECT_EQ(kept_ms(), 604'800'000);
+  const auto described = broker.Await<v1::GetClusterConfigResponse>([&](auto reply) {
+    broker.node().handlers().configs->GetClusterConfig({}, {}, std::move(reply));
+  });
+  EXPECT_THAT(versions::OneLineText(*described),
+              testing::HasSubstr(R"("topic.retention.ms" value: "604800000")"));
+  ASSERT_TRUE(broker.CreateTopic("kept", 1, {{"retention.ms", "-1"}}).ok());
+  v1::PreviewDeletionRequest reset;
+  reset.add_topics()->set_topic("kept");
+  reset.mutable_topics(0)->add_remove_configs("retention.ms");
+  const auto preview = broker.Await<v1::PreviewDeletionResponse>(
+      [&](auto reply) { broker.topics().PreviewDeletion({}, reset, std::move(reply)); });
+  EXPECT_THAT(versions::OneLineText(*preview), testing::HasSubstr("falls from no limit to 7d"));
   const int64_t epoch = broker.metadata().image()->brokers().at(SimBroker::kSelf).epoch;
   ASSERT_TRUE(broker.Submit(metadata::ReportSettingsCommand{SimBroker::kSelf, epoch, {}}).ok());
   ASSERT_TRUE(broker.Submit(metadata::RaiseFeatureLevelCommand{0}).ok());

@@ -30,7 +30,8 @@ class MirrorCreate : public MirrorCommand {
     request.set_source(source_);
     Select(request.mutable_selection());
     // A broker that isn't upgraded yet would take no list for no groups.
-    if (request.selection().groups().empty() && !request.selection().no_groups() && !Describe().ok())
+    if (request.selection().groups().empty() && !request.selection().no_groups() &&
+        !Describe().ok())
       request.mutable_selection()->add_groups("*");
     CATAMARAN_RETURN_IF_ERROR(ConfirmAcls(request.selection()));
     request.set_bytes_per_second(rate_.value_or(0));
