@@ -32,11 +32,12 @@ class Work(ConsoleTest):
 
     def test_creates_a_queue_and_redrives_a_dead_letter(self):
         tab, api = self.tab, self.api
-        api.create_topic("jobs", ({"key": f"job{n}"} for n in range(3)))
+        api.create_topic("jobs", ({"key": f"job{n}"} for n in range(3)), configs={"retention.ms": "86400000"})
         tab.open("queues")
         tab.click("Create queue")
         for label, text in {"Name": "mails", "Topics": "jobs", "Attempts": "7", "Lock duration": "2m"}.items():
             tab.fill(label, text)
+        tab.see("Topic jobs has a retention or is compacted")
         tab.click("Deliver the records of each key in order")
         by_command = json.loads(self.run_shown_command("--dry-run", "-o", "json"))["configs"]
         tab.click("Create")

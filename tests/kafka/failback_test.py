@@ -121,7 +121,7 @@ class Failback(unittest.TestCase):
             broker.spawn()
         east.wait_until_healthy()
         fence(east)
-        mirror(west, "delete")
+        mirror(west, "delete", "--yes")
         self.assertTrue(mirror(east, "create", "--groups=*", "--adopt")["changed"])
         eventually(lambda: len(mirror(east, "rewind", "--dry-run")["partitions"]), 9)
         east.brokers[0].kill()

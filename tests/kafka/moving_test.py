@@ -212,7 +212,7 @@ class FromCatamaran(Move):
         self.follow_through_crashes()
         self.promote()
         self.check_moved()
-        self.assertTrue(self.mirror("delete")["changed"])
+        self.assertTrue(self.mirror("delete", "--yes")["changed"])
 
     def test_a_loss_and_force(self):
         self.start_target(1, tls="false")

@@ -222,14 +222,10 @@ bool IsGuardedAt(const AclSet& source, AclResource resource, const std::string& 
 }
 
 Acl PlaceholderFor(AclResource resource, const std::string& name, const std::string& mirror) {
-  return {.resource = resource,
-          .pattern = AclPattern::kLiteral,
-          .name = name,
-          .principal = std::string(metadata::kEverybody),
-          .host = std::string(metadata::kWildcard),
-          .operation = metadata::AclOperation::kClusterAction,
-          .effect = AclEffect::kDeny,
-          .mirror = mirror};
+  Acl acl = metadata::PlaceholderOf(
+      {.resource = resource, .pattern = AclPattern::kLiteral, .name = name});
+  acl.mirror = mirror;
+  return acl;
 }
 
 AclSet LackingPlaceholders(const AclSet& source, const Selection& selection, const AclSet& here) {

@@ -68,7 +68,7 @@ class Rig(brokers.Workspace):
         self.run("mirror", "create", "old", "--topics", topic, "--groups=*")
         yield topic, self.target.pids
         self.run("mirror", "promote", "old", "--force", "--yes")
-        self.run("mirror", "delete", "old")
+        self.run("mirror", "delete", "old", "--yes")
         self.target.delete_topic(topic)
 
     @contextlib.contextmanager
@@ -134,7 +134,7 @@ def time_verify(rig: Rig, source: str, topic: str, partitions: int) -> tuple[flo
     seconds = time.monotonic() - began
     assert verdict.startswith("Equal:"), verdict
     rig.run("mirror", "promote", source, "--force", "--yes")
-    rig.run("mirror", "delete", source)
+    rig.run("mirror", "delete", source, "--yes")
     rig.target.delete_topic(topic)
     return copied, VERIFIED_RECORDS / seconds
 

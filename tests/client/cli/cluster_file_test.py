@@ -541,7 +541,8 @@ class MirrorTest(Case):
         file: dict[str, Any] = {"mirrors": {"old": {"topics": ["none*"]}}}
         self.converges(file, "--mirrors")
         self.assertEqual(self.export()["mirrors"]["old"]["groups"], ["*"])
-        self.do("mirror delete old")
+        self.cli("mirror", "delete", "old", code=2)
+        self.do("mirror delete old --yes")
         self.do("mirror create old --topics none* --no-groups")
         self.assertEqual(self.apply(file, "--mirrors"), [])
         self.assertEqual(self.export()["mirrors"]["old"]["groups"], [])
@@ -676,13 +677,12 @@ class ClosedClusterTest(Case):
         self.assertIn("User:ada isn't allowed to read the section users.", file["incomplete"])
         self.assertEqual(self.converges("topics:\n  bikes:\n"), ["create topic bikes"])
 
-    def test_an_export_needs_no_right_to_change_mirrors(self) -> None:
+    def test_an_export_without_the_right_to_read_mirrors_is_incomplete(self) -> None:
         self.add_ada(*((operation, resource) for operation in ("describe", "describe-configs")
                        for resource in ("cluster", "topic", "group")))
         self.log_in("ada")
-        self.assertNotIn("incomplete", self.export())
-        self.assertIn("mirrors are left out", self.said)
-        self.assertIn("section mirrors", self.export("--only", "mirrors", code=8)["incomplete"][0])
+        self.assertIn("section mirrors", self.export(code=8)["incomplete"][0])
+        self.assertNotIn("incomplete", self.export("--no-mirrors"))
 
     def test_the_caller_isnt_locked_out_midway(self) -> None:
         self.do("topic create old")

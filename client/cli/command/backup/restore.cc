@@ -206,11 +206,11 @@ class BackupRestore : public Command {
 
   void WarnOfRetention(const backup::RestoredTopic& topic) {
     if (topic.held.empty()) return;
-    console_->Warn(Cat("Topic ", topic.source.name, " has no limit in place of ",
-                       Join(topic.held, " and "),
-                       ", which would delete restored records at once. When they can go, run "
-                       "'catamaran topic alter ",
-                       topic.source.name, " --set ", Join(topic.held, " --set "), "'."));
+    console_->Warn(
+        Cat("Topic ", topic.source.name, " has no limit in place of ", Join(topic.held, " and "),
+            ", for which its restored records are too old or too many. When they can go, run "
+            "'catamaran topic alter ",
+            topic.source.name, " --set ", Join(topic.held, " --set "), "'."));
   }
 
   Report ReportOf(const backup::Restorer& restorer, const std::vector<std::string>& problems,

@@ -22,6 +22,8 @@ class ClusterExport : public AdminCommand {
                                             std::end(cluster_file::kSections));
     flags.Plain("--only", "SECTION", &only_, "Only this section. Repeat it for more")
         .OneOf(sections);
+    flags.Switch("--no-mirrors", &no_mirrors_,
+                 "Leave out the mirrors, whose export needs the right to alter the cluster");
     flags.Switch("--offsets", &offsets_,
                  "Also the committed offsets of consumer groups, and where queues start");
     flags.Switch("--password-hashes", &hashes_,
@@ -38,6 +40,7 @@ class ClusterExport : public AdminCommand {
     if (!names_sections_) {
       only_.assign(std::begin(cluster_file::kSections), std::end(cluster_file::kSections));
     }
+    if (no_mirrors_) std::erase(only_, "mirrors");
     if (hashes_ && !IsIn<std::string>(only_, "users")) {
       return WrongUsage("--password-hashes needs the section users. Add --only users.");
     }
@@ -92,7 +95,6 @@ class ClusterExport : public AdminCommand {
     CATAMARAN_ASSIGN_OR_RETURN(
         const auto clients,
         cluster_file::Clients::Open(MakeClientOptions(global_), admin_.get(), console_));
-    if (!names_sections_) CATAMARAN_RETURN_IF_ERROR(LeaveOutDeniedMirrors());
     CATAMARAN_ASSIGN_OR_RETURN(auto model,
                                cluster_file::ReadForExport(clients, {only_.begin(), only_.end()}));
     // Version 0.4.0 refuses a file with that section.
@@ -104,21 +106,10 @@ class ClusterExport : public AdminCommand {
     return model;
   }
 
-  // Only mirrors need a right beyond reading. An export without them still counts as complete.
-  absl::Status LeaveOutDeniedMirrors() {
-    CATAMARAN_ASSIGN_OR_RETURN(const client::AccessAnswer answer,
-                               admin_->CheckAccess({.operation = client::AclOperation::kAlter,
-                                                    .resource = client::AclResource::kCluster}));
-    if (answer.allowed || !answer.enforced) return absl::OkStatus();
-    std::erase(only_, "mirrors");
-    if (IsForPeople(global_.output))
-      console_->Note("Any mirrors are left out, since reading them needs alter on the cluster.");
-    return absl::OkStatus();
-  }
-
   std::string file_;
   std::vector<std::string> only_;
   bool names_sections_ = false;  // with --only
+  bool no_mirrors_ = false;
   bool offsets_ = false;
   bool hashes_ = false;
 };

@@ -26,7 +26,8 @@ class TopicAddPartitions : public AdminCommand {
               .status());
     }
     CATAMARAN_RETURN_IF_ERROR(
-        Confirm(Cat("Partitions can't be removed, and keys might go to other ones. Give ",
+        Confirm(Cat("Partitions can't be removed, and keys might go to other ones. In a compacted "
+                    "topic, their old values then stay, also after a tombstone. Give ",
                     Printable(topic_), " ", Plural(partitions_, "partition"), "?")));
     CATAMARAN_ASSIGN_OR_RETURN(
         const auto topic, admin_->CreatePartitions(topic_, partitions_, dry_run_, assignments_));

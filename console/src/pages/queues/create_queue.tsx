@@ -1,4 +1,5 @@
 import { rpc } from "../../api/client";
+import { useCall } from "../../api/poll";
 import { useRights } from "../../api/rights";
 import { link } from "../../lib/route";
 import { flag } from "../../lib/shell";
@@ -6,10 +7,25 @@ import { withoutUnit } from "../../lib/units";
 import { Action } from "../../ui/action";
 import { Checkbox, Input, Select, useForm } from "../../ui/form";
 import { Notice } from "../../ui/states";
+import { retentionIn, useDescribed } from "../topics/retention";
 
 const STARTS = { "": "Oldest record", latest: "New records" };
 /** With a unit: an expiry of "30" would end each job after 30 ms. */
 const TIME_PATTERN = " *[0-9.]+ ?(ms|s|m|h|d) *";
+
+/** A limit that somebody has set wins over unfinished jobs. */
+function RetentionWarning({ name }: { name: string }) {
+  const topic = useCall("ClusterService/GetMetadata", { topics: [name] }).data?.topics.find(
+    (each) => each.name === name,
+  );
+  const kept = retentionIn(useDescribed(topic));
+  if (!kept || (Number(kept.age_ms) < 0 && Number(kept.partition_bytes) < 0 && !kept.is_compacted)) return null;
+  return (
+    <Notice tone="warning">
+      Topic {name} has a retention or is compacted, so it can delete jobs that no worker has finished.
+    </Notice>
+  );
+}
 
 export function CreateQueue() {
   const [form, bind] = useForm({
@@ -69,6 +85,9 @@ export function CreateQueue() {
         <Notice tone="warning">No ACL allows you to create a queue with this name.</Notice>
       )}
       <Input label="Topics" required hint="Topics that exist, separated by commas." {...bind("topics")} />
+      {[...new Set(topics)].map((topic) => (
+        <RetentionWarning key={topic} name={topic} />
+      ))}
       <div class="fields">
         <Input label="Attempts" type="number" min={1} placeholder="Default" {...bind("attempts")} />
         <Input label="Lock duration" placeholder="Default" hint="Such as 30s or 5m." {...bind("lock")} />
