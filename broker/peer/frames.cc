@@ -6,7 +6,6 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/varint.h"
-#include "storage/compaction/clean_history.h"
 
 namespace catamaran::broker {
 namespace {
@@ -209,7 +208,7 @@ CopiedBatches ReadCopies(Kind kind, uint64_t session, const Buffer& frame, ByteR
     copies.as_fed = in.ReadBigEndian<uint8_t>() != 0;
     const TimestampMs first(in.ReadBigEndian<int64_t>());
     const TimestampMs last(in.ReadBigEndian<int64_t>());
-    if (first < TimestampMs(0) || last < first || last >= storage::kUndated) in.Fail();
+    if (first < TimestampMs(0) || last < first) in.Fail();
     copies.dates = {first, last};
   }
   copies.high_watermark = ReadOffset(in);

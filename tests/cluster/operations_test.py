@@ -5,6 +5,7 @@
 """
 
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -184,6 +185,7 @@ class Operations(unittest.TestCase):
         self.cli("topic", "create", "its", "-r", "1", "--assignment", "3")
         self.cli("produce", "its", "--value", "old")
         three.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, three.process.pid, os.WSTOPPED)  # a thread can still be renaming a file
         shutil.copytree(three.data, copy)
         three.process.send_signal(signal.SIGCONT)
         self.cli("topic", "create", "new", "-p", "1")

@@ -62,7 +62,7 @@ class Deletion(ConsoleTest):
         tab.press("Enter")
         tab.see("This deletes")
         self.assert_blocked("Save anyway")  # the confirmation was for another value
-        self.assertEqual(self.retention_ms("ledger"), 7 * 24 * HOUR_MS)
+        self.assertEqual(self.retention_ms("ledger"), -1)
 
         tab.fill("Value", "30d")
         tab.press("Enter")
@@ -95,7 +95,7 @@ class Deletion(ConsoleTest):
         tab.press("Enter")
         tab.evaluate("check.reject(new TypeError())")
         tab.see("It isn't known whether this change deletes records")
-        self.assertEqual(self.retention_ms("unchecked"), 7 * 24 * HOUR_MS)
+        self.assertEqual(self.retention_ms("unchecked"), -1)
         tab.fill("Type unchecked to confirm", "unchecked")
         tab.evaluate("check = null")
         tab.click("Save anyway")
@@ -176,8 +176,10 @@ class Deletion(ConsoleTest):
 
     def test_lists_show_how_long_records_stay(self) -> None:
         tab = self.tab
-        for name, configs in {"a": {}, "b": {"retention.ms": "-1"}, "c": {"cleanup.policy": "compact"},
-                              "d": {"cleanup.policy": "compact,delete", "retention.bytes": str(1 << 30)}}.items():
+        week = {"retention.ms": str(7 * 24 * HOUR_MS)}
+        for name, configs in {"a": week, "b": {}, "c": {"cleanup.policy": "compact"},
+                              "d": week | {"cleanup.policy": "compact,delete", "retention.bytes": str(1 << 30)}
+                              }.items():
             self.api.create_topic(f"kept-{name}", configs=configs)
         tab.open("topics?q=kept-")
         tab.see_column("Topics", RETENTION, ["7 d", "no limit", "compacted", "7 d\n1 GiB per partition, compacted"])

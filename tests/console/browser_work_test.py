@@ -210,7 +210,7 @@ class Work(ConsoleTest):
         tab.open("topics/tuned/settings")
         tab.see("Set here", "Retention", "Durability")
         self.assertLess(len(tab.rows("Settings")), 33)
-        tab.see("A segment is deleted when its newest record is older")
+        tab.see("A segment is deleted when its last record arrived")
         tab.click("Change flush.ms")
         tab.fill("Value", "no limit")
         tab.click("Save")

@@ -57,7 +57,8 @@ class Tools(ToolsTest):
         self.tool("ConfigCommand", f"{topic} --alter --add-config retention.ms=1234567,cleanup.policy=[compact,delete]")
         self.wait_for_output("ConfigCommand", f"{topic} --describe", "retention.ms=1234567")
         self.tool("ConfigCommand", f"{topic} --alter --delete-config retention.ms")
-        self.wait_for_output("ConfigCommand", f"{topic} --describe --all", f" retention.ms={harness.default_retention_ms()}")
+        self.wait_for_output("ConfigCommand", f"{topic} --describe --all",
+                             f" retention.ms={harness.default_retention_ms()}")
         self.assertIn("cleanup.policy=compact,delete", self.tool("ConfigCommand", "--entity-type topics --describe"))
         self.assertIn("InvalidConfiguration",
                       self.tool("ConfigCommand", f"{topic} --alter --add-config no.such=1", refused=True))

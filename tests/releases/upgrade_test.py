@@ -130,7 +130,8 @@ class Upgrade(unittest.TestCase):
 
     def test_no_step_of_the_upgrade_changes_a_retention(self):
         week, month = "604800000", "2592000000"
-        for in_files, kept in (((), week), (("--topic.retention.ms=-1",), "-1"), (("--topic.retention.ms=30d",), month)):
+        for written, kept in (("", week), ("-1", "-1"), ("30d", month)):
+            in_files = [f"--topic.retention.ms={written}"] if written else []
             brokers.use(*self.old)
             with self.subTest(in_files), brokers.Cluster(2, *in_files) as cluster:
                 def setting(broker, scope, name):

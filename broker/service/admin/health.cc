@@ -153,7 +153,8 @@ void CheckHealth(const ServiceContext& context, const CallContext& call,
   };
   StorageTrouble own = context.own_trouble ? context.own_trouble() : StorageTrouble();
   const bool asks_others = context.router.Forwards(call);
-  const std::optional<Duration> full_in = context.replicas->disk_full_in();
+  const std::optional<Duration> full_in =
+      context.replicas != nullptr ? context.replicas->disk_full_in() : std::nullopt;
   if (!IsRoomShort(full_in))
     return GatherTrouble(context, asks_others, std::move(own), std::move(reply));
   AskForSizes(context, context.self, /*of_trash=*/false, context.clock->Now() + kStorageTroubleWait,

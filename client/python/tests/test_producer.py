@@ -220,7 +220,8 @@ class ProducerTest(unittest.TestCase):
         program = self.start_program(
             "import multiprocessing; send = lambda: catamaran.Producer(address, delivery_timeout=0.2).send('c', b'x'); "
             "worker = multiprocessing.get_context('fork').Process(target=send); worker.start(); worker.join(); "
-            "exit(worker.exitcode)")
+            "exit(worker.exitcode)"
+        )
         self.assertIn("1 record failed", program.communicate(timeout=WAIT_SECONDS)[1])
         self.assertEqual(120, program.returncode)
 

@@ -56,6 +56,7 @@ TEST(NodeTest, TheWeekOfAnUpgradedClusterHoldsUntilSomebodyRemovesIt) {
 // Follows the advice of disk_filling.
 TEST(NodeTest, HealthSaysHowLongTheRoomLastsAndWhichTopicsTakeIt) {
   SimBroker broker(9);
+  broker.disk.SetCapacity(100 << 20);
   ASSERT_TRUE(broker.Start().ok());
   ASSERT_TRUE(broker.CreateTopic("large").ok() && broker.CreateTopic("small").ok());
   const auto disk_filling = [&] {
@@ -66,7 +67,6 @@ TEST(NodeTest, HealthSaysHowLongTheRoomLastsAndWhichTopicsTakeIt) {
     }
     return std::string();
   };
-  broker.disk.SetCapacity(100 << 20);
   ASSERT_TRUE(broker.Produce("small", "v").ok());
   EXPECT_EQ(disk_filling(), "");
   for (int i = 0; i < 12; ++i) {

@@ -155,7 +155,8 @@ class InspectLog(unittest.TestCase):
             data = self.unpack(archive)
             for topic, start, code in (("checked", 0, 0), ("unbound", 0, 0), ("trimmed", 5, 0), ("torn", 0, DAMAGED)):
                 self.log = data / f"{topic}-0"
-                self.expect(range(start, 12), "unproven" if topic == "unbound" else "^", code=code)
+                is_unproven = topic == "unbound" and not (self.log / "history").exists()  # a sealed batch proves itself
+                self.expect(range(start, 12), "unproven" if is_unproven else "^", code=code)
 
     def test_transactions(self) -> None:
         def values(code: int) -> list[str]:

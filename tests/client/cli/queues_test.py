@@ -101,7 +101,8 @@ class Queues(unittest.TestCase):
 
         self.run_cli("produce", self.name, stdin=b"a\nb\n")
         self.await_counts(waiting=2)
-        self.assertRegex(self.run_cli("queue", "list").stdout.decode(), rf"\n{self.name} +{self.name} +2 +0 +0 +0 ")
+        listed = self.run_cli("queue", "list", "--allow-partial")  # another test's topic can be in the trash
+        self.assertRegex(listed.stdout.decode(), rf"\n{self.name} +{self.name} +2 +0 +0 +0 ")
         self.assertRegex(self.queue("describe").stdout.decode(), r"Waiting: +2\n")
 
         self.queue("delete", code=2)

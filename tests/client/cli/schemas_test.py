@@ -198,9 +198,9 @@ class SchemasTest(unittest.TestCase):
                      stdin="".join(f"{stored}=N\n".replace("N", n) for n in "012345"))
             for n in "012345":
                 self.assertEqual(self.out(f"consume {topic} --offset start:end --key", typed.replace("N", n)), n + "\n")
-        self.assertIn(b"have a schema", self.cli("consume by-id --offset start:end --key 7").stderr)
+        self.assertIn(b"have a schema", self.cli("consume by-id --offset start:end --key 7 --key-partition").stderr)
         self.cli("topic alter by-id -c schema.validation.key=id")
-        self.assertEqual(self.cli("consume by-id --offset start:end --key 7").stderr, b"")
+        self.assertEqual(self.cli("consume by-id --offset start:end --key 7 --key-partition").stderr, b"")
 
     def test_json_input_is_encoded_again(self) -> None:
         self.cli("topic create old new -p 1")

@@ -137,10 +137,11 @@ class Previews(WithBroker):
         self.assertEqual(self.values("ledger"), "de")
 
     def test_lists_say_how_long_records_stay(self) -> None:
-        self.cli("topic create plain")
+        self.cli("topic create plain -c retention.ms=7d")
         self.cli("topic create table -c cleanup.policy=compact -c protected=true")
-        self.cli("topic create endless -c retention.ms=-1")
-        self.assertIn("is below segment.bytes=1GiB", self.cli("topic create small -c retention.bytes=1MB"))
+        self.cli("topic create endless")
+        self.assertIn("is below segment.bytes=1GiB",
+                      self.cli("topic create small -c retention.bytes=1MB -c retention.ms=7d"))
         self.assertEqual([line.rpartition("  ")[2] for line in self.cli("topic list").splitlines()],
                          ["RETENTION", "no limit", "7d", "7d or 1MB/partition", "compacted, protected"])
         self.assertRegex(self.cli("topic describe plain"), "Retention: +records are deleted after 7d\n")

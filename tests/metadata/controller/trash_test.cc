@@ -177,6 +177,7 @@ TEST_F(TrashTest, ALimitThatBrokersDifferInDisplacesNothing) {
 
 TEST_F(TrashTest, AProtectedTopicLosesNothingByOneCall) {
   CreateAndDelete("a");
+  ASSERT_EQ(Set("topic.retention.ms", "604800000"), "OK");
   Create("a", {{"protected", "true"}});
   const auto alter = [this](ConfigValues set, Names remove = {}) {
     return Run(UpdateTopicConfigCommand{"a", set, remove});

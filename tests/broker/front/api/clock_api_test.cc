@@ -17,11 +17,10 @@ int64_t LogStart(SimBroker& broker) { return broker.Fetch("t", 1)->log_start_off
 
 class ClockApiTest : public testing::Test {
  protected:
-  // A week is the default of retention.ms.
   void SetUp() override {
     ASSERT_TRUE(broker_.Start().ok());
     broker_.world.RunFor(minutes(70));  // what is stored from here on has a date that is believed
-    ASSERT_TRUE(broker_.CreateTopic("t").ok());
+    ASSERT_TRUE(broker_.CreateTopic("t", 1, {{"retention.ms", "604800000"}}).ok());
     ASSERT_TRUE(broker_.Produce("t", "kept")->results(0).has_receipt());
     ASSERT_TRUE(broker_.Stop());
     broker_.Kill();
