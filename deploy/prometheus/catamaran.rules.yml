@@ -266,7 +266,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Consumer group {{ $labels.group }} has missed records'
-          description: 'Up to {{ $value }} records were deleted before it had committed them.'
+          description: 'About {{ $value }} records were deleted before it had committed them.'
           runbook_url: https://github.com/catamaran-log/catamaran/blob/main/docs/troubleshoot/alerts.md#catamarangroupmissedrecords
       - alert: CatamaranTableFull
         # A write table reports a refusal for 5 minutes, so a longer wait would hide single ones.

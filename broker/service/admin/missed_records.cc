@@ -20,13 +20,13 @@ std::string MissedRecords::Note(const Sighting& sighting, MonotonicTime now) {
   const int64_t from = std::max(sighting.committed, skip.end);
   const int64_t missed = std::max<int64_t>(sighting.log_start - from, 0);
   skip.end = sighting.first_unread;
-  if (missed > 0 || skip.is_told) losses.seen = now;
+  if (missed > 0 || skip.is_loss) losses.seen = now;
   if (missed == 0) return "";
   losses.records += missed;
-  losses.partition = sighting.partition;
-  if (std::exchange(skip.is_told, true)) return "";
-  return Cat("Group '", Shown(sighting.group), "' has missed the offsets ", from, " to ",
-             sighting.log_start - 1, " of ", sighting.partition,
+  losses.latest =
+      Cat("the offsets ", from, " to ", sighting.log_start - 1, " of ", sighting.partition);
+  skip.is_loss = true;
+  return Cat("Group '", Shown(sighting.group), "' has missed ", losses.latest,
              ": their records were deleted before it had committed them.");
 }
 
@@ -57,15 +57,18 @@ HealthFinding MissedRecords::Finding() const {
   HealthFinding finding = {
       .severity = HealthSeverity::kWarning,
       .action =
-          "Retention or 'topic delete-records' has deleted them. 'catamaran group describe GROUP' "
-          "shows the partitions. Kafka's consumers jump to the end at such a gap unless they have "
-          "auto.offset.reset=earliest, so check the group's offsets. Keep records longer, or read "
-          "faster. This finding ends a day after the group has moved on, or when you delete it.",
+          "Retention or 'topic delete-records' has deleted them, and a group that keeps running "
+          "can "
+          "have missed more. Kafka's consumers jump to the end at such a gap unless they have "
+          "auto.offset.reset=earliest: 'catamaran group reset-offsets' brings them back to its "
+          "end. "
+          "Keep records longer, or read faster. This finding ends when you delete the group, or a "
+          "day after it has moved on. It then also ends if its coordinator restarts or moves.",
       .count = std::ssize(worst)};
   for (int64_t i = 0; i < std::min(finding.count, kNamedMax); ++i) {
     const auto& [name, losses] = *worst[static_cast<size_t>(i)];
-    finding.message += Cat(i == 0 ? "" : " ", "Group '", Shown(name), "' has missed up to ",
-                           Plural(losses.records, "record"), ", last in ", losses.partition, ".");
+    finding.message += Cat(i == 0 ? "" : " ", "Group '", Shown(name), "' has missed about ",
+                           Plural(losses.records, "record"), ", lately ", losses.latest, ".");
   }
   if (finding.count > kNamedMax) {
     finding.message +=

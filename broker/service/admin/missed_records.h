@@ -28,7 +28,7 @@ class MissedRecords {
     int64_t first_unread = 0;  // past deleted records, and past markers and aborted records
   };
 
-  // Returns a line for the log if the group wasn't known to miss records there, and otherwise "".
+  // Returns a line for the log if the group has missed further records, and otherwise "".
   std::string Note(const Sighting& sighting, MonotonicTime now);
   // Forgets old losses, and the groups that this broker no longer has.
   void Forget(absl::FunctionRef<bool(const std::string&)> has_group, MonotonicTime now);
@@ -40,11 +40,11 @@ class MissedRecords {
  private:
   struct Skip {
     int64_t end = 0;  // the offsets below it are counted, or had no records
-    bool is_told = false;
+    bool is_loss = false;
   };
   struct Losses {
     int64_t records = 0;
-    std::string partition;  // of the latest loss
+    std::string latest;  // the offsets and the partition
     MonotonicTime seen;
     // By partition. Invariant: only where the last sighting had offsets before the first unread.
     std::map<std::string, Skip> skips;

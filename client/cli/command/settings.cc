@@ -183,14 +183,21 @@ void WarnOfSettings(client::Admin* admin, const client::TopicDescription& topic,
 
 absl::StatusOr<bool> WarnOfJobs(client::Admin* admin, const client::QueueSummary& queue,
                                 const client::ConfigChange& change, Console* console) {
-  if (!ChangesTimesOfJobs(change)) return false;
+  const bool has_jobs = queue.counts.waiting + queue.counts.scheduled > 0;
+  const auto filter = change.set.find("share.filter");
+  const bool filters = has_jobs && filter != change.set.end() && !filter->second.empty();
+  if (!filters && !ChangesTimesOfJobs(change)) return false;
   CATAMARAN_ASSIGN_OR_RETURN(const ConfigDescription after,
                              admin->AlterGroupConfig(queue.name, change, /*validate_only=*/true));
   const auto before = admin->DescribeGroupConfig(queue.name);  // it can be denied
   const std::string effect =
       EffectOnJobs(queue, change, before.value_or(ConfigDescription()), after);
   if (!effect.empty()) console->Warn(effect);
-  return !effect.empty();
+  if (filters) {
+    console->Warn(Cat("Queue ", Printable(queue.name),
+                      " has unfinished jobs. No worker gets those that don't match the filter."));
+  }
+  return filters || !effect.empty();
 }
 
 void ConfigCommand::DefineScope(Flags& flags) {

@@ -64,7 +64,8 @@ TEST_F(GroupMetricsTest, RecordsThatALimitTakesUnreadAreToldAlsoAfterTheGroupHas
   EXPECT_EQ(Finding(), "");
   Limit("retention.ms", "1000");
   Run(1);
-  EXPECT_EQ(Finding(), "Group 'slow' has missed up to 2 records, last in t-0.");
+  EXPECT_EQ(Finding(),
+            "Group 'slow' has missed about 2 records, lately the offsets 1 to 2 of t-0.");
   EXPECT_EQ(Position("slow").missed_records(), 2);
   EXPECT_EQ(Position("done").missed_records(), 0);
   EXPECT_THAT(broker_.warnings,
@@ -114,7 +115,7 @@ TEST(MissedRecordsTest, CountsEachOffsetOnceSparesMarkersAndForgetsAfterADay) {
   EXPECT_EQ(missed.Note({"g", "t-0", 5, 6, 6}, now), "");
   EXPECT_EQ(missed.Finding().count, 0);
   EXPECT_THAT(missed.Note({"g", "t-0", 5, 10, 10}, now), HasSubstr("offsets 6 to 9"));
-  EXPECT_EQ(missed.Note({"g", "t-0", 5, 12, 12}, now), "");
+  EXPECT_THAT(missed.Note({"g", "t-0", 5, 12, 12}, now), HasSubstr("offsets 10 to 11"));
   now = now + kMissedRememberedFor;
   missed.Note({"g", "t-0", 5, 12, 12}, now);
   missed.Forget(all, now);

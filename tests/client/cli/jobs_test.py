@@ -149,6 +149,7 @@ class Jobs(unittest.TestCase):
         self.create()
         self.assertIn("are dead when a worker next asks", self.queue("alter", "--expiry", "1h", "--dry-run"))
         self.assertNotIn("warning", self.queue("alter", "--expiry", "2d", "--dry-run"))
+        self.assertIn("don't match the filter", self.queue("alter", "--filter", "type=mial", code=USAGE))
         self.queue("delete", "--yes")
         self.create("--delay", "3d")
         self.assertIn("1 scheduled job. With a shorter delay", self.queue("alter", "--delay", "none", "--dry-run"))

@@ -40,6 +40,8 @@ class ClusterFinalizeUpgrade : public AdminCommand {
   void TellRetention() {
     const auto config = admin_->DescribeClusterConfig();
     if (!config.ok()) return console_->Warn("Check the default retention: topic.retention.ms.");
+    console_->Note(
+        "Idle groups now keep their offsets, unless groups.offsets_retention_ms is set.");
     for (const auto& setting : config->settings) {
       if (setting.name != "topic.retention.ms") continue;
       if (setting.value == "-1") {

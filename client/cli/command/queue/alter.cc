@@ -12,7 +12,7 @@ class QueueAlter : public QueueCommand<> {
   void Define(Flags& flags) override {
     flags.Help(
         "Change the settings of a queue. Asks for confirmation if that delivers jobs earlier, "
-        "or lets them expire",
+        "lets them expire at once, or filters them",
         "  catamaran queue alter mails --attempts 10 --backoff 10s,1m,1h\n"
         "  catamaran queue alter mails --dead-letters failed-mails --dry-run\n"
         "  catamaran queue alter mails --times headers --expiry 1d\n"

@@ -111,7 +111,7 @@ class Sender:
                 self._watched.append(watched)
             self.wake()
         if failed:
-            logger.warning("%d records for %s failed: %s", len(failed), self._settings.topic, failed[-1][1])
+            logger.warning("Records for %s failed (%d): %s", self._settings.topic, len(failed), failed[-1][1])
         if results:
             self._completed.notify()
         if watched and is_answer:
