@@ -217,7 +217,7 @@ class Logins(unittest.TestCase):
                 api.call("TopicService/DeleteTopic", name=name)
         tab.open("topics/tom-own/settings")
         self.log_in(tab, "tom")
-        tab.see("A segment is deleted when its newest record is older")
+        tab.see("A segment is deleted when its last record arrived")
         tab.click("Delete")
         tab.fill("Type tom-own to confirm", "tom-own")
         tab.click("Delete topic")

@@ -277,7 +277,8 @@ void Assessor::TellBrokers(HealthKind kind, const std::set<BrokerId>& brokers) {
       severity = HealthSeverity::kCritical;
       message = Cat(names, one ? " rejects" : " reject", " all writes: a sync to disk failed.");
       action =
-          "Check the broker's log and the kernel's log. If the disk is sound, restart the broker. "
+          "Check the broker's log and the kernel's log. If the file system has stopped after an "
+          "error, repair it with fsck. If the disk is sound, restart the broker. "
           "Otherwise replace the disk, but keep the old one: it can have the only complete replica "
           "of the partitions that 'catamaran partition describe --leaderless' lists.";
       break;
