@@ -285,9 +285,13 @@ class Broker(BrokerProcess):
 
 
 @functools.cache
+def _has_allow_partial(_program: Word) -> bool:
+    return b"--allow-partial" in run("", "consume", "--help").stdout
+
+
 def allow_partial() -> tuple[str, ...]:
     """The flags with which `consume` prints what it can. tests/releases also runs programs that need none."""
-    return ("--allow-partial",) if b"--allow-partial" in run("", "consume", "--help").stdout else ()
+    return ("--allow-partial",) if _has_allow_partial(CATAMARAN) else ()
 
 
 class Cluster(Workspace):
