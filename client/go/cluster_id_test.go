@@ -80,11 +80,10 @@ func (b *namingBroker) ProduceSession(stream grpc.BidiStreamingServer[v1.Produce
 	if err := b.admit(stream.Context()); err != nil {
 		return err
 	}
-	leaders := []*v1.ProduceSessionResponse_Leader{{Address: b.other, Partitions: []int32{0}}}
-	_ = stream.Send(&v1.ProduceSessionResponse{
-		MessageId: -1, Resume: &v1.ProduceSessionResume{PartitionCount: 1}, ClusterId: b.cluster.Load().(string),
-		Layout: &v1.ProduceSessionResponse_Layout{Leaders: leaders},
-	})
+	opened := openedAnswer(&v1.ProduceSessionResume{PartitionCount: 1}, 1000)
+	opened.ClusterId = b.cluster.Load().(string)
+	opened.Layout.Leaders = []*v1.ProduceSessionResponse_Leader{{Address: b.other, Partitions: []int32{0}}}
+	_ = stream.Send(opened)
 	<-stream.Context().Done()
 	return nil
 }

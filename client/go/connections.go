@@ -25,8 +25,8 @@ const (
 	// How often the brokers of the cluster are learned, and the pause after a failure to do so.
 	learnInterval   = 2 * time.Minute
 	learnRetryDelay = 10 * time.Second
-	// With gRPC's default of 32 KiB, a full batch takes eight system calls.
-	writeBufferBytes = batchBytesDefault
+	// With gRPC's default of 32 KiB, a large batch takes many system calls.
+	writeBufferBytes = 256 << 10
 	readBufferBytes  = 128 << 10
 	// Twice the highest credit, so that only the credit limits a consumer. gRPC's own window grows slowly, to 16 MiB.
 	windowBytes = 128 << 20

@@ -9,7 +9,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 // fakeCluster is a broker that knows others, and can fail.

@@ -39,8 +39,7 @@ type ConsumerOptions struct {
 	PollIntervalMax time.Duration
 
 	// The broker sends ahead until it reaches one of these limits, and always one record. A rebalance waits until all is
-	// processed, which must take less than SessionTimeout. 0: as much as was processed in the last second. Brokers up to
-	// version 0.4.0 stay at the lower end.
+	// processed, which must take less than SessionTimeout. 0: as much as was processed in the last second.
 	PrefetchRecords int32 // At most 1,000,000. 0: from 1,000 to 1,000,000.
 	PrefetchBytes   int64 // At most 64 MiB. 0: from 4 to 32 MiB.
 

@@ -8,10 +8,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/status"
 
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 type consumeStream = grpc.BidiStreamingServer[v1.ConsumeRequest, v1.ConsumeResponse]
@@ -44,23 +42,78 @@ func (f *fakeGroup) Consume(stream consumeStream) error {
 	}
 }
 
-// join waits for the consumer's next stream and its first message.
-func (f *fakeGroup) join() *fakeMember {
+func aliveResponse(intervalMs int32, token string) *v1.ConsumeResponse {
+	return &v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Alive_{
+		Alive: &v1.ConsumeResponse_Alive{IntervalMs: intervalMs, ResumeToken: []byte(token)},
+	}}
+}
+
+// accept waits for the consumer's next stream and its first message.
+func (f *fakeGroup) accept() (*fakeMember, *v1.ConsumeRequest_Open) {
 	f.t.Helper()
 	select {
 	case member := <-f.streams:
-		open := member.receive().GetOpen()
-		if open.GetGroup() != "g" || !open.GetReportGaps() || open.GetOffsetReset() != v1.OffsetReset_OFFSET_RESET_EARLIEST {
-			f.t.Fatalf("the consumer opens with %v", open)
-		}
-		member.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{
-			Partitions: []*v1.TopicPartitions{{Topic: "t", Partitions: []int32{0}}},
-		}}})
-		return member
+		return member, member.receive().GetOpen()
 	case <-time.After(testTime):
-		f.t.Fatal("the consumer doesn't join")
-		return nil
+		f.t.Fatal("the consumer opens no stream")
+		return nil, nil
 	}
+}
+
+// resume accepts a stream that has the token `want`, and assigns partition 0 with the token `next`.
+func (f *fakeGroup) resume(want, next string, resumed bool) (*fakeMember, *v1.ConsumeRequest_Open) {
+	f.t.Helper()
+	member, open := f.accept()
+	if open.GetGroup() != "g" || !open.GetReportGaps() || open.GetOffsetReset() != v1.OffsetReset_OFFSET_RESET_EARLIEST ||
+		!open.GetResumable() || string(open.GetResumeToken()) != want {
+		f.t.Fatalf("the consumer opens with %v. Its token must be %q", open, want)
+	}
+	member.greet("before " + next)
+	member.assign(next, resumed)
+	return member, open
+}
+
+// join accepts the stream of a new member, and assigns partition 0 with the token "1".
+func (f *fakeGroup) join() *fakeMember {
+	f.t.Helper()
+	member, _ := f.resume("", "1", false)
+	return member
+}
+
+// greet sends the first sign of life, and waits for the reply.
+func (m *fakeMember) greet(token string) {
+	m.t.Helper()
+	m.send(aliveResponse(patientIntervalMs, token))
+	if request := m.receive(); request.GetAlive() == nil {
+		m.t.Fatalf("the consumer replies to a sign of life with %v", request)
+	}
+}
+
+// assign assigns partition 0.
+func (m *fakeMember) assign(token string, resumed bool) {
+	m.t.Helper()
+	m.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{
+		Partitions: []*v1.TopicPartitions{{Topic: "t", Partitions: []int32{0}}}, ResumeToken: []byte(token), Resumed: resumed,
+	}}})
+}
+
+func (m *fakeMember) sendCommitted(id int64, reason string) {
+	m.t.Helper()
+	answer := &v1.ConsumeResponse_Committed{CommitId: id}
+	if reason != "" {
+		answer.Results = []*v1.PartitionOffsetResult{{Topic: "t", Error: &v1.Error{Reason: reason}}}
+	}
+	m.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Committed_{Committed: answer}})
+}
+
+// wantCommit returns the id of the next request, which must be a commit.
+func (m *fakeMember) wantCommit() int64 {
+	m.t.Helper()
+	request := m.receive()
+	if request.GetCommit().GetCommitId() < 1 || !request.GetCommit().GetAcknowledged() {
+		m.t.Fatalf("the consumer sent %v, not a commit", request)
+	}
+	return request.GetCommit().GetCommitId()
 }
 
 func (m *fakeMember) receive() *v1.ConsumeRequest {
@@ -95,21 +148,14 @@ func (m *fakeMember) wantAcknowledged(id int64) {
 	}
 }
 
-// answerCommit waits for a commit of this offset.
-func (m *fakeMember) answerCommit(offset int64, reason string) {
+// answerCommit waits for a commit of this offset, and confirms it.
+func (m *fakeMember) answerCommit(offset int64) {
 	m.t.Helper()
 	request := m.receive()
-	offsets := request.GetCommit().GetOffsets()
-	if len(offsets) != 1 || offsets[0].GetOffset() != offset {
+	if offsets := request.GetCommit().GetOffsets(); len(offsets) != 1 || offsets[0].GetOffset() != offset {
 		m.t.Fatalf("the consumer sent %v, not a commit of offset %d", request, offset)
 	}
-	result := &v1.PartitionOffsetResult{Topic: "t"}
-	if reason != "" {
-		result.Error = &v1.Error{Reason: reason}
-	}
-	m.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Committed_{
-		Committed: &v1.ConsumeResponse_Committed{Results: []*v1.PartitionOffsetResult{result}},
-	}})
+	m.sendCommitted(request.GetCommit().GetCommitId(), "")
 }
 
 func newTestConsumer(t *testing.T, options ConsumerOptions) (*Consumer, *fakeGroup) {
@@ -169,7 +215,7 @@ func TestCommitWaitsForTheOffsets(t *testing.T) {
 	member.sendRecords(1, 5, "a", "b")
 	wantNext(t, consumer, "a", 5)
 	committed := inBackground(func() error { return consumer.Commit(testContext(t)) })
-	member.answerCommit(6, "")
+	member.answerCommit(6)
 	if err := <-committed; err != nil {
 		t.Fatal(err)
 	}
@@ -179,7 +225,7 @@ func TestCommitWaitsForTheOffsets(t *testing.T) {
 	wantNext(t, consumer, "b", 6)
 	committed = inBackground(func() error { return consumer.Commit(testContext(t)) })
 	member.wantAcknowledged(1)
-	member.answerCommit(7, "FENCED_MEMBER_EPOCH")
+	member.sendCommitted(member.wantCommit(), "FENCED_MEMBER_EPOCH")
 	var e *Error
 	if err := <-committed; !errors.As(err, &e) || e.Reason != "FENCED_MEMBER_EPOCH" {
 		t.Fatalf("Commit returned %v", err)
@@ -187,26 +233,24 @@ func TestCommitWaitsForTheOffsets(t *testing.T) {
 }
 
 func TestConsumerJoinsAgainAfterABrokenStream(t *testing.T) {
-	consumer, group := newTestConsumer(t, ConsumerOptions{})
-	member := group.join()
-	member.sendRecords(1, 0, "a", "b")
-	wantNext(t, consumer, "a", 0)
-	member.end <- status.Error(codes.Unavailable, "broken")
-	member = group.join()
-	var e *Error
-	if err := consumer.Commit(testContext(t)); !errors.As(err, &e) || e.Outcome != Unknown {
-		t.Fatalf("Commit returned %v, although the stream broke before", err)
-	}
+	consumer, group, member := readFirst(t, ConsumerOptions{})
+	member.end <- errBroken
+	member, _ = group.resume("1", "2", false)
+	wantFailure(t, consumer.Commit(testContext(t)), ReasonFencedMemberEpoch, "again")
 	member.sendRecords(1, 0, "a")
 	wantNext(t, consumer, "a", 0)
 	member.end <- brokerError("INVALID_ARGUMENT")
-	for {
-		_, err := consumer.Next(testContext(t))
-		if errors.As(err, &e) && e.Reason == "INVALID_ARGUMENT" {
-			break
-		}
-		t.Fatalf("Next returned %v", err)
-	}
+	_, err := consumer.Next(testContext(t))
+	wantFailure(t, err, "INVALID_ARGUMENT", "")
+}
+
+func TestAConsumerRefusesABrokerThatIsTooOld(t *testing.T) {
+	consumer, group := newTestConsumer(t, ConsumerOptions{})
+	member, _ := group.accept()
+	member.assign("", false) // Without a sign of life before it.
+	_, err := consumer.Next(testContext(t))
+	wantFailure(t, err, "NOT_SUPPORTED", "older than version 0.5.0")
+	wantFailure(t, consumer.Commit(testContext(t)), "NOT_SUPPORTED", "older than version 0.5.0")
 }
 
 func TestGapsAndStoppedPartitionsAreReported(t *testing.T) {
@@ -256,7 +300,7 @@ func TestCloseCommitsAndLeaves(t *testing.T) {
 	wantNext(t, consumer, "a", 0)
 	wantNext(t, consumer, "b", 1)
 	closed := inBackground(func() error { return consumer.Close(testContext(t)) })
-	member.answerCommit(1, "") // "b" might not be processed.
+	member.answerCommit(1) // "b" might not be processed.
 	if _, err := member.stream.Recv(); err != io.EOF {
 		t.Fatalf("the consumer doesn't end its stream: %v", err)
 	}

@@ -14,11 +14,13 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	current "github.com/catamaran-log/catamaran/client/go/catamaranv1"
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 const testTime = 30 * time.Second
+
+// With this interval, a client doesn't give a broker up during a test.
+const patientIntervalMs = 60_000
 
 func testContext(t *testing.T) context.Context {
 	t.Helper()
@@ -61,17 +63,18 @@ func brokerError(reason string) error {
 type verdict struct {
 	skip   bool   // Don't store the batch.
 	refuse string // Answer with an error of this reason, and end the stream. Implies skip.
-	end    error  // End the stream without an answer.
+	end    error  // End the stream without an answer. The `end` notice comes only before a brokerError.
 	hang   bool   // Never answer, and read nothing more.
 }
 
 // fakeTopic is the topic of some fake brokers. It checks sequence numbers like a partition log.
 type fakeTopic struct {
 	v1.UnimplementedProducerServiceServer
-	judge           func(send *v1.ProduceSessionRequest_Send) verdict // One call at a time. Nil: every batch is stored.
-	aliveIntervalMs int32                                             // 0: as brokers of version 0.2.0.
+	judge         func(send *v1.ProduceSessionRequest_Send) verdict // One call at a time. Nil: every batch is stored.
+	batchBytesMax int64                                             // For the layout.
 
 	mu          sync.Mutex
+	id          byte
 	partitions  int32
 	openError   string        // The reason of the error for new streams.
 	refusedOpen chan struct{} // Has a value after such an error.
@@ -93,7 +96,7 @@ type fakeBatch struct {
 func newFakeTopic(partitions int32) *fakeTopic {
 	return &fakeTopic{
 		partitions: partitions, refusedOpen: make(chan struct{}, 1), logs: map[int32][]string{},
-		batches: map[fakeProducer][]fakeBatch{},
+		batches: map[fakeProducer][]fakeBatch{}, batchBytesMax: 256 << 10,
 	}
 }
 
@@ -141,12 +144,26 @@ func (f *fakeTopic) open(resume *v1.ProduceSessionResume) (*v1.ProduceSessionRes
 	}
 	if resume == nil {
 		f.producers++
-		resume = &v1.ProduceSessionResume{Producer: &v1.ProducerIdentity{ProducerId: f.producers}, PartitionCount: f.partitions}
+		resume = &v1.ProduceSessionResume{
+			Producer: &v1.ProducerIdentity{ProducerId: f.producers}, TopicId: []byte{f.id}, PartitionCount: f.partitions,
+		}
 	}
-	if resume.PartitionCount != f.partitions {
+	if resume.TopicId[0] != f.id {
 		return nil, brokerError("VERSION_MISMATCH")
 	}
 	return resume, nil
+}
+
+// openedAnswer is the answer to `open` in a cluster of one broker.
+func openedAnswer(resume *v1.ProduceSessionResume, batchBytesMax int64) *v1.ProduceSessionResponse {
+	return &v1.ProduceSessionResponse{
+		MessageId: -1, Resume: resume, WindowBytes: 4 << 20, MessageBytesMax: 8 << 20, AliveIntervalMs: patientIntervalMs,
+		ClusterId: "c", Layout: &v1.ProduceSessionResponse_Layout{BatchBytesMax: batchBytesMax},
+	}
+}
+
+func endNotice(end *v1.ProduceSessionResponse_End) *v1.ProduceSessionResponse {
+	return &v1.ProduceSessionResponse{MessageId: -2, Notice: &v1.ProduceSessionResponse_End_{End: end}}
 }
 
 func (f *fakeTopic) ProduceSession(stream grpc.BidiStreamingServer[v1.ProduceSessionRequest, v1.ProduceSessionResponse]) error {
@@ -162,7 +179,7 @@ func (f *fakeTopic) ProduceSession(stream grpc.BidiStreamingServer[v1.ProduceSes
 	for _, sequence := range resume.GetNextSequences() {
 		next[sequence.Partition] = sequence.NextSequence
 	}
-	answer := &v1.ProduceSessionResponse{MessageId: -1, Resume: resume, WindowBytes: 4 << 20, AliveIntervalMs: f.aliveIntervalMs}
+	answer := openedAnswer(resume, f.batchBytesMax)
 	for {
 		if err := stream.Send(answer); err != nil {
 			return err
@@ -181,13 +198,20 @@ func (f *fakeTopic) ProduceSession(stream grpc.BidiStreamingServer[v1.ProduceSes
 			return nil
 		}
 		if v.end != nil {
+			if len(status.Convert(v.end).Details()) > 0 {
+				end := &v1.ProduceSessionResponse_End{UseAnotherBroker: errorFromCall(v.end).Reason == "SHUTTING_DOWN"}
+				if !v.skip {
+					end.MaybeStored = []int64{send.MessageId}
+				}
+				_ = stream.Send(endNotice(end))
+			}
 			return v.end
 		}
 		if result.Error == nil {
 			next[send.GetPartition()] += int32(len(send.Records))
 		}
 		resume = &v1.ProduceSessionResume{
-			Producer: resume.Producer, PartitionCount: resume.PartitionCount, NextMessageId: send.MessageId + 1,
+			Producer: resume.Producer, TopicId: resume.TopicId, PartitionCount: resume.PartitionCount, NextMessageId: send.MessageId + 1,
 		}
 		for partition, sequence := range next {
 			resume.NextSequences = append(resume.NextSequences,
@@ -197,10 +221,10 @@ func (f *fakeTopic) ProduceSession(stream grpc.BidiStreamingServer[v1.ProduceSes
 			MessageId: send.MessageId, Resume: resume, Results: []*v1.ProduceResponse_PartitionResult{result},
 		}
 		if result.Error != nil {
-			if err := stream.Send(answer); err != nil || f.aliveIntervalMs == 0 {
+			if err := stream.Send(answer); err != nil {
 				return err
 			}
-			return stream.Send(&v1.ProduceSessionResponse{MessageId: -2, Notice: &current.ProduceSessionResponse_End_{End: &current.ProduceSessionResponse_End{}}})
+			return stream.Send(endNotice(&v1.ProduceSessionResponse_End{}))
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // Records above the usual limits. The conformance case large_batches has them with a real broker.
 
-func TestABrokerWithALayoutDecidesAboutALargeRecord(t *testing.T) {
+func TestTheBrokerDecidesAboutALargeRecord(t *testing.T) {
 	for _, inDoubt := range []bool{false, true} {
 		w, shared := withLeader(t, ProducerOptions{ThroughOneBroker: true})
 		session := w.router.shared()

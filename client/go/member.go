@@ -28,7 +28,7 @@ type member struct {
 	changed   signal // There might be something for Next or Commit.
 
 	mu      sync.Mutex
-	token   []byte // Resumes the membership. Nil before the first stream, and with an older broker.
+	token   []byte // Resumes the membership. Nil until a broker has responded.
 	stream  memberStream
 	claims  claims
 	told    claims // With callbacks for rebalances: those that the caller knows as assigned.
@@ -347,13 +347,8 @@ func (m *member) lose() {
 	if m.lost != nil {
 		return
 	}
-	if m.token == nil && m.presence == present { // An older broker doesn't say what became of the offsets when a stream breaks.
-		m.lost = newError(ReasonOutcomeUnknown,
-			"Some offsets might not have been committed. The group might read these records again.", nil)
-	} else {
-		m.lost = newError(ReasonFencedMemberEpoch,
-			"The member lost partitions before their offsets were committed. The group might read these records again.", nil)
-	}
+	m.lost = newError(ReasonFencedMemberEpoch,
+		"The member lost partitions before their offsets were committed. The group might read these records again.", nil)
 	m.warn(m.lost)
 }
 

@@ -60,9 +60,8 @@ func TestASeekDropsWhatHasArrivedAndSurvivesItsStream(t *testing.T) {
 		t.Errorf("the consumer resumes with %v", open.Processed)
 	}
 	wantNoError(t, consumer.Seek("t", 0, 7))
-	member.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{
-		Partitions: []*v1.TopicPartitions{{Topic: "t", Partitions: []int32{0}}}, Resumed: true,
-	}}})
+	member.greet("1")
+	member.assign("2", true)
 	member.sendAfterSeek(1, 0, 0, "early")
 	member.sendAfterSeek(2, member.wantSeek(7), 7, "later")
 	wantNext(t, consumer, "later", 7)
@@ -117,7 +116,9 @@ func TestOnRevokedFollowsTheLastRecordAndCanCommit(t *testing.T) {
 		cancel()
 	}
 	consumer, _, member := readFirst(t, options)
-	member.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{}}})
+	member.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{
+		Assignment: &v1.ConsumeResponse_Assignment{ResumeToken: []byte("2")},
+	}})
 	wantNext(t, consumer, "b", 1)
 	wantLog(t, log, "assigned[0]")
 	waiting := inBackground(func() error {

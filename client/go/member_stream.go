@@ -18,7 +18,7 @@ type memberStream struct {
 	isOpen    bool
 	interrupt func(error)
 	openedAt  int64         // The version that Open.processed covers.
-	interval  time.Duration // Of the broker's signs of life. 0 for an older broker, which starts with an assignment.
+	interval  time.Duration // Of the broker's signs of life. 0 before the first one.
 	joined    bool          // The first assignment has arrived.
 	asked     int64         // The version of the commit without an answer. 0: none. There is at most one.
 	released  int64         // The last version of the claims that have ended with acknowledged progress.
@@ -123,16 +123,11 @@ func (m *member) isLeaving() bool { return m.leaving || m.presence != present }
 func (m *member) advance() {
 	stream := &m.stream
 	if m.wanted > m.committed && stream.joined && stream.asked == 0 {
-		isOlder := stream.interval == 0 // It ignores `acknowledged`.
-		offsets := m.offsets(func(c *claim) bool { return c.version > m.committed && (isOlder || !c.acknowledged) })
-		if isOlder && len(offsets) == 0 {
-			m.committed = m.version
-		} else {
-			stream.asked = m.version
-			m.send(&v1.ConsumeRequest{Kind: &v1.ConsumeRequest_Commit_{
-				Commit: &v1.ConsumeRequest_Commit{Offsets: offsets, CommitId: m.version, Acknowledged: true},
-			}})
-		}
+		offsets := m.offsets(func(c *claim) bool { return c.version > m.committed && !c.acknowledged })
+		stream.asked = m.version
+		m.send(&v1.ConsumeRequest{Kind: &v1.ConsumeRequest_Commit_{
+			Commit: &v1.ConsumeRequest_Commit{Offsets: offsets, CommitId: m.version, Acknowledged: true},
+		}})
 	}
 	if m.wanted <= m.committed {
 		m.wanted = 0
@@ -148,6 +143,9 @@ func (m *member) receive(response *v1.ConsumeResponse) (liveness, *Error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	defer m.changed.raise()
+	if m.stream.interval == 0 && response.GetAlive() == nil && response.GetStopping() == nil {
+		return liveness{}, errBrokerTooOld
+	}
 	progress := false
 	switch kind := response.GetKind().(type) {
 	case *v1.ConsumeResponse_Alive_:
@@ -192,9 +190,7 @@ func (m *member) enqueue(message *v1.ConsumeResponse, partition topicPartition) 
 }
 
 func (m *member) assign(assignment *v1.ConsumeResponse_Assignment) {
-	if token := assignment.GetResumeToken(); len(token) > 0 || m.stream.interval == 0 {
-		m.token = token // At an older broker, the consumer is a new member that the last token doesn't stand for.
-	}
+	m.token = assignment.GetResumeToken()
 	assigned, revoked := topicIDs(assignment.GetPartitions()), topicIDs(assignment.GetRevoked())
 	isFirst := !m.stream.joined
 	m.stream.joined, m.stream.assignment = true, assignment
@@ -235,11 +231,8 @@ func topicIDs(topics []*v1.TopicPartitions) map[topicPartition]string {
 	return all
 }
 
-// answered handles the answer to a commit, or a report that the broker failed to commit acknowledged records. An older
-// broker doesn't say which of them it is.
+// answered handles the answer to a commit, or a report that the broker failed to commit acknowledged records.
 func (m *member) answered(answer *v1.ConsumeResponse_Committed) {
-	asked := m.stream.asked
-	isAnswer := asked != 0 && (answer.GetCommitId() == asked || m.stream.interval == 0)
 	var refusal *Error
 	for _, result := range answer.GetResults() {
 		if result.GetError() == nil {
@@ -247,7 +240,6 @@ func (m *member) answered(answer *v1.ConsumeResponse_Committed) {
 		}
 		e, c := errorFromProto(result.GetError()), m.claims[topicPartition{result.GetTopic(), result.GetPartition()}]
 		switch {
-		case c == nil && isAnswer && m.stream.interval == 0: // It was released since then, with its offset.
 		case c == nil:
 			m.lose()
 		case c.revoked && e.Reason == ReasonFencedMemberEpoch:
@@ -260,7 +252,8 @@ func (m *member) answered(answer *v1.ConsumeResponse_Committed) {
 	if refusal != nil {
 		m.warn(refusal)
 	}
-	if !isAnswer {
+	asked := m.stream.asked
+	if asked == 0 || answer.GetCommitId() != asked {
 		return
 	}
 	m.stream.asked = 0
@@ -302,11 +295,8 @@ func (m *member) ended(e *Error) streamEnd {
 	if stream.released > m.committed {
 		m.lose()
 	}
-	final := e.isFinal()
-	if e.Reason == ReasonFencedMemberEpoch || e.Reason == "UNKNOWN_MEMBER" {
-		// An older broker joins again by itself, unless another process has taken the instance id.
-		final = stream.interval == 0 && m.options.InstanceID != ""
-	}
+	// A member that the group has removed joins again on the next stream.
+	final := e.isFinal() && e.Reason != ReasonFencedMemberEpoch && e.Reason != "UNKNOWN_MEMBER"
 	if final && m.failure == nil {
 		m.failure = e
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -42,7 +43,7 @@ func startLoop(t *testing.T) *loopTest {
 	return l
 }
 
-// wantLeft checks that the member leaves, and has sent no acknowledgment, and no offset but this one.
+// wantLeft checks that the member leaves, and has sent no acknowledgment, and no offset but this one. -1: no commit.
 func (m *fakeMember) wantLeft(offset int64) {
 	m.t.Helper()
 	for {
@@ -51,10 +52,12 @@ func (m *fakeMember) wantLeft(offset int64) {
 			m.end <- nil
 			return
 		}
-		if offsets := request.GetCommit().GetOffsets(); len(offsets) != 1 || offsets[0].GetOffset() != offset {
+		commit := request.GetCommit()
+		isOther := func(o *v1.PartitionOffset) bool { return o.GetOffset() != offset }
+		if commit == nil || offset < 0 || slices.ContainsFunc(commit.Offsets, isOther) {
 			m.t.Fatalf("the member sent %v, %v", request, err)
 		}
-		m.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Committed_{Committed: &v1.ConsumeResponse_Committed{}}})
+		m.sendCommitted(commit.CommitId, "")
 	}
 }
 
@@ -180,6 +183,7 @@ func newBunchTest(t *testing.T) bunchTest {
 }
 
 func (b bunchTest) assigned(epoch int32) {
+	b.receive(aliveResponse(patientIntervalMs, ""))
 	b.receive(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{
 		MemberId: "m", MemberEpoch: epoch, ResumeToken: []byte("token"), Resumed: true,
 		Partitions: []*v1.TopicPartitions{{Topic: "t", Partitions: []int32{0, 1}}},

@@ -25,7 +25,7 @@ type ProducerOptions struct {
 	BufferBytes     int64         // The limit for records without a result. Send waits when it is reached. 0: 32 MiB.
 
 	// A batch has at most this many bytes, or a single record. At most 4 MiB. 0: as many as the topic's max.message.bytes
-	// allows, and 256 KiB with brokers up to version 0.4.0.
+	// allows.
 	BatchBytes int64
 
 	// Send a topic's records through one broker, which forwards them. Default: straight to each leader that can be reached.

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 func wantStored(t *testing.T, deliveries []*Delivery, partition int32, offset int64) {
@@ -88,7 +88,7 @@ func TestBrokenStreamsLoseRepeatAndReorderNothing(t *testing.T) {
 
 func TestBatchesShrinkToTheLimitOfTheTopic(t *testing.T) {
 	topic, refusals := newFakeTopic(1), 0
-	topic.aliveIntervalMs, topic.openError = 60_000, "LEADER_UNKNOWN" // So that the first batches are full.
+	topic.batchBytesMax, topic.openError = 1<<20, "LEADER_UNKNOWN" // So that the first batches are full.
 	topic.judge = func(send *v1.ProduceSessionRequest_Send) verdict {
 		if len(send.Records) <= 30 {
 			return verdict{}
@@ -169,6 +169,15 @@ func TestServerWithoutTheService(t *testing.T) {
 	wantError(t, sendValues(t, producer, 0, "a")[0], "NOT_SUPPORTED", Rejected)
 }
 
+func TestAProducerRefusesABrokerThatIsTooOld(t *testing.T) {
+	opened := openedAnswer(&v1.ProduceSessionResume{PartitionCount: 1}, 0)
+	opened.ClusterId, opened.Layout = "", nil
+	producer := newTestProducer(t, ProducerOptions{Brokers: []string{(&hangingBroker{opened: opened}).serve(t)}})
+	wantError(t, sendValues(t, producer, 0, "a")[0], "NOT_SUPPORTED", Rejected)
+	sendValues(t, producer, 0, "b")
+	wantFailure(t, producer.Flush(testContext(t)), "NOT_SUPPORTED", "older than version 0.5.0")
+}
+
 // A record that might have been stored is sent again after it has failed, so that its sequence number isn't reused.
 func TestRecordWithoutAnswerHasUnknownOutcome(t *testing.T) {
 	for _, stored := range []bool{true, false} {
@@ -176,19 +185,20 @@ func TestRecordWithoutAnswerHasUnknownOutcome(t *testing.T) {
 			topic := newFakeTopic(1)
 			producer := newTestProducer(t, ProducerOptions{Brokers: []string{topic.serve(t)}})
 			wantStored(t, sendValues(t, producer, 0, "a"), 0, 0)
-			reached := make(chan struct{}, 10)
+			reached, expired := make(chan struct{}), make(chan struct{})
 			topic.change(func() {
 				topic.judge = func(*v1.ProduceSessionRequest_Send) verdict {
-					reached <- struct{}{}
-					return verdict{skip: !stored, hang: true}
+					topic.judge = nil
+					close(reached)
+					<-expired
+					return verdict{skip: !stored, end: errBroken}
 				}
 			})
 			doubtful := sendValues(t, producer, 0, "b")
 			<-reached
 			expireAll(producer)
+			close(expired)
 			wantError(t, doubtful[0], ReasonOutcomeUnknown, Unknown)
-			topic.change(func() { topic.judge = nil })
-			expireAll(producer) // Ends a stream that hangs again.
 			wantStored(t, sendValues(t, producer, 0, "c"), 0, 2)
 			wantValues(t, topic, 0, []string{"a", "b", "c"})
 		})
@@ -219,12 +229,12 @@ func TestTooLargeRecordFailsAlone(t *testing.T) {
 	wantValues(t, topic, 0, numbers(0, 20))
 }
 
-func TestNewPartitionsStartANewSession(t *testing.T) {
+func TestARecreatedTopicStartsANewSession(t *testing.T) {
 	topic := newFakeTopic(1)
 	producer := newTestProducer(t, ProducerOptions{Brokers: []string{topic.serve(t)}})
 	wantStored(t, sendValues(t, producer, 0, "a"), 0, 0)
 	topic.change(func() {
-		topic.partitions = 7
+		topic.id, topic.partitions = 1, 7
 		topic.judge = func(*v1.ProduceSessionRequest_Send) verdict {
 			topic.judge = nil
 			return verdict{skip: true, end: brokerError("LEADER_UNKNOWN")}

@@ -259,7 +259,7 @@ func TestAFinalErrorEndsAllCallsOfAQueueConsumer(t *testing.T) {
 	wantFailure(t, consumer.Close(testContext(t)), ReasonOutcomeUnknown, "")
 }
 
-func TestAnOlderBrokerHasNoQueues(t *testing.T) {
+func TestServerWithoutTheQueueService(t *testing.T) {
 	options := QueueConsumerOptions{Brokers: []string{serve(t, func(*grpc.Server) {})}, Queue: "q"}
 	wantFailure(t, Work(testContext(t), WorkOptions{Consumer: options}, nil), "NOT_SUPPORTED", "Upgrade")
 }

@@ -42,9 +42,7 @@ func TestErrorsAgreeWithTheDocumentation(t *testing.T) {
 			t.Errorf("%s: retriable %v, outcome %s; documented: %s, %s", e.Reason, e.Retriable, e.Outcome, columns[2], columns[3])
 		}
 	}
-	for _, reasons := range []map[string]bool{
-		retriableReasons, unknownReasons, refusesFirst, refusesRecord, losesSession, deniesAccess,
-	} {
+	for _, reasons := range []map[string]bool{retriableReasons, unknownReasons, refusesRecord, losesSession, deniesAccess} {
 		for reason := range reasons {
 			if !documented[reason] {
 				t.Errorf("%s isn't in docs/errors.md", reason)

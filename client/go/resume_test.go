@@ -16,70 +16,11 @@ import (
 	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
-// These tests have brokers that send signs of life. Those in consumer_test.go and producer_test.go are older brokers.
-
-// With this interval, a client doesn't give a broker up during a test.
-const patientIntervalMs = 60_000
-
-func aliveResponse(intervalMs int32, token string) *v1.ConsumeResponse {
-	return &v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Alive_{
-		Alive: &v1.ConsumeResponse_Alive{IntervalMs: intervalMs, ResumeToken: []byte(token)},
-	}}
-}
-
-// accept waits for the consumer's next stream and its first message.
-func (f *fakeGroup) accept() (*fakeMember, *v1.ConsumeRequest_Open) {
-	f.t.Helper()
-	select {
-	case member := <-f.streams:
-		return member, member.receive().GetOpen()
-	case <-time.After(testTime):
-		f.t.Fatal("the consumer opens no stream")
-		return nil, nil
-	}
-}
-
-// resume accepts a stream that has the token `want`, and assigns partition 0 with the token `next`.
-func (f *fakeGroup) resume(want, next string, resumed bool) (*fakeMember, *v1.ConsumeRequest_Open) {
-	f.t.Helper()
-	member, open := f.accept()
-	if !open.GetResumable() || string(open.GetResumeToken()) != want {
-		f.t.Fatalf("the consumer opens with %v, not with the token %q", open, want)
-	}
-	member.send(aliveResponse(patientIntervalMs, "before "+next))
-	if request := member.receive(); request.GetAlive() == nil {
-		f.t.Fatalf("the consumer replies to a sign of life with %v", request)
-	}
-	member.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Assignment_{Assignment: &v1.ConsumeResponse_Assignment{
-		Partitions: []*v1.TopicPartitions{{Topic: "t", Partitions: []int32{0}}}, ResumeToken: []byte(next), Resumed: resumed,
-	}}})
-	return member, open
-}
-
-func (m *fakeMember) sendCommitted(id int64, reason string) {
-	m.t.Helper()
-	answer := &v1.ConsumeResponse_Committed{CommitId: id}
-	if reason != "" {
-		answer.Results = []*v1.PartitionOffsetResult{{Topic: "t", Error: &v1.Error{Reason: reason}}}
-	}
-	m.send(&v1.ConsumeResponse{Kind: &v1.ConsumeResponse_Committed_{Committed: answer}})
-}
-
-// wantCommit returns the id of the next request, which must be a commit.
-func (m *fakeMember) wantCommit() int64 {
-	m.t.Helper()
-	request := m.receive()
-	if request.GetCommit().GetCommitId() < 1 || !request.GetCommit().GetAcknowledged() {
-		m.t.Fatalf("the consumer sent %v, not a commit", request)
-	}
-	return request.GetCommit().GetCommitId()
-}
-
 // readFirst returns a consumer that has the record "a" in hand, at offset 0.
 func readFirst(t *testing.T, options ConsumerOptions) (*Consumer, *fakeGroup, *fakeMember) {
 	t.Helper()
 	consumer, group := newTestConsumer(t, options)
-	member, _ := group.resume("", "1", false)
+	member := group.join()
 	member.sendRecords(1, 0, "a", "b")
 	wantNext(t, consumer, "a", 0)
 	return consumer, group, member
@@ -236,8 +177,10 @@ func startWithFirst(c *connections) {
 }
 
 func TestAProducerLeavesAHangingBroker(t *testing.T) {
-	resume := &v1.ProduceSessionResume{Producer: &v1.ProducerIdentity{ProducerId: 9}, PartitionCount: 1}
-	for _, opened := range []*v1.ProduceSessionResponse{nil, {MessageId: -1, Resume: resume, AliveIntervalMs: 1}} {
+	resume := &v1.ProduceSessionResume{Producer: &v1.ProducerIdentity{ProducerId: 9}, TopicId: []byte{0}, PartitionCount: 1}
+	impatient := openedAnswer(resume, 1000)
+	impatient.AliveIntervalMs = 1
+	for _, opened := range []*v1.ProduceSessionResponse{nil, impatient} {
 		topic, hanging := newFakeTopic(1), &hangingBroker{opened: opened}
 		producer := newTestProducer(t, ProducerOptions{Brokers: []string{hanging.serve(t), topic.serve(t)}})
 		startWithFirst(producer.connections)

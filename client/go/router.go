@@ -24,7 +24,7 @@ type router struct {
 
 	mu        sync.Mutex
 	sessions  []*session // The shared one, and then one for each broker that has led a partition.
-	clusterID string     // From the shared session. Empty with older brokers.
+	clusterID string     // From the shared session.
 	topicID   []byte     // From the shared session.
 	layout    *v1.ProduceSessionResponse_Layout
 	leaders   map[int32]*session // By partition, as in the layout.
@@ -109,10 +109,10 @@ func (r *router) reroute() {
 // identify takes the topic and its cluster from the answer to the shared session's `open`.
 func (r *router) identify(opened *v1.ProduceSessionResponse) {
 	if topicID := opened.GetResume().GetTopicId(); !bytes.Equal(topicID, r.topicID) { // The topic is new, or was recreated.
-		r.topicID, r.clusterID, r.shape, r.newestSettled = topicID, "", shape{}, 0
+		r.topicID, r.shape, r.newestSettled = topicID, shape{}, 0
 		r.useLayout(nil)
 	}
-	r.clusterID = cmp.Or(opened.GetClusterId(), r.clusterID)
+	r.clusterID = opened.GetClusterId()
 }
 
 // learn takes what a response on the session's stream says about the topic.

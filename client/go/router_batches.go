@@ -9,12 +9,8 @@ import (
 	"time"
 )
 
-const (
-	// Without a layout. See ProducerOptions.BatchBytes.
-	batchBytesDefault = 256 << 10
-	// Then records without a key go to the next partition.
-	keylessBytesMax = 16 << 10
-)
+// After so many bytes, records without a key go to the next partition.
+const keylessBytesMax = 16 << 10
 
 // batching is the part of a router that puts records into batches.
 type batching struct {
@@ -113,12 +109,11 @@ func (r *router) reshape(partitions int32) {
 	next := shape{partitions: partitions, messageBytesMax: math.MaxInt32}
 	for _, s := range r.sessions {
 		if s.leader == nil || s.leader.trusted {
-			next.messageBytesMax = min(next.messageBytesMax, cmp.Or(s.messageBytesMax, math.MaxInt32))
+			next.messageBytesMax = min(next.messageBytesMax, s.messageBytesMax)
 		}
 	}
 	option, advice := r.producer.options.BatchBytes, r.layout.GetBatchBytesMax()
-	next.batchBytesMax = min(cmp.Or(option, advice, batchBytesDefault), cmp.Or(advice, batchBytesLimit), batchBytesLimit,
-		cmp.Or(r.refusedBytes/2, batchBytesLimit), next.messageBytesMax)
+	next.batchBytesMax = min(cmp.Or(option, batchBytesLimit), advice, cmp.Or(r.refusedBytes/2, batchBytesLimit), next.messageBytesMax)
 	if next != r.shape {
 		r.shape, r.keyless = next, rand.Int32N(partitions)
 		r.placeAgain()
@@ -186,7 +181,6 @@ func (r *router) expire(now time.Duration) {
 			r.fail(p, isBusy, timeout)
 		})
 		s.dropFinished()
-		s.stream.interruptOlderBroker(now, r.producer.options.DeliveryTimeout)
 	}
 	r.expiration = nil
 	if next != 0 {

@@ -108,8 +108,9 @@ func TestALearnedAddressMustHaveTheSameCluster(t *testing.T) {
 	for _, isLearned := range []bool{true, false} {
 		shared.ended(errSilent, w.now)
 		shared.aim(destination{isLearned: isLearned})
-		_, failure := shared.receive(&v1.ProduceSessionResponse{MessageId: -1, Resume: stream.resume, ClusterId: "other"})
-		if (failure != nil) != isLearned {
+		opened := openedAnswer(stream.resume, 900)
+		opened.ClusterId = "other"
+		if _, failure := shared.receive(opened); failure != map[bool]*Error{true: errOtherBroker}[isLearned] {
 			t.Errorf("learned: %v. The session fails with %v", isLearned, failure)
 		}
 	}

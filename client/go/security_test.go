@@ -24,7 +24,7 @@ import (
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
-	v1 "github.com/catamaran-log/catamaran/client/go/internal/catamaranv1"
+	v1 "github.com/catamaran-log/catamaran/client/go/catamaranv1"
 )
 
 func must[T any](value T, err error) T {

@@ -46,10 +46,10 @@ func (l *leader) distrust(now time.Duration) {
 // admits returns whether this answer to `open` is from the broker that the stream was meant for.
 func (s *session) admits(answer *v1.ProduceSessionResponse) bool {
 	r, to := s.router, s.stream.to
-	if to.leaderAddress == "" { // An older broker names no cluster.
-		return !to.isLearned || r.clusterID == "" || answer.GetClusterId() == "" || answer.GetClusterId() == r.clusterID
+	if to.leaderAddress == "" {
+		return !to.isLearned || r.clusterID == "" || answer.GetClusterId() == r.clusterID
 	}
-	return to.leaderAddress == s.leader.address && r.clusterID != "" && answer.GetClusterId() == r.clusterID &&
+	return to.leaderAddress == s.leader.address && answer.GetClusterId() == r.clusterID &&
 		answer.GetBrokerId() == s.leader.brokerID && bytes.Equal(answer.GetResume().GetTopicId(), r.topicID)
 }
 

@@ -43,7 +43,6 @@ type sessionWorld struct {
 	t       *testing.T
 	seed    uint64
 	random  *rand.Rand
-	older   bool // The brokers send no layout, and answer in order.
 	breaks  bool // Streams end while their messages can still be stored.
 	invalid bool // Some records can never be stored.
 	harsh   bool // Both. Also, records expire, sessions and topics are lost, and any batch can be refused, even a stored one.
@@ -103,7 +102,7 @@ func newSessionWorld(t *testing.T, seed uint64) *sessionWorld {
 	producer := &Producer{options: ProducerOptions{DeliveryTimeout: time.Hour}}
 	w := &sessionWorld{
 		t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 0)), router: newRouter(producer, "t", func(*session) {}),
-		older: seed%5 == 1, breaks: seed%4 != 0, invalid: seed%4 != 1, harsh: seed%4 >= 2, now: time.Second,
+		breaks: seed%4 != 0, invalid: seed%4 != 1, harsh: seed%4 >= 2, now: time.Second,
 		partitions: 2, logs: map[modelLog][]int64{}, offsets: map[fakeProducer][]int64{}, streams: map[*session]*modelStream{},
 	}
 	w.elect()
@@ -263,11 +262,9 @@ func (w *sessionWorld) open(session *session, withFault bool) *modelStream {
 	}
 	answer := &v1.ProduceSessionResponse{
 		MessageId: -1, Resume: resume, WindowBytes: 5000, MessageBytesMax: modelMessageBytesMax, AliveIntervalMs: 1000,
+		ClusterId: "c",
 	}
-	if !w.older {
-		answer.ClusterId = "c"
-		_, _ = fmt.Sscanf(address, "%d:", &answer.BrokerId)
-	}
+	_, _ = fmt.Sscanf(address, "%d:", &answer.BrokerId)
 	if s.isWrong && fault == 3 {
 		answer.ClusterId = "other"
 	} else if s.isWrong {
@@ -284,7 +281,7 @@ func (w *sessionWorld) respond(s *modelStream, response *v1.ProduceSessionRespon
 	}
 	if s.resume.TopicId[0] == w.topic {
 		response.PartitionCount = w.partitions
-		if !w.older && s.layout != w.layout {
+		if s.layout != w.layout {
 			response.Layout, s.layout = w.layout, w.layout
 		}
 	}
@@ -357,14 +354,12 @@ func (w *sessionWorld) answer(s *modelStream, reason string) {
 	if len(s.appends) == 0 {
 		return
 	}
-	at, offset := 0, int64(0)
-	if !w.older {
-		producer := s.appends[w.random.IntN(len(s.appends))].producer
-		at = slices.IndexFunc(s.appends, func(a modelAppend) bool { return a.producer == producer })
-		w.overtaking += min(at, 1)
-	}
+	producer := s.appends[w.random.IntN(len(s.appends))].producer
+	at := slices.IndexFunc(s.appends, func(a modelAppend) bool { return a.producer == producer })
+	w.overtaking += min(at, 1)
 	a := s.appends[at]
 	s.appends = slices.Delete(s.appends, at, at+1)
+	var offset int64
 	if reason == "" {
 		offset, reason = w.store(a)
 	}
@@ -394,7 +389,7 @@ func (w *sessionWorld) endWithNotice(s *modelStream, status *Error, useAnotherBr
 			}
 		}
 	}
-	w.respond(s, &v1.ProduceSessionResponse{MessageId: -2, Notice: &v1.ProduceSessionResponse_End_{End: end}})
+	w.respond(s, endNotice(end))
 	s.appends, s.status = nil, status
 }
 

@@ -34,13 +34,11 @@ var (
 // sessionStream is what a session knows about its current stream. It's zero between two streams.
 type sessionStream struct {
 	to         destination
-	interrupt  func(error)
 	opened     *v1.ProduceSessionResponse // The answer to `open`, once it has been checked.
 	nextID     int64
 	sent       int // Batches with isSent.
 	sentBytes  int64
 	unanswered map[int32]int // The same batches by partition.
-	heardAt    time.Duration // When the last response arrived.
 	usedAt     time.Duration // When the last answer arrived.
 	hasRefusal bool          // So the broker ends the stream.
 	isUnneeded bool          // So the session ends the stream.
@@ -57,11 +55,10 @@ func (s *session) aim(to destination) {
 	}
 }
 
-func (s *session) open(interrupt func(error)) *encoded {
+func (s *session) open(func(error)) *encoded {
 	r := s.router
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	s.stream.interrupt = interrupt
 	timeout := min(r.producer.options.DeliveryTimeout, acknowledgmentTimeout)
 	open := &v1.ProduceSessionRequest_Open{
 		Topic: r.topic, TimeoutMs: int32(max(timeout.Milliseconds(), 1)), Resume: s.resume,
@@ -105,8 +102,6 @@ func (s *session) firstSendable(waiting []*batch) int {
 		case r.held[b.partition] != nil && !b.inDoubt:
 		case unanswered >= unansweredBatchesMax || slices.Contains(crowded, b.partition):
 		case unanswered > 0 && r.filling[b.partition] == b: // Records gather until they fill the batch.
-		case stream.sent > 0 && stream.mustWait(s.batches[0], b):
-			return -1
 		case stream.sent == 0 || stream.sentBytes+b.size <= stream.opened.GetWindowBytes():
 			return i
 		case unanswered == 0: // If smaller batches could pass it, this one might never get room.
@@ -126,7 +121,6 @@ func (s *session) receiveAt(response *v1.ProduceSessionResponse, now time.Durati
 	r, stream := s.router, &s.stream
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	stream.heardAt = now
 	var failure *Error
 	switch {
 	case stream.opened == nil:
@@ -154,12 +148,15 @@ func (s *session) opened(answer *v1.ProduceSessionResponse) *Error {
 	if answer.GetResume().GetPartitionCount() < 1 {
 		return errUnexpectedAnswer
 	}
+	if answer.GetLayout() == nil {
+		return errBrokerTooOld
+	}
 	if !s.admits(answer) {
 		return errOtherBroker
 	}
 	limit := sendableBytesMax(answer)
 	for _, b := range s.batches {
-		if b.inDoubt && limit > 0 && b.size > limit {
+		if b.inDoubt && b.size > limit {
 			return tooLarge(b.size, limit) // The batch can't be sent again, so the session can't be resumed.
 		}
 	}
@@ -174,18 +171,17 @@ func (s *session) opened(answer *v1.ProduceSessionResponse) *Error {
 	return nil
 }
 
-// sendableBytesMax returns the size of the largest message for this stream. 0: not known. The limit of a broker that sends a
-// layout can change while the stream lasts, so that broker decides. A message above the window travels alone, so a refusal
-// has only one explanation.
+// sendableBytesMax returns the size of the largest message for this stream. The broker's limit can change while the stream
+// lasts, so the broker decides. A message above the window travels alone, so a refusal has only one explanation.
 func sendableBytesMax(opened *v1.ProduceSessionResponse) int64 {
 	limit := opened.GetMessageBytesMax()
-	if opened.GetLayout() != nil && limit > opened.GetWindowBytes() {
+	if limit > opened.GetWindowBytes() {
 		return max(limit, raisedMessageBytesMax)
 	}
 	return limit
 }
 
-// answered handles the answer to the first batch of any partition. Those of an older broker have the order of the messages.
+// answered handles the answer to the first batch of any partition.
 func (s *session) answered(answer *v1.ProduceSessionResponse) *Error {
 	r, stream := s.router, &s.stream
 	sent := s.batches[:stream.sent]
@@ -249,9 +245,9 @@ func (s *session) conclude(stream *sessionStream, e *Error, now time.Duration) b
 	}
 	s.lastError = e
 	sent := slices.Clone(s.batches[:stream.sent])
-	isUnread := stream.end == nil && len(sent) == 1 && e.Reason == "REQUEST_TOO_LARGE" // No broker sends a notice then.
-	if stream.isOlderBroker() || isUnread {
-		stream.guessEnd(e, sent)
+	if stream.end == nil && len(sent) == 1 && e.Reason == "REQUEST_TOO_LARGE" {
+		// The broker couldn't read the message, so it has sent neither an answer nor a notice.
+		sent[0].refusal, stream.hasRefusal, stream.end = cmp.Or(sent[0].refusal, e), true, &v1.ProduceSessionResponse_End{}
 	}
 	inDoubt := map[int32]bool{} // A later batch of the partition is.
 	for _, b := range slices.Backward(sent) {
@@ -322,8 +318,8 @@ func (s *session) notOpened(e *Error, now time.Duration) bool {
 	return true
 }
 
-// postpone moves the batches of a partition to the end. If one can't be written, the broker ends the stream, and an older
-// one answers no later message. So that partition would block all others.
+// postpone moves the batches of a partition to the end. If one can't be written, the broker ends the stream. At the
+// front of each new stream, that partition could fill the window and block all others.
 func (s *session) postpone(partition int32) {
 	isPostponed := func(b *batch) bool { return b.partition == partition }
 	postponed := slices.DeleteFunc(slices.Clone(s.batches), func(b *batch) bool { return !isPostponed(b) })

@@ -46,7 +46,7 @@ type streamLogic[Request, Response any] interface {
 
 // liveness is what a response shows about its broker.
 type liveness struct {
-	interval  time.Duration // The next response is due within this time. 0: an older broker, which promises nothing.
+	interval  time.Duration // The next response is due within this time.
 	intervals int           // So many can pass without a response. 0: silentIntervalsMax.
 	progress  bool          // The response has records or the result of a request.
 }
@@ -55,6 +55,10 @@ type liveness struct {
 var errEnded = newError(ReasonOutcomeUnknown, "The broker ended the stream.", nil)
 
 var errSilent = newError(ReasonOutcomeUnknown, "The broker didn't answer in time.", nil)
+
+// errBrokerTooOld ends a stream whose first response lacks what every supported broker sends.
+var errBrokerTooOld = newError("NOT_SUPPORTED",
+	"The broker is older than version 0.5.0. Upgrade it, or use the library of its version.", nil)
 
 // exchange runs one stream to the route's broker, and returns why it ended. By then, it has stopped calling logic.
 // `sendable` is raised when logic might have another request.
@@ -152,16 +156,12 @@ func read[Request, Response any](
 	}
 }
 
-// watch ends a stream whose broker is silent. After each response, `limits` has the time for the next one. 0: no limit.
+// watch ends a stream whose broker is silent. After each response, `limits` has the time for the next one.
 func watch(ctx context.Context, limit time.Duration, limits <-chan time.Duration, received func() int64, cancel func(error)) {
 	for steps := 0; steps < silenceSteps; {
 		before := received()
-		var step <-chan time.Time
-		if limit > 0 {
-			step = time.After(limit / silenceSteps)
-		}
 		select {
-		case <-step:
+		case <-time.After(limit / silenceSteps):
 			if steps++; received()-before >= arrivingBytesMin {
 				steps = 0
 			}

@@ -299,7 +299,7 @@ func TestAnAbortIsRepeatedOnlyIfItHadNoEffect(t *testing.T) {
 	}
 }
 
-func TestAnOlderBrokerHasNoWriters(t *testing.T) {
+func TestServerWithoutTheTransactionService(t *testing.T) {
 	_, err := OpenWriter(testContext(t), WriterOptions{Brokers: []string{serve(t, func(*grpc.Server) {})}, Name: "w"})
 	wantFailure(t, err, "NOT_SUPPORTED", "")
 }
