@@ -112,7 +112,7 @@ export interface ProducerOptions extends ConnectionOptions {
    * partition have no answer. Default: 5.
    */
   lingerMs?: number;
-  /** The size at which a batch is full. Default: the topic's limit, at most 4 MiB; 256 KiB with brokers before 0.5. */
+  /** The size at which a batch is full. Default: the topic's limit, at most 4 MiB. */
   batchBytes?: number;
   /**
    * Whether records go straight to their partition's leader, if its address can be reached. Otherwise one broker

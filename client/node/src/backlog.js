@@ -11,7 +11,7 @@
 import { Batch } from './batch.js';
 
 export const UNPLACED = -1;
-const BATCH_BYTES = 256 << 10; // if neither the user nor a broker names a limit
+const BATCH_BYTES = 256 << 10; // until a broker names the topic's limit, unless the user sets one
 const BATCH_WEIGHT_MAX = 4 << 20;
 const OPEN_BATCH_MS_MAX = 1_000; // the records of a batch time out together
 // A broker stores so many batches of a partition at a time. A further one would only wait there, so it keeps filling.

@@ -25,8 +25,6 @@ export class Batch {
   id;
   /** Whether an earlier attempt might have stored it. */
   mightBeStored = false;
-  /** Like `mightBeStored`, but not if it only stood behind a message that an older broker has refused. */
-  isInDoubt = false;
   /** Whether the broker might well refuse it. Nothing is sent behind it then, which would have to be sent again. */
   isSuspect = false;
 

@@ -72,11 +72,6 @@ export class Connection {
     return host === this.#socket?.remoteAddress && port === this.#socket.remotePort;
   }
 
-  /** @param {() => void} onAnswer */
-  ping(onAnswer) {
-    if (this.#session?.destroyed === false) this.#session.ping((error) => error || onAnswer());
-  }
-
   /** @returns {Promise<http2.ClientHttp2Session>} */
   #connect() {
     return new Promise((resolve, reject) => {

@@ -143,7 +143,7 @@ export class Consumer {
     this.#onStopped = options.onStopped;
     this.#brokers = new Brokers(bootstrap, options);
     if (this.#settings.topics.length === 0) this.#warn('no topics', 'this member has no topics, and will get no records.');
-    this.#member = new Member((request) => this.#link.stream?.write(encode(METHOD, request)), this.#warn, !!instanceId);
+    this.#member = new Member((request) => this.#link.stream?.write(encode(METHOD, request)), this.#warn);
     /** @type {Link<typeof METHOD>} */
     const link = new Link(this.#brokers, METHOD, {
       isWanted: () => !this.#member.error && !this.#member.isAway,

@@ -73,6 +73,10 @@ export function outcomeUnknown(what, last) {
   return new CatamaranError('OUTCOME_UNKNOWN', `${what} Cause: ${cause}`);
 }
 
+/** For a stream whose first response lacks what every supported broker sends. */
+export const brokerTooOld = () => new CatamaranError(
+  'NOT_SUPPORTED', 'The broker is older than version 0.5.0. Upgrade it, or use the library of its version.');
+
 /** @param {unknown} thrown */
 export const textOf = (thrown) => (thrown instanceof Error ? thrown.message : String(thrown));
 

@@ -12,7 +12,6 @@ import { encode } from './wire.js';
 export const TICK_MS = 250;
 export const OUTAGE_MS = 3_000; // a shorter time without a broker isn't worth a warning
 export const SILENT_INTERVALS = 5;
-const PING_MS = 20_000; // for an older broker, which sends nothing while there is nothing to say
 const STABLE_MS = 1_000; // the end of a stream that has lasted so long isn't a failed attempt
 export const STAY_MS = 10_000; // the longest series of failed streams at a broker that doesn't ask the client to leave
 
@@ -25,7 +24,7 @@ export const STAY_MS = 10_000; // the longest series of failed streams at a brok
  * @property {(response: Responses[M]) => boolean} onResponse returns whether it's more than a sign of life
  * @property {(response: Responses[M]) => boolean} [letsStay] whether it ends the stream without asking for another broker
  * @property {(failure: Failure | undefined, isLoginHopeless: boolean) => void} onEnd
- * @property {() => number} aliveIntervalMs what the broker has promised on this stream; 0: nothing
+ * @property {() => number} aliveIntervalMs what the broker has promised in its first response on this stream
  */
 
 /** @template {Method} M */
@@ -81,17 +80,13 @@ export class Link {
 
   /** The owner calls this every TICK_MS. */
   tick() {
-    const call = this.#call;
-    if (!call) return;
+    if (!this.#call) return;
     this.#silentMs += TICK_MS;
     let limitMs = SILENCE_MS;
     if (this.#hasResponse) {
       this.#openMs += TICK_MS;
       this.#brokers.learn();
-      limitMs = SILENT_INTERVALS * this.#owner.aliveIntervalMs() || SILENCE_MS_MAX;
-      if (this.#silentMs === PING_MS && !this.#owner.aliveIntervalMs()) {
-        call.connection.ping(() => { if (call === this.#call) this.#silentMs = 0; });
-      }
+      limitMs = SILENT_INTERVALS * this.#owner.aliveIntervalMs();
     }
     if (this.#silentMs < Math.max(limitMs, Math.min(limitMs * this.#patience, SILENCE_MS_MAX))) return;
     if (this.#hasResponse) this.#patience *= 2;

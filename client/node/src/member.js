@@ -18,7 +18,7 @@
 /** @import { Failure } from './errors.js' */
 /** @import { Assignment, Committed, ConsumeRequest, ConsumeResponse, Gap } from './messages.js' */
 /** @import { PartitionName, PartitionOffset, Records, Stopped, WireRecord } from './messages.js' */
-import { CatamaranError, fromMessage, isFinal, reasonOf } from './errors.js';
+import { brokerTooOld, CatamaranError, fromMessage, isFinal, reasonOf } from './errors.js';
 import { Fifo } from './fifo.js';
 
 const OFFSETS_MAX = 10_000; // in one request
@@ -88,7 +88,7 @@ const isNewGap = ({ claim, gap }) => !!gap && (gap.cause !== 'CAUSE_DELETED' || 
 const unprocessed = ({ claim, records }) => records?.read().slice(processedCount(records.read(), claim.processed)) ?? [];
 
 export class Member {
-  /** 0 on a stream of an older broker, which can't resume a membership and doesn't number its answers to commits. */
+  /** 0 until the current stream has had its first response, which is `alive`. */
   aliveIntervalMs = 0;
   /** Whether the current stream has had its first assignment. Until then, it takes only `open` and `alive`. */
   isJoined = false;
@@ -98,7 +98,6 @@ export class Member {
   error;
   #send;
   #warn;
-  #isStatic;
   /** @type {Buffer | undefined} */
   #token;
   /** @type {Map<string, Claim>} */
@@ -124,12 +123,10 @@ export class Member {
   /**
    * @param {(request: ConsumeRequest) => void} send writes to the current stream
    * @param {(cause: string, text: string) => void} warn
-   * @param {boolean} isStatic whether the member has an instance id
    */
-  constructor(send, warn, isStatic) {
+  constructor(send, warn) {
     this.#send = send;
     this.#warn = warn;
-    this.#isStatic = isStatic;
   }
 
   get partitions() {
@@ -292,8 +289,9 @@ export class Member {
     return { resumable: true, resume_token: this.#token, processed: offsetsOf(positions) };
   }
 
-  /** @param {ConsumeResponse} response */
+  /** @param {ConsumeResponse} response throws if no supported broker would send it */
   onResponse({ alive, assignment, committed, records, gap, stopped }) {
+    if (!alive && this.aliveIntervalMs === 0) throw brokerTooOld();
     const token = (alive ?? assignment)?.resume_token;
     if (token?.length) this.#token = token;
     const name = records ?? gap ?? stopped;
@@ -326,9 +324,7 @@ export class Member {
     this.isJoined = false;
     this.#messages = new Fifo();
     this.#commits.clear();
-    // An older broker joins again by itself, unless another process has replaced the member.
-    const joinsAgain = JOIN_AGAIN_REASONS.has(reasonOf(failure)) && (this.aliveIntervalMs > 0 || !this.#isStatic);
-    if (isFinal(failure) && !joinsAgain) this.fail(failure);
+    if (isFinal(failure) && !JOIN_AGAIN_REASONS.has(failure.reason)) this.fail(failure);
   }
 
   /** The member has left the group, between two streams. */
@@ -378,8 +374,7 @@ export class Member {
   }
 
   /** @param {Committed} committed */
-  #onCommitted({ results, commit_id: given }) {
-    const [id] = this.aliveIntervalMs > 0 ? [given] : this.#commits.keys();
+  #onCommitted({ results, commit_id: id }) {
     const { positions = new Map(), waiter } = this.#commits.get(id) ?? {};
     this.#commits.delete(id);
     const errors = new Map(results.flatMap(({ error, ...name }) => (error ? [[keyOf(name), fromMessage(error)]] : [])));
@@ -427,11 +422,10 @@ export class Member {
   /** @param {Waiter | undefined} waiter */
   #sendCommit(waiter) {
     if (waiter?.claim?.isLost) return this.#fence(waiter);
-    const namesAll = waiter && this.aliveIntervalMs === 0; // an older broker doesn't know `acknowledged`
     const claims = new Set(this.#claims.values());
     if (this.#messages.first) claims.add(this.#messages.first.claim); // it might be revoked
-    const positions = positionsOf([...claims].filter((claim) => namesAll || claim.told !== claim.processed));
-    if (positions.size === 0 && (namesAll || !waiter)) return waiter && this.#finish(waiter, undefined);
+    const positions = positionsOf([...claims].filter((claim) => claim.told !== claim.processed));
+    if (positions.size === 0 && !waiter) return;
     this.#commits.set(++this.#lastId, { positions, waiter });
     this.#send({ commit: { offsets: offsetsOf(positions), commit_id: this.#lastId, acknowledged: true } });
   }

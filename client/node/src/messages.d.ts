@@ -21,7 +21,7 @@ export interface ProduceSessionResponse {
   /** Still encoded. */
   resume: Uint8Array | undefined;
   /** In the answer to `open`: the fields of `resume`. */
-  opened?: { topic_id: string; partition_count: number; next_message_id: number };
+  opened?: { topic_id: string; next_message_id: number };
   window_bytes: number;
   partition_count: number;
   message_bytes_max: number;

@@ -142,10 +142,9 @@ export class Router {
   onResponse(route, response) {
     route.onResponse(response);
     const { opened, cluster_id: clusterId, layout } = response;
-    if (opened && route === this.#shared) this.#learnTopic(clusterId || this.#clusterId, opened.topic_id);
+    if (opened && route === this.#shared) this.#learnTopic(clusterId, opened.topic_id);
     if (route.session.topicId === this.#topicId) {
-      // An older broker has the count only in `resume`.
-      this.#partitionCount = Math.max(this.#partitionCount, response.partition_count, opened?.partition_count ?? 0);
+      this.#partitionCount = Math.max(this.#partitionCount, response.partition_count);
       if (layout && layout.revision > this.#revision) this.#learnLayout(layout);
     }
     this.#place();

@@ -22,7 +22,7 @@
 /** @import { Batch, Entry } from './batch.js' */
 /** @import { Failure } from './errors.js' */
 /** @import { ProduceSessionResponse } from './messages.js' */
-import { CatamaranError, fromMessage, isFinal, outcomeUnknown } from './errors.js';
+import { brokerTooOld, CatamaranError, fromMessage, isFinal, outcomeUnknown } from './errors.js';
 
 export const OPEN_ID = -1;
 const UNANSWERED_MAX = 1_000; // the broker reads no more messages than that
@@ -35,18 +35,16 @@ const UNKNOWN_TOPIC_MS = 1_000; // a topic that was just created might not be kn
 
 // Of one record: the other records of its batch are sent without it.
 const RECORD_REASONS = new Set(['RECORD_TOO_LARGE', 'REQUEST_TOO_LARGE', 'INVALID_RECORD', 'INVALID_TIMESTAMP']);
-// Of the message itself, not of the session or the topic.
-const MESSAGE_REASONS = new Set([...RECORD_REASONS, 'INVALID_ARGUMENT', 'UNKNOWN_PARTITION']);
 // The broker doesn't know the session's producer id or its last records any more.
 const LOST_SESSION_REASONS = new Set(['OUT_OF_ORDER_SEQUENCE', 'PRODUCER_FENCED', 'UNKNOWN_PRODUCER']);
 
 /**
- * The limit of a broker that sends a layout can change while the stream lasts, so that broker decides. A message above
- * the window travels alone, so a refusal has only one explanation.
+ * A broker's limit can change while the stream lasts, so the broker decides. A message above the window travels alone,
+ * so a refusal has only one explanation.
  * @param {ProduceSessionResponse} opened
  */
-function sendableBytesMax({ layout, message_bytes_max: limit, window_bytes: windowBytes }) {
-  return layout && limit > windowBytes ? Math.max(limit, RAISED_MESSAGE_BYTES_MAX) : limit || Infinity;
+function sendableBytesMax({ message_bytes_max: limit, window_bytes: windowBytes }) {
+  return limit > windowBytes ? Math.max(limit, RAISED_MESSAGE_BYTES_MAX) : limit;
 }
 
 /** @template {Entry} E */
@@ -168,12 +166,13 @@ export class Session {
     return undefined;
   }
 
-  /** @param {ProduceSessionResponse} response throws if no broker would send it */
+  /** @param {ProduceSessionResponse} response throws if no supported broker would send it */
   onResponse(response) {
     const { message_id: id, opened, end } = response;
     if (id >= 0) {
       this.#onAnswer(response);
     } else if (opened) {
+      if (!response.layout) throw brokerTooOld();
       this.#stage = 'open';
       this.#unknownSince = Infinity;
       this.topicId = opened.topic_id;
@@ -196,8 +195,8 @@ export class Session {
   onEnd(failure, now) {
     const hadOpened = this.hasOpened;
     this.lastFailure = failure ?? this.lastFailure;
-    // Only a status refuses a message that is too large, and some others at an older broker. It doesn't say which one.
-    if (isFinal(failure) && MESSAGE_REASONS.has(failure.reason) && this.#stage === 'open') {
+    // Only a status refuses a message that is too large. It doesn't say which one.
+    if (isFinal(failure) && failure.reason === 'REQUEST_TOO_LARGE' && this.#stage === 'open') {
       for (const batch of this.#sent) {
         batch.isSuspect = true;
         this.#refused.add(batch.partition);
@@ -290,7 +289,6 @@ export class Session {
    * @param {CatamaranError} error
    */
   #refuse(batch, error) {
-    if (MESSAGE_REASONS.has(error.reason) && !batch.isInDoubt) batch.mightBeStored = false;
     if (batch.mightBeStored || LOST_SESSION_REASONS.has(error.reason)) {
       this.#isLost = true;
       return [batch];
@@ -301,15 +299,9 @@ export class Session {
   }
 
   #endStream() {
-    // An older broker doesn't say what it has stored behind a refused message. But it has finished with all of them.
-    const isSettled = this.#refused.size > 0 && this.aliveIntervalMs === 0;
-    for (const batch of this.#sent) {
-      if (this.#maybeStored?.has(batch.id ?? -1) === false) continue;
-      batch.mightBeStored = true;
-      batch.isInDoubt ||= !isSettled;
-    }
+    for (const batch of this.#sent) batch.mightBeStored ||= this.#maybeStored?.has(batch.id ?? -1) ?? true;
     this.#waiting = this.#retries.concat(this.#sent, this.#waiting);
-    this.#isLost ||= this.#waiting.some(({ partition, isInDoubt }) => isInDoubt && this.#refused.has(partition));
+    this.#isLost ||= this.#waiting.some(({ partition, mightBeStored }) => mightBeStored && this.#refused.has(partition));
     this.#retries = [];
     this.#sent = [];
     this.#sentBytes = 0;

@@ -62,8 +62,8 @@ export const encode = (method, request) => [typeOf(method, 'Request').encode(req
 
 /** @param {Buffer} resume */
 function openedOf(resume) {
-  const { topic_id: id, partition_count, next_message_id } = decodeAs(typeNamed('ProduceSessionResume'), resume);
-  return { topic_id: id.toString('hex'), partition_count, next_message_id };
+  const { topic_id: id, next_message_id } = decodeAs(typeNamed('ProduceSessionResume'), resume);
+  return { topic_id: id.toString('hex'), next_message_id };
 }
 
 /** @param {Buffer} bytes of a Records message. Its records are decoded at their first use, which can throw */

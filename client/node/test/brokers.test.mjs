@@ -20,7 +20,7 @@ async function startFrozen(test) {
 }
 
 /** Returns a link whose time the test moves. */
-function startLink(test, address, aliveIntervalMs = 1_000) {
+function startLink(test, address) {
   const brokers = new Brokers(address, {});
   let ends = 0;
   let onResponse = () => {};
@@ -32,7 +32,7 @@ function startLink(test, address, aliveIntervalMs = 1_000) {
       return !alive;
     },
     onEnd: () => ends++,
-    aliveIntervalMs: () => aliveIntervalMs,
+    aliveIntervalMs: () => 1_000,
   });
   test.after(() => {
     link.close();
@@ -68,13 +68,6 @@ describe('a stream', { timeout: 120_000 }, () => {
       limits.push(outwait());
     }
     assert.deepEqual(limits, [5, 10, 20, 30, 5]);
-  });
-
-  it('of an older broker ends after 30 s without an answer to a ping', async (test) => {
-    const broker = await FakeBroker.start(test);
-    const { hear, outwait } = startLink(test, broker.address, 0);
-    await hear(await broker.accept(), { assignment: {} });
-    assert.equal(outwait(), 30);
   });
 
   it('moves to a broker that the first one has reported', async (test) => {

@@ -5,7 +5,7 @@ import { CatamaranError } from '../src/errors.js';
 
 export const MESSAGE_BYTES_MAX = 110;
 export const NO_SUCH_PARTITION = 99;
-const NOTICE = { message_id: -2, results: [], partition_count: 0, cluster_id: '', layout: null };
+const NOTICE = { message_id: -2, results: [], cluster_id: '', layout: null };
 
 export class Cluster {
   /** @type {{ id: string, logs: any[][] }[]} all that have had the name. Only the last one exists */
@@ -20,11 +20,6 @@ export class Cluster {
   fenced = new Set();
   /** @type {any[]} streams that the client has left, and whose messages can still be stored */
   frozen = [];
-
-  /** @param {'0.2' | '0.4' | 'current'} version 0.2 has no notices, and only the current one has a layout */
-  constructor(version) {
-    this.version = version;
-  }
 
   get topic() {
     return this.topics[this.topics.length - 1];
@@ -44,10 +39,12 @@ export class Cluster {
     this.respond(stream, {
       message_id: -1,
       resume: state,
-      opened: { topic_id: topic.id, partition_count: topic.logs.length, next_message_id: state.next },
+      opened: { topic_id: topic.id, next_message_id: state.next },
       window_bytes: 300,
-      ...(this.version === '0.2' ? { alive_interval_ms: 0 } : { message_bytes_max: MESSAGE_BYTES_MAX, alive_interval_ms: 1000 }),
-      ...(this.version === 'current' && { cluster_id: 'ours', ...identity }),
+      message_bytes_max: MESSAGE_BYTES_MAX,
+      alive_interval_ms: 1000,
+      cluster_id: 'ours',
+      ...identity,
     });
     return stream;
   }
@@ -67,19 +64,16 @@ export class Cluster {
   step(stream, choice, ahead) {
     if (stream.topic !== this.topic) this.end(stream, 0, new CatamaranError('UNKNOWN_TOPIC', ''));
     if (stream.isOver || stream.in.length === 0) return;
-    const { partition } = stream.in[this.version === 'current' ? choice % stream.in.length : 0];
-    if (this.version === '0.2' && partition >= stream.topic.logs.length) {
-      return this.#finish(stream, new CatamaranError('UNKNOWN_PARTITION', ''));
-    }
+    const { partition } = stream.in[choice % stream.in.length];
     const [message] = stream.in.splice(stream.in.findIndex((each) => each.partition === partition), 1);
     const result = this.#store(stream, message);
     const sequences = { ...stream.state.sequences, [partition]: message.sequence + (result.error ? 0 : message.records.length) };
     stream.state = { ...stream.state, sequences, next: Math.max(stream.state.next, message.id + 1) };
     this.respond(stream, { message_id: message.id, results: [result], resume: stream.state });
     if (!result.error) return;
-    // With notices, a broker validates a message before it hands the next one of its partition over.
+    // A broker validates a message before it hands the next one of its partition over.
     const isInvalid = ['INVALID_RECORD', 'UNKNOWN_PARTITION'].includes(result.error.reason);
-    if (isInvalid && this.version !== '0.2') stream.in.length = 0;
+    if (isInvalid) stream.in.length = 0;
     this.end(stream, ahead, undefined);
   }
 
@@ -107,8 +101,8 @@ export class Cluster {
   /** Without fields, it's a sign of life. */
   respond(stream, fields = {}) {
     if (stream.isOver) return;
-    const response = { ...NOTICE, partition_count: this.version === '0.2' ? 0 : stream.topic.logs.length, ...fields };
-    const hasNews = this.version === 'current' && stream.revision < this.revision;
+    const response = { ...NOTICE, partition_count: stream.topic.logs.length, ...fields };
+    const hasNews = stream.revision < this.revision;
     stream.revision = this.revision;
     stream.out.push({ response: hasNews ? { ...response, layout: this.#layout() } : response });
   }
@@ -121,7 +115,7 @@ export class Cluster {
   }
 
   #finish(stream, failure, end) {
-    if (end && this.version !== '0.2') this.respond(stream, { end });
+    if (end) this.respond(stream, { end });
     stream.isOver = true;
     stream.out.push({ failure });
   }

@@ -89,6 +89,13 @@ describe('a consumer', { timeout: 120_000 }, () => {
     await assert.rejects(consumer[Symbol.asyncIterator]().next(), error);
   });
 
+  it('fails at a broker that is too old', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const consumer = new Consumer(broker.address, 'g', 't');
+    (await broker.accept()).write({ assignment: {} });
+    await assert.rejects(consumer.poll(), { reason: 'NOT_SUPPORTED', message: /older than version 0\.5\.0/ });
+  });
+
   it('reports a gap again if its handler throws, and lets a handler seek past damage', async (test) => {
     let gaps = 0;
     const { consumer, stream } = await start(test, {

@@ -85,7 +85,10 @@ export class FakeBroker {
   async acceptProducer(resume = {}, fields = {}) {
     const stream = await this.accept();
     stream.open = (await stream.read()).open;
-    stream.write({ message_id: -1, resume, window_bytes: 1 << 20, partition_count: 1, alive_interval_ms: 60_000, ...fields });
+    stream.write({
+      message_id: -1, resume, window_bytes: 1 << 20, message_bytes_max: 4 << 20, partition_count: 1, alive_interval_ms: 60_000,
+      cluster_id: this.clusterId, layout: { batch_bytes_max: 1 << 20 }, ...fields,
+    });
     stream.store = ({ send }, offset) => stream.write({
       message_id: send.message_id ?? 0,
       results: [{ record_indexes: [...send.records.keys()], receipt: { base_offset: offset } }],

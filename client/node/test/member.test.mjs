@@ -116,7 +116,7 @@ class Model {
 function simulate(random, seed) {
   const keepsPartitions = seed % 2 === 0;
   const model = new Model();
-  const member = new Member((request) => model.stream.in.push(request), () => {}, false);
+  const member = new Member((request) => model.stream.in.push(request), () => {});
   const processed = PARTITIONS.map(() => 0); // all records below were processed at some time
   const expected = PARTITIONS.map(() => 0); // the next record of a member that has kept its partitions
   const sought = PARTITIONS.map(() => 0);
@@ -193,9 +193,9 @@ function simulate(random, seed) {
 it('loses no record, and repeats none while it keeps its partitions', () => forEachSeed(1_000, simulate));
 
 /** Returns a member that has partition 0, and what it has sent, warned of and told its commits. */
-function joined({ isOld = false, isStatic = false } = {}) {
+function joined() {
   const [sent, warnings, results] = [[], [], []].map((list) => /** @type {any[]} */ (list));
-  const member = new Member((request) => sent.push(request), (cause) => warnings.push(cause), isStatic);
+  const member = new Member((request) => sent.push(request), (cause) => warnings.push(cause));
   const hear = (...responses) => responses.forEach((response) => member.onResponse(response));
   const commit = (deadline = Infinity) => member.commit(deadline, (error) => results.push(error?.reason));
   const resume = (...responses) => {
@@ -205,7 +205,7 @@ function joined({ isOld = false, isStatic = false } = {}) {
     sent.length = 0;
     return open;
   };
-  hear(...(isOld ? [] : [ALIVE]), assignment([0]));
+  hear(ALIVE, assignment([0]));
   sent.length = 0;
   return { member, sent, warnings, results, hear, commit, resume };
 }
@@ -245,16 +245,6 @@ it("matches an answer by its id, warns of the broker's own failures, and ends a 
   assert.deepEqual([warnings, results], [['STORAGE_FULL'], [undefined, 'OUTCOME_UNKNOWN']]);
 });
 
-it('names acknowledged offsets to an older broker, and matches its answers in order', () => {
-  const { member, sent, results, hear, commit } = joined({ isOld: true });
-  hear(records(1, 0, [0]));
-  member.take();
-  commit();
-  assert.deepEqual(sent[1].commit.offsets.map(({ offset }) => offset), [1]);
-  hear({ committed: { commit_id: 0, results: [] } });
-  assert.deepEqual(results, [undefined]);
-});
-
 it('returns records that a new leader has put in the place of processed ones', () => {
   const { member, hear, resume } = joined();
   hear(records(1, 0, [0]));
@@ -292,12 +282,8 @@ it('forgets its progress in a topic that was created again', () => {
   assert.equal(member.take()?.record?.offset, 0);
 });
 
-it('joins again after fencing, unless an older broker has fenced a static member', () => {
-  for (const isOld of [false, true]) {
-    for (const isStatic of [false, true]) {
-      const { member } = joined({ isOld, isStatic });
-      member.onEnd(new CatamaranError('FENCED_MEMBER_EPOCH', ''));
-      assert.equal(member.error !== undefined, isOld && isStatic);
-    }
-  }
+it('joins again after fencing', () => {
+  const { member } = joined();
+  member.onEnd(new CatamaranError('FENCED_MEMBER_EPOCH', ''));
+  assert.equal(member.error, undefined);
 });

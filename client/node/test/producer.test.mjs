@@ -55,10 +55,17 @@ describe('a producer', { timeout: 120_000 }, () => {
     assert.deepEqual(await places, [{ partition: 0, offset: 0 }, { partition: 0, offset: 1 }]);
   });
 
+  it('fails its records at a broker that is too old', async (test) => {
+    const { broker, producer } = await start(test);
+    const place = producer.send('t', {});
+    await broker.acceptProducer({}, { layout: null });
+    await assert.rejects(place, { reason: 'NOT_SUPPORTED', outcome: 'rejected', message: /older than version 0\.5\.0/ });
+  });
+
   it('writes to a leader once that has shown its ids, and resumes elsewhere when it fails', async (test) => {
     const { broker, producer } = await start(test);
     const leader = await FakeBroker.start(test);
-    const layout = { revision: 1, leaders: [{ broker_id: 2, address: leader.address, partitions: [0] }] };
+    const layout = { revision: 1, batch_bytes_max: 1 << 20, leaders: [{ broker_id: 2, address: leader.address, partitions: [0] }] };
     let place = producer.send('t', {});
     const shared = await broker.acceptProducer({}, { cluster_id: 'ours', broker_id: 1, layout });
     const direct = await leader.acceptProducer({ producer: { producer_id: '7' } }, { cluster_id: 'ours', broker_id: 2 });

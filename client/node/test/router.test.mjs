@@ -42,7 +42,7 @@ class Client {
     this.router.flow(this.now++, (route, batch) => {
       const stream = this.streams.get(route);
       assert.ok(!stream.stranger, 'no record goes to a stranger');
-      assert.ok(this.cluster.version === '0.2' || batch.bytes <= MESSAGE_BYTES_MAX);
+      assert.ok(batch.bytes <= MESSAGE_BYTES_MAX);
       for (const record of batch.entries) record.via = stream.address;
       this.cluster.receive(stream, batch);
     });
@@ -116,7 +116,7 @@ class Client {
 let storedByLeaders = 0;
 
 function simulate(random, seed) {
-  const cluster = new Cluster(/** @type {const} */ (['0.2', '0.4'])[seed % 7] ?? 'current');
+  const cluster = new Cluster();
   const client = new Client(cluster, { batchBytes: seed % 3 === 0 ? 60 : undefined });
   const { records, router } = client;
   // Bad records or broken streams alone never cost another record.
@@ -141,15 +141,15 @@ function simulate(random, seed) {
     withStream((route) => breaks && client.end(route, new ConnectionError('broken'))),
     withStream((_, stream) => breaks && cluster.end(stream, random(4), new CatamaranError('SHUTTING_DOWN', ''), !random(2))),
     withStream((_, stream) => breaks && cluster.endEarly(stream)),
-    withStream((_, stream) => cluster.version === '0.2' || cluster.respond(stream)),
+    withStream((_, stream) => cluster.respond(stream)),
     change(() => { cluster.leaders[random(6)] = random(4); }),
     change(() => { cluster.addresses[1 + random(3)] = `new:${1 + cluster.revision}`; }),
-    change(() => cluster.version === '0.2' || cluster.topic.logs.length === 6 || cluster.topic.logs.push([])),
+    change(() => cluster.topic.logs.length === 6 || cluster.topic.logs.push([])),
     () => client.strangers.set(pick(cluster.addresses), pick(['silent', 'refusing', 'other cluster', 'other broker'])),
     () => client.strangers.clear(),
     () => { client.now += pick([200, 200, 61_000]); },
     // The topic's settings change, so that records which might be stored are refused from now on.
-    () => losesSessions && cluster.version !== '0.2' && records.forEach((record) => { record.isBad ||= isBad(5); }),
+    () => losesSessions && records.forEach((record) => { record.isBad ||= isBad(5); }),
     () => losesSessions && cluster.fenced.add(cluster.producers.length - 1 - random(3)),
     change(() => losesSessions && cluster.topics.push({ id: `${cluster.topics.length}`, logs: [[], [], []].slice(random(2)) })),
     () => {
@@ -195,7 +195,7 @@ it('stores each record once and in order, or says truly why not', () => {
 
 /** Returns a client whose records for partition 0 go to broker 1. */
 function started(limits = {}) {
-  const cluster = new Cluster('current');
+  const cluster = new Cluster();
   const client = new Client(cluster, limits);
   assert.equal(client.probe(), ANY);
   return { cluster, client };
@@ -212,7 +212,7 @@ it('opens a session only for the leaders that it needs, and none if it is told s
 
 it('keeps to the shared session while a stranger has the address, and tries that less and less often', () => {
   for (const stranger of /** @type {const} */ (['silent', 'refusing', 'other cluster', 'other broker'])) {
-    const client = new Client(new Cluster('current'));
+    const client = new Client(new Cluster());
     client.strangers.set('one:1', stranger);
     while (client.now < 1_000) assert.equal(client.probe(), ANY);
     assert.deepEqual(client.opened, [ANY, ...Array(4).fill('one:1')]);
@@ -317,7 +317,7 @@ it('lets a partition rest that has ended the stream, and names that cause at the
 
 it("fills batches up to the topic's limit or the option, and gives records without a key to each partition in turn", () => {
   for (const [batchBytes, size] of [[undefined, 6], [100, 10]]) {
-    const client = new Client(new Cluster('current'), { batchBytes });
+    const client = new Client(new Cluster(), { batchBytes });
     for (let i = 0; i < 25; i++) client.add();
     client.run();
     assert.deepEqual(outcomes(client.records), client.records.map((_, i) => Math.floor(i / Number(size)) % 2));
@@ -370,7 +370,7 @@ it('takes records to the partitions of a new topic, unless the old one might hav
 });
 
 it('gives brokers a second to learn of a new topic', () => {
-  const client = new Client(new Cluster('current'));
+  const client = new Client(new Cluster());
   const record = client.add();
   const [shared] = client.router.routes;
   for (const now of [0, 999]) client.router.onEnd(shared, new CatamaranError('UNKNOWN_TOPIC', ''), now);

@@ -13,7 +13,8 @@ function withSent(...partitions) {
   const session = new Session('t', (_, result) => reasons.push('reason' in result ? result.reason : 'stored'));
   /** @type {(fields: object) => void} */
   const respond = (fields) => session.onResponse(/** @type {any} */ ({ message_id: -2, ...fields }));
-  const open = () => respond({ message_id: -1, resume: {}, opened: { next_message_id: 0 }, window_bytes: 200, alive_interval_ms: 1 });
+  const open = (limit = 300) => respond(
+    { message_id: -1, resume: {}, opened: { next_message_id: 0 }, window_bytes: 200, message_bytes_max: limit, layout: {} });
   open();
   for (const partition of partitions) {
     const batch = new Batch(partition, 0);
@@ -46,14 +47,14 @@ it("doesn't give the sequences of refused records to others while a later messag
   }
 });
 
-it('lets a broker with a layout decide about a large record', () => {
-  for (const layout of [null, {}]) {
-    const { session, reasons, respond } = withSent();
-    respond({ message_id: -1, opened: { next_message_id: 0 }, window_bytes: 200, message_bytes_max: 300, layout });
+it('lets the broker decide about a large record, if such records travel alone', () => {
+  for (const limit of [200, 300]) {
+    const { session, reasons, open } = withSent();
+    open(limit);
     const batch = new Batch(0, 0);
     batch.add({ number: 0, size: 400, weight: 400, partition: 0, keyHash: undefined });
     session.add(batch);
-    assert.equal(session.take(), layout ? batch : undefined);
+    assert.equal(session.take(), limit > 200 ? batch : undefined);
     session.onEnd(new CatamaranError('REQUEST_TOO_LARGE', ''), 0);
     assert.deepEqual(reasons, ['REQUEST_TOO_LARGE']);
   }

@@ -126,7 +126,11 @@ describe('the bunches of a member', () => {
   function start() {
     const sent = [];
     /** @type {any} the messages have only the fields that matter here */
-    const member = new Member((request) => sent.push(request), () => {}, false);
+    const member = new Member((request) => sent.push(request), () => {});
+    const greet = () => {
+      member.onResponse({ alive: { interval_ms: 1000 } });
+      sent.pop(); // the reply
+    };
     const assign = (epoch, resumed = false) => member.onResponse({
       assignment: { member_epoch: epoch, partitions: [{ ...name, partitions: [0] }], revoked: [], resumed, resume_token: Buffer.of(1) },
     });
@@ -136,8 +140,9 @@ describe('the bunches of a member', () => {
       const { after, parts } = member.takeBunch().bunch;
       return [after.member_epoch, parts.flatMap(({ records }) => records.map(({ offset }) => offset))];
     };
+    greet();
     assign(1);
-    return { member, sent, assign, arrive, take };
+    return { member, sent, greet, assign, arrive, take };
   }
 
   it('have the epoch of the assignment before them', () => {
@@ -152,7 +157,7 @@ describe('the bunches of a member', () => {
   });
 
   it('are covered by nothing until they are confirmed, and are not repeated after that', () => {
-    const { member, sent, assign, arrive, take } = start();
+    const { member, sent, greet, assign, arrive, take } = start();
     arrive(1, 0, 1, 2);
     member.onResponse({ gap: { ...name, message_id: 2, position: 3, resumes_at: 5 } });
     assert.deepEqual(take(), [1, [0, 1, 2]]);
@@ -160,6 +165,7 @@ describe('the bunches of a member', () => {
     member.commitProgress(true);
     member.onEnd(undefined);
     assert.deepEqual([member.open().processed, sent], [[], []]);
+    greet();
     assign(1, true);
     arrive(1, 0, 1);
     arrive(2, 2, 3);
