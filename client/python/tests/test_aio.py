@@ -9,8 +9,7 @@ import unittest
 from typing import Any
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
-from test_consumer import records
-from test_failover import RARELY_MS, Response, admit, dismiss
+from test_consumer import RARELY_MS, Response, admit, dismiss, records
 from test_producer import acknowledge, open_session
 
 import catamaran

@@ -11,14 +11,24 @@ from catamaran import CatamaranError, Consumer, Gap, PartitionConsumer, Processo
 from catamaran._patience import Patience
 
 Response = _proto.ConsumeResponse
+RARELY_MS = 100_000
 
 
-def join(stream: Stream) -> Any:
-    """Assigns cars-0. Returns the client's settings."""
+def admit(stream: Stream, resumed: bool = False) -> Any:
+    """Greets the client and assigns cars-0. Returns its settings."""
     settings = stream.receive().open
-    assignment = Response.Assignment(member_id="m", partitions=[_proto.TopicPartitions(topic="cars", partitions=[0])])
-    stream.send(Response(assignment=assignment))
+    stream.send(Response(alive=Response.Alive(interval_ms=RARELY_MS, resume_token=b"first")))
+    assert stream.receive().HasField("alive")
+    partitions = [_proto.TopicPartitions(topic="cars", partitions=[0])]
+    stream.send(Response(assignment=Response.Assignment(partitions=partitions, resume_token=b"next", resumed=resumed)))
     return settings
+
+
+def dismiss(stream: Stream) -> list[Any]:
+    """Returns what the client sends until it leaves."""
+    requests = list(iter(stream.receive, None))
+    stream.finish()
+    return requests
 
 
 def records(message_id: int, offsets: range, generation: int = 0) -> _proto.ConsumeResponse:
@@ -36,15 +46,14 @@ class ConsumerTest(unittest.TestCase):
     def open(self, **options: Any) -> tuple[Consumer, Stream]:
         consumer = Consumer(self.broker.address, "cars", group="billing", **options)
         stream = self.broker.next_stream()
-        self.settings = join(stream)
+        self.settings = admit(stream)
         return consumer, stream
 
     def close(self, consumer: Consumer, stream: Stream, **error: type[BaseException]) -> list[Any]:
         """Returns what the client sends until it leaves."""
         closing = threading.Thread(target=consumer.__exit__, args=(error.get("kind"), None, None))
         closing.start()
-        requests = list(iter(stream.receive, None))
-        stream.end(code=grpc.StatusCode.CANCELLED)
+        requests = dismiss(stream)
         closing.join(WAIT_SECONDS)
         self.assertFalse(closing.is_alive())
         return requests
@@ -84,15 +93,13 @@ class ConsumerTest(unittest.TestCase):
 
     def test_commit_reports_errors(self) -> None:
         consumer, stream = self.open()
-        stream.send(records(1, range(2)))
-        next(consumer)
-        for reason in ("", "FENCED_MEMBER_EPOCH"):
+        for offset, reason in enumerate(("", "FENCED_MEMBER_EPOCH")):
+            stream.send(records(offset + 1, range(offset, offset + 1)))
+            next(consumer)
             result = _proto.PartitionOffsetResult(topic="cars")
             if reason:
                 result.error.reason = reason
-            # The first answer is for the commit of the message's records, the second for the one that is waited for.
-            stream.send(Response(committed=Response.Committed(results=[])))
-            answering = threading.Thread(target=self.answer_commits, args=(stream, result))
+            answering = threading.Thread(target=self.answer_commit, args=(stream, result))
             answering.start()
             if reason:
                 self.assertRaises(CatamaranError, consumer.commit)
@@ -102,10 +109,9 @@ class ConsumerTest(unittest.TestCase):
         self.close(consumer, stream)
 
     @staticmethod
-    def answer_commits(stream: Stream, result: _proto.PartitionOffsetResult) -> None:
-        for _ in range(2):
-            assert stream.receive().HasField("commit")
-            stream.send(Response(committed=Response.Committed(results=[result])))
+    def answer_commit(stream: Stream, result: _proto.PartitionOffsetResult) -> None:
+        commit = next(request.commit for request in iter(stream.receive, None) if request.HasField("commit"))
+        stream.send(Response(committed=Response.Committed(commit_id=commit.commit_id, results=[result])))
 
     def test_joins_again_after_a_broken_connection(self) -> None:
         consumer, stream = self.open()
@@ -113,7 +119,7 @@ class ConsumerTest(unittest.TestCase):
         next(consumer)
         stream.end()
         stream = self.broker.next_stream()
-        join(stream)
+        admit(stream)
         stream.send(records(1, range(3)))
         self.assertEqual(0, next(consumer).offset, "what wasn't committed comes again")
         self.close(consumer, stream)
@@ -126,7 +132,7 @@ class ConsumerTest(unittest.TestCase):
             stream.finish()
             stream = self.broker.next_stream()
         self.assertIn("group billing ended: the broker reported no error", "".join(logs.output))
-        join(stream)
+        admit(stream)
         self.close(consumer, stream)
 
     def test_warns_once_if_no_broker_answers(self) -> None:
@@ -191,6 +197,13 @@ class ConsumerTest(unittest.TestCase):
         self.assertRaises(CatamaranError, next, consumer)
         consumer.close()
 
+    def test_fails_at_a_broker_that_is_too_old(self) -> None:
+        with Consumer(self.broker.address, "cars", group="billing") as consumer:
+            self.broker.next_stream().send(Response(assignment=Response.Assignment()))
+            with self.assertRaisesRegex(CatamaranError, "older than version 0.5.0") as raised:
+                consumer.poll(WAIT_SECONDS)
+        self.assertEqual("NOT_SUPPORTED", raised.exception.reason)
+
     def test_leaves_while_the_application_hangs_but_not_while_it_waits(self) -> None:
         lost: list[Any] = []
         consumer, stream = self.open(poll_interval_max=1, on_lost=lambda _, partitions: lost.append(partitions))
@@ -203,7 +216,7 @@ class ConsumerTest(unittest.TestCase):
             self.assertEqual((None, [{"cars": [0]}]), (consumer.poll(0), lost))
             stream = self.broker.next_stream()
         self.assertIn("within poll_interval_max (1 s)", "".join(logs.output))
-        join(stream)
+        admit(stream)
         stream.send(records(1, range(1, 3)))
         self.assertEqual(1, next(consumer).offset)
         self.close(consumer, stream)

@@ -12,32 +12,15 @@ from unittest import mock
 
 import grpc
 from mock_broker import WAIT_SECONDS, MockBroker, Stream, fail
-from test_consumer import records
+from test_consumer import admit, dismiss, records
 from test_producer import acknowledge, open_session
+from test_session import opened
 
 from catamaran import Admin, Consumer, OutcomeUnknownError, PartitionConsumer, Producer, UnauthenticatedError, _proto
 from catamaran._brokers import Backoff, Brokers
 from catamaran._stream import STAY_SECONDS, Silence, Stay
 
 Response = _proto.ConsumeResponse
-RARELY_MS = 100_000
-
-
-def admit(stream: Stream, resumed: bool = False) -> Any:
-    """Greets the client and assigns cars-0. Returns its settings."""
-    settings = stream.receive().open
-    stream.send(Response(alive=Response.Alive(interval_ms=RARELY_MS, resume_token=b"first")))
-    assert stream.receive().HasField("alive")
-    partitions = [_proto.TopicPartitions(topic="cars", partitions=[0])]
-    stream.send(Response(assignment=Response.Assignment(partitions=partitions, resume_token=b"next", resumed=resumed)))
-    return settings
-
-
-def dismiss(stream: Stream) -> list[Any]:
-    """Returns what the client sends until it leaves."""
-    requests = list(iter(stream.receive, None))
-    stream.finish()
-    return requests
 
 
 class SilenceTest(unittest.TestCase):
@@ -52,7 +35,6 @@ class SilenceTest(unittest.TestCase):
         self.assertEqual([5, 5], [self.limit(silence, None) for _ in range(2)])
         self.assertEqual([5, 10, 20, 30, 30], [self.limit(silence, 1000) for _ in range(5)])
         self.assertEqual(5, self.limit(silence, None))
-        self.assertIsNone(self.limit(silence, 0), "an older broker promises nothing")
 
     def test_grows_until_a_large_response_arrives_and_then_stays(self) -> None:
         def arrives(seconds: int, size: int) -> bool:
@@ -210,8 +192,7 @@ class FailoverTest(unittest.TestCase):
             stream = self.first.next_stream()
             self.assertTrue(stream.receive().open.notices)
             self.assertTrue(self.learned.wait(WAIT_SECONDS))
-            state = _proto.ProduceSessionResume(partition_count=1)
-            stream.send(_proto.ProduceSessionResponse(message_id=-1, resume=state, alive_interval_ms=1))
+            stream.send(opened(_proto.ProduceSessionResume(partition_count=1), alive_interval_ms=1))
             stream = self.second.next_stream()
             self.assertTrue(open_session(stream).HasField("resume"))
             acknowledge(stream, stream.receive(), 4)

@@ -1,11 +1,11 @@
-"""A session with a broker that sends the notice of a stream's end. test_router.py has such brokers in all orders."""
+"""What a session concludes from the notice of a stream's end. test_router.py has such notices in all orders."""
 
 from __future__ import annotations
 
 import unittest
 from typing import Any
 
-from test_session import Run, decode
+from test_session import Run, decode, opened
 
 from catamaran import OutcomeUnknownError, _proto
 from catamaran.errors import make_error
@@ -21,15 +21,14 @@ class NoticesTest(unittest.TestCase):
 
     def open(self, now: float = 0, **fields: Any) -> None:
         resume = self.session.begin(now) or _proto.ProduceSessionResume(partition_count=1)
-        opened = Response(message_id=-1, resume=resume, window_bytes=1 << 20, alive_interval_ms=1000, **fields)
-        self.session.on_response(opened, now)
+        self.session.on_response(opened(resume, **fields))
 
     def take_all(self, now: float = 0) -> list[Any]:
         return [decode(batch) for batch in iter(lambda: self.session.take(now)[0], None)]
 
     def end(self, reason: str, maybe_stored: list[int] | None) -> None:
         if maybe_stored is not None:
-            self.session.on_response(Response(message_id=-2, end=Response.End(maybe_stored=maybe_stored)), 0)
+            self.session.on_response(Response(message_id=-2, end=Response.End(maybe_stored=maybe_stored)))
         self.one.note(self.session.on_end(make_error(reason, ""), 0))
 
     def reasons(self) -> list[str | None]:
@@ -44,7 +43,7 @@ class NoticesTest(unittest.TestCase):
         self.open()
         refusal = Response(message_id=next(send.message_id for send in self.take_all() if send.partition == 1))
         refusal.results.add(partition=1).error.reason = "RECORD_TOO_LARGE"
-        self.one.note(self.session.on_response(refusal, 0))
+        self.one.note(self.session.on_response(refusal))
         self.one.note(self.session.on_end(None, 0))
         self.assertEqual([None, "RECORD_TOO_LARGE"], self.reasons())
         self.assertIsNotNone(self.session.begin(0), "the same session")
@@ -61,8 +60,8 @@ class NoticesTest(unittest.TestCase):
             self.take_all()
             refusal = Response(message_id=0)
             refusal.results.add(record_indexes=[0]).error.reason = "RECORD_TOO_LARGE"
-            self.one.note(self.session.on_response(refusal, 0))
-            self.session.on_response(Response(message_id=-2, end=Response.End()), 0)
+            self.one.note(self.session.on_response(refusal))
+            self.session.on_response(Response(message_id=-2, end=Response.End()))
             self.one.note(self.session.on_end(None, 0))
             self.assertEqual([first, "OUTCOME_UNKNOWN", None], self.reasons())
             self.assertIn("RECORD_TOO_LARGE", str(self.one.results[self.one.sent[1][0]]))
@@ -107,12 +106,12 @@ class NoticesTest(unittest.TestCase):
         self.one.note(self.session.expire(0))
         self.assertEqual([None, None, "REQUEST_TOO_LARGE", None, None, None], self.reasons())
 
-    def test_a_broker_with_a_layout_decides_about_a_large_record(self) -> None:
+    def test_the_broker_decides_about_a_large_record(self) -> None:
         for value in (b"x" * (3 << 20), b"y" * (3 << 20), b"z"):
             self.one.send(value)
         for ends in (["REQUEST_TOO_LARGE"], ["OUTCOME_UNKNOWN", "REQUEST_TOO_LARGE"]):
             for reason in ends:
-                self.open(message_bytes_max=2 << 20, layout=Response.Layout())
+                self.open(message_bytes_max=2 << 20)
                 self.assertEqual(1, len(self.take_all()))
                 self.end(reason, None)
         self.assertEqual(["REQUEST_TOO_LARGE", "OUTCOME_UNKNOWN", None], self.reasons())
@@ -157,7 +156,7 @@ class NoticesTest(unittest.TestCase):
         self.assertIsInstance(self.session.expire(100)[0][1], OutcomeUnknownError)
         self.assertTrue(self.session.is_abandoned)
         self.one.send(b"b")
-        self.session.on_response(Response(message_id=-1, resume=resume), 100)
+        self.session.on_response(Response(message_id=-1, resume=resume))
         self.assertEqual([], self.take_all())
         self.session.on_end(None, 100)
         self.assertIsNone(self.session.begin(100))

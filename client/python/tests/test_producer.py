@@ -14,6 +14,7 @@ from functools import partial
 from unittest import mock
 
 from mock_broker import WAIT_SECONDS, MockBroker, Stream
+from test_session import opened
 
 from catamaran import CatamaranError, OutcomeUnknownError, Producer, RecordMetadata, UnknownTopicError, _proto, _session
 from catamaran._delivery import KEPT_ERRORS_MAX, DeliveryFuture, Failures, Results, set_results
@@ -28,9 +29,9 @@ def open_session(stream: Stream) -> _proto.ProduceSessionRequest.Open:
     state.producer.producer_id = 5
     if request.open.HasField("resume"):
         state.CopyFrom(request.open.resume)
-    stream.send(_proto.ProduceSessionResponse(message_id=-1, resume=state, window_bytes=1 << 20))
-    opened: _proto.ProduceSessionRequest.Open = request.open
-    return opened
+    stream.send(opened(state))
+    settings: _proto.ProduceSessionRequest.Open = request.open
+    return settings
 
 
 def acknowledge(stream: Stream, request: _proto.ProduceSessionRequest, offset: int) -> None:
@@ -70,6 +71,14 @@ class ProducerTest(unittest.TestCase):
             acknowledge(stream, again, 41)
             self.assertEqual(41, second.result(WAIT_SECONDS).offset)
 
+    def test_fails_its_records_at_a_broker_that_is_too_old(self) -> None:
+        with Producer(self.broker.address) as producer:
+            future = producer.send("cars", b"x")
+            self.broker.next_stream().send(opened(_proto.ProduceSessionResume(), layout=None))
+            with self.assertRaisesRegex(CatamaranError, "older than version 0.5.0") as raised:
+                future.result(WAIT_SECONDS)
+        self.assertEqual(("NOT_SUPPORTED", "rejected"), (raised.exception.reason, raised.exception.outcome))
+
     def test_uses_another_broker(self) -> None:
         other = MockBroker()
         self.addCleanup(other.close)
@@ -86,11 +95,10 @@ class ProducerTest(unittest.TestCase):
         self.addCleanup(leader.close)
 
         def greet(stream: Stream, broker_id: int) -> _proto.ProduceSessionRequest.Open:
-            opened = _proto.ProduceSessionResponse(message_id=-1, partition_count=1, window_bytes=1 << 20)
-            opened.cluster_id, opened.broker_id, opened.layout.batch_bytes_max = "ours", broker_id, 1000
-            opened.layout.leaders.add(broker_id=2, address=leader.address, partitions=[0])
+            answer = opened(_proto.ProduceSessionResume(), broker_id=broker_id)
+            answer.layout.leaders.add(broker_id=2, address=leader.address, partitions=[0])
             settings: _proto.ProduceSessionRequest.Open = stream.receive().open
-            stream.send(opened)
+            stream.send(answer)
             return settings
 
         with mock.patch("catamaran.producer.LEADER_STREAMS_MAX", 1), Producer(self.broker.address) as producer:

@@ -43,7 +43,6 @@ class Cluster:
         self.batch_bytes_max = batch_bytes_max
         self.addresses = {broker: f"host:{broker}" for broker in BROKERS}
         self.reached: dict[str, int | None] = {address: broker for broker, address in self.addresses.items()}
-        self.old: set[int] = set()  # brokers of 0.4
         self.topics: list[list[Log]] = []  # the last one exists
         self.revision = self.producers = 0
         self.create_topic(partitions)
@@ -95,20 +94,19 @@ class Stream:
             self.has_ended = True
             self.responses.append(Ending({None: None, 0: "PERMISSION_DENIED"}.get(broker, "VERSION_MISMATCH")))
             return
-        self.is_right = claimed in (None, broker) and (claimed is None or broker not in cluster.old)
-        self.is_ordered = broker in cluster.old
+        self.is_right = claimed in (None, broker)
         cluster.producers += 1
         self.state.producer.producer_id = cluster.producers
         if settings.HasField("resume"):
             self.state.CopyFrom(settings.resume)
         self.sequences = Counter({one.partition: one.next_sequence for one in self.state.next_sequences})
         self.next_id = self.state.next_message_id
-        identity = {} if self.is_ordered else {"cluster_id": "ours", "broker_id": broker}
-        self.respond(-1, resume=self.state, window_bytes=1 << 20, alive_interval_ms=1000, **identity)
+        self.respond(
+            -1, resume=self.state, window_bytes=1 << 20, message_bytes_max=4 << 20, cluster_id="ours", broker_id=broker
+        )
 
     def respond(self, message_id: int, **fields: Any) -> None:
-        is_current = self.logs is self.cluster.topics[-1] and not self.is_ordered
-        layout = self.cluster.layout() if is_current else None
+        layout = self.cluster.layout() if self.logs is self.cluster.topics[-1] else None
         self.responses.append(Response(message_id=message_id, partition_count=len(self.logs), layout=layout, **fields))
 
     def receive(self, send: Any) -> None:
@@ -119,7 +117,7 @@ class Stream:
 
     def storable(self) -> list[Any]:
         firsts = {send.partition: send for send in reversed(self.inbox)}
-        return [] if self.has_ended else self.inbox[:1] if self.is_ordered else list(firsts.values())
+        return [] if self.has_ended else list(firsts.values())
 
     def append(self, send: Any) -> int | str:
         values = [record.value for record in send.records]
@@ -310,7 +308,6 @@ class Run:
             self.mislead: 0.5,
             lambda: cluster.elect(chance.randrange(len(cluster.leaders)), chance.choice([*BROKERS, None])): 2,
             lambda: cluster.readdress(chance.choice(BROKERS)): 0.3,
-            lambda: cluster.old.symmetric_difference_update({1}): 0.3,
             lambda: cluster.invalid.update(one.value for one in self.sent[-5:-4]): 0.5 * refuses,
             lambda: cluster.create_topic(chance.randint(2, 5)): 0.3 * recreates,
             cluster.add_partition: 0.2,
@@ -377,12 +374,6 @@ class RouterTest(unittest.TestCase):
         self.cluster.elect(0, 2)
         self.cluster.elect(1, None)
         self.assertEqual([[[1]], [[2], [None]]], [self.one.write(0), self.one.write(0, 1)])
-
-    def test_older_brokers_get_one_session(self) -> None:
-        run = Run()
-        run.cluster.old.update(BROKERS)
-        run.write(0, 1, 2)
-        self.assertEqual(([[None]] * 3, 1), (run.write(0, 1, 2), run.cluster.producers))
 
     def test_leaders_beyond_the_limit_use_the_shared_session(self) -> None:
         run = Run(streams=1)

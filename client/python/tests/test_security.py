@@ -167,7 +167,9 @@ class SecurityTest(unittest.TestCase):
                 for reason in [*earlier, "PERMISSION_DENIED"]:
                     stream = self.broker.next_stream()
                     open_session(stream)
-                    stream.receive()
+                    message_id = stream.receive().send.message_id
+                    notice = _proto.ProduceSessionResponse.End(maybe_stored=[message_id] if reason in earlier else [])
+                    stream.send(_proto.ProduceSessionResponse(message_id=-2, end=notice))
                     stream.end(reason)
                 self.assertRaisesRegex(error, "PERMISSION_DENIED", sent.result, WAIT_SECONDS)
 

@@ -1,4 +1,4 @@
-"""A session against a model of the ProduceSession of 0.2, with failures from seeds."""
+"""A session against a model of a broker's ProduceSession, with failures from seeds."""
 
 from __future__ import annotations
 
@@ -12,7 +12,21 @@ from catamaran._delivery import DeliveryFuture, Results
 from catamaran._session import Limits, Session
 from catamaran.errors import make_error
 
+Response = _proto.ProduceSessionResponse
 BAD = b"bad"
+
+
+def opened(resume: _proto.ProduceSessionResume, **fields: Any) -> Response:
+    """A broker's answer to `open`, for a topic with one partition."""
+    usual: dict[str, Any] = {
+        "partition_count": 1,
+        "window_bytes": 1 << 20,
+        "message_bytes_max": 4 << 20,
+        "alive_interval_ms": 100_000,
+        "cluster_id": "ours",
+        "layout": Response.Layout(batch_bytes_max=1 << 20),
+    }
+    return Response(message_id=-1, resume=resume, **{**usual, **fields})
 
 
 def decode(batch: Batch) -> _proto.ProduceSessionRequest.Send:
@@ -46,7 +60,6 @@ class Stream:
 
     def __init__(self, logs: list[Log], producer: int, resume: _proto.ProduceSessionResume | None) -> None:
         self.logs = logs
-        self.answers: list[_proto.ProduceSessionResponse] = []
         self.has_ended = False
         self.state = _proto.ProduceSessionResume(partition_count=len(logs))
         self.state.producer.producer_id = producer
@@ -56,11 +69,13 @@ class Stream:
         self.stored = {next_.partition: next_.next_sequence for next_ in self.state.next_sequences}
         self.sent = dict(self.stored)
         self.next_id = self.state.next_message_id
-        self._answer(-1, [])
+        self.answers = [opened(self.state, partition_count=len(logs))]
 
     def send(self, send: Any) -> None:
         assert send.message_id == self.next_id, (send.message_id, self.next_id)
         self.next_id += 1
+        if self.has_ended:
+            return
         partition, sequence = send.partition, self.sent.get(send.partition, 0)
         self.sent[partition] = sequence + len(send.records)
         offset = self.logs[partition].append(self.producer, sequence, [record.value for record in send.records])
@@ -70,20 +85,14 @@ class Stream:
         else:
             result.receipt.base_offset = offset
             self.stored[partition] = self.sent[partition]
-        if not self.has_ended:
-            self._answer(send.message_id, [result])
-            self.has_ended = result.HasField("error")
-
-    def _answer(self, message_id: int, results: list[Any]) -> None:
-        self.state.next_message_id = message_id + 1 if message_id >= 0 else self.next_id
+        self.state.next_message_id = self.next_id
         del self.state.next_sequences[:]
         for partition, sequence in self.stored.items():
             self.state.next_sequences.add(partition=partition, next_sequence=sequence)
-        self.answers.append(
-            _proto.ProduceSessionResponse(
-                message_id=message_id, results=results, resume=self.state, window_bytes=1 << 20
-            )
-        )
+        self.answers.append(Response(message_id=send.message_id, results=[result], resume=self.state))
+        if result.HasField("error"):
+            self.answers.append(Response(message_id=-2, end=Response.End()))
+            self.has_ended = True
 
 
 class Run:
@@ -111,9 +120,9 @@ class Run:
         self.limits.buffered_bytes += size
         self.sent.append((future, value, partition))
 
-    def send_some(self) -> None:
+    def send_some(self, bad_share: float) -> None:
         for _ in range(self.random.randrange(20)):
-            value = BAD if self.random.random() < 0.02 else b"%d" % len(self.sent)
+            value = BAD if self.random.random() < bad_share else b"%d" % len(self.sent)
             self.send(value, self.random.randrange(len(self.logs)))
 
     def stream(self, fails: bool) -> None:
@@ -123,7 +132,7 @@ class Run:
         seen = 0
         while True:
             while seen < len(stream.answers) and (seen == 0 or not fails or self.random.random() < 0.7):
-                self.note(self.session.on_response(stream.answers[seen], 0))
+                self.note(self.session.on_response(stream.answers[seen]))
                 seen += 1
             if fails and self.random.random() < 0.1:
                 break
@@ -140,9 +149,10 @@ class SessionTest(unittest.TestCase):
         for seed in range(300):
             with self.subTest(seed=seed):
                 run = Run(seed, partitions=seed % 5 + 1, batch_bytes=[1, 300, 3000][seed % 3])
+                fails = seed % 2 == 0  # bad records or broken streams alone never cost another record
                 for _ in range(8):
-                    run.send_some()
-                    run.stream(fails=True)
+                    run.send_some(bad_share=0 if fails else 0.02)
+                    run.stream(fails)
                 while run.session.has_records():
                     run.stream(fails=False)
                 self.check(run)
@@ -190,6 +200,7 @@ class SessionTest(unittest.TestCase):
         run.limits.delivery_timeout = 5
         run.send(b"a")
         self.open_and_take(run)
+        run.session.on_response(Response(message_id=-2, end=Response.End()))
         run.note(run.session.on_end(make_error("NOT_ENOUGH_REPLICAS", "1 of 2"), 1))
         error = run.session.expire(5)[0][1]
         assert isinstance(error, CatamaranError)
@@ -207,27 +218,6 @@ class SessionTest(unittest.TestCase):
         run.stream(fails=False)
         self.assertEqual(RecordMetadata("t", 0, 1), run.results[run.sent[1][0]])
 
-    def test_a_rejected_message_fails_alone(self) -> None:
-        """The broker ends the stream without an answer, for example if a partition doesn't exist."""
-        run = Run(1, 1, 1)
-        for value in (b"a", b"b", b"c"):
-            run.send(value)
-        stream = Stream(run.logs, 77, run.session.begin(0))
-        run.session.on_response(stream.answers[0], 0)
-        self.assertIsNotNone(run.session.take(0)[0])
-        self.assertIsNotNone(run.session.take(0)[0])
-        error = make_error("UNKNOWN_PARTITION", "no")
-        run.note(run.session.on_end(error, 0))
-        self.assertEqual({}, run.results)
-        run.session.begin(0)
-        run.session.on_response(stream.answers[0], 0)
-        self.assertIsNotNone(run.session.take(0)[0])
-        self.assertIsNone(run.session.take(0)[0], "one at a time")
-        run.note(run.session.on_end(error, 0))
-        self.assertIs(error, run.results[run.sent[0][0]])
-        run.stream(fails=False)
-        self.assertEqual([b"b", b"c"], run.logs[0].values)
-
     def test_an_unknown_topic_fails_after_a_second(self) -> None:
         run = Run(1, 1, 1000)
         run.send(b"a")
@@ -240,7 +230,7 @@ class SessionTest(unittest.TestCase):
     def open_and_take(self, run: Run) -> Stream:
         """A stream whose first message is sent and stored, but not answered."""
         stream = Stream(run.logs, 77, run.session.begin(0))
-        run.note(run.session.on_response(stream.answers[0], 0))
+        run.note(run.session.on_response(stream.answers[0]))
         request, _ = run.session.take(0)
         assert request is not None
         stream.send(decode(request))

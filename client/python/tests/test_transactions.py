@@ -11,7 +11,7 @@ from typing import Any
 
 import grpc
 from mock_broker import WAIT_SECONDS, MockBroker, Stream, fail
-from test_consumer import records
+from test_consumer import RARELY_MS, records
 from test_membership import joined, receive, resume, topic
 
 from catamaran import Admin, CatamaranError, Gap, Processor, Record, Write, Writer, Written, _proto, aio
@@ -253,6 +253,8 @@ class ProcessorTest(unittest.TestCase):
         stream = self.broker.next_stream()
         settings = stream.receive().open
         self.assertEqual(([], 1_000), (list(settings.processed), settings.resume_timeout_ms))
+        stream.send(Response(alive=Response.Alive(interval_ms=RARELY_MS, resume_token=b"token")))
+        self.assertTrue(stream.receive().HasField("alive"))
         partitions = [_proto.TopicPartitions(topic="cars", topic_id=b"id", partitions=[0])]
         stream.send(Response(assignment=Response.Assignment(member_id="m", member_epoch=2, partitions=partitions)))
         stream.send(records(1, range(5, 7)))

@@ -13,7 +13,7 @@ from catamaran._brokers import Brokers
 from catamaran._membership import Membership
 from catamaran._patience import Patience
 from catamaran._signal import Signal
-from catamaran._stream import TICK_SECONDS, WARN_SECONDS, End, Streams, start_thread
+from catamaran._stream import TICK_SECONDS, WARN_SECONDS, BrokerTooOldError, End, Streams, start_thread
 from catamaran.errors import logger, make_error
 
 LEAVE_SECONDS_MAX = 15.0  # the broker commits and leaves the group within 10 s
@@ -34,6 +34,7 @@ class Member:
         self._streams = Streams(brokers, "GroupService/Consume")
         self._stopped = threading.Event()
         self._is_parked = False  # the thread waits until the core needs a stream
+        self._is_greeted = False  # the current stream has had an `alive`, which is its first response
         self._warned: dict[str, float] = {}  # when, by cause
         self._check_topics_at = time.monotonic() + TOPIC_SECONDS
         if not settings.topics:
@@ -93,6 +94,7 @@ class Member:
                 return None
             self.core.begin()
             requests = self.core.requests
+        self._is_greeted = False
         end = self._streams.run(self._requests(requests), self._on_response)
         with self.locked() as core:
             was_joined = core.is_joined
@@ -117,14 +119,15 @@ class Member:
 
     def _on_response(self, encoded: bytes) -> None:
         response = _proto.ConsumeResponse.FromString(encoded)
-        if response.HasField("records") or response.HasField("committed"):
+        if response.HasField("alive"):
+            self._is_greeted = True
+            self._streams.silence.expect(response.alive.interval_ms)
+        elif not self._is_greeted:
+            raise BrokerTooOldError
+        elif response.HasField("records") or response.HasField("committed"):
             self._streams.on_progress()
         with self.locked() as core:
             core.on_response(response, encoded)
-            if response.HasField("alive"):
-                self._streams.silence.expect(response.alive.interval_ms)
-            elif not core.is_greeted:
-                self._streams.silence.expect(0)
         self.changed.notify()
 
     def _watch(self) -> None:

@@ -140,7 +140,6 @@ class Commit:
     progress: int  # that it covers
     is_done: bool = False
     error: CatamaranError | None = None
-    partitions: frozenset[tuple[str, int]] = frozenset()
 
 
 class Membership:
@@ -157,10 +156,9 @@ class Membership:
         self._tells = tells  # of rebalances
         self._told: Told[_Claim] = Told()
         self._keeps_last = False  # the last record never counts as processed
-        self._token = b""  # empty with a broker of 0.2, which can't resume
+        self._token = b""  # resumes the membership. Empty until a broker has responded
         self._has_stream = False
         self._assignment = Response.Assignment()  # the last one
-        self.is_greeted = False  # this stream has had an `alive`
         self._is_leaving = False  # since `close`, or from `step_out` until the membership has ended
         self._has_left = False  # this stream is half-closed
         self._claims: dict[tuple[str, int], _Claim] = {}  # of the assigned partitions
@@ -202,7 +200,6 @@ class Membership:
         """`encoded` is the same response in the wire format."""
         kind = response.WhichOneof("kind")
         if kind == "alive":
-            self.is_greeted = True
             self._token = response.alive.resume_token or self._token
             self._send(Request(alive=Request.Alive()))
         elif kind == "assignment":
@@ -228,7 +225,7 @@ class Membership:
         return _Message(claim, given.message_id, gap)
 
     def _on_assignment(self, assignment: Response.Assignment) -> None:
-        self._token = (assignment.resume_token or self._token) if self.is_greeted else b""
+        self._token = assignment.resume_token or self._token
         self._assignment = assignment
         is_first, self.is_joined = not self.is_joined, True
         if is_first and not assignment.resumed:
@@ -256,10 +253,6 @@ class Membership:
                 self._leave()
 
     def _on_committed(self, committed: Response.Committed) -> None:
-        commit_id = committed.commit_id
-        if not self.is_greeted:  # a broker of 0.2 returns no id
-            partitions = {(result.topic, result.partition) for result in committed.results}
-            commit_id = next((number for number, one in self._commits.items() if one.partitions == partitions), 0)
         errors = []
         for result in committed.results:
             if result.HasField("error"):
@@ -267,7 +260,7 @@ class Membership:
                 hand = self._hand
                 if hand and (hand.claim.topic, hand.claim.partition) == (result.topic, result.partition):
                     hand.claim.is_refused = result.error.reason in _FENCED_REASONS
-        commit = self._commits.pop(commit_id, None) or Commit(is_awaited=False, progress=0)
+        commit = self._commits.pop(committed.commit_id, None) or Commit(is_awaited=False, progress=0)
         if commit.is_awaited and all(error.reason in _FENCED_REASONS for error in errors):
             self._confirmed = max(self._confirmed, commit.progress)
         self._finish(commit, errors[0] if errors else None)
@@ -280,16 +273,12 @@ class Membership:
             self._hand.message_id = None
         self._commits = {number: commit for number, commit in self._commits.items() if commit.is_awaited}
         is_fenced = error is not None and error.reason in _FENCED_REASONS
-        # A broker of 0.2 fences a static member when another process with the same name has replaced it.
-        joins_again = is_fenced and (bool(self._token) or not self._settings.instance_id)
-        if error is not None and is_final(error) and not joins_again:
+        if error is not None and is_final(error) and not is_fenced:
             self.error, self.is_over = error, True
             self._forget(error)
-        elif not self._token:
-            self._forget(make_error("OUTCOME_UNKNOWN", "The connection broke before the offsets were committed."))
         if self._is_leaving and (is_fenced or not self._token or (self._has_left and not has_failed)):
             self._on_left()
-        self._has_stream = self.is_greeted = self.is_joined = self._has_left = False
+        self._has_stream = self.is_joined = self._has_left = False
 
     def _forget(self, error: CatamaranError) -> None:
         """The membership has ended."""
@@ -502,9 +491,7 @@ class Membership:
             return commit
         self._settle()
         commit.progress = self._progress
-        if not self._token and self._hand is not None:
-            self._reported = self._confirmed = -1  # a broker of 0.2 gets the same requests as from a client of 0.2
-        if not is_awaited or not self._token:
+        if not is_awaited:
             self.report(includes_last=True)
         if not is_awaited or self._progress == self._confirmed:
             commit.is_done = True
@@ -530,17 +517,11 @@ class Membership:
         return claims
 
     def _send_commit(self, commit: Commit) -> None:
-        claims = self._uncovered()
-        if not self._token and commit.is_awaited:  # a broker of 0.2 commits only the offsets that are named
-            claims += [claim for claim in self._claims.values() if claim.is_covered and claim.offset is not None]
-            commit.is_done = not claims
-        if not commit.is_done:
-            self._last_id += 1
-            self._commits[self._last_id] = commit
-            self._reported = self._progress
-            commit.partitions = frozenset((claim.topic, claim.partition) for claim in claims)
-            offsets = [claim.to_offset() for claim in claims]
-            self._send(Request(commit=Request.Commit(offsets=offsets, commit_id=self._last_id, acknowledged=True)))
+        self._last_id += 1
+        self._commits[self._last_id] = commit
+        self._reported = self._progress
+        offsets = [claim.to_offset() for claim in self._uncovered()]
+        self._send(Request(commit=Request.Commit(offsets=offsets, commit_id=self._last_id, acknowledged=True)))
 
     def _finish(self, commit: Commit, error: CatamaranError | None) -> None:
         commit.error, commit.is_done = error, True

@@ -177,7 +177,7 @@ class Router:
         self._woken.add(route)
         if not route.is_checked and not self._check(route, response, now):
             return []
-        results = route.session.on_response(response, now)
+        results = route.session.on_response(response)
         if response.HasField("end"):
             route.ends_well = not response.end.use_another_broker
         elif response.message_id >= 0 and route.is_direct:
@@ -207,7 +207,7 @@ class Router:
         """Whether the first response at a leader's address comes from that leader, and is about the same topic."""
         expected = -1, self.cluster_id, route.broker_id, self._topic_id
         found = response.message_id, response.cluster_id, response.broker_id, response.resume.topic_id
-        route.is_impostor = route.is_impostor or not response.cluster_id or found != expected
+        route.is_impostor = route.is_impostor or found != expected
         if not route.is_impostor:
             route.is_checked = route.is_trusted = True
             route.active_at = now
@@ -224,7 +224,7 @@ class Router:
 
     def _identify(self, opened: Response) -> None:
         """The shared session decides which cluster and topic the records are for."""
-        self.cluster_id = opened.cluster_id or self.cluster_id
+        self.cluster_id = opened.cluster_id
         if opened.resume.topic_id != self._topic_id:
             self._topic_id, self._revision, self._leaders = opened.resume.topic_id, -1, {}
             for route in self._routes.values():
@@ -233,7 +233,7 @@ class Router:
             self._begin_placing()
 
     def _learn(self, response: Response) -> None:
-        self._partition_count = max(self._partition_count, response.partition_count, response.resume.partition_count)
+        self._partition_count = max(self._partition_count, response.partition_count)
         if not response.HasField("layout") or response.layout.revision <= self._revision:
             return
         layout = response.layout

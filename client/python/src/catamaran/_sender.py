@@ -17,7 +17,7 @@ from catamaran._route import Route
 from catamaran._router import Router
 from catamaran._session import Limits
 from catamaran._signal import Signal
-from catamaran._stream import WARN_SECONDS, Streams, start_thread
+from catamaran._stream import WARN_SECONDS, BrokerTooOldError, Streams, start_thread
 from catamaran.errors import CatamaranError, logger
 
 Open = _proto.ProduceSessionRequest.Open
@@ -176,6 +176,8 @@ class Sender:
             runner.streams.cancel()
             return
         if response.message_id == -1:
+            if not response.HasField("layout"):
+                raise BrokerTooOldError
             runner.streams.silence.expect(response.alive_interval_ms)
         elif response.message_id >= 0:
             runner.streams.on_progress()

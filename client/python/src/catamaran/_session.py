@@ -36,8 +36,6 @@ REST_SECONDS = 0.2  # after a partition's error has ended a stream, the next one
 
 # Of one record: the other records of its batch are sent without it.
 _RECORD_REASONS = {"RECORD_TOO_LARGE", "REQUEST_TOO_LARGE", "INVALID_RECORD", "INVALID_TIMESTAMP"}
-# With a broker of 0.2, these count for earlier attempts too, since all messages behind a refused one are in doubt.
-_CERTAIN_REASONS = {*_RECORD_REASONS, "INVALID_ARGUMENT", "UNKNOWN_PARTITION"}
 # The broker doesn't know the session's producer id or its last records any more.
 _LOST_SESSION_REASONS = {"OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED", "UNKNOWN_PRODUCER"}
 
@@ -54,12 +52,12 @@ class Limits:
 
 
 def _sendable_bytes_max(opened: _proto.ProduceSessionResponse) -> int:
-    """The limit of a broker that sends a layout can change while the stream lasts, so that broker decides.
+    """A broker's limit can change while the stream lasts, so the broker decides.
 
     A message above the window travels alone, so a refusal has only one explanation.
     """
     limit = opened.message_bytes_max
-    return max(limit, RAISED_MESSAGE_BYTES_MAX) if opened.HasField("layout") and limit > opened.window_bytes else limit
+    return max(limit, RAISED_MESSAGE_BYTES_MAX) if limit > opened.window_bytes else limit
 
 
 class Session:
@@ -80,10 +78,9 @@ class Session:
         self._has_stream = False
         self._is_open = False  # whether the stream takes messages
         self._lost_by: CatamaranError | None = None  # the refusal after which the session can't continue
-        self._alone = 0  # so many messages are sent one at a time, to find the one that an older broker rejects
         self._trouble = ""  # why the last stream ended, if the broker gave no reason
         self._unknown_since: float | None = None
-        self._progress_at = 0.0
+        self._begun_at = 0.0  # of the stream
 
     # ---- records ----
 
@@ -153,13 +150,13 @@ class Session:
 
     def begin(self, now: float) -> _proto.ProduceSessionResume | None:
         """A stream starts. Returns the state to resume."""
-        self._progress_at = now
+        self._begun_at = now
         self._has_stream = True
         return self._resume
 
     def take(self, now: float) -> tuple[Batch | None, float | None]:
         """The next message. If there is none yet: after how many seconds to ask again, or None after the next event."""
-        while self._is_open and not (self._sent and (self._alone or len(self._sent) >= UNANSWERED_MAX)):
+        while self._is_open and len(self._sent) < UNANSWERED_MAX:
             assert self.opened is not None
             lane, wait = self._next_lane(now)
             if lane is None:
@@ -171,7 +168,7 @@ class Session:
             if batch is lane.open:
                 lane.seal()
             if self._prepare(lane, _sendable_bytes_max(self.opened), now):
-                return self._send(lane, now), None
+                return self._send(lane), None
         return None, None
 
     def _next_lane(self, now: float) -> tuple[Lane | None, float | None]:
@@ -194,7 +191,7 @@ class Session:
         was_rejected = lane.error is not None and lane.error.outcome == REJECTED
         if is_late and was_rejected and not batch.in_doubt and not lane.sent:
             self._fail_first(lane, self._timeout_error(lane))
-        elif not bytes_max or not batch.is_larger_than(bytes_max) or batch.in_doubt:
+        elif not batch.is_larger_than(bytes_max) or batch.in_doubt:
             return True
         elif len(batch.futures) > 1:
             lane.waiting.extendleft(reversed(lane.waiting.popleft().halves()))
@@ -203,9 +200,7 @@ class Session:
             self._fail_first(lane, make_error("REQUEST_TOO_LARGE", text))
         return False
 
-    def _send(self, lane: Lane, now: float) -> Batch:
-        if not self._sent:
-            self._progress_at = now
+    def _send(self, lane: Lane) -> Batch:
         batch = self._sent[self._next_id] = lane.waiting.popleft()
         assert batch.partition is not None
         batch.message_id = self._next_id
@@ -215,17 +210,15 @@ class Session:
         self._lanes[batch.partition] = self._lanes.pop(batch.partition)  # the others are next
         return batch
 
-    def on_response(self, response: _proto.ProduceSessionResponse, now: float) -> Results:
+    def on_response(self, response: _proto.ProduceSessionResponse) -> Results:
         if self.is_abandoned:
             return []
-        self._progress_at = now
         self._trouble = ""
         if response.message_id == -1:
             self.opened, self._is_open = response, True
             self._unknown_since = None
             self._next_id = response.resume.next_message_id
         elif response.message_id >= 0:
-            self._alone = max(0, self._alone - 1)
             (result,) = response.results
             error = from_message(result.error) if result.HasField("error") else None
             self._conclude(response.message_id, error or result.receipt.base_offset)
@@ -254,11 +247,9 @@ class Session:
 
     def _refuse(self, lane: Lane, batch: Batch, error: CatamaranError) -> None:
         """This attempt hasn't stored the records: sends them again where that can help."""
-        assert self.opened is not None
-        is_certain = error.reason in _CERTAIN_REASONS and not self.opened.alive_interval_ms
-        if error.reason in _LOST_SESSION_REASONS or (not is_certain and (batch.in_doubt or lane.has_doubt())):
+        if error.reason in _LOST_SESSION_REASONS or batch.in_doubt or lane.has_doubt():
             self._lost_by = error
-        if batch.in_doubt and not is_certain:
+        if batch.in_doubt:
             self._drop(batch, self._unknown(str(error)))
         elif error.reason in _LOST_SESSION_REASONS:
             lane.retries.append(batch)
@@ -277,15 +268,13 @@ class Session:
     def on_end(self, error: CatamaranError | None, now: float) -> Results:
         """The stream has ended. `error` is None if the broker gave no reason."""
         opened, maybe_stored = self.opened, self._maybe_stored
-        if error is not None and self._sent and opened is not None and not opened.alive_interval_ms:
-            maybe_stored = self._infer_end(error)
-        elif error is not None and error.reason == "REQUEST_TOO_LARGE" and len(self._sent) == 1 and not maybe_stored:
+        if error is not None and error.reason == "REQUEST_TOO_LARGE" and len(self._sent) == 1 and not maybe_stored:
             self._conclude(min(self._sent), error)  # a message that the broker doesn't read gets no answer or notice
             error = None  # it isn't about the other records
         for message_id, batch in self._sent.items():
             batch.in_doubt = batch.in_doubt or maybe_stored is None or message_id in maybe_stored
         self._sent, self._sent_bytes = {}, 0
-        culprit = error.metadata.get("partition") if error and opened and opened.HasField("layout") else None
+        culprit = error.metadata.get("partition") if error and opened else None
         for partition, lane in self._lanes.items():
             lane.rewind()
             lane.error = error or lane.error
@@ -302,19 +291,6 @@ class Session:
             self._on_rejected_open(error, now)
         return self._take_results()
 
-    def _infer_end(self, error: CatamaranError) -> set[int] | None:
-        """A broker of 0.2 sends no notice. Returns the ids that might be stored, if its error shows them."""
-        if error.reason in ACCESS_REASONS:  # it has answered all that it has stored
-            return set()
-        first = min(self._sent)
-        if error.reason in ("NOT_ENOUGH_REPLICAS", "STORAGE_FULL"):  # about the first message, and its partition
-            return {number for number, batch in self._sent.items() if batch.partition != self._sent[first].partition}
-        if is_final(error) and len(self._sent) > 1:  # about one of the messages
-            self._alone = len(self._sent)
-        elif is_final(error):
-            self._conclude(first, error)
-        return None
-
     def _on_rejected_open(self, error: CatamaranError, now: float) -> None:
         if error.reason == "UNKNOWN_TOPIC":
             if self._unknown_since is None:
@@ -329,10 +305,8 @@ class Session:
     # ---- time ----
 
     def is_stuck(self, now: float, timeout: float) -> bool:
-        """Whether a broker has let records wait for too long without a response. Another one might answer."""
-        is_old = self.opened is not None and not self.opened.alive_interval_ms
-        is_awaited = self.opened is None or (is_old and (bool(self._sent) or not self._is_open))
-        return self._has_stream and is_awaited and now - self._progress_at > timeout
+        """Whether a broker has left `open` without an answer for too long. Another one might answer."""
+        return self._has_stream and self.opened is None and now - self._begun_at > timeout
 
     def expire(self, now: float) -> Results:
         """Fails records whose delivery timeout has passed."""
@@ -383,7 +357,7 @@ class Session:
             if lane.is_empty():
                 del self._lanes[partition]
         self._sent = {}
-        self._sent_bytes = self._alone = 0
+        self._sent_bytes = 0
         self._resume = self._lost_by = None
         self._is_open, self.is_abandoned = False, self._has_stream
 

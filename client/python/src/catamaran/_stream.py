@@ -10,7 +10,7 @@ from typing import NamedTuple
 import grpc
 
 from catamaran._brokers import SILENCE_SECONDS, SILENCE_SECONDS_MAX, Backoff, Brokers, Call
-from catamaran.errors import CatamaranError, logger
+from catamaran.errors import CatamaranError, logger, make_error
 from catamaran.security import NO_TOKEN
 
 TICK_SECONDS = 0.25
@@ -19,6 +19,10 @@ LARGE_BYTES_MIN = 8 << 20  # the wait for such a response shows how slow the lin
 STEADY_SECONDS = 1.0  # after a stream that lasted this long, the next one starts without a pause
 STAY_SECONDS = 10.0  # the longest series of failed streams at a broker that doesn't ask the client to leave
 WARN_SECONDS = 60.0  # between two warnings with the same cause
+
+
+class BrokerTooOldError(Exception):
+    """The first response of a stream lacks what every supported broker sends. Users never get one."""
 
 
 class Silence:
@@ -54,11 +58,11 @@ class Silence:
             self.factor = 1
 
     def expect(self, interval_ms: int, intervals: int = SILENT_INTERVALS) -> None:
-        """The broker has answered, and has promised a sign of life so often. 0: an older one, which sends none."""
+        """The broker has answered, and has promised a sign of life so often."""
         self._has_opened = True
         limit = intervals * interval_ms / 1000
         grown = max(limit * self.factor, 2 * self._large_seconds)
-        self._limit = max(limit, min(grown, SILENCE_SECONDS_MAX)) if limit else None
+        self._limit = max(limit, min(grown, SILENCE_SECONDS_MAX))
 
     def tick(self, seconds: float) -> bool:
         """Returns True when the limit is reached, once."""
@@ -125,6 +129,7 @@ class Streams:
         """Opens a stream and reads it to its end. `requests` must not end before that, except to half-close it.
 
         `address` and `cluster_id` are as in `Brokers.connect`.
+        If `on_response` raises `BrokerTooOldError`, the stream ends with NOT_SUPPORTED.
         """
         started = time.monotonic()
         error, cause, failure = None, "", None
@@ -146,6 +151,9 @@ class Streams:
                 self._is_reading = True
         except grpc.RpcError as status:
             failure = status.with_traceback(None)  # which would refer to this frame
+        except BrokerTooOldError:
+            cause = "The broker is older than version 0.5.0. Upgrade it, or use the library of its version."
+            error = make_error("NOT_SUPPORTED", cause)
         finally:
             self._call, self._is_reading = None, False
             call.cancel()

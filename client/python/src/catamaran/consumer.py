@@ -187,7 +187,7 @@ class Consumer(BaseConsumer):
         in `close`, and can `commit`. `on_lost` runs instead if offsets can't be committed. Default: `on_revoked`.
     prefetch_records, prefetch_bytes: how much the broker sends before records are processed. Use few records if each
         takes long: a revoked partition waits until those that were sent are processed. Default: what was processed in
-        the last second, from 1,000 to 1,000,000 records and from 4 to 32 MiB. Older brokers stay at the lower end.
+        the last second, from 1,000 to 1,000,000 records and from 4 to 32 MiB.
     session_timeout: after how many seconds without a connection the group excludes this member.
     poll_interval_max: after so many seconds without a request for a record, from 1 to 86,400, this member leaves the
         group. The next request calls `on_lost`, and joins again. None: no limit.

@@ -252,7 +252,7 @@ class Producer(BaseProducer):
     acks: "all" (in-sync replicas) or "leader".
     compression: how brokers compress the records: None, "gzip", "snappy", "lz4" or "zstd".
     linger: how many seconds a batch waits for more records while others are on their way.
-    batch_bytes: the maximum size of a batch. Default: the topic's limit, at most 4 MiB. With older brokers: 256 KiB.
+    batch_bytes: the maximum size of a batch. Default: the topic's limit, at most 4 MiB.
     buffer_bytes: the maximum size of all records without a result. `send` waits while the buffer is full.
     delivery_timeout: the longest time in seconds from `send` to the result of the record.
     write_to_leaders: False sends all records of a topic through one broker, which forwards them.
