@@ -17,7 +17,6 @@ final class Batch {
   long takenAt; // by its session, as System.nanoTime()
   long messageId = NOT_SENT; // on the current stream
   boolean isInDoubt; // an earlier stream might have stored it
-  boolean isFixed; // it's in doubt, and a rejection of it loses the session
 
   Batch(Lane lane, int partitionCount) {
     this.lane = lane;
@@ -49,14 +48,13 @@ final class Batch {
     bytes = 0;
   }
 
-  /** Moves the second half of its records into a new batch. */
+  /** Moves the second half of its records into a new batch. It must not be in doubt. */
   Batch split() {
     Batch second = new Batch(lane, partitionCount);
     second.takenAt = takenAt;
     List<PendingRecord> all = unpack();
     all.subList(0, all.size() / 2).forEach(this::add);
     all.subList(all.size() / 2, all.size()).forEach(second::add);
-    isInDoubt = false; // only a broker of version 0.2 leads to the split of a batch in doubt, and has stored none of it
     return second;
   }
 

@@ -131,6 +131,12 @@ public final class CatamaranException extends RuntimeException {
         "NOT_SUPPORTED", "The broker doesn't have this call. Upgrade the cluster.", Map.of(), failure);
   }
 
+  /** For a stream whose first response lacks what every supported broker sends. */
+  static CatamaranException brokerTooOld() {
+    return new CatamaranException(
+        "NOT_SUPPORTED", "The broker is older than version 0.5.0. Upgrade it, or use the library of its version.");
+  }
+
   /** What gRPC says about a failure. */
   static String describe(Status status) {
     String text = status.getCode() + (status.getDescription() == null ? "" : ": " + status.getDescription());

@@ -294,18 +294,25 @@ public final class GroupConsumer implements AutoCloseable {
   private final class Events implements Streams.Listener<ConsumeResponse> {
     @Override
     public void onResponse(ConsumeResponse response) {
-      if (!member.asksForBatches() && !response.getRecords().getBatches().isEmpty()) {
-        // As a failure of the broker, this gets pauses. Otherwise, `take` could reconnect to it without end.
-        link.cancel();
-        onEnd(new CatamaranException("INTERNAL", "The broker sent batches that the consumer didn't ask for."), false);
+      if (isFirstResponse && !response.hasAlive()) {
+        cancel(CatamaranException.brokerTooOld());
         return;
       }
-      // A broker of version 0.2 starts with an assignment, and the default interval of 0 applies.
-      if (response.hasAlive() || isFirstResponse) link.expectResponsesEvery(response.getAlive().getIntervalMs());
+      if (!member.asksForBatches() && !response.getRecords().getBatches().isEmpty()) {
+        // As a failure of the broker, this gets pauses. Otherwise, `take` could reconnect to it without end.
+        cancel(new CatamaranException("INTERNAL", "The broker sent batches that the consumer didn't ask for."));
+        return;
+      }
+      if (response.hasAlive()) link.expectResponsesEvery(response.getAlive().getIntervalMs());
       isFirstResponse = false;
       if (response.hasRecords() || response.hasGap() || response.hasCommitted()) link.noteProgress();
       member.onResponse(response);
       maybeHalfClose();
+    }
+
+    private void cancel(CatamaranException error) {
+      link.cancel();
+      onEnd(error, false);
     }
 
     @Override

@@ -76,7 +76,7 @@ final class LeaderSession extends TopicSession {
     super.onResponse(response);
     // A detour ends with its last result. The broker's signs of life are the clock of an idle session.
     if (isOpen() && !holdsBatches() && (dialed == null || now - usedAt >= IDLE_NANOS)) {
-      closeStream(false);
+      closeStream();
       router.pump();
     }
   }

@@ -167,7 +167,7 @@ final class Link<Q, A> implements Streams<Q> {
     }
 
     void watch(int number) {
-      if (stream != this || number != lastWatch || intervalMs == 0) return;
+      if (stream != this || number != lastWatch) return;
       if (arrival.takeNews()) silentSteps = 0;
       if (silentSteps++ < silentIntervalsMax * STEPS_PER_INTERVAL) {
         loop.schedule(() -> watch(number), Math.max(1, intervalMs / STEPS_PER_INTERVAL));

@@ -97,9 +97,7 @@ final class Member {
   /** What ends with a stream. */
   private static final class Stream {
     final ArrayDeque<Message> inbox = new ArrayDeque<>();
-    final ArrayDeque<Long> unansweredCommits = new ArrayDeque<>();
     boolean isResuming; // its `open` had a token
-    boolean isResumable; // it began with `alive`: its broker is newer than 0.2
     boolean hasJoined;
     ConsumeResponse.Assignment assignment; // the last one
     long takenId; // the last message that left the inbox
@@ -143,7 +141,6 @@ final class Member {
 
   void onResponse(ConsumeResponse response) {
     if (response.hasAlive()) {
-      stream.isResumable = true;
       if (!response.getAlive().getResumeToken().isEmpty()) token = response.getAlive().getResumeToken();
       send.accept(ConsumeRequest.newBuilder().setAlive(ConsumeRequest.Alive.getDefaultInstance()).build());
       report(List.of());
@@ -231,7 +228,6 @@ final class Member {
   }
 
   private void receive(ConsumeResponse response, String topic, ByteString topicId, int partition) {
-    if (!stream.hasJoined) onAssignment(ConsumeResponse.Assignment.getDefaultInstance());
     stream.inbox.addLast(new Message(response, claim(topic, topicId, partition), stream.assignment));
   }
 
@@ -385,22 +381,17 @@ final class Member {
           .setAcknowledge(ConsumeRequest.Acknowledge.newBuilder().setMessageId(stream.takenId)).build());
     }
     boolean isDue = !waiting.isDone() && stream.waitingId == 0;
-    boolean needsAll = isDue && !stream.isResumable; // that broker ignores Commit.acknowledged
     // With this flag, acknowledging skipped records later doesn't move these offsets back.
     ConsumeRequest.Commit.Builder commit = ConsumeRequest.Commit.newBuilder().setAcknowledged(true);
     for (Claim claim : isDue ? claims.values() : changed) {
-      boolean isNeeded = claim.needsCommit() || needsAll && claim.processed != null;
-      if (isNeeded && current(claim) == claim) commit.addOffsets(claim.processed);
+      if (claim.needsCommit() && current(claim) == claim) commit.addOffsets(claim.processed);
     }
     Claim revoked = partlyProcessedRevoked();
     if (revoked != null && (isDue || changed.contains(revoked))) commit.addOffsets(revoked.processed);
-    if (commit.getOffsetsCount() > 0 || isDue && stream.isResumable) {
-      stream.unansweredCommits.addLast(++lastCommitId);
-      if (isDue) stream.waitingId = lastCommitId;
-      send.accept(ConsumeRequest.newBuilder().setCommit(commit.setCommitId(lastCommitId)).build());
-    } else if (isDue) {
-      waiting.complete(null);
-    }
+    if (commit.getOffsetsCount() == 0 && !isDue) return;
+    commit.setCommitId(++lastCommitId);
+    if (isDue) stream.waitingId = lastCommitId;
+    send.accept(ConsumeRequest.newBuilder().setCommit(commit).build());
   }
 
   private Claim current(Claim claim) {
@@ -416,8 +407,6 @@ final class Member {
 
   private void onCommitted(ConsumeResponse.Committed committed) {
     long id = committed.getCommitId();
-    if (!stream.isResumable && !stream.unansweredCommits.isEmpty()) id = stream.unansweredCommits.peekFirst();
-    stream.unansweredCommits.remove(id);
     CatamaranException error = null;
     Claim revoked = partlyProcessedRevoked();
     for (PartitionOffsetResult result : committed.getResultsList()) {
@@ -432,7 +421,7 @@ final class Member {
       if (error != null) onFailedCommit.accept(error);
     } else if (error == null) {
       waiting.complete(null);
-    } else if (error.isFinal() || !stream.isResumable) {
+    } else if (error.isFinal()) {
       waiting.completeExceptionally(error);
     } else {
       stream.waitingId = 0; // again with the next `alive`

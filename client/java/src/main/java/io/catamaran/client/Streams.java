@@ -26,7 +26,7 @@ interface Streams<Q> {
   /** Ends the stream, if there is one, without calling the listener. */
   void cancel();
 
-  /** The broker of this stream responds at least this often. 0: it doesn't, and only gRPC's keepalive watches it. */
+  /** The broker of this stream responds at least this often. */
   void expectResponsesEvery(int intervalMs);
 
   /** The stream has carried records or a result, not only signs of life. */

@@ -26,7 +26,6 @@ import java.util.function.LongSupplier;
  * </ul>
  */
 final class TopicRouter {
-  private static final int BATCH_BYTES_WITHOUT_LAYOUT = 256 << 10; // a topic accepts batches of 1 MiB by default
   private static final int BATCH_BYTES_MAX = 4 << 20;
   // A broker works on so many batches of a partition at once. More would only take the window from other partitions.
   private static final int HELD_BATCHES_MAX = 5;
@@ -46,7 +45,7 @@ final class TopicRouter {
   private String clusterId = "";
   private ByteString topicId = ByteString.EMPTY;
   private int partitionCount; // the highest that a session has heard of
-  private ProduceSessionResponse.Layout layout; // the newest; null: none
+  private ProduceSessionResponse.Layout layout = ProduceSessionResponse.Layout.getDefaultInstance(); // the newest
   private long messageBytesMax; // of the broker that has last answered an `open`
 
   TopicRouter(String topic, ProducerOptions options, LongSupplier clock,
@@ -81,8 +80,7 @@ final class TopicRouter {
     sessions.forEach(TopicSession::pump);
     // Only an open stream keeps the number of partitions up to date.
     if (sessions.stream().anyMatch(TopicSession::isOpen)) {
-      long batchBytes = layout == null ? BATCH_BYTES_WITHOUT_LAYOUT : layout.getBatchBytesMax();
-      queue.place(partitionCount, Math.min(Math.min(batchBytes, BATCH_BYTES_MAX), messageBytesMax));
+      queue.place(partitionCount, Math.min(Math.min(layout.getBatchBytesMax(), BATCH_BYTES_MAX), messageBytesMax));
     } else if (queue.hasUnplaced()) {
       shared.connect();
     }
@@ -113,7 +111,7 @@ final class TopicRouter {
     LeaderSession leader = routes.get(lane.partition);
     if (leader != null) leader.connect();
     TopicSession session = leader != null && leader.isTrusted() ? leader : shared;
-    if (!lane.canGiveTo(session) || layout != null && lane.held() >= HELD_BATCHES_MAX) return false;
+    if (!lane.canGiveTo(session) || lane.held() >= HELD_BATCHES_MAX) return false;
     if (session == shared) shared.connect();
     if (!session.hasRoomFor(lane)) return false;
     if (!lane.shrinkNext(session.messageBytesMax())) session.add(lane.giveTo(session));
@@ -134,37 +132,35 @@ final class TopicRouter {
 
   /** Whether this answer to {@code open} is from the shared session's cluster, and about its topic. */
   boolean recognizes(ProduceSessionResponse opened) {
-    return !clusterId.isEmpty() && opened.getClusterId().equals(clusterId)
-        && opened.getResume().getTopicId().equals(topicId);
+    return opened.getClusterId().equals(clusterId) && opened.getResume().getTopicId().equals(topicId);
   }
 
   /** A session has the answer to its {@code open}. {@link #learn} follows. */
   void onOpened(TopicSession session, ProduceSessionResponse opened) {
     messageBytesMax = session.messageBytesMax();
     if (session != shared) return;
-    if (!opened.getClusterId().isEmpty()) clusterId = opened.getClusterId();
-    if (!opened.getResume().getTopicId().equals(topicId)) startOver(opened.getResume().getTopicId());
+    clusterId = opened.getClusterId();
+    if (!opened.getResume().getTopicId().equals(topicId)) startOver(opened);
   }
 
   /**
    * The topic is a new one. All records get their partitions again, in one step: a record that a leader's session
    * gave back later would be stored behind newer ones.
    */
-  private void startOver(ByteString newTopicId) {
+  private void startOver(ProduceSessionResponse opened) {
     leaders.values().forEach(TopicSession::close);
     leaders.clear();
     routes.clear();
     queue.unplaceAll();
-    topicId = newTopicId;
+    topicId = opened.getResume().getTopicId();
     partitionCount = 0;
-    layout = null;
+    layout = opened.getLayout();
   }
 
   /** Takes what any response says about the topic. */
   void learn(ProduceSessionResponse response) {
-    int count = Math.max(response.getPartitionCount(), response.getResume().getPartitionCount());
-    partitionCount = Math.max(partitionCount, count);
-    if (!response.hasLayout() || layout != null && response.getLayout().getRevision() < layout.getRevision()) return;
+    partitionCount = Math.max(partitionCount, response.getPartitionCount());
+    if (!response.hasLayout() || response.getLayout().getRevision() < layout.getRevision()) return;
     layout = response.getLayout();
     if (options.writesToLeaders) followLayout();
   }

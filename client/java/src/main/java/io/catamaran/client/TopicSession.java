@@ -61,7 +61,6 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   private CatamaranException refusal; // of that batch
   private ProduceSessionResponse.End end; // this stream's last notice; null: none yet
   private boolean isNewStream; // no tick has come since the answer to `open`
-  private boolean isOneByOne; // to find the batch that ends the stream
   private boolean awaitsRestart; // it takes no batch, so that only expired ones remain
   private long unknownSince; // 0: the topic is known
 
@@ -93,13 +92,13 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   }
 
   /**
-   * The size of the largest message for this stream. Needs {@link #isOpen}. Each broker has its own limit. That of one
-   * that sends a layout can change while the stream lasts, so that broker decides. A message above the window travels
-   * alone, so a refusal has only one explanation.
+   * The size of the largest message for this stream. Needs {@link #isOpen}. Each broker has its own limit. It can
+   * change while the stream lasts, so the broker decides. A message above the window travels alone, so a refusal has
+   * only one explanation.
    */
   final long messageBytesMax() {
-    long limit = opened.getMessageBytesMax() > 0 ? opened.getMessageBytesMax() : Long.MAX_VALUE;
-    return opened.hasLayout() && limit > opened.getWindowBytes() ? Math.max(limit, RAISED_MESSAGE_BYTES_MAX) : limit;
+    long limit = opened.getMessageBytesMax();
+    return limit > opened.getWindowBytes() ? Math.max(limit, RAISED_MESSAGE_BYTES_MAX) : limit;
   }
 
   final boolean hasRoomFor(Lane lane) {
@@ -117,7 +116,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   final void pump() {
     if (!unsent.isEmpty() && !isOpen()) connect();
     for (Batch batch; canSend() && (batch = nextToSend()) != null;) {
-      if (!sent.isEmpty() && (isOneByOne || sentBytes + batch.bytes > opened.getWindowBytes())) return;
+      if (!sent.isEmpty() && sentBytes + batch.bytes > opened.getWindowBytes()) return;
       unsent.remove(batch);
       batch.messageId = nextMessageId++;
       sent.put(batch.messageId, batch);
@@ -156,6 +155,11 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
 
   @Override
   public void onResponse(ProduceSessionResponse response) {
+    if (opened == null && !response.hasLayout()) {
+      link.cancel();
+      onEnd(CatamaranException.brokerTooOld(), false);
+      return;
+    }
     if (response.hasResume()) resume = response.getResume();
     if (opened == null) {
       opened = response;
@@ -176,7 +180,6 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
 
   private void onAnswer(Batch batch, PartitionResult result) {
     link.noteProgress();
-    isOneByOne = false;
     if (!result.hasError()) {
       sent.remove(batch.messageId);
       sentBytes -= batch.bytes;
@@ -186,7 +189,6 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     } else if (refused == null) {
       refused = batch;
       refusal = CatamaranException.from(result.getError());
-      if (opened.getAliveIntervalMs() == 0) onEnd(refusal, true); // this broker has no notice to wait for
     }
   }
 
@@ -199,11 +201,8 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     CatamaranException cause = refused != null ? refusal : error;
     router.errors.note(cause);
     boolean wasOpen = opened != null;
-    // A broker of version 0.2 rejects some batches with the stream's status, and doesn't say which one it means.
-    boolean isAboutABatch = refused == null && !sent.isEmpty() && isAboutContent(error);
-    isOneByOne |= isAboutABatch;
-    Batch culprit = isAboutABatch && sent.size() == 1 ? sent.firstEntry().getValue() : refused;
-    closeStream((refused != null || isAboutABatch) && opened.getAliveIntervalMs() == 0);
+    Batch culprit = refused;
+    closeStream();
     if (culprit != null) {
       refuse(culprit, cause);
     } else if (wasOpen || !error.isFinal() || resume == null && mayAppear(error)) {
@@ -229,10 +228,6 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     for (Batch batch : unsent) batch.lane.hasEndedStream |= (router.topic + "-" + batch.lane.partition).equals(name);
   }
 
-  private static boolean isAboutContent(CatamaranException error) {
-    return IS_ABOUT_A_RECORD.contains(error.reason()) || error.reason().equals("UNKNOWN_PARTITION");
-  }
-
   private boolean mayAppear(CatamaranException error) {
     if (!error.reason().equals("UNKNOWN_TOPIC")) return false;
     long now = router.clock.getAsLong();
@@ -243,7 +238,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   /** The broker has rejected this batch permanently. It's the first of its partition in {@code unsent}. */
   private void refuse(Batch batch, CatamaranException error) {
     boolean isLost = LOSES_THE_SESSION.contains(error.reason());
-    if (isLost || batch.isFixed || batch.isInDoubt && !isAboutContent(error)) {
+    if (isLost || batch.isInDoubt) {
       restart(isLost ? null : withHigherEpoch());
       link.moveOn(error);
       return;
@@ -262,22 +257,14 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
   /**
    * Ends the stream. Its batches are sent again, and those that it might have stored are in doubt. So are the earlier
    * ones of their partitions: if those changed, a frozen broker could append a batch at the numbers of other records.
-   *
-   * @param isOldRejection a broker of version 0.2 has rejected a batch. It doesn't say what became of the others, but
-   *     has finished them. They can still be split, or each invalid record would fail its neighbors.
    */
-  final void closeStream(boolean isOldRejection) {
+  final void closeStream() {
     link.cancel();
     Set<Long> maybeStored = end == null ? sent.keySet() : new HashSet<>(end.getMaybeStoredList());
     Set<Lane> doubted = new HashSet<>();
     for (Batch batch : sent.descendingMap().values()) {
-      if (batch == refused) {
-        if (isOldRejection) doubted.remove(batch.lane);
-      } else if (maybeStored.contains(batch.messageId)) {
-        doubted.add(batch.lane);
-      }
+      if (batch != refused && maybeStored.contains(batch.messageId)) doubted.add(batch.lane);
       batch.isInDoubt |= doubted.contains(batch.lane);
-      batch.isFixed |= doubted.contains(batch.lane) && !isOldRejection;
       batch.messageId = Batch.NOT_SENT;
       unsent.addFirst(batch);
     }
@@ -326,7 +313,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
 
   /** Ends the stream and the session, and holds no batch afterwards. The next stream begins a new session. */
   final void close() {
-    closeStream(false);
+    closeStream();
     restart(null);
   }
 
@@ -356,7 +343,7 @@ class TopicSession implements Streams.Listener<ProduceSessionResponse> {
     }
     awaitsRestart = hasExpired && !hasStalled;
     if (hasExpired && !hasUnexpired) {
-      closeStream(false);
+      closeStream();
       restart(withHigherEpoch());
     }
   }

@@ -21,6 +21,7 @@ import io.catamaran.v1.ListTransactionsRequest;
 import io.catamaran.v1.ListTransactionsResponse;
 import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
+import io.catamaran.v1.ProduceSessionResume;
 import io.catamaran.v1.ProducerServiceGrpc;
 import io.catamaran.v1.QueueServiceGrpc;
 import io.catamaran.v1.ReceiveRequest;
@@ -203,6 +204,19 @@ final class FakeBroker implements AutoCloseable {
           }
         })
         .build().start();
+  }
+
+  /** The answer to the {@code open} of a ProduceSession, for a topic with one partition. */
+  static ProduceSessionResponse.Builder opened() {
+    return ProduceSessionResponse.newBuilder().setMessageId(-1).setResume(ProduceSessionResume.newBuilder())
+        .setClusterId(CLUSTER_ID).setPartitionCount(1).setAliveIntervalMs(NEVER_MS)
+        .setWindowBytes(1 << 20).setMessageBytesMax(2 << 20)
+        .setLayout(ProduceSessionResponse.Layout.newBuilder().setBatchBytesMax(1 << 20));
+  }
+
+  /** The first response on a Consume stream, and each sign of life after it. */
+  static ConsumeResponse alive(int intervalMs) {
+    return ConsumeResponse.newBuilder().setAlive(ConsumeResponse.Alive.newBuilder().setIntervalMs(intervalMs)).build();
   }
 
   /** Within one process, gRPC passes on the object. But the records of a request show only after it was parsed. */

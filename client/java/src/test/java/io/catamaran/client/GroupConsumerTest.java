@@ -1,5 +1,6 @@
 package io.catamaran.client;
 
+import static io.catamaran.client.FakeBroker.alive;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -71,10 +72,6 @@ class GroupConsumerTest {
   private static ConsumeResponse gap(long messageId) {
     return ConsumeResponse.newBuilder().setGap(ConsumeResponse.Gap.newBuilder().setMessageId(messageId).setTopic("cars")
         .setCause(ConsumeResponse.Gap.Cause.CAUSE_DELETED).setPosition(5).setRecords(3).setResumesAt(8)).build();
-  }
-
-  private static ConsumeResponse alive(int intervalMs) {
-    return ConsumeResponse.newBuilder().setAlive(ConsumeResponse.Alive.newBuilder().setIntervalMs(intervalMs)).build();
   }
 
   private static ConsumeResponse committed(long id, String... reasons) {
@@ -304,6 +301,7 @@ class GroupConsumerTest {
 
   @Test
   void commitsWhatThePollBeforeReturned() throws Exception {
+    join(false);
     member.answer(records(1, 5, "a", "b", "c"));
     assertEquals("a", consumer.poll(LONG, 1).get(0).valueText());
     assertEquals(2, consumer.poll(LONG).size());
@@ -313,21 +311,13 @@ class GroupConsumerTest {
   }
 
   @Test
-  void reconnectsAndReadsAgainWhatWasNotCommitted() throws Exception {
+  void aNewMembershipReadsAgainWhatWasNotCommitted() throws Exception {
+    joinAndRead();
+    member.breakConnection();
+    accept();
+    join(false);
     member.answer(records(1, 5, "a"));
     assertEquals(5, consumer.poll(LONG).get(0).offset());
-    member.breakConnection();
-    Thread reader = new Thread(() -> {
-      try {
-        accept();
-        member.answer(records(1, 5, "a"));
-      } catch (InterruptedException e) {
-        throw new AssertionError(e);
-      }
-    });
-    reader.start();
-    assertEquals(5, consumer.poll(LONG).get(0).offset());
-    reader.join();
   }
 
   @Test
@@ -371,6 +361,13 @@ class GroupConsumerTest {
   }
 
   @Test
+  void failsAtABrokerThatIsTooOld() {
+    member.answer(ConsumeResponse.newBuilder().setAssignment(ConsumeResponse.Assignment.newBuilder()).build());
+    CatamaranException error = assertThrows(CatamaranException.class, () -> consumer.poll(LONG));
+    assertTrue(error.getMessage().startsWith("NOT_SUPPORTED: The broker is older than version 0.5.0."), error.text());
+  }
+
+  @Test
   void wakeupAndInterruptEndAWait() throws Exception {
     consumer.wakeup();
     assertTrue(consumer.poll(LONG).isEmpty());
@@ -382,12 +379,14 @@ class GroupConsumerTest {
   void findsTheOtherBrokers() throws Exception {
     try (FakeBroker other = new FakeBroker()) {
       broker.others.addAll(List.of("unreachable", "", other.name));
+      join(false);
       member.answer(records(1, 0, "a"));
       assertEquals(1, consumer.poll(LONG).size());
       broker.close();
       while (other.members.isEmpty()) consumer.poll(Duration.ofMillis(10));
       member = FakeBroker.take(other.members);
       member.next();
+      join(false);
       member.answer(records(1, 0, "a"));
       assertEquals(1, consumer.poll(LONG).size());
     }

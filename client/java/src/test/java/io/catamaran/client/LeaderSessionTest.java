@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.catamaran.client.ModelCluster.Peer;
-import io.catamaran.client.ModelCluster.Version;
 import io.catamaran.v1.ProduceSessionRequest;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LeaderSessionTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  private final ModelCluster cluster = new ModelCluster(new Random(1), Version.CURRENT, true);
+  private final ModelCluster cluster = new ModelCluster(new Random(1), true);
   private final ProducerOptions options = new ProducerOptions();
   private long now;
   private final TopicRouter router = new TopicRouter("cars", options, () -> now, cluster::connect);

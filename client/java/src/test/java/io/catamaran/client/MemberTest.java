@@ -37,9 +37,15 @@ class MemberTest {
     assertTrue(commits > 3 * SEEDS, "only " + commits + " commits succeeded");
   }
 
+  private static Member joined() {
+    Member member = new Member(ConsumeRequest.Open.getDefaultInstance(), request -> {}, error -> {});
+    member.onResponse(ConsumeResponse.newBuilder().setAssignment(ConsumeResponse.Assignment.newBuilder()).build());
+    return member;
+  }
+
   @Test
   void returnsRecordsThatReplacedLostOnes() throws IOException {
-    Member member = new Member(ConsumeRequest.Open.getDefaultInstance(), request -> {}, error -> {});
+    Member member = joined();
     int[][] offsetsAndEpochs = {{5, 1}, {5, 1}, {5, 2}};
     List<Integer> counts = new ArrayList<>();
     for (int[] record : offsetsAndEpochs) {
@@ -53,7 +59,7 @@ class MemberTest {
 
   @Test
   void takesABoundedPartOfWhatIsPrefetched() throws IOException {
-    Member member = new Member(ConsumeRequest.Open.getDefaultInstance(), request -> {}, error -> {});
+    Member member = joined();
     ConsumeResponse.Records.Builder many = ConsumeResponse.Records.newBuilder();
     for (int partition = 0; partition < 3; partition++) {
       many.clear().setPartition(partition).addAllRecords(Collections.nCopies(6_000, StoredRecord.getDefaultInstance()));
@@ -85,7 +91,7 @@ class MemberTest {
 
     History(int seed) {
       random = new Random(seed);
-      broker = new ModelBroker(random, seed % 5 == 0);
+      broker = new ModelBroker(random);
       var settings = ConsumeRequest.Open.newBuilder().addBatchCodecs(Compression.COMPRESSION_NONE).build();
       member = new Member(settings, request -> {
         assertTrue(isOpen, "sends without a stream");

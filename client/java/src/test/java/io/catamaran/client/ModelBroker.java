@@ -65,16 +65,14 @@ final class ModelBroker {
   boolean hasJoined; // on this stream
 
   private final Random random;
-  private final boolean isOld; // of version 0.2
   private final ArrayDeque<Sent> sent = new ArrayDeque<>();
   private ConsumeRequest.Open open; // null: not read yet
   private long lastMessageId;
   private int epoch;
   private int joinedAt = Integer.MAX_VALUE; // the epoch at which the membership began
 
-  ModelBroker(Random random, boolean isOld) {
+  ModelBroker(Random random) {
     this.random = random;
-    this.isOld = isOld;
   }
 
   void readRequests() {
@@ -83,7 +81,6 @@ final class ModelBroker {
       assertEquals(open == null, request.hasOpen(), "`open` must be the first message");
       if (request.hasOpen()) {
         open = request.getOpen();
-        if (isOld) join();
         sendAlive();
       } else if (request.hasAlive()) {
         if (!hasJoined) join();
@@ -96,7 +93,7 @@ final class ModelBroker {
   }
 
   void sendAlive() {
-    if (open == null || isOld) return;
+    if (open == null) return;
     responses.add(ConsumeResponse.newBuilder().setAlive(ConsumeResponse.Alive.getDefaultInstance()).build());
   }
 
@@ -110,7 +107,7 @@ final class ModelBroker {
     } else {
       response.getRecordsBuilder().setMessageId(++lastMessageId).setTopic("cars").setPartition(partition.index);
       ConsumeResponse.Records.Builder message = response.getRecordsBuilder();
-      boolean hasBatches = !isOld && open.getBatchCodecsCount() > 0 && random.nextBoolean();
+      boolean hasBatches = open.getBatchCodecsCount() > 0 && random.nextBoolean();
       for (int parts = 1 + random.nextInt(2); parts > 0; parts--) {
         List<StoredRecord> records = new ArrayList<>();
         for (int count = 1 + random.nextInt(3); count > 0; count--) {
@@ -169,7 +166,7 @@ final class ModelBroker {
   private void join() {
     hasJoined = true;
     int known = open.getResumeToken().isEmpty() ? -1 : Integer.parseInt(open.getResumeToken().toStringUtf8());
-    boolean resumed = !isOld && known >= joinedAt;
+    boolean resumed = known >= joinedAt;
     epoch++;
     if (!resumed) joinedAt = epoch;
     Predicate<Partition> stays = partition -> resumed && partition.isRead() && partition.since <= known;
@@ -196,7 +193,7 @@ final class ModelBroker {
     revoked.forEach(partition -> gone.addPartitions(partition.index));
     responses.add(ConsumeResponse.newBuilder().setAssignment(ConsumeResponse.Assignment.newBuilder()
         .addPartitions(held).addRevoked(gone).setResumed(resumed)
-        .setResumeToken(ByteString.copyFromUtf8(isOld ? "" : Integer.toString(epoch)))).build());
+        .setResumeToken(ByteString.copyFromUtf8(Integer.toString(epoch)))).build());
   }
 
   private void acknowledge(long id) {
@@ -219,18 +216,18 @@ final class ModelBroker {
   private void commit(ConsumeRequest.Commit commit) {
     assertTrue(hasJoined, "commits before the assignment");
     ConsumeResponse.Committed.Builder answer = ConsumeResponse.Committed.newBuilder();
-    if (!isOld) answer.setCommitId(commit.getCommitId());
+    answer.setCommitId(commit.getCommitId());
     for (PartitionOffset offset : commit.getOffsetsList()) {
       Partition partition = partitions.get(offset.getPartition());
       PartitionOffsetResult.Builder result = answer.addResultsBuilder().setTopic("cars").setPartition(partition.index);
       if (partition.isHeld) {
         partition.store(partition.handled = (int) offset.getOffset());
-        if (commit.getAcknowledged() && !isOld) partition.progress = partition.handled;
+        if (commit.getAcknowledged()) partition.progress = partition.handled;
       } else {
         result.setError(Error.newBuilder().setReason("FENCED_MEMBER_EPOCH"));
       }
     }
-    if (commit.getAcknowledged() && !isOld) partitions.forEach(this::commitAutomatically);
+    if (commit.getAcknowledged()) partitions.forEach(this::commitAutomatically);
     responses.add(ConsumeResponse.newBuilder().setCommitted(answer).build());
   }
 }

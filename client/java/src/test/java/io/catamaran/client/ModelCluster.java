@@ -22,8 +22,6 @@ final class ModelCluster {
   /** The start of a value that is accepted at some times only, as with a timestamp near the topic's limit. */
   static final String BORDERLINE = INVALID + " at times";
 
-  enum Version { V_0_2, V_0_4, CURRENT }
-
   /** What a stream to a leader's address reaches. */
   enum Peer { LEADER, NOTHING, SILENCE, OTHER_BROKER, OTHER_CLUSTER, OTHER_PROGRAM }
 
@@ -57,7 +55,6 @@ final class ModelCluster {
   }
 
   final Random random;
-  final Version version;
   final boolean leavesDoubts; // a stream can end before its messages have an outcome
   final List<Topic> topics = new ArrayList<>(List.of(new Topic(0, PARTITIONS)));
   final List<ModelSessions> links = new ArrayList<>(); // the shared session's first
@@ -73,9 +70,8 @@ final class ModelCluster {
   private final int[] leaders = new int[PARTITIONS];
   private final int[] ports = new int[BROKERS];
 
-  ModelCluster(Random random, Version version, boolean leavesDoubts) {
+  ModelCluster(Random random, boolean leavesDoubts) {
     this.random = random;
-    this.version = version;
     this.leavesDoubts = leavesDoubts;
     Arrays.fill(peers, Peer.LEADER);
     Arrays.setAll(leaders, partition -> partition % BROKERS);

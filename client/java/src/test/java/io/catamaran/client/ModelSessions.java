@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.catamaran.client.ModelCluster.Append;
 import io.catamaran.client.ModelCluster.Peer;
-import io.catamaran.client.ModelCluster.Version;
 import io.catamaran.v1.ProduceResponse.PartitionResult;
 import io.catamaran.v1.ProduceSessionRequest;
 import io.catamaran.v1.ProduceSessionResponse;
@@ -73,7 +72,7 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
 
   private void endStream(boolean isFrozen, String reason, Map<String, String> metadata) {
     if (open == null) return;
-    if (!isFrozen && cluster.version != Version.V_0_2 && resume != null) {
+    if (!isFrozen && resume != null) {
       ProduceSessionResponse.Builder notice = ProduceSessionResponse.newBuilder().setMessageId(-2);
       notice.getEndBuilder().setUseAnotherBroker(reason.equals("SHUTTING_DOWN"));
       unanswered.removeIf(append -> !cluster.leavesDoubts || random.nextBoolean());
@@ -111,21 +110,19 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
     nextMessageId = next.getNextMessageId();
     revision = -1;
     if (peer == Peer.LEADER) resume = next;
+    int broker = address == null ? random.nextInt(ModelCluster.BROKERS) : ModelCluster.brokerAt(address);
     ProduceSessionResponse.Builder answer = response(-1).setResume(next)
-        .setAliveIntervalMs(cluster.version == Version.V_0_2 ? 0 : 1_000).setMessageBytesMax(cluster.messageBytesMax)
-        .setWindowBytes(cluster.windowBytes > 0 ? cluster.windowBytes : 200 + random.nextInt(2_000));
-    if (cluster.version == Version.CURRENT) {
-      int broker = address == null ? random.nextInt(ModelCluster.BROKERS) : ModelCluster.brokerAt(address);
-      answer.setClusterId(peer == Peer.OTHER_CLUSTER ? "theirs" : ModelCluster.ID)
-          .setBrokerId(peer == Peer.OTHER_BROKER ? broker + 1 : broker);
-    }
+        .setAliveIntervalMs(1_000).setMessageBytesMax(cluster.messageBytesMax)
+        .setWindowBytes(cluster.windowBytes > 0 ? cluster.windowBytes : 200 + random.nextInt(2_000))
+        .setClusterId(peer == Peer.OTHER_CLUSTER ? "theirs" : ModelCluster.ID)
+        .setBrokerId(peer == Peer.OTHER_BROKER ? broker + 1 : broker);
     session.onResponse(answer.build());
   }
 
   private ProduceSessionResponse.Builder response(long messageId) {
     ProduceSessionResponse.Builder response = ProduceSessionResponse.newBuilder().setMessageId(messageId);
-    if (cluster.version != Version.V_0_2) response.setPartitionCount(topic.logs.size());
-    if (cluster.version == Version.CURRENT && open.getReportLayout() && revision < cluster.revision) {
+    response.setPartitionCount(topic.logs.size());
+    if (open.getReportLayout() && revision < cluster.revision) {
       revision = cluster.revision;
       response.setLayout(cluster.layout());
     }
@@ -134,28 +131,25 @@ final class ModelSessions implements Streams<ProduceSessionRequest> {
 
   /** Answers the first message of any partition, if the stream is unordered. Otherwise it shows that it runs. */
   private void answerOne() {
-    boolean isUnordered = cluster.version == Version.CURRENT && open.getUnordered();
     int partition = unanswered.isEmpty() ? -1
-        : unanswered.get(isUnordered ? random.nextInt(unanswered.size()) : 0).send.getPartition();
+        : unanswered.get(open.getUnordered() ? random.nextInt(unanswered.size()) : 0).send.getPartition();
     if (partition >= 0 && partition != cluster.stalledPartition) {
       answer(unanswered.stream().filter(append -> append.send.getPartition() == partition).findFirst().get());
-    } else if (cluster.version != Version.V_0_2) {
+    } else {
       session.onResponse(response(-2).setAlive(ProduceSessionResponse.Alive.getDefaultInstance()).build());
     }
   }
 
   private void answer(Append append) {
-    boolean isOld = cluster.version == Version.V_0_2;
     unanswered.remove(append);
     PartitionResult result = cluster.append(append);
     resume.setNextMessageId(Math.max(resume.getNextMessageId(), append.send.getMessageId() + 1));
-    while (result.hasError() && isOld && !unanswered.isEmpty()) cluster.append(unanswered.remove(0));
     if (!result.hasError()) {
       resume.getNextSequencesBuilder(append.send.getPartition())
           .setNextSequence(append.sequence + append.send.getRecordsCount());
     }
     session.onResponse(response(append.send.getMessageId()).setResume(resume).addResults(result).build());
-    if (result.hasError() && !isOld) endStream(cluster.leavesDoubts && random.nextInt(4) == 0, "OUTCOME_UNKNOWN");
+    if (result.hasError()) endStream(cluster.leavesDoubts && random.nextInt(4) == 0, "OUTCOME_UNKNOWN");
   }
 
   // ---- what the producer does ----

@@ -106,6 +106,8 @@ class ProcessorTest {
       ConsumeRequest.Open open = member.next().getOpen();
       assertEquals(IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED, open.getIsolationLevel());
       assertEquals(1_000, open.getResumeTimeoutMs());
+      member.answer(FakeBroker.alive(FakeBroker.NEVER_MS));
+      assertTrue(member.next().hasAlive());
       member.answer(assignment(4));
       for (ConsumeResponse message : messages) member.answer(message);
     }

@@ -69,16 +69,9 @@ class ProducerTest {
         .setPartitionCount(1).setNextMessageId(nextMessageId).build();
   }
 
-  /** As a broker of version 0.2, which sends no notices. */
   private Call<ProduceSessionRequest, ProduceSessionResponse> accept(ProduceSessionResume expected)
       throws InterruptedException {
-    return accept(expected, ProduceSessionResponse.newBuilder());
-  }
-
-  private Call<ProduceSessionRequest, ProduceSessionResponse> acceptWithNotices(ProduceSessionResume expected)
-      throws InterruptedException {
-    return accept(expected, ProduceSessionResponse.newBuilder()
-        .setAliveIntervalMs(FakeBroker.NEVER_MS).setPartitionCount(1).setMessageBytesMax(1_000));
+    return accept(expected, FakeBroker.opened());
   }
 
   private Call<ProduceSessionRequest, ProduceSessionResponse> accept(
@@ -87,8 +80,7 @@ class ProducerTest {
     ProduceSessionRequest.Open open = session.next().getOpen();
     assertEquals("cars", open.getTopic());
     assertEquals(expected, open.hasResume() ? open.getResume() : null);
-    session.answer(answer.setMessageId(-1).setWindowBytes(1 << 20)
-        .setResume(expected == null ? resume(0) : expected).build());
+    session.answer(answer.setResume(expected == null ? resume(0) : expected).build());
     return session;
   }
 
@@ -158,11 +150,11 @@ class ProducerTest {
   @Test
   void aStreamCanEndWithItsLoginWhileARecordIsStored() throws Exception {
     CompletableFuture<Delivery> sent = send("a");
-    var session = acceptWithNotices(null);
+    var session = accept(null);
     ProduceSessionRequest request = session.next();
     session.answer(end(0L));
     session.fail(Status.Code.UNAUTHENTICATED, "LOGIN_EXPIRED");
-    session = acceptWithNotices(resume(0));
+    session = accept(resume(0));
     assertEquals(request, session.next());
     CompletableFuture<Delivery> later = send("b");
     session.answer(end());
@@ -177,14 +169,14 @@ class ProducerTest {
   void onlyRecordsInDoubtFailWhenTheTopicIsRecreated() throws Exception {
     CompletableFuture<Delivery> inDoubt = sendTo(0, "a");
     CompletableFuture<Delivery> notStored = sendTo(1, "b");
-    var session = acceptWithNotices(null);
+    var session = accept(null);
     session.next();
     session.next();
     session.answer(end(0L));
     session.fail(Status.Code.NOT_FOUND, "UNKNOWN_TOPIC");
     FakeBroker.take(broker.sessions).fail(Status.Code.ABORTED, "VERSION_MISMATCH");
     assertEquals("OUTCOME_UNKNOWN", errorOf(inDoubt).reason());
-    session = acceptWithNotices(null);
+    session = accept(null);
     assertEquals(1, session.next().getSend().getPartition());
     session.answer(stored(0, 0));
     assertEquals(0, notStored.get().offset());
@@ -194,14 +186,14 @@ class ProducerTest {
   void waitsForTheNoticeAfterARejection() throws Exception {
     CompletableFuture<Delivery> rejected = sendTo(0, "a");
     CompletableFuture<Delivery> behind = sendTo(1, "b");
-    var session = acceptWithNotices(null);
+    var session = accept(null);
     session.next();
     session.next();
     session.answer(rejected(0, "LIMIT_EXCEEDED"));
     session.answer(end());
     session.end();
     assertEquals("LIMIT_EXCEEDED", errorOf(rejected).reason());
-    session = acceptWithNotices(resume(1));
+    session = accept(resume(1));
     session.next();
     session.answer(rejected(1, "LIMIT_EXCEEDED"));
     session.end();
@@ -211,10 +203,10 @@ class ProducerTest {
   @Test
   void aRejectionSaysNothingAboutAnEarlierAttempt() throws Exception {
     CompletableFuture<Delivery> result = send("a");
-    var session = acceptWithNotices(null);
+    var session = accept(null);
     session.next();
     session.breakConnection();
-    session = acceptWithNotices(resume(0));
+    session = accept(resume(0));
     session.next();
     session.answer(rejected(0, "INVALID_TIMESTAMP"));
     session.answer(end());
@@ -226,14 +218,14 @@ class ProducerTest {
   @Test
   void usesAddedPartitionsForNewMessagesOnly() throws Exception {
     producer.send(Record.of("cars", "21", "a"));
-    var session = acceptWithNotices(null);
+    var session = accept(null);
     ProduceSessionRequest before = session.next();
     assertEquals(List.of(0, 1), List.of(before.getSend().getPartition(), before.getSend().getPartitionCount()));
     session.answer(ProduceSessionResponse.newBuilder().setMessageId(-2).setPartitionCount(7)
         .setAlive(ProduceSessionResponse.Alive.getDefaultInstance()).build());
     CompletableFuture<Delivery> result = producer.send(Record.of("cars", "21", "b"));
     session.breakConnection();
-    session = acceptWithNotices(resume(0)); // this broker hasn't heard of the new partitions yet
+    session = accept(resume(0)); // this broker hasn't heard of the new partitions yet
     assertEquals(before, session.next());
     session.answer(stored(0, 0));
     ProduceSessionRequest.Send after = session.next().getSend();
@@ -245,9 +237,9 @@ class ProducerTest {
   @Test
   void leavesASilentBroker() throws Exception {
     CompletableFuture<Delivery> result = send("a");
-    var session = accept(null, ProduceSessionResponse.newBuilder().setAliveIntervalMs(4));
+    var session = accept(null, FakeBroker.opened().setAliveIntervalMs(4));
     assertFalse(session.wasHalfClosed.get());
-    session = acceptWithNotices(resume(0));
+    session = accept(resume(0));
     session.next();
     session.answer(stored(0, 3));
     assertEquals(3, result.get().offset());
@@ -258,21 +250,19 @@ class ProducerTest {
     CompletableFuture<Delivery> large = send("x".repeat(1_001));
     send("y".repeat(600));
     send("z".repeat(600));
-    var session = acceptWithNotices(null);
+    var session = accept(null, FakeBroker.opened().setMessageBytesMax(1_000));
     assertEquals("REQUEST_TOO_LARGE", errorOf(large).reason());
     assertEquals(1, session.next().getSend().getRecordsCount());
     assertEquals(1, session.next().getSend().getRecordsCount());
   }
 
   @Test
-  void aBrokerWithALayoutDecidesAboutALargeRecord() throws Exception {
+  void theBrokerDecidesAboutALargeRecord() throws Exception {
     CompletableFuture<Delivery> refused = send("x".repeat(3 << 20));
     CompletableFuture<Delivery> inDoubt = send("y".repeat(3 << 20));
-    var opened = ProduceSessionResponse.newBuilder().setAliveIntervalMs(FakeBroker.NEVER_MS).setMessageBytesMax(2 << 20)
-        .setLayout(ProduceSessionResponse.Layout.newBuilder().setBatchBytesMax(1_000));
     ProduceSessionResume resume = null;
     for (String reason : List.of("REQUEST_TOO_LARGE", "OUTCOME_UNKNOWN", "REQUEST_TOO_LARGE")) {
-      var session = accept(resume, opened);
+      var session = accept(resume);
       session.next();
       session.fail(Status.Code.INVALID_ARGUMENT, reason);
       resume = resume(0);
@@ -311,20 +301,11 @@ class ProducerTest {
   }
 
   @Test
-  void findsTheMessageThatAnOldBrokerRejectsWithAStatus() throws Exception {
-    CompletableFuture<Delivery> good = sendTo(0, "a");
-    CompletableFuture<Delivery> bad = sendTo(9, "b");
-    var session = accept(null);
-    session.next();
-    session.next();
-    session.fail(Status.Code.INVALID_ARGUMENT, "REQUEST_TOO_LARGE");
-    session = accept(resume(0));
-    session.next();
-    session.answer(stored(0, 0));
-    session.next();
-    session.fail(Status.Code.INVALID_ARGUMENT, "REQUEST_TOO_LARGE");
-    assertEquals(0, good.get().offset());
-    assertEquals("REQUEST_TOO_LARGE", errorOf(bad).reason());
+  void failsItsRecordsAtABrokerThatIsTooOld() throws Exception {
+    CompletableFuture<Delivery> result = send("a");
+    accept(null, FakeBroker.opened().clearLayout());
+    CatamaranException error = errorOf(result);
+    assertTrue(error.getMessage().startsWith("NOT_SUPPORTED: The broker is older than version 0.5.0."), error.text());
   }
 
   @Test
@@ -350,11 +331,15 @@ class ProducerTest {
     ProduceSessionRequest.Send both = session.next().getSend();
     assertEquals(2, both.getRecordsCount());
     session.answer(rejected(1, "RECORD_TOO_LARGE"));
+    session.answer(end());
+    session.end();
     session = accept(resume(2));
     assertEquals(both.getRecordsList().subList(0, 1), session.next().getSend().getRecordsList());
     session.answer(stored(2, 1));
     assertEquals(both.getRecordsList().subList(1, 2), session.next().getSend().getRecordsList());
     session.answer(rejected(3, "RECORD_TOO_LARGE"));
+    session.answer(end());
+    session.end();
     assertEquals(1, first.get().offset());
     assertEquals(Outcome.REJECTED, errorOf(second).outcome());
   }
@@ -393,10 +378,8 @@ class ProducerTest {
   void writesToALeaderAndNamesTheClusterAtEachAddressThatItHasLearned() throws Exception {
     try (FakeBroker leader = new FakeBroker()) {
       broker.others.add(leader.name);
-      ProduceSessionResponse.Builder opened = ProduceSessionResponse.newBuilder().setMessageId(-1).setResume(resume(0))
-          .setAliveIntervalMs(FakeBroker.NEVER_MS).setClusterId(FakeBroker.CLUSTER_ID);
-      opened.getLayoutBuilder().setBatchBytesMax(1_000)
-          .addLeadersBuilder().setBrokerId(2).setAddress(leader.name).addPartitions(0);
+      ProduceSessionResponse.Builder opened = FakeBroker.opened().setResume(resume(0));
+      opened.getLayoutBuilder().addLeadersBuilder().setBrokerId(2).setAddress(leader.name).addPartitions(0);
       send("a");
       var shared = FakeBroker.take(broker.sessions);
       shared.next();

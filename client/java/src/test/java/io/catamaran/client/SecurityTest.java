@@ -156,7 +156,7 @@ class SecurityTest {
       Call<ProduceSessionRequest, ProduceSessionResponse> session = FakeBroker.take(sessions);
       assertTrue(session.next().hasOpen());
       ProduceSessionResume.Builder resume = ProduceSessionResume.newBuilder().setPartitionCount(1);
-      session.answer(ProduceSessionResponse.newBuilder().setMessageId(-1).setResume(resume).setWindowBytes(1_000).build());
+      session.answer(FakeBroker.opened().setResume(resume).build());
       assertEquals(1, session.next().getSend().getRecordsCount());
       ProduceSessionResponse.Builder stored = ProduceSessionResponse.newBuilder().setResume(resume.setNextMessageId(1));
       stored.addResultsBuilder().addRecordIndexes(0).getReceiptBuilder().setBaseOffset(7);

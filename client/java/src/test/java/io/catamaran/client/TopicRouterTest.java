@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.catamaran.client.CatamaranException.Outcome;
 import io.catamaran.client.ModelCluster.Peer;
-import io.catamaran.client.ModelCluster.Version;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -57,10 +56,9 @@ class TopicRouterTest {
       expires = seed % 2 == 0;
       timeout = STEP_NANOS * (expires ? 10 + random.nextInt(120) : Integer.MAX_VALUE);
       hasRejections = seed % 3 > 0;
-      Version version = seed % 5 == 0 ? Version.V_0_2 : seed % 5 == 1 ? Version.V_0_4 : Version.CURRENT;
       recreates = seed % 11 < 3;
-      invalid = version == Version.V_0_2 || random.nextBoolean() ? ModelCluster.INVALID : ModelCluster.BORDERLINE;
-      cluster = new ModelCluster(random, version, seed % 7 > 1);
+      invalid = random.nextBoolean() ? ModelCluster.INVALID : ModelCluster.BORDERLINE;
+      cluster = new ModelCluster(random, seed % 7 > 1);
       router = new TopicRouter("cars", new ProducerOptions(), () -> now, cluster::connect);
     }
 

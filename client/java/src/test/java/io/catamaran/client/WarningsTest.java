@@ -50,6 +50,7 @@ class WarningsTest {
 
   private Call<ConsumeRequest, ConsumeResponse> join(String... topics) throws InterruptedException {
     Call<ConsumeRequest, ConsumeResponse> member = subscribe(topics);
+    member.answer(FakeBroker.alive(FakeBroker.NEVER_MS));
     member.answer(ConsumeResponse.newBuilder().setAssignment(ConsumeResponse.Assignment.getDefaultInstance()).build());
     return member;
   }
