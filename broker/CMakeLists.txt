@@ -24,15 +24,17 @@ catamaran_library(
   DEPS catamaran_storage catamaran_metadata)
 catamaran_library(
   NAME catamaran_group
-  SOURCES coordinator/group/assignor.cc coordinator/group/classic_group.cc coordinator/group/classic_members.cc
-          coordinator/group/classic_storage.cc coordinator/group/consumer_group.cc
-          coordinator/group/consumer_protocol.cc coordinator/group/coordinator.cc coordinator/group/group.cc
-          coordinator/group/group_offsets.cc coordinator/group/loading.cc coordinator/group/members.cc
-          coordinator/group/offset_store.cc coordinator/group/offset_store_transactions.cc coordinator/group/offsets.cc
-          coordinator/group/recent_producers.cc coordinator/group/records.cc coordinator/group/targets.cc
-          coordinator/group/types.cc queue/keeper/keeper.cc queue/keeper/loading.cc queue/keeper/members.cc
-          queue/keeper/records.cc queue/keeper/states.cc coordinator/group/copied_offsets.cc queue/page_codec.cc
-          coordinator/group/conversion.cc coordinator/group/mixed_members.cc
+  SOURCES coordinator/group/admin.cc coordinator/group/assignor.cc coordinator/group/classic_group.cc
+          coordinator/group/classic_requests.cc coordinator/group/classic_storage.cc coordinator/group/commits.cc
+          coordinator/group/consumer_group.cc coordinator/group/consumer_protocol.cc
+          coordinator/group/consumer_requests.cc coordinator/group/conversion.cc coordinator/group/coordinator.cc
+          coordinator/group/copied_offsets.cc coordinator/group/expiry.cc coordinator/group/group.cc
+          coordinator/group/group_offsets.cc coordinator/group/group_table.cc coordinator/group/loading.cc
+          coordinator/group/member_sessions.cc coordinator/group/mixed_members.cc coordinator/group/offset_store.cc
+          coordinator/group/offset_store_transactions.cc coordinator/group/recent_producers.cc
+          coordinator/group/records.cc coordinator/group/targets.cc coordinator/group/types.cc queue/keeper/keeper.cc
+          queue/keeper/loading.cc queue/keeper/members.cc queue/keeper/records.cc queue/keeper/states.cc
+          queue/page_codec.cc
   DEPS catamaran_metadata re2
   GRPC)
 catamaran_library(

@@ -1,12 +1,11 @@
-// GroupCoordinator: turns a ClassicGroup into a ConsumerGroup and back, while its members read.
-// README.md, "Mixed groups", has the rules M1 to M6.
+#include "broker/coordinator/group/conversion.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "broker/coordinator/group/consumer_protocol.h"
-#include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/refusal.h"
 
 namespace catamaran::broker {
@@ -104,30 +103,30 @@ void AwaitCommonGeneration(Group& group, MonotonicTime now) {
 
 }  // namespace
 
-absl::Status GroupCoordinator::Upgrade(Group& group, const HeartbeatCommand& join,
-                                       const Times& now) {
+absl::Status GroupConversion::Upgrade(Group& group,
+                                      absl::FunctionRef<absl::Status(const ConsumerGroup&)> check,
+                                      const Times& now) {
   CATAMARAN_ASSIGN_OR_RETURN(ConsumerGroup consumers,
-                             Upgraded(group.name, *group.classic(), *image_));
-  // A refused member must leave the group as it is.
-  CATAMARAN_RETURN_IF_ERROR(
-      CheckAdmission(group, consumers, join, MemberBytes(consumers) - MemberBytes(group)));
+                             Upgraded(group.name, *group.classic(), *table_.image));
+  CATAMARAN_RETURN_IF_ERROR(check(consumers));
   ClassicGroup classic = std::move(*group.classic());
   group.kind = std::move(consumers);
   group.epoch = std::max(group.epoch, MemberEpoch(classic.generation()));
   // Until the tombstone that follows these records, a load finds the classic group (M4).
-  WriteChanges(group);
-  for (auto& [id, from] : classic.Dissolve(group.name, &output_.records,
-                                           {.now = now.mono, .answers = &output_.answers})) {
+  table_.WriteChanges(group);
+  for (auto& [id, from] : classic.Dissolve(group.name, &table_.output.records,
+                                           {.now = now.mono, .answers = &table_.output.answers})) {
     GroupMember& member = *MemberOf(group, id);
     member.heard = from.heard;
     member.session_end = from.session_end;
-    if (from.joining != nullptr) AwaitOwnGeneration(group, member, std::move(from.joining), now);
+    if (from.joining != nullptr)
+      mixed_.AwaitOwnGeneration(group, member, std::move(from.joining), now);
   }
   return absl::OkStatus();
 }
 
 // The classic group begins with a rebalance, in which the members elect a leader and an assignor.
-void GroupCoordinator::MaybeDowngrade(Group& group, const Times& now) {
+void GroupConversion::MaybeDowngrade(Group& group, const Times& now) {
   const ConsumerGroup& consumers = *group.consumers();
   if (consumers.members.empty() || !consumers.HasOnlyClassic()) return;
   AwaitCommonGeneration(group, now.mono);
@@ -137,7 +136,7 @@ void GroupCoordinator::MaybeDowngrade(Group& group, const Times& now) {
   if (!std::all_of(consumers.members.begin(), consumers.members.end(), is_ready)) return;
   ClassicGroup classic;
   for (const auto& [id, member] : consumers.members) {
-    ClassicMemberValue value = Downgraded(member, *image_);
+    ClassicMemberValue value = Downgraded(member, *table_.image);
     if (std::ssize(value.assignment) > kClassicPartBytesMax)
       return;  // no classic group can have it
     classic.Replay(id, std::move(value));
@@ -148,15 +147,15 @@ void GroupCoordinator::MaybeDowngrade(Group& group, const Times& now) {
   classic.FinishLoading(now.mono, kProofInterval);
 
   group.write_group = true;  // the epoch must remain after the members' records are gone
-  WriteChanges(group);
+  table_.WriteChanges(group);
   for (const auto& [id, member] : classic.members()) {
-    output_.records.push_back(EncodeGroupRecord(
+    table_.output.records.push_back(EncodeGroupRecord(
         {GroupRecordType::kClassicMember, group.name, id, {}}, ClassicMemberValue(member)));
   }
   // From this record on, a load finds the classic group (M4).
-  output_.records.push_back(
+  table_.output.records.push_back(
       EncodeGroupRecord({GroupRecordType::kClassicGroup, group.name, "", {}}, value));
-  for (const auto& [id, member] : consumers.members) WriteRemoval(group, id);
+  for (const auto& [id, member] : consumers.members) table_.WriteRemoval(group, id);
   group.kind = std::move(classic);
 }
 

@@ -1,19 +1,11 @@
-// GroupCoordinator: the offsets that a mirror copies (broker/mirror/README.md).
+#include "broker/coordinator/group/copied_offsets.h"
+
 #include "base/error.h"
 #include "base/text.h"
-#include "broker/coordinator/group/coordinator.h"
 #include "broker/queue/keeper/keeper.h"
 
 namespace catamaran::broker {
 namespace {
-
-std::set<TopicId> TopicsWithCopies(const Group& group) {
-  std::set<TopicId> topics;
-  for (const auto& [partition, offset] : group.offsets) {
-    if (offset.is_copied()) topics.insert(partition.topic);
-  }
-  return topics;
-}
 
 const StoredOffset* OffsetIn(const Group* group, const TopicPartitionId& partition) {
   return group != nullptr && group->offsets.contains(partition) ? &group->offsets.at(partition)
@@ -104,8 +96,8 @@ void DescribeListed(const auto& groups, const QueueKeeper& queues, const std::se
 
 }  // namespace
 
-void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now) {
-  needs_proof_ = true;
+void OffsetCopier::CopyOffsets(CopyOffsetsCommand command, const Times& now) {
+  table_.needs_proof = true;
   const OffsetCopies& copies = command.copies;
   CopiedGroups answer;
   const auto note = [&](const std::string& name, const absl::Status& stored) {
@@ -114,29 +106,31 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
               &answer.problems);
   };
   const auto is_promoted = [this](TopicId id) {  // N2
-    const metadata::TopicRef topic = image_->FindTopic(id);
+    const metadata::TopicRef topic = table_.image->FindTopic(id);
     return topic != nullptr && !(topic->mirror && topic->mirror->follows());
   };
   std::map<std::string, std::vector<const CopiedOffset*>> queues;
   for (const CopiedOffset& copy : copies.offsets) {
     if (is_promoted(copy.partition.topic)) {
       // A comparison names the groups that have read further at the source.
-      const StoredOffset* const here = OffsetIn(Find(copy.group), copy.partition);
+      const StoredOffset* const here = OffsetIn(table_.Find(copy.group), copy.partition);
       if (copies.only_compares && here != nullptr && here->offset < copy.offset)
         AddOnce(copy.group, &answer.kept);
       continue;
     }
     const bool is_same = HasCopy(copy);
-    const StoredOffset* const stored = CurrentOffset(Find(copy.group), copy.partition, *image_);
+    const StoredOffset* const stored =
+        CurrentOffset(table_.Find(copy.group), copy.partition, *table_.image);
     if (copies.only_compares || (stored != nullptr && !stored->is_copied())) {
       if (!is_same) AddOnce(copy.group, &answer.kept);
     } else if (copy.is_queue) {
-      const QueueKeeper::CopiedStart* const last = queues_->LastCopy(copy.group, copy.partition);
+      const QueueKeeper::CopiedStart* const last =
+          table_.queues->LastCopy(copy.group, copy.partition);
       if (last != nullptr && last->stamp > copies.stamp) continue;
       // Each round would give its workers here their jobs again.
       const bool is_used =
           last != nullptr && last->stamp > 0 &&
-          !queues_->StartsAt(copy.group, copy.partition, last->start, last->finished);
+          !table_.queues->StartsAt(copy.group, copy.partition, last->start, last->finished);
       is_used && !is_same && !copies.is_last ? AddOnce(copy.group, &answer.kept)
                                              : queues[copy.group].push_back(&copy);
     } else if (stored == nullptr ||
@@ -148,27 +142,27 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
     const absl::Status stored = StoreQueueStarts(ResetToCopies(name, positions), now);
     note(name, stored);
     for (const CopiedOffset* const copy : positions) {
-      if (auto* last = queues_->LastCopy(name, copy->partition); last && stored.ok())
+      if (auto* last = table_.queues->LastCopy(name, copy->partition); last && stored.ok())
         *last = {copies.stamp, copy->offset, copy->finished};
     }
   }
   if (copies.listed.empty() && copies.starts.empty())
-    return Answer<CopiedGroups>(std::move(command.reply), answer);
+    return table_.Answer<CopiedGroups>(std::move(command.reply), answer);
   const std::set<TopicId> listed(copies.listed.begin(), copies.listed.end());
   if (copies.only_compares) {
     std::set<TopicId> following = listed;
     std::erase_if(following, is_promoted);
-    DescribeListed(groups_, *queues_, listed, following, *image_, &answer);
+    DescribeListed(table_.groups, *table_.queues, listed, following, *table_.image, &answer);
   }
   std::map<TopicId, std::vector<CopiedOffset>> starts;
   for (const CopiedOffset& start : copies.starts) starts[start.partition.topic].push_back(start);
-  for (auto& [name, group] : groups_) {
+  for (auto& [name, group] : table_.groups) {
     for (auto it = group.offsets.begin(); copies.is_last && it != group.offsets.end();) {
       const auto& [partition, stored] = *it++;
       const bool is_gone = stored.is_copied() && stored.sequence > -copies.stamp &&
                            !group.pending.contains(partition);
       if (is_gone && listed.contains(partition.topic) && !is_promoted(partition.topic))
-        offsets_.Remove(group, partition);
+        table_.offsets.Remove(group, partition);
     }
     for (const TopicId topic : TopicsWithCopies(group)) {
       if (listed.contains(topic)) AddOnce(name, &answer.listed);
@@ -178,50 +172,41 @@ void GroupCoordinator::CopyOffsets(CopyOffsetsCommand command, const Times& now)
       }
     }
   }
-  Answer<CopiedGroups>(std::move(command.reply), std::move(answer));
+  table_.Answer<CopiedGroups>(std::move(command.reply), std::move(answer));
 }
 
-bool GroupCoordinator::HasCopy(const CopiedOffset& copy) const {
+bool OffsetCopier::HasCopy(const CopiedOffset& copy) const {
   if (copy.is_queue)
-    return queues_->StartsAt(copy.group, copy.partition, copy.offset, copy.finished);
-  const auto group = groups_.find(copy.group);
+    return table_.queues->StartsAt(copy.group, copy.partition, copy.offset, copy.finished);
+  const auto group = table_.groups.find(copy.group);
   const StoredOffset* const stored =
-      group == groups_.end() ? nullptr : OffsetIn(&group->second, copy.partition);
+      group == table_.groups.end() ? nullptr : OffsetIn(&group->second, copy.partition);
   return stored != nullptr && stored->offset == copy.offset && stored->metadata == copy.metadata;
 }
 
 // It also moves a queue that was created here, since that begins at the end, past open jobs.
-absl::Status GroupCoordinator::StoreQueueStarts(ResetQueueCommand command, const Times& now) {
-  if (Find(command.group) != nullptr) return NameIsOfConsumerGroup(command.group);
+absl::Status OffsetCopier::StoreQueueStarts(ResetQueueCommand command, const Times& now) {
+  if (table_.Find(command.group) != nullptr) return NameIsOfConsumerGroup(command.group);
   for (const auto& [partition, start] : command.starts)
-    CATAMARAN_RETURN_IF_ERROR(CheckKnown(*image_, partition));
+    CATAMARAN_RETURN_IF_ERROR(CheckKnown(*table_.image, partition));
   std::erase_if(command.starts, [&](const auto& one) {
-    return queues_->StartsAt(command.group, one.first, one.second, command.finished[one.first]);
+    return table_.queues->StartsAt(command.group, one.first, one.second,
+                                   command.finished[one.first]);
   });
-  return command.starts.empty() ? absl::OkStatus() : queues_->Decide(command, now).status();
+  return command.starts.empty() ? absl::OkStatus() : table_.queues->Decide(command, now).status();
 }
 
-absl::Status GroupCoordinator::StoreCopy(const std::string& name, const CopiedOffset& copy,
-                                         int64_t stamp, const Times& now) {
-  CATAMARAN_RETURN_IF_ERROR(CheckKnown(*image_, copy.partition));
-  CATAMARAN_ASSIGN_OR_RETURN(Group* const group, FindOrCreate(name, ""));
-  const absl::Status stored = offsets_.Put(*group, copy.partition,
-                                           {.offset = copy.offset,
-                                            .metadata = copy.metadata,
-                                            .committed_at = WallTime(now),
-                                            .sequence = -stamp});
-  IsGone(*group) ? Erase(*group) : NoteIdle(*group, now);
+absl::Status OffsetCopier::StoreCopy(const std::string& name, const CopiedOffset& copy,
+                                     int64_t stamp, const Times& now) {
+  CATAMARAN_RETURN_IF_ERROR(CheckKnown(*table_.image, copy.partition));
+  CATAMARAN_ASSIGN_OR_RETURN(Group* const group, table_.FindOrCreate(name, ""));
+  const absl::Status stored = table_.offsets.Put(*group, copy.partition,
+                                                 {.offset = copy.offset,
+                                                  .metadata = copy.metadata,
+                                                  .committed_at = expiry_.WallTime(now),
+                                                  .sequence = -stamp});
+  IsGone(*group) ? table_.Erase(*group) : expiry_.NoteIdle(*group, now);
   return stored;
-}
-
-// Its members are at the source until the promotion.
-bool GroupCoordinator::WasMirroredSince(const Group& group, TimestampMs time) const {
-  for (const TopicId id : TopicsWithCopies(group)) {
-    const metadata::TopicRef topic = image_->FindTopic(id);
-    if (topic == nullptr || !topic->mirror) continue;
-    if (topic->mirror->follows() || topic->mirror->promoted_at > time) return true;
-  }
-  return false;
 }
 
 }  // namespace catamaran::broker

@@ -32,6 +32,13 @@ absl::Status UnknownMember(const std::string& id) {
                    {{"member_id", id}});
 }
 
+absl::Status GroupNotEmpty(const Group& group, const char* what_to_do) {
+  return MakeError(Reason::kGroupNotEmpty,
+                   absl::StrCat("Group '", group.name, "' has ", MemberCount(group),
+                                MemberCount(group) == 1 ? " member. " : " members. ", what_to_do),
+                   {{"group", group.name}, {"members", absl::StrCat(MemberCount(group))}});
+}
+
 absl::Status CheckProtocol(const Group& group, GroupProtocol protocol, int32_t feature_level) {
   if (MemberCount(group) == 0) return absl::OkStatus();
   GroupProtocol used = GroupProtocol::kKafkaClassic;
@@ -87,6 +94,14 @@ GroupPhase PhaseOf(const Group& group) {
   if (MemberCount(group) == 0) return GroupPhase::kEmpty;
   const bool is_stable = std::visit([](const auto& kind) { return kind.IsStable(); }, group.kind);
   return is_stable ? GroupPhase::kStable : GroupPhase::kReconciling;
+}
+
+std::set<TopicId> TopicsWithCopies(const Group& group) {
+  std::set<TopicId> topics;
+  for (const auto& [partition, offset] : group.offsets) {
+    if (offset.is_copied()) topics.insert(partition.topic);
+  }
+  return topics;
 }
 
 bool IsGone(const Group& group) {

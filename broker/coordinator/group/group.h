@@ -50,6 +50,7 @@ bool CameLater(const Group& group, const TopicPartitionId& partition);
 
 absl::Status UnknownGroup(const std::string& name);
 absl::Status UnknownMember(const std::string& id);
+absl::Status GroupNotEmpty(const Group& group, const char* what_to_do);
 
 // kInvalidArgument if the group has members of a protocol that doesn't mix with `protocol`.
 absl::Status CheckProtocol(const Group& group, GroupProtocol protocol, int32_t feature_level);
@@ -60,6 +61,9 @@ bool HasClassicMember(const Group& group, const std::string& id);
 size_t MemberCount(const Group& group);
 GroupSummary SummaryOf(const Group& group);
 GroupPhase PhaseOf(const Group& group);
+
+// The topics for which the group has offsets that a mirror has copied.
+std::set<TopicId> TopicsWithCopies(const Group& group);
 
 // Whether the group has nothing that must be stored, so that it can be erased from memory.
 bool IsGone(const Group& group);

@@ -1,10 +1,10 @@
-// GroupCoordinator: loads its state from the records of its partition.
+#include "broker/coordinator/group/loading.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/error.h"
-#include "broker/coordinator/group/coordinator.h"
 #include "broker/queue/keeper/keeper.h"
 
 namespace catamaran::broker {
@@ -88,17 +88,17 @@ bool DropGivenUp(const absl::flat_hash_map<TopicPartitionId, MemberEpoch>& lates
 
 // Records of a group can be in any order, since compaction keeps the last one of each key. A
 // tombstone can remain without the record that it deletes (KAFKA-17306).
-absl::Status GroupCoordinator::Replay(std::string_view key, std::optional<std::string_view> value) {
-  if (IsQueueRecord(key)) return queues_->Replay(key, value);
+absl::Status GroupLoader::Replay(std::string_view key, std::optional<std::string_view> value) {
+  if (IsQueueRecord(key)) return table_.queues->Replay(key, value);
   CATAMARAN_ASSIGN_OR_RETURN(std::optional<ParsedGroupRecord> record, ParseGroupRecord(key, value));
   if (!record.has_value() || record->key.type == GroupRecordType::kMark) return absl::OkStatus();
-  Group* group = Find(record->key.group);
+  Group* group = table_.Find(record->key.group);
   const bool has_value = record->value.has_value();
   if (group == nullptr && has_value && record->key.type != GroupRecordType::kEndedTransaction) {
-    group = &groups_[record->key.group];
+    group = &table_.groups[record->key.group];
     group->name = record->key.group;
   }
-  if (offsets_.Replay(group, *record) || group == nullptr) return absl::OkStatus();
+  if (table_.offsets.Replay(group, *record) || group == nullptr) return absl::OkStatus();
   if (has_value) {
     std::visit(ReplayValue{record->key, *group, replayed_classic_}, *record->value);
   } else {
@@ -107,29 +107,26 @@ absl::Status GroupCoordinator::Replay(std::string_view key, std::optional<std::s
   return absl::OkStatus();
 }
 
-void GroupCoordinator::FinishLoading(metadata::ImageRef image, const Times& now) {
-  image_ = std::move(image);
-  loaded_ = now;
-  proved_ = ticked_ = now.mono;
-  PutOffExpiry(now.mono);
-  offsets_.FinishLoading(image_, now.mono);
-  queues_->FinishLoading(image_, now);
-  for (auto it = groups_.begin(); it != groups_.end();) {
+void GroupLoader::Finish(const Times& now) {
+  table_.offsets.FinishLoading(table_.image, now.mono);
+  table_.queues->FinishLoading(table_.image, now);
+  for (auto it = table_.groups.begin(); it != table_.groups.end();) {
     Group& group = (it++)->second;
-    own_groups_->Add(group.owner, 1);
-    offsets_.LoadGroup(group, now.mono);
+    table_.own_groups->Add(group.owner, 1);
+    table_.offsets.LoadGroup(group, now.mono);
     auto classic = replayed_classic_.extract(group.name);
     FinishGroup(group, classic.empty() ? ClassicGroup() : std::move(classic.mapped()), now);
-    IsGone(group) ? Erase(group) : CountMembers(group);
+    IsGone(group) ? table_.Erase(group) : table_.CountMembers(group);
   }
 }
 
-void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Times& now) {
+void GroupLoader::FinishGroup(Group& group, ClassicGroup classic, const Times& now) {
   ConsumerGroup& consumers = *group.consumers();
   absl::flat_hash_map<TopicPartitionId, MemberEpoch> latest;
   for (auto it = consumers.members.begin(); it != consumers.members.end();) {
     if (it->second.id.empty()) {
-      if (it->second.epoch != MemberEpoch(0)) WriteRemoval(group, it->first);  // its assignment
+      if (it->second.epoch != MemberEpoch(0))
+        table_.WriteRemoval(group, it->first);  // its assignment
       it = consumers.members.erase(it);
       continue;
     }
@@ -155,7 +152,7 @@ void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Tim
       consumers.instances[member.subscription.instance_id] = id;
     }
     // A coordinator of an older version doesn't store that a member has left for now.
-    member.is_present &= image_->feature_level() >= metadata::kFeatureLevelOfIntactCopies;
+    member.is_present &= table_.image->feature_level() >= metadata::kFeatureLevelOfIntactCopies;
     member.target = member.owned = PartitionsOf(member.assigned);
     // Each member gets a full session timeout, plus the time for which it might have been in
     // contact with a replaced coordinator.
@@ -163,12 +160,12 @@ void GroupCoordinator::FinishGroup(Group& group, ClassicGroup classic, const Tim
     member.session_end = now.mono + member.subscription.session_timeout + kProofInterval;
   }
   ChooseKind(group, std::move(classic), now);
-  if (MemberCount(group) > 0) live_.insert(group.name);
+  if (MemberCount(group) > 0) table_.live.insert(group.name);
 }
 
 // A classic member of a ConsumerGroup has records of both kinds. So has each member of a group
 // whose upgrade or downgrade was stored in part. The record of the classic group decides (M4).
-void GroupCoordinator::ChooseKind(Group& group, ClassicGroup classic, const Times& now) {
+void GroupLoader::ChooseKind(Group& group, ClassicGroup classic, const Times& now) {
   ConsumerGroup& consumers = *group.consumers();
   // Other members beside that record were admitted by a version that doesn't know it.
   const auto is_classic = [&](const auto& entry) {
@@ -176,23 +173,23 @@ void GroupCoordinator::ChooseKind(Group& group, ClassicGroup classic, const Time
   };
   if (classic.is_stored() &&
       std::all_of(consumers.members.begin(), consumers.members.end(), is_classic)) {
-    for (const auto& [id, member] : consumers.members) WriteRemoval(group, id);
+    for (const auto& [id, member] : consumers.members) table_.WriteRemoval(group, id);
     classic.FinishLoading(now.mono, kProofInterval);
     group.kind = std::move(classic);
     return;
   }
-  for (auto& [id, from] : classic.Dissolve(group.name, &output_.records, {})) {
+  for (auto& [id, from] : classic.Dissolve(group.name, &table_.output.records, {})) {
     if (GroupMember* const member = MemberOf(group, id)) {
       member->is_kafka = true;
       member->classic = ClassicPart{.profile = std::move(from.profile)};
     } else {
-      output_.records.push_back(
+      table_.output.records.push_back(
           EncodeGroupRecord({GroupRecordType::kClassicMember, group.name, id, {}}, std::nullopt));
     }
   }
   if (consumers.members.empty()) return;
   consumers.targets_stale = true;
-  MarkChanged(group);
+  table_.MarkChanged(group);
 }
 
 }  // namespace catamaran::broker

@@ -1,12 +1,11 @@
-// GroupCoordinator: serves the members of Kafka's classic protocol in a ConsumerGroup. README.md,
-// "Mixed groups", has the rules M1 to M6.
+#include "broker/coordinator/group/mixed_members.h"
+
 #include <algorithm>
 #include <set>
 #include <utility>
 
 #include "broker/coordinator/group/classic_errors.h"
 #include "broker/coordinator/group/consumer_protocol.h"
-#include "broker/coordinator/group/coordinator.h"
 #include "broker/coordinator/group/reported_partitions.h"
 
 namespace catamaran::broker {
@@ -82,18 +81,18 @@ void RenewGivenUp(ConsumerGroup& consumers, GroupMember& member, const Partition
 
 // ---- joining ----
 
-void GroupCoordinator::MixedJoin(Group& group, ClassicJoinCommand command, const Times& now) {
-  const absl::StatusOr<GroupMember*> admitted = AdmitClassic(group, command, now);
-  if (!admitted.ok()) return Answer<ClassicJoinAnswer>(std::move(command.reply), admitted.status());
+void MixedMembers::Join(Group& group, ClassicJoinCommand command, const Times& now) {
+  const absl::StatusOr<GroupMember*> admitted = Admit(group, command, now);
+  if (!admitted.ok())
+    return table_.Answer<ClassicJoinAnswer>(std::move(command.reply), admitted.status());
   GroupMember& member = **admitted;
   AwaitOwnGeneration(group, member, std::move(command.reply), now);
   if (command.member_id.empty()) group.consumers()->BeginLife(member, member.epoch);
-  CountMembers(group);
+  table_.CountMembers(group);
 }
 
-absl::StatusOr<GroupMember*> GroupCoordinator::AdmitClassic(Group& group,
-                                                            ClassicJoinCommand& command,
-                                                            const Times& now) {
+absl::StatusOr<GroupMember*> MixedMembers::Admit(Group& group, ClassicJoinCommand& command,
+                                                 const Times& now) {
   ConsumerGroup& consumers = *group.consumers();
   ClassicProfile& profile = command.profile;
   const bool is_new = command.member_id.empty();
@@ -114,17 +113,17 @@ absl::StatusOr<GroupMember*> GroupCoordinator::AdmitClassic(Group& group,
   }
   const int64_t bytes = ClassicGroup::BytesOf(profile);
   const int64_t growth = bytes - (known == nullptr ? 0 : ClassicBytes(*known));
-  if (bytes > kClassicPartBytesMax || growth > ClassicRoom(group) ||
+  if (bytes > kClassicPartBytesMax || growth > table_.ClassicRoom(group) ||
       (known == nullptr && consumers.size() >= kMembersPerGroupMax)) {
     return classic_errors::NoRoom();
   }
   const std::string known_id = known == nullptr ? "" : known->id;
-  CATAMARAN_RETURN_IF_ERROR(own_member_bytes_->Check(
+  CATAMARAN_RETURN_IF_ERROR(table_.own_member_bytes->Check(
       group.owner,
       growth + MemberBytes(*wanted) - (known == nullptr ? 0 : MemberBytes(known->subscription))));
 
   GroupMember& member = is_new ? consumers.AddClassic(command.fresh_id, profile) : *known;
-  if (is_new && known != nullptr) TakeOver(group, known_id, member, now);
+  if (is_new && known != nullptr) sessions_.TakeOver(group, known_id, member, now);
   if (is_new || *wanted != member.subscription) {
     member.subscription = *std::move(wanted);
     member.write_member = true;
@@ -140,28 +139,28 @@ absl::StatusOr<GroupMember*> GroupCoordinator::AdmitClassic(Group& group,
 
 // Each join gives the member a higher generation, so its sync shows which join it belongs to (M2).
 // Members share the group's epoch where they can, so that they can reach one generation (M5).
-void GroupCoordinator::AwaitOwnGeneration(Group& group, GroupMember& member,
-                                          GroupReply<ClassicJoinAnswer> reply, const Times& now) {
-  RefuseWaiting(member, classic_errors::Rebalancing());
+void MixedMembers::AwaitOwnGeneration(Group& group, GroupMember& member,
+                                      GroupReply<ClassicJoinAnswer> reply, const Times& now) {
+  sessions_.RefuseWaiting(member, classic_errors::Rebalancing());
   if (member.epoch == group.epoch) group.epoch = group.epoch + 1;
   member.epoch = group.epoch;
   member.write_assignment = true;
   member.classic->joining = std::move(reply);
   member.classic->owes_sync = true;
   member.classic->deadline = now.mono + member.subscription.rebalance_timeout;
-  Hear(group, member, now);
-  MarkChanged(group);
+  sessions_.Hear(group, member, now);
+  table_.MarkChanged(group);
 }
 
 // The only place where a classic member's assignment changes. The answer names no leader, so every
 // member takes itself for a follower.
-void GroupCoordinator::AnswerJoins(Group& group) {
+void MixedMembers::AnswerJoins(Group& group) {
   for (auto& [id, member] : group.consumers()->members) {
     if (!member.classic.has_value() || member.classic->joining == nullptr) continue;
     // Its partitions need a later epoch than that of any member that has released them.
     member.epoch = group.epoch;
-    if (group.consumers()->Reconcile(member, member.epoch)) ++output_.rebalances;
-    Defer(&output_.answers, std::exchange(member.classic->joining, nullptr),
+    if (group.consumers()->Reconcile(member, member.epoch)) ++table_.output.rebalances;
+    Defer(&table_.output.answers, std::exchange(member.classic->joining, nullptr),
           ClassicJoinAnswer{.member_id = id,
                             .generation = member.epoch.value(),
                             .protocol = member.classic->profile.protocols.front().name});
@@ -170,24 +169,22 @@ void GroupCoordinator::AnswerJoins(Group& group) {
 
 // ---- requests with a generation ----
 
-absl::StatusOr<GroupMember*> GroupCoordinator::AuthenticateClassic(Group& group,
-                                                                   const ClassicSender& sender,
-                                                                   const Times& now) {
+absl::StatusOr<GroupMember*> MixedMembers::Authenticate(Group& group, const ClassicSender& sender,
+                                                        const Times& now) {
   CATAMARAN_ASSIGN_OR_RETURN(GroupMember* const member,
                              IdentifyClassic(group, sender.member_id, sender.instance_id));
   const MemberEpoch generation(sender.generation);
   if (generation < member->joined || generation > member->epoch) {
     return classic_errors::OtherGeneration();
   }
-  Hear(group, *member, now);
+  sessions_.Hear(group, *member, now);
   return member;
 }
 
-absl::StatusOr<ClassicSyncAnswer> GroupCoordinator::MixedSync(Group& group,
-                                                              const ClassicSyncCommand& command,
-                                                              const Times& now) {
-  CATAMARAN_ASSIGN_OR_RETURN(GroupMember* const member,
-                             AuthenticateClassic(group, command.sender, now));
+absl::StatusOr<ClassicSyncAnswer> MixedMembers::Sync(Group& group,
+                                                     const ClassicSyncCommand& command,
+                                                     const Times& now) {
+  CATAMARAN_ASSIGN_OR_RETURN(GroupMember* const member, Authenticate(group, command.sender, now));
   ClassicPart& classic = *member->classic;
   if (command.sender.generation != member->epoch.value() || classic.joining != nullptr) {
     return classic_errors::Rebalancing();
@@ -198,7 +195,7 @@ absl::StatusOr<ClassicSyncAnswer> GroupCoordinator::MixedSync(Group& group,
     return classic_errors::NoCommonProtocol();
   }
   // The member has the answer to its last join, so that join wasn't a delayed one (M2).
-  const PartitionSet kept = KeptAtJoin(*member, *image_);
+  const PartitionSet kept = KeptAtJoin(*member, *table_.image);
   group.consumers()->ReleaseRevoked(*member, kept);
   RenewGivenUp(*group.consumers(), *member, kept);
   if (!member->revoking.empty() && member->revoke_end == kNever) {
@@ -207,20 +204,19 @@ absl::StatusOr<ClassicSyncAnswer> GroupCoordinator::MixedSync(Group& group,
   if (std::exchange(classic.owes_sync, false)) classic.deadline = kNever;
   classic.confirmed = member->epoch;
   member->owned = PartitionsOf(member->assigned);
-  MarkChanged(group);
+  table_.MarkChanged(group);
   return ClassicSyncAnswer{kConsumerProtocolType, protocol,
-                           EncodeConsumerAssignment(member->owned, *image_)};
+                           EncodeConsumerAssignment(member->owned, *table_.image)};
 }
 
-absl::Status GroupCoordinator::MixedHeartbeat(Group& group, const ClassicSender& sender,
-                                              const Times& now) {
-  CATAMARAN_ASSIGN_OR_RETURN(GroupMember* const member, AuthenticateClassic(group, sender, now));
+absl::Status MixedMembers::Heartbeat(Group& group, const ClassicSender& sender, const Times& now) {
+  CATAMARAN_ASSIGN_OR_RETURN(GroupMember* const member, Authenticate(group, sender, now));
   const ConsumerGroup& consumers = *group.consumers();
   ClassicPart& classic = *member->classic;
   if (sender.generation == member->epoch.value()) {
     if (classic.owes_sync) return absl::OkStatus();
     // A new coordinator hasn't seen the member's sync.
-    if (std::exchange(classic.confirmed, member->epoch) != member->epoch) MarkChanged(group);
+    if (std::exchange(classic.confirmed, member->epoch) != member->epoch) table_.MarkChanged(group);
     // MaybeDowngrade gives such a member a deadline, so other heartbeats needn't visit all members.
     const bool delays_downgrade =
         classic.deadline != kNever && member->epoch != group.epoch && consumers.HasOnlyClassic();

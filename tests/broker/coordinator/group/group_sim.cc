@@ -148,7 +148,7 @@ void GroupSim::ResetPosition() {
         command.fence_members = true;
         command.offsets = {{partition, StoredOffset{}}};
         command.reply = [done = std::move(done)](const auto&) { done(); };
-        core.AlterOffsets(std::move(command), now);
+        core.Handle(std::move(command), now);
       },
       [] {}, /*may_repeat=*/false);
 }

@@ -180,7 +180,7 @@ class GroupScript {
       if (answer->assignment.has_value()) absl::StrAppend(&text, " ", Names(*answer->assignment));
       Say(text);
     };
-    coordinator_->Heartbeat(std::move(command), Now());
+    coordinator_->Handle(std::move(command), Now());
   }
 
   void JoinClassic() {
@@ -190,7 +190,7 @@ class GroupScript {
     command.reply = [this](const absl::StatusOr<ClassicJoinAnswer>& answer) {
       if (answer.ok()) Say(absl::StrCat(answer->member_id, ": generation ", answer->generation));
     };
-    coordinator_->ClassicJoin(std::move(command), Now());
+    coordinator_->Handle(std::move(command), Now());
   }
 
   CommitTransaction Transaction() const {
@@ -204,12 +204,12 @@ class GroupScript {
   }
 
   void End() {
-    coordinator_->EndInGroup(
-        {"g", ProducerId(Int("producer")), TransactionNumber(Int("number")), Has("commit"),
-         [this](const absl::StatusOr<bool>& had) {
-           Say(*had ? "end: had offsets" : "end: had none");
-         }},
-        Now());
+    coordinator_->Handle(EndInGroupCommand{"g", ProducerId(Int("producer")),
+                                           TransactionNumber(Int("number")), Has("commit"),
+                                           [this](const absl::StatusOr<bool>& had) {
+                                             Say(*had ? "end: had offsets" : "end: had none");
+                                           }},
+                         Now());
   }
 
   void ListPending() {
@@ -234,7 +234,7 @@ class GroupScript {
       for (const absl::Status& status : *answer) outcomes.push_back(Outcome(status));
       Say("commit: " + absl::StrJoin(outcomes, " "));
     };
-    coordinator_->Commit(std::move(command), Now());
+    coordinator_->Handle(std::move(command), Now());
   }
 
   void Fetch() {
@@ -255,7 +255,7 @@ class GroupScript {
       }
       Say(found.empty() ? "no positions" : "positions: " + absl::StrJoin(found, " "));
     };
-    coordinator_->FetchOffsets(std::move(command));
+    coordinator_->Handle(std::move(command), Now());
   }
 
   void Alter() {
@@ -267,7 +267,7 @@ class GroupScript {
     command.reply = [this](const absl::StatusOr<bool>& answer) {
       Say("alter: " + Outcome(answer.status()));
     };
-    coordinator_->AlterOffsets(std::move(command), Now());
+    coordinator_->Handle(std::move(command), Now());
   }
 
   void Delete() {
@@ -276,7 +276,7 @@ class GroupScript {
     command.reply = [this](const absl::StatusOr<bool>& answer) {
       Say("delete: " + Outcome(answer.status()));
     };
-    coordinator_->DeleteGroup(std::move(command));
+    coordinator_->Handle(std::move(command), Now());
   }
 
   void DescribeGroup() {
@@ -292,7 +292,7 @@ class GroupScript {
                          Names(member.target)));
       }
     };
-    coordinator_->Describe(std::move(command), Now());
+    coordinator_->Handle(std::move(command), Now());
   }
 
   void ChangeTopic(const std::string& verb) {
@@ -324,7 +324,8 @@ class GroupScript {
     if (verb == "end") return End();
     if (verb == "pending") return ListPending();
     if (verb == "delete-offsets") {
-      return coordinator_->DeleteOffsets({"g", Partitions(words_.at(0)), [](const auto&) {}});
+      return coordinator_->Handle(
+          DeleteOffsetsCommand{"g", Partitions(words_.at(0)), [](const auto&) {}}, Now());
     }
     if (verb == "fetch") return Fetch();
     if (verb == "alter") return Alter();

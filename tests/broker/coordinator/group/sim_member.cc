@@ -30,7 +30,7 @@ void SimMember::Stop(bool crash) {
         command.member_id = id;
         command.member_epoch = epoch;
         command.reply = [done = std::move(done)](const auto&) { done(); };
-        core.Heartbeat(std::move(command), now);
+        core.Handle(std::move(command), now);
       },
       [] {});
 }
@@ -108,7 +108,7 @@ void SimMember::Beat() {
       *answer = std::move(result);
       done();
     };
-    core.Heartbeat(std::move(command), time);
+    core.Handle(std::move(command), time);
   };
   sim_->Send(call, [self = shared_from_this(), number = ++beat_, now, owned, answer] {
     // Where it's absent, what was said is what may be held.
@@ -161,7 +161,7 @@ SimMember::Held* SimMember::Find(const TopicPartitionId& partition, int64_t clai
 void SimMember::Ask(const TopicPartitionId& partition) {
   held_[partition].is_asked = true;
   auto answer = std::make_shared<absl::StatusOr<PartitionOffsets>>(absl::UnknownError(""));
-  auto call = [partition, answer](GroupCoordinator& core, const Times&,
+  auto call = [partition, answer](GroupCoordinator& core, const Times& now,
                                   std::function<void()> done) {
     FetchOffsetsCommand command;
     command.group = GroupSim::kGroup;
@@ -171,7 +171,7 @@ void SimMember::Ask(const TopicPartitionId& partition) {
       *answer = std::move(result);
       done();
     };
-    core.FetchOffsets(std::move(command));
+    core.Handle(std::move(command), now);
   };
   const int64_t claim = held_[partition].claim;
   auto again = [self = shared_from_this(), claim, partition] {
@@ -255,7 +255,7 @@ void SimMember::CommitSome() {
       *answer = std::move(result);
       done();
     };
-    core.Commit(std::move(command), now);
+    core.Handle(std::move(command), now);
   };
   sim_->Send(call, [self = shared_from_this(), number, offsets, answer, sent = commit_at_] {
     if (number == self->commit_) self->is_committing_ = false;

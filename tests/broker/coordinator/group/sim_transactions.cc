@@ -29,7 +29,7 @@ void SimTransactions::Transact(Request request, std::function<void(bool)> done) 
           *is_stored |= results.ok();
           answered();
         };
-        core.Commit(std::move(command), now);
+        core.Handle(std::move(command), now);
       },
       [this, id, is_stored] { Decide(id, *is_stored && !IsUnlucky(10)); }, is_checked);
   undecided_[id] = {std::move(request), std::move(done)};
@@ -78,7 +78,7 @@ void SimTransactions::Mark(const Id& id, bool commits) {
           *is_stored |= result.ok();
           answered();
         };
-        core.EndInGroup(std::move(command), now);
+        core.Handle(std::move(command), now);
       },
       [this, id, is_stored] {
         if (*is_stored && unmarked_.erase(id) > 0) free_.push_back(id.first);
