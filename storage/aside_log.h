@@ -12,7 +12,8 @@ namespace catamaran::storage {
 inline absl::StatusOr<std::unique_ptr<PartitionLog>> OpenAsideLog(FileSystem& fs,
                                                                   LogIdentity identity) {
   LogConfig config;
-  config.opens_damaged = config.keeps_behind_gaps = config.is_aside = true;
+  config.keeps_behind_gaps = config.is_aside = true;
+  config.seals = false;  // it stays in the form that it has
   return PartitionLog::Open(fs, std::move(identity), config, TimestampMs(0));
 }
 

@@ -265,9 +265,7 @@ broker::NodeOptions SimBroker::NodeOptions() const {
     options.clocks.settle = options.clocks.settle_after_gap = Duration(0);
     options.clocks.tolerance = std::chrono::hours(24 * 365 * 100);
   }
-  // Before the upgrade, each broker goes by its own configuration.
-  if (plan_.odd_broker == id_.value() && !plan_.feature_level.has_value())
-    options.topic_defaults["retention.bytes"] = "1";
+  if (plan_.odd_broker == id_.value()) options.topic_defaults["retention.bytes"] = "1";
   options.tier = plan_.tier.value_or(broker::TierOptions());
   options.limits.stream_window_bytes = plan_.stream_window_bytes;
   options.limits.wide_request_batches = plan_.wide_request_batches;

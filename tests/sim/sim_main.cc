@@ -14,7 +14,7 @@ namespace catamaran::sim {
 namespace {
 
 // A third of the clusters begin at the latest release's, and are upgraded.
-constexpr int32_t kReleasedFeatureLevel = 17;
+constexpr int32_t kReleasedFeatureLevel = 24;
 constexpr int kBrokersMax = 7;
 constexpr size_t kTraceLinesShown = 60;
 

@@ -174,8 +174,7 @@ struct Plan {
 
   // Nothing in this seed allows the cluster to erase a deleted topic by itself.
   bool keeps_trash() const {
-    return !feature_level.has_value() && faults.disk_full == Duration(0) &&
-           faults.wall_jump == Duration(0);
+    return faults.disk_full == Duration(0) && faults.wall_jump == Duration(0);
   }
   bool has_transactions() const { return !transactions.topics.empty(); }
   void MakeTiered(TopicPlan* topic) const {

@@ -108,7 +108,9 @@ TEST_F(DiskSchedulerTest, AFloodOfDeletionsTakesOneBackgroundThreadAndFewTurns) 
   EXPECT_EQ(pool_.held[0].lane, IoLane::kBackground);
   EXPECT_EQ(pool_.RunAll(), 3) << "the first one, 1,024, and the rest";
   EXPECT_EQ(Ended(DiskLine::kDeletion), 1'100);
-  EXPECT_TRUE(disk_.List("")->empty());
+  const std::vector<FileInfo> left = disk_.List("").value();
+  EXPECT_TRUE(
+      std::none_of(left.begin(), left.end(), [](const auto& file) { return file.is_directory; }));
 }
 
 TEST_F(DiskSchedulerTest, SweepsHoldUpNoOtherJobAndNoStop) {

@@ -27,7 +27,6 @@ TopicId IdOf(const v1::Topic& topic) { return TopicId{*Uuid::FromBytes(topic.top
 
 Operator::Operator(Chronicle* chronicle)
     : SimClient(chronicle->world, "operator", {}), chronicle_(*chronicle), plan_(chronicle->plan) {
-  has_first_rules_ = !plan_.awaits_upgrade || !world_.plan->has_jobs;
   executor_->Post([this] { CreateTopics(0); });
 }
 
@@ -152,7 +151,7 @@ void Operator::Act() {
   After(2'000, [this] { Act(); });
   Partition* const partition = chronicle_.AnyPartition(random_);
   Random& job_random = chronicle_.job_random;
-  if (!has_first_rules_ || (plan_.jobs.changes_rules && job_random.OneIn(4))) ChangeRules();
+  if (plan_.jobs.changes_rules && job_random.OneIn(4)) ChangeRules();
   // An async topic can give the offsets of a position to other records.
   if (plan_.jobs.resets_to_positions && partition->topic->sync && job_random.OneIn(2)) {
     return ResetToPosition(partition);
@@ -270,23 +269,22 @@ void Operator::ResetToPosition(Partition* partition) {
 
 // The checker goes by what each leader knows, so the outcome doesn't matter.
 void Operator::ChangeRules() {
-  const Rules rules = has_first_rules_ ? AnyRules(chronicle_.job_random) : plan_.jobs.rules;
+  const Rules rules = AnyRules(chronicle_.job_random);
   v1::UpdateGroupConfigRequest request;
   request.set_group_id(kQueue);
   for (const auto& [name, value] : rules.Configs()) {
     (*request.mutable_set_configs())[name] = value;
     world_.world->Trace("! " + name + "=" + value);
   }
-  carrier_->Call<v1::UpdateGroupConfigResponse>(
-      AnyBroker(), Method::kUpdateGroupConfig, request, kOperatorTimeout,
-      [this](const auto& response) {
-        if (response.ok()) {
-          chronicle_.Count(std::exchange(has_first_rules_, true) ? "rules changed"
-                                                                 : "rules set after an upgrade");
-        } else if (!plan_.awaits_upgrade) {
-          chronicle_.OnError("UpdateGroupConfig", response.status());
-        }
-      });
+  carrier_->Call<v1::UpdateGroupConfigResponse>(AnyBroker(), Method::kUpdateGroupConfig, request,
+                                                kOperatorTimeout, [this](const auto& response) {
+                                                  if (response.ok()) {
+                                                    chronicle_.Count("rules changed");
+                                                  } else {
+                                                    chronicle_.OnError("UpdateGroupConfig",
+                                                                       response.status());
+                                                  }
+                                                });
 }
 
 // One with an unknown outcome can take effect at any later time.

@@ -61,7 +61,6 @@ class Operator final : public SimClient {
   Chronicle& chronicle_;
   const QueuePlan& plan_;
   bool is_growing_ = false;
-  bool has_first_rules_ = false;
   MonotonicTime produces_until_;
   std::string awaited_ = "the queue isn't created";
   std::vector<DeadLetter> letters_;

@@ -103,7 +103,7 @@ std::map<std::string, std::string> QueuePlan::Configs() const {
       {"share.dead.records", keeps_dead_records ? "keep" : "drop"},
       {"errors.deadletterqueue.topic.name", has_dead_letters ? kDeadLetterTopic : ""},
       {"errors.deadletterqueue.copy.record.enable", copies_dead_records ? "true" : "false"}};
-  if (!awaits_upgrade) configs.merge(jobs.rules.Configs());
+  configs.merge(jobs.rules.Configs());
   return configs;
 }
 

@@ -33,7 +33,7 @@ struct QueuePlan {
   bool has_dead_letters = false;
   bool copies_dead_records = false;
   bool keeps_dead_records = false;  // only without dead letters
-  bool awaits_upgrade = false;      // the settings for jobs are refused at first
+  bool awaits_upgrade = false;      // at first, the queue doesn't count what compaction takes
   JobPlan jobs;
 
   std::vector<TopicPlan> topics;

@@ -255,8 +255,6 @@ void QueueTrial::Finish() {
 void PlanQueues(Plan* plan, bool has_jobs) {
   plan->has_queues = true;
   plan->has_jobs = has_jobs;
-  // Jobs have to wait for the end of an upgrade, so fewer of these seeds begin with one.
-  if (has_jobs && plan->seed % 9 != 0) plan->feature_level.reset();
   plan->safety = std::chrono::milliseconds(Random(plan->seed ^ 0x5afe).Between(12'000, 30'000));
   plan->slow_disk = {};
   plan->topics.clear();

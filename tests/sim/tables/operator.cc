@@ -16,7 +16,6 @@ constexpr Duration kWakesWithin = std::chrono::seconds(30);
 
 }  // namespace
 
-// Before an upgrade, only the plain topic can be created.
 Operator::Operator(Chronicle* chronicle) : TableClient(chronicle, "operator", 0) {
   executor_->Post([this] {
     Create(&chronicle_.write_table, [this] { chronicle_.write_table.is_ready = true; });

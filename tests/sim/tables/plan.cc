@@ -53,7 +53,7 @@ TablePlan::TablePlan(const Plan& plan)
 
   TopicPlan read = MakeCompactedTopic(random, "positions", random.Between(1, 3));
   if (is_large) read.configs["segment.bytes"] = written.configs["segment.bytes"];
-  converts = plan.feature_level.has_value() || random.OneIn(5);
+  converts = random.OneIn(5);
   if (!converts) read.configs["table"] = "read";
   if (!converts && !is_large && random.OneIn(6)) {
     read_table_bytes = random.Between(1'024, 1'600);

@@ -186,7 +186,7 @@ void TableTrial::Finish() {
 void PlanTables(Plan* plan) {
   using std::chrono::milliseconds;
   plan->has_tables = true;
-  // Tables have to wait for the end of an upgrade, so fewer of these seeds begin with one.
+  // Look-ups wait for markers only after an upgrade, so fewer of these seeds begin with one.
   if (plan->seed % 9 != 0) plan->feature_level.reset();
   Random random(plan->seed ^ 0x5afe);
   plan->safety = milliseconds(random.Between(8'000, 16'000));

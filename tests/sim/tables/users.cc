@@ -224,10 +224,7 @@ class Producer final : public User {
   }
 
   void OnAnswer(const absl::Status& status, bool expects_offset) {
-    // A broker that lags doesn't know of the upgrade.
-    const Reason reason = ReasonOf(status);
-    const bool is_of_offset = reason == Reason::kVersionMismatch ||
-                              (reason == Reason::kUnsupportedVersion && chronicle_.plan.converts);
+    const bool is_of_offset = ReasonOf(status) == Reason::kVersionMismatch;
     if (!status.ok() && !(expects_offset && is_of_offset))
       chronicle_.OnError("Produce", chronicle_.read_table, status);
     Continue();

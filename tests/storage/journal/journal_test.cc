@@ -73,7 +73,7 @@ TEST_F(JournalTest, ARoundOfSmallAppendsTakesOneWriteAndOneSync) {
   WriteRounds(1);
   const uint64_t before = disk_.operation_count();
   WriteRounds(1);
-  EXPECT_EQ(disk_.operation_count() - before, 2 * names_.size() + 2) << "log and bind for each";
+  EXPECT_EQ(disk_.operation_count() - before, names_.size() + 2) << "a write for each log";
   EXPECT_EQ(files_.syncs_of_all, 0);
   ASSERT_TRUE(LosePower().ok());
   ExpectEverywhere(2);
@@ -123,7 +123,7 @@ TEST_F(JournalTest, TheAppendsSetThePaceOfARetirement) {
   WriteRounds(kRecordsPerFile + 1);
   const uint64_t before = disk_.operation_count();
   logs_->background.Run();
-  EXPECT_EQ(disk_.operation_count() - before, 2u + 2 * 2) << "the seal, and two of five logs";
+  EXPECT_EQ(disk_.operation_count() - before, 2u + 2) << "the seal, and two of five logs";
   EXPECT_FALSE(logs_->journal().has_chores());
 }
 
@@ -136,7 +136,9 @@ TEST_F(JournalTest, TheLastRecordOfAFullFileIsNotTakenForTorn) {
   EXPECT_EQ(ReasonOf(LosePower()), Reason::kCorruptLog);
 }
 
-TEST_F(JournalTest, ARetiredRecordHasItsBindEntry) {
+TEST_F(JournalTest, ARetiredRecordOfAPlainLogHasItsBindEntry) {
+  logs_->config.seals = false;
+  for (const std::string& name : names_) (*logs_)[name].log().SetConfig(logs_->config);
   WriteRounds(kRecordsPerFile);
   const auto binds = [this] {
     std::string all;

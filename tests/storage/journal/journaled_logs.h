@@ -43,6 +43,7 @@ class JournaledLogs {
                   .wide_file_bytes = 2 * file_bytes}),
         service_(MakeSyncService(SyncStrategy::kAdaptive, journal_, rounds_, background)) {
     config.uses_journal = true;
+    config.widens_journal = false;  // so a test knows when a file is full
   }
 
   Journal& journal() { return journal_; }

@@ -49,7 +49,7 @@ struct EqualBatches {
   const std::string bind_path = "topic-3/" + SegmentFileName(Offset(0), kBindSuffix);
   sim::SimFileSystem disk;
   OneSegmentDisk fs{&disk};
-  LogHarness h{fs, {.segment_bytes = kSegmentBytes, .opens_damaged = true}};
+  LogHarness h{fs, {.segment_bytes = kSegmentBytes, .seals = false}};
 };
 
 // The process dies at each step of `remove`, which takes the batch at offset 1 away. A producer
@@ -123,7 +123,7 @@ TEST(BindEntriesTest, AnotherLogsFilesDoNotPassBecauseTheyBeginAlike) {
   ASSERT_TRUE(log.disk.Damage(log.log_path, 0, theirs[0] + theirs[1]));
   ASSERT_TRUE(log.disk.Damage(log.bind_path, 0, entries));
   log.h.Drop();
-  LogHarness replica{log.fs, {.opens_damaged = true, .keeps_behind_gaps = true}};
+  LogHarness replica{log.fs, {.keeps_behind_gaps = true, .seals = false}};
   ASSERT_EQ(replica.Open(), absl::OkStatus());
   ASSERT_TRUE(replica.log().holes().at(0).has_foreign_file);
 

@@ -41,7 +41,7 @@ class Workload {
  public:
   Workload(SimFileSystem& disk, LogModel& model, LogConfig config = CrashConfig())
       : disk_(disk),
-        journal_(disk, Random(1), {.file_bytes = 12 << 10}),
+        journal_(disk, Random(1), {.file_bytes = 12 << 10, .wide_file_bytes = 12 << 10}),
         h_(journal_, config),
         model_(model) {}
   LogHarness& harness() { return h_; }

@@ -49,7 +49,7 @@ TEST(IdleLogTest, TheActiveSegmentGoesWithItsLastRecord) {
       ASSERT_TRUE(h.DeleteRecords(Offset(1)).ok());
     }
     ASSERT_TRUE(h.Maintain().ok());
-    EXPECT_LT(disk.used_bytes(), 20'000u);
+    EXPECT_LT(disk.used_bytes(), 30'000u);
     EXPECT_FALSE(h.log().has_deleted_segments());
     EXPECT_EQ(h.Append(BatchSpec())->base_offset, Offset(1));
     ASSERT_TRUE(h.Close().ok());

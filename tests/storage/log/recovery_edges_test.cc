@@ -86,7 +86,7 @@ TEST(RecoveryEdgesTest, AnUnprovenLastBatchBehindAHoleIsASignOfLoss) {
 
 TEST(RecoveryEdgesTest, ALookUpByTimeBeginsWhereReadsDo) {
   sim::SimFileSystem disk(1);
-  LogHarness h(disk, {.index_interval_bytes = 4096, .opens_damaged = true});
+  LogHarness h(disk, {.index_interval_bytes = 4096, .seals = false});
   ASSERT_TRUE(h.Open().ok());
   for (int i = 0; i < 3; ++i) ASSERT_TRUE(h.Append({.value_bytes = 5'000}).ok() && h.Sync().ok());
   ASSERT_TRUE(h.DeleteRecords(Offset(1)).ok());

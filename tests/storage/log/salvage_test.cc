@@ -117,7 +117,7 @@ INSTANTIATE_TEST_SUITE_P(Forms, SalvageTest, testing::ValuesIn(kLogForms),
 TEST(TornBindEntryTest, ItDoesNotComeBackToRefuteARetry) {
   for (uint64_t seed = 0; seed < 40; ++seed) {
     sim::SimFileSystem disk(seed);
-    LogHarness log(disk, {.opens_damaged = true});
+    LogHarness log(disk, {.seals = false});
     ASSERT_TRUE(log.Open().ok() && log.Append(BatchSpec(), LeaderEpoch(1)).ok() &&
                 log.Append(BatchSpec(), LeaderEpoch(1)).ok());
     const Offset end = log.log().end();
@@ -359,9 +359,7 @@ TEST(PlainSalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
     SCOPED_TRACE(by_replay);
     sim::SimFileSystem disk(1);
     Journal journal(disk, Random(1), {.file_bytes = 1 << 20});
-    LogConfig config;
-    config.opens_damaged = true;
-    config.uses_journal = by_replay;
+    const LogConfig config{.uses_journal = by_replay, .seals = false};
     LogHarness h(journal, config);
     ASSERT_TRUE(h.Open().ok() && h.Append({.records = 1}, LeaderEpoch(1)).ok());
     std::map<std::string, std::string> older;
@@ -390,9 +388,7 @@ TEST(PlainSalvageTest, NoAppendContinuesAReplacedBatchOfAnOlderCopy) {
 
 TEST(PlainSalvageTest, AnIdentityWithAWrongBitNeedsNoBatchAsProof) {
   sim::SimFileSystem disk(1);
-  LogConfig config;
-  config.opens_damaged = true;
-  LogHarness h(disk, config);
+  LogHarness h(disk, {.seals = false});
   ASSERT_TRUE(h.Open().ok() && h.Append({.records = 1}).ok());
   h.Drop();
   ASSERT_TRUE(disk.FlipBit("topic-3/topic-id", 20, 0));

@@ -13,6 +13,9 @@ constexpr size_t kAll = 1 << 30;
 
 class ScrubTest : public ::testing::Test {
  protected:
+  explicit ScrubTest(bool seals = true)
+      : good_(good_disk_, Small(seals)), bad_(bad_disk_, Small(seals)) {}
+
   void SetUp() override {
     ASSERT_TRUE(good_.Open().ok());
     ASSERT_TRUE(bad_.Open().ok());
@@ -45,16 +48,13 @@ class ScrubTest : public ::testing::Test {
     EXPECT_EQ(job->scrubbed(), nullptr);
     return bad_.log().FinishMaintenance(*std::move(job));
   }
-  static LogConfig Small() {
-    LogConfig config;
-    config.segment_bytes = 8 << 10;
-    return config;
-  }
+  void ExpectAnyBitMended(std::initializer_list<std::string_view> suffixes);
+  static LogConfig Small(bool seals = true) { return {.segment_bytes = 8 << 10, .seals = seals}; }
 
   sim::SimFileSystem good_disk_{1};
   sim::SimFileSystem bad_disk_{2};
-  LogHarness good_{good_disk_, Small()};
-  LogHarness bad_{bad_disk_, Small()};
+  LogHarness good_;
+  LogHarness bad_;
   std::optional<std::pair<Offset, Offset>> finished_;
 };
 
@@ -69,9 +69,9 @@ TEST_F(ScrubTest, EqualLogsHaveEqualDigestsByBatchesAndByBindings) {
   EXPECT_EQ(BindingOfRuns(TestPartition(), job.Run()->batches_runs), good.digest);
 }
 
-TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
+void ScrubTest::ExpectAnyBitMended(std::initializer_list<std::string_view> suffixes) {
   const uint32_t digest = Verify(good_).digest;
-  for (std::string_view suffix : {kLogSuffix, kBindSuffix}) {
+  for (std::string_view suffix : suffixes) {
     const std::string path = "topic-3/" + SegmentFileName(finished_->first, suffix);
     const std::string before = *ReadWholeFile(good_disk_, path, kAll);
     for (uint64_t byte = 0; byte < before.size(); byte += suffix == kLogSuffix ? 37 : 1) {
@@ -82,17 +82,31 @@ TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) {
       const ScrubResult found = Verify(bad_);
       ASSERT_EQ(found.damaged, suffix == kLogSuffix) << "an entry needs no other replica";
       ASSERT_TRUE(!found.damaged || Mend(found).ok());
-      ASSERT_TRUE(*ReadWholeFile(bad_disk_, path, kAll) == before);
+      // A mended batch gets a seal of its own, which can differ from the first one.
+      ASSERT_TRUE(bad_.log().config().seals || *ReadWholeFile(bad_disk_, path, kAll) == before);
       const ScrubResult after = Verify(bad_);
       ASSERT_FALSE(after.damaged);
       ASSERT_EQ(after.digest, digest);
     }
   }
   const std::string log = "topic-3/" + SegmentFileName(finished_->first, kLogSuffix);
-  EXPECT_EQ(*ReadWholeFile(bad_disk_, log, kAll), *ReadWholeFile(good_disk_, log, kAll));
+  DropCaches();
+  EXPECT_EQ(bad_.ReadBatches(Offset(0)).value(), good_.ReadBatches(Offset(0)).value());
+  const std::string mended = *ReadWholeFile(bad_disk_, log, kAll);
   bad_disk_.Crash();
   bad_disk_.Restart();
-  EXPECT_EQ(*ReadWholeFile(bad_disk_, log, kAll), *ReadWholeFile(good_disk_, log, kAll));
+  EXPECT_EQ(*ReadWholeFile(bad_disk_, log, kAll), mended);
+}
+
+TEST_F(ScrubTest, AnyFlippedBitIsFoundAndMended) { ExpectAnyBitMended({kLogSuffix}); }
+
+class PlainScrubTest : public ScrubTest {
+ protected:
+  PlainScrubTest() : ScrubTest(/*seals=*/false) {}
+};
+
+TEST_F(PlainScrubTest, AnyFlippedBitIsFoundAndMended) {
+  ExpectAnyBitMended({kLogSuffix, kBindSuffix});
 }
 
 // Nobody could mend it: the others have deleted it, too.

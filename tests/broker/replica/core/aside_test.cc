@@ -11,9 +11,7 @@ namespace {
 
 // Both have offset 0. Only the first has offsets 1 and 2, and has committed them.
 void CommitOnTheFirstAlone(Pair& pair) {
-  ReplicaConfig config;
-  config.keeps_aside = true;
-  pair.Configure(config);
+  pair.Configure(ReplicaConfig());
   pair.Write("both", "0");
   pair.Run(5);
   pair.Connect(false);

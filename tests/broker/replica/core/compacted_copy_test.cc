@@ -11,7 +11,6 @@ namespace {
 class CompactedCopyTest : public ::testing::Test {
  protected:
   CompactedCopyTest() {
-    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
     config_.log.delete_retention_ms = 3'600'000;
     pair_.Configure(config_);
     pair_.StopCompacting(kSecond);
@@ -47,7 +46,8 @@ TEST_F(CompactedCopyTest, ALogWhoseCompactionMissesAFileCanStillLead) {
   pair_.Run(20);
   const auto files = *pair_.disk(kFirst).List("t-0");
   for (const FileInfo& file : files) {
-    if (!file.name.ends_with(".1.log") && !file.name.ends_with(".2.log")) continue;
+    const bool has_generation = std::count(file.name.begin(), file.name.end(), '.') == 2;
+    if (!has_generation || !file.name.ends_with(storage::kLogSuffix)) continue;
     ASSERT_TRUE(pair_.disk(kFirst).Remove("t-0/" + file.name).ok());
   }
   storage::DropCaches();

@@ -16,7 +16,7 @@ class CompactedDamageTest : public IntactCopyTest {
   void CompactTheFirst() {
     ReplicaConfig config = config_;
     config.log = Compacted().log;
-    config.log.opens_damaged = config.log.keeps_behind_gaps = true;
+    config.log.keeps_behind_gaps = true;
     pair_.core(kFirst).SetConfig(config, pair_.now());
     pair_.Write("a", "replaced");
     for (const char* key : {"key2", "key3", "a", "b", "c", "d", "e"}) pair_.Write(key, "new");
@@ -25,12 +25,10 @@ class CompactedDamageTest : public IntactCopyTest {
     pair_.Configure(config_);
     pair_.failures_expected = 1'000;
   }
-  // Zeros in the place of its first batches, and of their bind entries.
+  // Zeros in the place of its first batches.
   void HarmTheFirst() {
     const std::string path = Find(kFirst, "key4").value().first;
     ASSERT_TRUE(pair_.disk(kFirst).Damage(path, 0, std::string(3 * batch_bytes_, '\0')));
-    const std::string bind = path.substr(0, path.rfind('.')) + std::string(storage::kBindSuffix);
-    ASSERT_TRUE(pair_.disk(kFirst).Damage(bind, 0, std::string(72, '\0')));
     storage::DropCaches();
   }
   bool IsKept(BrokerId id) { return pair_.core(id).log()->health().ok(); }
@@ -79,7 +77,7 @@ class NewestRecordTest : public CompactedDamageTest {
     pair_.refusal = MakeError(Reason::kNotEnoughReplicas, "not now");
     pair_.RestartBoth(config_, [&] {
       HarmTheFirst();
-      pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+      RemoveCheckpoints(kFirst);
       meanwhile();
     });
   }
@@ -118,7 +116,7 @@ TEST_F(NewestRecordTest, ALogThatHasMadeWayIsNoPlaceForIt) {
   CompactTheFirst();
   RestartWithDamage([this] {
     ASSERT_TRUE(pair_.disk(kSecond).FlipBit(path_, Find(kSecond, "replaced").value().second, 0));
-    pair_.disk(kSecond).Remove("t-0/checkpoint").IgnoreError();
+    RemoveCheckpoints(kSecond);
   });
   pair_.Lead(kFirst);
   ASSERT_FALSE(IsKept(kFirst));
@@ -162,7 +160,7 @@ TEST_F(CompactedDamageTest, WritesGoOnIfNeitherLogIsWhole) {
 }
 
 TEST_F(CompactedDamageTest, AFollowerThatHasGivenUpItsLogEndsItsSession) {
-  GiveUp(kSecond);
+  pair_.GiveUp(kSecond);
   pair_.Run(1);
   EXPECT_FALSE(pair_.core(kSecond).copying());
 }

@@ -123,7 +123,7 @@ TEST_F(DeadEndTest, ALeaderDoesNotWaitForAFollowerThatWaitsForItsVerification) {
   pair_.RestartBoth(config_, [this] { Rot(kSecond, 9); });
   pair_.Lead(kFirst);
   Rot(kFirst, 10);
-  GiveUp(kSecond);
+  pair_.GiveUp(kSecond);
   pair_.refusal = absl::OkStatus();
   pair_.Connect(true);
   pair_.Run(80);

@@ -14,8 +14,7 @@ constexpr LeaderEpoch kEpoch{2};  // in which the first leads
 class FedCopyTest : public ::testing::Test {
  protected:
   FedCopyTest() {
-    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
-    config_.follows_mirror = config_.log.seals = true;
+    config_.follows_mirror = true;
     config_.log.delete_retention_ms = 3'600'000;
     pair_.feed = metadata::FeedState{};
     pair_.RestartBoth(config_, [] {});

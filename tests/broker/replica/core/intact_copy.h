@@ -11,13 +11,15 @@ namespace catamaran::broker {
 class IntactCopyTest : public ::testing::Test {
  protected:
   // Both have committed the offsets 0 to 9, each in a batch of its own.
-  explicit IntactCopyTest(bool seals = false) {
+  explicit IntactCopyTest(bool seals = true) {
     config_.log.seals = seals;
-    config_.keeps_aside = config_.seeks_intact_copies = config_.log.opens_damaged = true;
     config_.log.keeps_behind_gaps = true;
     pair_.Configure(config_);
     pair_.Admit();
-    for (int i = 0; i < 10; ++i) pair_.Write("key" + std::to_string(i), "value");
+    for (int i = 0; i < 6; ++i) pair_.Write("key" + std::to_string(i), "value");
+    // In one round, so that no seal shows that one of them was synced.
+    for (int i = 6; i < 10; ++i) pair_.Produce("key" + std::to_string(i), "value", [](auto) {});
+    pair_.Run(1);
     pair_.Run(3);
     batch_bytes_ = pair_.disk(kFirst).Stat(path_)->size / 10;
   }
@@ -34,10 +36,10 @@ class IntactCopyTest : public ::testing::Test {
     const auto file = pair_.disk(id).Open(path_, OpenMode::kReadWrite);
     ASSERT_TRUE((*file)->Truncate(end * batch_bytes_).ok());
   }
-  // As if no batch of the other replica had fitted into it.
-  void GiveUp(BrokerId id) {
-    const_cast<storage::PartitionLog*>(pair_.core(id).log())
-        ->ReportCorruption(MakeError(Reason::kCorruptLog, "damaged"));
+  void RemoveCheckpoints(BrokerId id) {
+    for (std::string_view name : storage::kCheckpointFiles) {
+      pair_.disk(id).Remove("t-0/" + std::string(name)).IgnoreError();
+    }
   }
   // The first has a gap at the offsets 6 and 7, and nothing shows that it had synced them.
   void RestartWithAGap(const std::function<void()>& meanwhile) {
@@ -46,9 +48,9 @@ class IntactCopyTest : public ::testing::Test {
     pair_.RestartBoth(config_, [&] {
       Zero(kFirst, 6, 8);
       for (BrokerId id : {kFirst, kSecond}) {
-        pair_.disk(id).Remove("t-0/checkpoint").IgnoreError();
+        RemoveCheckpoints(id);
         const std::string bind = storage::SegmentFileName(Offset(0), storage::kBindSuffix);
-        ASSERT_TRUE(pair_.disk(id).Remove("t-0/" + bind).ok());
+        ASSERT_EQ(pair_.disk(id).Remove("t-0/" + bind).ok(), !config_.log.seals);
       }
       meanwhile();
     });
@@ -98,6 +100,12 @@ class IntactCopyTest : public ::testing::Test {
   ReplicaConfig config_;
   const std::string path_ = "t-0/" + storage::SegmentFileName(Offset(0), storage::kLogSuffix);
   uint64_t batch_bytes_ = 0;
+};
+
+// The same with plain logs, whose batches have bind entries in place of seals.
+class PlainCopyTest : public IntactCopyTest {
+ protected:
+  PlainCopyTest() : IntactCopyTest(/*seals=*/false) {}
 };
 
 }  // namespace catamaran::broker

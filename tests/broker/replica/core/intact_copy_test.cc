@@ -175,7 +175,7 @@ TEST_F(IntactCopyTest, ALeaderVerifiesAndRepairsItsLogBeforeAFollowerDeletesItsO
   pair_.Lead(kFirst);
   Rot(kFirst, 3);
   Rot(kSecond, 6);
-  GiveUp(kSecond);
+  pair_.GiveUp(kSecond);
   for (int i = 0; i < 30 && !pair_.core(kSecond).needs_rebuild(); ++i) pair_.Run(1);
   ASSERT_TRUE(pair_.core(kSecond).needs_rebuild());
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u) << "the last intact copy may be deleted";
@@ -187,7 +187,7 @@ TEST_F(IntactCopyTest, ADamagedFollowerStaysEligibleUntilTheLeaderIsVerified) {
   pair_.Run(10);
   pair_.holds_job = kFirst;
   Rot(kSecond, 6);
-  GiveUp(kSecond);
+  pair_.GiveUp(kSecond);
   pair_.Run(10);
   EXPECT_EQ(pair_.proposal.value().members.size(), 1u) << "writes wait for the damaged log";
   EXPECT_TRUE(pair_.proposal.value().lost.empty()) << "the leader can't make way any more";
@@ -196,7 +196,7 @@ TEST_F(IntactCopyTest, ADamagedFollowerStaysEligibleUntilTheLeaderIsVerified) {
   EXPECT_EQ(pair_.proposal.value().lost, metadata::BrokerList{kSecond});
 }
 
-TEST_F(IntactCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsBatchesWithoutTheirBindings) {
+TEST_F(PlainCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsBatchesWithoutTheirBindings) {
   config_.log.compact = true;
   pair_.Configure(config_);
   pair_.Lead(kFirst);
@@ -243,12 +243,12 @@ TEST_F(IntactCopyTest, SoDoesOneThatFindsSuchDamageLater) {
   EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
 }
 
-TEST_F(IntactCopyTest, NothingBeforeAHoleBetweenTwoEpochsCountsAsCommitted) {
+TEST_F(PlainCopyTest, NothingBeforeAHoleBetweenTwoEpochsCountsAsCommitted) {
   pair_.Lead(kFirst, /*both=*/true);
   for (const char* key : {"keyA", "keyB"}) pair_.Write(key, "value");
   pair_.Connect(false);
   pair_.RestartBoth(config_, [this] {
-    pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+    RemoveCheckpoints(kFirst);
     Rot(kFirst, 10);
   });
   pair_.Lead(kFirst);
@@ -345,7 +345,7 @@ class ShortenedFollowerTest : public IntactCopyTest {
   ShortenedFollowerTest() {
     pair_.remembers = false;
     pair_.RestartBoth(config_, [this] {
-      pair_.disk(kSecond).Remove("t-0/checkpoint").IgnoreError();
+      RemoveCheckpoints(kSecond);
       Rot(kSecond, 3);
     });
     pair_.holds_job = kSecond;
@@ -437,8 +437,8 @@ TEST_F(IntactCopyTest, AGapWaitsForAnAbsentReplicaUnlessTheElectionWasUnclean) {
 
 TEST_F(IntactCopyTest, AFollowerEndsItsLogAtACompactedGapOnceTheLeaderIsWhole) {
   RestartWithAGap([] {});
-  config_ = {.log = Compacted().log, .keeps_aside = true, .seeks_intact_copies = true};
-  config_.log.opens_damaged = config_.log.keeps_behind_gaps = true;
+  config_ = Compacted();
+  config_.log.keeps_behind_gaps = true;
   pair_.Configure(config_);
   pair_.other_is_eligible = false;
   pair_.Connect(false);
@@ -505,7 +505,7 @@ TEST_F(IntactCopyTest, DamageThatWasRepairedLaterDelaysNoRebuild) {
   config_.log.compact = true;
   pair_.Configure(config_);
   Rot(kSecond, 6);
-  GiveUp(kSecond);
+  pair_.GiveUp(kSecond);
   pair_.Run(30);
   EXPECT_TRUE(pair_.core(kSecond).needs_rebuild());
 }
@@ -525,7 +525,7 @@ TEST_F(IntactCopyTest, AnotherReplicaReportsTheBatchesBehindItsGapOnlyIfCandidat
   EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
 }
 
-TEST_F(IntactCopyTest, AReportClaimsNoEpochWithinAHole) {
+TEST_F(PlainCopyTest, AReportClaimsNoEpochWithinAHole) {
   pair_.Lead(kFirst, /*both=*/true);
   for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
   RestartWithAGap([this] { Zero(kFirst, 8, 11); });
@@ -549,9 +549,9 @@ TEST_F(IntactCopyTest, AnUncleanLeaderGoesOnWithoutTheBatchesThatAnAbsentReplica
   EXPECT_EQ(Produce(), absl::OkStatus());
 }
 
-TEST_F(IntactCopyTest, AFilledHoleReplacesABindEntryOfALaterEpoch) {
+TEST_F(PlainCopyTest, AFilledHoleReplacesABindEntryOfALaterEpoch) {
   pair_.RestartBoth(config_, [this] {
-    pair_.disk(kFirst).Remove("t-0/checkpoint").IgnoreError();
+    RemoveCheckpoints(kFirst);
     const std::string bind = "t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix);
     ASSERT_TRUE(pair_.disk(kFirst).Damage(bind, 3 * 24 + 11, "\x7fgone"));
   });

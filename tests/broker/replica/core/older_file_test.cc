@@ -4,7 +4,7 @@
 namespace catamaran::broker {
 namespace {
 
-class OlderFileTest : public IntactCopyTest, public ::testing::WithParamInterface<bool> {
+class OlderFileTest : public PlainCopyTest, public ::testing::WithParamInterface<bool> {
  protected:
   // The first has "lost" at the offset 10, then a hole, and the offset 12 in another segment.
   void Restore(bool with_bind_file, const std::function<void()>& meanwhile) {

@@ -277,8 +277,7 @@ TEST(ReplicaDamageTest, TheLastOneInSyncServesWhatItHas) {
   for (int i = 0; i < 10; ++i) pair.Write("k" + std::to_string(i), std::string(100, 'v'));
   pair.Run(20);
   ASSERT_TRUE(pair.disk(kSecond).FlipBit("t-0/00000000000000000000.log", 150, 3));
-  pair.Scrub(kSecond);
-  ASSERT_EQ(ReasonOf(pair.core(kSecond).log()->health()), Reason::kCorruptLog);
+  pair.GiveUp(kSecond);
   pair.Lead(kSecond);
   pair.Write("new", "1");
   EXPECT_TRUE(pair.core(kSecond).log()->health().ok());
@@ -315,15 +314,15 @@ TEST(ReplicaDamageTest, WhoGivesItsLogUpHasABetterLeader) {
   for (int i = 0; i < 10; ++i) pair.Write("k" + std::to_string(i), std::string(100, 'v'));
   pair.Run(20);
   ASSERT_TRUE(pair.disk(kSecond).FlipBit("t-0/00000000000000000000.log", 150, 3));
-  pair.Scrub(kSecond);
+  pair.GiveUp(kSecond);
   pair.Run(5);
   EXPECT_TRUE(pair.core(kSecond).needs_rebuild());
 
   // But if its leader is lost before it began anew, the two change their parts.
   pair.Lead(kSecond);
   EXPECT_FALSE(pair.core(kSecond).is_dispensable());
-  ASSERT_TRUE(pair.disk(kFirst).FlipBit("t-0/00000000000000000000.log", 50, 3));
-  pair.Scrub(kFirst);
+  pair.Connect(false);
+  pair.GiveUp(kFirst);
   pair.Run(5);
   ASSERT_EQ(ReasonOf(pair.core(kFirst).log()->health()), Reason::kCorruptLog);
   EXPECT_FALSE(pair.core(kFirst).needs_rebuild()) << "it may have what its leader lacks";

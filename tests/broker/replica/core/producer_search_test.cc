@@ -17,7 +17,7 @@ class ProducerSearchTest : public IntactCopyTest {
   }
   void LoseCheckpoints(const std::vector<BrokerId>& losers) {
     pair_.RestartBoth(config_, [&] {
-      for (BrokerId id : losers) ASSERT_TRUE(pair_.disk(id).Remove("t-0/checkpoint").ok());
+      for (BrokerId id : losers) RemoveCheckpoints(id);
     });
   }
   void Send() {

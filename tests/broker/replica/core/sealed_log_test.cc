@@ -7,13 +7,6 @@ namespace {
 
 class SealedReplicaTest : public IntactCopyTest {
  protected:
-  SealedReplicaTest() : IntactCopyTest(/*seals=*/true) {}
-
-  void RemoveCheckpoints(BrokerId id) {
-    for (std::string_view name : storage::kCheckpointFiles) {
-      pair_.disk(id).Remove("t-0/" + std::string(name)).IgnoreError();
-    }
-  }
   // As the first would send it to the second.
   void SendDigest(Offset from, Offset to, uint32_t wrong_bits) {
     auto& log = *const_cast<storage::PartitionLog*>(pair_.core(kFirst).log());

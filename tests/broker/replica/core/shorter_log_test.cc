@@ -5,7 +5,7 @@
 namespace catamaran::broker {
 namespace {
 
-class ShorterLogTest : public IntactCopyTest {
+class ShorterLogTest : public PlainCopyTest {
  protected:
   // The first has a hole at `offset`, and the second ends behind it.
   void Harm(uint64_t offset, const std::function<void()>& meanwhile) {
@@ -135,7 +135,7 @@ TEST_F(IntactCopyTest, AReplicaThatGetsItsBatchBackAfterItsRefusalIsAskedAgain) 
 }
 
 // Only the header of the offset 7, or its zeros, say that the offset 8 is no record's value.
-class UnboundBatchTest : public IntactCopyTest, public ::testing::WithParamInterface<bool> {};
+class UnboundBatchTest : public PlainCopyTest, public ::testing::WithParamInterface<bool> {};
 INSTANTIATE_TEST_SUITE_P(Zeros, UnboundBatchTest, ::testing::Bool());
 
 TEST_P(UnboundBatchTest, ALogOpensWithOneUnboundBatchBetweenTwoDamagedOnes) {

@@ -5,7 +5,7 @@
 namespace catamaran::broker {
 namespace {
 
-class StraySegmentTest : public IntactCopyTest, public ::testing::WithParamInterface<int32_t> {
+class StraySegmentTest : public PlainCopyTest, public ::testing::WithParamInterface<int32_t> {
  protected:
   // Its batches from the offset 6 on are only in a segment that its log doesn't know.
   void Split(BrokerId id) {
