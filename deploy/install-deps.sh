@@ -31,6 +31,9 @@ readonly BUILD_PACKAGES=(
   'libboost1.81-dev | libboost-dev' libcurl4-openssl-dev libjansson-dev libtinyxml2-dev
   libasio-dev libcpp-httplib-dev libjemalloc-dev librocksdb-dev libssl-dev prometheus-cpp-dev
 )
+# Upgraded whenever packages for the build are installed. The sanitizers' runtimes need the latest libc, and if its
+# headers changed only with the packages for the tests, all that the quickstart has built would be compiled again.
+readonly UPGRADED_WITH_BUILD=(libc6-dev)
 readonly TEST_PACKAGES=(
   # Another clang-format formats differently, so it is of no use.
   'clang-14 clang-format-14 libclang-rt-14-dev llvm-14 | clang libclang-rt-dev llvm'
@@ -187,7 +190,7 @@ language_packages() {
   done
 }
 
-# Installs the packages for the needs in `unmet`.
+# Installs the packages for the needs in `unmet`, and upgrades those in `upgraded`.
 install_unmet() {
   local missing lacking attempt are_lists_new=no
   choose_missing
@@ -203,7 +206,8 @@ install_unmet() {
     fi
     say "installing ${#missing[@]} missing packages: ${missing[*]}"
     if with_services_down "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive \
-      "${APT_GET[@]}" install -y --no-install-recommends --no-remove "${missing[@]}" >"$log" 2>&1 </dev/null; then
+      "${APT_GET[@]}" install -y --no-install-recommends --no-remove "${missing[@]}" "${upgraded[@]}" \
+      >"$log" 2>&1 </dev/null; then
       say "installed"
       return 0
     fi
@@ -219,10 +223,10 @@ main() {
     say "skipped, because CATAMARAN_SKIP_DEPS=1"
     return 0
   fi
-  local wanted=("${BUILD_PACKAGES[@]}") languages
+  local wanted=("${BUILD_PACKAGES[@]}") upgraded=() languages
   mapfile -t languages < <(language_packages)
   case ${1:-build} in
-    build) ;;
+    build) upgraded=("${UPGRADED_WITH_BUILD[@]}") ;;
     test) wanted+=("${languages[@]}" "${TEST_PACKAGES[@]}") ;;
     packages) wanted+=("${languages[@]}" "${PACKAGING_PACKAGES[@]}") ;;
     kafka) wanted+=("${languages[@]}" kcat) ;;

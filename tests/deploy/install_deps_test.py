@@ -100,6 +100,10 @@ class InstallDeps(unittest.TestCase):
         self.system(DEBIAN_12, without(DEBIAN_12, "libboost1.81-dev", "clang-format-14"))
         self.assertEqual(self.run_script("test"), {"libboost1.81-dev", "clang-format-14"})
 
+    def test_the_build_gets_the_headers_of_libc_that_the_tests_would_bring(self):
+        self.system(DEBIAN_12 | {"libc6-dev": "2"}, without(DEBIAN_12, "mold"))
+        self.assertEqual(self.run_script("build"), {"mold", "libc6-dev"})
+
     def test_with_nothing_missing_it_needs_neither_mirror_nor_rights(self):
         for distribution in (DEBIAN_12, DEBIAN_13):
             self.system(None, distribution)
@@ -146,7 +150,7 @@ class InstallDeps(unittest.TestCase):
         self.system(DEBIAN_13, without(DEBIAN_13, "mold"))
         (self.root / "broken").touch()
         self.run_script(code=1)
-        self.assertEqual((self.root / "installed").read_text(), "mold\n" * 3)
+        self.assertEqual((self.root / "installed").read_text(), "mold libc6-dev\n" * 3)
 
 
 if __name__ == "__main__":
