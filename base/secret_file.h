@@ -6,13 +6,15 @@
 #include <string>
 #include <string_view>
 
+#include "base/text_file.h"
+
 namespace catamaran {
 
 inline constexpr size_t kSecretFileBytesMax = 1 << 20;
 
-// Without a byte order mark, and without the line breaks at its end.
+// Without a byte order mark, and without the line breaks at its end. The rest is bytes, not text.
 inline std::string SecretIn(std::string_view text) {
-  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  text = WithoutByteOrderMark(text);
   return std::string(text.substr(0, text.find_last_not_of("\r\n") + 1));
 }
 

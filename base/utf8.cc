@@ -1,29 +1,31 @@
 #include "base/utf8.h"
 
+#include <boost/locale/utf.hpp>
+#include <iterator>
+
 namespace catamaran {
 
-bool IsUtf8(std::string_view text) {
-  const auto* at = reinterpret_cast<const unsigned char*>(text.data());
-  const auto* end = at + text.size();
-  while (at < end) {
-    const unsigned first = *at++;
-    if (first < 0x80) continue;
-    if (first < 0xc2 || first > 0xf4) return false;
-    const int more = first < 0xe0 ? 1 : first < 0xf0 ? 2 : 3;
-    if (end - at < more) return false;
-    unsigned low = 0x80, high = 0xbf;
-    if (first == 0xe0) low = 0xa0;
-    if (first == 0xed) high = 0x9f;
-    if (first == 0xf0) low = 0x90;
-    if (first == 0xf4) high = 0x8f;
-    for (int i = 0; i < more; ++i) {
-      if (*at < low || *at > high) return false;
-      ++at;
-      low = 0x80;
-      high = 0xbf;
-    }
+namespace utf = boost::locale::utf;
+
+std::optional<Utf8Character> DecodeUtf8(std::string_view bytes) {
+  auto next = bytes.begin();
+  const utf::code_point point = utf::utf_traits<char>::decode(next, bytes.end());
+  if (point == utf::illegal || point == utf::incomplete) return std::nullopt;
+  return Utf8Character{point, static_cast<size_t>(next - bytes.begin())};
+}
+
+size_t ValidUtf8Bytes(std::string_view bytes) {
+  for (auto next = bytes.begin(); next != bytes.end();) {
+    const auto start = next;
+    const utf::code_point point = utf::utf_traits<char>::decode(next, bytes.end());
+    if (point == utf::illegal || point == utf::incomplete)
+      return static_cast<size_t>(start - bytes.begin());
   }
-  return true;
+  return bytes.size();
+}
+
+void AppendUtf8(char32_t code_point, std::string* out) {
+  utf::utf_traits<char>::encode(code_point, std::back_inserter(*out));
 }
 
 }  // namespace catamaran

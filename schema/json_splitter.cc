@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text_file.h"
+
 namespace catamaran {
 
 void JsonSplitter::Find(size_t end) {
@@ -28,7 +30,6 @@ bool JsonSplitter::Next(std::string_view text, bool finished, JsonPiece* piece, 
 }
 
 bool JsonSplitter::Step(std::string_view text, bool finished, JsonNotes* notes) {
-  constexpr std::string_view kMark = "\xEF\xBB\xBF";
   const char c = text[at_];
   const bool can_comment = phase_ == Phase::kBetween || phase_ == Phase::kBehind;
   if (can_comment && c == '/' && at_ + 1 == text.size() && !finished) return false;
@@ -41,11 +42,11 @@ bool JsonSplitter::Step(std::string_view text, bool finished, JsonNotes* notes) 
     phase_ = Phase::kComment;
     return true;
   }
-  if (phase_ == Phase::kBetween && c == kMark[0]) {
-    if (text.size() - at_ < kMark.size() && !finished) return false;
-    if (text.substr(at_).starts_with(kMark)) {
+  if (phase_ == Phase::kBetween && c == kByteOrderMark[0]) {
+    if (text.size() - at_ < kByteOrderMark.size() && !finished) return false;
+    if (text.substr(at_).starts_with(kByteOrderMark)) {
       notes->marks.Add(line_);
-      at_ += kMark.size();
+      at_ += kByteOrderMark.size();
       return true;
     }
   }

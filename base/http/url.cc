@@ -3,8 +3,9 @@
 #include <arpa/inet.h>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/str_replace.h"
+#include "base/percent_escapes.h"
 #include "base/text.h"
-#include "base/versions/abseil.h"
 
 namespace catamaran {
 
@@ -20,19 +21,7 @@ std::string UrlEncoded(std::string_view text) {
 }
 
 std::string UrlDecoded(std::string_view text) {
-  const auto is_hex = [text](size_t at) {
-    return at < text.size() && absl::ascii_isxdigit(static_cast<unsigned char>(text[at]));
-  };
-  std::string decoded;
-  for (size_t at = 0; at < text.size(); ++at) {
-    if (text[at] == '%' && is_hex(at + 1) && is_hex(at + 2)) {
-      decoded += versions::BytesOfHex(text.substr(at + 1, 2));
-      at += 2;
-    } else {
-      decoded += text[at] == '+' ? ' ' : text[at];
-    }
-  }
-  return decoded;
+  return PercentDecoded(absl::StrReplaceAll(ToAbsl(text), {{"+", " "}}));
 }
 
 bool IsLoopbackUrl(std::string_view url) {

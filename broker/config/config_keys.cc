@@ -4,6 +4,7 @@
 #include <array>
 #include <vector>
 
+#include "base/edit_distance.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/text.h"
@@ -201,7 +202,7 @@ KeyHint HintForKey(std::string_view full_name) {
   const std::vector<std::string_view> views(names.begin(), names.end());
   const std::string_view nearest = metadata::NearestName(full_name, views);
   const bool is_near = nearest.starts_with(full_name) ||
-                       metadata::EditDistance(full_name, nearest) <= 1 + full_name.size() / 8;
+                       EditDistance(full_name, nearest) <= 1 + full_name.size() / 8;
   if (!is_near && !of_section.empty()) {
     return {"", Cat("The keys of [", section, "] are ", of_section, ".")};
   }

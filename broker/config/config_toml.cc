@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/versions/toml.h"
 #include "broker/config/config.h"
 
@@ -49,7 +50,12 @@ absl::StatusOr<std::vector<FileValue>> ReadToml(const std::string& file_name,
   if (text.size() > kConfigFileBytesMax) {
     return Malformed(file_name, 1, Cat("the file is larger than ", kConfigFileBytesMax, " bytes."));
   }
-  toml::parse_result parsed = toml::parse(std::string_view(text));
+  const absl::StatusOr<std::string_view> decoded = DecodeTextFile(text);
+  if (!decoded.ok()) {
+    return Malformed(file_name, NumberIn(decoded.status(), "line"),
+                     FromAbsl(decoded.status().message()));
+  }
+  toml::parse_result parsed = toml::parse(*decoded);
   if (!parsed) {
     return Malformed(file_name, static_cast<int64_t>(parsed.error().source().begin.line),
                      Cat("not TOML: ", parsed.error().description(), "."));

@@ -4,7 +4,9 @@
 #include <filesystem>
 #include <sstream>
 
+#include "absl/strings/strip.h"
 #include "base/error.h"
+#include "base/text_file.h"
 #include "base/versions/toml.h"
 #include "client/cli/console.h"
 #include "client/cli/text.h"
@@ -86,9 +88,15 @@ absl::StatusOr<ContextFile> LoadContexts(const Context& flags) {
   file.path = NamedFile(flags).empty() ? DefaultFile() : NamedFile(flags);
   std::error_code error;
   if (!std::filesystem::exists(file.path, error)) return file;
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string text,
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes,
                              ReadSmallFile(file.path, kContextFileBytesMax));
-  const toml::parse_result parsed = toml::parse(std::string_view(text));
+  const absl::StatusOr<std::string_view> text = DecodeTextFile(bytes);
+  if (!text.ok()) {
+    const auto line = static_cast<toml::source_index>(NumberIn(text.status(), "line"));
+    return BadFile(file.path, {.begin = {line, 1}},
+                   FromAbsl(absl::StripSuffix(text.status().message(), ".")));
+  }
+  const toml::parse_result parsed = toml::parse(*text);
   if (!parsed) return BadFile(file.path, parsed.error().source(), parsed.error().description());
   for (const auto& [key, node] : parsed.table()) {
     if (key == "current" && node.is_string()) {

@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
+#include "base/edit_distance.h"
 #include "base/versions/abseil.h"
 
 namespace catamaran::cli {
@@ -93,22 +94,6 @@ std::string Join(const std::vector<std::string>& parts, std::string_view separat
 std::vector<std::string> Split(std::string_view text, char separator) {
   const std::vector<std::string_view> parts = catamaran::Split(text, separator);
   return {parts.begin(), parts.end()};
-}
-
-std::optional<Utf8Character> DecodeUtf8(std::string_view bytes) {
-  auto lead = static_cast<uint8_t>(bytes[0]);
-  if (lead < 0x80) return Utf8Character{lead, 1};
-  size_t length = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-  if (lead < 0xC2 || lead > 0xF4 || bytes.size() < length) return std::nullopt;
-  char32_t c = lead & (0x7Fu >> length);
-  for (size_t i = 1; i < length; ++i) {
-    auto next = static_cast<uint8_t>(bytes[i]);
-    if ((next & 0xC0) != 0x80) return std::nullopt;
-    c = (c << 6) | (next & 0x3Fu);
-  }
-  constexpr char32_t kLowest[] = {0, 0, 0x80, 0x800, 0x10000};
-  if (c < kLowest[length] || c > 0x10FFFF || (c >= 0xD800 && c <= 0xDFFF)) return std::nullopt;
-  return Utf8Character{c, length};
 }
 
 size_t DisplayWidth(std::string_view text) {
@@ -268,22 +253,6 @@ std::string FormatFixed(double value, int decimals) {
 
 std::string Plural(int64_t count, std::string_view singular) {
   return Cat(FormatCount(count), " ", singular, count == 1 ? "" : "s");
-}
-
-size_t EditDistance(std::string_view a, std::string_view b) {
-  std::vector<size_t> before(b.size() + 1), last(b.size() + 1), row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) last[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      row[j] = std::min({last[j] + 1, row[j - 1] + 1, last[j - 1] + (a[i - 1] != b[j - 1])});
-      bool swapped = i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1];
-      if (swapped) row[j] = std::min(row[j], before[j - 2] + 1);
-    }
-    before = last;
-    last = row;
-  }
-  return last[b.size()];
 }
 
 std::optional<std::string> Nearest(std::string_view word,

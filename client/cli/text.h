@@ -24,14 +24,6 @@ bool IsIn(const std::vector<T>& items, const T& item) {
   return std::find(items.begin(), items.end(), item) != items.end();
 }
 
-// One well-formed character at the front of `bytes` and its length in bytes; nullopt if there is
-// none. `bytes` isn't empty.
-struct Utf8Character {
-  char32_t code_point = 0;
-  size_t length = 1;
-};
-std::optional<Utf8Character> DecodeUtf8(std::string_view bytes);
-
 // Columns that `text` takes on a terminal: 2 for wide East Asian characters and emoji, 0 for
 // combining marks, 1 for anything else and for each byte that isn't UTF-8.
 size_t DisplayWidth(std::string_view text);
@@ -64,8 +56,6 @@ std::string FormatFixed(double value, int decimals);
 // "1 record", "2 records".
 std::string Plural(int64_t count, std::string_view singular);
 
-// Insertions, deletions, substitutions and swaps of neighbours.
-size_t EditDistance(std::string_view a, std::string_view b);
 // The candidate that is most similar to `word`, if it is similar enough to be a likely correction.
 std::optional<std::string> Nearest(std::string_view word,
                                    const std::vector<std::string>& candidates);

@@ -1,32 +1,10 @@
 #include "metadata/image/nearest_name.h"
 
-#include <algorithm>
-#include <vector>
+#include <cstdint>
+
+#include "base/edit_distance.h"
 
 namespace catamaran::metadata {
-namespace {
-constexpr size_t kComparedBytesMax = 128;  // limits the work for names that can't be typing errors
-}  // namespace
-
-size_t EditDistance(std::string_view a, std::string_view b) {
-  a = a.substr(0, kComparedBytesMax);
-  b = b.substr(0, kComparedBytesMax);
-  std::vector<size_t> before_last(b.size() + 1), last(b.size() + 1), row(b.size() + 1);
-  for (size_t j = 0; j <= b.size(); ++j) row[j] = j;
-  for (size_t i = 1; i <= a.size(); ++i) {
-    std::swap(before_last, last);
-    std::swap(last, row);
-    row[0] = i;
-    for (size_t j = 1; j <= b.size(); ++j) {
-      size_t replace = last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
-      row[j] = std::min({last[j] + 1, row[j - 1] + 1, replace});
-      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
-        row[j] = std::min(row[j], before_last[j - 2] + 1);
-      }
-    }
-  }
-  return row[b.size()];
-}
 
 std::string_view NearestName(std::string_view name, std::span<const std::string_view> candidates) {
   std::string_view nearest;

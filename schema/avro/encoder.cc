@@ -3,6 +3,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/text_file.h"
 #include "base/varint.h"
 #include "schema/avro/decimal.h"
 #include "schema/avro/values.h"
@@ -359,7 +360,7 @@ class Encoder {
 
 absl::StatusOr<std::string> EncodeValue(const Type& type, std::string_view json) {
   // IsJson takes a byte order mark, and Tokenize doesn't.
-  if (json.starts_with("\xef\xbb\xbf")) json.remove_prefix(3);
+  json = WithoutByteOrderMark(json);
   if (json.size() > kJsonBytesMax || json.starts_with('\xef') || !IsJson(json)) {
     Mistake mistake;
     mistake.Is(json.size() > kJsonBytesMax ? Cat("has more than ", kJsonBytesMax, " bytes")

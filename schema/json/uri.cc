@@ -1,9 +1,9 @@
 #include "schema/json/uri.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "absl/strings/str_replace.h"
+#include "base/percent_escapes.h"
 #include "base/text.h"
 
 namespace catamaran::schema::json {
@@ -33,23 +33,6 @@ std::string WithoutDotSegments(std::string_view uri) {
   return result;
 }
 
-std::string WithoutPercents(std::string_view text) {
-  std::string result;
-  for (size_t at = 0; at < text.size(); ++at) {
-    auto byte = static_cast<uint8_t>(text[at]);
-    if (byte == '%' && at + 2 < text.size()) {
-      const char* digits = text.data() + at + 1;
-      uint8_t decoded = 0;
-      if (std::from_chars(digits, digits + 2, decoded, 16).ptr == digits + 2) {
-        byte = decoded;
-        at += 2;
-      }
-    }
-    result.push_back(static_cast<char>(byte));
-  }
-  return result;
-}
-
 }  // namespace
 
 std::string ResolveUri(std::string_view base, std::string_view reference) {
@@ -66,7 +49,7 @@ std::string ResolveUri(std::string_view base, std::string_view reference) {
 }
 
 std::vector<std::string> PointerSteps(std::string_view fragment) {
-  const std::string pointer = WithoutPercents(fragment.substr(1));
+  const std::string pointer = PercentDecoded(fragment.substr(1));
   std::vector<std::string> steps;
   for (std::string_view step : Split(pointer, '/')) {
     steps.push_back(absl::StrReplaceAll(ToAbsl(step), {{"~1", "/"}, {"~0", "~"}}));

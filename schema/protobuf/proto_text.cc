@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/text_file.h"
 #include "google/protobuf/io/tokenizer.h"
 #include "google/protobuf/io/zero_copy_stream.h"
 #include "schema/protobuf/elements.h"
@@ -164,7 +165,7 @@ bool RunParser(std::string_view text, pb::compiler::Parser* parser, FileErrors* 
 
 absl::Status ParseProtoText(std::string_view text, bool can_be_empty, FileErrors* errors,
                             pb::FileDescriptorProto* file) {
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
+  text = WithoutByteOrderMark(text);
   // Only LF ends a comment. In a file whose lines end with CR, the first one would hide all the
   // rest.
   std::string changed;

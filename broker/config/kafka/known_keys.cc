@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "base/edit_distance.h"
 #include "base/text.h"
 #include "broker/config/config_keys.h"
 #include "broker/config/kafka/setting_names.h"
@@ -261,7 +262,7 @@ std::string SimilarKafkaKey(std::string_view key) {
   }
   const std::string lower = LowerCase(key);
   const std::string_view nearest = metadata::NearestName(lower, names);
-  return std::string(metadata::EditDistance(lower, nearest) <= 4 ? nearest : "");
+  return std::string(EditDistance(lower, nearest) <= 4 ? nearest : "");
 }
 
 std::string KafkaKeyOfVariable(std::string_view variable) {

@@ -8,12 +8,12 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/utf8.h"
 
 namespace catamaran::broker {
 namespace {
 
-constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 constexpr std::string_view kPropertyBlanks = " \t\f";
 
 std::string_view AfterBlanks(std::string_view text) {
@@ -39,13 +39,6 @@ int LinesOfFirstProperty(std::string_view text) {
   return lines;
 }
 
-void AppendCodePoint(uint32_t point, std::string* out) {
-  const int more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
-  constexpr uint32_t kLeads[] = {0, 0xC0, 0xE0, 0xF0};
-  *out += static_cast<char>(kLeads[more] | point >> (6 * more));
-  for (int i = more - 1; i >= 0; --i) *out += static_cast<char>(0x80 | (point >> (6 * i) & 0x3F));
-}
-
 // The UTF-16 unit of an escape such as \u00e4 at the start of `text`.
 std::optional<uint32_t> EscapedUnit(std::string_view text) {
   if (!text.starts_with("\\u") || text.size() < 6) return std::nullopt;
@@ -66,7 +59,7 @@ std::optional<std::string> WithoutEscapes(std::string_view text) {
       const uint32_t next = EscapedUnit(text.substr(6)).value_or(0);
       const bool is_pair = *unit >> 10 == 0xD800 >> 10 && next >> 10 == 0xDC00 >> 10;
       const uint32_t alone = *unit >> 11 == 0xD800 >> 11 ? 0xFFFD : *unit;
-      AppendCodePoint(is_pair ? 0x10000 + ((*unit & 0x3FF) << 10 | (next & 0x3FF)) : alone, &out);
+      AppendUtf8(is_pair ? 0x10000 + ((*unit & 0x3FF) << 10 | (next & 0x3FF)) : alone, &out);
       used = is_pair ? 12 : 6;
     } else if (text[0] == '\\' && text.size() > 1) {
       const size_t control = std::string_view("tnrf").find(text[1]);
@@ -107,17 +100,10 @@ absl::StatusOr<std::vector<Property>> ReadProperties(std::string_view text) {
   if (text.size() > kPropertiesBytesMax) {
     return refuse(Cat("The file is larger than ", kPropertiesBytesMax, " bytes."));
   }
-  if (text.find('\0') != std::string_view::npos) {
-    return refuse("The file has zero bytes, so it's in UTF-16 or isn't text. Save it as UTF-8.");
-  }
   const bool has_mark = text.starts_with(kByteOrderMark);
-  if (has_mark) text.remove_prefix(kByteOrderMark.size());
-  const bool is_utf8 = IsUtf8(text);
-  std::string converted;
-  if (!is_utf8) {
-    for (const char c : text) AppendCodePoint(static_cast<unsigned char>(c), &converted);
-    text = converted;
-  }
+  const absl::StatusOr<std::string> decoded = DecodeLatin1File(WithoutByteOrderMark(text));
+  if (!decoded.ok()) return refuse(FromAbsl(decoded.status().message()));
+  text = *decoded;
 
   const int lines_with_mark = has_mark ? LinesOfFirstProperty(text) : 0;
   std::vector<Property> properties;
@@ -143,8 +129,8 @@ absl::StatusOr<std::vector<Property>> ReadProperties(std::string_view text) {
     property.follows_mark = first <= lines_with_mark;
     if (property.follows_mark) {
       property.remark = "Kafka ignores this line, since a byte order mark is before it.";
-    } else if (is_utf8 && HasNonAscii(joined)) {
-      property.remark = "This line was read as UTF-8. Kafka reads it as Latin-1.";
+    } else if (HasNonAscii(joined)) {
+      property.remark = "This line was read as Latin-1, as Kafka reads it.";
     }
     properties.push_back(std::move(property));
   }

@@ -18,13 +18,13 @@ struct Property {
   std::string key;
   std::string value;
   int line = 0;               // where it begins, from 1
-  std::string remark = {};    // a sentence, if Kafka reads these bytes differently
+  std::string remark = {};    // a sentence, if these bytes might not mean what they seem to
   bool follows_mark = false;  // Kafka ignores it, since it takes a byte order mark as a key's start
   std::vector<std::string> continuations = {};  // its lines after the first, as they are written
 };
 
-// The properties in the file's order, with each repetition of a key. Unlike Java, it skips a byte
-// order mark, and reads a file that is valid UTF-8 as UTF-8. Other files are Latin-1.
+// The properties in the file's order, with each repetition of a key. The file is Latin-1, as in
+// Kafka. Unlike Kafka, this skips UTF-8's byte order mark.
 // kInvalidConfig: a file past the limits above, one in UTF-16, or a malformed \u escape. No message
 // quotes the file.
 absl::StatusOr<std::vector<Property>> ReadProperties(std::string_view text);

@@ -7,9 +7,9 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_join.h"
-#include "absl/strings/str_replace.h"
 #include "base/error.h"
 #include "base/offset_point.h"
+#include "base/percent_escapes.h"
 #include "base/text.h"
 #include "broker/front/web/url_text.h"
 #include "broker/service/limits.h"
@@ -113,7 +113,7 @@ absl::StatusOr<std::string> KeyOfPath(std::string_view encoded) {
     if (encoded[at] == '%' && !(is_hex(at + 1) && is_hex(at + 2)))
       return RefusalOfKeyRequest("The key has a '%' without two hex digits. Write it as %25.");
   }
-  return UrlDecoded(absl::StrReplaceAll(ToAbsl(encoded), {{"+", "%2B"}}));
+  return PercentDecoded(encoded);
 }
 
 // The quotes are optional, since shells remove them. So is W/, which a proxy adds if it compresses

@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "broker/routing/wire_error.h"
 #include "metadata/image/schema_rules.h"
 #include "schema/json_text.h"
@@ -34,7 +35,7 @@ int IndexOfName(const char* const (&names)[kCount], std::string_view value) {
 // Calls `read(name, value)` for each member.
 template <class Read>
 absl::Status ReadRegistryBody(std::string_view body, const Read& read) {
-  if (body.starts_with("\xEF\xBB\xBF")) body.remove_prefix(3);
+  body = WithoutByteOrderMark(body);
   const std::string_view object = IsJson(body) ? TakeJsonValue(&body) : "";
   if (!object.starts_with('{')) {
     return MakeError(Reason::kInvalidArgument, "The body must be one JSON object, in UTF-8.");

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "base/error.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "broker/config/config_toml.h"
 
 namespace catamaran::broker::mirror {
@@ -55,7 +56,8 @@ class SourceReader {
       return Refuse(
           "It's missing, or the broker's user can't read it. Put it into the folder that the "
           "broker's setting mirror.sources names.");
-    if (text->find('\0') != text->npos) return Refuse("It's binary or UTF-16. Save it as UTF-8.");
+    if (const auto decoded = DecodeTextFile(*text); !decoded.ok())
+      return Refuse(decoded.status().message());
     const auto values = ReadToml(name_, *text);
     // The parser's own message can quote a password.
     if (!values.ok()) {
@@ -173,10 +175,10 @@ class SourceReader {
   absl::Status ReadNamed(const char* key, std::string* content) {
     if (!Has(key)) return absl::OkStatus();
     *content = read_(values_[key]).value_or("");
-    if (content->find('\0') != content->npos)
-      return Refuse(
-          "The file in ", key,
-          " is binary or UTF-16. Save it as text in UTF-8, and certificates and keys as PEM.");
+    if (const auto decoded = DecodeTextFile(*content); !decoded.ok()) {
+      return Refuse("The file in ", key, " can't be used. ", decoded.status().message(),
+                    " Certificates and keys must be PEM.");
+    }
     if (!content->empty()) return absl::OkStatus();
     return Refuse("The file in ", key,
                   " is missing, empty or above 1 MiB, or the broker's user can't read it.");

@@ -6,6 +6,7 @@
 #include <map>
 
 #include "base/check.h"
+#include "base/text_file.h"
 #include "client/cli/cluster_file/refusal.h"
 
 namespace catamaran::cli::cluster_file {
@@ -74,7 +75,7 @@ class TreeReader {
     if (parser_.error == YAML_READER_ERROR) {
       const std::string_view before = text_.substr(0, parser_.problem_offset);
       return Stop(static_cast<int>(std::count(before.begin(), before.end(), '\n')) + 1,
-                  Cat("This isn't text in UTF-8: ", problem, "."));
+                  Cat("This isn't valid YAML: ", problem, "."));
     }
     const int line = LineOf(parser_.problem_mark);
     if (IsIndentedByTab(line)) {
@@ -228,8 +229,13 @@ class TreeReader {
 
 }  // namespace
 
-std::vector<Node> ReadYaml(std::string_view text, YamlUsage* usage, const YamlErrorSink& report) {
-  return TreeReader(text.empty() ? std::string_view("") : text, usage, report).Read();
+std::vector<Node> ReadYaml(std::string_view bytes, YamlUsage* usage, const YamlErrorSink& report) {
+  const absl::StatusOr<std::string_view> text = DecodeTextFile(bytes);
+  if (!text.ok()) {
+    report(0, FromAbsl(text.status().message()));
+    return {};
+  }
+  return TreeReader(text->empty() ? std::string_view("") : *text, usage, report).Read();
 }
 
 }  // namespace catamaran::cli::cluster_file

@@ -37,8 +37,8 @@ struct YamlUsage {
 // `line` is 0 for an error of the whole text.
 using YamlErrorSink = std::function<void(int line, std::string_view message)>;
 
-// Returns the documents that aren't empty. The text is in UTF-8 or has a byte order mark. After an
+// Returns the documents that aren't empty. `bytes` are for DecodeTextFile(). After an
 // error of syntax or at a limit, it returns the documents before that one.
-std::vector<Node> ReadYaml(std::string_view text, YamlUsage* usage, const YamlErrorSink& report);
+std::vector<Node> ReadYaml(std::string_view bytes, YamlUsage* usage, const YamlErrorSink& report);
 
 }  // namespace catamaran::cli::cluster_file

@@ -2,6 +2,8 @@
 
 #include <cstdlib>
 
+#include "base/text_file.h"
+
 namespace catamaran::cli {
 
 void ResetCommand::DefineTargets(Flags& flags, const std::string& about_topic,
@@ -121,7 +123,8 @@ absl::Status ResetCommand::PlanTopics() {
 
 absl::Status ResetCommand::PlanFile() {
   constexpr size_t kFileBytesMax = 64 << 20;
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string text, ReadWholeFile(file_, kFileBytesMax));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, ReadWholeFile(file_, kFileBytesMax));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view text, DecodeTextFile(bytes));
   CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PositionMove> wanted, ReadMoves(text));
   for (const PositionMove& move : wanted) {
     const auto bounds = LookUpBounds(admin_.get(), move.partition.topic, {move.partition.partition},

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/error.h"
+#include "base/text_file.h"
 #include "client/cli/report/document.h"
 #include "client/cli/text.h"
 
@@ -278,14 +279,13 @@ void RecordReader::Feed(std::string_view bytes) {
 }
 
 absl::StatusOr<bool> RecordReader::ReadStart() {
-  constexpr std::string_view kMark = "\xEF\xBB\xBF";
   if (!is_text()) return true;
   CATAMARAN_ASSIGN_OR_RETURN(const bool known, CheckIsText(buffer_, finished_));
   if (!known) return false;
-  if (!MayBeginWith(buffer_, kMark)) return true;
-  if (buffer_.size() < kMark.size()) return finished_;
+  if (!MayBeginWith(buffer_, kByteOrderMark)) return true;
+  if (buffer_.size() < kByteOrderMark.size()) return finished_;
   notes_.byte_order_mark = true;
-  at_ = searched_ = kMark.size();
+  at_ = searched_ = kByteOrderMark.size();
   return true;
 }
 

@@ -138,8 +138,7 @@ TEST(Format, Quantities) {
 }
 
 TEST(Nearest, FindsWhatWasMeant) {
-  EXPECT_EQ(EditDistance("craete", "create"), 1u);
-  EXPECT_EQ(EditDistance("", "abc"), 3u);
+  EXPECT_EQ(Nearest("craete", {"create", "list"}), "create");
   EXPECT_EQ(Nearest("lst", {"create", "list"}), "list");
   EXPECT_EQ(Nearest("--partitons", {"--partition", "--partitions"}), "--partitions");
   EXPECT_FALSE(Nearest("frobnicate", {"create", "list"}).has_value());

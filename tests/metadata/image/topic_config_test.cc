@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/edit_distance.h"
 #include "base/error.h"
 #include "gtest/gtest.h"
 #include "metadata/image/kafka_settings.h"

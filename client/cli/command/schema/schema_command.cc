@@ -2,6 +2,8 @@
 
 #include <sys/stat.h>
 
+#include "base/text_file.h"
+
 namespace catamaran::cli {
 
 Flag SchemaCommand::DefineSubject(Flags& flags) {
@@ -73,13 +75,10 @@ absl::Status SchemaFileCommand::Validate() {
 }
 
 absl::StatusOr<client::Schema> SchemaFileCommand::ReadSchema() const {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  CATAMARAN_ASSIGN_OR_RETURN(std::string text, ReadSmallFile(file_, schema::kTextBytesMax));
-  if (text.starts_with(kByteOrderMark)) text.erase(0, kByteOrderMark.size());
-  if (!IsUtf8(text)) {
-    return MakeError(Reason::kInvalidSchema, "The schema isn't UTF-8. Save it with that encoding.");
-  }
-  return client::Schema{.format = *format_, .text = std::move(text), .references = references_};
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, ReadSmallFile(file_, schema::kTextBytesMax));
+  const absl::StatusOr<std::string_view> text = DecodeTextFile(bytes);
+  if (!text.ok()) return MakeError(Reason::kInvalidSchema, FromAbsl(text.status().message()));
+  return client::Schema{.format = *format_, .text = std::string(*text), .references = references_};
 }
 
 std::string SchemaFileCommand::FileWords() const {

@@ -49,14 +49,13 @@ TEST(Properties, HaveEscapes) {
   }
 }
 
-TEST(Properties, AreLatin1OrUtf8AndSayWhereKafkaDiffers) {
+TEST(Properties, AreLatin1AsInKafka) {
   const std::vector<Property> latin = *ReadProperties("a=\xE4");
   const std::vector<Property> marked = *ReadProperties("\xEF\xBB\xBFz=1\na=\xC3\xA4");
   EXPECT_EQ(latin[0].value, "\xC3\xA4");
-  EXPECT_EQ(latin[0].remark, "");
   EXPECT_EQ(marked[0].key, "z");
   EXPECT_THAT(marked[0].remark, HasSubstr("Kafka ignores this line"));
-  EXPECT_EQ(marked[1].value, "\xC3\xA4");
+  EXPECT_EQ(marked[1].value, "\xC3\x83\xC2\xA4");
   EXPECT_THAT(marked[1].remark, HasSubstr("Latin-1"));
   EXPECT_THAT(PropertiesOf(std::string("\xFF\xFEz\0=\0", 6)), HasSubstr("UTF-16"));
 }
