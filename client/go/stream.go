@@ -46,7 +46,7 @@ type streamLogic[Request, Response any] interface {
 
 // liveness is what a response shows about its broker.
 type liveness struct {
-	interval  time.Duration // The next response is due within this time.
+	interval  time.Duration // The next response is due within this time. 0: the broker hasn't said yet.
 	intervals int           // So many can pass without a response. 0: silentIntervalsMax.
 	progress  bool          // The response has records or the result of a request.
 }
@@ -149,8 +149,9 @@ func read[Request, Response any](
 		if failure != nil {
 			return failure
 		}
+		limit := time.Duration(cmp.Or(alive.intervals, silentIntervalsMax)) * alive.interval
 		select {
-		case limits <- r.patience(time.Duration(cmp.Or(alive.intervals, silentIntervalsMax)) * alive.interval):
+		case limits <- r.patience(cmp.Or(limit, r.connections.firstResponseTimeout)):
 		case <-ctx.Done():
 		}
 	}

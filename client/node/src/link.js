@@ -24,7 +24,7 @@ export const STAY_MS = 10_000; // the longest series of failed streams at a brok
  * @property {(response: Responses[M]) => boolean} onResponse returns whether it's more than a sign of life
  * @property {(response: Responses[M]) => boolean} [letsStay] whether it ends the stream without asking for another broker
  * @property {(failure: Failure | undefined, isLoginHopeless: boolean) => void} onEnd
- * @property {() => number} aliveIntervalMs what the broker has promised in its first response on this stream
+ * @property {() => number} aliveIntervalMs what the broker has promised on this stream; 0: nothing yet
  */
 
 /** @template {Method} M */
@@ -86,7 +86,7 @@ export class Link {
     if (this.#hasResponse) {
       this.#openMs += TICK_MS;
       this.#brokers.learn();
-      limitMs = SILENT_INTERVALS * this.#owner.aliveIntervalMs();
+      limitMs = SILENT_INTERVALS * this.#owner.aliveIntervalMs() || SILENCE_MS;
     }
     if (this.#silentMs < Math.max(limitMs, Math.min(limitMs * this.#patience, SILENCE_MS_MAX))) return;
     if (this.#hasResponse) this.#patience *= 2;

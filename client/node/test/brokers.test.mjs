@@ -20,7 +20,7 @@ async function startFrozen(test) {
 }
 
 /** Returns a link whose time the test moves. */
-function startLink(test, address) {
+function startLink(test, address, aliveIntervalMs = 1_000) {
   const brokers = new Brokers(address, {});
   let ends = 0;
   let onResponse = () => {};
@@ -32,7 +32,7 @@ function startLink(test, address) {
       return !alive;
     },
     onEnd: () => ends++,
-    aliveIntervalMs: () => 1_000,
+    aliveIntervalMs: () => aliveIntervalMs,
   });
   test.after(() => {
     link.close();
@@ -68,6 +68,13 @@ describe('a stream', { timeout: 120_000 }, () => {
       limits.push(outwait());
     }
     assert.deepEqual(limits, [5, 10, 20, 30, 5]);
+  });
+
+  it('keeps its first limit until the broker names an interval', async (test) => {
+    const broker = await FakeBroker.start(test);
+    const { hear, outwait } = startLink(test, broker.address, 0);
+    await hear(await broker.accept(), { records: {} });
+    assert.equal(outwait(), 5);
   });
 
   it('moves to a broker that the first one has reported', async (test) => {
