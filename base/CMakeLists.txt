@@ -1,4 +1,3 @@
-find_path(CATAMARAN_BOOST boost/beast.hpp REQUIRED)  # only headers, which not every package announces to CMake
 catamaran_library(
   NAME catamaran_base
   SOURCES arenas.cc budget.cc check.cc clock.cc crc32c.cc crc32c_vpclmul.cc duration_text.cc error.cc file_util.cc

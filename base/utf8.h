@@ -1,4 +1,5 @@
 // UTF-8 as RFC 3629 has it: no overlong forms, no surrogates, nothing above U+10FFFF. Pure.
+// The client library needs it, and none of its dependencies offers it.
 #pragma once
 
 #include <cstddef>

@@ -1,3 +1,4 @@
+find_path(CATAMARAN_BOOST boost/beast.hpp REQUIRED)  # only headers, which not every package announces to CMake
 find_package(prometheus-cpp REQUIRED CONFIG)
 find_package(spdlog REQUIRED CONFIG)
 find_package(tomlplusplus REQUIRED CONFIG)

@@ -15,9 +15,9 @@ set(CPACK_PRE_BUILD_SCRIPTS ${PROJECT_SOURCE_DIR}/cmake/stage_debian.cmake)
 set(CPACK_CATAMARAN_SOURCE ${PROJECT_SOURCE_DIR})
 # The libraries that are part of the programs, as Debian's packages: those that have only headers, and the archives of
 # CatamaranStatic.cmake. tests/deploy/image_test.py compares them with what the compiler and the linker have read.
+set(CPACK_CATAMARAN_CLI_CONTAINS libcli11-dev libtomlplusplus-dev nlohmann-json3-dev)
 file(STRINGS ${CATAMARAN_BOOST}/boost/version.hpp boost REGEX "define BOOST_LIB_VERSION")
 string(REGEX REPLACE ".*\"([0-9]+)_([0-9]+).*" "libboost\\1.\\2-dev" boost "${boost}")
-set(CPACK_CATAMARAN_CLI_CONTAINS ${boost} libcli11-dev libtomlplusplus-dev nlohmann-json3-dev)
 set(CPACK_CATAMARAN_BROKER_CONTAINS libasio-dev ${boost} libtomlplusplus-dev nlohmann-json3-dev)
 if(CATAMARAN_STATIC)
   list(APPEND CPACK_CATAMARAN_CLI_CONTAINS libabsl-dev libgrpc-dev libprotobuf-dev)

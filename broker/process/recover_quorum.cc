@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/error.h"
 #include "base/file_system.h"
+#include "base/text_file.h"
 #include "raft/core/config.h"
 #include "raft/recovery/apply_recovery.h"
 #include "raft/recovery/recovery_plan.h"
@@ -96,7 +97,9 @@ absl::StatusOr<raft::SurvivorReport> ReadReport(const std::string& file_name) {
   if (file.bad() || (text.empty() && !file.eof())) {
     return Usage(absl::StrCat("The report '", file_name, "' can't be read."));
   }
-  absl::StatusOr<raft::SurvivorReport> report = raft::DecodeReport(text);
+  const absl::StatusOr<std::string_view> decoded = DecodeTextFile(text);
+  absl::StatusOr<raft::SurvivorReport> report =
+      decoded.ok() ? raft::DecodeReport(*decoded) : decoded.status();
   if (report.ok()) return report;
   return MakeError(ReasonOf(report.status()),
                    absl::StrCat("'", file_name, "': ", std::string(report.status().message())));

@@ -12,8 +12,8 @@ cd "$(dirname "$0")/../.."
 
 readonly out=$PWD/build/arm64
 readonly root=$out/root
-readonly libraries=(libabsl-dev libasio-dev libboost1.81-dev libc6-dev libcpp-httplib-dev libcurl4-openssl-dev
-  libgmock-dev liblz4-dev libsnappy-dev libssl-dev libtomlplusplus-dev libzstd-dev zlib1g-dev)
+readonly libraries=(libabsl-dev libasio-dev libc6-dev libcpp-httplib-dev libcurl4-openssl-dev libgmock-dev liblz4-dev
+  libsnappy-dev libssl-dev libtomlplusplus-dev libzstd-dev zlib1g-dev)
 
 fail() {
   echo "arm64: $*" >&2

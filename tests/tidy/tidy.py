@@ -145,8 +145,7 @@ ARROWS = {
 LIBRARIES = [
     (r"rocksdb/", ["raft/store", "base/versions"]),
     (r"prometheus/", ["broker/observe"]),
-    (r"boost/(?!locale/utf)", ["broker/front/http"]),
-    (r"boost/locale/utf", ["base"]),
+    (r"boost/", ["broker/front/http"]),
     (r"spdlog/|fmt/", ["broker/runtime"]),
     (r"toml\+\+/|toml\.hpp", ["base/versions"]),
     (r"curl/", ["base"]),

@@ -1,7 +1,7 @@
 // Decides who can commit offsets, also in a transaction, and answers fetches of them. The table's
 // OffsetStore makes the changes. A part of a GroupCoordinator, without a state of its own.
 //
-// Invariant: each answer that depends on stored offsets waits for proof that this is still the
+// Invariant: each answer that returns or accepts offsets waits for proof that this is still the
 // coordinator.
 #pragma once
 

@@ -2,7 +2,7 @@
 // heartbeats. A part of a GroupCoordinator, without a state of its own.
 //
 // Invariants:
-// - A late or repeated heartbeat releases no partition (G1).
+// - A late or repeated heartbeat releases no partition (G1), unless it leaves the group.
 // - A refused join leaves the group's members as they are.
 #pragma once
 

@@ -3,7 +3,8 @@
 //
 // Invariants:
 // - No group with members or pending offsets expires.
-// - A step of the wall clock, or a clock that isn't confirmed, makes no group older.
+// - While the coordinator runs, neither a step of the wall clock nor a clock that isn't confirmed
+//   makes a group older.
 #pragma once
 
 #include <cstdint>

@@ -175,10 +175,10 @@ class SourceReader {
   absl::Status ReadNamed(const char* key, std::string* content) {
     if (!Has(key)) return absl::OkStatus();
     *content = read_(values_[key]).value_or("");
-    if (const auto decoded = DecodeTextFile(*content); !decoded.ok()) {
-      return Refuse("The file in ", key, " can't be used. ", decoded.status().message(),
-                    " Certificates and keys must be PEM.");
-    }
+    if (content->find('\0') != content->npos)
+      return Refuse(
+          "The file in ", key,
+          " is binary or UTF-16. Save it as text in UTF-8, and certificates and keys as PEM.");
     if (!content->empty()) return absl::OkStatus();
     return Refuse("The file in ", key,
                   " is missing, empty or above 1 MiB, or the broker's user can't read it.");

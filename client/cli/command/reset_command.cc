@@ -2,8 +2,6 @@
 
 #include <cstdlib>
 
-#include "base/text_file.h"
-
 namespace catamaran::cli {
 
 void ResetCommand::DefineTargets(Flags& flags, const std::string& about_topic,
@@ -124,8 +122,7 @@ absl::Status ResetCommand::PlanTopics() {
 absl::Status ResetCommand::PlanFile() {
   constexpr size_t kFileBytesMax = 64 << 20;
   CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, ReadWholeFile(file_, kFileBytesMax));
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string_view text, DecodeTextFile(bytes));
-  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PositionMove> wanted, ReadMoves(text));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::vector<PositionMove> wanted, ReadMoves(bytes));
   for (const PositionMove& move : wanted) {
     const auto bounds = LookUpBounds(admin_.get(), move.partition.topic, {move.partition.partition},
                                      client::IsolationLevel::kReadUncommitted);

@@ -4,7 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/strip.h"
 #include "base/error.h"
+#include "base/text_file.h"
 #include "client/cli/text.h"
 
 namespace catamaran::cli {
@@ -348,9 +350,11 @@ Report ResetReport(const std::string& group, const std::vector<PositionMove>& mo
   return report;
 }
 
-absl::StatusOr<std::vector<PositionMove>> ReadMoves(std::string_view json) {
+absl::StatusOr<std::vector<PositionMove>> ReadMoves(std::string_view bytes) {
+  const absl::StatusOr<std::string_view> json = DecodeTextFile(bytes);
+  if (!json.ok()) return NoOffsets(FromAbsl(absl::StripSuffix(json.status().message(), ".")));
   std::string why;
-  const std::optional<Value> document = ReadJson(json, &why);
+  const std::optional<Value> document = ReadJson(*json, &why);
   if (!document.has_value()) return NoOffsets(why);
   const Value* holder = &*document;
   const Value* groups = document->Find("groups");

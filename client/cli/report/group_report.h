@@ -64,6 +64,6 @@ Report MovesReport(const std::vector<PositionMove>& moves);
 Report ResetReport(const std::string& group, const std::vector<PositionMove>& moves, bool dry_run);
 // Reads the JSON of ResetReport, or any object with such "offsets". kInvalidArgument: the text is
 // invalid. The message says why.
-absl::StatusOr<std::vector<PositionMove>> ReadMoves(std::string_view json);
+absl::StatusOr<std::vector<PositionMove>> ReadMoves(std::string_view bytes);
 
 }  // namespace catamaran::cli

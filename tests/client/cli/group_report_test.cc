@@ -202,6 +202,8 @@ TEST(GroupReport, AnErrorOfAFileNamesTheEntryAndItsFault) {
     EXPECT_THAT(std::string(moves.status().message()),
                 HasSubstr("entry 2, " + entry + ", " + fault));
   }
+  EXPECT_THAT(std::string(ReadMoves("\xFF\xFE{").status().message()),
+              HasSubstr("offsets isn't valid: Line 1 isn't text in UTF-8"));
 }
 
 }  // namespace

@@ -136,6 +136,10 @@ class RecoverQuorumTest(unittest.TestCase):
         file.write_text(text.replace("start_counter=1", "start_counter=2"))
         self.refused(2, r"report-2': This isn't a complete quorum report: its checksum", "plan", "--data", self.data(1),
                      "--survivor", file)
+        file.write_text(text, encoding="utf-16")
+        self.refused(2, "report-2': Line 1 isn't text in UTF-8", "plan", "--data", self.data(1), "--survivor", file)
+        file.write_text(text, encoding="utf-8-sig")
+        self.plan(1, file)
         file.write_text(text[:-20])
         self.refused(2, "its last line, the checksum, is missing", "plan", "--data", self.data(1), "--survivor", file)
         file.write_text("")

@@ -77,7 +77,9 @@ absl::Status SchemaFileCommand::Validate() {
 absl::StatusOr<client::Schema> SchemaFileCommand::ReadSchema() const {
   CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, ReadSmallFile(file_, schema::kTextBytesMax));
   const absl::StatusOr<std::string_view> text = DecodeTextFile(bytes);
-  if (!text.ok()) return MakeError(Reason::kInvalidSchema, FromAbsl(text.status().message()));
+  if (!text.ok()) {
+    return MakeError(Reason::kInvalidSchema, Cat(Printable(file_), ": ", text.status().message()));
+  }
   return client::Schema{.format = *format_, .text = std::string(*text), .references = references_};
 }
 
