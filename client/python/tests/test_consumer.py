@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+import logging.handlers
+import queue
 import threading
 import unittest
 from typing import Any
@@ -209,13 +211,16 @@ class ConsumerTest(unittest.TestCase):
         consumer, stream = self.open(poll_interval_max=1, on_lost=lambda _, partitions: lost.append(partitions))
         self.assertIsNone(consumer.poll(1.6))
         stream.send(records(1, range(3)))
-        with self.assertLogs("catamaran", "WARNING") as logs:
-            self.assertEqual([0, 1], [next(consumer).offset for _ in range(2)])
-            self.assertEqual(1, list(iter(stream.receive, None))[-1].commit.offsets[0].offset)
-            stream.finish()
-            self.assertEqual((None, [{"cars": [0]}]), (consumer.poll(0), lost))
-            stream = self.broker.next_stream()
-        self.assertIn("within poll_interval_max (1 s)", "".join(logs.output))
+        logged: queue.Queue[logging.LogRecord] = queue.Queue()  # by another thread, after the member has left
+        handler = logging.handlers.QueueHandler(logged)
+        logging.getLogger("catamaran").addHandler(handler)
+        self.addCleanup(logging.getLogger("catamaran").removeHandler, handler)
+        self.assertEqual([0, 1], [next(consumer).offset for _ in range(2)])
+        self.assertEqual(1, list(iter(stream.receive, None))[-1].commit.offsets[0].offset)
+        self.assertIn("within poll_interval_max (1 s)", logged.get(timeout=WAIT_SECONDS).getMessage())
+        stream.finish()
+        self.assertEqual((None, [{"cars": [0]}]), (consumer.poll(0), lost))
+        stream = self.broker.next_stream()
         admit(stream)
         stream.send(records(1, range(1, 3)))
         self.assertEqual(1, next(consumer).offset)
