@@ -66,15 +66,16 @@ class Deletion(ConsoleTest):
 
         tab.fill("Value", "30d")
         tab.press("Enter")
+        tab.see("This deletes no records now")
+        tab.fill("Type ledger to confirm", "ledger")
+        tab.press("Enter")
         tab.see("Changed retention.ms.")
         self.assertEqual(self.retention_ms("ledger"), 30 * 24 * HOUR_MS)
         tab.click("Change retention.ms")
         tab.click("Reset to the default")
         tab.click("Save")
-        tab.see("This deletes no records now")
-        tab.fill("Type ledger to confirm", "ledger")
-        tab.press("Enter")
         tab.see("Reset retention.ms.")
+        self.assertEqual(self.retention_ms("ledger"), -1)
 
     def test_a_check_that_fails_or_is_canceled_saves_nothing(self) -> None:
         tab = self.tab
