@@ -112,6 +112,12 @@ class CiTest(unittest.TestCase):
         self.assertEqual(code, 0, output)
         self.assertIn("SKIPPED, run it by hand: tsan", output)
 
+    def test_a_cold_last_tree_is_noticed_while_there_is_time(self):
+        for tree, expected in ((HANG, 0), ("spend 1", 1)):
+            code, output = run_ci({"--only asan": "spend 60", "--only fuzz": "spend 8",
+                                   "--only tsan --compile-only": tree}, build=1, test=15)
+            self.assertEqual(code, expected, output)
+
     def test_with_a_warm_cache_a_skipped_sanitizer_fails_the_run(self):
         code, output = run_ci(build=1, test=84)
         self.assertEqual(code, 1, output)
