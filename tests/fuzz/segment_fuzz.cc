@@ -40,7 +40,8 @@ void RunOne(std::string_view input) {
   const bool loses_history = (input[0] & 32) != 0;
   input.remove_prefix(1);
   sim::SimFileSystem disk(1);
-  LogConfig config{.seals = begins_sealed, .salt = 7};
+  // The checks below are those of a log that refuses damage, and so opens without holes.
+  LogConfig config{.opens_damaged = false, .seals = begins_sealed, .salt = 7};
   LogHarness h(disk, config);
   CATAMARAN_CHECK(h.Open().ok(), "an empty log opens");
   for (int i = 0; i < std::max(intact, 1); ++i) {
