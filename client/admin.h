@@ -90,7 +90,7 @@ struct TopicDescription {
   std::vector<ConfigValue> configs;              // by name; empty from ListTopics
   int64_t version = 0;                           // for AlterTopicConfig's expected_version
   bool internal = false;
-  std::optional<TopicRetention> retention = {};  // missing from brokers of version 0.4.0
+  std::optional<TopicRetention> retention = {};  // absent: the caller can't read its settings
 };
 
 struct NewTopic {
@@ -126,7 +126,8 @@ struct OffsetAnswer {
 // ClientOptions::request_timeout. A retry never makes a change twice. Besides its own errors, every
 // call can return kDeadlineExceeded or kLeaderUnknown (no broker can be reached, and nothing was
 // changed) and kOutcomeUnknown (the change might have been made), and kTlsFailed, kUnauthenticated,
-// kLoginExpired and kPermissionDenied.
+// kLoginExpired and kPermissionDenied. kNotSupported: the cluster's feature level is below that of
+// version 0.5.0. Calls about the cluster, its brokers and its quorum work at any level.
 class Admin {
  public:
   static absl::StatusOr<std::unique_ptr<Admin>> Create(const ClientOptions& options);
@@ -182,8 +183,7 @@ class Admin {
   absl::StatusOr<ClusterDescription> DescribeCluster();
   // The cluster's health, as the answering broker sees it.
   absl::StatusOr<HealthReport> CheckHealth();
-  // The checks of `catamaran cluster doctor` that don't depend on this machine. kNotSupported: the
-  // broker has version 0.2.0.
+  // The checks of `catamaran cluster doctor` that don't depend on this machine.
   absl::StatusOr<std::vector<CheckResult>> DiagnoseCluster();
 
   absl::StatusOr<ConfigDescription> DescribeClusterConfig();
@@ -266,8 +266,7 @@ class Admin {
   // Deletes the group and its committed offsets. kUnknownGroup, kGroupNotEmpty.
   absl::Status DeleteGroup(std::string_view group, bool validate_only = false);
 
-  // The ids of writers and of Kafka's producers that this client can describe, sorted. These three
-  // methods return kUnsupportedVersion until the cluster has feature level 7.
+  // The ids of writers and of Kafka's producers that this client can describe, sorted.
   absl::StatusOr<TransactionList> ListTransactions(const TransactionFilter& filter = {});
   // kUnknownTransaction.
   absl::StatusOr<TransactionDescription> DescribeTransaction(std::string_view id);
@@ -275,7 +274,7 @@ class Admin {
   // kInvalidTransactionState (none is open).
   absl::Status AbortTransaction(std::string_view id);
   // Deletes a writer with its state, or a transactional id. kUnknownTransaction,
-  // kInvalidTransactionState (a transaction is open), kUnsupportedVersion below feature level 12.
+  // kInvalidTransactionState (a transaction is open).
   absl::Status DeleteTransactionalId(std::string_view id);
 
   // The quorum as its leader sees it, confirmed by a majority. With `stale`, the local view of any
@@ -300,9 +299,7 @@ class Admin {
   absl::StatusOr<Identity> Login();
   // Sorted by name. The administrator from the brokers' configuration isn't a stored user.
   absl::StatusOr<std::vector<User>> ListUsers();
-  // These and the other changes of security return kUnsupportedVersion until the cluster has
-  // feature level 6. A new password ends the user's connections and tokens. kUserExists,
-  // kUnknownUser.
+  // A new password ends the user's connections and tokens. kUserExists, kUnknownUser.
   absl::StatusOr<User> CreateUser(const UserChange& user);
   absl::StatusOr<User> AlterUser(const UserChange& change);
   // Also deletes the ACLs that allow the user something. kUnknownUser.

@@ -42,7 +42,7 @@ struct ClusterDescription {
   int64_t request_bytes_max = 0;
   int64_t batch_bytes_max = 0;
   int32_t feature_level = 0;
-  std::string grpc_version;  // of the answering broker; empty before 0.5.0
+  std::string grpc_version;  // of the answering broker
   std::string sizing;        // likewise: its machine, and the sizes that it derives, for people
 };
 

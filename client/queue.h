@@ -104,8 +104,8 @@ class QueueConsumer {
   QueueConsumer& operator=(const QueueConsumer&) = delete;
 
   // The next record. Absent: there was none within `timeout` (which can be kForever), or the
-  // consumer has stopped. Errors are permanent: kUnknownQueue, kWrongGroupType, kUnknownTopic,
-  // kNotSupported (a broker without queues), kUnsupportedVersion, and those of access.
+  // consumer has stopped. Errors are permanent: kUnknownQueue, kWrongGroupType, kUnknownTopic, and
+  // those of access.
   absl::StatusOr<std::optional<QueueDelivery>> Receive(Duration timeout);
 
   // Calls `handler` for each record, on max_unsettled threads (at most 1,000). Ends when the

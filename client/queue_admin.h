@@ -110,9 +110,8 @@ struct RedriveResult {
   std::vector<QueuePartition> failed;  // didn't confirm it; the call can be repeated
 };
 
-// Thread-safe. Calls are retried like those of Admin, and have its errors. Also kUnknownQueue,
-// kWrongGroupType (the name is a consumer group's), kNotSupported from a broker without queues, and
-// kUnsupportedVersion until the cluster has feature level 10.
+// Thread-safe. Calls are retried like those of Admin, and have its errors. Also kUnknownQueue and
+// kWrongGroupType (the name is a consumer group's).
 class QueueAdmin {
  public:
   static absl::StatusOr<std::unique_ptr<QueueAdmin>> Create(const ClientOptions& options);
@@ -132,7 +131,7 @@ class QueueAdmin {
   absl::Status ResetQueue(const std::string& queue, const std::map<TopicPartition, Offset>& starts,
                           bool validate_only = false);
   // Like ResetQueue, but for some of the partitions the jobs in `finished` are finished, too. So it
-  // restores the positions that DescribeQueue has shown. Any `finished` needs feature level 23.
+  // restores the positions that DescribeQueue has shown.
   absl::Status ResetQueueToPositions(const std::string& queue,
                                      const std::map<TopicPartition, Offset>& starts,
                                      const std::map<TopicPartition, FinishedJobs>& finished,

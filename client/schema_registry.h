@@ -134,8 +134,7 @@ struct Registration {
   bool created = false;  // false: the subject had it before
 };
 
-// Thread-safe. Calls are retried like those of Admin, and have its errors. Also kUnknownSchema, and
-// kNotSupported from a broker that has no registry.
+// Thread-safe. Calls are retried like those of Admin, and have its errors. Also kUnknownSchema.
 class SchemaRegistry {
  public:
   static absl::StatusOr<std::unique_ptr<SchemaRegistry>> Create(const ClientOptions& options);

@@ -49,8 +49,7 @@ struct WrittenRecords {
 class Writer {
  public:
   // Reads the sequence number and the state of the last transaction with this name. The name has 1
-  // to 249 bytes of UTF-8. The brokers compress the records. kInvalidArgument, kPermissionDenied,
-  // kUnsupportedVersion (an upgrade isn't finalized), kNotSupported (a broker is too old).
+  // to 249 bytes of UTF-8. The brokers compress the records. kInvalidArgument, kPermissionDenied.
   static absl::StatusOr<std::unique_ptr<Writer>> Open(const ClientOptions& options,
                                                       std::string name,
                                                       Codec compression = Codec::kNone);

@@ -30,6 +30,8 @@ constexpr int kFreshTokensMax = 2;
 // A table remembers a request id for two minutes. A later attempt could be stored a second time.
 constexpr Duration kWriteKeysTimeMax = std::chrono::seconds(90);
 constexpr std::chrono::milliseconds kAskedWaitMax(60'000);  // brokers refuse a longer one
+// That of a finalized 0.5.0.
+constexpr int32_t kClusterLevelMin = 24;
 
 // The time for which a request lets the broker wait for news. All attempts of a call share it.
 class AskedWait {
@@ -82,6 +84,13 @@ const protobuf::MethodDescriptor* MethodOf(const protobuf::Message& request) {
   return nullptr;
 }
 
+// The calls that an operator needs to look at a cluster of any version, and to upgrade it.
+bool ServesUpgrades(const protobuf::MethodDescriptor& method) {
+  const auto& service = method.service()->name();
+  return service == "ClusterService" || service == "BrokerService" || service == "QuorumService" ||
+         method.name() == "Login";
+}
+
 grpc::Status CallAndWait(const std::shared_ptr<grpc::Channel>& channel,
                          grpc::ClientContext* context, const protobuf::Message& request,
                          protobuf::Message* response) {
@@ -102,6 +111,7 @@ absl::Status Admin::Call(const protobuf::Message& request, protobuf::Message* re
                      absl::StrCat("No call without a stream takes ", request.GetTypeName(),
                                   " and returns ", response->GetTypeName(), "."));
   }
+  if (!ServesUpgrades(*method)) CATAMARAN_RETURN_IF_ERROR(impl_->CheckClusterIsSupported());
   if (const auto* id = request.GetDescriptor()->FindFieldByName("request_id")) {
     const std::unique_ptr<protobuf::Message> copy(request.New());
     copy->GetReflection()->SetString(copy.get(), id, impl_->NewRequestId());
@@ -116,6 +126,27 @@ absl::Status Admin::Call(const protobuf::Message& request, protobuf::Message* re
   }
   return impl_->Invoke(Impl::RepeatOf(level == protobuf::MethodOptions::IDEMPOTENT), request,
                        response);
+}
+
+absl::Status Admin::Impl::CheckClusterIsSupported() {
+  {
+    MutexLock lock(&mu_);
+    if (is_supported_) return absl::OkStatus();
+  }
+  v1::GetClusterInfoResponse cluster;
+  CATAMARAN_RETURN_IF_ERROR(Invoke(Repeat::kRead, v1::GetClusterInfoRequest(), &cluster));
+  const int32_t level = cluster.feature_level();  // 0 for a moment in a new cluster
+  if (level > 0 && level < kClusterLevelMin) {
+    return MakeError(Reason::kNotSupported,
+                     absl::StrCat("The cluster has feature level ", level,
+                                  ", and this client needs at least level ", kClusterLevelMin,
+                                  " of version 0.5.0. The request wasn't sent. Upgrade the cluster "
+                                  "and run 'catamaran cluster finalize-upgrade', or use the client "
+                                  "of its version."));
+  }
+  MutexLock lock(&mu_);
+  is_supported_ = true;
+  return absl::OkStatus();
 }
 
 absl::Status Admin::Impl::Invoke(Repeat repeat, const Message& request, Message* response,

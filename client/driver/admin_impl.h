@@ -53,6 +53,10 @@ class Admin::Impl {
   enum class Repeat : uint8_t { kRead, kSafe, kOnlyIfRejected, kUntilDeadline };
   static Repeat RepeatOf(bool safe) { return safe ? Repeat::kSafe : Repeat::kOnlyIfRejected; }
 
+  // kNotSupported if the cluster can have brokers that ignore fields of a request, such as a
+  // condition or a dry run. After a success, it doesn't ask the cluster again.
+  absl::Status CheckClusterIsSupported();
+
   // Sends the request to one broker after the other until it has a final answer or the time is
   // over. A NOT_LEADER that names the leader is followed there. `in_doubt` is set after an attempt
   // with an unknown outcome.
@@ -122,6 +126,7 @@ class Admin::Impl {
   MonotonicTime learn_at_ ABSL_GUARDED_BY(mu_);
   size_t next_ ABSL_GUARDED_BY(mu_) = 0;  // Invariant: an index of addresses_
   std::map<std::string, Peer> peers_ ABSL_GUARDED_BY(mu_);
+  bool is_supported_ ABSL_GUARDED_BY(mu_) = false;
   SilenceWatch silence_{clock_, options_.connect_timeout};
 };
 

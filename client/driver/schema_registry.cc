@@ -197,12 +197,6 @@ absl::StatusOr<SchemaSettingsDescription> SchemaRegistry::AlterSettings(
   request.set_force(change.force);
   CATAMARAN_ASSIGN_OR_RETURN(const auto response,
                              admin_->Call<v1::UpdateSchemaSettingsResponse>(request));
-  if (response.own().last_reserved_id() < set->last_reserved_id() ||
-      (set->has_validate_new() && !response.own().has_validate_new())) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     "The broker is too old to reserve ids or to turn off the validation of new "
-                     "schemas. It has made the other changes. Upgrade the cluster.");
-  }
   return SchemaSettingsDescription{SchemaSettingsOf(response.own()),
                                    SchemaSettingsOf(response.effective())};
 }

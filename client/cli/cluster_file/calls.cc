@@ -162,10 +162,9 @@ absl::StatusOr<std::vector<std::string>> ImportHashes(client::Admin* admin,
 
 absl::StatusOr<std::map<std::string, Mirror>> ListMirrors(client::Admin* admin) {
   std::map<std::string, Mirror> mirrors;
-  const auto described = admin->Call<v1::DescribeMirrorsResponse>(v1::DescribeMirrorsRequest());
-  if (ReasonOf(described.status()) == Reason::kNotSupported) return mirrors;
-  CATAMARAN_RETURN_IF_ERROR(described.status());
-  for (const v1::Mirror& each : described->mirrors()) mirrors[each.source()] = MirrorOf(each);
+  CATAMARAN_ASSIGN_OR_RETURN(
+      const auto described, admin->Call<v1::DescribeMirrorsResponse>(v1::DescribeMirrorsRequest()));
+  for (const v1::Mirror& each : described.mirrors()) mirrors[each.source()] = MirrorOf(each);
   return mirrors;
 }
 

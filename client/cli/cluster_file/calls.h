@@ -34,7 +34,7 @@ std::vector<std::optional<absl::Status>> RunJobs(Console* console, std::string_v
 // The same, with the first failure.
 absl::Status RunAll(Console* console, std::string_view doing, size_t count, const Job& job);
 
-// Calls for which Admin has no function. They are kNotSupported by brokers of version 0.3.0.
+// Calls for which Admin has no function.
 absl::Status ListConfigured(client::Admin* admin, std::set<std::string>* groups,
                             std::set<std::string>* subjects);
 absl::StatusOr<PasswordHashes> ExportHashes(client::Admin* admin);
@@ -43,7 +43,6 @@ absl::StatusOr<std::vector<std::string>> ImportHashes(client::Admin* admin,
                                                       const PasswordHashes& hashes,
                                                       bool validate_only);
 
-// Brokers of version 0.3.0 have none.
 absl::StatusOr<std::map<std::string, Mirror>> ListMirrors(client::Admin* admin);
 // Has all brokers check the source. It always fails for an invalid selection, and with `must_pass`
 // also for what the check finds.

@@ -176,16 +176,7 @@ struct Performer {
 
   absl::Status operator()(const ReserveIds& ids) const {
     if (checks) return CheckRight();
-    const auto after = registry.AlterSettings("", {.set = {.last_reserved_id = ids.last_id}});
-    if (ReasonOf(after.status()) != Reason::kUnsupportedVersion) {
-      CATAMARAN_RETURN_IF_ERROR(after.status());
-    }
-    if (!ids.is_needed || (after.ok() && after->own.last_reserved_id >= ids.last_id)) {
-      return absl::OkStatus();
-    }
-    return MakeError(Reason::kUnsupportedVersion,
-                     "This cluster can't reserve ids. Upgrade all brokers, then run 'catamaran "
-                     "cluster finalize-upgrade'.");
+    return registry.AlterSettings("", {.set = {.last_reserved_id = ids.last_id}}).status();
   }
   absl::Status operator()(const SetSchemaSettings& set) const {
     if (checks) return absl::OkStatus();

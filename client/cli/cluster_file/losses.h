@@ -14,7 +14,7 @@ inline constexpr size_t kPreviewedChangesMax = 10'000;  // in one call
 
 using Losses = v1::PreviewDeletionResponse;
 
-// Of all steps together. Unimplemented: the broker has version 0.4.0.
+// Of all steps together.
 absl::StatusOr<Losses> PreviewSteps(client::Admin* admin, const std::vector<Step>& steps);
 
 // The others are pure.

@@ -184,8 +184,6 @@ inline constexpr char kQueueTopics[] = "share.topics";
 inline constexpr char kDeadLetterTopic[] = "errors.deadletterqueue.topic.name";
 inline constexpr char kQueueTimes[] = "share.times";
 inline constexpr char kQueueDeadRecords[] = "share.dead.records";
-// From this level on, a cluster has kQueueTimes and client::FinishedJobs.
-inline constexpr int32_t kFeatureLevelOfJobs = 23;
 inline bool IsOfQueues(std::string_view setting) {
   return setting.starts_with("share.") || setting.starts_with("errors.deadletterqueue.");
 }

@@ -66,7 +66,6 @@ struct SetOffsets {
 };
 struct ReserveIds {
   int32_t last_id = 0;
-  bool is_needed = false;  // false: the file has a schema with this id
 };
 struct SetSchemaSettings {
   std::string subject;  // empty: the registry

@@ -94,18 +94,12 @@ std::vector<std::string> WhatIsLeftOf(const std::string& name, const Snapshot& n
   return left;
 }
 
-// A queue that has ignored the headers with times keeps doing so in a cluster of any level.
-Queue WithTimesFor(const Snapshot& now, Queue queue, bool is_new) {
-  if (is_new && queue.predates_times) queue.settings[kQueueTimes] = "off";
-  const std::string* const times = Lookup(queue.settings, kQueueTimes);
-  if (!now.has_jobs && times != nullptr && *times == "off") queue.settings.erase(kQueueTimes);
-  return queue;
-}
-
 void PlanQueue(const std::string& name, const Queue& listed, const Model& file, const Snapshot& now,
                Plan* plan) {
   const Queue* const queue = Lookup(*now.model.queues, name);
-  const Queue wanted = WithTimesFor(now, listed, /*is_new=*/queue == nullptr);
+  Queue wanted = listed;
+  // A queue that has ignored the headers with times keeps doing so.
+  if (queue == nullptr && wanted.predates_times) wanted.settings[kQueueTimes] = "off";
   const Scope* const group = Lookup(*now.model.groups, name);
   // A new queue inherits what was set for its name.
   Settings before = queue ? queue->settings : group ? group->settings : Settings();
@@ -184,9 +178,9 @@ bool UsesFinishedJobs(const std::string& name, const Model& file, const Snapshot
   for (const auto* const queues : {&file.queues, &now.model.queues}) {
     const Queue* const queue = queues->has_value() ? Lookup(**queues, name) : nullptr;
     if (const std::string* times = queue ? Lookup(queue->settings, kQueueTimes) : nullptr)
-      return now.has_jobs && *times != "off";
+      return *times != "off";
   }
-  return now.has_jobs;
+  return true;
 }
 
 // A position without FinishedJobs says nothing about them. A queue gets its own by reading ahead.

@@ -31,7 +31,7 @@ class SchemaPlanner {
     }
     if (const int32_t last_id = std::max(file_.last_id, id_max_); last_id > now_.last_id) {
       plan_->steps.push_back({Stage::kRegistry,
-                              ReserveIds{last_id, last_id > id_max_},
+                              ReserveIds{last_id},
                               {{Change::Verb::kChange,
                                 "schemas",
                                 "",

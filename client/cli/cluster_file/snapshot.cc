@@ -37,13 +37,11 @@ class ClusterReader {
       model_.incomplete.push_back(
           Cat(Printable(now_.caller), " might not see all topics, schemas, queues and groups."));
     }
-    if (has({"schemas", "groups"})) CATAMARAN_RETURN_IF_ERROR(ReadConfigured());
+    if (has({"schemas", "groups"})) {
+      CATAMARAN_RETURN_IF_ERROR(ListConfigured(admin_, &groups_, &subjects_));
+    }
     if (has({"topics", "queues", "groups", "offsets"})) {
       CATAMARAN_ASSIGN_OR_RETURN(now_.queues, clients_.queues->ListQueues());
-    }
-    if (!now_.queues.empty() || (file_ != nullptr && file_->queues)) {
-      CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
-      now_.has_jobs = cluster.feature_level >= kFeatureLevelOfJobs;
     }
     // Topics need the cluster's settings only where the caller can read them.
     if (const absl::Status status = ReadSettings(); has({"settings"})) {
@@ -103,31 +101,6 @@ class ClusterReader {
       }
     }
     return absl::OkStatus();
-  }
-
-  absl::Status ReadConfigured() {
-    const absl::Status status = ListConfigured(admin_, &groups_, &subjects_);
-    if (ReasonOf(status) != Reason::kNotSupported) return status;
-    clients_.console->Warn(
-        "This broker's version can't list the settings of groups without members and offsets, "
-        "nor those of subjects without versions. Upgrade the brokers to include them.");
-    CATAMARAN_ASSIGN_OR_RETURN(groups_, ListGroups());
-    if (file_ != nullptr && file_->groups) {
-      for (const auto& [name, group] : *file_->groups) groups_.insert(name);
-    }
-    if (file_ != nullptr && file_->schemas) {
-      for (const auto& [name, subject] : file_->schemas->subjects) subjects_.insert(name);
-    }
-    lists_configured_ = false;
-    return absl::OkStatus();
-  }
-
-  absl::StatusOr<std::set<std::string>> ListGroups() {
-    CATAMARAN_ASSIGN_OR_RETURN(const client::GroupList list, admin_->ListGroups());
-    CATAMARAN_RETURN_IF_ERROR(list.incomplete);
-    std::set<std::string> names;
-    for (const client::GroupSummary& group : list.groups) names.insert(group.group);
-    return names;
   }
 
   absl::Status ReadSettings() {
@@ -209,7 +182,6 @@ class ClusterReader {
     for (const auto& [version, schema] : versions) {
       registry.subjects[version.subject].versions[version.version] = {schema, version.deleted};
       registry.last_id = std::max(registry.last_id, schema.id);
-      if (!lists_configured_) subjects_.insert(version.subject);
     }
     if (!versions.empty()) {
       CATAMARAN_ASSIGN_OR_RETURN(const int32_t last, LastSchemaId(admin_, versions[0].schema.id));
@@ -242,10 +214,9 @@ class ClusterReader {
                                              std::string(summary->incomplete.message()))));
       }
       for (const client::ConfigValue& each : all) {
-        // Before the upgrade is finalized, an export must also suit the older version.
-        if (!IsOfQueues(each.name) || (each.name == kQueueTimes && !now_.has_jobs)) continue;
+        if (!IsOfQueues(each.name)) continue;
         const bool is_own = own.erase(each.name) > 0;
-        if (each.name == kQueueDeadRecords && !is_own) continue;  // an older cluster refuses it
+        if (each.name == kQueueDeadRecords && !is_own) continue;  // feature level 24 refuses it
         if (each.name == kQueueTopics) {
           if (!each.value.empty()) queue.topics = cli::Split(each.value, ',');
         } else if (is_own || IsSetAtCreation(each.name)) {
@@ -326,8 +297,9 @@ class ClusterReader {
 
   absl::Status ReadOffsets() {
     std::vector<Reader> readers;
-    CATAMARAN_ASSIGN_OR_RETURN(const auto groups, ListGroups());
-    for (const std::string& name : groups) readers.push_back({false, name});
+    CATAMARAN_ASSIGN_OR_RETURN(const client::GroupList list, admin_->ListGroups());
+    CATAMARAN_RETURN_IF_ERROR(list.incomplete);
+    for (const client::GroupSummary& group : list.groups) readers.push_back({false, group.group});
     for (const client::QueueSummary& queue : now_.queues) readers.push_back({true, queue.name});
     std::erase_if(readers, [this](const Reader& each) {
       return file_ != nullptr && !file_->offsets->contains(each);
@@ -355,7 +327,6 @@ class ClusterReader {
   Model& model_ = now_.model;
   std::set<std::string> groups_;    // that might have settings
   std::set<std::string> subjects_;  // likewise
-  bool lists_configured_ = true;
 };
 
 absl::Status ReadBounds(client::Admin* admin, const Model& file, Snapshot* now) {

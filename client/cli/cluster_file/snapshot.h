@@ -29,7 +29,6 @@ struct Snapshot {
   std::set<std::string> other_hashes;               // users whose hashes aren't the file's
   std::string caller;                               // "User:ada"
   std::set<std::string> caller_groups;              // "Group:ops"
-  bool has_jobs = false;                            // kFeatureLevelOfJobs; only read for queues
   bool is_unrestricted = false;                     // no ACL can deny the caller anything
   bool sees_all = false;                            // all topics and groups, with their settings
 };

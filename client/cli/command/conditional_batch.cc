@@ -13,7 +13,6 @@
 namespace catamaran::cli {
 namespace {
 
-constexpr int32_t kFeatureLevelOfExpectedOffsets = 24;
 // So a broker that waits for a failed leader answers in time for another attempt.
 constexpr Duration kConditionalAttemptMax = std::chrono::seconds(10);
 constexpr char kAllInputIsOneBatch[] =
@@ -51,12 +50,6 @@ absl::StatusOr<std::unique_ptr<ConditionalBatch>> ConditionalBatch::Open(
   }
   CATAMARAN_ASSIGN_OR_RETURN(const auto cluster,
                              admin->Call<v1::GetClusterInfoResponse>(v1::GetClusterInfoRequest()));
-  if (cluster.feature_level() < kFeatureLevelOfExpectedOffsets) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("--expect-offset needs feature level ", kFeatureLevelOfExpectedOffsets,
-                         ", and the cluster uses ", cluster.feature_level(),
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
-  }
   std::unique_ptr<ConditionalBatch> batch(
       new ConditionalBatch(admin, cluster.limits().request_bytes_max()));
   v1::ProduceRequest& request = *batch->request_;
@@ -113,15 +106,6 @@ absl::Status ConditionalBatch::Store(Duration timeout, Deliveries* deliveries) {
       std::chrono::ceil<std::chrono::milliseconds>(std::min(timeout, kConditionalAttemptMax));
   request_->set_timeout_ms(static_cast<int32_t>(attempt.count()));
   CATAMARAN_ASSIGN_OR_RETURN(const Stored stored, SendUntil(SystemClock().Now() + timeout));
-  if (!stored.offset_checked) {
-    return MakeFailure(absl::StatusCode::kInternal, "OFFSET_NOT_CHECKED",
-                       Cat("The records were stored in ", PartitionName(), " from offset ",
-                           stored.base_offset.value(),
-                           ", but the broker didn't confirm that it checked the expected offset ",
-                           request_->expected_offset(), "."),
-                       "Don't repeat the command. A broker of version 0.4.0 or older ignores the "
-                       "condition: catamaran broker list shows the brokers.");
-  }
   for (int i = 0; i < request_->records_size(); ++i) {
     const TimestampMs time = stored.append_time != kNoTimestamp
                                  ? stored.append_time
@@ -142,8 +126,7 @@ absl::StatusOr<ConditionalBatch::Stored> ConditionalBatch::SendOnce() {
   const auto& result = response.results(0);
   if (result.has_error()) return client::rpc::FromProtoError(result.error());
   const v1::Receipt& receipt = result.receipt();
-  return Stored{Offset(receipt.base_offset()), TimestampMs(receipt.log_append_time_ms()),
-                receipt.offset_checked()};
+  return Stored{Offset(receipt.base_offset()), TimestampMs(receipt.log_append_time_ms())};
 }
 
 // Only a receipt ends a doubt. Even a conflict doesn't: it might be that of a former leader.

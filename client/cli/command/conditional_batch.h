@@ -24,8 +24,7 @@ class ConditionalBatch {
     Offset offset;
   };
 
-  // kUnsupportedVersion: a broker of this cluster might ignore the offset. Of `options`, only acks,
-  // durability and compression apply. `admin` must outlive the result.
+  // Of `options`, only acks, durability and compression apply. `admin` must outlive the result.
   static absl::StatusOr<std::unique_ptr<ConditionalBatch>> Open(
       client::Admin* admin, const Target& target, const client::ProducerOptions& options);
   ~ConditionalBatch();
@@ -33,14 +32,13 @@ class ConditionalBatch {
   // Copies the record, which begins in `line` of the input (0: it has none).
   absl::Status Add(const client::ProducerRecord& record, int64_t line);
   // Call it once. Sends the batch with a producer id, again and again while that can help, until
-  // `timeout` or Ctrl-C. Adds the records to `deliveries` only if the broker confirms their offset.
+  // `timeout` or Ctrl-C. Adds the records to `deliveries` only if they were stored.
   absl::Status Store(Duration timeout, Deliveries* deliveries);
 
  private:
   struct Stored {
     Offset base_offset{-1};
     TimestampMs append_time = kNoTimestamp;
-    bool offset_checked = false;
   };
 
   ConditionalBatch(client::Admin* admin, int64_t bytes_max);

@@ -11,7 +11,7 @@ absl::StatusOr<v1::PreviewDeletionResponse> TryPreview(const GlobalOptions& glob
   const auto admin = OpenImpatientAdmin(global, kPreviewPatience);
   absl::StatusOr<v1::PreviewDeletionResponse> response =
       admin.ok() ? (*admin)->Call<v1::PreviewDeletionResponse>(request) : admin.status();
-  if (!response.ok() && !absl::IsUnimplemented(response.status())) {
+  if (!response.ok()) {
     console->Warn(Printable(Cat("Counting the records that this deletes failed: ",
                                 std::string(response.status().message()))));
   }

@@ -13,8 +13,7 @@ namespace catamaran::cli {
 // A change can be urgent while brokers are down, so a preview gets only this long.
 inline constexpr Duration kPreviewPatience = std::chrono::seconds(10);
 
-// A failure must not prevent a confirmed change, so it's already reported as a warning. Except for
-// Unimplemented, without one: the broker has version 0.4.0.
+// A failure must not prevent a confirmed change, so it's already reported as a warning.
 absl::StatusOr<v1::PreviewDeletionResponse> TryPreview(const GlobalOptions& global,
                                                        const v1::PreviewDeletionRequest& request,
                                                        Console* console);

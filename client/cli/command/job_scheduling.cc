@@ -90,10 +90,9 @@ absl::Status JobScheduling::Open(const GlobalOptions& global, const client::Topi
   if (!fault.empty()) {
     console->Warn(Cat(fault, " A queue with share.times=headers never delivers such a record."));
   } else if (!queues.ignoring.empty()) {
-    console->Warn(Cat(
-        "These queues ignore the times, and deliver each record at once: ",
-        PrintableCut(Join(queues.ignoring, ", "), 200),
-        ". From feature level 23 on, 'catamaran queue alter QUEUE --times headers' changes that."));
+    console->Warn(Cat("These queues ignore the times, and deliver each record at once: ",
+                      PrintableCut(Join(queues.ignoring, ", "), 200),
+                      ". 'catamaran queue alter QUEUE --times headers' changes that."));
   } else if (queues.obeying.empty() && queues.is_whole) {
     console->Note(Cat("You can see no queue of ", topic.name,
                       ". Consumers and groups ignore the times, and get each record at once."));

@@ -223,7 +223,7 @@ absl::StatusOr<ConfigDescription> ConfigCommand::ValidateChange() {
   return OfTopic(admin_->AlterTopicConfig(scope_.topic, change_, /*validate_only=*/true));
 }
 
-bool ConfigCommand::WarnOfDeletions(bool is_doubtful) {
+bool ConfigCommand::WarnOfDeletions() {
   v1::PreviewDeletionRequest request;
   if (scope_.topic.empty()) {
     request.mutable_set_cluster_configs()->insert(change_.set.begin(), change_.set.end());
@@ -235,10 +235,6 @@ bool ConfigCommand::WarnOfDeletions(bool is_doubtful) {
     for (const std::string& name : change_.remove) topic->add_remove_configs(name);
   }
   const auto previews = TryPreview(global_, request, console_);
-  if (absl::IsUnimplemented(previews.status())) {
-    console_->Note("This broker is too old to say whether the change deletes records.");
-    return is_doubtful;
-  }
   if (!previews.ok()) return true;
   const std::vector<std::string> sentences = DescribeDeletions(*previews);
   for (const std::string& sentence : sentences) console_->Warn(sentence);
@@ -302,7 +298,7 @@ absl::Status ConfigCommand::Review() {
   }
   CATAMARAN_RETURN_IF_ERROR(ReviewJobs());
   CATAMARAN_RETURN_IF_ERROR(ReviewOffsets(after));
-  if (!affects_records || !WarnOfDeletions(!doubts.empty())) return absl::OkStatus();
+  if (!affects_records || !WarnOfDeletions()) return absl::OkStatus();
   return Confirm("Deleted records can't be brought back. Change the settings?");
 }
 
@@ -333,8 +329,8 @@ absl::StatusOr<ConfigDescription> ConfigCommand::Alter() {
   }
   if (change_.set.contains("topic.min.insync.replicas")) {
     console_->Warn(
-        "Topics from before version 0.3.0 can have min.insync.replicas=2 as their own value, which "
-        "comes first.");
+        "Topics that an earlier version has created can have min.insync.replicas=2 as their own "
+        "value, which comes first.");
   }
   if (absl::c_linear_search(change_.remove, "topic.min.insync.replicas")) {
     console_->Note("Without a value of their own, topics with three or more replicas now use 2.");

@@ -50,8 +50,8 @@ class ConfigCommand : public AdminCommand {
   absl::Status ReviewOffsets(const client::ConfigDescription& after);
   // These two are only for a topic or the cluster.
   absl::StatusOr<client::ConfigDescription> ValidateChange();
-  // Whether records might be deleted. `is_doubtful` is the answer if the broker is too old to say.
-  bool WarnOfDeletions(bool is_doubtful);
+  // Whether records might be deleted.
+  bool WarnOfDeletions();
   absl::StatusOr<client::ConfigDescription> Alter();
 };
 

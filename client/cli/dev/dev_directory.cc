@@ -105,10 +105,7 @@ absl::StatusOr<DevShare> ShareDevDirectory(const std::string& directory) {
                        "Repeat the command when that restart is done.");
   }
   if (flock(share.lock.get(), LOCK_SH | LOCK_NB) == 0) return share;
-  return MakeFailure(
-      absl::StatusCode::kFailedPrecondition, "STARTED_BY_OLDER_VERSION",
-      "An older version of catamaran started this cluster, so one broker can't be restarted.",
-      "Stop the cluster with catamaran dev stop, and start it again.");
+  return DirectoryFailed(DevLockPath(directory), std::strerror(errno));
 }
 
 absl::Status AskForRestart(const std::string& directory, int id) {

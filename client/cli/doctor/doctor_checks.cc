@@ -6,7 +6,6 @@
 
 #include "client/cli/acl_check.h"
 #include "client/cli/doctor/machine_checks.h"
-#include "client/cli/report/health_report.h"
 #include "client/cli/report/security_report.h"
 #include "client/cli/text.h"
 
@@ -308,8 +307,7 @@ Findings JudgeTrash(const DoctorFacts& facts) {
   if (kept.count() > 0) return {Ok("", Cat("keeps deleted topics for ", FormatDuration(kept)))};
   return {Warning("", "is off, so the deletion of a topic can't be undone",
                   "Unless deletions must erase records at once, run catamaran config set cluster "
-                  "trash.retention.ms=1d. After an upgrade, that needs catamaran cluster "
-                  "finalize-upgrade first.")};
+                  "trash.retention.ms=1d.")};
 }
 
 // ---- if the brokers make no diagnosis ----
@@ -317,21 +315,6 @@ Findings JudgeTrash(const DoctorFacts& facts) {
 Findings JudgeDiagnosis(const DoctorFacts& facts) {
   if (!facts.cluster.has_value() || facts.cluster->diagnosis_trouble.empty()) return {};
   return {Failed("", facts.cluster->diagnosis_trouble, "Repeat this check when a broker answers.")};
-}
-
-Findings JudgeOldBrokers(const DoctorFacts& facts) {
-  if (!facts.cluster.has_value() || !facts.cluster->health_of_old_brokers.has_value()) return {};
-  Findings findings = {
-      Warning("", "the checks of brokers, quorum, partitions and settings need newer brokers",
-              "Upgrade the brokers. Until then, the doctor shows all findings of catamaran cluster "
-              "health.")};
-  for (const client::HealthFinding& finding : facts.cluster->health_of_old_brokers->findings) {
-    const bool is_mild = finding.severity == client::HealthSeverity::kInfo ||
-                         finding.kind == client::HealthFindingKind::kQuorumSmall;
-    findings.push_back((is_mild ? Warning : Failed)(FindingKindText(finding.kind), finding.message,
-                                                    finding.action));
-  }
-  return findings;
 }
 
 Finding ToFinding(const client::CheckResult& result) {
@@ -390,7 +373,7 @@ const std::vector<Check>& DoctorChecks() {
       {"certificate", JudgeCertificates},
       {"settings", nullptr},
       {"trash", JudgeTrash},
-      {"health", JudgeOldBrokers},
+      {"health", nullptr},
       {"acls", JudgeAcls},
       {"cleartext-logins", nullptr},
       {"open-names", nullptr},

@@ -66,9 +66,7 @@ struct ClusterFacts {
   std::vector<client::Acl> acls;        // empty also if the caller can't list them
   std::vector<client::CheckResult> diagnosis;  // of the brokers
   std::string diagnosis_trouble;               // why there is none
-  // Instead of a diagnosis, from brokers that can't make one.
-  std::optional<client::HealthReport> health_of_old_brokers;
-  std::optional<int64_t> trash_retention_ms;  // missing: not known, or the brokers have no trash
+  std::optional<int64_t> trash_retention_ms;   // missing: not known
 };
 
 struct DoctorFacts {

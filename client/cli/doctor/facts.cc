@@ -231,16 +231,12 @@ void LookAtWhole(const GlobalOptions& global, ClusterFacts* facts) {
   if (!leader.ok()) facts->quorum_trouble = TroubleOf(leader);
   if (leader.ok()) facts->acls = (*admin)->ListAcls().value_or(std::vector<client::Acl>());
   absl::StatusOr<std::vector<client::CheckResult>> diagnosis = (*admin)->DiagnoseCluster();
-  absl::Status status = diagnosis.status();
-  if (diagnosis.ok()) {
-    facts->diagnosis = *std::move(diagnosis);
-  } else if (ReasonOf(status) == Reason::kNotSupported) {
-    absl::StatusOr<client::HealthReport> health = (*admin)->CheckHealth();
-    status = health.status();
-    if (health.ok()) facts->health_of_old_brokers = *std::move(health);
+  if (!diagnosis.ok()) {
+    facts->diagnosis_trouble = TroubleOf(diagnosis.status());
+    return;
   }
-  if (!status.ok()) facts->diagnosis_trouble = TroubleOf(status);
-  if (!status.ok() || !leader.ok()) return;
+  facts->diagnosis = *std::move(diagnosis);
+  if (!leader.ok()) return;
   const auto config = (*admin)->DescribeClusterConfig().value_or(client::ConfigDescription());
   for (const client::ConfigValue& setting : config.settings) {
     if (setting.name == "trash.retention.ms") facts->trash_retention_ms = ParseInt64(setting.value);

@@ -37,8 +37,7 @@ absl::Status NameRecord(const absl::Status& status, int64_t record, int64_t line
     constexpr std::string_view kOfBatch = "of the batch ";
     message.erase(0, in_batch.size());
     message.replace(0, message.starts_with(kOfBatch) ? kOfBatch.size() : 0, "It ");
-    message.resize(std::min({message.size(), message.find(" Fix the record and send"),
-                             message.find(" The whole batch was")}));  // of brokers up to 0.3.0
+    message.resize(std::min(message.size(), message.find(" Fix the record and send")));
   }
   return MakeError(ReasonOf(status), Cat(NameInput(record, line), " was rejected. ", message),
                    std::move(metadata));

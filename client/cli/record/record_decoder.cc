@@ -65,10 +65,6 @@ RecordDecoder::Cached* RecordDecoder::Find(const schema::Framed& framed, std::st
   if (cached.schema.ok()) return &cached;
   side->misses_paid_at = std::max(side->misses_paid_at, now) + kMissInterval;
   const Reason reason = ReasonOf(cached.schema.status());
-  if (reason == Reason::kNotSupported) {  // a broker without a registry
-    fetch_ = nullptr;
-    return nullptr;
-  }
   const bool is_about_schema = reason == Reason::kUnknownSchema ||
                                reason == Reason::kInvalidSchema ||
                                reason == Reason::kPermissionDenied;

@@ -1,6 +1,5 @@
 #include "client/cli/registry/importer.h"
 
-#include <algorithm>
 #include <set>
 
 #include "client/cli/registry/schema_text.h"
@@ -14,7 +13,6 @@ absl::Status Importer::Plan(SourceContent source) {
   subjects_ = std::ssize(source.subjects);
   CATAMARAN_ASSIGN_OR_RETURN(const auto here, registry_->ListSchemas(/*include_deleted=*/true));
   CATAMARAN_ASSIGN_OR_RETURN(steps_, PlanImport(std::move(source.versions), here, &left_out_));
-  for (const auto& each : here) last_stored_id_ = std::max(last_stored_id_, each.schema.id);
   std::set<std::string> unfinished;
   for (size_t i = 0; i < steps_.size(); ++i) {
     const client::SchemaVersion& version = steps_[i].source.version;
@@ -34,8 +32,6 @@ absl::Status Importer::Plan(SourceContent source) {
   last_id_ = source.last_id;
   if (last_id_ == 0) return absl::OkStatus();
   ids_ = last_id_ <= now.own.last_reserved_id ? Ids::kReserved : Ids::kFree;
-  // Such a broker is too old, and would take a reservation for a change that its mode can forbid.
-  if (!now.effective.validate_new.has_value()) ids_ = Ids::kCantReserve;
   return absl::OkStatus();
 }
 
@@ -48,13 +44,6 @@ absl::Status Importer::Run() {
     status.Update(DeleteVersions());
   }
   status.Update(EndImportMode());
-  if (leaves_ids_free()) {
-    console_->Warn(Cat("The ids from ", last_stored_id_ + 1, " to ", last_id_,
-                       " can't be reserved before the cluster's upgrade is finalized. A new schema "
-                       "would get one of them, and copied records would be decoded with it. Before "
-                       "anything registers a schema here, upgrade all brokers, run 'catamaran "
-                       "cluster finalize-upgrade', and repeat this import."));
-  }
   // Last, since READONLY_OVERRIDE would keep an unfinished import from being repeated.
   if (!status.ok() || Interrupted()) changed_registry_.reset();
   if (!changed_registry_.has_value()) return status;
@@ -63,26 +52,17 @@ absl::Status Importer::Run() {
   return status;
 }
 
-absl::Status Importer::Alter(const std::string& subject, client::SchemaSettingsChange change) {
+absl::Status Importer::Alter(const std::string& subject,
+                             const client::SchemaSettingsChange& change) {
   if (dry_run_) return absl::OkStatus();
-  const absl::Status status = registry_->AlterSettings(subject, change).status();
-  if (ReasonOf(status) != Reason::kUnsupportedVersion || !change.set.validate_new.has_value()) {
-    return status;
-  }
-  left_out_.push_back(
-      {LeftOut::Kind::kSetting,
-       Cat("setting validateNewSchemas of ", subject.empty() ? "the registry" : Printable(subject)),
-       Printable(FromAbsl(status.message()))});
-  change.set.validate_new.reset();
   return registry_->AlterSettings(subject, change).status();
 }
 
 absl::Status Importer::ReserveIds() {
   if (ids_ != Ids::kFree || dry_run_) return absl::OkStatus();
   const absl::Status status = Alter("", {.set = {.last_reserved_id = last_id_}});
-  if (!status.ok() && ReasonOf(status) != Reason::kUnsupportedVersion) return status;
-  ids_ = status.ok() ? Ids::kReserved : Ids::kCantReserve;
-  return absl::OkStatus();
+  if (status.ok()) ids_ = Ids::kReserved;
+  return status;
 }
 
 absl::Status Importer::BeginImportMode() {
@@ -109,13 +89,11 @@ absl::Status Importer::CopyVersions() {
     const absl::Status status = Copy(step.source);
     if (status.ok()) {
       step.here = ImportStep::Here::kLive;
-      last_stored_id_ = std::max(last_stored_id_, version.id);
       ++copied_;
       continue;
     }
     // One schema that can't be stored doesn't hold up the others.
-    if (!absl::IsInvalidArgument(status) && ReasonOf(status) != Reason::kUnknownSchema &&
-        ReasonOf(status) != Reason::kUnsupportedVersion) {
+    if (!absl::IsInvalidArgument(status) && ReasonOf(status) != Reason::kUnknownSchema) {
       return status;
     }
     left_out_.push_back({LeftOut::Kind::kVersion, name, Printable(FromAbsl(status.message()))});
@@ -194,7 +172,7 @@ Report Importer::MakeReport() const {
                                 {"what", each.what},
                                 {"why", each.why}}));
   }
-  const bool reserves = ids_ == Ids::kReserved || ids_ == Ids::kFree;
+  const bool reserves = ids_ != Ids::kNone;
   Report report{Members({{"dry_run", dry_run_},
                          {"subjects", subjects_},
                          {"versions_copied", copied_},

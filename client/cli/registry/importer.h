@@ -26,11 +26,9 @@ class Importer {
   Report MakeReport() const;
   const std::vector<LeftOut>& left_out() const { return left_out_; }
   bool has_copied() const { return copied_ > 0; }
-  // The cluster can't reserve ids, and a new schema would get one that the source has used.
-  bool leaves_ids_free() const { return ids_ == Ids::kCantReserve && last_stored_id_ < last_id_; }
 
  private:
-  enum class Ids : uint8_t { kNone, kFree, kReserved, kCantReserve };  // those up to last_id_
+  enum class Ids : uint8_t { kNone, kFree, kReserved };  // those up to last_id_
 
   absl::Status ReserveIds();
   absl::Status BeginImportMode();
@@ -39,7 +37,7 @@ class Importer {
   absl::Status Rehearse(const client::Schema& schema) const;
   absl::Status DeleteVersions();
   absl::Status EndImportMode();
-  absl::Status Alter(const std::string& subject, client::SchemaSettingsChange change);
+  absl::Status Alter(const std::string& subject, const client::SchemaSettingsChange& change);
 
   client::SchemaRegistry* const registry_;
   Console* const console_;
@@ -52,7 +50,6 @@ class Importer {
   std::vector<std::string> importing_;  // subjects that might be in the mode IMPORT
   Ids ids_ = Ids::kNone;
   int32_t last_id_ = 0;  // of the source
-  int32_t last_stored_id_ = 0;
   int64_t subjects_ = 0;
   int64_t present_ = 0;
   int64_t copied_ = 0;

@@ -82,7 +82,7 @@ std::string WorkersText(const client::QueueSummary& queue) {
   return queue.member_count > 0 ? Cat(">=", FormatCount(queue.member_count)) : "?";
 }
 
-// Brokers of version 0.3.0 count neither workers nor outcomes.
+// Without the number of workers, a broker hasn't answered, so a count of 0 says nothing.
 std::string OutcomesText(const client::QueueSummary& queue, int64_t count) {
   return queue.worker_count.has_value() || count > 0 ? FormatCount(count) : "?";
 }

@@ -190,32 +190,6 @@ Report DescribeTopic(const TopicWithOffsets& described,
 
 }  // namespace
 
-std::vector<std::string> ReaderSentences(const std::string& topic, const TopicReaders& readers) {
-  constexpr size_t kNamedMax = 10;
-  std::vector<std::string> sentences;
-  for (const TopicReader& reader : readers.all) {
-    if (sentences.size() == kNamedMax) {
-      const auto more = static_cast<int64_t>(readers.all.size() - kNamedMax);
-      sentences.push_back(Cat("catamaran topic describe shows ", Plural(more, "more reader"), "."));
-      break;
-    }
-    const std::string left = !reader.unfinished.has_value() ? "an unknown number of records"
-                             : *reader.unfinished == 0
-                                 ? "no records"
-                                 : Cat("up to ", Plural(*reader.unfinished, "record"));
-    sentences.push_back(Cat(reader.is_queue ? "Queue " : "Group ", Printable(reader.name),
-                            " reads ", topic, ", and has ", left, " left."));
-  }
-  if (!readers.dead_letters_of.empty()) {
-    const int64_t others = std::ssize(readers.dead_letters_of) - 1;
-    sentences.push_back(Cat(
-        "The dead letters of queue ", Printable(readers.dead_letters_of[0]),
-        others > 0 ? Cat(" and of ", Plural(others, "other queue")) : std::string(), " go to ",
-        topic, ". Without it, they can't be written, and work stops at 10,000 of a partition."));
-  }
-  return sentences;
-}
-
 bool HasPolicy(const TopicDescription& topic, std::string_view policy) {
   return std::any_of(topic.configs.begin(), topic.configs.end(), [&](const auto& config) {
     return config.name == "cleanup.policy" && config.value.find(policy) != std::string::npos;

@@ -24,9 +24,6 @@ struct TopicReaders {
   bool is_complete = true;
   std::vector<std::string> dead_letters_of = {};  // the queues that write theirs to the topic
 };
-// "Queue mails reads orders, and has up to 4,000 records left." for the first 10, and one
-// sentence about dead letters. For brokers of version 0.4.0, which can't preview a deletion.
-std::vector<std::string> ReaderSentences(const std::string& topic, const TopicReaders& readers);
 
 // A topic, and the start and end offsets of its partitions if known. Empty: not requested.
 struct TopicWithOffsets {

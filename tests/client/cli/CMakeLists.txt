@@ -1,5 +1,5 @@
 set(programs --catamaran $<TARGET_FILE:catamaran> --catamarand $<TARGET_FILE:catamarand>)
-foreach(name end_to_end brokers groups everyday isolation queues schema_import schema_import_upgrade schemas secure
+foreach(name end_to_end brokers groups everyday isolation queues schema_import schemas secure
         cluster_file strict_topic tier transactions undo reset_undo bundle backup open_names jobs)
   catamaran_check(NAME cli_${name}_test COMMAND python3 tests/client/cli/${name}_test.py ${programs} TIMEOUT 300)
 endforeach()

@@ -35,7 +35,6 @@ Snapshot ClusterWithJobs(const std::string& rest, int64_t start = 0, int64_t end
   Snapshot now{.model = ParseFile(Cat("topics: {t: }\ngroups: {}\n", rest)).value()};
   now.partitions["t"] = 1;
   now.bounds[{"t", PartitionIndex(0)}] = {Offset(start), Offset(end)};
-  now.has_jobs = true;
   return now;
 }
 
@@ -78,22 +77,15 @@ TEST(CopiedJobs, APositionPassesNoRecordThatIsYetToBeWritten) {
   const Snapshot same = ClusterWithJobs(Cat(queue, kJobsPosition));
   EXPECT_EQ(PlanOfJobs(kJobsPosition, same), "");
   EXPECT_EQ(PlanOfJobs(here, same), "");
-  Snapshot old = ClusterWithJobs(here);
-  old.has_jobs = false;
-  EXPECT_EQ(PlanOfJobs(kJobsPosition, old), "");
 }
 
 TEST(CopiedJobs, AQueueThatIgnoredTheirTimesKeepsDoingSo) {
-  using testing::HasSubstr, testing::Not;
-  Snapshot empty = ClusterWithJobs("queues: {}");
+  using testing::HasSubstr;
+  const Snapshot empty = ClusterWithJobs("queues: {}");
   EXPECT_THAT(PlanOfJobs(kQueueBeforeJobs, empty), HasSubstr("share.times: off"));
   EXPECT_EQ(PlanOfJobs("format: 1\nqueues: {q: {topics: t}}", empty), "topics: t");
   const Snapshot changed = ClusterWithJobs(Cat(kQueueBeforeJobs, "      share.times: headers\n"));
   EXPECT_EQ(PlanOfJobs(kQueueBeforeJobs, changed), "") << "or its jobs would run at once";
-  empty.has_jobs = false;
-  EXPECT_THAT(PlanOfJobs(kQueueBeforeJobs, empty), Not(HasSubstr("share.times")));
-  EXPECT_EQ(PlanOfJobs("queues: {q: {topics: t, settings: {share.times: off}}}", empty),
-            "topics: t");
 }
 
 TEST(CopiedJobs, ARestoreEndsTheirPositionWithTheSavedRecords) {

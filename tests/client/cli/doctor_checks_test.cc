@@ -306,23 +306,6 @@ TEST(DoctorChecksTest, TheBrokersResultsStandInTheOrderOfTheChecks) {
   EXPECT_EQ(Only(facts, "partitions").level, Level::kFailure);
 }
 
-TEST(DoctorChecksTest, OldBrokersShowAllFindingsOfHealth) {
-  using client::HealthSeverity;
-  using Kind = client::HealthFindingKind;
-  DoctorFacts facts = Healthy();
-  facts.cluster->diagnosis.clear();
-  client::HealthReport& health = facts.cluster->health_of_old_brokers.emplace();
-  EXPECT_THAT(Only(facts, "health").found, HasSubstr("need newer brokers"));
-  health.findings.push_back({Kind::kBrokerDraining, HealthSeverity::kInfo});
-  health.findings.push_back({Kind::kQuorumSmall, HealthSeverity::kWarning});
-  EXPECT_TRUE(IsHealthy(Examine(facts)));
-  health.findings.push_back({Kind::kPartitionUnderReplicated, HealthSeverity::kWarning});
-  EXPECT_THAT(Troubles(facts),
-              ElementsAre("health/", "health/broker_draining", "health/quorum_small",
-                          "health/partition_under_replicated"));
-  EXPECT_FALSE(IsHealthy(Examine(facts)));
-}
-
 TEST(DoctorReportTest, AWarningIsHealthyAFailureIsNot) {
   DoctorFacts facts = Healthy();
   facts.cluster->brokers[2].answer.cluster->version = "0.2.0";

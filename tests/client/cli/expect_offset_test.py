@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""`catamaran produce --expect-offset` against a real broker, also behind a proxy that plays an older one.
+"""`catamaran produce --expect-offset` against a real broker, also behind a proxy that changes its answers.
 
 expect_offset_test.py --catamaran PATH --catamarand PATH [unittest arguments]
 """
@@ -111,26 +111,24 @@ class ExpectOffsetTest(unittest.TestCase):
             self.assertEqual(command.wait(), 130)
         self.assertEqual(self.stored(), [])
 
-    def test_it_sends_nothing_to_a_cluster_of_a_lower_level(self) -> None:
+    def test_a_cluster_of_a_lower_level_serves_only_its_upgrade(self) -> None:
         def lower(request: bytes, forward: Forward, _: Any) -> bytes:
             info = plain_client.message("catamaran.v1.GetClusterInfoResponse").FromString(forward(request))
             info.feature_level = 23
             return bytes(info.SerializeToString())
 
         self.use_proxy(GetClusterInfo=lower)
-        self.assertIn("finalize-upgrade", self.failure("t --expect-offset 0", "a\n", 4)["message"])
+        for line in ("produce t --expect-offset 0", "topic delete t --yes", "topic list --deleted",
+                     "mirror promote old --dry-run"):
+            with self.subTest(line):
+                error = brokers.error_of(self.run_line(f"{line} -o json", "a\n", 1))
+                self.assertEqual(error["reason"], "NOT_SUPPORTED")
+                self.assertIn("finalize-upgrade", error["message"])
+        for line in ("cluster info", "cluster finalize-upgrade --dry-run", "broker list", "quorum status"):
+            self.run_line(line)
+        self.address = self.broker.client
+        self.run_line("topic describe t")
         self.assertEqual(self.stored(), [])
-
-    def test_it_fails_if_the_broker_ignores_the_offset(self) -> None:
-        def ignore(request: bytes, forward: Forward, _: Any) -> bytes:
-            produce = plain_client.message("catamaran.v1.ProduceRequest").FromString(request)
-            produce.ClearField("expected_offset")
-            return forward(produce.SerializeToString())
-
-        self.use_proxy(Produce=ignore)
-        error = self.failure("t --expect-offset 7", "a\n", 1)
-        self.assertEqual(error["reason"], "OFFSET_NOT_CHECKED")
-        self.assertIn("were stored in t-0 from offset 0", error["message"])
 
     def lose_first_answer(self, *, forwards: bool) -> None:
         """Another writer stores "other" before the second attempt."""

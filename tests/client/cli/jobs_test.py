@@ -9,15 +9,12 @@ import pathlib
 import re
 import shlex
 import sys
-import tarfile
 import time
 import unittest
 from typing import Any
 
-sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name) for name in ("harness", "releases")]
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "harness"))
 import brokers
-import contents
-import namespaces
 
 DELIVER, EXPIRE = "catamaran.deliver-at", "catamaran.expire-at"
 DAY_MS = 86_400_000
@@ -255,24 +252,5 @@ class Jobs(unittest.TestCase):
         self.await_counts(scheduled=2, deleted=0)
 
 
-class BeforeTheUpgradeIsFinalized(unittest.TestCase):
-    def test_only_the_new_settings_are_refused(self) -> None:
-        release = "0.4.0"
-        cluster = brokers.Cluster(3, *contents.flags_of(release), kafka=True)
-        self.addCleanup(cluster.close)
-        with tarfile.open(contents.HERE / f"{release}.tar.xz") as archive:
-            archive.extractall(cluster.directory)
-        for broker in cluster.brokers:
-            (cluster.directory / f"broker-{broker.node}").rename(broker.data)
-            broker.spawn()
-        for broker in cluster.brokers:
-            broker.wait_until_ready()
-        cluster.run("topic", "create", "reminders")
-        refused = brokers.run(cluster.addresses, "queue", "create", "later", "-t", "reminders", "--delay", "1m")
-        self.assertIn(b"finalize-upgrade", refused.stderr)
-        self.assertNotIn("share.times", cluster.ask("queue", "create", "later", "-t", "reminders")["configs"])
-
-
 if __name__ == "__main__":
-    namespaces.isolate()
     brokers.main()

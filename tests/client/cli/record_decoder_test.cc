@@ -137,15 +137,6 @@ TEST_F(RecordDecoderTest, ABrokerThatDoesntAnswerIsLeftAloneForAWhile) {
   EXPECT_TRUE(Decodes(2));
 }
 
-TEST_F(RecordDecoderTest, ABrokerWithoutARegistryIsAskedOnce) {
-  trouble_ = MakeError(Reason::kNotSupported, "It's too old.");
-  EXPECT_FALSE(Decodes(1));
-  now_ = now_ + RecordDecoder::kRetryAfter;
-  EXPECT_FALSE(Decodes(2));
-  EXPECT_EQ(fetches_, 1);
-  EXPECT_THAT(notes_, testing::IsEmpty());
-}
-
 TEST_F(RecordDecoderTest, TheCacheIsBounded) {
   known_ = RecordDecoder::kCachedSchemasMax + 1;
   for (int32_t id = 1; id <= known_; ++id) ASSERT_TRUE(Decodes(id));

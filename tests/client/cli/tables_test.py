@@ -14,16 +14,14 @@ import signal
 import socket
 import subprocess
 import sys
-import tarfile
 import tempfile
 import threading
 import unittest
 from collections.abc import Callable, Iterator
 from typing import Any
 
-sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name) for name in ("harness", "conformance", "releases")]
+sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name) for name in ("harness", "conformance")]
 import brokers
-import contents
 import namespaces
 from open_transaction import open_transaction
 
@@ -460,22 +458,7 @@ class Clusters(unittest.TestCase):
         self.assertNotEqual(brokers.run(cluster.addresses, "table", "list", "t", "--timeout=1s").returncode, 0)
         self.assertEqual(cluster.run("table", "list", "t", "--stale", "-o", "name"), "k\n")
 
-    def test_before_the_upgrade_is_finalized(self) -> None:
-        release = "0.4.0"
-        cluster = brokers.Cluster(3, *contents.flags_of(release), kafka=True)
-        self.addCleanup(cluster.close)
-        with tarfile.open(contents.HERE / f"{release}.tar.xz") as archive:
-            archive.extractall(cluster.directory)
-        for broker in cluster.brokers:
-            (cluster.directory / f"broker-{broker.node}").rename(broker.data)
-            broker.spawn()
-        for broker in cluster.brokers:
-            broker.wait_until_ready()
-        cluster.run("topic", "create", "older")
-        for words in (["create", "t"], ["get", "older", "k"], ["lock", "older", "k", "--exec", "true"]):
-            self.assertIn(b"finalize-upgrade", brokers.run(cluster.addresses, "table", *words).stderr)
-
 
 if __name__ == "__main__":
-    namespaces.isolate()  # the data of a release has its brokers' former addresses
+    namespaces.isolate()  # no command of a lock outlives the test
     brokers.main()

@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/mutex.h"
+#include "catamaran/v1/cluster_service.grpc.pb.h"
 #include "catamaran/v1/transaction_service.grpc.pb.h"
 #include "client/admin.h"
 #include "google/rpc/error_details.pb.h"
@@ -77,13 +78,22 @@ class ScriptedTransactions : public v1::TransactionService::Service {
   std::vector<v1::TransactRequest> requests_ ABSL_GUARDED_BY(mu_);
 };
 
+// Admin asks for the feature level before its first call.
+class FinalizedCluster : public v1::ClusterService::Service {
+  grpc::Status GetClusterInfo(grpc::ServerContext*, const v1::GetClusterInfoRequest*,
+                              v1::GetClusterInfoResponse* response) override {
+    response->set_feature_level(24);
+    return grpc::Status::OK;
+  }
+};
+
 class WriterTest : public testing::Test {
  protected:
   void SetUp() override {
     int port = 0;
     grpc::ServerBuilder builder;
     builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
-    server_ = builder.RegisterService(&service_).BuildAndStart();
+    server_ = builder.RegisterService(&service_).RegisterService(&cluster_).BuildAndStart();
     options_.bootstrap = {absl::StrCat("127.0.0.1:", port)};
     options_.retry_backoff_min = options_.retry_backoff_max = std::chrono::milliseconds(1);
     writer_ = Writer::Open(options_, "w", Codec::kLz4).value();
@@ -94,6 +104,7 @@ class WriterTest : public testing::Test {
   }
 
   ScriptedTransactions service_;
+  FinalizedCluster cluster_;
   std::unique_ptr<grpc::Server> server_;
   ClientOptions options_;
   std::unique_ptr<Writer> writer_;

@@ -5,7 +5,6 @@
 #include "client/cli/cluster_file/sources.h"
 #include "client/cli/command/command.h"
 #include "client/cli/command/settings.h"
-#include "client/cli/command/topic/readers.h"
 #include "client/cli/command/validation_advice.h"
 
 namespace catamaran::cli {
@@ -116,8 +115,7 @@ class ClusterApply : public Command {
     }
     WarnOfDeniedStrangers(file);
     losses_ = cluster_file::PreviewSteps(admin_.get(), plan_.steps);
-    if (!losses_.ok()) return WarnOfReaders();
-    cluster_file::NoteLosses(*losses_, &plan_);
+    if (losses_.ok()) cluster_file::NoteLosses(*losses_, &plan_);
     return absl::OkStatus();
   }
 
@@ -247,21 +245,6 @@ class ClusterApply : public Command {
             ". They apply only to a login that catamaran whoami shows with exactly that name.")));
   }
 
-  // Instead of a preview. A mistyped name deletes a topic, too.
-  absl::Status WarnOfReaders() {
-    if (!deletes_) return absl::OkStatus();
-    CATAMARAN_ASSIGN_OR_RETURN(ReaderSearch search, ReaderSearch::Open(global_, console_));
-    for (const cluster_file::Step& step : plan_.steps) {
-      const auto* const deletion = std::get_if<cluster_file::DeleteTopic>(&step.action);
-      if (deletion == nullptr) continue;
-      for (std::string& each :
-           ReaderSentences(deletion->topic, search.ReadersOf(deletion->topic))) {
-        plan_.warnings.push_back(std::move(each));
-      }
-    }
-    return absl::OkStatus();
-  }
-
   ExitCode Refuse(const std::vector<absl::Status>& all) {
     console_->EndProgress();
     for (size_t i = 0; i < std::min(all.size(), kErrorsShownMax); ++i)
@@ -293,10 +276,8 @@ class ClusterApply : public Command {
       const Change& change = step.changes[0];
       if (deletes_records_ || !change.deletes_records) continue;
       const std::string doubt = losses_.ok() ? ""
-                                : absl::IsUnimplemented(losses_.status())
-                                    ? " This broker's version can't tell whether it does."
-                                    : Cat(" Asking a broker whether it does failed: ",
-                                          DescribeFailure(losses_.status()).message);
+                                             : Cat(" Asking a broker whether it does failed: ",
+                                                   DescribeFailure(losses_.status()).message);
       return MakeFailure(
           absl::StatusCode::kFailedPrecondition, "DELETES_RECORDS",
           Cat(change.verb == Change::Verb::kDelete ? "The deletion of " : "The change of ",

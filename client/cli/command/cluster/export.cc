@@ -97,7 +97,7 @@ class ClusterExport : public AdminCommand {
         cluster_file::Clients::Open(MakeClientOptions(global_), admin_.get(), console_));
     CATAMARAN_ASSIGN_OR_RETURN(auto model,
                                cluster_file::ReadForExport(clients, {only_.begin(), only_.end()}));
-    // Version 0.4.0 refuses a file with that section.
+    // Most clusters have no mirror, and their files no such section.
     if (!names_sections_ && model.mirrors && model.mirrors->empty()) model.mirrors.reset();
     if (!hashes_) return model;
     CATAMARAN_ASSIGN_OR_RETURN(auto hashes, cluster_file::ExportHashes(admin_.get()));

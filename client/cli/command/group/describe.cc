@@ -84,9 +84,7 @@ class GroupDescribe : public AdminCommand {
   }
 
   void WarnOfUnseenTransactions(const absl::Status& status) {
-    // A cluster that isn't upgraded yet has no transactions.
-    if (status.ok() || absl::IsUnimplemented(status)) return;
-    if (ReasonOf(status) == Reason::kUnsupportedVersion) return;
+    if (status.ok()) return;
     console_->Warn(Cat("Not all transactions were checked for offsets that members wait for: ",
                        std::string(status.message())));
   }

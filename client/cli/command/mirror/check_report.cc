@@ -138,9 +138,6 @@ void AddOutlook(const v1::CheckSourceResponse& response, Report* report) {
   if (response.has_way_back()) {
     report->Append(
         {.table = Cat("Disk: ", CopySizeText(response), "\nWay back: ", WayBackText(response))});
-  } else if (HasPassed(response)) {
-    report->Append(
-        {.table = "The brokers' version doesn't check the disk space and the way back.\n"});
   }
 }
 

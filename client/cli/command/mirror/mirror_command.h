@@ -20,12 +20,6 @@ class MirrorCommand : public AdminCommand {
   // Shows the ACLs of a selection that has any.
   absl::Status ConfirmAcls(const v1::SourceSelection& selection);
   absl::StatusOr<v1::DescribeMirrorsResponse> Describe(const std::string& topic = "") const;
-  // Whether all brokers know dry runs of a promotion, and compare many partitions at once. Those of
-  // version 0.4.0 would take a dry run for a promotion.
-  static bool HasProofs(const client::ClusterDescription& cluster) {
-    return cluster.feature_level >= kFeatureLevelOfProofs;
-  }
-  static constexpr int32_t kFeatureLevelOfProofs = 20;
   Outcome Update(v1::UpdateMirrorRequest request, std::string_view done);
   Report Changed(bool changed, const std::string& sentence) const;
 

@@ -44,19 +44,9 @@ class MirrorPromote : public MirrorCommand {
     return ShowResult(response);
   }
 
-  // What a promotion would say. With brokers that have no dry run, only the losses of --force.
+  // What a promotion would say.
   absl::StatusOr<v1::PromoteMirrorResponse> Foresee() const {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
-    v1::PromoteMirrorResponse response;
-    if (HasProofs(cluster)) {
-      CATAMARAN_ASSIGN_OR_RETURN(response, Ask(/*is_dry_run=*/true));
-    } else if (dry_run_ && !forces_) {
-      return MakeError(
-          Reason::kUnsupportedVersion,
-          Cat("--dry-run needs feature level ", kFeatureLevelOfProofs, ", and the cluster uses ",
-              cluster.feature_level,
-              ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
-    }
+    CATAMARAN_ASSIGN_OR_RETURN(auto response, Ask(/*is_dry_run=*/true));
     if (forces_) {
       CATAMARAN_ASSIGN_OR_RETURN(const auto losses, Losses(/*is_done=*/false));
       AddLosses(losses, &response);

@@ -10,10 +10,9 @@ namespace catamaran::cli {
 // The brokers do the comparing. The command asks for all but the records first, and then for many
 // partitions at once, with one thread for each, since a call blocks.
 class MirrorVerify : public MirrorCommand {
-  // A broker reads 16 partitions at a time, and one of version 0.4.0 takes four.
+  // A broker reads 16 partitions at a time.
   static constexpr size_t kPartitionsForEachBroker = 32;
   static constexpr size_t kPartitionsAtOnceMax = 128;
-  static constexpr size_t kPartitionsAtOnceOfOldBrokers = 4;
   // A source that is down costs seconds for each partition.
   static constexpr int kUnreadableInARowMax = 100;
   static constexpr int64_t kShownPartitionsMax = 100;  // of those that differ
@@ -51,10 +50,9 @@ class MirrorVerify : public MirrorCommand {
     }
     CATAMARAN_ASSIGN_OR_RETURN(std::vector<Part> parts, ListPartitions());
     CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
-    CATAMARAN_RETURN_IF_ERROR(CompareAll(
-        &parts, HasProofs(cluster) ? std::clamp(kPartitionsForEachBroker * cluster.brokers.size(),
-                                                kPartitionsForEachBroker, kPartitionsAtOnceMax)
-                                   : kPartitionsAtOnceOfOldBrokers));
+    const size_t at_once = std::clamp(kPartitionsForEachBroker * cluster.brokers.size(),
+                                      kPartitionsForEachBroker, kPartitionsAtOnceMax);
+    CATAMARAN_RETURN_IF_ERROR(CompareAll(&parts, at_once));
     if (differing_ > kShownPartitionsMax)
       differences_.push_back(Cat("In all, ", differing_, " partitions differ."));
     if (const int64_t left = std::ssize(parts) - partitions_; left > 0) {
@@ -133,8 +131,7 @@ class MirrorVerify : public MirrorCommand {
     const std::string where = has_records ? Cat(part.topic, "-", part.partition, ": ") : "";
     partitions_ += has_records;
     groups_equal_ += result.group_count();
-    // Brokers of version 0.4.0 have only the notes.
-    is_partial_ |= result.partial() || (has_records && !result.notes().empty());
+    is_partial_ |= result.partial();
     for (const std::string& text : result.notes()) notes_.push_back(where + text);
     if (has_records && !result.differences().empty() && ++differing_ > kShownPartitionsMax) return;
     for (const std::string& text : result.differences()) differences_.push_back(where + text);

@@ -137,7 +137,7 @@ void QueueSettingFlags::Define(Flags& flags, bool is_new) {
   flags.Choice<std::string>(
       "--times", &times_, {{"headers", "headers"}, {"off", "off"}},
       about("Whether the queue obeys the headers that 'produce --deliver-at' and --expire-at set",
-            "headers, from feature level 23 on"));
+            "headers"));
   flags.Plain(is_new ? "-c,--config" : "-c,--set,--config", "NAME=VALUE", &others_,
               "Another setting, such as share.partition.max.record.locks=500");
 }

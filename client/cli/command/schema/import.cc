@@ -50,7 +50,7 @@ class SchemaImport : public SchemaCommand {
     CATAMARAN_RETURN_IF_ERROR(importer.Plan(std::move(content)));
     SetInterruptMode(InterruptMode::kFinish);
     const absl::Status status = importer.Run();
-    bool is_partial = importer.leaves_ids_free();
+    bool is_partial = false;
     for (const LeftOut& each : importer.left_out()) {
       console_->Warn(Cat("Left out: ", each.what, ". ", each.why));
       is_partial |= each.kind == LeftOut::Kind::kSubject || each.kind == LeftOut::Kind::kVersion;

@@ -35,13 +35,7 @@ class TableCreate : public TableCommand {
   Outcome Run() override {
     const auto created = admin_->CreateTopic(topic_, dry_run_);
     if (ReasonOf(created.status()) == Reason::kTopicExists && if_not_exists_) return ShowExisting();
-    if (!created.ok()) {
-      // An older broker says only that it doesn't know the setting.
-      const bool is_unsupported = ReasonOf(created.status()) == Reason::kInvalidConfig ||
-                                  ReasonOf(created.status()) == Reason::kUnsupportedVersion;
-      const absl::Status level = is_unsupported ? CheckFeatureLevel() : absl::OkStatus();
-      return ReasonOf(level) == Reason::kUnsupportedVersion ? level : created.status();
-    }
+    CATAMARAN_RETURN_IF_ERROR(created.status());
     WarnOfSettings(admin_.get(), *created, console_);
     for (const std::string& doubt : DoubtsOfSettings(topic_.configs, created->configs))
       console_->Warn(doubt);

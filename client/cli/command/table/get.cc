@@ -107,7 +107,7 @@ class TableGet : public TableCommand {
   }
 
   absl::Status Explain(const absl::Status& failure) override {
-    if (ReasonOf(failure) != Reason::kKeyAmbiguous) return TableCommand::Explain(failure);
+    if (ReasonOf(failure) != Reason::kKeyAmbiguous) return failure;
     return WithHint(failure, "--partition N shows what one of these partitions has.");
   }
 

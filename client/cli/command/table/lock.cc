@@ -50,8 +50,7 @@ class TableLock : public TableCommand {
   }
 
   absl::Status Explain(const absl::Status& failure) override {
-    const absl::Status explained = TableCommand::Explain(failure);
-    if (ReasonOf(explained) != Reason::kNotATable) return explained;
+    if (ReasonOf(failure) != Reason::kNotATable) return failure;
     return WithHint(MakeError(Reason::kNotATable,
                               Cat("Topic ", Printable(table_),
                                   " doesn't have the setting table=write, which a lock needs. The "

@@ -5,7 +5,6 @@
 namespace catamaran::cli {
 namespace {
 
-constexpr int32_t kFirstLevelWithTables = 24;
 constexpr Duration kLifetimeMin = std::chrono::seconds(1);
 constexpr Duration kLifetimeMax = std::chrono::minutes(10);
 // A broker remembers a request id for two minutes, so a later repetition could be stored twice.
@@ -54,25 +53,6 @@ void TableCommand::DefineLifetime(Flags& flags, Duration* ttl, const std::string
     return parsed >= kLifetimeMin && parsed <= kLifetimeMax ? parsed : std::nullopt;
   };
   flags.Parsed("--ttl", "DURATION", ttl, parse, about, "lifetime: use 1s to 10m");
-}
-
-absl::Status TableCommand::CheckFeatureLevel() {
-  CATAMARAN_ASSIGN_OR_RETURN(const client::ClusterDescription cluster, admin_->DescribeCluster());
-  if (cluster.feature_level >= kFirstLevelWithTables) return absl::OkStatus();
-  return WithHint(
-      MakeError(Reason::kUnsupportedVersion,
-                Cat("Tables need feature level ", kFirstLevelWithTables, ", and the cluster has ",
-                    cluster.feature_level, ". Nothing was changed.")),
-      "Upgrade all brokers, and then run catamaran cluster finalize-upgrade.");
-}
-
-absl::Status TableCommand::Explain(const absl::Status& failure) {
-  const Reason reason = ReasonOf(failure);
-  if (reason == Reason::kNotSupported || reason == Reason::kNotATable) {
-    const absl::Status level = CheckFeatureLevel();
-    if (ReasonOf(level) == Reason::kUnsupportedVersion) return level;
-  }
-  return failure;
 }
 
 std::string TableCommand::NameOfKey(std::string_view word) const {
@@ -188,7 +168,7 @@ absl::Status TableWriteCommand::Explain(const absl::Status& failure) {
                                  ? "The key's lease has ended, or it never had one."
                                  : "A missing key has no version. It might have been deleted.");
   }
-  if (ReasonOf(failure) != Reason::kOutcomeUnknown) return TableCommand::Explain(failure);
+  if (ReasonOf(failure) != Reason::kOutcomeUnknown) return failure;
   return WithHint(MakeError(Reason::kOutcomeUnknown, WithoutDenials(std::string(failure.message())),
                             GetErrorDetail(failure)->metadata),
                   Cat("The change might have been stored, or still be stored. ", look, "."));

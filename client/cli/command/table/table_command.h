@@ -21,7 +21,6 @@ class TableCommand : public Command {
   static constexpr Duration kWatchWaitMax = std::chrono::seconds(1);
 
   absl::Status Prepare() override { return Connect(); }
-  absl::Status Explain(const absl::Status& failure) override;
 
   void DefineTable(Flags& flags);
   // TABLE and KEY, with --base64-key. Validate() then decodes the key.
@@ -29,8 +28,6 @@ class TableCommand : public Command {
   absl::Status Validate() override;
   void DefineLifetime(Flags& flags, Duration* ttl, const std::string& about);
 
-  // kUnsupportedVersion if the cluster has no tables yet.
-  absl::Status CheckFeatureLevel();
   // `Key "limit" of table config`, with a capital letter or without.
   std::string NameOfKey(std::string_view word = "Key") const;
   void WarnOfHold(const v1::TableHold& hold);

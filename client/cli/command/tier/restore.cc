@@ -60,7 +60,6 @@ class TierRestore : public AdminCommand {
 
   Outcome Run() override {
     const std::string name = Printable(request_.new_name());
-    if (includes_deleted_ || !histories_.empty()) CATAMARAN_RETURN_IF_ERROR(CheckBrokers());
     while (!response_.has_stored()) {  // the broker waits some seconds before it says no
       console_->Progress("Searching the bucket ...");
       CATAMARAN_RETURN_IF_ERROR(Ask());
@@ -94,20 +93,6 @@ class TierRestore : public AdminCommand {
     return Show(ReportOf(
         "restored",
         Cat("Restored ", name, ". New records get offsets from 1,000,000,000 after END.")));
-  }
-
-  // An older broker would ignore these options.
-  absl::Status CheckBrokers() {
-    constexpr int32_t kLevel = 20;
-    CATAMARAN_ASSIGN_OR_RETURN(const auto cluster, admin_->DescribeCluster());
-    for (const auto& broker : cluster.brokers) {
-      if (broker.feature_level_max < kLevel)
-        return MakeError(Reason::kUnsupportedVersion,
-                         Cat("Broker ", broker.broker_id.value(),
-                             " is too old for --include-deleted and --history. Upgrade all "
-                             "brokers first."));
-    }
-    return absl::OkStatus();
   }
 
   // A restore keeps the options of its first command, so a repetition must not ask for more. The

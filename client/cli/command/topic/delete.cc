@@ -2,7 +2,6 @@
 #include "client/cli/command/command.h"
 #include "client/cli/command/deletion_preview.h"
 #include "client/cli/command/table_warnings.h"
-#include "client/cli/command/topic/readers.h"
 #include "client/cli/command/topic/trash.h"
 #include "client/cli/report/deletion_report.h"
 #include "client/cli/report/setting_units.h"
@@ -31,7 +30,7 @@ class TopicDelete : public AdminCommand {
     std::vector<TopicOutcome> outcomes;
     for (const std::string& name : topics_) outcomes.push_back(LookUp(name));
     FindTierFolders(&outcomes);
-    CATAMARAN_RETURN_IF_ERROR(FindLosses(&outcomes));
+    FindLosses(&outcomes);
     for (const TopicOutcome& outcome : outcomes) {
       if (IsPending(outcome) && IsTable(*outcome.topic))
         losses_[outcome.name].push_back(FallingVersions({outcome.name}, "if it's created again"));
@@ -58,7 +57,7 @@ class TopicDelete : public AdminCommand {
             Cat("Topic ", Printable(name), " doesn't exist, so there is nothing to delete.")};
   }
 
-  // A failure doesn't prevent the deletion: an older broker lacks the call.
+  // A failure doesn't prevent the deletion.
   void FindTierFolders(std::vector<TopicOutcome>* outcomes) {
     v1::DescribeTierRequest request;
     if (outcomes->size() == 1) {
@@ -68,7 +67,7 @@ class TopicDelete : public AdminCommand {
     const auto response = admin_->Call<v1::DescribeTierResponse>(request);
     if (!response.ok()) {
       for (const TopicOutcome& outcome : *outcomes) {
-        if (!outcome.topic.has_value() || absl::IsUnimplemented(response.status())) continue;
+        if (!outcome.topic.has_value()) continue;
         console_->Warn(Cat("If ", outcome.name,
                            " is tiered, its objects stay in the bucket, in CLUSTER_ID/",
                            outcome.topic->topic_id.uuid.ToString(), "/."));
@@ -100,47 +99,22 @@ class TopicDelete : public AdminCommand {
     return readers;
   }
 
-  // Sets losses_, and the readers. Without the broker's preview, it searches and counts itself.
-  absl::Status FindLosses(std::vector<TopicOutcome>* outcomes) {
+  // Sets losses_, and the readers.
+  void FindLosses(std::vector<TopicOutcome>* outcomes) {
     std::set<std::string> names;
     for (const TopicOutcome& outcome : *outcomes) {
       if (IsPending(outcome)) names.insert(outcome.name);
     }
     const auto previews = PreviewDeletedTopics(global_, names, console_);
-    std::optional<ReaderSearch> search;
     for (TopicOutcome& outcome : *outcomes) {
       if (!IsPending(outcome)) continue;
       if (const auto preview = previews.find(outcome.name); preview != previews.end()) {
         outcome.readers = ReadersIn(preview->second);
         losses_[outcome.name] = DescribeDeletion(preview->second, Deleted::kWholeTopic);
-        continue;
-      }
-      if (!search.has_value()) {
-        CATAMARAN_ASSIGN_OR_RETURN(search, ReaderSearch::Open(global_, console_));
-      }
-      outcome.readers = search->ReadersOf(outcome.name);
-      std::vector<std::string>& losses = losses_[outcome.name];
-      losses = ReaderSentences(outcome.name, *outcome.readers);
-      if (!yes_ || dry_run_) {
-        losses.insert(losses.begin(), Cat("This deletes ", CountRecords(*outcome.topic), " of ",
-                                          outcome.name, "."));
+      } else {
+        outcome.readers = TopicReaders{.all = {}, .is_complete = false};
       }
     }
-    return absl::OkStatus();
-  }
-
-  // Only if every partition has a leader: otherwise this would wait for a failed broker.
-  std::string CountRecords(const client::TopicDescription& topic) {
-    constexpr const char* kUnknown = "an unknown number of records";
-    for (const client::PartitionDescription& partition : topic.partitions) {
-      if (partition.leader == kNoBroker) return kUnknown;
-    }
-    int64_t records = 0;
-    for (const auto& bounds : TryBounds(admin_.get(), topic, console_)) {
-      if (!bounds.has_value()) return kUnknown;
-      records += bounds->end - bounds->start;
-    }
-    return Cat(records > 0 ? "up to " : "", Plural(records, "record"));  // it counts offsets
   }
 
   // A dry run tells which topics the trash would take. The question leaves out those that fail it.

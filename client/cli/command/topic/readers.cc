@@ -11,11 +11,6 @@
 namespace catamaran::cli {
 namespace {
 
-// A cluster that isn't upgraded yet has no queues.
-bool MeansNoQueues(const absl::Status& status) {
-  return absl::IsUnimplemented(status) || ReasonOf(status) == Reason::kUnsupportedVersion;
-}
-
 std::optional<int64_t> UnfinishedIn(const client::QueueDescription& queue,
                                     const std::string& topic) {
   int64_t unfinished = 0;
@@ -55,7 +50,7 @@ TopicReaders ReaderSearch::ReadersOf(const std::string& topic) {
 absl::Status ReaderSearch::AddQueues(const std::string& topic, TopicReaders* readers) {
   if (!all_queues_.has_value()) all_queues_.emplace(queues_->ListQueues());
   const absl::StatusOr<std::vector<client::QueueSummary>>& all = *all_queues_;
-  if (!all.ok()) return MeansNoQueues(all.status()) ? absl::OkStatus() : all.status();
+  if (!all.ok()) return all.status();
   for (const client::QueueSummary& queue : *all) {
     if (queue.dead_letter_topic == topic) readers->dead_letters_of.push_back(queue.name);
     if (std::count(queue.topics.begin(), queue.topics.end(), topic) == 0) continue;
@@ -87,7 +82,7 @@ absl::Status ReaderSearch::AddGroups(const std::string& topic, TopicReaders* rea
       if (!group.ok()) continue;
       std::erase_if(group->positions,
                     [&](const auto& each) { return each.partition.topic != topic; });
-      if (group->positions.empty()) continue;  // brokers of version 0.3.0 list all groups
+      if (group->positions.empty()) continue;  // it has left the topic since the list
       readers->all.push_back(
           {summary.group(), /*is_queue=*/false, summary.member_count(), TotalLag(*group)});
     }

@@ -31,14 +31,7 @@ absl::StatusOr<Trash> ListTrash(client::Admin* admin) {
   request.set_deleted(true);
   do {
     CATAMARAN_ASSIGN_OR_RETURN(const auto page, admin->Call<v1::ListTopicsResponse>(request));
-    for (const v1::Topic& topic : page.topics()) {
-      if (!topic.has_deletion()) {  // the broker lists its live topics instead
-        return MakeError(Reason::kNotSupported,
-                         "This broker has no trash, since its version is 0.4.0 or older. It erases "
-                         "a deleted topic at once.");
-      }
-      trash.push_back(ToDeletedTopic(topic));
-    }
+    for (const v1::Topic& topic : page.topics()) trash.push_back(ToDeletedTopic(topic));
     request.set_page_token(page.next_page_token());
   } while (!request.page_token().empty());
   return trash;

@@ -7,8 +7,7 @@
 
 namespace catamaran::cli {
 
-// The deleted topics that the user can describe. A broker of version 0.4.0 has none:
-// kNotSupported, or an empty list if it has no topics either.
+// The deleted topics that the user can describe.
 absl::StatusOr<Trash> ListTrash(client::Admin* admin);
 
 // The base of the commands that act on chosen topics in the trash.

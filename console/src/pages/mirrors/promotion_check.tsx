@@ -23,8 +23,6 @@ const Findings = ({ obstacles, notes }: PromoteMirrorResponse) => (
 );
 
 export function PromotionCheck({ source }: { source: string }) {
-  // No older broker takes this for a real promotion: the HTTP API refuses a field that it doesn't know, and a broker
-  // that knows the field checks the feature level before it forwards the call.
   const request = { source, validate_only: true };
   return (
     <Job

@@ -14,7 +14,7 @@ export function Workers({ queue, workers, members }: DescribeQueueResponse) {
   const empty =
     queue?.worker_count === undefined ? (
       <Empty icon="queues" title="The queue's workers aren't known">
-        <p>A broker didn't answer, or the cluster's feature level is below 14.</p>
+        <p>A broker didn't answer.</p>
       </Empty>
     ) : (
       <Empty icon="queues" title="The queue has no workers">

@@ -40,7 +40,7 @@ async function describeGroup(topic: string, name: string, signal: AbortSignal): 
   const lags = positions.map(lagOf);
   const records = lags.includes(-1) ? undefined : sum(lags);
   const ageMs = highest(positions.map(({ lag_ms }) => lag_ms));
-  // An older coordinator lists all its groups.
+  // The group can have left the topic since it was listed.
   return positions.length > 0 ? [{ name, kind: "Group", clients: group.members.length, records, ageMs }] : [];
 }
 
