@@ -133,8 +133,7 @@ export class Call {
       return new CatamaranError('REQUEST_TOO_LARGE', message, { code: RESOURCE_EXHAUSTED });
     }
     if (Number(code) === UNIMPLEMENTED && !status && !IN_EVERY_BROKER.has(this.#method)) {
-      const missing = this.#method.startsWith('QueueService/') ? 'queues' : this.#method;
-      const text = `Broker ${this.connection.address.text} doesn't have ${missing}. Upgrade the cluster.`;
+      const text = `Broker ${this.connection.address.text} doesn't have ${this.#method}. Upgrade the cluster.`;
       return new CatamaranError('NOT_SUPPORTED', text, { code: UNIMPLEMENTED });
     }
     const cause = code === undefined ? 'the connection broke.' : `gRPC status ${code}: ${message}`;

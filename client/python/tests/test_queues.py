@@ -178,11 +178,9 @@ class QueueTest(unittest.TestCase):
             self.assertRaises(UnknownQueueError, consumer.poll)
             self.assertRaises(UnknownQueueError, other.accept)
 
-    def test_an_older_broker(self) -> None:
-        self.broker.on_stream = lambda stream: stream.end(code=grpc.StatusCode.UNIMPLEMENTED)
-        with QueueConsumer(self.broker.address, "q") as consumer, Admin(self.broker.address) as admin:
-            for call in (consumer.poll, admin.list_queues):
-                self.assertRaisesRegex(CatamaranError, r"too old for queues.*NOT_SUPPORTED", call)
+    def test_a_broker_that_lacks_a_call(self) -> None:
+        with Admin(self.broker.address) as admin:
+            self.assertRaisesRegex(CatamaranError, r"too old for .*ListQueues.*NOT_SUPPORTED", admin.list_queues)
 
     def test_a_description_has_the_jobs_with_times(self) -> None:
         jobs = {"scheduled": 1, "next_due_ms": 2, "longest_wait_ms": 3, "dropped_expired": 4, "dropped_invalid": 5}

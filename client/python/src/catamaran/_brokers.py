@@ -235,7 +235,7 @@ class Brokers:
                 self._failed_at = {one: at for one, at in self._failed_at.items() if one in [*self._given, *learned]}
 
     def on_failure(
-        self, connection: Connection, failure: grpc.RpcError, method: str = "", stays: bool = False
+        self, connection: Connection, failure: grpc.RpcError, stays: bool = False
     ) -> tuple[CatamaranError | None, str]:
         """Returns the error, or None if the connection failed, and a text in both cases.
 
@@ -243,8 +243,6 @@ class Brokers:
         """
         error, address = from_rpc(failure) or _from_login(failure), connection.address
         code = getattr(failure, "code", lambda: None)()
-        if error is None and code == grpc.StatusCode.UNIMPLEMENTED and method.startswith("QueueService/"):
-            error = make_error("NOT_SUPPORTED", f"The broker at {address} is too old for queues. Upgrade the cluster.")
         is_silent = error is None and code in (grpc.StatusCode.CANCELLED, grpc.StatusCode.DEADLINE_EXCEEDED)
         with self._lock:
             if error is not None:
@@ -366,7 +364,7 @@ class Brokers:
         try:
             return future.result()
         except grpc.RpcError as failure:
-            error, text = self.on_failure(connection, failure, method)
+            error, text = self.on_failure(connection, failure)
             if error is None and _TOO_LARGE.search(text):
                 error = make_error("REQUEST_TOO_LARGE", text)
             elif error is None and getattr(failure, "code", lambda: None)() == grpc.StatusCode.UNIMPLEMENTED:

@@ -160,7 +160,7 @@ class Streams:
         is_steady = time.monotonic() - started > STEADY_SECONDS
         stays = self.stay.decide(is_steady and self._has_progress, time.monotonic())
         if failure is not None:
-            error, cause = self._brokers.on_failure(connection, failure, self._method, stays)
+            error, cause = self._brokers.on_failure(connection, failure, stays)
         if is_steady and NO_TOKEN not in cause:  # a callback can fail slowly
             self._backoff.reset()
         return End(error, cause, self._backoff.seconds(error))

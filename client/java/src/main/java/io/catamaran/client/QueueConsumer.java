@@ -7,8 +7,6 @@ import io.catamaran.v1.ReceiveRequest;
 import io.catamaran.v1.ReceiveResponse;
 import io.catamaran.v1.Settlement;
 import io.catamaran.v1.Settlement.Outcome;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashSet;
@@ -279,10 +277,6 @@ public final class QueueConsumer implements AutoCloseable {
 
     @Override
     public void onEnd(CatamaranException error, boolean isClean) {
-      Throwable cause = error.getCause();
-      if (cause instanceof StatusRuntimeException && Status.fromThrowable(cause).getCode() == Status.Code.UNIMPLEMENTED) {
-        error = CatamaranException.fromUnary((StatusRuntimeException) cause); // a broker without queues
-      }
       if (error.isFinal()) {
         failure = error;
         stop();

@@ -92,11 +92,6 @@ final class FakeBroker implements AutoCloseable {
       answers.onError(Status.UNAVAILABLE.asException());
     }
 
-    /** As a broker that doesn't have the method. */
-    void failAsUnknown() {
-      answers.onError(Status.UNIMPLEMENTED.asException());
-    }
-
     void fail(Status.Code code, String reason) {
       fail(code, reason, Map.of());
     }

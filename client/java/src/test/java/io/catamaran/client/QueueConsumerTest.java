@@ -213,14 +213,6 @@ class QueueConsumerTest {
   }
 
   @Test
-  void endsAtABrokerWithoutQueues() throws Exception {
-    try (QueueConsumer consumer = open()) {
-      stream.failAsUnknown();
-      assertEquals("NOT_SUPPORTED", assertThrows(CatamaranException.class, () -> consumer.poll(LONG)).reason());
-    }
-  }
-
-  @Test
   void warnsOfADelayOnceAndOfDeletedRecords() throws Exception {
     try (QueueConsumer consumer = open()) {
       ReceiveResponse.Alive.Builder alive = ReceiveResponse.Alive.newBuilder().setIntervalMs(FakeBroker.NEVER_MS)
