@@ -37,7 +37,7 @@ catamaran_library(
   NAME catamaran_cli_backup
   SOURCES backup/committed.cc backup/record_files.cc
   COLD backup/folder.cc backup/leaders.cc backup/manifest.cc backup/partition_restorer.cc backup/partition_saver.cc
-       backup/restore_checks.cc backup/restorer.cc backup/saver.cc backup/selection.cc backup/table_gap.cc
+       backup/restore_checks.cc backup/restorer.cc backup/saver.cc backup/selection.cc backup/table_leap.cc
        backup/workers.cc
   DEPS catamaran_cli_cluster_file catamaran_cli_text catamaran_client
   GRPC)

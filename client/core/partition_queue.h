@@ -3,12 +3,12 @@
 // clock.
 //
 // A batch gets its sequence number when it is first sent, and keeps it and its bytes during all
-// retries. The broker ignores batches that it already has and rejects gaps, so retries neither
-// duplicate nor reorder records. If a sequence number can't be used anymore, because its batch
-// failed permanently or the broker lost its state, the following batches need new sequence numbers
-// with a higher epoch: a *restart*. It waits until no batch is being sent. A batch that might have
-// been stored with its old number would then be stored twice, so it fails with kOutcomeUnknown. All
-// batches that were never sent, or whose attempts were all rejected, continue.
+// retries. The broker ignores batches that it already has and rejects skipped sequences, so retries
+// neither duplicate nor reorder records. If a sequence number can't be used anymore, because its
+// batch failed permanently or the broker lost its state, the following batches need new sequence
+// numbers with a higher epoch: a *restart*. It waits until no batch is being sent. A batch that
+// might have been stored with its old number would then be stored twice, so it fails with
+// kOutcomeUnknown. All batches that were never sent, or whose attempts were all rejected, continue.
 #pragma once
 
 #include <cstdint>

@@ -23,7 +23,7 @@ namespace {
 constexpr size_t kCallerBytesMax = 32u << 10;
 // A record that follows such a run within this time belongs to a burst. The executor takes it, so
 // that the rest of the burst can join its request.
-constexpr Duration kBurstGapMax = std::chrono::microseconds(50);
+constexpr Duration kBurstPauseMax = std::chrono::microseconds(50);
 
 absl::Status ClosedError() {
   return MakeError(Reason::kCancelled, "The producer is closed. Create another one to send more.");
@@ -174,7 +174,7 @@ void Producer::Impl::StepOnCaller() {
   MutexLock core_lock(&core_mu_);
   Step();
   MutexLock lock(&mu_);
-  caller_steps_from_ = clock_.Now() + kBurstGapMax;
+  caller_steps_from_ = clock_.Now() + kBurstPauseMax;
   if (!completed_.empty()) PumpSoon();
 }
 

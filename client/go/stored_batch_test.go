@@ -110,7 +110,7 @@ var testCodecs = sync.OnceValue(func() []testCodec {
 	}
 })
 
-// randomRecords have gaps between their offsets, and null and empty keys and values.
+// randomRecords skip offsets, and null and empty keys and values.
 func randomRecords(random *rand.Rand) []StoredRecord {
 	content := func() []byte {
 		return [][]byte{nil, {}, {byte(random.Uint32())}, bytes.Repeat([]byte("ab"), random.IntN(100))}[random.IntN(4)]

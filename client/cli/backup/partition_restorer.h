@@ -18,7 +18,7 @@ struct RestoreOrder {
 struct RestoreOutcome {
   absl::Status status;
   int64_t records = 0;                // that the log has
-  int64_t log_bytes = 0;              // with the empty batches that fill its gaps
+  int64_t log_bytes = 0;              // with the empty batches for its unused offsets
   std::vector<absl::Status> damages;  // that were accepted, at most kDamagesShownMax
 };
 

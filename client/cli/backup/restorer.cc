@@ -3,7 +3,7 @@
 
 #include "catamaran/v1/mirror_service.pb.h"
 #include "client/cli/backup/partition_restorer.h"
-#include "client/cli/backup/table_gap.h"
+#include "client/cli/backup/table_leap.h"
 #include "client/cli/cluster_file/execute.h"
 #include "client/cli/text.h"
 
@@ -71,9 +71,9 @@ absl::Status Restorer::Ask(RestoredTopic* topic, Asks asks) const {
   }
   if (asks == Asks::kFinish && !options_.leaves_no_gap &&
       TableSettingOf(topic->source) == "write") {
-    const TableGap gap = PlanTableGap(manifest_, copy, SystemClock().WallNow());
+    const TableLeap leap = PlanTableLeap(manifest_, copy, SystemClock().WallNow());
     for (int i = 0; i < request.partitions_size(); ++i)
-      request.mutable_partitions(i)->set_end_offset(gap.ends[static_cast<size_t>(i)].value());
+      request.mutable_partitions(i)->set_end_offset(leap.ends[static_cast<size_t>(i)].value());
   }
   request.set_replication_factor(options_.replication_factor > 0 ? options_.replication_factor
                                                                  : saved.replication_factor);

@@ -44,7 +44,7 @@ struct SpawnRequest {
 absl::StatusOr<ProcessId> Spawn(const SpawnRequest& request);
 
 // A process that is running, or has ended since Open. Never refers to another process. Before
-// Linux 5.3 that has a gap: a pid could be reused between a look at its start time and a signal.
+// Linux 5.3 there is a race: a pid could be reused between a look at its start time and a signal.
 class Process {
  public:
   // nullopt: it has ended.

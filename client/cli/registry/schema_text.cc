@@ -179,7 +179,7 @@ std::string DiffLines(std::string_view before, std::string_view after) {
   const std::vector<std::string_view> old_lines = LinesOfText(before),
                                       new_lines = LinesOfText(after);
   const std::string edits = EditsOf(old_lines, new_lines);
-  const std::string gap(2 * kDiffContextLines + 1, ' ');
+  const std::string unchanged(2 * kDiffContextLines + 1, ' ');
   // An empty range is named by the line before it.
   const auto range = [](size_t from, size_t until) {
     return Cat(from + (until > from ? 1 : 0), ",", until - from);
@@ -189,7 +189,7 @@ std::string DiffLines(std::string_view before, std::string_view after) {
   for (size_t change; (change = edits.find_first_not_of(' ', at)) != edits.npos;) {
     const size_t skipped = change - at - std::min(change - at, kDiffContextLines);
     const size_t old_from = x += skipped, new_from = y += skipped;
-    const size_t last = edits.find_last_not_of(' ', edits.find(gap, change));
+    const size_t last = edits.find_last_not_of(' ', edits.find(unchanged, change));
     std::string hunk;
     for (at += skipped; at < std::min(last + 1 + kDiffContextLines, edits.size()); ++at) {
       hunk.append(1, edits[at]).append(edits[at] == '+' ? new_lines[y] : old_lines[x]).append("\n");

@@ -39,9 +39,9 @@ std::string TableOf(const Row& sample, const std::vector<Row>& rows, bool wide) 
 
 void Report::Append(const Report& more) {
   if (wide.empty()) wide = table;
-  const std::string_view gap = table.empty() ? "" : "\n";
-  table.append(gap).append(more.table);
-  wide.append(gap).append(RenderReport(more, OutputFormat::kWide));
+  const std::string_view separator = table.empty() ? "" : "\n";
+  table.append(separator).append(more.table);
+  wide.append(separator).append(RenderReport(more, OutputFormat::kWide));
 }
 
 Cell Cell::As(std::string shown) && {

@@ -9,7 +9,7 @@
 // partition is in doubt. Nor does it end the doubt, since the broker validates a batch before it recognizes a duplicate.
 //
 // The order holds: a partition's messages are sent in the order of their records, and the broker stores none after a
-// gap. Only the answers for one partition keep their order.
+// missing one. Only the answers for one partition keep their order.
 //
 // | event                                       | records in doubt | other records                    |
 // | ------------------------------------------- | ---------------- | -------------------------------- |

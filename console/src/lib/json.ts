@@ -32,13 +32,13 @@ export function tokenize(text: string, isCut: boolean): Token[] | undefined {
   return isBrokenToken ? [...tokens, { kind: "string", text: rest }] : undefined;
 }
 
-/** Puts back the spaces that `text` has between its tokens. A gap with a line break becomes one space. */
+/** Puts back the spaces that `text` has between its tokens. Those with a line break become one space. */
 export function withSpaces(tokens: Token[], text: string): Token[] {
   let end = 0;
   return tokens.flatMap((token) => {
-    const gap = text.slice(end, text.indexOf(token.text, end));
-    end += gap.length + token.text.length;
-    return gap ? [{ kind: "mark", text: /[\r\n]/.test(gap) ? " " : gap }, token] : [token];
+    const spaces = text.slice(end, text.indexOf(token.text, end));
+    end += spaces.length + token.text.length;
+    return spaces ? [{ kind: "mark", text: /[\r\n]/.test(spaces) ? " " : spaces }, token] : [token];
   });
 }
 

@@ -1,4 +1,4 @@
-// Charts of what this page has polled. Older history is in Prometheus.
+// Charts of what this page has polled. Older values are in Prometheus.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import uPlot from "uplot";
 import { clockTime, duration, type Quantity } from "../lib/format";
@@ -8,7 +8,7 @@ import { isDark } from "./theme";
 const HEIGHT = 36;
 const SPAN_MAX_MS = 600_000;
 /** After a longer pause, as in a hidden tab, the line is interrupted. */
-const GAP_MS = 15_000;
+const PAUSE_MAX_MS = 15_000;
 
 interface Sample {
   time: number;
@@ -16,16 +16,16 @@ interface Sample {
 }
 
 /** By the id of their chart, so that a chart continues after a visit to another page. */
-const histories = new Map<string, Sample[]>();
+const allSamples = new Map<string, Sample[]>();
 
-export const forgetCharts = () => histories.clear();
+export const forgetCharts = () => allSamples.clear();
 
 function record(id: string, sample: Sample): Sample[] {
-  const samples = (histories.get(id) ?? []).filter(({ time }) => time > sample.time - SPAN_MAX_MS);
+  const samples = (allSamples.get(id) ?? []).filter(({ time }) => time > sample.time - SPAN_MAX_MS);
   const last = samples.at(-1)?.time;
-  if (last !== undefined && sample.time - last > GAP_MS) samples.push({ time: last + 1, values: [] });
+  if (last !== undefined && sample.time - last > PAUSE_MAX_MS) samples.push({ time: last + 1, values: [] });
   if (last === undefined ? sample.values.some((value) => value !== null) : sample.time > last) samples.push(sample);
-  histories.set(id, samples);
+  allSamples.set(id, samples);
   return samples;
 }
 

@@ -1,7 +1,7 @@
 #include <set>
 
 #include "client/cli/backup/restorer.h"
-#include "client/cli/backup/table_gap.h"
+#include "client/cli/backup/table_leap.h"
 #include "client/cli/command/command.h"
 #include "client/cli/command/table_warnings.h"
 #include "client/cli/command/topic/trash.h"
@@ -101,7 +101,7 @@ class BackupRestore : public Command {
   }
 
   void WarnOfTables(const backup::Restorer& restorer, const backup::Manifest& manifest) {
-    using Doubt = backup::TableGap::Doubt;
+    using Doubt = backup::TableLeap::Doubt;
     std::map<std::string, std::vector<std::string>> falling;  // by the cause
     for (const backup::RestoredTopic& topic : restorer.topics()) {
       const std::string table = TableSettingOf(topic.source);
@@ -109,7 +109,7 @@ class BackupRestore : public Command {
       const std::string& name = topic.source.name;
       const Doubt doubt =
           table == "write"
-              ? PlanTableGap(manifest, *topic.source.copy, SystemClock().WallNow()).doubt
+              ? PlanTableLeap(manifest, *topic.source.copy, SystemClock().WallNow()).doubt
               : Doubt::kNone;
       if (options_.leaves_no_gap) {
         falling["because of --no-gap"].push_back(name);

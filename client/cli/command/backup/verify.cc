@@ -41,7 +41,7 @@ class BackupVerify : public Command {
           "Further runs don't repair this backup. Put the files back from another copy, or back "
           "up into a new folder while the cluster has the records.");
     }
-    WarnOfGaps(*manifest);
+    WarnOfUnsaved(*manifest);
     const auto progress = folder.FindProgress();
     if (progress.ok() && progress->has_value() && (*progress)->run > manifest->run)
       console_->Warn(
@@ -75,8 +75,8 @@ class BackupVerify : public Command {
             {.doing = "Verifying", .partitions = jobs.size(), .bytes = bytes, .job = job});
   }
 
-  // The run that found a gap has failed. No later one can fill it.
-  void WarnOfGaps(const backup::Manifest& manifest) {
+  // The run that found records missing has failed. No later one can save them.
+  void WarnOfUnsaved(const backup::Manifest& manifest) {
     for (const backup::Copy& copy : manifest.copies) {
       int64_t missed = 0;
       for (const backup::SavedPartition& each : copy.partitions) missed += each.missed;

@@ -13,7 +13,7 @@ about earlier attempts: the broker checks records against the time and the topic
 a duplicate.
 
 Why the order holds: each message names its partition, a partition's messages are sent in the order of their records,
-and the broker stores none after a gap. Between partitions, neither messages nor answers have an order.
+and the broker stores none after a missing one. Between partitions, neither messages nor answers have an order.
 """
 
 from __future__ import annotations

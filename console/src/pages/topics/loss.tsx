@@ -45,9 +45,9 @@ const readersOf = ({ readers }: TopicDeletionPreview) =>
 function Amount({ topics }: { topics: TopicDeletionPreview[] }) {
   const total = (name: "records" | "bytes" | "bucket_records" | "bucket_bytes" | "total_records") =>
     sum(topics.map((topic) => topic[name]));
-  const gaps = [...new Set(topics.flatMap(({ incomplete }) => incomplete || []))];
+  const omissions = [...new Set(topics.flatMap(({ incomplete }) => incomplete || []))];
   const isUpperLimit = topics.some(({ is_upper_limit }) => is_upper_limit);
-  const none = gaps.length > 0 ? "This might delete records" : "This deletes no records now";
+  const none = omissions.length > 0 ? "This might delete records" : "This deletes no records now";
   const amount = `${count(total("records"))} of ${plural(total("total_records"), "record")}`;
   const title = `This deletes ${isUpperLimit ? "up to " : ""}${amount}, about ${bytes(total("bytes"))}`;
   return (
@@ -58,7 +58,7 @@ function Amount({ topics }: { topics: TopicDeletionPreview[] }) {
         </p>
       )}
       {isUpperLimit && <p>Compaction keeps the last record of each key.</p>}
-      {gaps.length > 0 && <p>The numbers might be too low. {gaps.slice(0, NAMES_MAX).join(" ")}</p>}
+      {omissions.length > 0 && <p>The numbers might be too low. {omissions.slice(0, NAMES_MAX).join(" ")}</p>}
     </Notice>
   );
 }

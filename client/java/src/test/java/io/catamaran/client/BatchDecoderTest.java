@@ -135,7 +135,7 @@ class BatchDecoderTest {
     assertThrows(IOException.class, () -> decode(ByteBuffer.wrap(batch)));
   }
 
-  /** With the gaps that compaction leaves. */
+  /** With the unused offsets that compaction leaves. */
   private static List<StoredRecord> randomRecords(Random random) {
     List<StoredRecord> records = new ArrayList<>();
     long offset = 2 + (random.nextLong() >>> 2 + random.nextInt(62));

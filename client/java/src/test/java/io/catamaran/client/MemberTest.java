@@ -19,7 +19,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Checks the invariants of {@link Member} in random histories. {@code -Dseeds=N} runs more of them. */
+/** Checks the invariants of {@link Member} in random scenarios. {@code -Dseeds=N} runs more of them. */
 class MemberTest {
   private static final int SEEDS = Integer.getInteger("seeds", 500);
   private static final int STEPS = 600;
@@ -29,7 +29,7 @@ class MemberTest {
     int commits = 0;
     for (int seed = 0; seed < SEEDS; seed++) {
       try {
-        commits += new History(seed).run();
+        commits += new Scenario(seed).run();
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e, e);
       }
@@ -76,7 +76,7 @@ class MemberTest {
   }
 
   /** A user, a member and a cluster, whose steps come in a random order. */
-  private static final class History {
+  private static final class Scenario {
     private final Random random;
     private final ModelBroker broker;
     private final Member member;
@@ -89,7 +89,7 @@ class MemberTest {
     private int commits; // that succeeded
     private boolean isOpen;
 
-    History(int seed) {
+    Scenario(int seed) {
       random = new Random(seed);
       broker = new ModelBroker(random);
       var settings = ConsumeRequest.Open.newBuilder().addBatchCodecs(Compression.COMPRESSION_NONE).build();

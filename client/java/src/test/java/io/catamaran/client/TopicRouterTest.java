@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Checks the invariants of {@link TopicRouter} in random histories. {@code -Dseeds=N} runs more of them. */
+/** Checks the invariants of {@link TopicRouter} in random scenarios. {@code -Dseeds=N} runs more of them. */
 class TopicRouterTest {
   private static final int SEEDS = Integer.getInteger("seeds", 500);
   private static final int STEPS = 400;
@@ -25,18 +25,18 @@ class TopicRouterTest {
     int detours = 0;
     for (int seed = 0; seed < SEEDS; seed++) {
       try {
-        History history = new History(seed);
-        history.run();
-        if (history.cluster.links.stream().skip(1).anyMatch(link -> link.dialed.contains(null))) detours++;
+        Scenario scenario = new Scenario(seed);
+        scenario.run();
+        if (scenario.cluster.links.stream().skip(1).anyMatch(link -> link.dialed.contains(null))) detours++;
       } catch (AssertionError | RuntimeException e) {
         throw new AssertionError("seed " + seed + ": " + e, e);
       }
     }
-    assertTrue(detours > SEEDS / 10, "only " + detours + " histories have a detour");
+    assertTrue(detours > SEEDS / 10, "only " + detours + " scenarios have a detour");
   }
 
   /** A user, a router and a cluster, whose steps come in a random order. */
-  private static final class History {
+  private static final class Scenario {
     private final Random random;
     private final ModelCluster cluster;
     private final TopicRouter router;
@@ -51,7 +51,7 @@ class TopicRouterTest {
     private long bufferBytes;
     private long now;
 
-    History(int seed) {
+    Scenario(int seed) {
       random = new Random(seed);
       expires = seed % 2 == 0;
       timeout = STEP_NANOS * (expires ? 10 + random.nextInt(120) : Integer.MAX_VALUE);

@@ -1,7 +1,7 @@
 // Where a restored `write` table continues, so that its versions and tokens keep rising. Pure.
 //
 // Both are offsets. A copy had the end E at the time S, so at the time T neither the original nor
-// an earlier restore of that copy is past E + kTableOffsetsPerMs * (T - S), plus the usual gap.
+// an earlier restore of that copy is past E + kTableOffsetsPerMs * (T - S), plus the usual leap.
 #pragma once
 
 #include <vector>
@@ -15,12 +15,12 @@ namespace catamaran::cli::backup {
 inline constexpr int64_t kTableOffsetsPerMs = 1'000;
 // That rate gets here in two years. It's half of what a restore accepts, so the restored table can
 // be saved and restored again, and far below the 2^53 that JavaScript's numbers hold.
-inline constexpr Offset kTableGapEndMax{int64_t{1} << 46};
+inline constexpr Offset kTableLeapEndMax{int64_t{1} << 46};
 
-struct TableGap {
+struct TableLeap {
   enum class Doubt : uint8_t { kNone, kClockIsBehind, kTooOld };
 
-  std::vector<Offset> ends;    // by partition. The broker's usual gap follows them
+  std::vector<Offset> ends;    // by partition. The broker's usual leap follows them
   Doubt doubt = Doubt::kNone;  // why that might not be enough
 };
 
@@ -29,6 +29,6 @@ std::string TableSettingOf(const Source& source);
 
 // It counts all copies that the backup has of a topic with that name, since any of them can have
 // been restored before.
-TableGap PlanTableGap(const Manifest& manifest, const Copy& copy, TimestampMs now);
+TableLeap PlanTableLeap(const Manifest& manifest, const Copy& copy, TimestampMs now);
 
 }  // namespace catamaran::cli::backup
