@@ -26,7 +26,7 @@ struct ClusterSizes {
 
   // The size of each one's largest replica. Empty ones can be missing. Never iterated.
   absl::flat_hash_map<TopicPartitionId, int64_t> partitions;
-  std::map<BrokerId, Disk> disks;  // a broker of 0.4.0 doesn't tell, and counts as having room
+  std::map<BrokerId, Disk> disks;  // a broker without an entry counts as having room
   std::set<BrokerId> silent;       // were asked in vain, and count as having none
 };
 

@@ -23,9 +23,6 @@
 namespace catamaran::metadata {
 namespace {
 
-// From this level on, the names of users' topics can start with "__".
-constexpr int32_t kFeatureLevelOfFreeNames = 5;
-
 using internal::v1::PartitionRecord;
 
 absl::Status UnknownTopic(std::string_view name) {
@@ -199,7 +196,6 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
     factor = static_cast<int32_t>(command.assignments[0].size());
   }
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.configs));
-  CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.configs, image.feature_level()));
   std::map<std::string, std::string> configs = command.configs;
   CATAMARAN_RETURN_IF_ERROR(SettleNewTable(command.name, &configs));
   CATAMARAN_RETURN_IF_ERROR(
@@ -220,11 +216,8 @@ absl::StatusOr<Decision> Decide(const CreateTopicCommand& command, const Metadat
                 command.assignments.empty() ? PlaceNew(image, limits, factor, count, random.Next())
                                             : command.assignments,
                 image, &decision.records);
-  if (NeedsMinInSync(configs, static_cast<size_t>(factor), image, limits)) {
-    configs.try_emplace(kMinInSync, kMinInSyncOfThree);
-  }
   SetFirstDurability(limits.topic_defaults, &configs);
-  if (command.internal) PinInternalSettings(static_cast<size_t>(factor), image, &configs);
+  if (command.internal) PinInternalSettings(static_cast<size_t>(factor), &configs);
   for (const auto& [name, value] : configs) {
     auto* config = decision.records.emplace_back().mutable_topic_config();
     config->set_topic_id(decision.topic.uuid.ToBytes());
@@ -360,7 +353,6 @@ absl::StatusOr<Decision> DecideTopicSettings(const UpdateTopicConfigCommand& com
   }
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(command.set));
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicConfigs(after));
-  CATAMARAN_RETURN_IF_ERROR(CheckSettingsLevel(command.set, image.feature_level()));
   AlignDurability(command.set, &after);
   if (!of_mirror) CATAMARAN_RETURN_IF_ERROR(CheckKeysArePlaced(*topic, after));
   CATAMARAN_RETURN_IF_ERROR(SettleChangedTable(*topic, limits.topic_defaults, &after));
@@ -371,10 +363,6 @@ absl::StatusOr<Decision> DecideTopicSettings(const UpdateTopicConfigCommand& com
     return ProtectionError(*topic, "this request can't end the protection");
   CATAMARAN_RETURN_IF_ERROR(
       CheckProtection(*topic, limits.topic_defaults, after, limits.topic_defaults));
-  if (topic->configs.contains(kMinInSync) &&
-      NeedsMinInSync(after, FewestReplicas(*topic), image, limits)) {
-    after[kMinInSync] = kMinInSyncOfThree;
-  }
 
   Decision decision;
   decision.topic = topic->id;
@@ -399,12 +387,6 @@ absl::StatusOr<TopicRef> FindForChange(const MetadataImage& image, const std::st
 
 absl::Status CheckNewTopicName(const std::string& name, const MetadataImage& image) {
   CATAMARAN_RETURN_IF_ERROR(ValidateTopicName(name, /*internal=*/false));
-  if (name.starts_with("__") && image.feature_level() < kFeatureLevelOfFreeNames) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     "Older brokers can't delete a topic whose name starts with '__'. Upgrade all "
-                     "brokers, then run 'catamaran cluster finalize-upgrade'.",
-                     {{"feature_level", Cat(image.feature_level())}});
-  }
   // Stricter than Kafka: command lines, including ours, would take the name for a flag.
   if (name.starts_with('-')) {
     return MakeError(Reason::kInvalidTopicName,
@@ -414,13 +396,6 @@ absl::Status CheckNewTopicName(const std::string& name, const MetadataImage& ima
                      {{"topic", name}});
   }
   return image.FindTopic(name) == nullptr ? CheckCollision(image, name) : absl::OkStatus();
-}
-
-bool NeedsMinInSync(const std::map<std::string, std::string>& configs, size_t factor,
-                    const MetadataImage& image, const ControllerLimits& limits) {
-  return image.feature_level() < kFeatureLevelOfComputedMinInSync &&
-         factor >= kMinInSyncFromReplicas && configs.count(kMinInSync) == 0 &&
-         limits.topic_defaults.count(kMinInSync) == 0;
 }
 
 absl::Status ValidateTopicName(std::string_view name, bool internal) {

@@ -12,6 +12,7 @@
 #include "metadata/image/acl_networks.h"
 #include "metadata/image/agreed_settings.h"
 #include "metadata/image/safe_defaults.h"
+#include "metadata/image/stored_levels.h"
 #include "metadata/image/topic_places.h"
 
 namespace catamaran::metadata {
@@ -43,27 +44,19 @@ absl::Status CheckBounds(const RegisterBrokerCommand& command) {
       "id, an incarnation id, and addresses and a rack within their length limits.");
 }
 
-absl::Status CheckEndpointCount(const RegisterBrokerCommand& command, int32_t level) {
+absl::Status CheckEndpointCount(const RegisterBrokerCommand& command) {
   const size_t count = command.endpoints.size();
-  const bool is_early = count <= kBrokerEndpointsWithListenersMax;
-  if (count <= kBrokerEndpointsMax || (is_early && level >= kFeatureLevelOfSecurity)) {
-    return absl::OkStatus();
-  }
-  const size_t max = is_early ? kBrokerEndpointsMax : kBrokerEndpointsWithListenersMax;
-  return MakeError(
-      is_early ? Reason::kUnsupportedVersion : Reason::kInvalidArgument,
-      Cat("Broker ", command.broker.value(), " has ", count,
-          " addresses besides the default one for clients, and the limit is ", max,
-          is_early ? Cat(" at feature level ", level,
-                         ". Start it with fewer listeners, upgrade all brokers, and run 'catamaran "
-                         "cluster finalize-upgrade'. Then add the others.")
-                   : ". Start it with fewer listeners."),
-      {{"feature_level", Cat(level)}, {"max", Cat(max)}});
+  if (count <= kBrokerEndpointsMax) return absl::OkStatus();
+  return MakeError(Reason::kInvalidArgument,
+                   Cat("Broker ", command.broker.value(), " has ", count,
+                       " addresses besides the default one for clients, and the limit is ",
+                       kBrokerEndpointsMax, ". Start it with fewer listeners."),
+                   {{"max", Cat(kBrokerEndpointsMax)}});
 }
 
 absl::Status CheckRegistration(const RegisterBrokerCommand& command, const MetadataImage& image) {
   CATAMARAN_RETURN_IF_ERROR(CheckBounds(command));
-  CATAMARAN_RETURN_IF_ERROR(CheckEndpointCount(command, image.feature_level()));
+  CATAMARAN_RETURN_IF_ERROR(CheckEndpointCount(command));
   const ClusterId cluster = image.cluster_id();
   if (!cluster.uuid.is_nil() && command.cluster != cluster) {
     return MakeError(Reason::kDirectoryMismatch,
@@ -152,6 +145,25 @@ internal::v1::BrokerChangeRecord* ChangeBroker(const BrokerInfo& broker,
   record->set_broker_id(broker.id.value());
   record->set_broker_epoch(broker.epoch);
   return record;
+}
+
+void SetForCluster(const char* name, const char* value, std::vector<Record>* records) {
+  auto* const setting = records->emplace_back().mutable_cluster_config();
+  setting->set_name(name);
+  setting->set_value(value);
+}
+
+// Adds the settings with which the raise of an older cluster's level changes nothing for its users.
+void KeepOlderBehavior(const MetadataImage& image, std::vector<Record>* records) {
+  // They might rely on a deletion erasing at once.
+  if (image.feature_level() < kStoredLevelOfTrash) SetForCluster(kTrashRetentionName, "0", records);
+  // Otherwise the upgrade would give the rights that a mirror has left out so far.
+  if (image.feature_level() < kStoredLevelOfAclNetworks &&
+      std::any_of(image.mirrors().begin(), image.mirrors().end(), [](const auto& each) {
+        return each.second.copies_acls && !each.second.is_promoted;
+      })) {
+    SetForCluster(kMirroredNetworksName, "false", records);
+  }
 }
 
 }  // namespace
@@ -271,19 +283,12 @@ absl::StatusOr<Decision> Decide(const DrainBrokerCommand& command, const Metadat
 
 absl::StatusOr<Decision> Decide(const MarkSlowDisksCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random&) {
-  if (image.feature_level() < kFeatureLevelOfSlowDisks) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("Slow disks are marked from feature level ", kFeatureLevelOfSlowDisks,
-                         " and the cluster is at ", image.feature_level(), "."),
-                     {{"feature_level", Cat(image.feature_level())}});
-  }
   Decision decision;
   decision.answer = BrokerAnswer{};
   Brokers after = image.brokers();
   for (auto& [id, broker] : after) {
     const bool is_slow = std::count(command.slow.begin(), command.slow.end(), id) > 0;
-    const bool is_full = std::count(command.full.begin(), command.full.end(), id) > 0 &&
-                         image.feature_level() >= kFeatureLevelOfIntactCopies;
+    const bool is_full = std::count(command.full.begin(), command.full.end(), id) > 0;
     if (std::exchange(broker.slow_disk, is_slow) != is_slow) {
       ChangeBroker(broker, &decision.records)->set_slow_disk(is_slow);
     }
@@ -323,14 +328,16 @@ absl::StatusOr<Decision> Decide(const RaiseFeatureLevelCommand& command, const M
     highest = broker.feature_level_max;
     oldest = id;
   }
-  const int32_t level = command.level == 0 ? highest : command.level;
-  if (level < image.feature_level()) {
+  // The registrations of an older cluster are those from before its upgrade.
+  const int32_t allowed = std::max(highest, kFeatureLevelMin);
+  const int32_t level = command.level == 0 ? allowed : command.level;
+  if (level < std::max(image.feature_level(), kFeatureLevelMin)) {
     return MakeError(Reason::kInvalidArgument,
                      Cat("The cluster uses feature level ", image.feature_level(),
                          ", which can't be lowered to ", level, "."),
                      {{"feature_level", Cat(image.feature_level())}});
   }
-  if (level > highest) {
+  if (level > allowed) {
     return MakeError(Reason::kUnsupportedVersion,
                      oldest == kNoBroker
                          ? Cat("This version supports only feature levels up to ", highest, ".")
@@ -342,29 +349,13 @@ absl::StatusOr<Decision> Decide(const RaiseFeatureLevelCommand& command, const M
   decision.answer = FeatureLevelAnswer{level};
   if (level == image.feature_level()) return decision;
   decision.records.emplace_back().mutable_feature_level()->set_metadata_level(level);
-  // The users of an older cluster might rely on a deletion erasing at once.
-  if (image.feature_level() < kFeatureLevelOfTrash && level >= kFeatureLevelOfTrash) {
-    auto* const setting = decision.records.emplace_back().mutable_cluster_config();
-    setting->set_name(kTrashRetentionName);
-    setting->set_value("0");
-  }
-  // They might also rely on records leaving after a week. The cluster's setting would override a
+  KeepOlderBehavior(image, &decision.records);
+  // Users might rely on records leaving after a week. The cluster's setting would override a
   // broker's, which can be longer.
   constexpr char kDefaultRetentionName[] = "topic.retention.ms";
   if (image.configs().keeps_a_week && level >= kFeatureLevelOfSafeDefaults &&
       !MightBeSet(image, kDefaultRetentionName)) {
-    auto* const setting = decision.records.emplace_back().mutable_cluster_config();
-    setting->set_name(kDefaultRetentionName);
-    setting->set_value(kWeekMsText);
-  }
-  // Otherwise the upgrade would give the rights that a mirror has left out so far.
-  if (image.feature_level() < kFeatureLevelOfAclNetworks && level >= kFeatureLevelOfAclNetworks &&
-      std::any_of(image.mirrors().begin(), image.mirrors().end(), [](const auto& each) {
-        return each.second.copies_acls && !each.second.is_promoted;
-      })) {
-    auto* const setting = decision.records.emplace_back().mutable_cluster_config();
-    setting->set_name(kMirroredNetworksName);
-    setting->set_value("false");
+    SetForCluster(kDefaultRetentionName, kWeekMsText, &decision.records);
   }
   return decision;
 }

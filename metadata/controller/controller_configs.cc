@@ -6,14 +6,10 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
-#include "metadata/image/acl_networks.h"
 #include "metadata/image/agreed_settings.h"
-#include "metadata/image/batch_limit.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
-#include "metadata/image/kafka_settings.h"
-#include "metadata/image/open_names.h"
 #include "metadata/image/queue_author.h"
 #include "metadata/image/retention_rules.h"
 #include "metadata/image/safe_defaults.h"
@@ -27,44 +23,24 @@ std::string NameOf(const UpdateConfigCommand& command) {
   return command.broker == kNoBroker ? "the cluster" : Cat("broker ", command.broker.value());
 }
 
-// The feature level that a command needs, and for which settings.
-std::pair<int32_t, const char*> LevelOfUpdate(const UpdateConfigCommand& command) {
+// Which of the command's settings need kFeatureLevelOfSafeDefaults. nullptr: none.
+const char* SettingsOfSafeDefaults(const UpdateConfigCommand& command) {
   const auto offsets_kept = command.set.find(kOffsetsRetentionName);
   if (offsets_kept != command.set.end() && offsets_kept->second == "-1")
-    return {kFeatureLevelOfSafeDefaults, "of committed offsets to no limit"};
-  if (command.set.contains(kBatchLimitName))
-    return {kFeatureLevelOfLargeBatches, "of large batches"};
-  if (command.set.contains(kOpenNamesName)) return {kFeatureLevelOfOpenNames, "of open names"};
-  if (command.set.contains(kMirroredNetworksName))
-    return {kFeatureLevelOfAclNetworks, "of ACLs for networks"};
-  if (command.set.contains(kTrashRetentionName) || command.set.contains(kDeletionEnabledName))
-    return {kFeatureLevelOfTrash, "of deletions"};
-  if (command.set.contains(kOffsetsRetentionName))
-    return {kFeatureLevelOfAgreedSettings, "of committed offsets"};
-  if (command.set.contains(kOldReadsPercentName)) return {kFeatureLevelOfOldReads, "of old reads"};
-  if (command.set.contains(kUserPercentName) || command.set.contains(kProducersLimitName)) {
-    return {kFeatureLevelOfBudgets, "of budgets"};
-  }
-  if (!command.group) return {kFeatureLevelOfConfigs, "at run time"};
-  if (command.set.contains(kDeadRecordsName))
-    return {kFeatureLevelOfSafeDefaults, "of dead records in queues"};
-  for (const auto& [name, value] : command.set) {
-    if (IsJobSetting(name)) return {kFeatureLevelOfJobs, "of delays, expiry and filters in queues"};
-  }
-  for (const auto& [name, value] : command.set) {
-    if (IsQueueSetting(name)) return {kFeatureLevelOfQueues, "of queues"};
-  }
-  return {kFeatureLevelOfGroupConfigs, "of groups"};
+    return "of committed offsets to no limit";
+  if (command.group && command.set.contains(kDeadRecordsName)) return "of dead records in queues";
+  return nullptr;
 }
 
 absl::Status CheckScope(const UpdateConfigCommand& command, const MetadataImage& image) {
-  const auto [level, which] = LevelOfUpdate(command);
-  if (image.feature_level() < level) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("Changing settings ", which, " needs feature level ", level,
-                         ", and the cluster uses ", image.feature_level(),
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                     {{"feature_level", Cat(image.feature_level())}});
+  const char* const which = SettingsOfSafeDefaults(command);
+  if (which != nullptr && image.feature_level() < kFeatureLevelOfSafeDefaults) {
+    return MakeError(
+        Reason::kUnsupportedVersion,
+        Cat("Changing settings ", which, " needs feature level ", kFeatureLevelOfSafeDefaults,
+            ", and the cluster uses ", image.feature_level(),
+            ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
+        {{"feature_level", Cat(image.feature_level())}});
   }
   if (command.group) return CheckConfiguredGroupId(*command.group);
   if (command.broker == kNoBroker || image.brokers().count(command.broker) > 0) {
@@ -135,20 +111,6 @@ void AddRecord(const UpdateConfigCommand& command, const std::string& owner,
   } else {
     fill(record.mutable_cluster_config());
   }
-}
-
-// A topic that had the cluster's min.insync.replicas gets the value that it would have had without.
-std::optional<TopicState> MaybeGiveMinInSync(const TopicState& topic, const MetadataImage& image,
-                                             const ControllerLimits& limits,
-                                             std::vector<Record>* records) {
-  if (!NeedsMinInSync(topic.configs, FewestReplicas(topic), image, limits)) return std::nullopt;
-  auto* config = records->emplace_back().mutable_topic_config();
-  config->set_topic_id(topic.id.uuid.ToBytes());
-  config->set_name(kMinInSync);
-  config->set_value(kMinInSyncOfThree);
-  TopicState changed = topic;
-  changed.configs[kMinInSync] = kMinInSyncOfThree;
-  return changed;
 }
 
 absl::Status WithAdvice(const absl::Status& status, std::string_view advice) {
@@ -234,11 +196,8 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
   // With a lower min.insync.replicas, eligible replicas might no longer be needed.
   DynamicConfigs configs = image.configs();
   configs.cluster.values = std::move(after);
-  CATAMARAN_RETURN_IF_ERROR(
-      CheckSettingsLevel(ClusterTopicDefaults(configs), image.feature_level()));
   ControllerLimits changed = limits;
   changed.topic_defaults = WithClusterDefaults(configs, limits.topic_defaults);
-  const bool had_minimum = WithClusterDefaults(image.configs(), {}).contains(kMinInSync);
   const TopicDefaults old_defaults = WithClusterDefaults(image.configs(), limits.topic_defaults);
   for (const TopicRef& topic : image.stored_topics()) {
     CATAMARAN_RETURN_IF_ERROR(WithAdvice(
@@ -247,22 +206,14 @@ absl::StatusOr<Decision> Decide(const UpdateConfigCommand& command, const Metada
     CATAMARAN_RETURN_IF_ERROR(WithAdvice(
         CheckTierSettings(*topic, old_defaults, topic->configs, changed.topic_defaults, image),
         AdviceIfInTrash(*topic)));
-    std::optional<TopicState> safer;
-    if (had_minimum) safer = MaybeGiveMinInSync(*topic, image, changed, &decision.records);
-    ChangePartitions(safer.has_value() ? *safer : *topic, image, changed,
-                     AfterConfigChange(image, changed.topic_defaults), &decision.records);
+    ChangePartitions(*topic, image, changed, AfterConfigChange(image, changed.topic_defaults),
+                     &decision.records);
   }
   return decision;
 }
 
 absl::StatusOr<Decision> Decide(const ReportSettingsCommand& command, const MetadataImage& image,
                                 const ControllerLimits& limits, Random&) {
-  if (image.feature_level() < kFeatureLevelOfAgreedSettings) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("Brokers report their settings from feature level ",
-                         kFeatureLevelOfAgreedSettings, " on."),
-                     {{"feature_level", Cat(image.feature_level())}});
-  }
   CATAMARAN_ASSIGN_OR_RETURN(const BrokerInfo* broker,
                              FindLife(command.broker, command.epoch, image));
   if (command.settings.size() > kReportedSettingsMax) {

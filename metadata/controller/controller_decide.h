@@ -132,8 +132,7 @@ absl::Status CheckNotFollowing(const TopicState& topic);
 
 // A topic that users can change. kInvalidTopicName, kUnknownTopic.
 absl::StatusOr<TopicRef> FindForChange(const MetadataImage& image, const std::string& name);
-// Whether a user's topic can get this name, if no topic has it. kInvalidTopicName,
-// kUnsupportedVersion.
+// Whether a user's topic can get this name, if no topic has it. kInvalidTopicName.
 absl::Status CheckNewTopicName(const std::string& name, const MetadataImage& image);
 // kTopicInUse if `topic` is protected, and would keep fewer records with these settings and
 // defaults.
@@ -145,21 +144,13 @@ absl::StatusOr<const BrokerInfo*> FindLife(BrokerId broker, int64_t epoch,
                                            const MetadataImage& image);
 // kUnknownBroker.
 absl::Status UnknownBroker(BrokerId broker);
-// kUnsupportedVersion where older brokers would misunderstand its records.
-absl::Status CheckMovesLevel(const MetadataImage& image);
 
-// Brokers below kFeatureLevelOfComputedMinInSync don't know DefaultMinInSync(). For them, the
-// controller stores it in each topic that NeedsMinInSync.
 inline constexpr char kMinInSync[] = "min.insync.replicas";
-inline constexpr char kMinInSyncOfThree[] = "2";
-inline constexpr size_t kMinInSyncFromReplicas = 3;
-bool NeedsMinInSync(const std::map<std::string, std::string>& configs, size_t factor,
-                    const MetadataImage& image, const ControllerLimits& limits);
 
 // The number of replicas of an internal topic, where `brokers` can have one.
 int32_t InternalFactor(size_t brokers, const ControllerLimits& limits);
 // Gives an internal topic with so many replicas the settings that no default must decide.
-void PinInternalSettings(size_t replicas, const MetadataImage& image, ConfigValues* configs);
+void PinInternalSettings(size_t replicas, ConfigValues* configs);
 // Whether an internal topic has fewer replicas than the brokers allow, or lacks those settings:
 // AdvanceMovesCommand fixes that.
 bool InternalTopicsNeedCare(const MetadataImage& image, const ControllerLimits& limits);

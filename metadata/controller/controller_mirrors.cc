@@ -57,7 +57,6 @@ std::vector<Command> CommandsFor(const MirrorTopicCommand& command, int32_t pres
 
 absl::Status CheckCurrent(const MirrorTopicCommand& command, const TopicState* topic,
                           const MetadataImage& image) {
-  CATAMARAN_RETURN_IF_ERROR(CheckMirrorsLevel(image));
   bool is_current = command.partition_count >= 1 &&
                     command.version == (topic == nullptr ? MetadataRevision(0) : topic->version);
   if (command.state.is_restore()) {
@@ -187,7 +186,6 @@ absl::Status CheckNotFollowing(const TopicState& topic) {
 
 absl::StatusOr<Decision> Decide(const UpdateMirrorCommand& command, const MetadataImage& image,
                                 const ControllerLimits&, Random&) {
-  CATAMARAN_RETURN_IF_ERROR(CheckMirrorsLevel(image));
   Mirror before = FindMirror(image, command.state.name).value_or(Mirror());
   const int64_t revision = std::exchange(before.revision, command.state.revision);
   if (command.removes ? revision == 0 : before == command.state) return MirrorDecision({});

@@ -173,9 +173,11 @@ void GrowInternalTopics(const MetadataImage& image, const ControllerLimits& limi
   }
 }
 
+constexpr size_t kReplicasForMinimumOfTwo = 3;
+
 // The minimum falls only when the last partition has shrunk: the moves of the others must not end
 // before two replicas have all records.
-ConfigValues SettingsOfInternal(const TopicState& topic, const MetadataImage& image) {
+ConfigValues SettingsOfInternal(const TopicState& topic) {
   size_t most = 0;
   bool moves = false;
   for (const PartitionState& state : topic.partitions) {
@@ -183,9 +185,9 @@ ConfigValues SettingsOfInternal(const TopicState& topic, const MetadataImage& im
     if (state.move) moves = true;
   }
   ConfigValues pinned = topic.configs;
-  PinInternalSettings(most, image, &pinned);
+  PinInternalSettings(most, &pinned);
   const auto minimum = topic.configs.find(kMinInSync);
-  if (moves && most < kMinInSyncFromReplicas && minimum != topic.configs.end()) {
+  if (moves && most < kReplicasForMinimumOfTwo && minimum != topic.configs.end()) {
     pinned[kMinInSync] = minimum->second;
   }
   return pinned;
@@ -350,19 +352,9 @@ class Evacuation {
 
 }  // namespace
 
-absl::Status CheckMovesLevel(const MetadataImage& image) {
-  if (image.feature_level() >= kFeatureLevelOfMoves) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat("Moving partitions needs feature level ", kFeatureLevelOfMoves,
-                       ", and the cluster uses ", image.feature_level(),
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                   {{"feature_level", Cat(image.feature_level())}});
-}
-
 absl::StatusOr<Decision> Decide(const ReassignPartitionsCommand& command,
                                 const MetadataImage& image, const ControllerLimits& limits,
                                 Random&) {
-  CATAMARAN_RETURN_IF_ERROR(CheckMovesLevel(image));
   if (command.targets.empty()) {
     return MakeError(
         Reason::kInvalidArgument,
@@ -418,7 +410,6 @@ absl::StatusOr<Decision> Decide(const DecommissionBrokerCommand& command,
                                 Random&) {
   const auto it = image.brokers().find(command.broker);
   if (it == image.brokers().end()) return UnknownBroker(command.broker);
-  CATAMARAN_RETURN_IF_ERROR(CheckMovesLevel(image));
   Decision decision;
   decision.answer = BrokerAnswer{it->second.epoch};
   if (it->second.decommissioning == command.decommissioning) return decision;
@@ -442,7 +433,7 @@ absl::StatusOr<Decision> Decide(const AdvanceMovesCommand& command, const Metada
   decision.answer = MovesAnswer{};
   for (const auto& [name, topic] : image.topics()) {
     if (!topic->internal) continue;
-    const ConfigValues pinned = SettingsOfInternal(*topic, image);
+    const ConfigValues pinned = SettingsOfInternal(*topic);
     if (pinned != topic->configs)
       ChangeTopicConfigs(*topic, pinned, image, limits, &decision.records);
   }
@@ -479,30 +470,22 @@ int32_t InternalFactor(size_t brokers, const ControllerLimits& limits) {
                   std::max(kDefaultReplicationFactorMax, limits.default_replication_factor));
 }
 
-// They are stored as settings of the topic, so that brokers of older versions obey them, too.
-void PinInternalSettings(size_t replicas, const MetadataImage& image, ConfigValues* configs) {
+void PinInternalSettings(size_t replicas, ConfigValues* configs) {
   // A coordinator's load must see each tombstone, and takes long if the log isn't compacted.
   ConfigValues pinned = {{kDurabilityName, "sync"},
                          {"delete.retention.ms", "86400000"},
                          {"min.cleanable.dirty.ratio", "0.5"},
                          {"min.compaction.lag.ms", "0"},
                          {"unclean.leader.election.enable", "false"}};
-  if (image.feature_level() >= kFeatureLevelOfSchemas) pinned = WithoutSchemaChecks(pinned);
-  // Of two replicas, one must be able to restart. An older controller would leave that 1 in place
-  // when the topic grows.
-  configs->erase(kMinInSync);
-  if (replicas >= kMinInSyncFromReplicas || image.feature_level() >= kFeatureLevelOfIntactCopies) {
-    pinned[kMinInSync] = Cat((replicas + 1) / 2);
-  }
-  for (const auto& [name, value] : pinned) (*configs)[name] = value;
+  pinned[kMinInSync] = Cat((replicas + 1) / 2);  // of two replicas, one must be able to restart
+  for (const auto& [name, value] : WithoutSchemaChecks(std::move(pinned))) (*configs)[name] = value;
 }
 
 bool InternalTopicsNeedCare(const MetadataImage& image, const ControllerLimits& limits) {
-  if (!CheckMovesLevel(image).ok()) return false;
   const auto factor = static_cast<size_t>(InternalFactor(UsableBrokers(image).size(), limits));
   for (const auto& [name, topic] : image.topics()) {
     if (!topic->internal) continue;
-    if (SettingsOfInternal(*topic, image) != topic->configs) return true;
+    if (SettingsOfInternal(*topic) != topic->configs) return true;
     for (const PartitionState& partition : topic->partitions) {
       if (!partition.move && partition.leader != kNoBroker && partition.replicas.size() < factor) {
         return true;

@@ -97,51 +97,22 @@ absl::Status CheckMember(const AlterPartitionCommand::Member& member, const Part
   return absl::OkStatus();
 }
 
-// Sets min.insync.replicas when a topic has grown to three replicas, as for a topic created with
-// three. Not before the last of its partitions has grown: a replica that is still being copied
-// can't be required yet.
-void MaybeSetMinInSync(const TopicState& topic, size_t index, const PartitionState& after,
-                       const MetadataImage& image, const ControllerLimits& limits,
-                       std::vector<Record>* records) {
-  const PartitionState& before = topic.partitions[index];
-  const bool grew =
-      before.move && !after.move && after.replicas.size() > before.move->origin.size();
-  if (!grew || NeedsMinInSync(topic.configs, before.move->origin.size(), image, limits)) return;
-  size_t smallest = after.replicas.size();
-  // Before the loop, which would otherwise read the whole topic for each of its partitions.
-  if (!NeedsMinInSync(topic.configs, smallest, image, limits)) return;
-  for (size_t i = 0; i < topic.partitions.size(); ++i) {
-    if (i != index) smallest = std::min(smallest, SettledReplicas(topic.partitions[i]).size());
-  }
-  if (!NeedsMinInSync(topic.configs, smallest, image, limits)) return;
-  auto* config = records->emplace_back().mutable_topic_config();
-  config->set_topic_id(topic.id.uuid.ToBytes());
-  config->set_name(kMinInSync);
-  config->set_value(kMinInSyncOfThree);
-}
-
 Election TakeReport(const ReportLogEndsCommand& command, const ReportLogEndsCommand::Log& log,
-                    int32_t level, Electorate electorate, PartitionState& state) {
+                    Electorate electorate, PartitionState& state) {
   const bool is_late = log.leader_epoch.value_or(state.leader_epoch) != state.leader_epoch;
   const bool leads = state.leader == command.broker;
   const bool is_compared = state.leader == kNoBroker && Counts(command.broker, state);
   if (log.verified_at || is_late || (!leads && !is_compared)) return Election::kUnchanged;
   LogEnd end{command.broker, command.epoch, log.last_epoch, log.end};
-  const bool has_details = level >= kFeatureLevelOfIntactCopies;
-  if (has_details) {
-    end.start = log.start;
-    end.earlier = log.earlier;
-    end.is_cut = log.is_cut;
-    end.is_damaged = log.is_damaged;
-    end.has_made_way = log.has_made_way;
-    ReportBounds(log.committed, log.start, state);
-  }
-  if (leads && !(has_details && log.steps_down)) return Election::kUnchanged;
+  end.start = log.start;
+  end.earlier = log.earlier;
+  end.is_cut = log.is_cut;
+  end.is_damaged = log.is_damaged;
+  end.has_made_way = log.has_made_way;
+  ReportBounds(log.committed, log.start, state);
+  if (leads && !log.steps_down) return Election::kUnchanged;
   leads ? StepDown(end, state) : ReportLogEnd(end, state);
-  // Without details, the comparison takes a log that was cut for a sound one.
-  if (log.has_waited && (has_details || !log.is_cut || electorate.unclean)) {
-    electorate.has_waited = command.broker;
-  }
+  if (log.has_waited) electorate.has_waited = command.broker;
   // The setting alone doesn't end the wait for the last-known replicas' reports.
   electorate.unclean &= !state.eligible_leader_replicas.empty();
   return Elect(electorate, state);
@@ -175,18 +146,16 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
     return MinInSync(topic, limits.topic_defaults, replicas.size());
   };
   const int32_t min_in_sync = min_of(SettledReplicas(before));
-  const bool keeps_aside = image.feature_level() >= kFeatureLevelOfAside;
   bool is_unclean = false;
   const auto note = [&](Election election) {
     if (election != Election::kMayHaveLost) return;
     is_unclean = true;
-    if (keeps_aside) after.unclean_epoch = after.leader_epoch;
+    after.unclean_epoch = after.leader_epoch;
   };
   note(change(topic, min_in_sync, after));
   const BrokerId elected = after.leader;
-  AdvanceMove(
-      {image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after,
-      /*may_end=*/!keeps_aside || is_verified || !AwaitsVerification(image.brokers(), after));
+  AdvanceMove({image.brokers(), min_in_sync}, min_of(FinalReplicas(after)), after,
+              /*may_end=*/is_verified || !AwaitsVerification(after));
   // The move has removed the successor. As in Elect(), no leader gives way to a broker that leaves.
   if (after.leader != elected && Holds(after.in_sync_replicas, before.leader)) {
     const auto next = image.brokers().find(after.leader);
@@ -205,7 +174,6 @@ void ChangePartition(const TopicState& topic, size_t index, const MetadataImage&
   Record& record = records->emplace_back();
   WriteNext(topic.id, index, after, &record);
   record.mutable_partition_change()->set_unclean(is_unclean);
-  MaybeSetMinInSync(topic, index, after, image, limits, records);
 }
 
 void ChangePartitions(const TopicState& topic, const MetadataImage& image,
@@ -358,13 +326,6 @@ absl::StatusOr<Decision> Decide(const ReportLogEndsCommand& command, const Metad
                      Cat("A report can have at most ", kLogEndsPerReport, " logs."),
                      {{"max", Cat(kLogEndsPerReport)}});
   }
-  if (image.feature_level() < kFeatureLevelOfLogEnds) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("Electing the replica with the longest log needs feature level ",
-                         kFeatureLevelOfLogEnds, ", and the cluster uses ", image.feature_level(),
-                         ". Run 'catamaran cluster finalize-upgrade', or elect a leader manually."),
-                     {{"feature_level", Cat(image.feature_level())}});
-  }
   Decision decision;
   decision.answer = BrokerAnswer{command.epoch};
   std::set<TopicPartitionId> seen;  // no duplicates: the second change would ignore the first
@@ -381,7 +342,7 @@ absl::StatusOr<Decision> Decide(const ReportLogEndsCommand& command, const Metad
         [&](const TopicState&, int32_t min_in_sync, PartitionState& state) {
           const Electorate electorate{image.brokers(), min_in_sync,
                                       AllowsUnclean(*topic, limits.topic_defaults)};
-          return TakeReport(command, log, image.feature_level(), electorate, state);
+          return TakeReport(command, log, electorate, state);
         },
         &decision.records, is_verified);
   }

@@ -98,7 +98,7 @@ absl::StatusOr<StoredSchema> Identified(const SchemaState& state, StoredSchema w
 // See RegisterSchemaCommand::replaces_text.
 void ReplaceText(const MetadataImage& image, const RegisterSchemaCommand& command, int32_t id,
                  std::vector<Record>* records) {
-  if (!command.replaces_text || image.feature_level() < kFeatureLevelOfForeignSchemas) return;
+  if (!command.replaces_text) return;
   StoredSchema stored = *image.schemas().schemas.Get(id);
   if (stored.fingerprint != command.schema.fingerprint || stored.text == command.schema.text)
     return;
@@ -185,7 +185,6 @@ absl::Status CheckNoVersions(const SchemaState& state, std::string_view subject)
 
 absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const MetadataImage& image,
                                 const ControllerLimits&, Random&) {
-  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(image.feature_level()));
   CATAMARAN_RETURN_IF_ERROR(CheckSubject(command.subject));
   CATAMARAN_RETURN_IF_ERROR(CheckStoredSchema(command.schema));
   if (const StoredSchema& sent = command.schema;
@@ -213,17 +212,15 @@ absl::StatusOr<Decision> Decide(const RegisterSchemaCommand& command, const Meta
         CheckRegistryRoom(state.bytes + stored.bytes(), kSchemaBytesMax, "bytes"));
     WriteSchema(stored, decision.records.emplace_back().mutable_schema());
   }
-  const bool has_times = image.feature_level() >= kFeatureLevelOfForeignSchemas;
-  WriteSchemaVersion({command.subject, version, stored.id, /*deleted=*/false, owner,
-                      has_times ? command.registered_at_ms : 0},
-                     decision.records.emplace_back().mutable_schema_version());
+  WriteSchemaVersion(
+      {command.subject, version, stored.id, /*deleted=*/false, owner, command.registered_at_ms},
+      decision.records.emplace_back().mutable_schema_version());
   decision.answer = SchemaAnswer{version, stored.id, /*created=*/true};
   return decision;
 }
 
 absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const MetadataImage& image,
                                 const ControllerLimits&, Random&) {
-  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(image.feature_level()));
   CATAMARAN_RETURN_IF_ERROR(CheckSubject(command.subject));
   const SchemaState& state = image.schemas();
   CATAMARAN_RETURN_IF_ERROR(CheckSubjectWritable(state, command.subject));
@@ -262,7 +259,6 @@ absl::StatusOr<Decision> Decide(const DeleteSchemasCommand& command, const Metad
 absl::StatusOr<Decision> Decide(const UpdateSchemaSettingsCommand& command,
                                 const MetadataImage& image, const ControllerLimits&, Random&) {
   const SchemaSettings& set = command.set;
-  CATAMARAN_RETURN_IF_ERROR(CheckLevelOfSettings(image.feature_level(), set));
   CATAMARAN_RETURN_IF_ERROR(CheckSchemaSettings(set));
   const SchemaState& state = image.schemas();
   const SchemaSettings before = OwnSettings(state, set.subject);

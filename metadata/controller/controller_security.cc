@@ -11,7 +11,6 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "metadata/controller/controller_decide.h"
-#include "metadata/image/acl_networks.h"
 #include "metadata/image/budgets.h"
 #include "metadata/image/open_names.h"
 #include "metadata/image/security_records.h"
@@ -109,16 +108,6 @@ absl::Status TooManyRights() {
                    "Nothing was changed. Remove some of them first.");
 }
 
-absl::Status CheckNetworksLevel(const std::vector<Acl>& added, int32_t level) {
-  const auto network = absl::c_find_if(added, NamesNetwork);
-  if (level >= kFeatureLevelOfAclNetworks || network == added.end()) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat("An ACL for the network ", network->host, " needs feature level ",
-                       kFeatureLevelOfAclNetworks, ", and the cluster uses ", level,
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                   {{"feature_level", Cat(level)}});
-}
-
 // A mirror removes only its own ACLs, and keeps the source's spellings of a host apart.
 bool CanRemove(const Acl& filter, const Acl& acl) {
   return filter.mirror.empty() ||
@@ -213,7 +202,6 @@ absl::Status DecideQuotas(const std::vector<QuotaChange>& changes,
 
 absl::Status DecideLogout(const Logout& logout, TimestampMs now, const MetadataImage& image,
                           std::vector<Record>* records) {
-  CATAMARAN_RETURN_IF_ERROR(CheckBudgetsLevel(image.feature_level(), "Revoking a token"));
   const SecurityState::Logouts& logouts = *image.security()->logouts;
   if (logouts.contains(logout)) return absl::OkStatus();
   int64_t own_growth = 1;
@@ -235,15 +223,7 @@ absl::Status DecideLogout(const Logout& logout, TimestampMs now, const MetadataI
 
 absl::StatusOr<Decision> Decide(const UpdateSecurityCommand& command, const MetadataImage& image,
                                 const ControllerLimits&, Random&) {
-  if (image.feature_level() < kFeatureLevelOfSecurity) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("Users, ACLs and quotas need feature level ", kFeatureLevelOfSecurity,
-                         ", and the cluster uses ", image.feature_level(),
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                     {{"feature_level", Cat(image.feature_level())}});
-  }
   CATAMARAN_RETURN_IF_ERROR(CheckSecurityCommand(command));
-  CATAMARAN_RETURN_IF_ERROR(CheckNetworksLevel(command.add_acls, image.feature_level()));
   const SecurityState& security = *image.security();
   Decision decision;
   if (security.secret.empty() && !command.secret.empty()) {

@@ -38,11 +38,7 @@ absl::StatusOr<Decision> Decide(const UpdateTierCommand& command, const Metadata
   TierState state = command.state.value_or(TierState());
   state.revision = image.revision().value() + 1;
   const bool is_unwanted = !before && RulesOutTier(*image.FindTopic(topic), image);
-  const bool is_early =
-      (!state.runs.empty() && image.feature_level() < kFeatureLevelOfHistories) ||
-      (state.released_times != TimeBound() && image.feature_level() < kFeatureLevelOfReleasedTimes);
-  if (!image.bucket() || is_unwanted || is_early ||
-      !CanFollow(before, command.state ? state : TierRef())) {
+  if (!image.bucket() || is_unwanted || !CanFollow(before, command.state ? state : TierRef())) {
     return MakeError(Reason::kInvalidArgument, "The partition's tier can't get this state.");
   }
   Decision decision{.answer = TierAnswer{state.revision}};
@@ -61,7 +57,6 @@ absl::StatusOr<Decision> Decide(const UpdateTierCommand& command, const Metadata
 
 absl::StatusOr<Decision> Decide(const UpdateBucketCommand& command, const MetadataImage& image,
                                 const ControllerLimits&, Random&) {
-  CATAMARAN_RETURN_IF_ERROR(CheckTiersLevel(image));
   BucketState state = command.state;
   CATAMARAN_RETURN_IF_ERROR(
       CheckTierRevision(state.revision, image.bucket() ? image.bucket()->revision : 0));
@@ -70,8 +65,7 @@ absl::StatusOr<Decision> Decide(const UpdateBucketCommand& command, const Metada
                      Cat("The bucket has more than ", kCatalogsMax,
                          " catalogs. Delete old objects in its folder 'catalog', and retry."));
   }
-  if (state.abandoned.size() >
-      (image.feature_level() < kFeatureLevelOfHistories ? 0 : kAbandonedCatalogsMax)) {
+  if (state.abandoned.size() > kAbandonedCatalogsMax) {
     return MakeError(Reason::kInvalidArgument, "The bucket can't get this state.");
   }
   state.revision = image.revision().value() + 1;

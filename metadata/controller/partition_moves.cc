@@ -78,13 +78,8 @@ void BeginCopying(PartitionState& state) {
   }
 }
 
-bool AwaitsVerification(const std::map<BrokerId, BrokerInfo>& brokers,
-                        const PartitionState& state) {
-  const auto would_verify = [&](BrokerId id) {
-    const auto it = brokers.find(id);
-    return it != brokers.end() && it->second.feature_level_max >= kLevelOfVerifyingBrokers &&
-           MustVerifyForMove(id, state);
-  };
+bool AwaitsVerification(const PartitionState& state) {
+  const auto would_verify = [&state](BrokerId id) { return MustVerifyForMove(id, state); };
   return OnlyRemovesReplicas(state) ||
          std::any_of(state.in_sync_replicas.begin(), state.in_sync_replicas.end(), would_verify);
 }

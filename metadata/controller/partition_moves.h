@@ -17,7 +17,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -41,7 +40,7 @@ void SetTarget(const BrokerList& target, PartitionState& state);
 void BeginCopying(PartitionState& state);
 
 // Whether the move can't end before a replica has verified its log (see MustVerifyForMove).
-bool AwaitsVerification(const std::map<BrokerId, BrokerInfo>& brokers, const PartitionState& state);
+bool AwaitsVerification(const PartitionState& state);
 
 // Ends the move if possible, and removes replicas that are neither in the original nor in the
 // target list. `electorate.min_in_sync` applies until the end, and `min_in_sync_after` afterwards.

@@ -42,7 +42,6 @@ void AddDeletion(const TopicState& topic, const std::string& principal, int64_t 
 }
 
 int64_t TrashRetentionMs(const MetadataImage& image) {
-  if (image.feature_level() < kFeatureLevelOfTrash) return 0;
   return DynamicNumber(image.configs(), kNoBroker, kTrashRetentionName)
       .value_or(kTrashRetentionDefaultMs);
 }

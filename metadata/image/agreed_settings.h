@@ -23,8 +23,6 @@ class BrokerSettingsRecord;
 
 namespace catamaran::metadata {
 
-// From this level on, brokers report their settings, and the agreed ones count.
-inline constexpr int32_t kFeatureLevelOfAgreedSettings = 19;
 inline constexpr size_t kReportedSettingsMax = 256;
 
 inline constexpr char kOffsetsRetentionName[] = "groups.offsets_retention_ms";

@@ -8,9 +8,6 @@
 
 namespace catamaran::metadata {
 
-// From this level on, backups can be restored. An older broker would search the bucket instead.
-inline constexpr int32_t kFeatureLevelOfBackups = 19;
-
 // Persisted, never change.
 inline constexpr char kBackupPrefix[] = "backup/";
 inline constexpr char kBackupReplicas[] = "replication.factor";

@@ -10,10 +10,6 @@
 
 namespace catamaran::metadata {
 
-// From this level on, `limits.batch_bytes` can allow batches above 8 MiB, which go to other
-// replicas in pieces.
-inline constexpr int32_t kFeatureLevelOfLargeBatches = 22;
-
 inline constexpr char kBatchLimitName[] = "limits.batch_bytes";
 inline constexpr int64_t kBatchLimitMax = 100 << 20;
 

@@ -3,8 +3,6 @@
 #include <map>
 #include <utility>
 
-#include "base/error.h"
-#include "base/text.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/group_config.h"
 
@@ -58,15 +56,6 @@ std::vector<BudgetUse> BudgetUses(const MetadataImage& image) {
     uses.push_back({key.first, key.second, count, BudgetOf(SharedLimitOf(key.second), percent)});
   }
   return uses;
-}
-
-absl::Status CheckBudgetsLevel(int32_t feature_level, std::string_view what) {
-  if (feature_level >= kFeatureLevelOfBudgets) return absl::OkStatus();
-  return MakeError(
-      Reason::kUnsupportedVersion,
-      Cat(what, " needs feature level ", kFeatureLevelOfBudgets, ", and the cluster uses ",
-          feature_level, ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-      {{"feature_level", Cat(feature_level)}});
 }
 
 }  // namespace catamaran::metadata

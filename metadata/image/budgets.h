@@ -19,7 +19,5 @@ int32_t BudgetPercent(const MetadataImage& image);
 absl::Status CheckBudget(const MetadataImage& image, const std::string& owner, BudgetKind kind,
                          int64_t growth);
 std::vector<BudgetUse> BudgetUses(const MetadataImage& image);
-// kUnsupportedVersion. `what`: the subject of a sentence.
-absl::Status CheckBudgetsLevel(int32_t feature_level, std::string_view what);
 
 }  // namespace catamaran::metadata

@@ -40,7 +40,7 @@ struct DeleteTopicCommand {
 };
 
 // Gives a topic in the trash a name again. kUnknownTopic, kTopicExists, kPermissionDenied,
-// kUnsupportedVersion, and with `swap` the errors of a deletion.
+// and with `swap` the errors of a deletion.
 struct UndeleteTopicCommand {
   std::string name;
   std::optional<TopicId> id = {};  // absent: the one of this name that was deleted last
@@ -63,8 +63,7 @@ struct TendTrashCommand {
   size_t for_room = 0;  // so many of those
 };
 
-// A broker's own values of the settings that all must agree on (agreed_settings.h). kFencedEpoch,
-// kUnsupportedVersion.
+// A broker's own values of the settings that all must agree on (agreed_settings.h). kFencedEpoch.
 struct ReportSettingsCommand {
   BrokerId broker = kNoBroker;
   int64_t epoch = 0;
@@ -179,7 +178,7 @@ struct AlterPartitionCommand {
 
 // The logs of a broker's partitions without a leader, which are compared before one leads
 // (log_comparison.h). A leader reports its bounds while too few replicas are in sync, and its log
-// if it must not lead with it. kFencedEpoch for another registration; kUnsupportedVersion.
+// if it must not lead with it. kFencedEpoch for another registration.
 struct ReportLogEndsCommand {
   struct Log {
     TopicPartitionId partition;
@@ -188,7 +187,7 @@ struct ReportLogEndsCommand {
     // Set: the partition has a leader, and this log was verified for the move that the partition
     // had at this partition epoch (MustVerifyForMove).
     std::optional<int32_t> verified_at = {};
-    // A report of another leader epoch is ignored. Older versions send neither it nor the rest.
+    // A report of another leader epoch is ignored.
     std::optional<LeaderEpoch> leader_epoch = {};
     Offset start{0};  // this and the next four as in LogEnd
     std::vector<LogMark> earlier = {};
@@ -209,7 +208,7 @@ inline constexpr size_t kLogEndsPerReport = 1'000;  // at most
 // has the target, or is being moved there, the command succeeds without a change. kUnknownTopic,
 // kTopicIdMismatch, kUnknownPartition, kUnknownBroker, kInvalidArgument, kNotEnoughReplicas (a
 // broker that would get a replica is fenced, draining or being decommissioned),
-// kReassignmentInProgress and kVersionMismatch (`expected`), kLimitExceeded, kUnsupportedVersion.
+// kReassignmentInProgress and kVersionMismatch (`expected`), kLimitExceeded.
 struct ReassignPartitionsCommand {
   struct Target {
     std::string topic;
@@ -228,7 +227,7 @@ struct ReassignPartitionsCommand {
 // move to other brokers, then it leaves the metadata quorum and is removed from the cluster. Or
 // cancels that. Reassignments that have started then continue. kUnknownBroker,
 // kReplicationUnavailable (too few other brokers), kBrokerNotEmpty (it has the only replica of a
-// partition, and is down), kUnsupportedVersion.
+// partition, and is down).
 struct DecommissionBrokerCommand {
   BrokerId broker = kNoBroker;
   bool decommissioning = true;
@@ -248,14 +247,15 @@ struct RemoveBrokerCommand {
 };
 
 // The controller sends this to itself. Sets the brokers that have slow or full disks
-// (slow_disks.h). If possible, partitions stop waiting for them. kUnsupportedVersion.
+// (slow_disks.h). If possible, partitions stop waiting for them.
 struct MarkSlowDisksCommand {
   std::vector<BrokerId> slow;
-  std::vector<BrokerId> full = {};  // ignored below kFeatureLevelOfIntactCopies
+  std::vector<BrokerId> full = {};
 };
 
 // Allows metadata records of a newer feature level, which older versions can't read. The level
-// never falls. kUnsupportedVersion: a registered broker doesn't support it.
+// never falls. kUnsupportedVersion: a registered broker doesn't support it. The leader of an older
+// cluster sends this to itself, with kFeatureLevelMin (metadata/controller/roll_call.h).
 struct RaiseFeatureLevelCommand {
   int32_t level = 0;  // 0: the highest one that all registered brokers support
 };
@@ -348,9 +348,7 @@ inline constexpr size_t kRequestIdBytesMax = 36;
 inline constexpr int64_t kProducerIdsPerBlock = 1'000;
 inline constexpr size_t kBrokerAddressBytesMax = 300;
 inline constexpr size_t kBrokerRackBytesMax = 128;
-inline constexpr size_t kBrokerEndpointsMax = 8;
-// From kFeatureLevelOfSecurity on.
-inline constexpr size_t kBrokerEndpointsWithListenersMax = 32;
+inline constexpr size_t kBrokerEndpointsMax = 32;
 inline constexpr size_t kMovesMax = 10'000;  // in progress or waiting, and in one command
 inline constexpr size_t kReplicasPerPartitionMax = 100;
 

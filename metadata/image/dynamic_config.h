@@ -22,8 +22,6 @@ namespace catamaran::metadata {
 // For example, "topic.retention.ms" is the default for topics that don't set retention.ms.
 inline constexpr std::string_view kTopicDefaultPrefix = "topic.";
 inline constexpr char kOldReadsPercentName[] = "storage.old_reads_percent";
-// A broker of an earlier level doesn't know that setting.
-inline constexpr int32_t kFeatureLevelOfOldReads = 14;
 
 struct DynamicSetting {
   ConfigDefinition definition;

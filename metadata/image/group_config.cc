@@ -303,8 +303,8 @@ QueueConfig EffectiveQueueConfig(const ConfigValues& configs) {
 ConfigValues DefaultsOfNewQueue(int32_t feature_level) {
   ConfigValues values = {{kQueueStartName, "earliest"},
                          {"share.isolation.level", "read_committed"},
-                         {kQueueBackoffName, "1000,5000,30000,120000"}};
-  if (feature_level >= kFeatureLevelOfJobs) values[kQueueTimesName] = "headers";
+                         {kQueueBackoffName, "1000,5000,30000,120000"},
+                         {kQueueTimesName, "headers"}};
   if (feature_level >= kFeatureLevelOfSafeDefaults) values[kDeadRecordsName] = "keep";
   return values;
 }

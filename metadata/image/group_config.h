@@ -38,14 +38,10 @@ GroupConfig EffectiveGroupConfig(const ConfigValues& configs);
 inline constexpr char kQueueTopicsName[] = "share.topics";
 inline constexpr char kDeadLetterTopicName[] = "errors.deadletterqueue.topic.name";
 
-// These need kFeatureLevelOfQueues.
 inline bool IsQueueSetting(std::string_view name) {
   return name.starts_with("share.") || name.starts_with("errors.deadletterqueue.");
 }
 
-// From this level on, queues can delay, expire and filter their records, and their positions can
-// say which jobs are finished.
-inline constexpr int32_t kFeatureLevelOfJobs = 23;
 inline constexpr char kQueueTimesName[] = "share.times";
 inline constexpr char kQueueDelayName[] = "share.delay.ms";
 inline constexpr char kQueueExpiryName[] = "share.expiry.ms";

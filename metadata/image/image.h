@@ -45,7 +45,7 @@ struct LogEnd {
   int64_t broker_epoch = 0;
   LeaderEpoch last_epoch{-1};  // of its last batch
   Offset end{0};               // kUnreadableLogEnd: the log can't be read
-  // The others from feature level 11 on.
+  // The others have their defaults in a report that was stored below feature level 11.
   Offset start{0};
   // Where its latest epochs before the last one end, the oldest first. The first mark has no epoch,
   // and says where the oldest of them begins.

@@ -7,17 +7,11 @@
 #include <cstdint>
 #include <string>
 
-#include "absl/status/status.h"
 #include "metadata/image/config_values.h"
 
 namespace catamaran::metadata {
 
 inline constexpr char kFlushMessagesName[] = "flush.messages";
-
-// From this level on, topics can have all settings and values that Kafka accepts.
-inline constexpr int32_t kFeatureLevelOfKafkaSettings = 4;
-// From this level on, a value can have more than 16 KiB.
-inline constexpr int32_t kFeatureLevelOfLongValues = 5;
 
 // Settings of a topic that checks no schemas, whatever the defaults are.
 inline ConfigValues WithoutSchemaChecks(ConfigValues configs) {
@@ -27,10 +21,6 @@ inline ConfigValues WithoutSchemaChecks(ConfigValues configs) {
                   {"schema.validation.value", "off"}});
   return configs;
 }
-
-// kUnsupportedVersion if a broker at `feature_level` might not read one of these valid topic
-// settings. It would use the default, and so might delete records that the others keep.
-absl::Status CheckSettingsLevel(const ConfigValues& configs, int32_t feature_level);
 
 // Adds the durability to a new topic's `configs`, unless they have one. It comes from their
 // flush.messages=1, else from `defaults` in the same way. Adds nothing if none of these is set.

@@ -14,7 +14,7 @@ inline constexpr size_t kReignsKept = 10'000;
 
 // The writer of an entry.
 struct Author {
-  uint64_t reign = 0;    // 0: before kFeatureLevelOfReigns
+  uint64_t reign = 0;    // 0: before kStoredLevelOfReigns
   uint64_t follows = 0;  // the reign of the last entry that it had applied
 };
 

@@ -46,12 +46,6 @@ std::vector<const LogEnd*> Longest(std::vector<const LogEnd*> logs) {
 
 }  // namespace
 
-bool AllCompareLogs(const std::map<BrokerId, BrokerInfo>& brokers) {
-  return std::all_of(brokers.begin(), brokers.end(), [](const auto& each) {
-    return each.second.feature_level_max >= kFeatureLevelOfIntactCopies;
-  });
-}
-
 const LogEnd* FindLogEnd(const std::map<BrokerId, BrokerInfo>& brokers, BrokerId broker,
                          const PartitionState& state) {
   const auto registered = brokers.find(broker);

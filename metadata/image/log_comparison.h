@@ -27,9 +27,6 @@ struct LogComparison {
 LogComparison CompareLogs(const std::map<BrokerId, BrokerInfo>& brokers,
                           const PartitionState& state, bool candidates_stay = true);
 
-// Older versions neither say whether they have waited, nor understand an unreadable log.
-bool AllCompareLogs(const std::map<BrokerId, BrokerInfo>& brokers);
-
 // A sole replica checks its own log, and steps down if necessary.
 inline bool LeadsUncompared(const PartitionState& state) {
   return state.replicas.size() == 1 && state.log_ends.empty();

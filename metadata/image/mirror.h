@@ -196,7 +196,7 @@ struct FeedState {
 };
 
 // `state` has the revision of the state that it replaces, or 0. kVersionMismatch, kTopicInUse,
-// kLimitExceeded, kUnsupportedVersion.
+// kLimitExceeded.
 struct UpdateMirrorCommand {
   Mirror state;
   bool removes = false;

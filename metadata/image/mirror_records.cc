@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "metadata/image/replay_state.h"
+#include "metadata/image/stored_levels.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -118,15 +119,6 @@ void HashMirrors(const MetadataImage& image, StableHash& hash) {
   }
 }
 
-absl::Status CheckMirrorsLevel(const MetadataImage& image) {
-  if (image.feature_level() >= kFeatureLevelOfMirrors) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat("Mirrors need feature level ", kFeatureLevelOfMirrors,
-                       ", and the cluster uses ", image.feature_level(),
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                   {{"feature_level", Cat(image.feature_level())}});
-}
-
 absl::StatusOr<Mirror> FindMirror(const MetadataImage& image, const std::string& name) {
   if (image.mirrors().contains(name)) return image.mirrors().at(name);
   return MakeError(Reason::kInvalidArgument,
@@ -163,7 +155,7 @@ int64_t CountChanges(const TopicState& topic) {
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::MirrorRecord& record) {
-  if (next.feature_level_ < kFeatureLevelOfMirrors) return Corrupt("its feature level isn't set");
+  if (next.feature_level_ < kStoredLevelOfMirrors) return Corrupt("its feature level isn't set");
   const std::optional<UpdateMirrorCommand> change = FromMessage(MapMirror, record);
   if (!change) return Corrupt("a mirror is malformed");
   std::map<std::string, Mirror> all = next.mirrors();

@@ -18,8 +18,6 @@ void WriteFeed(TopicPartitionId id, const FeedState& state, internal::v1::Metada
 // Adds nothing for a cluster that never had a mirror.
 void HashMirrors(const MetadataImage& image, StableHash& hash);
 
-// kUnsupportedVersion.
-absl::Status CheckMirrorsLevel(const MetadataImage& image);
 // kInvalidArgument.
 absl::StatusOr<Mirror> FindMirror(const MetadataImage& image, const std::string& name);
 // kUnknownTopic.

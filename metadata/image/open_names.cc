@@ -45,8 +45,7 @@ bool IsNameOfInternalTopic(std::string_view name) {
 }  // namespace
 
 bool HasOpenNames(const MetadataImage& image) {
-  return image.feature_level() >= kFeatureLevelOfOpenNames &&
-         DynamicValue(image.configs(), kNoBroker, kOpenNamesName) == "true";
+  return DynamicValue(image.configs(), kNoBroker, kOpenNamesName) == "true";
 }
 
 bool IsOpenTopic(const MetadataImage& image, std::string_view name) {

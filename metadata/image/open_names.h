@@ -5,7 +5,6 @@
 // The rules are A5 to A7 in broker/security/README.md. Thread-safe (pure).
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 
 #include "absl/status/status.h"
@@ -13,8 +12,6 @@
 
 namespace catamaran::metadata {
 
-// From this level on, the setting can be set.
-inline constexpr int32_t kFeatureLevelOfOpenNames = 22;
 inline constexpr char kOpenNamesName[] = "allow.everyone.if.no.acl.found";
 
 // Whether the setting is on.

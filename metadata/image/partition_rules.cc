@@ -181,8 +181,8 @@ std::pair<BrokerId, Election> ChooseByLogs(const Electorate& electorate, Partiti
 std::pair<BrokerId, Election> ChooseOutOfSync(const Electorate& electorate, PartitionState& state) {
   const BrokerId eligible = FirstOf(state.eligible_leader_replicas, electorate, state);
   if (eligible != kNoBroker) {
-    const bool compares = !LeadsUncompared(state) && AllCompareLogs(electorate.brokers);
-    return compares ? ChooseByLogs(electorate, state) : std::pair(eligible, Election::kChanged);
+    return LeadsUncompared(state) ? std::pair(eligible, Election::kChanged)
+                                  : ChooseByLogs(electorate, state);
   }
   const auto& known = state.last_known_eligible;
   const auto is_back = [&electorate](BrokerId id) { return IsActive(electorate, id); };

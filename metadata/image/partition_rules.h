@@ -72,9 +72,6 @@ bool OnlyRemovesReplicas(const PartitionState& state);
 // Whether all new replicas of its move are in sync, and the move's end would remove a replica that
 // counts, and leave only one in sync.
 bool LeavesOneCopy(const PartitionState& state);
-// Brokers that support this feature level verify their logs in the second case, too. That needs no
-// new message, so it doesn't wait until the cluster uses the level.
-inline constexpr int32_t kLevelOfVerifyingBrokers = 18;
 
 // Whether the move waits for one of the two reasons, and `broker` can end the wait.
 bool MustVerifyForMove(BrokerId broker, const PartitionState& state);

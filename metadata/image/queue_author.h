@@ -1,5 +1,5 @@
-// Who has set up a queue's dead letters is stored among its settings, from kFeatureLevelOfBudgets
-// on. No client can list or set it (broker/queue/service/author.h).
+// Who has set up a queue's dead letters is stored among its settings. No client can list or set
+// it (broker/queue/service/author.h).
 #pragma once
 
 namespace catamaran::metadata {

@@ -4,6 +4,7 @@
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay_state.h"
 #include "metadata/image/safe_defaults.h"
+#include "metadata/image/stored_levels.h"
 
 namespace catamaran::metadata {
 
@@ -117,7 +118,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerChangeRecord&
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerSettingsRecord& record) {
-  if (next.feature_level_ < kFeatureLevelOfAgreedSettings)
+  if (next.feature_level_ < kStoredLevelOfAgreedSettings)
     return Corrupt("its feature level isn't set");
   const auto it = OwnBrokers().find(BrokerId(record.broker_id()));
   if (it == brokers->end()) return Corrupt("the settings of a broker that isn't there");
@@ -127,7 +128,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::BrokerSettingsRecor
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::AgreedSettingsRecord& record) {
-  if (next.feature_level_ < kFeatureLevelOfAgreedSettings)
+  if (next.feature_level_ < kStoredLevelOfAgreedSettings)
     return Corrupt("its feature level isn't set");
   (void)OwnConfigs(kNoBroker);  // subscribers see a change of the cluster's settings
   configs->agreed = ReadAgreedSettings(record);
@@ -173,7 +174,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::FeatureLevelRecord&
                          ". Start a newer version."),
                      {{"feature_level", Cat(level)}, {"max", Cat(kFeatureLevelMax)}});
   }
-  if (level < kFeatureLevelMin || level < next.feature_level_) {
+  if (level < kStoredLevelMin || level < next.feature_level_) {
     return Corrupt("the feature level falls");
   }
   next.feature_level_ = level;
@@ -195,7 +196,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::StateHashRecord& re
 }
 
 absl::Status ImageBuilder::State::ReplaySecurity(const Record& record) {
-  const int32_t level = record.has_logout() ? kFeatureLevelOfBudgets : kFeatureLevelOfSecurity;
+  const int32_t level = record.has_logout() ? kStoredLevelOfLogouts : kStoredLevelOfSecurity;
   if (next.feature_level_ < level) return Corrupt("its feature level isn't set");
   const auto revision = loading_snapshot ? std::nullopt : std::optional(next.revision_);
   if (security.Replay(record, revision, &next.security_)) return absl::OkStatus();
@@ -203,7 +204,7 @@ absl::Status ImageBuilder::State::ReplaySecurity(const Record& record) {
 }
 
 absl::Status ImageBuilder::State::ReplaySchemas(const Record& record) {
-  if (next.feature_level_ < kFeatureLevelOfSchemas) return Corrupt("its feature level isn't set");
+  if (next.feature_level_ < kStoredLevelOfSchemas) return Corrupt("its feature level isn't set");
   if (schemas == nullptr) schemas = std::make_shared<SchemaEdit>(&next.schemas_);
   if (schemas->Replay(record)) return absl::OkStatus();
   return Corrupt("a schema, a version or their settings are malformed or don't fit");

@@ -1,6 +1,7 @@
 // Replays the records of topics and partitions.
 #include "metadata/image/partition_codec.h"
 #include "metadata/image/replay_state.h"
+#include "metadata/image/stored_levels.h"
 #include "metadata/image/topic_config.h"
 #include "metadata/image/topic_places.h"
 
@@ -108,7 +109,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TopicRemovedRecord&
     Count(partition, -1);
     NoteMove({*id, PartitionIndex(index++)}, false);
   }
-  if (next.feature_level_ >= kFeatureLevelOfMoves) NoteRemoved(*id);
+  if (next.feature_level_ >= kStoredLevelOfRemovedTopics) NoteRemoved(*id);
   Unlist(*topic);
   OwnTopics().by_id.Erase(*id);
   touched.erase(*id);
@@ -120,7 +121,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TopicRemovedRecord&
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::TopicPlaceRecord& record) {
-  if (next.feature_level_ < kFeatureLevelOfTrash) return Corrupt("its feature level isn't set");
+  if (next.feature_level_ < kStoredLevelOfTrash) return Corrupt("its feature level isn't set");
   TopicEdit* edit = Touch(record.topic_id());
   if (edit == nullptr) return Corrupt("the place of a topic that isn't there");
   TopicState& topic = *edit->topic;

@@ -31,14 +31,6 @@ bool IsPlainName(std::string_view name, size_t bytes_max) {
          std::none_of(name.begin(), name.end(), is_control);
 }
 
-absl::Status CheckLevelForSchemas(int32_t feature_level, int32_t needed, std::string_view needs) {
-  if (feature_level >= needed) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat(needs, " feature level ", needed, ", and the cluster uses ", feature_level,
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                   {{"feature_level", Cat(feature_level)}});
-}
-
 SchemaRef UnlessRemoved(SchemaRef schema) {
   return schema != nullptr && !schema->text.empty() ? schema : nullptr;
 }
@@ -54,23 +46,6 @@ std::string SubjectInWords(std::string_view subject) {
   if (subject.empty()) return "the registry";
   const bool is_plain = IsPlainName(subject, kSubjectBytesMax);
   return Cat("subject '", is_plain ? std::string(subject) : Shown(subject.substr(0, 100)), "'");
-}
-
-absl::Status CheckSchemasLevel(int32_t feature_level) {
-  return CheckLevelForSchemas(feature_level, kFeatureLevelOfSchemas, "Schemas need");
-}
-
-absl::Status CheckForeignSchemasLevel(int32_t feature_level, std::string_view what) {
-  return CheckLevelForSchemas(feature_level, kFeatureLevelOfForeignSchemas, Cat(what, " needs"));
-}
-
-absl::Status CheckLevelOfSettings(int32_t feature_level, const SchemaSettings& settings) {
-  CATAMARAN_RETURN_IF_ERROR(CheckSchemasLevel(feature_level));
-  if (settings.last_reserved_id != 0) {
-    return CheckForeignSchemasLevel(feature_level, "Reserving ids");
-  }
-  if (!settings.validate_new.has_value()) return absl::OkStatus();
-  return CheckForeignSchemasLevel(feature_level, "The setting for the validation of new schemas");
 }
 
 absl::Status CheckSubject(std::string_view subject) {

@@ -46,11 +46,6 @@ inline constexpr const char* kCompatibilityNames[] = {
 inline constexpr const char* kSchemaModeNames[] = {"", "READWRITE", "READONLY", "READONLY_OVERRIDE",
                                                    "IMPORT"};
 
-// These fail with kUnsupportedVersion. `what` starts the error's sentence.
-absl::Status CheckSchemasLevel(int32_t feature_level);
-absl::Status CheckForeignSchemasLevel(int32_t feature_level, std::string_view what);
-absl::Status CheckLevelOfSettings(int32_t feature_level, const SchemaSettings& settings);
-
 // These check the form of what comes from outside.
 absl::Status CheckSubject(std::string_view subject);
 absl::Status CheckSchemaSettings(const SchemaSettings& settings);

@@ -125,7 +125,7 @@ struct QuotaChange {
   std::map<QuotaKind, std::optional<double>> limits;  // nullopt removes it
 };
 
-// All or nothing. kInvalidArgument, kUnknownUser, kUserExists, kLimitExceeded, kUnsupportedVersion.
+// All or nothing. kInvalidArgument, kUnknownUser, kUserExists, kLimitExceeded.
 struct UpdateSecurityCommand {
   std::vector<UserChange> users;
   std::vector<Acl> add_acls;

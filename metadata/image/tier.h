@@ -13,9 +13,6 @@
 
 namespace catamaran::metadata {
 
-// From this level on, the metadata knows which history a partition's objects belong to.
-inline constexpr int32_t kFeatureLevelOfHistories = 20;
-
 // The offsets that one leader has uploaded and committed. Its objects' names have `history` and
 // `epoch` (broker/tier/format.h), and no other leader's do, also not in a copy of the cluster.
 struct TierRun {
@@ -27,11 +24,8 @@ struct TierRun {
 };
 inline constexpr size_t kTierRunsMax = 16;
 
-// From this level on, the metadata knows the latest timestamp of the records that have left the
-// disks, so a look-up of a later time needs no bucket.
-inline constexpr int32_t kFeatureLevelOfReleasedTimes = 20;
-
-// No readable record below `end` has a later timestamp than `latest`. The default says nothing.
+// No readable record below `end` has a later timestamp than `latest`, so a look-up of a later time
+// needs no bucket. The default says nothing.
 struct TimeBound {
   Offset end{0};
   TimestampMs latest{0};
@@ -95,7 +89,7 @@ struct UpdateTierCommand {
   std::optional<TierState> state;  // nullopt removes an empty one
 };
 
-// The first one enables tiering. kUnsupportedVersion, kVersionMismatch, kInvalidArgument.
+// The first one enables tiering. kVersionMismatch, kInvalidArgument.
 struct UpdateBucketCommand {
   BucketState state;  // with the revision of the one that it replaces
 };

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "base/field_map.h"
 #include "metadata/image/replay_state.h"
+#include "metadata/image/stored_levels.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -61,17 +62,6 @@ BucketState ReadBucket(const internal::v1::BucketRecord& record) {
   return FromMessage(MapBucketState, record).value_or(BucketState());
 }
 
-absl::Status CheckTiersLevel(const MetadataImage& image) {
-  if (image.feature_level() < kFeatureLevelOfTiers) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("Tiering needs feature level ", kFeatureLevelOfTiers,
-                         ", and the cluster uses ", image.feature_level(),
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                     {{"feature_level", Cat(image.feature_level())}});
-  }
-  return absl::OkStatus();
-}
-
 bool CanFollow(const TierRef& before, const TierRef& after) {
   if (!after) return before && before->is_empty();
   const TierState old = before ? *before : TierState();
@@ -105,7 +95,7 @@ std::string EncodeCatalog(const MetadataImage& image, bool becomes_contested) {
       *catalog.add_records() = record;
     }
   });
-  if (image.bucket() && image.feature_level() >= kFeatureLevelOfHistories) {
+  if (image.bucket()) {
     const BucketState fork{.is_contested = image.bucket()->is_contested || becomes_contested,
                            .abandoned = image.bucket()->abandoned};
     if (fork != BucketState()) WriteBucket(fork, catalog.add_records()->mutable_bucket());
@@ -127,7 +117,7 @@ absl::Status ImageBuilder::State::Replay(const internal::v1::TierRecord& record)
 }
 
 absl::Status ImageBuilder::State::Replay(const internal::v1::BucketRecord& record) {
-  if (next.feature_level_ < kFeatureLevelOfTiers) return Corrupt("its feature level isn't set");
+  if (next.feature_level_ < kStoredLevelOfTiers) return Corrupt("its feature level isn't set");
   next.bucket_ = ReadBucket(record);
   return absl::OkStatus();
 }

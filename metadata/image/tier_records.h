@@ -3,7 +3,6 @@
 
 #include <string>
 
-#include "absl/status/status.h"
 #include "catamaran/internal/v1/metadata_records.pb.h"
 #include "metadata/image/image.h"
 
@@ -14,8 +13,6 @@ TierState ReadTier(const internal::v1::TierStateRecord& record);
 void WriteBucket(const BucketState& state, internal::v1::BucketRecord* record);
 BucketState ReadBucket(const internal::v1::BucketRecord& record);
 
-// kUnsupportedVersion while older brokers might run.
-absl::Status CheckTiersLevel(const MetadataImage& image);
 // Whether the invariants hold that stand on TierState. Either can be null.
 bool CanFollow(const TierRef& before, const TierRef& after);
 

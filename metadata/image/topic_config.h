@@ -145,8 +145,6 @@ inline constexpr char kTieredName[] = "remote.storage.enable";
 inline constexpr char kWritesName[] = "writes";
 inline constexpr char kTableName[] = "table";
 inline constexpr char kTableBytesName[] = "table.bytes";
-// From this level on, appends can expect an offset, and topics can be tables.
-inline constexpr int32_t kFeatureLevelOfTables = 24;
 // It has no default for all topics, since Kafka Streams deletes its own records.
 inline constexpr char kProtectedName[] = "protected";
 // kInvalidConfig for a setting that can't have a default.

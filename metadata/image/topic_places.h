@@ -15,9 +15,6 @@ class TrashStayRecord;
 
 namespace catamaran::metadata {
 
-// From this level on, there are a trash, protected topics, and delete.topic.enable.
-inline constexpr int32_t kFeatureLevelOfTrash = 19;
-
 // From this level on, the time in the trash doesn't count for the age of records.
 inline constexpr int32_t kFeatureLevelOfTrashStays = 25;
 

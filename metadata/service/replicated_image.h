@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "metadata/image/lineage.h"
 #include "metadata/image/replay.h"
+#include "metadata/image/stored_levels.h"
 #include "raft/driver/state_machine.h"
 
 namespace catamaran::metadata {
@@ -30,9 +31,10 @@ class ReplicatedImage : public raft::StateMachine {
   // The term of the last applied entry. If it is the current term, all committed entries of earlier
   // terms are applied, and there will be no more of them.
   raft::Term applied_term() const { return applied_term_; }
-  // For the next entries of a controller with this reign.
+  // For the next entries of a controller with this reign. The other nodes of an older cluster might
+  // know no reigns, and their next entry would then look like another history.
   Author AuthorFor(uint64_t reign) const {
-    return {image_->feature_level() >= kFeatureLevelOfReigns ? reign : 0, lineage_.last()};
+    return {image_->feature_level() >= kStoredLevelOfReigns ? reign : 0, lineage_.last()};
   }
 
   // ---- raft::StateMachine: all in memory, so it starts empty ----

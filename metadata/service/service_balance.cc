@@ -76,8 +76,7 @@ void MetadataService::Impl::MaybeLevel(bool is_skewed) {
     balance_.pauses_until = MonotonicTime();
     balance_.calm_from = kNever;
   }
-  const bool is_calm =
-      are_all_usable && now.moving().empty() && now.feature_level() >= kFeatureLevelOfSizes;
+  const bool is_calm = are_all_usable && now.moving().empty();
   balance_.calm_from = is_calm ? std::min(balance_.calm_from, Now()) : kNever;
   if (!is_calm || Now() < balance_.calm_from + options_.rebalance_after ||
       Now() < balance_.pauses_until || (!is_skewed && !balance_.has_more)) {

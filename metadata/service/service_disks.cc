@@ -23,16 +23,13 @@ void MetadataService::Impl::LookAtDisks() {
   const MetadataImage& now = *machine_.image();
   const std::map<BrokerId, DiskReport> reports = sessions_.DiskReports();
   LeaveLeadTo(reports);
-  if (marking_disks_ || now.feature_level() < kFeatureLevelOfSlowDisks) return;
+  if (marking_disks_) return;
   // A slow broker must not leave the in-sync sets to one that might be dead.
   for (const auto& [id, broker] : now.brokers()) {
     if (!broker.fenced && !reports.contains(id)) return;
   }
   const std::set<BrokerId> slow = FindSlowDisks(reports, now.brokers(), kSlowDiskGrace);
-  std::set<BrokerId> full;
-  if (now.feature_level() >= kFeatureLevelOfIntactCopies) {
-    full = FindFullDisks(reports, now.brokers(), kSlowDiskGrace);
-  }
+  const std::set<BrokerId> full = FindFullDisks(reports, now.brokers(), kSlowDiskGrace);
   bool differs = std::any_of(now.brokers().begin(), now.brokers().end(), [&](const auto& each) {
     return each.second.slow_disk != slow.contains(each.first) ||
            each.second.full_disk != full.contains(each.first);

@@ -16,6 +16,13 @@ namespace catamaran::metadata {
 
 inline ClusterId TestCluster() { return ClusterId{Uuid::FromRandom(1, 2)}; }
 
+// The registration as a version sends it whose highest feature level is `level`.
+inline RegisterBrokerCommand AsOlder(RegisterBrokerCommand command, int32_t level) {
+  command.feature_level_min = 1;
+  command.feature_level_max = level;
+  return command;
+}
+
 class Machine {
  public:
   explicit Machine(uint64_t seed = 1) : random_(seed) {}
@@ -42,7 +49,7 @@ class Machine {
     return answer;
   }
 
-  // A new run of the broker, which serves.
+  // A new run of the broker, which serves. In an older cluster, it has a version of that level.
   void RegisterBroker(int32_t id, DirectoryId directory = DirectoryId{Uuid::FromRandom(3, 4)}) {
     RegisterBrokerCommand command;
     command.broker = BrokerId(id);
@@ -50,6 +57,8 @@ class Machine {
     command.incarnation = IncarnationId{random_.NextUuid()};
     command.address = "broker" + std::to_string(id) + ":7400";
     command.cluster = TestCluster();
+    if (IsOlderCluster(image_->feature_level()))
+      command = AsOlder(command, image_->feature_level());
     absl::StatusOr<Answer> answer = Run(command);
     ASSERT_TRUE(answer.ok()) << answer.status();
     Unfence(id);
@@ -61,7 +70,6 @@ class Machine {
   }
   // As a broker that has served for a while: its log of the topic's first partition is empty.
   void ReportLog(int32_t id, const std::string& topic, bool is_cut = false) {
-    ASSERT_TRUE(Run(RaiseFeatureLevelCommand{0}).ok());
     const ReportLogEndsCommand::Log log{
         .partition = {image_->FindTopic(topic)->id, PartitionIndex(0)},
         .is_cut = is_cut,

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "gtest/gtest.h"
 #include "metadata/controller/controller.h"
+#include "metadata/image/partition_rules.h"
 #include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
@@ -104,7 +105,7 @@ TEST_F(ControllerBrokersTest, WhoIsDownForAMomentGetsItsReplicasToo) {
 
 TEST_F(ControllerBrokersTest, AFencedBrokersPartitionsAreLedByOthersAtOnce) {
   Create("a", 30, 3);
-  EXPECT_EQ(Topic("a").configs.at("min.insync.replicas"), "2") << "from three replicas on";
+  EXPECT_EQ(MinInSync(Topic("a"), {}, 3), 2) << "from three replicas on";
   EXPECT_EQ(LedBy("a", 2), 10);
   const MetadataRevision version = Topic("a").version;
   const size_t records = machine_.records();
@@ -257,8 +258,6 @@ TEST_F(ControllerBrokersTest, TheLongestOfThoseThatMayHaveLostSomethingLeads) {
     return machine_.Run(command);
   };
   const int64_t epoch = machine_.EpochOf(order[1].value());
-  EXPECT_EQ(ReasonIn(tell(order[1], epoch, 1, 50)), Reason::kUnsupportedVersion);
-  ASSERT_TRUE(machine_.Run(ClaimControllerCommand{BrokerId(1)}).ok());
   EXPECT_EQ(ReasonIn(tell(order[1], epoch - 1, 1, 50)), Reason::kFencedEpoch);
   ASSERT_TRUE(tell(order[1], epoch, 1, 50).ok());
   EXPECT_EQ(First("a").leader, kNoBroker) << "the other may have more";

@@ -204,25 +204,5 @@ TEST_F(ControllerConfigsTest, TheTableIsSound) {
   }
 }
 
-TEST_F(ControllerConfigsTest, BrokersOfAnOlderVersionNeverSeeTheirRecords) {
-  Machine old;
-  old.RegisterBroker(1);
-  const UpdateConfigCommand command{kNoBroker, {{"log.level", "debug"}}, {}, {}};
-  const auto refused = old.Run(command);
-  EXPECT_EQ(ReasonIn(refused), Reason::kUnsupportedVersion);
-  EXPECT_THAT(std::string(refused.status().message()), HasSubstr("finalize-upgrade"));
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{}).ok());
-  EXPECT_TRUE(old.Run(command).ok());
-}
-
-TEST_F(ControllerConfigsTest, ThePaceOfOldReadsWaitsForItsFeatureLevel) {
-  Machine old;
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfOldReads - 1}).ok());
-  const UpdateConfigCommand command{kNoBroker, {{kOldReadsPercentName, "50"}}, {}, {}};
-  EXPECT_EQ(ReasonIn(old.Run(command)), Reason::kUnsupportedVersion);
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{}).ok());
-  EXPECT_TRUE(old.Run(command).ok());
-}
-
 }  // namespace
 }  // namespace catamaran::metadata

@@ -59,16 +59,9 @@ class ControllerSchemasTest : public testing::Test {
   Machine machine_;
 };
 
-TEST_F(ControllerSchemasTest, NeedsItsFeatureLevel) {
-  Machine old;
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfSchemas - 1}).ok());
-  for (const Command& command :
-       std::vector<Command>{Version("s", "a"), DeleteSchemasCommand{"s", {1}},
-                            UpdateSchemaSettingsCommand{{"s", Compatibility::kFull}}}) {
-    EXPECT_EQ(ReasonOf(old.Run(command).status()), Reason::kUnsupportedVersion);
-  }
+TEST_F(ControllerSchemasTest, AnEmptyRegistryAddsNothingToTheStateHash) {
   StableHash hash;
-  HashSchemas(old.image()->schemas(), hash);
+  HashSchemas(state(), hash);
   EXPECT_EQ(hash.value(), StableHash().value());
 }
 
@@ -172,25 +165,6 @@ TEST_F(ControllerSchemasTest, AnImportBringsADeletedVersionBack) {
   EXPECT_EQ(SetMode("s", SchemaMode::kImport), "OK");
   EXPECT_EQ(Ask(copy), "2:7");
   EXPECT_EQ(FindVersion(state(), "s", 2, false).value()->registered_at_ms, 1'000);
-}
-
-TEST_F(ControllerSchemasTest, OlderBrokersSeeNothingOfForeignSchemas) {
-  Machine old;
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfForeignSchemas - 1}).ok());
-  for (const SchemaSettings& set :
-       {SchemaSettings{.validate_new = false}, SchemaSettings{.last_reserved_id = 9}}) {
-    EXPECT_EQ(ReasonOf(old.Run(UpdateSchemaSettingsCommand{set}).status()),
-              Reason::kUnsupportedVersion);
-  }
-  RegisterSchemaCommand command = Version("s", "a");
-  command.registered_at_ms = 1'000;
-  command.replaces_text = true;
-  for (const char* text : {"a", "respelled"}) {
-    command.schema.text = text;
-    ASSERT_TRUE(old.Run(command).ok());
-  }
-  EXPECT_EQ(SchemaWithId(old.image()->schemas(), 1)->text, "a");
-  EXPECT_EQ(FindVersion(old.image()->schemas(), "s", 1, false).value()->registered_at_ms, 0);
 }
 
 TEST_F(ControllerSchemasTest, TheLastIdAndTheLastVersionEndTheSupply) {

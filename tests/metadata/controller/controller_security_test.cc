@@ -10,6 +10,7 @@
 #include "metadata/image/entry_codec.h"
 #include "metadata/image/security_records.h"
 #include "metadata/image/security_rules.h"
+#include "metadata/image/stored_levels.h"
 #include "metadata/service/call_codec.h"
 #include "tests/metadata/metadata_fixture.h"
 
@@ -54,31 +55,26 @@ class ControllerSecurityTest : public testing::Test {
   Machine machine_;
 };
 
-TEST_F(ControllerSecurityTest, NeedsItsFeatureLevel) {
-  Machine old;
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfSecurity - 1}).ok());
-  const UpdateSecurityCommand command{.add_acls = {Reading("cars")}};
+TEST_F(ControllerSecurityTest, ARecordBeforeItsFeatureLevelIsDamage) {
+  Record level;
+  level.mutable_feature_level()->set_metadata_level(kStoredLevelOfSecurity - 1);
+  Record acl;
+  WriteAcl(Reading("cars"), acl.mutable_acl());
+  ImageBuilder builder(std::make_shared<MetadataImage>());
+  ASSERT_TRUE(builder.Replay(level).ok());
+  EXPECT_EQ(ReasonOf(builder.Replay(acl)), Reason::kCorruptLog);
+}
+
+TEST_F(ControllerSecurityTest, ABrokersListenersHaveALimit) {
   RegisterBrokerCommand broker{.broker = BrokerId(1),
                                .directory = DirectoryId{Uuid::FromRandom(1, 1)},
                                .incarnation = IncarnationId{Uuid::FromRandom(2, 2)},
                                .address = "h:1",
                                .cluster = TestCluster()};
-  for (size_t i = 0; i < kBrokerEndpointsWithListenersMax; ++i)
-    broker.endpoints[Cat("l", i)] = "h:2";
-  for (const Command& each : std::vector<Command>{command, broker}) {
-    const absl::Status refusal = old.Run(each).status();
-    EXPECT_EQ(ReasonOf(refusal), Reason::kUnsupportedVersion);
-    EXPECT_THAT(refusal.ToString(), testing::HasSubstr("catamaran cluster finalize-upgrade"));
-  }
-  Record record;
-  WriteAcl(Reading("cars"), record.mutable_acl());
-  EXPECT_EQ(ReasonOf(ImageBuilder(old.image()).Replay(record)), Reason::kCorruptLog);
-
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{}).ok());
-  EXPECT_TRUE(old.Run(command).ok());
-  EXPECT_TRUE(old.Run(broker).ok());
+  for (size_t i = 0; i < kBrokerEndpointsMax; ++i) broker.endpoints[Cat("l", i)] = "h:2";
+  EXPECT_TRUE(machine_.Run(broker).ok());
   broker.endpoints["one more"] = "h:3";
-  EXPECT_EQ(ReasonIn(old.Run(broker)), Reason::kInvalidArgument);
+  EXPECT_EQ(ReasonIn(machine_.Run(broker)), Reason::kInvalidArgument);
 }
 
 TEST_F(ControllerSecurityTest, OnlyANewPasswordIsANewVersion) {
@@ -313,10 +309,6 @@ TEST_F(ControllerSecurityTest, LogoutsHaveABudgetAndGoAfterTheirTokens) {
     return UpdateSecurityCommand{.logout = Logout{principal, TimestampMs(expires)},
                                  .now = TimestampMs(now)};
   };
-  Machine old;
-  ASSERT_TRUE(old.Run(RaiseFeatureLevelCommand{kFeatureLevelOfBudgets - 1}).ok());
-  EXPECT_EQ(ReasonOf(old.Run(logout("User:ada", 1)).status()), Reason::kUnsupportedVersion);
-
   ASSERT_TRUE(machine_.Run(UpdateConfigCommand{kNoBroker, {{kUserPercentName, "1"}}}).ok());
   for (int i = 1; i <= 100; ++i) ASSERT_TRUE(Change(logout("User:loud", i)).ok());
   EXPECT_EQ(Refusal(logout("User:loud", 9'000'000)), Reason::kLimitExceeded);

@@ -142,7 +142,7 @@ TEST_F(ControllerTest, RefusesInvalidSettings) {
 TEST_F(ControllerTest, DeletesTheTopicThatIsMeant) {
   TopicRef first = TopicOf(machine_.Run(CreateTopic("a")));
   ASSERT_NE(first, nullptr);
-  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{"a", first->id}).ok());
+  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{"a", first->id, /*purge=*/true}).ok());
   EXPECT_EQ(machine_.image()->FindTopic("a"), nullptr);
   EXPECT_EQ(machine_.image()->FindTopic(first->id), nullptr);
   EXPECT_EQ(machine_.image()->partition_count(), 0);
@@ -205,8 +205,9 @@ TEST_F(ControllerTest, ARepeatedRequestGetsTheFirstAnswer) {
   EXPECT_EQ(ReasonIn(machine_.Run(DeleteTopicCommand{"a", {}}, options)), Reason::kInvalidArgument);
 
   CommandOptions deletion{.request_id = "r2", .validate_only = false};
-  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{"a", {}}, deletion).ok());
-  absl::StatusOr<Answer> deleted = machine_.Run(DeleteTopicCommand{"a", {}}, deletion);
+  ASSERT_TRUE(machine_.Run(DeleteTopicCommand{.name = "a", .purge = true}, deletion).ok());
+  absl::StatusOr<Answer> deleted =
+      machine_.Run(DeleteTopicCommand{.name = "a", .purge = true}, deletion);
   ASSERT_TRUE(deleted.ok()) << deleted.status();
   EXPECT_EQ(std::get<TopicDeletedAnswer>(*deleted).id, first->id);
   // The first request was carried out, and what it made is gone.

@@ -21,9 +21,9 @@ class InternalTopicsTest : public ::testing::Test {
                                       {"schema.validation.value", "full"},
                                       {"unclean.leader.election.enable", "true"}};
   }
-  void Begin(int32_t brokers, int32_t level = kFeatureLevelMax) {
+  void Begin(int32_t brokers) {
     for (int32_t id = 1; id <= brokers; ++id) machine_.RegisterBroker(id);
-    ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{level}).ok());
+    ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{}).ok());
   }
   void Create() {
     ASSERT_TRUE(machine_.Run(CreateTopicCommand{.name = "__own", .internal = true}).ok());
@@ -77,18 +77,14 @@ TEST_F(InternalTopicsTest, ItGrowsToThreeReplicasAndItsMinimumFollows) {
   ExpectSafe(3, 2);
 }
 
-TEST_F(InternalTopicsTest, OneOfAnOlderVersionIsCorrectedAsSoonAsTheLevelAllows) {
-  Begin(2, kFeatureLevelOfIntactCopies - 1);
+TEST_F(InternalTopicsTest, OneOfAnOlderVersionIsCorrected) {
+  Begin(2);
   Create();
   Decision older;
   ChangeTopicConfigs(Own(), {{"durability", "async"}}, *machine_.image(), {}, &older.records);
   machine_.Apply(older);
 
-  TakeCare();
-  ExpectSafe(2, 1);
-  EXPECT_FALSE(Own().configs.contains(kMinInSync)) << "an older controller wouldn't raise it";
   machine_.limits.topic_defaults[kMinInSync] = "2";
-  ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{}).ok());
   TakeCare();
   ExpectSafe(2, 1);
 }

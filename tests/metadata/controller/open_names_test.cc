@@ -7,6 +7,7 @@
 #include "gmock/gmock.h"
 #include "metadata/image/acl_networks.h"
 #include "metadata/image/dynamic_config.h"
+#include "metadata/image/stored_levels.h"
 #include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
@@ -96,7 +97,7 @@ TEST_F(OpenNamesTest, AnAclIsTheLastUnlessAnotherCoversAllItsNames) {
 }
 
 TEST_F(OpenNamesTest, DeletingAUserOpensNoName) {
-  Found(kFeatureLevelOfOpenNames);
+  Found(kFeatureLevelMin);
   ASSERT_EQ(Set(kOpenNamesName, "true"), "OK");
   UpdateSecurityCommand grant = {
       .users = {{.name = "ada", .add_groups = {"ops"}}},
@@ -113,17 +114,14 @@ TEST_F(OpenNamesTest, DeletingAUserOpensNoName) {
     EXPECT_FALSE(IsOpenTopic(*machine_.image(), topic)) << topic;
 }
 
-TEST_F(OpenNamesTest, BothWaitForTheirLevelAndTheUpgradeOpensNothing) {
+TEST_F(OpenNamesTest, TheUpgradeOfAnOlderClusterOpensNothing) {
   const Acl network = On("a", AclResource::kTopic, "10.0.0.0/8");
   for (const bool copies_acls : {false, true}) {
-    Found(kFeatureLevelOfOpenNames - 1);
+    Found(kStoredLevelOfAclNetworks - 1);
     ASSERT_EQ(
         Run(UpdateMirrorCommand{{.name = "old", .topics = {"*"}, .copies_acls = copies_acls}}),
         "OK");
-    EXPECT_EQ(Set(kOpenNamesName, "true"), "UNSUPPORTED_VERSION");
-    EXPECT_EQ(Set(kMirroredNetworksName, "true"), "UNSUPPORTED_VERSION");
-    EXPECT_EQ(Add(network), "UNSUPPORTED_VERSION");
-    ASSERT_EQ(Run(RaiseFeatureLevelCommand{}), "OK");
+    ASSERT_EQ(Run(RaiseFeatureLevelCommand{kFeatureLevelMin}), "OK");
     EXPECT_FALSE(IsOpenTopic(*machine_.image(), "b"));
     EXPECT_EQ(DynamicValue(machine_.image()->configs(), kNoBroker, kMirroredNetworksName)
                   .value_or("unset"),

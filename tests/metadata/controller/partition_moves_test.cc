@@ -18,12 +18,6 @@ BrokerList Brokers(std::initializer_list<int32_t> numbers) {
   return ids;
 }
 
-// Until an upgrade is finalized, the controller stores min.insync.replicas=2 for the older brokers.
-class MovesWithStoredMinimumTest : public MovesTest {
- protected:
-  MovesWithStoredMinimumTest() { level_ = kFeatureLevelOfComputedMinInSync - 1; }
-};
-
 TEST_F(MovesTest, ADrainingLeaderStaysIfTheMoveLeavesOnlyDrainingSuccessors) {
   Create("t", {{BrokerId(5), BrokerId(1), BrokerId(2)}});
   Report("t", Brokers({5}));
@@ -141,7 +135,6 @@ TEST_F(MovesTest, ACancelledMoveGivesTheOldReplicasBack) {
 
 // It sends no report, since there is nothing to compare its log with.
 TEST_F(MovesTest, TheOnlyReplicaThatACancelledMoveLeavesIsElected) {
-  ASSERT_TRUE(machine_.Run(RaiseFeatureLevelCommand{0}).ok());
   Create("a", {{BrokerId(1)}});
   Move("a", Brokers({1, 2}));
   machine_.Fence(1);
@@ -151,25 +144,6 @@ TEST_F(MovesTest, TheOnlyReplicaThatACancelledMoveLeavesIsElected) {
   EXPECT_EQ(At("a").replicas, Brokers({1}));
   EXPECT_EQ(At("a").leader, BrokerId(1));
   EXPECT_EQ(At("a").unclean_epoch, LeaderEpoch(0));
-}
-
-// Below feature level 5, a move that only removes replicas can end without a leader.
-class UnverifiedMoveTest : public MovesTest {
- protected:
-  UnverifiedMoveTest() { level_ = kFeatureLevelOfAside - 1; }
-};
-
-TEST_F(UnverifiedMoveTest, TheBrokerWhoseReturnEndsAMoveIsElected) {
-  Create("a", {{BrokerId(1), BrokerId(2)}});
-  SetMinimum("a", "1");
-  Report("a", Brokers({1}));
-  machine_.Fence(1);
-  Move("a", Brokers({1}));
-  machine_.Fence(2);
-  ASSERT_TRUE(At("a").move);
-  machine_.Unfence(1);
-  EXPECT_EQ(At("a").replicas, Brokers({1}));
-  EXPECT_EQ(At("a").leader, BrokerId(1));
 }
 
 // What was copied is all that there is: it can't go before enough others are in sync.
@@ -266,18 +240,6 @@ TEST_F(MovesTest, AnAbandonedCopyInSyncStaysWhileOneOtherMightNeedIt) {
   EXPECT_EQ(At("b").replicas, Brokers({1, 2, 3}));
   Report("b", Brokers({1, 2, 3}));
   EXPECT_EQ(At("b").replicas, Brokers({1, 3}));
-}
-
-TEST(AdvanceMoveTest, NoMoveWaitsForAVerificationThatAnOlderBrokerNeverBegins) {
-  PartitionState state;
-  state.replicas = state.in_sync_replicas = Brokers({1, 2});
-  state.move = PartitionMove{Brokers({1}), Brokers({2})};
-  std::map<BrokerId, BrokerInfo> brokers;
-  brokers[BrokerId(1)].feature_level_max = kFeatureLevelMax;
-  brokers[BrokerId(2)].feature_level_max = kFeatureLevelOfMirrors;
-  EXPECT_FALSE(AwaitsVerification(brokers, state));
-  brokers[BrokerId(2)].feature_level_max = kFeatureLevelMax;
-  EXPECT_TRUE(AwaitsVerification(brokers, state));
 }
 
 // With all that held records gone, an empty replica must not pass for the partition.
@@ -405,10 +367,6 @@ TEST_F(MovesTest, RefusesWhatCantBe) {
   EXPECT_TRUE(machine_.Run(expecting).ok()) << "sent again";
   expecting.targets[0].replicas = Brokers({4});
   EXPECT_EQ(ReasonIn(machine_.Run(expecting)), Reason::kReassignmentInProgress);
-
-  Machine old;
-  old.RegisterBroker(1);
-  EXPECT_EQ(ReasonIn(old.Run(To("a", Brokers({1})))), Reason::kUnsupportedVersion);
 }
 
 TEST_F(MovesTest, NewPartitionsAreAsManifoldAsTheOthersWillBe) {
@@ -477,23 +435,6 @@ TEST_F(MovesTest, ADeadBrokerThatAloneHoldsRecordsStays) {
   EXPECT_TRUE(machine_.Run(DecommissionBrokerCommand{BrokerId(1)}).ok());
 }
 
-// Who is still being copied can't be needed.
-TEST_F(MovesWithStoredMinimumTest, AThirdReplicaRaisesTheMinimumWhenItIsThere) {
-  Create("a", {{BrokerId(1), BrokerId(2)}, {BrokerId(1), BrokerId(2)}});
-  const auto has_minimum = [this] {
-    return machine_.image()->FindTopic("a")->configs.contains("min.insync.replicas");
-  };
-  machine_.Fence(2);
-  Move("a", Brokers({1, 3, 4}), 0);
-  Move("a", Brokers({1, 3, 4}), 1);
-  EXPECT_FALSE(has_minimum());
-  Report("a", Brokers({1, 3, 4}), 0);
-  EXPECT_EQ(At("a", 0).replicas, Brokers({1, 3, 4}));
-  EXPECT_FALSE(has_minimum()) << "the other partition has two";
-  Report("a", Brokers({1, 3, 4}), 1);
-  EXPECT_TRUE(has_minimum());
-}
-
 TEST_F(MovesTest, TheClustersOwnTopicsShrinkWithIt) {
   CreateTopicCommand command;
   command.name = "__own";
@@ -513,7 +454,7 @@ TEST_F(MovesTest, TheClustersOwnTopicsShrinkWithIt) {
 }
 
 // Two leave together, one of whom can be replaced.
-TEST_F(MovesWithStoredMinimumTest, TheClustersOwnTopicsShrinkByNoMoreThanTheyMust) {
+TEST_F(MovesTest, TheClustersOwnTopicsShrinkByNoMoreThanTheyMust) {
   ASSERT_TRUE(machine_.Run(DecommissionBrokerCommand{BrokerId(5)}).ok());
   CreateTopicCommand command;
   command.name = "__own";
@@ -524,8 +465,8 @@ TEST_F(MovesWithStoredMinimumTest, TheClustersOwnTopicsShrinkByNoMoreThanTheyMus
   for (int32_t id : {4, 3}) {
     ASSERT_TRUE(machine_.Run(DecommissionBrokerCommand{BrokerId(id)}).ok());
   }
-  const auto has_minimum = [this] {
-    return machine_.image()->FindTopic("__own")->configs.contains("min.insync.replicas");
+  const auto minimum = [this] {
+    return machine_.image()->FindTopic("__own")->configs.at("min.insync.replicas");
   };
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
   for (int32_t partition : {0, 1}) {
@@ -536,10 +477,10 @@ TEST_F(MovesWithStoredMinimumTest, TheClustersOwnTopicsShrinkByNoMoreThanTheyMus
   Report("__own", Brokers({1, 2, 3, 4}), 0);
   EXPECT_EQ(At("__own", 0).replicas.size(), 2u);
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
-  EXPECT_TRUE(has_minimum()) << "the other partition's move may end only when two hold everything";
+  EXPECT_EQ(minimum(), "2") << "the other partition's move may end only when two hold everything";
   Report("__own", Brokers({1, 2, 3, 4}), 1);
   ASSERT_TRUE(machine_.Run(AdvanceMovesCommand{}).ok());
-  EXPECT_FALSE(has_minimum());
+  EXPECT_EQ(minimum(), "1");
 }
 
 TEST_F(MovesTest, WhoLeavesGetsNothingNew) {

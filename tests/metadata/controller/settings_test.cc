@@ -87,13 +87,6 @@ TEST_F(SettingsTest, OnlyOurOwnInternalNamesAreReserved) {
   }
 }
 
-TEST(TopicNames, TwoUnderscoresWaitForTheUpgrade) {
-  Machine machine;
-  machine.RegisterBroker(1);
-  ASSERT_TRUE(machine.Run(RaiseFeatureLevelCommand{4}).ok());
-  EXPECT_EQ(ReasonIn(machine.Run(CreateTopic("__x"))), Reason::kUnsupportedVersion);
-}
-
 TEST(ProducerIdRanges, AClusterThatCountedFromZeroLeavesKafkasRangeAndKeepsItsOldIds) {
   Random random(1);
   const ProducerId next = NextProducerIdBlock(ProducerId(3'000), random);

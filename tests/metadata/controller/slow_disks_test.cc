@@ -118,7 +118,7 @@ TEST_F(SlowDisksTest, ABrokerThatIsAloneOrWithoutReportsIsLeftAlone) {
   Report(1, DiskPace::kSlow);
   EXPECT_THAT(Find(), ElementsAre());
   Brokers(3);
-  reports_.clear();  // brokers of an earlier version, or a new controller
+  reports_.clear();  // a new controller
   Report(2, DiskPace::kSlow);
   EXPECT_THAT(Find(), ElementsAre());
 }

@@ -13,9 +13,9 @@ namespace {
 
 class TableRulesTest : public ::testing::Test {
  protected:
-  explicit TableRulesTest(int32_t level = 0) {
+  TableRulesTest() {
     machine_.RegisterBroker(1);
-    EXPECT_EQ(Try(RaiseFeatureLevelCommand{level}), "");
+    EXPECT_EQ(Try(RaiseFeatureLevelCommand{}), "");
   }
   // The refusal.
   std::string Try(const Command& command) {
@@ -162,24 +162,7 @@ TEST_F(TableRulesTest, NotesSayWhatATableLacks) {
   for (const auto& [name, value] : write_table_) EXPECT_EQ(Note("w", name), "") << name;
 }
 
-class TableLevelTest : public TableRulesTest {
- protected:
-  TableLevelTest() : TableRulesTest(kFeatureLevelOfTables - 1) {}
-};
-
-TEST_F(TableLevelTest, BothSettingsWaitForTheUpgrade) {
-  ASSERT_EQ(Create("a", {{"cleanup.policy", "compact"}}), "");
-  for (const ConfigValues& set : {ConfigValues{{"table", "read"}}, ConfigValues{{"table", "off"}},
-                                  ConfigValues{{"table.bytes", "4096"}}}) {
-    EXPECT_THAT(Create("b", set), Says("needs feature level 24"));
-    EXPECT_THAT(Alter("a", set), Says("needs feature level 24"));
-    // A restore.
-    EXPECT_THAT(Try(MirrorTopicCommand{
-                    .name = "b", .partition_count = 1, .set = set, .feeds = {FeedState()}}),
-                Says("needs feature level 24"));
-  }
-  EXPECT_THAT(Try(UpdateConfigCommand{.set = {{"topic.table.bytes", "4096"}}}),
-              Says("needs feature level 24"));
+TEST_F(TableRulesTest, NoBrokerHasALimitOfItsOwn) {
   EXPECT_THAT(
       Try(UpdateConfigCommand{.broker = BrokerId(1), .set = {{"topic.table.bytes", "4096"}}}),
       Says("applies to all brokers"));

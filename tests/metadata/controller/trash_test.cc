@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "gmock/gmock.h"
+#include "metadata/image/stored_levels.h"
 #include "metadata/image/topic_places.h"
 #include "tests/metadata/metadata_fixture.h"
 
@@ -207,12 +208,9 @@ TEST_F(TrashTest, DeletionsCanBeSwitchedOff) {
   EXPECT_EQ(Run(UndeleteTopicCommand{.name = "a", .new_name = "b"}), "OK");
 }
 
-TEST_F(TrashTest, IsOffBeforeAndAfterAnUpgrade) {
-  Found(kFeatureLevelOfTrash - 1);
-  EXPECT_EQ(Find(CreateAndDelete("a")), nullptr);
-  EXPECT_EQ(Set(kTrashRetentionName, "5"), "UNSUPPORTED_VERSION");
-  EXPECT_EQ(Run(CreateTopicCommand{"a", 1, 1, {{"protected", "true"}}}), "UNSUPPORTED_VERSION");
-  ASSERT_EQ(Run(RaiseFeatureLevelCommand{}), "OK");
+TEST_F(TrashTest, IsOffAfterTheUpgradeOfAClusterThatHadNone) {
+  Found(kStoredLevelOfTrash - 1);
+  ASSERT_EQ(Run(RaiseFeatureLevelCommand{kFeatureLevelMin}), "OK");
   EXPECT_EQ(Find(CreateAndDelete("a")), nullptr);
   ASSERT_EQ(Set(kTrashRetentionName, "5"), "OK");
   EXPECT_NE(Find(CreateAndDelete("a")), nullptr);

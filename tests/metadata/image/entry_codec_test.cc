@@ -198,6 +198,16 @@ TEST_F(ReplicatedImageTest, AnEntryOfATermThatIsUsedAgainIsAFork) {
   EXPECT_TRUE(Apply(One(ControllerIs(2), {9, 8})).ok());
 }
 
+// An older controller writes none, so its next entry would look like another history.
+TEST_F(ReplicatedImageTest, AnEntryHasNoReignInAClusterThatKnowsNone) {
+  for (const int32_t level : {15, 16}) {
+    Record record;
+    record.mutable_feature_level()->set_metadata_level(level);
+    ASSERT_TRUE(Apply(One(record)).ok());
+    EXPECT_EQ(machine_.AuthorFor(7).reign, level == 16 ? 7u : 0u);
+  }
+}
+
 TEST_F(ReplicatedImageTest, ABatchShowsAtItsEndOnly) {
   ASSERT_TRUE(Apply(One(ControllerIs(1))).ok());
   const std::vector<Buffer> batch = LargeBatch();
@@ -255,7 +265,7 @@ TEST_F(ReplicatedImageTest, AnImageInPlaceOfRecordsIsADeltaToo) {
     return result;
   };
   ASSERT_TRUE(restore(before).ok());
-  ASSERT_TRUE(before.Run(DeleteTopicCommand{"goes", {}}).ok());
+  ASSERT_TRUE(before.Run(DeleteTopicCommand{.name = "goes", .purge = true}).ok());
   ASSERT_TRUE(before.Run(CreateTopic("goes", 4)).ok());
   before.RegisterBroker(2);
   ASSERT_TRUE(restore(before).ok());

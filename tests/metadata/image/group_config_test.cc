@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_join.h"
 #include "base/error.h"
-#include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
 namespace {
@@ -120,27 +119,6 @@ TEST(QueueConfigTest, HasRulesForJobsOnlyIfTheyAreSet) {
   for (const auto& [name, value] : refused) {
     EXPECT_EQ(ReasonOf(ValidateGroupConfigs({{name, value}})), Reason::kInvalidConfig) << value;
   }
-}
-
-TEST(QueueConfigTest, RulesForJobsNeedTheirFeatureLevel) {
-  Machine machine;
-  machine.RegisterBroker(1);
-  ASSERT_TRUE(machine.Run(RaiseFeatureLevelCommand{kFeatureLevelOfJobs - 1}).ok());
-  const UpdateConfigCommand command{
-      .set = {{"share.delivery.count.limit", "2"}, {kQueueTimesName, "headers"}}, .group = "q"};
-  EXPECT_EQ(ReasonIn(machine.Run(command)), Reason::kUnsupportedVersion);
-  ASSERT_TRUE(machine.Run(RaiseFeatureLevelCommand{kFeatureLevelOfJobs}).ok());
-  EXPECT_TRUE(machine.Run(command).ok());
-}
-
-TEST(QueueConfigTest, NeedsItsFeatureLevel) {
-  Machine machine;
-  machine.RegisterBroker(1);
-  ASSERT_TRUE(machine.Run(RaiseFeatureLevelCommand{kFeatureLevelOfQueues - 1}).ok());
-  const UpdateConfigCommand command{.set = {{"share.ordering", "key"}}, .group = "q"};
-  EXPECT_EQ(ReasonIn(machine.Run(command)), Reason::kUnsupportedVersion);
-  ASSERT_TRUE(machine.Run(RaiseFeatureLevelCommand{kFeatureLevelOfQueues}).ok());
-  EXPECT_TRUE(machine.Run(command).ok());
 }
 
 }  // namespace

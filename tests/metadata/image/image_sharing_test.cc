@@ -108,7 +108,7 @@ TEST(ImageSharing, ReplicasAreCountedAsTopicsComeAndGo) {
     CreateTopicCommand create = CreateTopic(name, static_cast<int32_t>(1 + random.Below(90)));
     create.replication_factor = static_cast<int32_t>(1 + random.Below(4));
     if (random.OneIn(3)) {
-      (void)machine.Run(DeleteTopicCommand{name, {}});
+      (void)machine.Run(DeleteTopicCommand{.name = name, .purge = true});
     } else if (random.OneIn(3)) {
       CreatePartitionsCommand more;
       more.name = name;

@@ -8,6 +8,7 @@
 
 #include "gtest/gtest.h"
 #include "metadata/image/partition_codec.h"
+#include "metadata/image/stored_levels.h"
 #include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::metadata {
@@ -136,6 +137,23 @@ TEST(Replay, RemembersDeletedTopics) {
   EXPECT_EQ(machine.image()->removed_topics(), removed);
   EXPECT_FALSE(machine.image()->WasRemoved(TopicId{Uuid::FromRandom(9, 9)}));
   CheckRebuild(*machine.image());
+}
+
+// The list is part of the state hash, which the releases of those levels have stored.
+TEST(Replay, ListsDeletedTopicsOnlyFromTheirLevelOn) {
+  const TopicId id{Uuid::FromRandom(1, 1)};
+  for (int32_t level = kStoredLevelMin; level <= kFeatureLevelMax; ++level) {
+    std::vector<Record> records(3);
+    records[0].mutable_feature_level()->set_metadata_level(level);
+    records[1].mutable_topic()->set_name("a");
+    records[1].mutable_topic()->set_topic_id(id.uuid.ToBytes());
+    records[2].mutable_topic_removed()->set_topic_id(id.uuid.ToBytes());
+    ImageBuilder builder(std::make_shared<MetadataImage>());
+    for (const Record& record : records) ASSERT_TRUE(builder.Replay(record).ok()) << level;
+    const ImageRef image = builder.Build()->image;
+    EXPECT_EQ(image->WasRemoved(id), level >= 3) << level;
+    CheckRebuild(*image);
+  }
 }
 
 // A move is a part of the image like all else of a partition.

@@ -186,10 +186,5 @@ TEST_F(LogComparisonTest, BoundsFromBeforeAnUncleanElectionAreVoid) {
   EXPECT_EQ(state_.log_start, Offset(0));
 }
 
-TEST_F(LogComparisonTest, ABrokerOfAnOlderVersionNeedNotReport) {
-  brokers_[BrokerId(3)].feature_level_max = kFeatureLevelOfIntactCopies - 1;
-  EXPECT_EQ(Leader(), 1);
-}
-
 }  // namespace
 }  // namespace catamaran::metadata

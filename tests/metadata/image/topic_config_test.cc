@@ -128,7 +128,7 @@ TEST(TopicConfig, RefusesWrongValues) {
   EXPECT_TRUE(ValidateTopicConfig("follower.replication.throttled.replicas", "0:1,1:2").ok());
 }
 
-TEST(TopicConfig, WhatOlderBrokersCantReadNeedsTheFeatureLevel) {
+TEST(TopicConfig, TakesValuesThatOnlyKafkaNeeds) {
   const ConfigValues all = {{"cleanup.policy", ""},
                             {"compression.type", "gzip"},
                             {"errors.deadletterqueue.group.enable", "true"},
@@ -138,19 +138,6 @@ TEST(TopicConfig, WhatOlderBrokersCantReadNeedsTheFeatureLevel) {
                             {"remote.storage.enable", "true"},
                             {"retention.bytes", "-2"}};
   EXPECT_TRUE(ValidateTopicConfigs(all).ok());
-  EXPECT_TRUE(CheckSettingsLevel(all, 4).ok());
-  for (const auto& setting : all) {
-    EXPECT_EQ(ReasonOf(CheckSettingsLevel({setting}, 3)), Reason::kUnsupportedVersion)
-        << setting.first;
-  }
-  EXPECT_TRUE(
-      CheckSettingsLevel({{"max.message.bytes", "8388608"}, {"flush.messages", "2"}}, 3).ok());
-  for (const char* name : {"schema.validation.key", "confluent.value.schema.validation"}) {
-    EXPECT_FALSE(CheckSettingsLevel({{name, "x"}}, kFeatureLevelOfSchemas - 1).ok());
-    EXPECT_TRUE(CheckSettingsLevel({{name, "x"}}, kFeatureLevelOfSchemas).ok());
-  }
-  EXPECT_FALSE(CheckSettingsLevel({{"schema.validation.key", "strict"}}, 12).ok());
-  EXPECT_TRUE(CheckSettingsLevel({{"schema.validation.key", "strict"}}, 13).ok());
   const TopicConfig config = EffectiveTopicConfig(all);
   EXPECT_EQ(config.max_message_bytes, kUsualBatchBytesMax);
   EXPECT_EQ(config.retention_bytes, -1);
