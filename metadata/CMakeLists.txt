@@ -18,11 +18,11 @@ catamaran_part(
   controller/controller_schemas.cc controller/controller_security.cc controller/controller_tiers.cc
   controller/partition_moves.cc controller/placement.cc controller/placement_quotas.cc controller/rebalance.cc
   controller/imbalance.cc controller/replica_book.cc
-  controller/repeated_requests.cc controller/slow_disks.cc controller/trash.cc)
+  controller/repeated_requests.cc controller/roll_call.cc controller/slow_disks.cc controller/trash.cc)
 catamaran_part(
   catamaran_metadata service HOT
   service/broker_sessions.cc service/call_codec.cc service/member_calls.cc service/metadata_service.cc
   service/replicated_image.cc service/service_commands.cc service/service_core.cc service/service_disks.cc
   service/service_moves.cc service/service_refresh.cc service/service_sessions.cc service/service_trash.cc
-  service/heartbeat_codec.cc service/service_balance.cc
+  service/heartbeat_codec.cc service/service_balance.cc service/service_roll_call.cc
   service/watch_hub.cc)

@@ -60,7 +60,8 @@ class MetadataService {
 
   // The reply comes on the service's executor, exactly once: the answer, when image() shows it; a
   // refusal of the controller; kLeaderUnknown, kOverloaded, kStorageFull, kShuttingDown (nothing
-  // changed); kOutcomeUnknown; or why the node stopped itself, until it is restarted.
+  // changed); kOutcomeUnknown; or why the node stopped itself, until it is restarted. In an older
+  // cluster, the refusals are those of RollCall (metadata/controller/roll_call.h).
   void Submit(Command command, CommandOptions options, Reply reply);
   // The block is issued to `broker` permanently, used or not (M7 in docs/invariants.md).
   void AllocateProducerIds(BrokerId broker,

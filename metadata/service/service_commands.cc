@@ -98,6 +98,7 @@ void MetadataService::Impl::Pump() {
     FailAll(failed);
   } else if (leadership_.leads) {
     MaybeLead();
+    if (roll_call_) AdvanceRollCall();
     while (leading_ && proposed_.empty() && !queue_.empty()) ProposeQueued();
   } else if (leadership_.leader) {
     CallLeader();

@@ -67,9 +67,11 @@ void MetadataService::Impl::MakeNode() {
     sessions_.OnStreamClosed(peer.node, Now());
     if (leading_) FenceAfterShortSession();
   };
-  // A removed directory never comes back: not while it has data that no other broker has.
+  // A removed directory never comes back: not while it has data that no other broker has. In an
+  // older cluster this node fences no broker, so the image can't show which copies are gone.
   node.may_replace = [this](const raft::ReplicaId& old) {
     const MetadataImage& now = *machine_.image();
+    if (IsOlderCluster(now.feature_level())) return false;
     const auto known = now.brokers().find(old.node);
     return known == now.brokers().end() || known->second.directory != old.directory ||
            LastCopiesOn(old.node, now, GoneBrokers(now)).partitions == 0;
@@ -116,6 +118,7 @@ void MetadataService::Impl::OnFailed(const absl::Status& why) {
     shown_leadership = {shown_leadership.term, false, std::nullopt};
   }
   leading_ = false;
+  roll_call_.reset();
   TellCaughtUp(why);
   Pump();
 }
@@ -124,6 +127,7 @@ void MetadataService::Impl::OnLeadership(const raft::Leadership& leadership) {
   if (options_.quorum.on_leadership) options_.quorum.on_leadership(leadership);
   leadership_ = leadership;
   leading_ = false;
+  roll_call_.reset();
   sessions_.End();
   limits_.sizes = nullptr;
   balance_ = {.is_busy = balance_.is_busy};
@@ -166,6 +170,13 @@ void MetadataService::Impl::MaybeLead() {
     }
     return;
   }
+  if (IsOlderCluster(machine_.image()->feature_level())) {
+    if (roll_call_) return;
+    roll_call_.emplace(*machine_.image(), options_.missing_brokers, options_.sessions.timeout,
+                       Now());
+    return;
+  }
+  roll_call_.reset();
   leading_ = true;
   leading_since_ = Now();
   sessions_.Begin(*machine_.image(), Now());
@@ -175,6 +186,10 @@ void MetadataService::Impl::MaybeLead() {
   hashed_at_ = Now();
   ArmSessionTick();
   FenceAfterShortSession();  // the previous controller might have died
+  QueueClaim();
+}
+
+void MetadataService::Impl::QueueClaim() {
   PendingCommand claim;
   claim.command = ClaimControllerCommand{options_.quorum.self.node};
   claim.deadline = Now() + options_.command_timeout;
@@ -229,6 +244,9 @@ void MetadataService::Impl::OnMessage(const raft::ReplicaId& from, const Buffer&
   if (message->has_heartbeat() && message->heartbeat().broker_id() == from.node.value()) {
     sessions_.OnHeartbeat(DecodeHeartbeat(message->heartbeat()), machine_.image()->revision(),
                           Now());
+    if (!roll_call_) return;
+    roll_call_->OnHeartbeat(from.node, Now());
+    GiveWayTo(from);
   }
 }
 
@@ -242,6 +260,10 @@ void MetadataService::Impl::OnCall(const raft::ReplicaId& from,
   // One that the network has held back since this node led before may have been answered by
   // another leader since. To grant it now would contradict that answer.
   const bool is_old = call.has_term() && raft::Term(call.term()) != leadership_.term;
+  if (roll_call_ && !is_old) {
+    const absl::StatusOr<DecodedCall> asked = DecodeCall(call);
+    if (asked.ok()) return refuse(RefuseInRollCall(from, asked->command));
+  }
   if (!leading_ || is_old) return refuse(NotLeading(leadership_));
   switch (incoming_.Look(key)) {
     case IncomingCalls::Seen::kInWork:

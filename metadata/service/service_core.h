@@ -1,7 +1,8 @@
 // Internal parts of MetadataService. service_core.cc has its start and stop, messages and images,
 // service_commands.cc the processing of commands, service_sessions.cc the broker sessions,
 // service_disks.cc the slow disks, service_trash.cc the trash, service_moves.cc moves of partitions
-// and removals of brokers, and service_refresh.cc the check that this node's image is up to date.
+// and removals of brokers, service_roll_call.cc the upgrade of an older cluster, and
+// service_refresh.cc the check that this node's image is up to date.
 #pragma once
 
 #include <atomic>
@@ -18,6 +19,7 @@
 #include "catamaran/internal/v1/metadata_calls.pb.h"
 #include "metadata/controller/controller.h"
 #include "metadata/controller/rebalance.h"
+#include "metadata/controller/roll_call.h"
 #include "metadata/service/broker_sessions.h"
 #include "metadata/service/member_calls.h"
 #include "metadata/service/metadata_service.h"
@@ -101,6 +103,7 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   void OnImage(const ImageBuilder::Built& built);
   void OnApplied();
   void MaybeLead();
+  void QueueClaim();
   void MaybeFinishStop();
   void StopNode();
   MonotonicTime Now() const { return options_.quorum.clock->Now(); }
@@ -108,6 +111,12 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   // ---- service_refresh.cc ----
   void AskIfCurrent();
   void FinishRefresh(uint64_t question, bool current);
+
+  // ---- service_roll_call.cc ----
+  void GiveWayTo(const raft::ReplicaId& older);
+  absl::Status RefuseInRollCall(const raft::ReplicaId& from, const Command& command);
+  void AdvanceRollCall();
+  void ProposeRaise();
 
   // ---- service_sessions.cc ----
   void ArmSessionTick();
@@ -182,6 +191,9 @@ class MetadataService::Impl : public std::enable_shared_from_this<MetadataServic
   // This node leads and its image holds everything before its term, so it may decide.
   bool leading_ = false;
   MonotonicTime leading_since_;
+  // Set in place of `leading_` while the image is that of an older cluster.
+  std::optional<RollCall> roll_call_;
+  MonotonicTime raise_at_;  // the earliest time for the next proposal of its raise
   // For each broker, the last start that was refused for its directory, and when that was first.
   std::map<BrokerId, std::pair<IncarnationId, MonotonicTime>> first_refusals_;
   uint64_t reign_ = 0;  // of this node's latest leadership

@@ -26,6 +26,9 @@ struct MetadataServiceOptions {
   // else kOutcomeUnknown.
   Duration command_timeout = std::chrono::seconds(15);
   SessionConfig sessions;
+  // The brokers that the upgrade of an older cluster doesn't wait for, as an operator has named
+  // them (metadata/controller/roll_call.h). Only the list of the quorum's leader counts.
+  std::vector<BrokerId> missing_brokers;
   // Asked before each heartbeat of this node's broker, on the executor: whether it can serve. A
   // broker that can't loses its session like one that is gone. Empty: always.
   std::function<bool()> serving;

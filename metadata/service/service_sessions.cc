@@ -6,7 +6,6 @@
 #include "metadata/image/agreed_settings.h"
 #include "metadata/image/dynamic_config.h"
 #include "metadata/image/partition_rules.h"
-#include "metadata/image/topic_places.h"
 #include "metadata/service/call_codec.h"
 #include "metadata/service/service_core.h"
 
@@ -39,6 +38,10 @@ void MetadataService::Impl::OnSessionTick() {
   Beat();
   MaybeUnfence();
   if (!leading_) return MaybeLead();  // its abort record might have been rejected
+  if (machine_.image()->feature_level() == 0 && idle() && !stopping) {
+    QueueClaim();  // the first one was rejected, and a new cluster needs the level that it sets
+    Pump();
+  }
   FenceEnded();
   LookAtDisks();
   MaybeRebalance();
@@ -50,11 +53,7 @@ void MetadataService::Impl::OnSessionTick() {
 
 void MetadataService::Impl::Beat() {
   if (!own_session_ || node_ == nullptr) return;
-  DiskReport disk = options_.disk ? options_.disk() : DiskReport();
-  disk.is_filling &= machine_.image()->feature_level() >= kFeatureLevelOfTrash;
-  if (machine_.image()->feature_level() < kFeatureLevelOfSizes) {
-    disk = {disk.pace, disk.slow_for, disk.full_for, disk.is_filling};
-  }
+  const DiskReport disk = options_.disk ? options_.disk() : DiskReport();
   if (options_.serving && !options_.serving()) return;
   // A node whose disk hangs stores nothing, so other brokers should lead.
   if (node_->storage_stalled() && machine_.image()->brokers().size() > 1) return;
@@ -69,7 +68,6 @@ void MetadataService::Impl::Beat() {
 
 bool MetadataService::Impl::OwesSettings(const BrokerInfo& self) const {
   return options_.own_settings.has_value() &&
-         machine_.image()->feature_level() >= kFeatureLevelOfAgreedSettings &&
          (!self.settings ||
           *self.settings != AsReported(machine_.image()->configs(), *options_.own_settings));
 }

@@ -61,7 +61,8 @@ struct Greeting {
 };
 
 // The upper half of Greeting::run if the process answers AskStart. Processes of version 0.1.0
-// don't, and use random bits for all of it.
+// don't, and use random bits for all of it. A node must still reach those, to learn from
+// their metadata that it has to wait for their upgrade.
 inline constexpr uint64_t kAnswersAskStart = uint64_t{0xca7a'57a7} << 32;
 inline uint64_t RunOf(uint64_t random) { return kAnswersAskStart | (random & UINT32_MAX); }
 inline bool AnswersAskStart(const Greeting& greeting) {
