@@ -5,10 +5,10 @@ catamaran_library(
           log/append_history.cc log/aside_copy.cc log/compact_log.cc log/cut_log.cc log/damaged_place.cc
           log/epoch_history.cc log/history_file.cc log/holes.cc log/inspection.cc log/log_state.cc log/maintenance.cc
           log/maintenance_job.cc log/mend.cc log/partition_log.cc log/producer_handover.cc log/producer_state.cc
-          log/read.cc log/recovery.cc log/recovery_binds.cc log/recovery_identity.cc log/recovery_rules.cc
+          log/read.cc log/recovery.cc log/recovery_identity.cc log/recovery_rules.cc
           log/recovery_scan.cc log/recovery_surplus.cc log/recovery_tail.cc log/retention.cc log/scrub.cc
           log/shared_syncs.cc log/time_lookup.cc log/transaction_state.cc segment/aborted_file.cc
-          segment/aborted_index.cc segment/bind_reader.cc segment/binding.cc segment/cache_pool.cc
+          segment/aborted_index.cc segment/binding.cc segment/cache_pool.cc
           segment/checkpoint_file.cc segment/file_window.cc segment/index_files.cc segment/read_places.cc
           segment/seal.cc segment/segment.cc segment/segment_cursor.cc segment/sparse_index.cc aside.cc
           committed_marks.cc data_directory.cc disk_scheduler.cc former_directory.cc salt.cc sync_service.cc

@@ -13,7 +13,6 @@ inline absl::StatusOr<std::unique_ptr<PartitionLog>> OpenAsideLog(FileSystem& fs
                                                                   LogIdentity identity) {
   LogConfig config;
   config.keeps_behind_gaps = config.is_aside = true;
-  config.seals = false;  // it stays in the form that it has
   return PartitionLog::Open(fs, std::move(identity), config, TimestampMs(0));
 }
 

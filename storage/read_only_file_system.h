@@ -9,7 +9,7 @@
 
 namespace catamaran::storage {
 
-class ReadOnlyFileSystem final : public FileSystem {
+class ReadOnlyFileSystem : public FileSystem {
  public:
   explicit ReadOnlyFileSystem(std::unique_ptr<FileSystem> fs) : fs_(std::move(fs)) {}
 
@@ -31,6 +31,9 @@ class ReadOnlyFileSystem final : public FileSystem {
   absl::StatusOr<std::unique_ptr<DirectoryLock>> Lock(const std::string&) override {
     return Refusal();
   }
+
+ protected:
+  FileSystem& disk() const { return *fs_; }
 
  private:
   static absl::Status Refusal() {

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "storage/log/log_state.h"
-#include "storage/segment/binding.h"
 
 namespace catamaran::storage {
 namespace {
@@ -47,10 +46,6 @@ absl::Status SegmentWriter::Add(std::string_view batch, const BatchHeader& heade
 absl::Status SegmentWriter::Begin() {
   CATAMARAN_ASSIGN_OR_RETURN(
       log_, OpenEmpty(fs_, Cat(segment_.files->PathOf(kLogSuffix), kUnfinishedSuffix)));
-  if (!pending_.key.seals()) {
-    CATAMARAN_ASSIGN_OR_RETURN(
-        bind_, OpenEmpty(fs_, Cat(segment_.files->PathOf(kBindSuffix), kUnfinishedSuffix)));
-  }
   if (segment_.batches == 0) return absl::OkStatus();
   // The unchanged batches so far.
   for (SegmentCursor cursor(*source_, source_->Begin()); pending_.next.position < segment_.bytes;) {
@@ -71,10 +66,6 @@ absl::Status SegmentWriter::Flush() {
   log_->StartWriteback(log_written_, pending_.log.size());
   log_written_ += pending_.log.size();
   pending_.log.clear();
-  if (bind_ == nullptr) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(bind_->WriteAt(bind_written_, pending_.bind));
-  bind_written_ += pending_.bind.size();
-  pending_.bind.clear();
   return absl::OkStatus();
 }
 
@@ -83,14 +74,11 @@ absl::Status SegmentWriter::Finish() {
   segment_.aborted_count = segment_.aborted.size();
   if (log_ == nullptr) return absl::OkStatus();
   CATAMARAN_RETURN_IF_ERROR(Flush());
-  CATAMARAN_RETURN_IF_ERROR(log_->SyncData());
-  return bind_ == nullptr ? absl::OkStatus() : bind_->SyncData();
+  return log_->SyncData();
 }
 
 void RemoveUnfinished(const SegmentFiles& files) {
-  for (std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-    files.fs.Remove(Cat(files.PathOf(suffix), kUnfinishedSuffix)).IgnoreError();
-  }
+  files.fs.Remove(Cat(files.log.path(), kUnfinishedSuffix)).IgnoreError();
 }
 
 }  // namespace catamaran::storage

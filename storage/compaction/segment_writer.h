@@ -46,14 +46,12 @@ class SegmentWriter {
   EpochHistory epochs_;  // only needed by ApplyBatch
   AbortedIndexBuilder aborted_;
   std::shared_ptr<File> log_;
-  std::shared_ptr<File> bind_;  // null if the log seals
   // Data that isn't written yet, and the number of bytes that are.
   StoredBatches pending_;
   uint64_t log_written_ = 0;
-  uint64_t bind_written_ = 0;
 };
 
-// Removes the files of an unfinished segment. If that fails, they are removed when the log is
+// Removes the file of an unfinished segment. If that fails, it's removed when the log is
 // opened again.
 void RemoveUnfinished(const SegmentFiles& files);
 

@@ -4,7 +4,6 @@
 
 #include "base/error.h"
 #include "base/text.h"
-#include "storage/segment/segment.h"
 
 namespace catamaran::storage {
 
@@ -114,7 +113,6 @@ absl::StatusOr<bool> Journal::Append(std::span<const JournalEntry> entries) {
 // For the records of the current file. One more block is for the seal.
 uint64_t Journal::Room() const {
   const uint64_t least = std::min(options_.file_bytes, kJournalFileBytesMax - kJournalBlockBytes);
-  if (!is_wide_) return least;
   const uint64_t sources = std::max(halves_[0].sources.size(), halves_[1].sources.size());
   return std::max(least, std::min({sources * options_.bytes_per_source, options_.wide_file_bytes,
                                    kWideJournalFileBytesMax - kJournalBlockBytes}));
@@ -124,8 +122,6 @@ uint64_t Journal::Room() const {
 Journal::Place Journal::Reserve(std::span<const JournalEntry> entries) {
   const uint64_t bytes = JournalRecordBytes(entries);
   MutexLock lock(&mu_);
-  is_wide_ =
-      is_wide_ || std::any_of(entries.begin(), entries.end(), std::mem_fn(&JournalEntry::widens));
   const uint64_t room = Room();
   if (bytes > room) return {};
   halves_[current_].full |= halves_[current_].end + bytes > room;
@@ -252,14 +248,7 @@ absl::StatusOr<bool> Journal::SyncSource(const Source& source) {
     return true;
   }
   // Another handle might not report that the file's writes have failed.
-  if (file == nullptr || !found.ok()) return false;
-  if (!source.path.ends_with(kLogSuffix)) return true;
-  // Without the journal's copy of plain batches, only their bind entries can show damage.
-  const std::string stem = source.path.substr(0, source.path.size() - kLogSuffix.size());
-  const auto bind = fs_.Open(Cat(stem, kBindSuffix), OpenMode::kReadWrite);
-  if (!bind.ok()) return absl::IsNotFound(bind.status());
-  CATAMARAN_RETURN_IF_ERROR(Latch((*bind)->SyncData()));
-  return true;
+  return file != nullptr && found.ok();
 }
 
 absl::Status Journal::Release(const std::string& path, uint64_t size) {

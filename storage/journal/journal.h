@@ -141,7 +141,6 @@ class Journal final : public FileSystem {
   Random random_ ABSL_GUARDED_BY(mu_);
   std::array<Half, 2> halves_ ABSL_GUARDED_BY(mu_);
   size_t current_ ABSL_GUARDED_BY(mu_) = 0;
-  bool is_wide_ ABSL_GUARDED_BY(mu_) = false;
   uint64_t last_good_sync_of_all_ ABSL_GUARDED_BY(mu_) = 0;
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 };

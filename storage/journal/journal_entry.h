@@ -20,7 +20,6 @@ struct JournalEntry {
   uint64_t position = 0;
   Buffer bytes;
   std::shared_ptr<File> file = nullptr;  // that has written them
-  bool widens = false;                   // LogConfig::widens_journal
   std::optional<SealedHead> head = {};   // what the file has in place of the first `bytes`
 };
 

@@ -12,7 +12,7 @@
 namespace catamaran::storage {
 
 inline constexpr uint64_t kJournalFileBytesMax = 32 << 20;
-// With entries that widen it. Release 0.3.0 refuses to replay more than the above.
+// With entries of many logs.
 inline constexpr uint64_t kWideJournalFileBytesMax = 256 << 20;
 // Records begin at multiples of this, so that none shares a page with another.
 inline constexpr uint64_t kJournalBlockBytes = 4096;

@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/retention.h"
-#include "storage/segment/binding.h"
 
 namespace catamaran::storage {
 namespace {
@@ -183,8 +182,6 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
 
 PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
   constexpr int64_t kNameCheckMs = 1'000;
-  constexpr int64_t kConfirmedOffsetsPerEpoch = 10'000;
-  if (config.seals && !state.key.seals()) BeginSealing();
   WritePlan plan;
   plan.job = std::make_unique<WriteJob::State>();
   plan.job->fs = &fs;
@@ -202,15 +199,11 @@ PartitionLog::Impl::WritePlan PartitionLog::Impl::BeginWrite(TimestampMs now) {
     plan.aborted = last.aborted_count;
     plan.created = last.created;
     plan.takes_more = !roll_pending && !last.finished;
-    if (config.opens_damaged && (now < name_checked || now - name_checked >= kNameCheckMs)) {
+    if (now < name_checked || now - name_checked >= kNameCheckMs) {
       name_checked = now;
       plan.job->must_exist = last.files;
     }
-    const LeaderEpoch epoch = plan.epoch_before = state.epochs.last_epoch();
-    if (config.opens_damaged && !state.key.seals() && epoch > LeaderEpoch(0) && last.batches > 0 &&
-        state.end - state.epochs.entries().back().start_offset <= kConfirmedOffsetsPerEpoch) {
-      plan.job->predecessor = {last.files, (last.batches - 1) * kBindEntryBytes, epoch};
-    }
+    plan.epoch_before = state.epochs.last_epoch();
   }
   return plan;
 }
@@ -256,7 +249,7 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
                     plan->aborted >= kAbortedPerSegmentMax;
   // What compaction has left of a batch goes into a file that no other form of it was ever in.
   int32_t own_generation = 0;
-  if (IsThinned(header) && state.key.seals()) {
+  if (IsThinned(header)) {
     if (CompactorOf(copies_generation) != plan->compactor)
       copies_generation = NextGeneration(job.now, plan->compactor);
     own_generation = copies_generation;
@@ -277,7 +270,6 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
     extent.files = plan->files;
     extent.create = plan->batches == 0;
     extent.position = plan->bytes;
-    extent.bind_position = plan->batches * kBindEntryBytes;
     job.extents.push_back(std::move(extent));
     plan->begin_extent = false;
   }
@@ -289,13 +281,8 @@ void PartitionLog::Impl::AddToWrite(const BatchHeader& header, Buffer bytes, Wri
   WriteJob::State::Extent& extent = job.extents.back();
   extent.bytes += bytes.size();
   job.has_large |= std::ssize(bytes) > kUsualBatchBytesMax;
-  std::optional<SealedHead> head;
-  if (state.key.seals()) {
-    head = SealBatch(state.key, {plan->files->name, plan->bytes}, header,
-                     {plan->epoch_before, state.synced_end >= header.base_offset});
-  } else {
-    AppendBindEntry(MakeBindEntry(identity.partition, header, state.synced_end), &extent.bind);
-  }
+  const SealedHead head = SealBatch(state.key, {plan->files->name, plan->bytes}, header,
+                                    {plan->epoch_before, state.synced_end >= header.base_offset});
   plan->epoch_before = header.leader_epoch;
   plan->bytes += bytes.size();
   ++plan->batches;
@@ -309,8 +296,8 @@ std::optional<WriteJob> PartitionLog::Impl::EndWrite(WritePlan plan) {
   plan.job->extents.front().parts.reserve(2 * plan.job->batches.size());
   for (const WriteJob::State::Batch& batch : plan.job->batches) {
     std::vector<std::string_view>& parts = plan.job->extents[batch.extent].parts;
-    if (batch.head.has_value()) parts.emplace_back(batch.head->data(), kSealedHeadBytes);
-    parts.push_back(batch.bytes.view().substr(batch.head.has_value() ? kSealedHeadBytes : 0));
+    parts.emplace_back(batch.head.data(), kSealedHeadBytes);
+    parts.push_back(batch.bytes.view().substr(kSealedHeadBytes));
   }
   PlanHistory(plan.job.get());
   write_in_flight = true;
@@ -338,7 +325,6 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   state.clean_on_disk = false;
   impl.last_append = done.now;
   if (done.history != nullptr) impl.FinishHistory(*done.history);
-  impl.KeepPredecessorForJournal(done);
   for (const WriteJob::State::Batch& batch : done.batches) {
     const WriteJob::State::Extent& extent = done.extents[batch.extent];
     if (state.segments.empty() || state.segments.back().files != extent.files) {
@@ -372,28 +358,6 @@ absl::Status PartitionLog::FinishWrite(WriteJob job, bool expects_readers) {
   return absl::OkStatus();
 }
 
-// A replay confirms the predecessor, too. The file's entry isn't fit for that: it can be damaged,
-// and the replay would undo its repair. So a write whose predecessor this log hasn't written since
-// it was loaded is synced in its segment.
-void PartitionLog::Impl::KeepPredecessorForJournal(const WriteJob::State& write) {
-  const WriteJob::State::Predecessor& before = write.predecessor;
-  if (before.is_confirmed && config.uses_journal && unsynced.is_whole && unsynced.entries.empty()) {
-    if (last_bound.files.lock() == before.files) {
-      std::string entry;
-      AppendBindEntry(last_bound.entry, &entry);
-      unsynced.entries.push_back({{before.files, &before.files->bind.path()},
-                                  before.bind_position,
-                                  Buffer::FromString(std::move(entry)),
-                                  {before.files, &before.files->bind}});
-    } else {
-      unsynced = {.is_whole = false};
-    }
-  }
-  const WriteJob::State::Extent& last = write.extents.back();
-  if (last.bind.empty()) return;
-  last_bound = {last.files, ReadBindEntry(&last.bind[last.bind.size() - kBindEntryBytes])};
-}
-
 void PartitionLog::Impl::KeepForJournal(const Segment& segment,
                                         const WriteJob::State::Batch& batch) {
   if (!unsynced.is_whole) return;
@@ -407,7 +371,6 @@ void PartitionLog::Impl::KeepForJournal(const Segment& segment,
                               segment.bytes,
                               batch.bytes,
                               {segment.files, &file},
-                              config.widens_journal,
                               batch.head});
 }
 
@@ -483,24 +446,6 @@ absl::Status WriteJob::State::CheckName() const {
   return DamagedSegment(*must_exist, 0, "its file was removed.");
 }
 
-// An older copy of the files can end just here, with batches that this epoch has replaced. New
-// batches would continue them without a gap, written now or by the journal's replay. So the bind
-// entry before them gets its true epoch, which makes the older batch count as damaged.
-absl::Status WriteJob::State::ConfirmPredecessor() {
-  if (predecessor.files == nullptr) return absl::OkStatus();
-  PooledFile& file = predecessor.files->bind;
-  char bytes[kBindEntryBytes];
-  const auto got = file.ReadAt(predecessor.bind_position, bytes, sizeof(bytes));
-  if (got.value_or(0) != sizeof(bytes)) return absl::OkStatus();  // reads report that damage
-  predecessor.is_confirmed = true;
-  const BindEntry entry = ReadBindEntry(bytes);
-  if (entry.leader_epoch >= predecessor.epoch) return absl::OkStatus();
-  std::string refuting;
-  AppendBindEntry({entry.base_offset, predecessor.epoch, 0, entry.synced_end}, &refuting);
-  CATAMARAN_RETURN_IF_ERROR(file.WriteAt(predecessor.bind_position, refuting));
-  return file.SyncData();
-}
-
 absl::Status MakeLogDirectory(FileSystem& fs, const std::string& directory,
                               const TopicPartitionId& partition) {
   CATAMARAN_RETURN_IF_ERROR(fs.MakeDirectory(directory));
@@ -536,34 +481,26 @@ absl::Status WriteJob::State::PrepareDirectory() {
 absl::Status WriteJob::State::WriteExtent(Extent& extent) {
   if (extent.create && !extent.is_created) {
     CATAMARAN_RETURN_IF_ERROR(extent.files->log.Create());
-    if (!extent.bind.empty()) CATAMARAN_RETURN_IF_ERROR(extent.files->bind.Create());
-    // Syncs the names before anything in the files can count as durable.
+    // Syncs the name before anything in the file can count as durable.
     CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
   }
   PooledFile& log = extent.files->log;
-  CATAMARAN_RETURN_IF_ERROR(has_large ? WriteSyncedInPieces(log, extent.position, extent.parts)
-                                      : log.WriteAt(extent.position, extent.parts));
-  if (extent.bind.empty()) return absl::OkStatus();
-  return extent.files->bind.WriteAt(extent.bind_position, extent.bind);
+  return has_large ? WriteSyncedInPieces(log, extent.position, extent.parts)
+                   : log.WriteAt(extent.position, extent.parts);
 }
 
 absl::Status WriteJob::State::Write() {
   CATAMARAN_RETURN_IF_ERROR(PrepareDirectory());
-  CATAMARAN_RETURN_IF_ERROR(ConfirmPredecessor());
   CATAMARAN_RETURN_IF_ERROR(WriteHistory());
   for (size_t i = 0; i < extents.size(); ++i) {
     Extent& extent = extents[i];
-    // Starts nothing that a lack of descriptors could make impossible to undo. A remaining bind
-    // file alone isn't a segment. A remaining log file would be one, with a name that the next
-    // batch might need.
-    for (PooledFile* file : {&extent.files->bind, &extent.files->log}) {
-      if (file == &extent.files->bind && extent.bind.empty()) continue;
-      if (!extent.create) {
-        CATAMARAN_RETURN_IF_ERROR(file->EnsureOpen());
-      } else if (extents_begun == 0) {
-        const absl::Status made = file->Create();
-        if (ReasonOf(made) == Reason::kLimitExceeded) return made;
-      }
+    // Starts nothing that a lack of descriptors could make impossible to undo. A remaining file
+    // would be a segment, with a name that the next batch might need.
+    if (!extent.create) {
+      CATAMARAN_RETURN_IF_ERROR(extent.files->log.EnsureOpen());
+    } else if (extents_begun == 0) {
+      const absl::Status made = extent.files->log.Create();
+      if (ReasonOf(made) == Reason::kLimitExceeded) return made;
     }
     extents_begun = i + 1;
     CATAMARAN_RETURN_IF_ERROR(WriteExtent(extent));
@@ -578,15 +515,10 @@ absl::Status WriteJob::State::Undo() {
     SegmentFiles& files = *extents[i].files;
     if (extents[i].create) {
       files.log.CloseWhenIdle();
-      files.bind.CloseWhenIdle();
-      for (PooledFile* file : {&files.log, &files.bind}) {
-        const absl::Status gone = fs->Remove(file->path());
-        if (!gone.ok() && !absl::IsNotFound(gone)) return gone;
-      }
+      CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.log.path()));
       CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(directory));
     } else {
-      CATAMARAN_RETURN_IF_ERROR(CutSegment(files, extents[i].position, extents[i].bind_position,
-                                           !extents[i].bind.empty()));
+      CATAMARAN_RETURN_IF_ERROR(CutSegment(files, extents[i].position));
     }
   }
   return absl::OkStatus();

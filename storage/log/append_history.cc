@@ -8,21 +8,14 @@
 
 namespace catamaran::storage {
 
-// At once, since maintenance jobs run beside the write: none that begins now writes a plain file.
-void PartitionLog::Impl::BeginSealing() {
-  state.key.salt = config.salt;
-  state.key.sealed_from = state.end;
-  state.history.plain_start = std::max(state.log_start, moving_start_to);
-}
-
 void PartitionLog::Impl::PlanHistory(WriteJob::State* job) {
   const HistoryState& stored = state.history;
   const LeaderEpoch last = job->batches.back().header.leader_epoch;
-  if (!state.key.seals() || (stored.is_current && last == state.epochs.last_epoch())) return;
+  if (stored.is_current && last == state.epochs.last_epoch()) return;
 
   job->history = std::make_unique<HistoryWrite>();
   HistoryWrite& write = *job->history;
-  write.whole = {state.key, stored.plain_start, std::max(stored.latest_epoch, last), state.epochs};
+  write.whole = {state.key, std::max(stored.latest_epoch, last), state.epochs};
   write.directory_salt = config.salt;
   write.end = stored.end;
   write.replaces = !stored.is_current || stored.end.appended >= kAppendedEpochsMax;

@@ -16,8 +16,8 @@ uint64_t EndOf(const AsideCopy& copy, const SegmentFiles& files) {
 }
 
 // A bad sector becomes zeros.
-absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path, uint64_t at = 0,
-                      uint64_t end = UINT64_MAX) {
+absl::Status CopyFile(FileSystem& fs, PooledFile& from, const std::string& path, uint64_t at,
+                      uint64_t end) {
   CATAMARAN_ASSIGN_OR_RETURN(uint64_t size, from.Size());
   size = std::min(size, end);
   CATAMARAN_ASSIGN_OR_RETURN(const std::shared_ptr<File> to, fs.Open(path, OpenMode::kCreateNew));
@@ -40,12 +40,10 @@ absl::Status WriteCopy(FileSystem& fs, const AsideCopy& copy, const LogIdentity&
     const uint64_t skipped = files == copy.segments.front() ? copy.skipped_bytes : 0;
     CATAMARAN_RETURN_IF_ERROR(
         IfThere(CopyFile(fs, files->log, to.log.path(), skipped, EndOf(copy, *files))));
-    CATAMARAN_RETURN_IF_ERROR(IfThere(CopyFile(fs, files->bind, to.bind.path())));
   }
-  if (HistoryEnd end; copy.history.key.seals()) {
-    CATAMARAN_RETURN_IF_ERROR(
-        WriteFileAtomically(fs, PathIn(place, kHistoryFile), EncodeHistory(copy.history, &end)));
-  }
+  HistoryEnd end;
+  CATAMARAN_RETURN_IF_ERROR(
+      WriteFileAtomically(fs, PathIn(place, kHistoryFile), EncodeHistory(copy.history, &end)));
   CATAMARAN_RETURN_IF_ERROR(WriteLogStart(fs, place, copy.history.key, copy.start));
   if (copy.is_rival) CATAMARAN_RETURN_IF_ERROR(MarkAsRival(fs, place.directory));
   return MakeLogDirectory(fs, place.directory, place.partition);

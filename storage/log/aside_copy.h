@@ -19,12 +19,12 @@ struct AsideCopy {
   // Blocking. A failure leaves no copy.
   absl::Status Write(FileSystem& fs, const LogIdentity& of) const;
 
-  std::vector<std::shared_ptr<SegmentFiles>> segments;
+  std::vector<std::shared_ptr<SegmentFiles>> segments = {};
   Offset start{0};
-  LogHistory history;
+  LogHistory history = {};
   bool is_rival = false;       // see MarkAsRival()
   uint64_t skipped_bytes = 0;  // of the first segment. They read as zeros, and take no space
-  std::map<SegmentName, uint64_t> ends;  // of segments whose later bytes are left out
+  std::map<SegmentName, uint64_t> ends = {};  // of segments whose later bytes are left out
 };
 
 }  // namespace catamaran::storage

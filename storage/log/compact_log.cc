@@ -50,13 +50,9 @@ absl::Status DropOlderCheckpoint(FileSystem& fs, const LogIdentity& identity) {
                                                           : fs.Remove(older));
 }
 
-// The bind file first: if a log file has its final name, so has any bind file.
 absl::Status NameSegment(const SegmentFiles& files) {
-  for (std::string_view suffix : {kBindSuffix, kLogSuffix}) {
-    const std::string path = files.PathOf(suffix);
-    const absl::Status named = files.fs.Rename(Cat(path, kUnfinishedSuffix), path);
-    CATAMARAN_RETURN_IF_ERROR(suffix == kBindSuffix ? IfThere(named) : named);
-  }
+  const std::string& path = files.log.path();
+  CATAMARAN_RETURN_IF_ERROR(files.fs.Rename(Cat(path, kUnfinishedSuffix), path));
   return files.fs.SyncDirectory(files.directory);
 }
 
@@ -88,7 +84,7 @@ int32_t PartitionLog::Impl::NextGeneration(TimestampMs now, CompactedBy compacto
   for (const Segment& segment : state.segments) {
     generation = std::max(generation, segment.files->name.generation);
   }
-  generation = state.key.seals() ? NextDatedGeneration(generation, now, compactor) : generation + 1;
+  generation = NextDatedGeneration(generation, now, compactor);
   return generation;
 }
 
@@ -201,7 +197,7 @@ Offset PartitionLog::as_fed_from() const {
   const LogState& state = impl_->state;
   Offset from = state.end;
   for (auto segment = state.segments.rbegin(); segment != state.segments.rend(); ++segment) {
-    // A plain log has its copies of compacted batches in any segment.
+    // Before a log had seals, it put its copies of compacted batches into any segment.
     const int32_t generation = segment->files->name.generation;
     const bool is_as_fed = generation == 0 ? segment->base >= state.key.sealed_from
                                            : CompactorOf(generation) == CompactedBy::kSource;
@@ -306,10 +302,7 @@ absl::Status MaintenanceJob::State::RunSwap() {
   const absl::Status prepared = PrepareSwap(swap);
   if (!prepared.ok()) {
     changed_nothing = ReasonOf(prepared) == Reason::kLimitExceeded || absl::IsNotFound(prepared);
-    for (const auto& files : swap.old) {
-      files->log.Unpin();
-      files->bind.Unpin();
-    }
+    for (const auto& files : swap.old) files->log.Unpin();
     fs->Remove(Cat(identity.directory, "/", kCheckpointFile, kUnfinishedSuffix)).IgnoreError();
     if (swap.old.empty()) return prepared;
     RemoveUnfinished(*swap.made.files);
@@ -337,17 +330,13 @@ absl::Status MaintenanceJob::State::PrepareSwap(const SegmentSwap& swap) {
     unmarked = true;
   }
   // Reads that were planned earlier continue in the old files.
-  for (const auto& files : swap.old) {
-    absl::Status kept = files->log.Pin();
-    if (kept.ok()) kept = IfThere(files->bind.Pin());
-    CATAMARAN_RETURN_IF_ERROR(kept);
-  }
+  for (const auto& files : swap.old) CATAMARAN_RETURN_IF_ERROR(files->log.Pin());
   CATAMARAN_RETURN_IF_ERROR(SyncForCheckpoint());
   CATAMARAN_RETURN_IF_ERROR(
       WriteUnfinished(*fs, Cat(identity.directory, "/", kCheckpointFile), checkpoint));
   if (swap.old.empty()) return absl::OkStatus();
   // It lists the old files, and would have the new ones removed. Their names' sync covers this.
-  if (key.seals()) CATAMARAN_RETURN_IF_ERROR(DropOlderCheckpoint(*fs, identity));
+  CATAMARAN_RETURN_IF_ERROR(DropOlderCheckpoint(*fs, identity));
   named = true;
   const SegmentView made{swap.made.files, key, swap.made.end, swap.made.bytes};
   CATAMARAN_RETURN_IF_ERROR(NameSegment(*swap.made.files));

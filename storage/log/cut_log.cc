@@ -7,21 +7,11 @@
 #include "base/error.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
-#include "storage/segment/binding.h"
 
 namespace catamaran::storage {
 
-// The entries first: one that outlives its batch would refute a retry in a later epoch.
-absl::Status CutSegment(SegmentFiles& files, uint64_t log_bytes, uint64_t bind_bytes,
-                        bool might_have_bind) {
-  absl::StatusOr<uint64_t> size = absl::NotFoundError("it has only sealed batches");
-  if (might_have_bind) size = files.bind.Size();
-  CATAMARAN_RETURN_IF_ERROR(IfThere(size.status()));
-  if (size.ok()) {
-    CATAMARAN_RETURN_IF_ERROR(files.bind.Truncate(std::min(*size, bind_bytes)));
-    CATAMARAN_RETURN_IF_ERROR(files.bind.SyncData());
-  }
-  CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(log_bytes));
+absl::Status CutSegment(SegmentFiles& files, uint64_t bytes) {
+  CATAMARAN_RETURN_IF_ERROR(files.log.Truncate(bytes));
   return files.log.SyncData();
 }
 
@@ -34,7 +24,7 @@ MaintenanceJob PartitionLog::KeepAside(Offset from) {
   const LogState& state = impl.state;
   AsideCopy& copy = job.state_->aside.emplace();
   copy.start = std::max(from, state.log_start);
-  copy.history = {state.key, Offset(0), state.epochs.last_epoch(), state.epochs};
+  copy.history = {state.key, state.epochs.last_epoch(), state.epochs};
   for (size_t i = impl.SegmentOf(copy.start); i < state.segments.size(); ++i) {
     copy.segments.push_back(state.segments[i].files);
   }
@@ -42,7 +32,7 @@ MaintenanceJob PartitionLog::KeepAside(Offset from) {
 }
 
 absl::Status MaintenanceJob::State::LoadAgain(Offset synced_before) {
-  if (key.seals()) config.salt = key.salt;  // the files that have it might be gone
+  config.salt = key.salt;  // the files that have it might be gone
   const LoadOptions options{
       .synced_before = synced_before, .ends_there = ends_at_hole, .durable_before = synced_end};
   CATAMARAN_ASSIGN_OR_RETURN(reloaded, LoadLog(*fs, identity, config, now, options));
@@ -103,8 +93,8 @@ absl::StatusOr<bool> MaintenanceJob::State::KeepFittingCheckpoints() {
     if (absl::IsNotFound(file.status())) continue;
     if (ReasonOf(file.status()) == Reason::kStorageFailed) file = "";  // removed, as by a start
     CATAMARAN_RETURN_IF_ERROR(file.status());
-    UnsealFrame(key, &*file);
-    const absl::StatusOr<LogCheckpoint> found = DecodeLogCheckpoint(*file);
+    const absl::StatusOr<LogCheckpoint> found =
+        DecodeLogCheckpoint(UnsealFrame(key, *std::move(file)));
     // If nothing is left of the log, a checkpoint might name removed segments.
     const bool fits = found.ok() && found->end <= end && found->end > log_start;
     if (!fits) CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, path));
@@ -123,14 +113,11 @@ absl::Status MaintenanceJob::State::RunTruncate() {
   // The place is found before anything changes. A damaged batch there isn't where the log ends.
   IndexEntry cut{log_start};
   if (scrub != nullptr) {
-    // Such a log wouldn't load with damage that was passed on the way.
-    if (!config.opens_damaged) scrub->from = std::max(log_start, scrub->FindBegin().offset);
     CATAMARAN_RETURN_IF_ERROR(scrub->Run());
     const ScrubResult& found = scrub->result;
     if (found.damaged)
       return DamagedSegment(*scrub->segment.files, found.position, "no valid batch begins there.");
-    cut =
-        found.next > end ? scrub->verified : IndexEntry{found.next, found.position, found.ordinal};
+    cut = found.next > end ? scrub->verified : IndexEntry{found.next, found.position};
   }
   if (is_loss) {
     CATAMARAN_RETURN_IF_ERROR(fs->Open(PathIn(identity, kCutFile), OpenMode::kCreate).status());
@@ -151,11 +138,11 @@ absl::Status MaintenanceJob::State::RunTruncate() {
       CATAMARAN_RETURN_IF_ERROR(RemoveSegment(files));
       continue;
     }
-    // These index the previous content. The segment might be sealed again without new ones.
+    // These index the previous content. The segment might be finished again without new ones.
     for (std::string_view suffix : {kIndexSuffix, kTimeIndexSuffix, kAbortedSuffix}) {
       CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files.PathOf(suffix)));
     }
-    CATAMARAN_RETURN_IF_ERROR(CutSegment(files, cut.position, cut.ordinal * kBindEntryBytes));
+    CATAMARAN_RETURN_IF_ERROR(CutSegment(files, cut.position));
     break;
   }
   CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
@@ -175,10 +162,7 @@ absl::Status MaintenanceJob::State::RunTruncate() {
 }
 
 void MaintenanceJob::State::CloseRemoved() {
-  for (const auto& files : to_remove) {
-    files->log.CloseWhenIdle();
-    files->bind.CloseWhenIdle();
-  }
+  for (const auto& files : to_remove) files->log.CloseWhenIdle();
 }
 
 absl::Status MaintenanceJob::State::RunDelete() {

@@ -2,7 +2,7 @@
 //
 // A seal covers its file's name. So a file with another form of the same batches must have another
 // name, even if the log was deleted and copied again since. Only the clock remembers that, so a
-// sealed log dates its generations. Their last two bits say who has compacted a segment's batches,
+// log dates its generations. Their last two bits say who has compacted a segment's batches,
 // so that no crash and no lost checkpoint can separate that knowledge from them.
 #pragma once
 
@@ -13,7 +13,7 @@
 
 namespace catamaran::storage {
 
-inline constexpr int32_t kDatedGenerationMin = 100'000'000;    // no plain log counts so far
+inline constexpr int32_t kDatedGenerationMin = 100'000'000;    // converted logs have lower ones
 inline constexpr int32_t kDatedGenerationMax = 2'000'000'000;  // leaves room after a wrong clock
 
 enum class CompactedBy {

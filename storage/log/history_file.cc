@@ -53,7 +53,7 @@ absl::StatusOr<LogHistory> DecodeHistory(std::string_view file, HistoryEnd* end)
   history.plain_start = Offset(reader.ReadBigEndian<int64_t>());
   history.latest_epoch = LeaderEpoch(reader.ReadBigEndian<int32_t>());
   CATAMARAN_ASSIGN_OR_RETURN(history.epochs, EpochHistory::DecodeFrom(&reader));
-  if (!reader.ok() || reader.remaining() != 0 || !history.key.seals()) return malformed();
+  if (!reader.ok() || reader.remaining() != 0) return malformed();
 
   for (*end = EndOfFrame(frame); end->position + kHistoryEntryBytes <= file.size();) {
     const std::string_view entry = file.substr(end->position, kHistoryEntryBytes);

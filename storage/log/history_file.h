@@ -1,4 +1,4 @@
-// The file `history` of a sealed log: whose log it is, its salt, and where each leader epoch began
+// The file `history` of a log: whose log it is, its salt, and where each leader epoch began
 // (docs/formats.md). One leader writes each epoch. So a history that has a batch's epoch names all
 // batches before that one, also those that are lost.
 //
@@ -29,13 +29,15 @@ struct HistoryEnd {
 };
 
 struct LogHistory {
+  // Otherwise the log can have batches and files without seals, and only migrate/ reads it.
+  bool is_converted() const { return plain_start < Offset(0) || key.sealed_from == Offset(0); }
+
   LogKey key;
-  // The log start when the log began to seal. A plain file that claims a later one isn't its own.
-  Offset plain_start{0};
   // The latest epoch that the log ever had, also if it was truncated. A batch of a later one shows
   // that the file is outdated.
   LeaderEpoch latest_epoch = kNoLeaderEpoch;
   EpochHistory epochs = {};
+  Offset plain_start{-1};  // of a log that isn't converted: its start when it began to seal
 };
 
 // Both return the bytes to write, and move `end` behind them.

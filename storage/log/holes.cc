@@ -7,8 +7,6 @@
 #include "base/error.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
-#include "storage/segment/bind_reader.h"
-#include "storage/segment/binding.h"
 #include "storage/segment/remains.h"
 #include "storage/segment/stored_batches.h"
 
@@ -66,7 +64,7 @@ void LearnEpochs(const std::vector<Buffer>& runs, const LogHole& hole, LogState&
       const auto header = ParseBatchHeader(rest);
       if (!header.ok() || header->size_bytes() > rest.size()) return;
       const Offset from = std::max({header->base_offset, hole.from, state.log_start});
-      if (from >= hole.bound_before && from < std::min(hole.to, header->next_offset())) {
+      if (from < std::min(hole.to, header->next_offset())) {
         if (header->leader_epoch > hole.next.epoch) return;
         starts.push_back({header->leader_epoch, from});
         reached = header->next_offset();
@@ -87,77 +85,18 @@ void LearnEpochs(const std::vector<Buffer>& runs, const LogHole& hole, LogState&
   for (const auto& [epoch, offset] : starts) state.epochs.Assign(epoch, offset);
 }
 
-// Whether the hole has the bind entry of the last batch. Logs that share a batch share all before
-// it.
-bool EndsBound(const std::vector<Buffer>& runs, const LogHole& hole,
-               const TopicPartitionId& partition) {
-  BatchHeader last;
-  for (std::string_view rest = runs.back().view(); !rest.empty();) {
-    const auto header = ParseBatchHeader(rest);
-    if (!header.ok() || header->size_bytes() > rest.size()) return false;
-    last = *header;
-    rest.remove_prefix(last.size_bytes());
-  }
-  return std::binary_search(hole.bindings.begin(), hole.bindings.end(),
-                            BindingOf(partition, last.base_offset, last.leader_epoch, last.crc));
-}
-
-// Remains don't show an epoch, so each batch needs its own. Those that bind entries contradict are
-// an older copy's.
+// Remains don't show an epoch, so each batch needs its own.
 void KeepMatching(Filling& filling, const LogKey& key, SegmentFiles& files, const LogHole& hole) {
   FileWindow log(files.log, hole.position + hole.bytes);
   SealPlace place{files.name, hole.position};
   size_t kept = 0;
   for (const auto& [batch, header] : filling.batches) {
-    if (header.base_offset < hole.bound_before || !RemainsMatch(key, place, batch, log)) break;
+    if (!RemainsMatch(key, place, batch, log)) break;
     place.position += batch.size();
     filling.next = header.next_offset();
     ++kept;
   }
   filling.batches.resize(kept);
-}
-
-// Whether only the hole's bind file is another log's: another replica's `run` is in the hole, too,
-// and the entries refute it. If they have the offsets and epochs of the hole's batches, both files
-// can be those of a log that began like this one, and the entries do no harm.
-absl::StatusOr<bool> HasForeignBinds(const LogHole& hole, SegmentFiles& files,
-                                     const TopicPartitionId& partition, std::string_view run) {
-  const auto sent = ParseBatchHeader(run);
-  if (!hole.has_foreign_file || !hole.ordinal.has_value() || !sent.ok()) return false;
-  const uint64_t end = hole.position + hole.bytes;
-  FileWindow log(files.log, end);
-  BindReader binds(files.bind);
-  bool refutes_run = false;
-  bool are_a_pair = true;
-  for (uint64_t position = hole.position, ordinal = *hole.ordinal; position < end; ++ordinal) {
-    const auto header = ParseBatchHeader(log.At(position, kBatchHeaderBytes).value_or(""));
-    if (!header.ok()) break;
-    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, binds.At(ordinal));
-    if (IsBlank(entry)) break;
-    if (Binds(entry, partition, *header, entry.leader_epoch)) return false;
-    are_a_pair &=
-        entry.base_offset == header->base_offset && entry.leader_epoch == header->leader_epoch;
-    if (header->base_offset == sent->base_offset) {
-      const std::string_view within = run.substr(0, end - position);
-      refutes_run = !IsTornEntryOf(entry, partition, *header) &&
-                    log.At(position, within.size()).value_or("") == within;
-    }
-    position += header->size_bytes();
-  }
-  return refutes_run && !are_a_pair;
-}
-
-absl::Status EraseBinds(const LogHole& hole, PooledFile& file) {
-  BindReader binds(file);
-  CATAMARAN_ASSIGN_OR_RETURN(const uint64_t count, binds.Count());
-  uint64_t end = *hole.ordinal;
-  for (; end < count; ++end) {
-    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, binds.At(end));
-    if (entry.base_offset >= hole.to) break;
-  }
-  const std::string blank((end - *hole.ordinal) * kBindEntryBytes, '\0');
-  CATAMARAN_RETURN_IF_ERROR(file.WriteAt(*hole.ordinal * kBindEntryBytes, blank));
-  return file.SyncData();
 }
 
 bool StartsLog(const LogHole& hole, Offset log_start) {
@@ -201,7 +140,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
   const LogHole& place = state.holes.at(hole);
   // The batches could bring back values whose tombstones compaction has removed here.
   const bool revives = place.from < state.cleaned.tombstones_complete_from();
-  if (!place.is_named && (!must_be_proven || EndsBound(batches, place, identity().partition)) &&
+  if (!place.is_named && !must_be_proven &&
       (revives || TakeFitting(batches, place, StartsLog(place, state.log_start)).batches.empty())) {
     LearnEpochs(batches, place, impl.state);
   }
@@ -222,17 +161,7 @@ absl::StatusOr<MaintenanceJob> PartitionLog::FillHole(size_t hole, std::vector<B
 absl::Status MaintenanceJob::State::RunFillHole() {
   Filling filling = TakeFitting(batches, hole, StartsLog(hole, log_start), hole_epochs);
   std::shared_ptr<SegmentFiles> files = to_sync.front();
-  CATAMARAN_ASSIGN_OR_RETURN(
-      const bool has_foreign_binds,
-      HasForeignBinds(hole, *files, identity.partition, batches.empty() ? "" : batches[0].view()));
-  if (has_foreign_binds) {  // they have refuted the batches, and given the hole wrong epochs
-    CATAMARAN_RETURN_IF_ERROR(EraseBinds(hole, files->bind));
-    hole.from = hole.to;  // the reload finds what is still missing
-    return absl::OkStatus();
-  }
-  if (must_be_proven && !EndsBound(batches, hole, identity.partition)) {
-    KeepMatching(filling, key, *files, hole);
-  }
+  if (must_be_proven) KeepMatching(filling, key, *files, hole);
   const bool is_renamed = filling.base < hole.from;  // a segment is named after its first batch
   StoredBatches stored{key, {is_renamed ? SegmentName{filling.base} : files->name, hole.position}};
   stored.notes.epoch_before = epoch_before;
@@ -243,9 +172,6 @@ absl::Status MaintenanceJob::State::RunFillHole() {
   if (size == 0 || !fits) return DoesNotFitHole(identity, hole);
   if (is_renamed) {
     in_pieces = true;
-    // Without a history, only the bind entries can prove the rest of the hole.
-    const std::string bind = PathIn(identity, SegmentFileName(filling.base, kBindSuffix));
-    CATAMARAN_RETURN_IF_ERROR(IfThere(fs->Rename(files->bind.path(), bind)));
     CATAMARAN_RETURN_IF_ERROR(RemoveInOrder(*files));
     files = std::make_shared<SegmentFiles>(*fs, identity.directory, filling.base);
     CATAMARAN_RETURN_IF_ERROR(files->log.Create());
@@ -256,13 +182,6 @@ absl::Status MaintenanceJob::State::RunFillHole() {
     CATAMARAN_RETURN_IF_ERROR(files->log.Truncate(hole.position + size));
   }
   CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
-  // The entry might be the wrong part, and would make the same hole again.
-  const std::optional<uint64_t> ordinal = std::exchange(hole.ordinal, std::nullopt);
-  if (ordinal.has_value() && !key.seals()) {
-    const std::string entry = stored.bind.substr(0, kBindEntryBytes);
-    CATAMARAN_RETURN_IF_ERROR(IfThere(files->bind.WriteAt(*ordinal * kBindEntryBytes, entry)));
-    CATAMARAN_RETURN_IF_ERROR(IfThere(files->bind.SyncData()));
-  }
   hole.from = is_renamed ? hole.to : filling.next;  // the reload finds what is still missing
   hole.position += size;
   hole.bytes -= std::min(hole.bytes, size);

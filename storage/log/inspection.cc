@@ -78,18 +78,22 @@ class LogInspector {
   }
 
   template <class Decode>
-  auto Read(std::string_view name, Decode decode, bool* is_sealed = nullptr)
-      -> decltype(decode("")) {
+  auto Read(std::string_view name, Decode decode) -> decltype(decode("")) {
     auto file = ReadWholeFile(fs_, Cat(directory_, "/", name), kCheckpointBytesMax);
     if (!file.ok()) {
       if (Has(name)) Note(name, std::string(file.status().message()), /*is_damaged=*/true);
       return file.status();
     }
-    const bool had_seal = UnsealFrame({log_.partition}, &*file);
-    if (is_sealed != nullptr) *is_sealed = had_seal;
     auto decoded = decode(*file);
     if (!decoded.ok()) Note(name, "is damaged, or another partition's", /*is_damaged=*/true);
     return decoded;
+  }
+
+  template <class Decode>
+  auto ReadSealed(std::string_view name, Decode decode) {
+    return Read(name, [&](std::string_view file) {
+      return decode(UnsealFrame({log_.partition}, std::string(file)));
+    });
   }
 
   void ReadIdentity(const InspectionHints& hints) {
@@ -116,6 +120,7 @@ class LogInspector {
       return;
     }
     history_ = *history;
+    has_history_ = true;
     for (const EpochStart& epoch : history_.epochs.entries()) known_end_ = epoch.start_offset;
     const auto file = fs_.Stat(Cat(directory_, "/", kHistoryFile));
     if (file.ok() && file->size > end.position) {
@@ -124,36 +129,21 @@ class LogInspector {
     }
   }
 
-  bool has_history() const { return history_.key.seals(); }
   bool IsOwnSalt(uint32_t salt) const {
-    return salt == proven_salt_.value_or(has_history() ? history_.key.salt : salt);
-  }
-  // As Loader::MightBeOwn().
-  bool MightBeOwn(const LogCheckpoint& checkpoint) const {
-    if (checkpoint.key.seals()) return IsOwnSalt(checkpoint.key.salt);
-    if (!has_history()) return true;
-    const auto& epochs = checkpoint.epochs.entries();
-    const Offset start = epochs.empty() ? checkpoint.end : epochs.front().start_offset;
-    return checkpoint.end <= history_.key.sealed_from && start <= history_.plain_start;
+    return salt == proven_salt_.value_or(has_history_ ? history_.key.salt : salt);
   }
 
   void ReadBounds() {
-    bool is_sealed = false;
-    auto start = Read(kLogStartFile, DecodeLogStart, &is_sealed);
-    if (start.ok() && !is_sealed && has_history() && *start > history_.plain_start) {
-      Note(kLogStartFile, "is a former topic's", /*is_damaged=*/true);
-      start = absl::NotFoundError("The log has no start of its own.");
-    }
+    const auto start = ReadSealed(kLogStartFile, DecodeLogStart);
     if (start.ok()) Note(kLogStartFile, Cat("intact, offset ", start->value()));
     log_.start = start.value_or(Offset(0));
     for (std::string_view name : kCheckpointFiles) {
-      const auto checkpoint = Read(name, DecodeLogCheckpoint);
+      const auto checkpoint = ReadSealed(name, DecodeLogCheckpoint);
       if (!checkpoint.ok()) continue;
       const LogKey& key = checkpoint->key;
-      if (key.seals()) salts_.insert(has_history() ? salts_.begin() : salts_.end(), key.salt);
-      if (!MightBeOwn(*checkpoint)) {
-        Note(name, key.seals() ? "is another replica's" : "is a former topic's",
-             /*is_damaged=*/true);
+      salts_.insert(has_history_ ? salts_.begin() : salts_.end(), key.salt);
+      if (!IsOwnSalt(key.salt)) {
+        Note(name, "is another replica's", /*is_damaged=*/true);
         continue;
       }
       Note(name, Cat("intact, log end offset ", checkpoint->end.value(), ", high watermark ",
@@ -163,7 +153,7 @@ class LogInspector {
       log_.start = std::max(log_.start, rows.empty() ? checkpoint->end : rows.front().base);
       if (!start.ok() && !epochs.empty()) log_.start = std::max(log_.start, epochs[0].start_offset);
       known_end_ = std::max(known_end_, checkpoint->end);
-      if (has_history() || !history_.epochs.entries().empty()) continue;
+      if (has_history_ || !history_.epochs.entries().empty()) continue;
       history_.epochs = checkpoint->epochs;
       checkpoint_end_ = checkpoint->end;
     }
@@ -171,12 +161,9 @@ class LogInspector {
 
   // ---- the segments ----
 
-  // The newest generation of each. In a rival, every plain batch with its checksum counts.
+  // The newest generation of each.
   absl::StatusOr<std::vector<SegmentView>> ListSegments() const {
-    using Purpose = SegmentView::Purpose;
-    const bool takes_any = log_.is_rival || log_.partition.topic.uuid.is_nil();
-    const LogKey key{log_.partition, salts_.empty() ? 0 : salts_.back(),
-                     takes_any ? kNeverSealed : history_.key.sealed_from};
+    const LogKey key{log_.partition, salts_.empty() ? 0 : salts_.back()};
     CATAMARAN_ASSIGN_OR_RETURN(const std::vector<FileInfo> listing, fs_.List(directory_));
     std::map<SegmentName, uint64_t> sizes;
     for (const FileInfo& file : listing) {
@@ -188,7 +175,7 @@ class LogInspector {
       segments.push_back({.files = std::make_shared<SegmentFiles>(fs_, directory_, name),
                           .key = key,
                           .bytes = size,
-                          .purpose = takes_any ? Purpose::kEarlyRecovery : Purpose::kRecovery});
+                          .purpose = SegmentView::Purpose::kRecovery});
       // A lack of permission must not look like bad sectors.
       CATAMARAN_RETURN_IF_ERROR(IfThere(segments.back().files->log.EnsureOpen()));
     }
@@ -198,7 +185,6 @@ class LogInspector {
   absl::StatusOr<std::vector<Found>> Find(const std::vector<SegmentView>& segments,
                                           const IndexEntry& from) {
     CATAMARAN_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(segments, from, history_));
-    has_seals_ |= scan.has_seals;
     for (const Surplus& each : scan.surplus) {
       if (each.kind == Surplus::Kind::kCopy) continue;
       Note(SegmentFileName(each.files->name, kLogSuffix),
@@ -214,6 +200,7 @@ class LogInspector {
         found.back().segment.bytes = each.begin.position;
       }
       found.push_back({each, *segment});
+      has_seals_ |= each.has_batches();
     }
     return found;
   }
@@ -295,8 +282,7 @@ class LogInspector {
       if (!objection.empty()) rest.back().kind = Kind::kRival;
     }
     RecoveryFacts facts{.checked = {kNoLeaderEpoch, Offset(0)},
-                        .history = has_history() ? &history_ : nullptr,
-                        .takes_holes = true,
+                        .history = has_history_ ? &history_ : nullptr,
                         .has_replicas = true};
     for (std::vector<Stretch> kept;;) {
       const RecoveryPlan plan = DecideRecovery(facts, rest);
@@ -330,14 +316,9 @@ class LogInspector {
     AddGapBefore(begin.offset);
     InspectedRange range{State::kDamaged, "damaged", segment, begin, {begin.offset, segment.bytes}};
     if (IsWhole(stretch)) {
-      const bool is_proven = stretch.kind == Kind::kProven;
-      range.state = !objection.empty() ? State::kRefuted
-                    : is_proven        ? State::kIntact
-                                       : State::kUnproven;
+      range.state = objection.empty() ? State::kIntact : State::kRefuted;
       range.text = Cat("leader epoch ", stretch.epoch.value(), ", ",
-                       !objection.empty() ? "refuted: " + objection
-                       : is_proven        ? "intact"
-                                          : "unproven: no bind entry matches");
+                       objection.empty() ? "intact" : "refuted: " + objection);
       range.end = stretch.end;
     } else if (begin.position == segment.bytes) {
       range.text = "missing: the file is too short, or the next segment is lost";
@@ -356,8 +337,7 @@ class LogInspector {
     return Cat("the log has leader epoch ", named.value(), " there");
   }
   std::string WhyDropped(const Stretch& batches) const {
-    if (batches.kind == Kind::kRival) return "the bind file names other batches";
-    const std::string objection = has_history() ? ObjectionToEpoch(batches) : "";
+    const std::string objection = has_history_ ? ObjectionToEpoch(batches) : "";
     return objection.empty() ? "doesn't fit the batches around it" : objection;
   }
 
@@ -375,6 +355,7 @@ class LogInspector {
   std::optional<uint32_t> other_salt_;           // the batches', if it isn't the most credible one
   std::optional<TopicPartitionId> other_owner_;  // the history's, if it isn't the log's
   LogInspection log_;
+  bool has_history_ = false;
   LogHistory history_;           // without the file: only the epochs of a checkpoint
   Offset checkpoint_end_{0};     // of that checkpoint
   std::vector<uint32_t> salts_;  // that files have, the most credible one last

@@ -32,8 +32,7 @@ struct InspectedFile {
 struct InspectedRange {
   enum class State : uint8_t {
     kIntact,
-    kUnproven,  // plain batches without their bind entries
-    kRefuted,   // whole batches, which aren't this log's
+    kRefuted,  // whole batches, which aren't this log's
     kDamaged,
   };
   State state = State::kDamaged;

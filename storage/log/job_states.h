@@ -43,22 +43,13 @@ struct WriteJob::State {
     uint64_t position = 0;    // in the log file
     uint64_t bytes = 0;
     std::vector<std::string_view> parts;  // into `batches`
-    uint64_t bind_position = 0;
-    std::string bind;  // empty if the log seals
   };
   struct Batch {
     BatchHeader header;
     Buffer bytes;
     size_t extent = 0;
     TransactionStep step;
-    std::optional<SealedHead> head;
-  };
-  // The log's last batch before this write, if the log doesn't seal.
-  struct Predecessor {
-    std::shared_ptr<SegmentFiles> files;  // null: it isn't confirmed
-    uint64_t bind_position = 0;
-    LeaderEpoch epoch{0};
-    bool is_confirmed = false;  // the file has an entry for it
+    SealedHead head;
   };
 
   FileSystem* fs = nullptr;
@@ -69,8 +60,7 @@ struct WriteJob::State {
   bool check_batches = false;                // copied from another broker: Run() checks their CRCs
   bool has_large = false;                    // a batch above kUsualBatchBytesMax
   std::shared_ptr<SegmentFiles> must_exist;  // set once a second
-  Predecessor predecessor;
-  std::unique_ptr<HistoryWrite> history;  // null: it stays as it is
+  std::unique_ptr<HistoryWrite> history;     // null: it stays as it is
   std::vector<Batch> batches;
   std::vector<Extent> extents;
   ProducerOverlay producers;
@@ -87,7 +77,6 @@ struct WriteJob::State {
 
   absl::Status CheckBatches() const;
   absl::Status CheckName() const;
-  absl::Status ConfirmPredecessor();
   absl::Status WriteHistory();
   absl::Status Write();
   absl::Status WriteExtent(Extent& extent);
@@ -154,7 +143,7 @@ struct MaintenanceJob::State {
   LogIdentity identity;
   LogConfig config;
   LogKey key;
-  bool might_lack_salt = false;  // the log seals, but no write has stored its history yet
+  bool might_lack_salt = false;  // no write has stored the log's history yet
   Offset synced_end{0};
   TimestampMs now{0};
   // Held during Run(), so that only one job of a log runs at a time.
@@ -183,7 +172,6 @@ struct MaintenanceJob::State {
   bool move_log_start = false;
   Offset log_start{0};
   std::vector<std::shared_ptr<SegmentFiles>> to_remove;
-  bool removes_last_row = false;  // the last of them is the last one that the checkpoint names
   std::vector<DeletedSegment> deleted;
   bool directory_ready = true;
 

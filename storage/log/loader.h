@@ -28,24 +28,15 @@ class Loader {
     kEndIsGone,    // its last segment is missing or shorter
     kOfOtherFiles  // it's older than a compaction or a truncation, or a file was restored since
   };
-  // The bind entries of the segment that is being taken, after the checkpoint.
-  struct SegmentBinds {
-    uint64_t from_ordinal = 0;
-    bool are_needed = false;
-    std::vector<BindEntry> old = {};
-    std::string bytes = {};  // the new ones
-  };
 
   // ---- recovery_identity.cc: whose files they are ----
   absl::Status ReadHistory();
   bool IsOwnSalt(uint32_t salt) const;
-  bool EndsSealed() const;
-  bool HasLostHistory() const;
+  absl::Status CheckConverted() const;
   absl::Status CheckTopicId();
   absl::StatusOr<bool> DoRemainsNamePartition() const;
   absl::StatusOr<bool> AreAllBlank() const;
   absl::StatusOr<bool> HasProvenBatch(uint64_t reach) const;
-  bool MightBeOwn(const LogCheckpoint& checkpoint) const;
   absl::StatusOr<CheckpointFit> FitOf(const LogCheckpoint& checkpoint, bool is_untouched) const;
   absl::StatusOr<bool> EndsOtherwise(const LogCheckpoint& checkpoint) const;
   absl::Status FinishHistory();
@@ -57,11 +48,9 @@ class Loader {
   absl::StatusOr<std::optional<LogCheckpoint>> ReadCheckpoint(std::string_view name);
   absl::Status RemoveCheckpoint(std::string_view name);
   absl::Status CompleteLogStart(const LogCheckpoint& checkpoint);
-  absl::Status DistrustLogStart(Offset known);
   absl::Status PinLogStart();
   absl::StatusOr<std::optional<LogCheckpoint>> FindCheckpoint();
   absl::Status AdoptCheckpoint(LogCheckpoint checkpoint);
-  absl::Status AdoptDamage(const Segment& segment);
   absl::Status RemoveUnfinishedSegments();
   absl::Status RemoveDeletedSegments(const LogCheckpoint& checkpoint);
   absl::Status RemoveOlderGenerations();
@@ -81,26 +70,17 @@ class Loader {
   absl::Status SetTailAside(Offset from);
   absl::Status RemoveUnusedSegments();
   absl::Status TakeSegment();
-  absl::Status EndSegment(const SegmentView& view, const SegmentBinds& binds);
-  absl::Status Replay(const Stretch& batches, SegmentCursor& cursor, SegmentBinds& binds);
-  void ApplyScanned(const SegmentCursor& batch, SegmentBinds& binds);
+  absl::Status EndSegment(const SegmentView& view);
+  absl::Status Replay(const Stretch& batches, SegmentCursor& cursor);
+  void ApplyScanned(const SegmentCursor& batch);
   absl::Status AddMissingSegment(const SegmentName& name);
-  absl::Status AddHole(const IndexEntry& to, SegmentBinds& binds);
+  absl::Status AddHole(const IndexEntry& to);
 
   // ---- recovery_surplus.cc ----
   absl::StatusOr<bool> FillGapsWithSurplus(const LogScan& scan);
   absl::Status AddSegmentOf(const SegmentView& source, const Stretch& batches, Offset from,
                             Offset to);
   absl::Status SetSurplusAside(const Surplus& surplus);
-
-  // ---- recovery_binds.cc ----
-  absl::StatusOr<SegmentBinds> ReadBinds(const Segment& segment);
-  void BindHole(LogHole& hole, SegmentBinds& binds);
-  absl::Status MoveBinds(const SegmentBinds& binds, Offset from, Offset to);
-  absl::Status InheritBinds(Offset to);
-  absl::Status WriteBinds(const Segment& segment, const SegmentBinds& binds);
-  absl::Status MakeBindFile(SegmentFiles& files);
-  std::set<SegmentName> WithLostBinds(Offset end) const;
 
   // The producers' writes in between are unknown, so any sequence number can follow.
   void ForgetProducers() {
@@ -137,7 +117,7 @@ class Loader {
   std::vector<std::string> unfinished_;                 // from an interrupted compaction
   bool names_synced_ = false;
   bool knows_log_start_ = false;       // from its file
-  bool is_start_plain_ = false;        // that file doesn't say whose it is
+  bool knows_salt_ = false;            // from the history or a checkpoint
   std::optional<LogHistory> history_;  // if it's intact, and this partition's
 
   RecoveryPlan plan_;

@@ -36,17 +36,11 @@ struct LogConfig {
   // Retention has paused for so long, until that time. The pause adds nothing to an age.
   int64_t paused_ms = 0;
   TimestampMs paused_until{0};
-  bool uses_journal = false;   // keeps small appends for SyncTarget::entries
-  bool widens_journal = true;  // its files can grow with the number of logs
-  // A damaged log opens with what it has, and remembers that its end was cut.
-  bool opens_damaged = true;
-  // With that: what might be a gap in an incomplete end becomes a hole, for other replicas to
-  // judge.
+  bool uses_journal = false;  // keeps small appends for SyncTarget::entries
+  // What might be a gap in an incomplete end becomes a hole, for other replicas to judge.
   bool keeps_behind_gaps = false;
   bool is_aside = false;  // the log was set aside. It doesn't open if a part would have to be again
-  // From its next write on, the log has a history file and sealed batches. That can't be undone.
-  bool seals = true;
-  uint32_t salt = 0;                                          // of the data directory (salt.h)
+  uint32_t salt = 0;      // of the data directory (salt.h)
   std::shared_ptr<RecoveryBudget> recovery_budget = nullptr;  // of all logs of the broker, or none
   // For the latest batches; null: TailPool(). It doesn't change while the log is open.
   std::shared_ptr<CachePool> tail_cache = nullptr;

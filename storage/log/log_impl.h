@@ -108,14 +108,9 @@ struct PartitionLog::Impl {
   std::shared_ptr<Mutex> maintenance_running;     // null before the first job
   TimestampMs last_append{0};
   RecoveryBudget::Share budget;                // has `unchecked_bytes` as of the last maintenance
-  Offset moving_start_to{0};                   // the last log start that a job was to store
   const std::shared_ptr<CachePool> tail_pool;  // outlives `tail`
   CacheSlot tail;
   UnsyncedAppends unsynced;
-  struct {
-    std::weak_ptr<SegmentFiles> files;  // a truncation, a reload and a compaction replace them
-    BindEntry entry;
-  } last_bound;  // of the last plain batch that was appended
   // The current run, also between its steps. Null: none.
   std::shared_ptr<Compaction> compaction;
   TimestampMs compaction_failed{INT64_MIN / 2};  // when a run last failed
@@ -149,7 +144,6 @@ struct PartitionLog::Impl {
   // `header` is the header of the stamped batch `bytes`.
   void AddToWrite(const BatchHeader& header, Buffer bytes, WritePlan* plan);
   std::optional<WriteJob> EndWrite(WritePlan plan);  // nullopt: nothing to write
-  void BeginSealing();
   void PlanHistory(WriteJob::State* job);
   void FinishHistory(HistoryWrite& write);  // before the write's batches count
 
@@ -182,7 +176,6 @@ struct PartitionLog::Impl {
   // Appends the aborted transactions that overlap the offsets from `from` to before `to`. False: a
   // segment has more of them in its file.
   bool FindAborted(Offset from, Offset to, std::vector<AbortedTransaction>* found) const;
-  void KeepPredecessorForJournal(const WriteJob::State& write);
   // Before the batch counts for its segment.
   void KeepForJournal(const Segment& segment, const WriteJob::State::Batch& batch);
   void AddToTail(std::vector<WriteJob::State::Batch>& batches);
@@ -191,7 +184,7 @@ struct PartitionLog::Impl {
   // Verifies [from, to) as far as it's in one segment.
   std::unique_ptr<ScrubWork> PlanScrub(Offset from, Offset to, size_t bytes_max) const;
   bool IsRecoveryTooLong(TimestampMs now) const;
-  void FillCheckpoint(MaintenanceJob::State* job, bool seals_last = false);
+  void FillCheckpoint(MaintenanceJob::State* job, bool finishes_last = false);
   // Also removes the first `segments`.
   void MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job);
   int32_t NextGeneration(TimestampMs now, CompactedBy compactor);
@@ -223,9 +216,8 @@ absl::Status RemoveEmptiedDirectory(FileSystem& fs, const std::string& directory
 // Converts the error of a read whose segment was removed by retention after planning.
 absl::Status ReadError(const SegmentFiles& files, const absl::Status& status);
 
-// Blocking. Truncates the segment's log file, and its bind file if it `might_have_bind`. Synced.
-absl::Status CutSegment(SegmentFiles& files, uint64_t log_bytes, uint64_t bind_bytes,
-                        bool might_have_bind = true);
+// Blocking. Truncates the segment's log file, and syncs that.
+absl::Status CutSegment(SegmentFiles& files, uint64_t bytes);
 // Blocking. Removes the segment's files, including its indexes.
 absl::Status RemoveSegment(SegmentFiles& files);
 

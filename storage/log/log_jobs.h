@@ -87,7 +87,7 @@ class ReadJob {
   // If the next Run() might load a large batch, it returns only ReadResult::large_bytes instead.
   // The caller can then wait for so much memory, and run the job again.
   void StopAtLargeBatch();
-  // Checks each batch's header and binding. If one is wrong, returns kCorruptLog, and the caller
+  // Checks each batch's header and seal. If one is wrong, returns kCorruptLog, and the caller
   // must pass that to ReportCorruption().
   absl::StatusOr<ReadResult> Run();
 
@@ -106,7 +106,6 @@ struct ScrubResult {
     Offset to{0};
     // From the earlier damage to the intact batch, without the measured ones.
     int64_t bytes = 0;
-    int64_t batches = 0;  // only bind entries can count them
   };
 
   Offset wanted() const { return hidden.has_value() ? hidden->from : next; }
@@ -115,15 +114,14 @@ struct ScrubResult {
   bool Measure(const std::vector<Buffer>& runs);
 
   Offset next{0};        // all requested batches before it are intact
-  bool damaged = false;  // no intact batch with a matching binding begins at `next`
+  bool damaged = false;  // no intact batch begins at `next`
   uint64_t bytes = 0;    // read
   uint32_t digest = 0;   // CRC-32C over the bindings of all batches, extended
-  // Where the damage begins: the position in the log file, the batch's number, and the segment.
+  // Where the damage begins: the position in the log file, and the segment.
   uint64_t position = 0;
-  uint64_t ordinal = 0;
   std::shared_ptr<const void> segment;
-  Offset following{0};           // where the batch after the damaged one begins, or a later one
-  std::optional<Hidden> hidden;  // then `position` and `ordinal` are those of the earlier damage
+  Offset following{0};           // where a batch after the damaged one begins, or the segment ends
+  std::optional<Hidden> hidden;  // then `position` is that of the earlier damage
   bool follows_damage = false;   // it was hidden
 };
 
@@ -136,14 +134,9 @@ struct LogHole {
   // Its bytes in the segment.
   uint64_t position = 0;
   uint64_t bytes = 0;
-  bool ends_segment = false;             // then its batches might need more bytes
-  std::optional<uint64_t> ordinal = {};  // of its first batch, until that is filled
+  bool ends_segment = false;  // then its batches might need more bytes
   bool might_be_end = false;  // a power failure can leave this, or an earlier one, in unsynced data
-  Offset bound_before{0};     // bind entries name the epochs of its batches that begin before it
   bool is_named = false;      // the log's history names the epochs of all its batches
-  std::vector<uint32_t> bindings = {};  // otherwise: those of its bind entries, sorted
-  // Its segment or its bind file is another log's. Only another replica can show which.
-  bool has_foreign_file = false;
 };
 inline constexpr size_t kLogHolesMax = 1'000;
 

@@ -20,15 +20,13 @@ void AppendBytes(std::string_view bytes, std::string* out) {
   out->append(bytes);
 }
 
-// Written only for logs that compaction has changed, or if `more_follows`.
-void EncodeCompaction(const LogState& state, bool more_follows, std::string* out) {
+void EncodeCompaction(const LogState& state, std::string* out) {
   std::vector<std::pair<uint32_t, int32_t>> generations;  // of the rows with one
   for (size_t i = 0; i < state.segments.size(); ++i) {
     const auto& files = state.segments[i].files;
     const int32_t generation = files == nullptr ? 0 : files->name.generation;
     if (generation != 0) generations.emplace_back(static_cast<uint32_t>(i), generation);
   }
-  if (generations.empty() && state.cleaned.empty() && !more_follows) return;
   state.cleaned.EncodeTo(out);
   AppendBigEndian<uint32_t>(out, static_cast<uint32_t>(generations.size()));
   for (const auto& [row, generation] : generations) {
@@ -48,12 +46,6 @@ absl::Status DecodeCompaction(ByteReader* reader, LogCheckpoint* checkpoint) {
     checkpoint->segments[row].generation = generation;
   }
   return reader->ok() ? absl::OkStatus() : Malformed();
-}
-
-bool HasTransactionsToStore(const LogState& state) {
-  return !state.transactions.empty() ||
-         std::any_of(state.segments.begin(), state.segments.end(),
-                     [](const Segment& s) { return s.aborted_count > 0; });
 }
 
 void EncodeTransactions(const LogState& state, std::string* out) {
@@ -106,7 +98,6 @@ void DecodeSealing(ByteReader* reader, LogCheckpoint* checkpoint) {
   if (reader->remaining() == 0) return;
   checkpoint->key.salt = reader->ReadBigEndian<uint32_t>();
   checkpoint->key.sealed_from = Offset(reader->ReadBigEndian<int64_t>());
-  if (!checkpoint->key.seals()) reader->Fail();
   checkpoint->undecided = DecodeRanges(reader);
   if (reader->remaining() > 0) checkpoint->unseen = DecodeRanges(reader);
 }
@@ -129,6 +120,20 @@ bool RowsHold(const LogCheckpoint& checkpoint) {
 
 }  // namespace
 
+Segment CheckpointSegment::ToSegment(FileSystem& fs, const std::string& directory) const {
+  Segment segment;
+  segment.base = base;
+  segment.end = end;
+  segment.bytes = bytes;
+  segment.batches = batches;
+  segment.max_timestamp = max_timestamp;
+  segment.created = created;
+  segment.appended = appended;
+  segment.aborted_count = aborted_count;
+  segment.files = std::make_shared<SegmentFiles>(fs, directory, name());
+  return segment;
+}
+
 std::string EncodeLogCheckpoint(const LogState& state) {
   std::string body;
   AppendBigEndian<int64_t>(&body, state.end.value());
@@ -149,10 +154,9 @@ std::string EncodeLogCheckpoint(const LogState& state) {
   AppendBytes(index.EncodeTimes(), &body);
   state.epochs.EncodeTo(&body);
   EncodeProducers(state.producers, &body);
-  const bool has_transactions = HasTransactionsToStore(state) || state.key.seals();
-  EncodeCompaction(state, has_transactions, &body);
-  if (has_transactions) EncodeTransactions(state, &body);
-  if (state.key.seals()) EncodeSealing(state, &body);
+  EncodeCompaction(state, &body);
+  EncodeTransactions(state, &body);
+  EncodeSealing(state, &body);
   return SealFrame(state.key, EncodeFrame(FileKind::kLogCheckpoint, body));
 }
 

@@ -21,11 +21,10 @@ namespace catamaran::storage {
 
 inline constexpr size_t kSmallFileBytesMax = 4096;  // topic-id, log-start
 
-// What a sealed log knows of its history file.
+// What a log knows of its history file.
 struct HistoryState {
-  Offset plain_start{0};  // both as in LogHistory
-  LeaderEpoch latest_epoch = kNoLeaderEpoch;
-  bool is_current = false;  // it has the log's epochs, and no later one
+  LeaderEpoch latest_epoch = kNoLeaderEpoch;  // as in LogHistory
+  bool is_current = false;                    // it has the log's epochs, and no later one
   HistoryEnd end;
   // After an append: the file, which is synced together with the batch at that offset.
   std::shared_ptr<PooledFile> file;
@@ -82,6 +81,7 @@ struct LogState {
 // A segment's row in the checkpoint.
 struct CheckpointSegment {
   SegmentName name() const { return {base, generation}; }
+  Segment ToSegment(FileSystem& fs, const std::string& directory) const;  // without its indexes
 
   Offset base{0};
   int32_t generation = 0;
@@ -105,7 +105,7 @@ struct LogCheckpoint {
   ProducerMap producers;
   TransactionState transactions;
   CleanHistory cleaned;
-  // Only of a sealed log. The key lacks the partition, which the seal of the file covers.
+  // The key lacks the partition, which the seal of the file covers.
   LogKey key;
   std::vector<DamagedRange> undecided;
   std::vector<DamagedRange> unseen;
@@ -113,7 +113,8 @@ struct LogCheckpoint {
 
 // Returns the complete file, framed and sealed.
 std::string EncodeLogCheckpoint(const LogState& state);
-// Of a plain frame (UnsealFrame()). kCorruptLog if it isn't a valid checkpoint.
+// Of an unsealed frame (UnsealFrame()), or of a checkpoint from before seals, which can lack its
+// last parts. kCorruptLog if it isn't a valid checkpoint.
 absl::StatusOr<LogCheckpoint> DecodeLogCheckpoint(std::string_view file);
 
 // Bodies of the small files, framed.

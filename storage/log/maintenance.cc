@@ -10,7 +10,6 @@
 #include "storage/log/recovery.h"
 #include "storage/log/retention.h"
 #include "storage/segment/aborted_file.h"
-#include "storage/segment/binding.h"
 
 namespace catamaran::storage {
 namespace {
@@ -43,7 +42,6 @@ void KeepDates(const LogState& before, LogState* after) {
 
 absl::Status RemoveSegment(SegmentFiles& files) {
   files.log.MarkRemoved();
-  files.bind.MarkRemoved();
   for (std::string_view suffix : kSegmentSuffixes) {
     CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(files.fs, files.PathOf(suffix)));
   }
@@ -61,8 +59,8 @@ std::unique_ptr<MaintenanceJob::State> PartitionLog::Impl::NewMaintenance(
   job->config = config;
   job->key = state.key;
   // Not a log that has brought another salt, or is opened without the directory's, as one aside.
-  job->might_lack_salt = config.seals && state.key.seals() && state.key.salt == config.salt &&
-                         !state.history.is_current;
+  job->might_lack_salt =
+      !config.is_aside && state.key.salt == config.salt && !state.history.is_current;
   job->synced_end = state.synced_end;
   if (maintenance_running == nullptr) maintenance_running = std::make_shared<Mutex>();
   job->running = maintenance_running;
@@ -80,14 +78,14 @@ bool PartitionLog::Impl::IsRecoveryTooLong(TimestampMs now) const {
 }
 
 // Sets everything that is needed to make `state.end` a recovery point.
-void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool seals_last) {
+void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool finishes_last) {
   job->end = state.end;
   job->covered_bytes = unchecked_bytes;
   const bool uncaches =
       !expects_readers && !config.compact && job->kind == MaintenanceJob::State::Kind::kCheckpoint;
   for (size_t i = 0; i < state.segments.size(); ++i) {
     const Segment& segment = state.segments[i];
-    const bool active = i + 1 == state.segments.size() && !seals_last;
+    const bool active = i + 1 == state.segments.size() && !finishes_last;
     if (segment.finished || (active && segment.end <= state.recovery_end)) continue;
     job->to_sync.push_back(segment.files);
     if (uncaches && segment.bytes > kUnreadCachedBytes) {
@@ -99,7 +97,7 @@ void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool seals_l
       job->aborted_files.emplace_back(ViewOf(segment), EncodeAbortedFile(segment));
   }
   if (state.history.unsynced_from >= state.synced_end) job->history = state.history.file;
-  job->keeps_older = job->kind == MaintenanceJob::State::Kind::kCheckpoint && state.key.seals() &&
+  job->keeps_older = job->kind == MaintenanceJob::State::Kind::kCheckpoint &&
                      state.recovery_end <= state.high_watermark;
   job->checkpoint = EncodeLogCheckpoint(state);
   checkpoint_wanted = false;
@@ -107,9 +105,8 @@ void PartitionLog::Impl::FillCheckpoint(MaintenanceJob::State* job, bool seals_l
 
 void PartitionLog::Impl::MoveLogStart(Offset start, size_t segments, MaintenanceJob::State* job) {
   for (size_t i = 0; i < segments; ++i) job->to_remove.push_back(state.segments[i].files);
-  job->removes_last_row = segments > 0 && state.segments[segments - 1].end >= state.recovery_end;
   had_checkpoint = false;
-  job->log_start = moving_start_to = std::max(start, state.log_start);
+  job->log_start = std::max(start, state.log_start);
   job->move_log_start = start > state.log_start;
   for (const Segment& segment : state.segments) {
     if (segment.end <= state.log_start) continue;
@@ -192,29 +189,29 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
     impl.producers_checked = now;
     ExpireProducers(now, impl.config.producer_expiry_ms, &state.producers);
   }
-  const auto checkpoint = [&impl](bool seals_last) {
+  const auto checkpoint = [&impl](bool finishes_last) {
     impl.had_checkpoint = true;
     MaintenanceJob job;
     job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kCheckpoint);
-    impl.FillCheckpoint(job.state_.get(), seals_last);
+    impl.FillCheckpoint(job.state_.get(), finishes_last);
     job.state_->unmark_clean = impl.state.clean_on_disk;
     return job;
   };
   if (state.segments.empty()) {
     if (!impl.checkpoint_wanted || impl.write_in_flight) return std::nullopt;
-    return checkpoint(/*seals_last=*/false);
+    return checkpoint(/*finishes_last=*/false);
   }
   const Segment& last = state.segments.back();
   const bool emptied = !impl.write_in_flight && state.log_start == state.end;
   const bool aged = !impl.write_in_flight && now - last.created >= impl.config.segment_ms;
   impl.roll_pending |= emptied || aged;
   // Compaction takes only finished segments, and an idle log has no append that would end this one.
-  const bool seals_last = aged && !emptied && impl.config.compact && !last.finished &&
-                          last.end > state.cleaned.clean_end();
+  const bool finishes_last = aged && !emptied && impl.config.compact && !last.finished &&
+                             last.end > state.cleaned.clean_end();
   // Without segments, only the checkpoint knows the producers and the last epoch.
   const bool removes_all = emptied && state.recovery_end == state.end;
   const size_t count = state.segments.size();
-  const bool checkpoint_due = (count > 1 && !state.segments[count - 2].finished) || seals_last ||
+  const bool checkpoint_due = (count > 1 && !state.segments[count - 2].finished) || finishes_last ||
                               (emptied && !removes_all) || impl.checkpoint_wanted ||
                               impl.IsRecoveryTooLong(now);
   LogConfig retention = impl.config;
@@ -225,7 +222,7 @@ std::optional<MaintenanceJob> PartitionLog::TakeMaintenance(TimestampMs now, Off
   if (removes_all) expired = {count, true};
   // They take turns: a busy log always has a checkpoint due, and a full disk refuses it.
   if (checkpoint_due && (expired.segments == 0 || !impl.had_checkpoint))
-    return checkpoint(seals_last);
+    return checkpoint(finishes_last);
   if (expired.segments == 0 && !expired.all) return std::nullopt;
   const Offset start = expired.all ? state.end : state.segments[expired.segments - 1].end;
   MaintenanceJob job;
@@ -424,7 +421,6 @@ absl::Status PartitionLog::FinishMaintenance(MaintenanceJob job) {
       impl.roll_pending = false;
       impl.copies_generation = 0;
       impl.unchecked_bytes = static_cast<uint64_t>(state.recovered_bytes);
-      impl.moving_start_to = Offset(0);
       impl.compaction = nullptr;
       impl.has_stale_cut_file = false;
       if (done.kind == MaintenanceJob::State::Kind::kReload &&

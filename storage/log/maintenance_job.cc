@@ -124,7 +124,7 @@ void MaintenanceJob::Run() {
   }
 }
 
-// A log seals as soon as a write is planned, which can fail, come later, or have only duplicates.
+// These jobs can come before a log's first write, which stores the salt.
 // If the next start drew another salt, nothing would prove the batches that this job has written.
 // Jobs that only read or delete need no room for it.
 absl::Status MaintenanceJob::State::KeepSaltFirst() {
@@ -134,12 +134,7 @@ absl::Status MaintenanceJob::State::KeepSaltFirst() {
 }
 
 absl::Status MaintenanceJob::State::SyncForCheckpoint() {
-  for (const auto& files : to_sync) {
-    CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
-    if (files->name.base >= key.sealed_from) continue;
-    const absl::Status bound = files->bind.SyncData();
-    CATAMARAN_RETURN_IF_ERROR(key.seals() ? IfThere(bound) : bound);
-  }
+  for (const auto& files : to_sync) CATAMARAN_RETURN_IF_ERROR(files->log.SyncData());
   if (history != nullptr) CATAMARAN_RETURN_IF_ERROR(history->SyncData());
   for (const auto& [files, bytes] : to_uncache) files->log.Uncache(bytes);
   for (const auto& [segment, index] : indexes) {
@@ -187,15 +182,7 @@ absl::Status MaintenanceJob::State::RunMoveLogStart() {
     CATAMARAN_RETURN_IF_ERROR(written);
   }
   removing = !to_remove.empty();
-  for (const auto& files : to_remove) {
-    if (removes_last_row && files == to_remove.back()) {
-      // A start would scan this log file if a power failure brought it back, and miss its bindings.
-      files->log.MarkRemoved();
-      CATAMARAN_RETURN_IF_ERROR(RemoveIfThere(*fs, files->PathOf(kLogSuffix)));
-      CATAMARAN_RETURN_IF_ERROR(fs->SyncDirectory(identity.directory));
-    }
-    CATAMARAN_RETURN_IF_ERROR(RemoveSegment(*files));
-  }
+  for (const auto& files : to_remove) CATAMARAN_RETURN_IF_ERROR(RemoveSegment(*files));
   return absl::OkStatus();
 }
 

@@ -91,12 +91,10 @@ absl::Status ScrubWork::CreateIfMissing(PooledFile& file) const {
 
 // The stored form of the batches that belong between the damage and the `intact` batch. They must
 // end just there, or leave room for more.
-absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
-                                                   std::string* entries) const {
+absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact) const {
   SegmentFiles& files = *segment.files;
   FileWindow log(files.log, segment.bytes);
-  BindReader bindings(files.bind);
-  IndexEntry at{result.next, result.position, result.ordinal};
+  IndexEntry at{result.next, result.position};
   StoredBatches stored{segment.key, {files.name, at.position}, {epoch_before}};
   bool goes_on = true;
   for (const Buffer& run : batches) {
@@ -105,25 +103,16 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
       if (!header.ok() || header->size_bytes() > rest.size()) return DoesNotFit(files, at.offset);
       const std::string_view batch = rest.substr(0, header->size_bytes());
       rest.remove_prefix(batch.size());
-      const IndexEntry next{header->next_offset(), at.position + batch.size(), at.ordinal + 1};
-      const BindEntry entry = bindings.At(at.ordinal).value_or(BindEntry());
-      // The remains can be an older file's, with another form of a compacted batch.
-      if (must_be_proven && IsEntryFor(at.offset, entry) &&
-          !Binds(entry, segment.key.partition, *header, header->leader_epoch)) {
-        goes_on = false;
-        break;
-      }
-      const bool is_proven = RemainsMatch(segment.key, {files.name, at.position}, batch, log) ||
-                             BindEntryMatches(entry, segment.key.partition, *header);
+      const IndexEntry next{header->next_offset(), at.position + batch.size()};
+      const bool is_proven = RemainsMatch(segment.key, {files.name, at.position}, batch, log);
       goes_on = is_proven || !must_be_proven || (has_originals && !IsThinned(*header));
       if (!goes_on) break;
-      // A bind entry doesn't cover the position, so that batch can be a misplaced one.
+      // A conversion can have sealed the `intact` batch in a wrong position.
       const IndexEntry end = is_proven ? IndexEntry{segment.end, segment.bytes} : intact;
       if (header->base_offset != at.offset || next.offset > end.offset ||
           next.position > end.position ||
           (next.offset == end.offset) != (next.position == end.position) ||
-          !BatchCrcMatches(batch) ||
-          !segment.HasEpochOf(*header, /*is_bound=*/at.offset < segment.key.sealed_from)) {
+          !BatchCrcMatches(batch) || !segment.HasEpochOf(*header)) {
         return DoesNotFit(files, at.offset);
       }
       stored.Add(batch, *header);
@@ -132,14 +121,13 @@ absl::StatusOr<std::string> ScrubWork::TakeFitting(const IndexEntry& intact,
     }
   }
   if (stored.log.empty()) return DoesNotFit(files, at.offset);
-  *entries = std::move(stored.bind);
   return std::move(stored.log);
 }
 
 absl::Status ScrubWork::Mend() {
   using Step = SegmentCursor::Step;
   SegmentFiles& files = *segment.files;
-  const IndexEntry place{result.next, result.position, result.ordinal};
+  const IndexEntry place{result.next, result.position};
   SegmentCursor cursor(segment, place);
   CATAMARAN_ASSIGN_OR_RETURN(Step step, cursor.Next());
   if (step == Step::kBatch && !result.follows_damage)
@@ -149,18 +137,11 @@ absl::Status ScrubWork::Mend() {
   CATAMARAN_ASSIGN_OR_RETURN(step, cursor.Next(reach));
   const IndexEntry intact =
       step == Step::kBatch ? cursor.place() : IndexEntry{segment.end, segment.bytes};
-  std::string entries;
-  CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, TakeFitting(intact, &entries));
+  CATAMARAN_ASSIGN_OR_RETURN(const std::string bytes, TakeFitting(intact));
 
-  const auto write = [this](PooledFile& file, uint64_t position, std::string_view content) {
-    CATAMARAN_RETURN_IF_ERROR(CreateIfMissing(file));
-    CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(file, position, content));
-    return file.SyncData();
-  };
-  CATAMARAN_RETURN_IF_ERROR(write(files.log, place.position, bytes));
-  if (!entries.empty())
-    CATAMARAN_RETURN_IF_ERROR(write(files.bind, place.ordinal * kBindEntryBytes, entries));
-  files.read_places.Clear();  // behind damage, they have guessed the numbers of their batches
+  CATAMARAN_RETURN_IF_ERROR(CreateIfMissing(files.log));
+  CATAMARAN_RETURN_IF_ERROR(OverwriteDamage(files.log, place.position, bytes));
+  CATAMARAN_RETURN_IF_ERROR(files.log.SyncData());
   // The index might have been rebuilt from a part of the segment.
   const auto stored = use_segment_index ? LoadSegmentIndex(segment).value_or(nullptr) : nullptr;
   SparseIndex index = stored == nullptr ? SparseIndex() : *stored;
@@ -191,7 +172,6 @@ bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
       first = std::min(first, header->base_offset);
       left.from = header->next_offset();
       left.bytes -= static_cast<int64_t>(header->size_bytes());
-      --left.batches;
       rest.remove_prefix(header->size_bytes());
     }
   }
@@ -200,7 +180,6 @@ bool ScrubResult::Measure(const std::vector<Buffer>& runs) {
   hidden = left;
   if (left.from < left.to) return true;
   position += static_cast<uint64_t>(left.bytes);
-  ordinal += static_cast<uint64_t>(std::max<int64_t>(left.batches, 0));
   hidden.reset();
   follows_damage = true;
   return true;

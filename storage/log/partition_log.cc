@@ -8,7 +8,6 @@
 #include "base/text.h"
 #include "storage/log/log_impl.h"
 #include "storage/log/recovery.h"
-#include "storage/segment/binding.h"
 
 namespace catamaran::storage {
 

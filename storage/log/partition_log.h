@@ -14,7 +14,7 @@
 // Invariants (CheckInvariants):
 //   - log_start <= synced_end <= end.
 //   - Segments are contiguous and sorted by base offset. Every batch below end() is in exactly one
-//     segment, and its seal or bind entry matches its place.
+//     segment, and its seal matches its place.
 //   - The history of leader epochs is the same as a scan of the log would give.
 //   - Nothing is visible (end() doesn't move) before its write has succeeded. A failed write
 //     leaves no trace in memory or on disk.
@@ -115,8 +115,8 @@ class PartitionLog {
   // Blocking: run it on an IoPool lane. Loads the log from its directory. A missing directory isn't
   // created: the first WriteJob does that, and an empty partition exists only in the metadata.
   // After a clean stop, no log data is read. After a crash, only the log after the recovery point
-  // is read. Errors: kCorruptLog (damage before the recovery point, or valid batches after an
-  // invalid one: nothing is truncated; rare with LogConfig::opens_damaged), kTopicIdMismatch (the
+  // is read. Errors: kCorruptLog (damage that can't become a hole, or the log isn't converted:
+  // nothing is truncated), kTopicIdMismatch (the
   // directory belongs to another incarnation), kStorageFailed. `fs` must outlive the log and all
   // its jobs. The records below `synced_before` are known to have been durable. `between_syncs`:
   // the caller has just synced the whole file system, and does so again before it uses the log.
@@ -224,7 +224,7 @@ class PartitionLog {
   // torn tail and truncate everything after it.
   void MoveRecoveryPoint();
   // The next job that is due, if any (none while one is in flight): apply retention, roll by age,
-  // finish sealed segments (sync, write indexes and producer snapshot), move the recovery point,
+  // finish full segments (sync, write indexes and producer snapshot), move the recovery point,
   // delete files of removed segments. Retention stops at the last stable offset. Without
   // `apply_retention`, only segments below log_start() are removed: the leader sets a follower's
   // log start.
@@ -280,8 +280,9 @@ class PartitionLog {
   MaintenanceJob Delete();
 
   // ---- scrub ----
-  // The readable offsets of the first sealed segment that ends above `from` and not above `limit`.
-  std::optional<std::pair<Offset, Offset>> NextSealed(Offset from, Offset limit) const;
+  // The readable offsets of the first finished segment that ends above `from` and not above
+  // `limit`.
+  std::optional<std::pair<Offset, Offset>> NextFinished(Offset from, Offset limit) const;
   // Verifies batches, beginning with the one that contains `from`, within its segment and below
   // `to`, until `bytes_max` are read. nullopt: there is nothing to verify (anymore), or the log is
   // busy. Unless it `skips`, damage on the way to `from` is the result.
@@ -289,7 +290,7 @@ class PartitionLog {
                                           bool skips = false);
   // Repairs the damage at `place` with another replica's batches, the first of which begins there.
   // The logs must be identical byte for byte, so compacted ones need `must_be_proven`: it takes
-  // only batches that match their seal, bind entry or stored bytes, or that neither log has
+  // only batches that match their seal or stored bytes, or that neither log has
   // changed. nullopt as above. The job fails with kCorruptLog if the first doesn't fit.
   std::optional<MaintenanceJob> RepairFrom(const ScrubResult& place, std::vector<Buffer> batches,
                                            bool must_be_proven = false);

@@ -305,7 +305,7 @@ std::optional<ReadResult> ReadJob::State::ReadStray(Offset base) const {
     const BatchHeader& header = cursor.header();
     if (step == Step::kEnd || cursor.place().offset > read.next_offset) break;
     if (step == Step::kDamage || header.next_offset() <= read.next_offset) continue;
-    if (cursor.proof() == SegmentCursor::Proof::kNone || header.next_offset() > limit ||
+    if (header.next_offset() > limit ||
         header.leader_epoch != segment.epochs.At(header.last_offset()) ||
         (read.bytes > 0 && read.bytes + header.size_bytes() > max_bytes)) {
       break;

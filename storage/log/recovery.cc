@@ -27,11 +27,8 @@ absl::Status Loader::ListDirectory() {
     if (info.is_directory) continue;
     files_[info.name] = info.size;
     if (auto name = ParseSegmentFileName(info.name, kLogSuffix)) names_.push_back(*name);
-    for (std::string_view suffix : {kLogSuffix, kBindSuffix}) {
-      if (ParseSegmentFileName(info.name, Cat(suffix, kUnfinishedSuffix)).has_value()) {
-        unfinished_.push_back(info.name);
-      }
-    }
+    if (ParseSegmentFileName(info.name, Cat(kLogSuffix, kUnfinishedSuffix)).has_value())
+      unfinished_.push_back(info.name);
   }
   std::sort(names_.begin(), names_.end());
   return absl::OkStatus();
@@ -49,7 +46,7 @@ absl::Status Loader::RemoveUnfinishedSegments() {
 absl::StatusOr<std::string> Loader::ReadSmallFile(std::string_view name) const {
   for (int tries = 0; tries < kReadTriesBeforeChange; ++tries) {
     absl::StatusOr<std::string> file = ReadWholeFile(fs_, Path(name), kSmallFileBytesMax);
-    if (ReasonOf(file.status()) != Reason::kStorageFailed || !config_.opens_damaged) return file;
+    if (ReasonOf(file.status()) != Reason::kStorageFailed) return file;
   }
   return "";
 }
@@ -57,16 +54,10 @@ absl::StatusOr<std::string> Loader::ReadSmallFile(std::string_view name) const {
 absl::Status Loader::ReadLogStart() {
   if (!Has(kLogStartFile)) return absl::OkStatus();
   CATAMARAN_ASSIGN_OR_RETURN(std::string file, ReadSmallFile(kLogStartFile));
-  const bool is_sealed = UnsealFrame(state_.key, &file);
-  const auto log_start = DecodeLogStart(file);
-  if (!log_start.ok() && config_.opens_damaged) return absl::OkStatus();
-  if (!log_start.ok()) return Damage("its log-start file can't be read.");
-  if (!is_sealed && history_.has_value() && *log_start > history_->plain_start) {
-    return absl::OkStatus();  // it's a former topic's
-  }
+  const auto log_start = DecodeLogStart(UnsealFrame(state_.key, std::move(file)));
+  if (!log_start.ok()) return absl::OkStatus();
   state_.log_start = *log_start;
   knows_log_start_ = true;
-  is_start_plain_ = !is_sealed;
   // The file might have been left by a process that died before it synced the name. Data that is
   // shown to readers or removed because of this file must not depend on a name that a power failure
   // can undo.
@@ -80,9 +71,8 @@ absl::StatusOr<std::optional<LogCheckpoint>> Loader::ReadCheckpoint(std::string_
   const bool is_large = FileSizeOf(name) > kCheckpointBytesMax;
   if (ReasonOf(file.status()) == Reason::kLimitExceeded && !is_large) return file.status();
   if (file.ok()) {
-    UnsealFrame(state_.key, &*file);
-    auto checkpoint = DecodeLogCheckpoint(*file);
-    if (checkpoint.ok() && MightBeOwn(*checkpoint)) return *std::move(checkpoint);
+    auto checkpoint = DecodeLogCheckpoint(UnsealFrame(state_.key, *std::move(file)));
+    if (checkpoint.ok() && IsOwnSalt(checkpoint->key.salt)) return *std::move(checkpoint);
   }
   // A damaged checkpoint only makes the scan longer. It's removed before anything depends on that.
   // If it became readable again at the next start, it would name data that this start removes.
@@ -101,23 +91,10 @@ absl::Status Loader::RemoveCheckpoint(std::string_view name) {
 absl::Status Loader::CompleteLogStart(const LogCheckpoint& checkpoint) {
   const auto& rows = checkpoint.segments;
   const auto& epochs = checkpoint.epochs.entries();
-  // A sealed checkpoint is newer than any plain file of its log.
-  if (std::exchange(is_start_plain_, false) && !epochs.empty() &&
-      state_.log_start > epochs.front().start_offset &&
-      (checkpoint.key.seals() || HasLostHistory())) {
-    return DistrustLogStart(epochs.front().start_offset);
-  }
   Offset start = std::max(state_.log_start, rows.empty() ? checkpoint.end : rows.front().base);
   if (!knows_log_start_ && !epochs.empty()) start = std::max(start, epochs.front().start_offset);
   if (start == state_.log_start) return absl::OkStatus();
   state_.log_start = start;
-  knows_log_start_ = false;
-  return PinLogStart();
-}
-
-// The file might be a former topic's. If it isn't, the marks or other replicas repeat its deletion.
-absl::Status Loader::DistrustLogStart(Offset known) {
-  state_.log_start = known;
   knows_log_start_ = false;
   return PinLogStart();
 }
@@ -132,15 +109,13 @@ absl::StatusOr<std::optional<LogCheckpoint>> Loader::FindCheckpoint() {
   for (std::string_view name : kCheckpointFiles) {
     CATAMARAN_ASSIGN_OR_RETURN(std::optional<LogCheckpoint> found, ReadCheckpoint(name));
     if (!found.has_value()) continue;
-    if (found->key.seals() && !state_.key.seals()) {
+    if (!std::exchange(knows_salt_, true)) {
       state_.key = {identity_.partition, found->key.salt, found->key.sealed_from};
     }
     CATAMARAN_RETURN_IF_ERROR(CompleteLogStart(*found));
     const bool is_clean = name == kCleanCheckpointFile;
-    CheckpointFit fit = CheckpointFit::kFits;
-    if (config_.opens_damaged) {
-      CATAMARAN_ASSIGN_OR_RETURN(fit, FitOf(*found, is_clean && IsUntouchedSince(*found)));
-    }
+    CATAMARAN_ASSIGN_OR_RETURN(const CheckpointFit fit,
+                               FitOf(*found, is_clean && IsUntouchedSince(*found)));
     if (fit == CheckpointFit::kFits) {
       state_.clean_on_disk = is_clean;
       return found;
@@ -152,16 +127,12 @@ absl::StatusOr<std::optional<LogCheckpoint>> Loader::FindCheckpoint() {
     options_.synced_before = std::max(options_.synced_before, found->end);
     CATAMARAN_RETURN_IF_ERROR(RemoveCheckpoint(name));
   }
-  if (is_start_plain_ && !names_.empty() && state_.log_start > names_.front().base &&
-      HasLostHistory()) {
-    CATAMARAN_RETURN_IF_ERROR(DistrustLogStart(names_.front().base));
-  }
   return std::nullopt;
 }
 
 // Call it before the evidence is removed. On a full disk, the sign lasts only until the next start.
 absl::Status Loader::NoteCut() {
-  if (std::exchange(state_.is_cut, true) || !config_.opens_damaged) return absl::OkStatus();
+  if (std::exchange(state_.is_cut, true)) return absl::OkStatus();
   const absl::Status made = fs_.Open(Path(kCutFile), OpenMode::kCreate).status();
   if (ReasonOf(made) == Reason::kStorageFull) return absl::OkStatus();
   CATAMARAN_RETURN_IF_ERROR(made);
@@ -224,25 +195,19 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
     if ((!last || !there) && row.end <= state_.log_start) {
       continue;  // deleted after the checkpoint
     }
-    Segment segment;
-    segment.base = row.base;
-    segment.end = row.end;
-    segment.bytes = row.bytes;
-    segment.batches = row.batches;
-    segment.max_timestamp = row.max_timestamp;
-    segment.created = row.created;
-    segment.appended = row.appended;
-    segment.aborted_count = row.aborted_count;
-    segment.finished = !last;
-    segment.files = std::make_shared<SegmentFiles>(fs_, identity_.directory, row.name());
-    state_.segments.push_back(std::move(segment));
+    state_.segments.push_back(row.ToSegment(fs_, identity_.directory));
+    state_.segments.back().finished = !last;
   }
   if (!state_.segments.empty()) {
     state_.segments.back().index = std::move(checkpoint.last_index);
     state_.segments.back().aborted = std::move(checkpoint.last_aborted);
   }
   state_.epochs = std::move(checkpoint.epochs);
-  for (const Segment& segment : state_.segments) CATAMARAN_RETURN_IF_ERROR(AdoptDamage(segment));
+  // The checkpoint has all that lost batches did to the log's state, so they are repaired in place.
+  for (const Segment& segment : state_.segments) {
+    if (FileSize(segment.files->name, kLogSuffix) < segment.bytes && segment.end > state_.log_start)
+      state_.Suspect(std::max(segment.base, state_.log_start), segment.end);
+  }
   state_.producers = std::move(checkpoint.producers);
   state_.transactions = std::move(checkpoint.transactions);
   state_.cleaned = std::move(checkpoint.cleaned);
@@ -252,29 +217,6 @@ absl::Status Loader::AdoptCheckpoint(LogCheckpoint checkpoint) {
   state_.recovery_end = checkpoint.end;
   state_.high_watermark = checkpoint.high_watermark;
   return absl::OkStatus();
-}
-
-// The checkpoint has all that these batches did to the log's state, so they are repaired in place.
-absl::Status Loader::AdoptDamage(const Segment& segment) {
-  const SegmentName& name = segment.files->name;
-  const bool is_short = FileSize(name, kLogSuffix) < segment.bytes;
-  const uint64_t bind_size = FileSize(name, kBindSuffix);
-  const bool lacks_bindings = !state_.key.seals() && bind_size < segment.batches * kBindEntryBytes;
-  if (!is_short && !lacks_bindings) return absl::OkStatus();
-  if (!config_.opens_damaged) {
-    const int64_t base = segment.base.value();
-    if (!is_short) return Damage(Cat("the bind file of segment ", base, " is incomplete."));
-    return Damage(
-        Cat("segment ", base,
-            Has(SegmentFileName(name, kLogSuffix)) ? " is shorter than before." : " is missing."));
-  }
-  if (segment.end > state_.log_start) {
-    state_.Suspect(std::max(segment.base, state_.log_start), segment.end);
-  }
-  if (!lacks_bindings) return absl::OkStatus();
-  // The scrub writes the entries again. A part of one would refute its batch.
-  CATAMARAN_RETURN_IF_ERROR(MakeBindFile(*segment.files));
-  return segment.files->bind.Truncate(bind_size - bind_size % kBindEntryBytes);
 }
 
 absl::Status Loader::RemoveSegmentFiles(const SegmentName& segment) {
@@ -305,9 +247,11 @@ absl::StatusOr<LogState> Loader::Load() {
   if (!exists_) return std::move(state_);
   const size_t listed = files_.size();
   CATAMARAN_RETURN_IF_ERROR(ReadHistory());
+  CATAMARAN_RETURN_IF_ERROR(CheckConverted());
   CATAMARAN_RETURN_IF_ERROR(CheckTopicId());
   if (!state_.directory_ready) return std::move(state_);
-  if (history_.has_value()) state_.key = history_->key;
+  knows_salt_ = history_.has_value();
+  if (knows_salt_) state_.key = history_->key;
   CATAMARAN_RETURN_IF_ERROR(ReadLogStart());
   CATAMARAN_RETURN_IF_ERROR(RemoveUnfinishedSegments());
   state_.is_cut = Has(kCutFile);

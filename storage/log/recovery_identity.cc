@@ -49,44 +49,43 @@ absl::Status Loader::ReadHistory() {
 // proves a batch, only the file with that other salt is from another replica or a former disk.
 bool Loader::IsOwnSalt(uint32_t salt) const {
   if (salt == state_.key.salt) return true;
-  return !state_.key.seals() && !EndsSealed();
+  return !knows_salt_ && (names_.empty() || !EndsSealed(ViewOf(names_.back())));
 }
 
-// Whether the salt that the log has so far proves one of its last batches.
-bool Loader::EndsSealed() const {
-  if (names_.empty()) return false;
-  const SegmentView last = ViewOf(names_.back());
-  // The first batch can be plain, and the last one torn.
-  const uint64_t near_end = last.bytes - std::min<uint64_t>(last.bytes, 2 * kScanWindowBytes);
-  for (SegmentCursor cursor(last, {names_.back().base, near_end});;) {
-    const auto step = cursor.Next().value_or(SegmentCursor::Step::kEnd);
-    if (step == SegmentCursor::Step::kEnd) return false;
-    if (step == SegmentCursor::Step::kBatch && cursor.proof() == SegmentCursor::Proof::kSeal)
-      return true;
+// A broker converts all logs at its start, but a command can meet others. To recovery, their
+// batches would be damage.
+absl::Status Loader::CheckConverted() const {
+  bool is_converted = !history_.has_value() || history_->is_converted();
+  if (!history_.has_value() && !names_.empty()) {
+    const SegmentView first = ViewOf(names_.front());
+    FileWindow window(first.files->log, first.bytes, kDiskBlockBytes);
+    const auto header = ParseBatchHeader(window.At(0, kBatchHeaderBytes).value_or(""));
+    const size_t size = header.ok() ? header->size_bytes() : 0;
+    const std::string_view batch = size == 0 ? "" : window.At(0, size).value_or("");
+    is_converted = size == 0 || batch.size() < size || !BatchCrcMatches(batch);
   }
-}
-
-// Then nothing says up to where its plain files count. It reads batches, so ask only in doubt.
-bool Loader::HasLostHistory() const {
-  return config_.seals && !history_.has_value() && (state_.key.seals() || EndsSealed());
+  if (is_converted) return absl::OkStatus();
+  return MakeError(Reason::kCorruptLog,
+                   Cat("The log in ", identity_.directory,
+                       " has an earlier version's format. The broker's next start converts it, and "
+                       "'catamarand inspect-log' reads it."),
+                   {{"directory", identity_.directory}});
 }
 
 // Unless the file says just what the log now has, the next append replaces it.
 absl::Status Loader::FinishHistory() {
   LogKey& key = state_.key;
-  if (key.seals()) key.sealed_from = std::min(key.sealed_from, state_.end);
+  key.sealed_from = std::min(key.sealed_from, state_.end);
   HistoryState& stored = state_.history;
-  stored.plain_start = state_.log_start;
   stored.latest_epoch = state_.epochs.last_epoch();
   if (!history_.has_value()) {
     // Otherwise only the checkpoint has this salt, and a truncation can remove that.
-    if (key.seals() && key.salt != config_.salt) {
-      const std::string file = EncodeHistory({key, stored.plain_start}, &stored.end);
+    if (key.salt != config_.salt) {
+      const std::string file = EncodeHistory({key}, &stored.end);
       WriteFileAtomically(fs_, Path(kHistoryFile), file).IgnoreError();  // it opens on a full disk
     }
     return absl::OkStatus();
   }
-  stored.plain_start = history_->plain_start;
   stored.latest_epoch = std::max(stored.latest_epoch, history_->latest_epoch);
   history_->epochs.TrimFront(state_.log_start);
   const std::vector<EpochStart>& epochs = history_->epochs.entries();
@@ -106,9 +105,7 @@ absl::Status Loader::FinishHistory() {
 
 absl::Status Loader::CheckTopicId() {
   const bool was_used = Has(kLogStartFile) || Has(kCheckpointFile) || Has(kCleanCheckpointFile);
-  if (!Has(kTopicIdFile) && names_.empty() && !(was_used && config_.opens_damaged)) {
-    return absl::OkStatus();
-  }
+  if (!Has(kTopicIdFile) && names_.empty() && !was_used) return absl::OkStatus();
   const auto file = ReadSmallFile(kTopicIdFile);
   CATAMARAN_RETURN_IF_ERROR(IfThere(file.status()));
   const std::string own = EncodeTopicId(identity_.partition);
@@ -117,10 +114,10 @@ absl::Status Loader::CheckTopicId() {
 
   const absl::StatusOr<TopicPartitionId> other = DecodeTopicId(file.value_or(""));
   bool is_own = history_.has_value();
-  if (!is_own && config_.opens_damaged) {
+  if (!is_own) {
     CATAMARAN_ASSIGN_OR_RETURN(is_own, DoRemainsNamePartition());
   }
-  if (!other.ok() && config_.opens_damaged) {
+  if (!other.ok()) {
     is_own |= options_.synced_before > Offset(0) || DiffersInOneByte(file.value_or(""), own);
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_blank, AreAllBlank());
     // It has no batch to lose. But a log whose records were all deleted has its start.
@@ -129,7 +126,7 @@ absl::Status Loader::CheckTopicId() {
       return RemoveLogDirectory(fs_, identity_.directory);
     }
   }
-  if (!is_own && config_.opens_damaged) {  // a deleted topic's log isn't worth reading whole
+  if (!is_own) {  // a deleted topic's log isn't worth reading whole
     CATAMARAN_ASSIGN_OR_RETURN(is_own, HasProvenBatch(other.ok() ? kScanWindowBytes : UINT64_MAX));
   }
   state_.directory_ready = is_own;
@@ -173,43 +170,18 @@ absl::StatusOr<bool> Loader::HasProvenBatch(uint64_t reach) const {
   using Step = SegmentCursor::Step;
   for (const SegmentName& name : names_) {
     const SegmentView segment = ViewOf(name);
-    // A bind entry needs only the header, whose batch can be cut.
-    FileWindow window(segment.files->log, kBatchHeaderBytes);
-    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view head, window.At(0, kBatchHeaderBytes));
-    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, BindReader(segment.files->bind).At(0));
-    const absl::StatusOr<BatchHeader> header = ParseBatchHeader(head);
-    if (header.ok() && BindEntryMatches(entry, identity_.partition, *header)) return true;
-
     SegmentCursor cursor(segment, segment.Begin());
     for (Step last = Step::kBatch; last != Step::kEnd && cursor.place().position <= reach;) {
       CATAMARAN_ASSIGN_OR_RETURN(const Step step, cursor.Next(reach));
       if (step == Step::kDamage && last == Step::kDamage) break;
+      if (step == Step::kBatch) return true;
       last = step;
-      if (step == Step::kBatch &&
-          (cursor.proof() == SegmentCursor::Proof::kSeal ||
-           BindEntryMatches(cursor.entry(), identity_.partition, cursor.header()))) {
-        return true;
-      }
     }
   }
   return false;
 }
 
 // ---- a checkpoint ----
-
-// A plain one doesn't say whose it is, but must be from before the log began to seal.
-bool Loader::MightBeOwn(const LogCheckpoint& checkpoint) const {
-  if (checkpoint.key.seals()) return IsOwnSalt(checkpoint.key.salt);
-  const auto& epochs = checkpoint.epochs.entries();
-  const Offset start = epochs.empty() ? checkpoint.end : epochs.front().start_offset;
-  if (!history_.has_value()) {
-    const auto& rows = checkpoint.segments;
-    const bool is_bound = !rows.empty() && FileSize(rows.back().name(), kBindSuffix) >=
-                                               rows.back().batches * kBindEntryBytes;
-    return (is_bound && start <= state_.log_start) || !HasLostHistory();
-  }
-  return checkpoint.end <= history_->key.sealed_from && start <= history_->plain_start;
-}
 
 // `is_untouched`: the log's size is as after a clean stop, so no file is read.
 absl::StatusOr<Loader::CheckpointFit> Loader::FitOf(const LogCheckpoint& checkpoint,
@@ -242,8 +214,8 @@ absl::StatusOr<Loader::CheckpointFit> Loader::FitOf(const LogCheckpoint& checkpo
   return differs ? CheckpointFit::kOfOtherFiles : CheckpointFit::kFits;
 }
 
-// Whether its last batch might have been replaced. The history tells, or else the batch's bind
-// entry, or else the batch itself. If none of them is left, nothing vouches for the checkpoint.
+// Whether its last batch might have been replaced. The history tells, or else the batch itself.
+// If neither is left, nothing vouches for the checkpoint.
 absl::StatusOr<bool> Loader::EndsOtherwise(const LogCheckpoint& checkpoint) const {
   const LeaderEpoch epoch = checkpoint.epochs.last_epoch();
   const CheckpointSegment& last = checkpoint.segments.back();
@@ -251,11 +223,6 @@ absl::StatusOr<bool> Loader::EndsOtherwise(const LogCheckpoint& checkpoint) cons
     return history_->epochs.At(checkpoint.end - 1) != epoch;
   }
   const SegmentView segment = ViewOf(last.name());
-  if (!checkpoint.key.seals()) {
-    BindReader bindings(segment.files->bind);
-    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry entry, bindings.At(last.batches - 1));
-    if (!IsBlank(entry)) return entry.base_offset >= checkpoint.end || entry.leader_epoch != epoch;
-  }
   SegmentCursor cursor(segment, checkpoint.last_index.FloorOffset(last.end, segment.Begin()));
   CATAMARAN_ASSIGN_OR_RETURN(const SegmentCursor::Step step, cursor.SeekTo(last.end - 1));
   return step != SegmentCursor::Step::kBatch || cursor.header().leader_epoch != epoch;

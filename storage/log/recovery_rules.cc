@@ -48,7 +48,7 @@ class RecoveryDecision {
   void CompareWithHistory() {
     size_t behind_anchor = 0;
     bool is_outdated = facts_.history == nullptr;
-    Rule beyond = Rule::kEarlier;  // for the proven batches behind the anchor
+    Rule beyond = Rule::kEarlier;  // for the batches behind the anchor
     for (size_t i = 0; i < scan_.size() && !is_outdated; ++i) {
       const Stretch& each = scan_[i];
       if (!each.has_batches() || NamedEpoch(each) == kNoLeaderEpoch) continue;
@@ -56,7 +56,7 @@ class RecoveryDecision {
         behind_anchor = i + 1;
         plan_.named_before = each.end.offset;
         beyond = Rule::kEarlier;
-      } else if (each.kind == Kind::kProven) {
+      } else {
         is_outdated = each.epoch > facts_.history->latest_epoch;
         if (behind_anchor > 0 && Contradicts(each, scan_[behind_anchor - 1]))
           beyond = Rule::kOutvoted;
@@ -66,7 +66,7 @@ class RecoveryDecision {
     for (size_t i = 0; i < scan_.size(); ++i) {
       Stretch& each = scan_[i];
       if (!each.has_batches()) continue;
-      const bool is_beyond = i >= behind_anchor && each.kind == Kind::kProven;
+      const bool is_beyond = i >= behind_anchor;
       if (NamedEpoch(each) == kNoLeaderEpoch || (is_beyond && is_outdated)) {
         Apply(Rule::kUnnamed);
       } else if (each.epoch == NamedEpoch(each)) {
@@ -79,45 +79,21 @@ class RecoveryDecision {
     }
   }
 
-  // Two unproven batches hardly have the same wrong epoch.
-  static int WeightOf(const Stretch& batches) {
-    return batches.kind == Kind::kProven ? 2 : batches.batches > 1;
-  }
-
   // Offsets must rise, and epochs must not fall.
   void CompareWithPredecessors(size_t i) {
     Stretch& next = scan_[i];
     if (!next.has_batches()) return;
-    // What disputes a batch can be the wrong part. So the only copy stays.
-    if (next.epoch < facts_.checked.epoch || Disowns(next, facts_.checked) ||
-        (next.is_disputed && facts_.has_replicas)) {
+    if (next.epoch < facts_.checked.epoch || Disowns(next, facts_.checked)) {
       return Drop(next, Rule::kOutvoted);
     }
     while (!kept_.empty()) {
-      Stretch& last = scan_[kept_.back()];
-      if (next.epoch >= last.epoch && next.begin.offset >= last.end.offset) break;
-      const int lead = LeadOver(last, i);
-      if (lead == 0) DropLastKept(Rule::kUndecided);
-      if (lead <= 0) return Drop(next, lead == 0 ? Rule::kUndecided : Rule::kOutvoted);
-      DropLastKept(Rule::kOutvoted);
+      const Stretch& last = scan_[kept_.back()];
+      if (next.epoch < last.epoch) return Drop(next, Rule::kOutvoted);
+      if (next.begin.offset >= last.end.offset) break;
+      DropLastKept(Rule::kOutvoted);  // they overlap, and the later ones have replaced it
     }
     if (!kept_.empty()) CheckJoin(scan_[kept_.back()], next);
     kept_.push_back(i);
-  }
-
-  // Positive if the batches at `i` are more credible than the last kept ones. 0: nothing tells.
-  int LeadOver(const Stretch& last, size_t i) const {
-    const Stretch& next = scan_[i];
-    if (WeightOf(next) != WeightOf(last)) return WeightOf(next) - WeightOf(last);
-    if (next.epoch >= last.epoch)
-      return 1;  // they overlap, and the later one has replaced the other
-    if (WeightOf(next) > 0) return -1;
-    // One epoch has a wrong bit. The other neighbors might tell which.
-    if (kept_.size() > 1 && next.epoch < scan_[kept_[kept_.size() - 2]].epoch) return -1;
-    if (i + 1 < scan_.size() && scan_[i + 1].has_batches() && scan_[i + 1].epoch < last.epoch) {
-      return 1;
-    }
-    return facts_.has_replicas ? 0 : -1;  // without an election, a raised epoch does no harm
   }
 
   static bool Disowns(const Stretch& next, const LogMark& before) {
@@ -162,7 +138,6 @@ class RecoveryDecision {
         if (rule == Rule::kRefused || rule == Rule::kEndingGap) break;
         if (rule == Rule::kDoubtfulGap) plan_.doubt_from = std::min(plan_.doubt_from, end);
       }
-      plan_.has_unproven_end = scan_[i].begin.offset > end && WeightOf(scan_[i]) == 0;
       plan_.kept.push_back(scan_[i]);
       end = scan_[i].end.offset;
       gap = i + 1;
@@ -172,7 +147,7 @@ class RecoveryDecision {
 
   Rule RuleOfGap(Offset from, bool is_torn, bool is_unreadable, size_t holes) const {
     if (facts_.ends_there && from >= facts_.synced_before) return Rule::kEndingGap;
-    const bool has_room = facts_.takes_holes && holes <= kLogHolesMax;
+    const bool has_room = holes <= kLogHolesMax;
     if (is_torn || from >= plan_.doubt_from) {
       return has_room && facts_.has_replicas ? Rule::kDoubtfulGap : Rule::kEndingGap;
     }
@@ -192,7 +167,7 @@ class RecoveryDecision {
     if (plan_.Applies(Rule::kEndingGap)) return Apply(Rule::kCutTail);
     if (const Stretch* bad = FindKind(tail, Kind::kUnreadable)) return Refuse(*bad);
     const bool has_rivals = FindKind(tail, Kind::kRival) != nullptr;
-    const bool is_only_copy = !facts_.has_replicas && facts_.takes_holes && tail[0].batches > 0;
+    const bool is_only_copy = !facts_.has_replicas && tail[0].batches > 0;
     Apply(has_rivals || is_only_copy ? Rule::kKeptTail : Rule::kCutTail);
   }
 

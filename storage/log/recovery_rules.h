@@ -19,14 +19,13 @@ namespace catamaran::storage {
 // Consecutive bytes of a segment that are of one kind.
 struct Stretch {
   enum class Kind : uint8_t {
-    kProven,      // batches of one epoch, by their seals or bind entries
-    kUnproven,    // plain ones without bind entries: nothing covers their epoch
+    kProven,      // batches of one epoch, by their seals
     kTorn,        // zeros, or a file that ends too early, as after a power failure
     kWrong,       // other bytes
     kRival,       // batches that look whole, but can't be shown to belong here
     kUnreadable,  // a bad sector
   };
-  bool has_batches() const { return kind <= Kind::kUnproven; }
+  bool has_batches() const { return kind == Kind::kProven; }
 
   Kind kind = Kind::kWrong;
   Offset segment{0};  // its base offset
@@ -38,18 +37,15 @@ struct Stretch {
   LeaderEpoch epoch = kNoLeaderEpoch;
   LeaderEpoch epoch_before = kNoLeaderEpoch;  // as the first one's seal says
   Offset synced_end{0};                       // all before it was durable, as any of them says
-  bool is_disputed =
-      false;  // unproven, and other batches' bind entries or a seal speak against them
 };
 
 // What is known before the scan.
 struct RecoveryFacts {
   LogMark checked;                      // where the scan begins
-  const LogHistory* history = nullptr;  // null: it's lost, or the log doesn't seal
+  const LogHistory* history = nullptr;  // null: it's lost
   Offset synced_before{0};
   Offset log_start{0};
-  bool ends_there = false;  // the first gap from `synced_before` on ends the log
-  bool takes_holes = false;
+  bool ends_there = false;    // the first gap from `synced_before` on ends the log
   bool has_replicas = false;  // which sync what they acknowledge, and can judge a gap
 };
 
@@ -59,11 +55,10 @@ enum class RecoveryRule : uint8_t {
   // Batches                                                           become
   kNamed,         // have the history's epoch                          part of the log
   kUnnamed,       // there is no history, or it's outdated             part of the log
-  kReplaced,      // of another epoch, before the anchor or unproven   a gap
+  kReplaced,      // of another epoch, before the anchor               a gap
   kEarlier,       // behind the anchor, of earlier epochs than named   part of the log, with a sign
   kLater,         // behind the anchor, of later ones: they could win  set aside
-  kOutvoted,      // contradict a better proof, or are disputed        a gap; at the end set aside
-  kUndecided,     // two unproven ones contradict each other           the same, both
+  kOutvoted,      // contradict the checkpoint or a neighbor           a gap; at the end set aside
   kDisowned,      // the next one's seal names another predecessor     a gap, the last of them
   // A gap before batches
   kDamagedGap,    // isn't torn, or was synced                         a hole
@@ -83,14 +78,13 @@ struct RecoveryPlan {
   bool Applies(RecoveryRule rule) const { return (rules >> static_cast<int>(rule) & 1) != 0; }
   bool shows_loss() const {
     return !Applies(RecoveryRule::kNoTail) || Applies(RecoveryRule::kEarlier) ||
-           Applies(RecoveryRule::kDoubtfulGap) || has_unproven_end;
+           Applies(RecoveryRule::kDoubtfulGap);
   }
 
   std::vector<Stretch> kept;       // the log's batches. The offsets between them are holes
   Offset named_before{0};          // the history names the epochs below it
   Offset doubt_from{INT64_MAX};    // a hole from here on might be the log's end
   std::optional<Stretch> refused;  // because of this, nothing must change
-  bool has_unproven_end = false;   // a hole is before the last batch, whose offset nothing proves
   uint32_t rules = 0;              // a bit for each that applies
 };
 

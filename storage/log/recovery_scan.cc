@@ -32,13 +32,11 @@ class SegmentScan {
       }
       if (step == Step::kBatch) AddBatch();
     }
-    CATAMARAN_RETURN_IF_ERROR(CheckOwner());
     return reached_;
   }
 
  private:
   using Kind = Stretch::Kind;
-  using Proof = SegmentCursor::Proof;
   using Step = SegmentCursor::Step;
 
   std::span<Stretch> found() { return std::span(scan_.stretches).subspan(first_); }
@@ -46,44 +44,23 @@ class SegmentScan {
   void AddBatch() {
     const BatchHeader& header = cursor_.header();
     const SealNotes notes = cursor_.notes();
-    const Kind kind = cursor_.proof() == Proof::kNone ? Kind::kUnproven : Kind::kProven;
     const LeaderEpoch epoch = header.leader_epoch;
-    const bool is_alike =
-        !found().empty() && found().back().kind == kind && found().back().epoch == epoch;
-    // The entries can end before a disputed stretch does.
-    const bool is_disputed =
-        kind == Kind::kUnproven && (IsDisputed() || (is_alike && found().back().is_disputed));
-    const bool continues = is_alike && found().back().is_disputed == is_disputed &&
+    const bool continues = !found().empty() && found().back().has_batches() &&
+                           found().back().epoch == epoch &&
                            (notes.epoch_before == epoch || notes.epoch_before == kNoLeaderEpoch) &&
                            history_.At(header.base_offset - 1) == history_.At(header.last_offset());
     if (!continues) {
-      scan_.stretches.push_back({.kind = kind,
+      scan_.stretches.push_back({.kind = Kind::kProven,
                                  .segment = base_,
                                  .begin = cursor_.place(),
                                  .epoch = epoch,
-                                 .epoch_before = notes.epoch_before,
-                                 .is_disputed = is_disputed});
+                                 .epoch_before = notes.epoch_before});
     }
-    const bool is_sealed = cursor_.proof() == Proof::kSeal;
-    scan_.has_seals |= is_sealed;
-    if (!is_sealed) scan_.plain_end = std::max(scan_.plain_end, header.next_offset());
     Stretch& stretch = found().back();
     ++stretch.batches;
     stretch.last = cursor_.place();
     stretch.end = reached_ = cursor_.next_place();
-    Offset synced = notes.follows_synced ? header.base_offset : Offset(0);
-    if (cursor_.proof() == Proof::kBindEntry) synced = cursor_.entry().synced_end;
-    stretch.synced_end = std::max(stretch.synced_end, std::min(synced, header.base_offset));
-  }
-
-  // The unproven batch has another one's bind entry. Or it follows a seal, and no history says that
-  // the log was still plain here.
-  bool IsDisputed() const {
-    const SegmentView& view = cursor_.view();
-    if (view.purpose != SegmentView::Purpose::kRecovery) return false;
-    return (scan_.has_seals && !view.key.seals()) ||
-           (IsEntryFor(cursor_.place().offset, cursor_.entry()) &&
-            !IsTornEntryOf(cursor_.entry(), view.key.partition, cursor_.header()));
+    if (notes.follows_synced) stretch.synced_end = header.base_offset;
   }
 
   absl::StatusOr<Step> PassDamage() {
@@ -93,45 +70,6 @@ class SegmentScan {
     scan_.stretches.push_back(damage);
     scan_.read_error.Update(place.read_error());
     return step;
-  }
-
-  // A plain file is another log's if none of its batches is bound, and the first bind entry is
-  // that of another batch. If that has a later epoch, the file can also be an older copy, which
-  // appends of that epoch have continued behind the last entry.
-  absl::Status CheckOwner() {
-    const auto has = [this](Kind kind) {
-      return std::any_of(found().begin(), found().end(), [&](auto& it) { return it.kind == kind; });
-    };
-    SegmentView view = cursor_.view();
-    if (view.purpose != SegmentView::Purpose::kRecovery || has(Kind::kProven) ||
-        !has(Kind::kUnproven)) {
-      return absl::OkStatus();
-    }
-    view.purpose = SegmentView::Purpose::kEarlyRecovery;
-    SegmentCursor first(view, view.Begin(), kDiskBlockBytes);
-    CATAMARAN_ASSIGN_OR_RETURN(const Step step, first.Next());
-    const BindEntry& entry = first.entry();
-    // One of these fields can be damaged, too. Random bytes have neither right.
-    const bool is_entry =
-        entry.base_offset == base_ || (entry.synced_end >= Offset(0) && entry.synced_end <= base_);
-    if (step != Step::kBatch || first.proof() != Proof::kNone || !is_entry ||
-        IsTornEntryOf(entry, view.key.partition, first.header()) ||
-        Binds(entry, view.key.partition, first.header(), entry.leader_epoch)) {
-      return absl::OkStatus();
-    }
-    const bool might_be_older = entry.leader_epoch > first.header().leader_epoch;
-    BindReader bindings(view.files->bind);
-    CATAMARAN_ASSIGN_OR_RETURN(const uint64_t count, bindings.Count());
-    CATAMARAN_ASSIGN_OR_RETURN(const BindEntry last, bindings.At(std::max<uint64_t>(count, 1) - 1));
-    const LeaderEpoch latest = std::max(entry.leader_epoch, last.leader_epoch);
-    for (Stretch& each : found()) {
-      const bool might_continue =
-          might_be_older && each.epoch >= latest && each.begin.offset > last.base_offset;
-      if (each.has_batches() && !might_continue) {
-        each.kind = Kind::kRival;
-      }
-    }
-    return absl::OkStatus();
   }
 
   SegmentCursor cursor_;
@@ -204,10 +142,7 @@ absl::StatusOr<NextFile> CompareBatches(SegmentView segment, uint64_t end,
     while (found == Step::kDamage || (found == Step::kBatch && own.next_place().offset <= offset)) {
       CATAMARAN_ASSIGN_OR_RETURN(found, own.Next());
     }
-    if (found == Step::kEnd || own.place().offset > offset ||
-        own.proof() == SegmentCursor::Proof::kNone) {
-      return NextFile::kItsEnd;
-    }
+    if (found == Step::kEnd || own.place().offset > offset) return NextFile::kItsEnd;
     if (own.bytes() == other.bytes()) continue;
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_replaced,
                                HasReplaced(own.header(), other.header(), later, history));
@@ -251,6 +186,15 @@ absl::Status PassMerged(const SegmentView& merged, Offset end, LogScan& scan) {
 
 }  // namespace
 
+bool EndsSealed(const SegmentView& segment) {
+  // The last batch can be torn.
+  const uint64_t near_end = segment.bytes - std::min<uint64_t>(segment.bytes, 2 * kScanWindowBytes);
+  for (SegmentCursor cursor(segment, {segment.files->name.base, near_end});;) {
+    const auto step = cursor.Next().value_or(SegmentCursor::Step::kEnd);
+    if (step != SegmentCursor::Step::kDamage) return step == SegmentCursor::Step::kBatch;
+  }
+}
+
 bool IsBackedBy(const LogHistory& history, const BatchHeader& batch) {
   return history.epochs.At(batch.last_offset()) == batch.leader_epoch ||
          (history.latest_epoch != kNoLeaderEpoch && batch.leader_epoch > history.latest_epoch);
@@ -285,9 +229,8 @@ absl::StatusOr<LogScan> ScanLog(std::vector<SegmentView> segments, const IndexEn
       if (is_bounded) return DamagedSegment(*segment.files, 0, "another segment begins within it.");
       CATAMARAN_RETURN_IF_ERROR(PassMerged(segments[i], reached.offset, scan));
     }
-    // A plain segment's bind file says whether an empty one has had batches.
-    const bool lacks_end = i < segments.size() ? segments[i].files->name.base > reached.offset
-                                               : segment.bytes == 0 && segment.key.seals();
+    const bool lacks_end =
+        i < segments.size() ? segments[i].files->name.base > reached.offset : segment.bytes == 0;
     if (lacks_end && reached.position >= segment.bytes) {
       scan.stretches.push_back({Stretch::Kind::kTorn, name.base, reached});
     }

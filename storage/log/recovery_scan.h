@@ -29,10 +29,11 @@ struct LogScan {
   // No stretch of batches reaches across the start of an epoch in the history.
   std::vector<Stretch> stretches;
   std::vector<Surplus> surplus;  // not among the stretches
-  bool has_seals = false;
-  Offset plain_end{0};      // of the last plain batch
-  absl::Status read_error;  // of the first unreadable one
+  absl::Status read_error;       // of the first unreadable one
 };
+
+// Whether the view's key proves one of the segment's last batches. Blocking.
+bool EndsSealed(const SegmentView& segment);
 
 // The history names the batch's epoch, or was written before that epoch began.
 bool IsBackedBy(const LogHistory& history, const BatchHeader& batch);

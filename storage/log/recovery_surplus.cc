@@ -76,7 +76,6 @@ absl::StatusOr<bool> Loader::FillGapsWithSurplus(const LogScan& scan) {
     const uint64_t bytes = FileSize(files->name, kLogSuffix) - stretches.front().begin.position;
     if (!CheckRoomForCopy(fs_, 2 * bytes).ok()) continue;
     for (const Stretch& batches : stretches) {
-      if (batches.kind != Stretch::Kind::kProven) continue;
       for (const GapBetweenFiles& gap : gaps) {
         if (batches.epoch < gap.before.epoch) continue;
         const absl::Status added = AddSegmentOf(ViewOf(files), batches, gap.before.end, gap.end);

@@ -1,6 +1,5 @@
 // Loader: has the segments after the checkpoint scanned and judged, and carries out that plan.
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "base/error.h"
@@ -21,9 +20,6 @@ absl::Status Loader::RecoverTail(size_t listed) {
   if (has_added) {
     CATAMARAN_ASSIGN_OR_RETURN(scan, ScanTail());
   }
-  if (scan.has_seals && !state_.key.seals()) {  // its history is lost
-    state_.key.sealed_from = std::max(state_.end, scan.plain_end);
-  }
   SkipDeletedGaps(scan);
   // The last epoch of deleted records needn't be that of the next one's predecessor.
   const LeaderEpoch last = state_.segments.empty() ? kNoLeaderEpoch : state_.epochs.last_epoch();
@@ -32,8 +28,7 @@ absl::Status Loader::RecoverTail(size_t listed) {
                           .synced_before = options_.synced_before,
                           .log_start = state_.log_start,
                           .ends_there = options_.ends_there,
-                          .takes_holes = config_.opens_damaged,
-                          .has_replicas = config_.opens_damaged && config_.keeps_behind_gaps},
+                          .has_replicas = config_.keeps_behind_gaps},
                          scan.stretches);
   state_.recovery_rules = plan_.rules;
   if (const std::optional<Stretch>& cause = plan_.refused; cause.has_value()) {
@@ -48,11 +43,10 @@ absl::Status Loader::RecoverTail(size_t listed) {
   for (const Surplus& each : scan.surplus) CATAMARAN_RETURN_IF_ERROR(SetSurplusAside(each));
   CATAMARAN_RETURN_IF_ERROR(CutTail());
   if (!tail_.empty() && BaseOf(tail_.front()) > state_.end) {
-    CATAMARAN_RETURN_IF_ERROR(InheritBinds(BaseOf(tail_.front())));
     CATAMARAN_RETURN_IF_ERROR(AddMissingSegment({state_.end}));
   }
   while (!tail_.empty()) CATAMARAN_RETURN_IF_ERROR(TakeSegment());
-  if (config_.opens_damaged && !state_.segments.empty() && state_.end < state_.log_start) {
+  if (!state_.segments.empty() && state_.end < state_.log_start) {
     CATAMARAN_RETURN_IF_ERROR(NoteCut());  // what is left was deleted
     StartOverAt(state_.log_start);
   }
@@ -62,13 +56,12 @@ absl::Status Loader::RecoverTail(size_t listed) {
 // ---- looking ----
 
 SegmentView Loader::ViewOf(std::shared_ptr<SegmentFiles> files) const {
-  using Purpose = SegmentView::Purpose;
   const uint64_t size = FileSize(files->name, kLogSuffix);
   return {.files = std::move(files),
           .key = state_.key,
           .end = Offset(INT64_MAX),
           .bytes = size,
-          .purpose = config_.opens_damaged ? Purpose::kRecovery : Purpose::kEarlyRecovery};
+          .purpose = SegmentView::Purpose::kRecovery};
 }
 
 SegmentView Loader::ViewOf(const SegmentName& name) const {
@@ -85,8 +78,6 @@ absl::StatusOr<LogScan> Loader::ScanTail() {
   } else if (!names_.empty()) {
     from.offset = names_.front().base;
     const Offset first = std::min(from.offset, state_.log_start);
-    if (first < from.offset && !config_.opens_damaged)
-      return Damage("its first segments are missing.");
     // The checkpoint is an older one, and the segments after it were deleted.
     if (first > state_.end) StartOverAt(first);
     state_.end = state_.recovery_end = first;
@@ -125,14 +116,10 @@ absl::Status Loader::CutTail() {
   }
   if (plan_.Applies(RecoveryRule::kKeptTail)) CATAMARAN_RETURN_IF_ERROR(SetTailAside(end));
   const bool lacks_segments = !tail_.empty() && BaseOf(tail_.back()) > end;
-  std::set<SegmentName> cut = WithLostBinds(end);
-  if (plan_.shows_loss() || lacks_segments || !cut.empty()) CATAMARAN_RETURN_IF_ERROR(NoteCut());
+  if (plan_.shows_loss() || lacks_segments) CATAMARAN_RETURN_IF_ERROR(NoteCut());
   for (; !tail_.empty() && BaseOf(tail_.back()) > last; tail_.pop_back()) {
     state_.truncated_bytes += static_cast<int64_t>(tail_.back().bytes);
-    cut.insert(tail_.back().files->name);
-  }
-  for (auto name = cut.rbegin(); name != cut.rend(); ++name) {
-    CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(*name));
+    CATAMARAN_RETURN_IF_ERROR(RemoveSegmentFiles(tail_.back().files->name));
     CATAMARAN_RETURN_IF_ERROR(fs_.SyncDirectory(identity_.directory));
   }
   return absl::OkStatus();
@@ -190,63 +177,49 @@ absl::Status Loader::TakeSegment() {
     added.files = view.files;
   }
   Segment& segment = state_.segments.back();
-  CATAMARAN_ASSIGN_OR_RETURN(SegmentBinds binds, ReadBinds(segment));
   SegmentCursor cursor(view, view.Begin());
   for (; taken_ < plan_.kept.size() && plan_.kept[taken_].segment == name.base; ++taken_) {
     const IndexEntry& begin = plan_.kept[taken_].begin;
-    if (begin.offset > state_.end) CATAMARAN_RETURN_IF_ERROR(AddHole(begin, binds));
-    CATAMARAN_RETURN_IF_ERROR(Replay(plan_.kept[taken_], cursor, binds));
+    if (begin.offset > state_.end) CATAMARAN_RETURN_IF_ERROR(AddHole(begin));
+    CATAMARAN_RETURN_IF_ERROR(Replay(plan_.kept[taken_], cursor));
   }
 
   const Offset next = tail_.empty() ? state_.end : BaseOf(tail_.front());
   if (next > state_.end && state_.end < state_.log_start) {  // only the hole's rest is needed
     StartOverAt(std::min(state_.log_start, next));
     if (state_.end == next) return absl::OkStatus();
-    if (!state_.key.seals()) CATAMARAN_RETURN_IF_ERROR(MoveBinds(binds, state_.end, next));
     return AddMissingSegment({state_.end});
   }
   if (next > state_.end) {
-    // The file ends between two batches, so their entries follow them into the next one.
-    if (view.bytes == segment.bytes && !state_.key.seals() && !binds.old.empty() &&
-        binds.old.back().base_offset >= state_.end &&
-        !Has(SegmentFileName(state_.end, kBindSuffix))) {
-      CATAMARAN_RETURN_IF_ERROR(MoveBinds(binds, state_.end, next));
-    }
-    CATAMARAN_RETURN_IF_ERROR(view.bytes > segment.bytes ? AddHole({next, view.bytes}, binds)
+    CATAMARAN_RETURN_IF_ERROR(view.bytes > segment.bytes ? AddHole({next, view.bytes})
                                                          : AddMissingSegment({state_.end}));
   }
-  return EndSegment(view, binds);
+  return EndSegment(view);
 }
 
-absl::Status Loader::EndSegment(const SegmentView& view, const SegmentBinds& binds) {
+absl::Status Loader::EndSegment(const SegmentView& view) {
   const Segment& segment = state_.segments.back();
-  const bool drops_entries =
-      tail_.empty() && FileSize(view.files->name, kBindSuffix) > segment.batches * kBindEntryBytes;
-  if (drops_entries) CATAMARAN_RETURN_IF_ERROR(NoteCut());  // see WithLostBinds()
   if (FileSize(view.files->name, kLogSuffix) > segment.bytes) {
     if (tail_.empty()) state_.truncated_bytes += static_cast<int64_t>(view.bytes - segment.bytes);
     CATAMARAN_RETURN_IF_ERROR(view.files->log.Truncate(segment.bytes));
-    // A crash must not bring a batch back without the entry that refutes it.
-    if (drops_entries) CATAMARAN_RETURN_IF_ERROR(view.files->log.SyncData());
   }
-  CATAMARAN_RETURN_IF_ERROR(WriteBinds(segment, binds));
-  const bool is_plain_end = tail_.empty() && !state_.is_cut && state_.holes.empty() &&
+  const bool is_usual_end = tail_.empty() && !state_.is_cut && state_.holes.empty() &&
                             !state_.lacks_producers && state_.end >= state_.log_start;
   // Also makes the truncation durable: removed data must not come back below later appends.
-  return options_.between_syncs && is_plain_end ? absl::OkStatus() : view.files->log.SyncData();
+  return options_.between_syncs && is_usual_end ? absl::OkStatus() : view.files->log.SyncData();
 }
 
 // Adds the batches to the log's state, and writes them again. If a process died after a failed
 // sync, the page cache might have bytes that never reached the disk. No later sync writes them,
 // since the kernel considers them clean (S4 in docs/invariants.md). This can't damage bytes on the
 // disk, since they are overwritten with the same ones.
-absl::Status Loader::Replay(const Stretch& batches, SegmentCursor& cursor, SegmentBinds& binds) {
+absl::Status Loader::Replay(const Stretch& batches, SegmentCursor& cursor) {
   Segment& segment = state_.segments.back();
   std::string again;
   for (cursor.MoveTo(batches.begin); state_.end < batches.end.offset;) {
     CATAMARAN_ASSIGN_OR_RETURN(const bool is_there, cursor.NextIntact());
     if (!is_there) return cursor.DamageError();
-    ApplyScanned(cursor, binds);
+    ApplyScanned(cursor);
     if (state_.end <= options_.durable_before) continue;
     again.append(cursor.stored_head().data(), kSealedHeadBytes);
     again.append(cursor.bytes().substr(kSealedHeadBytes));
@@ -257,19 +230,11 @@ absl::Status Loader::Replay(const Stretch& batches, SegmentCursor& cursor, Segme
   return absl::OkStatus();
 }
 
-void Loader::ApplyScanned(const SegmentCursor& batch, SegmentBinds& binds) {
+void Loader::ApplyScanned(const SegmentCursor& batch) {
   const BatchHeader& header = batch.header();
   Segment& segment = state_.segments.back();
-  // Reads must find the batch behind a hole, and the next scan must know that it is one.
+  // Reads must find the batch behind a hole.
   const bool follows_hole = std::exchange(follows_hole_, false);
-  if (binds.are_needed && header.base_offset < state_.key.sealed_from) {
-    Offset synced =
-        follows_hole && state_.end <= plan_.doubt_from ? state_.end : state_.recovery_end;
-    if (batch.proof() == SegmentCursor::Proof::kBindEntry) {
-      synced = std::max(batch.entry().synced_end, follows_hole ? synced : Offset(0));
-    }
-    AppendBindEntry(MakeBindEntry(identity_.partition, header, synced), &binds.bytes);
-  }
   ApplyBatch(header, now_, follows_hole ? 1 : config_.index_interval_bytes, &segment,
              &state_.epochs);
   const TransactionStep step = ReplayProducerBatch(header, now_, &state_.producers, batch.bytes());
@@ -291,7 +256,7 @@ absl::Status Loader::AddMissingSegment(const SegmentName& name) {
 }
 
 // From the log's end to a place in its last segment.
-absl::Status Loader::AddHole(const IndexEntry& to, SegmentBinds& binds) {
+absl::Status Loader::AddHole(const IndexEntry& to) {
   CATAMARAN_RETURN_IF_ERROR(PinLogStart());
   Segment& segment = state_.segments.back();
   const Stretch& next = plan_.kept[taken_];
@@ -301,7 +266,6 @@ absl::Status Loader::AddHole(const IndexEntry& to, SegmentBinds& binds) {
                .position = segment.bytes,
                .bytes = to.position - segment.bytes,
                .ends_segment = next.segment != segment.base,
-               .ordinal = segment.batches,
                .might_be_end = state_.end >= plan_.doubt_from};
   if (hole.from < state_.log_start) ForgetProducers();
   const Offset first = std::max(hole.from, state_.log_start);
@@ -312,7 +276,7 @@ absl::Status Loader::AddHole(const IndexEntry& to, SegmentBinds& binds) {
       state_.epochs.Assign(epoch, std::max(start, hole.from));
     }
   }
-  BindHole(hole, binds);
+  ++segment.batches;
   segment.bytes += hole.bytes;
   segment.end = state_.end = hole.to;
   follows_hole_ = true;

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "base/varint.h"
 #include "storage/log/log_impl.h"
-#include "storage/segment/bind_reader.h"
+#include "storage/segment/binding.h"
 
 namespace catamaran::storage {
 namespace {
@@ -32,17 +32,14 @@ absl::Status ScrubWork::Run() {
     return absl::OkStatus();
   }
   CATAMARAN_RETURN_IF_ERROR(verified_all);
-  WriteEntries();
-  return result.damaged ? absl::OkStatus() : CheckNames();
+  return result.damaged ? absl::OkStatus() : CheckName();
 }
 
-absl::Status ScrubWork::CheckNames() const {
+absl::Status ScrubWork::CheckName() const {
   const SegmentFiles& files = *segment.files;
-  const auto is_gone = [&files](const PooledFile& file) {
-    return absl::IsNotFound(files.fs.Stat(file.path()).status()) && !file.retired();
-  };
-  if (!is_gone(files.log) && (!has_bound_batch_ || !is_gone(files.bind))) return absl::OkStatus();
-  return DamagedSegment(files, 0, "one of its files was removed.");
+  const bool is_gone =
+      absl::IsNotFound(files.fs.Stat(files.log.path()).status()) && !files.log.retired();
+  return is_gone ? DamagedSegment(files, 0, "one of its files was removed.") : absl::OkStatus();
 }
 
 IndexEntry ScrubWork::FindBegin() const {
@@ -62,7 +59,6 @@ absl::Status ScrubWork::Verify() {
     at = step == Step::kBatch ? cursor.next_place() : cursor.place();
     result.next = at.offset;
     result.position = at.position;
-    result.ordinal = at.ordinal;
     if (step != Step::kBatch) return NoteDamage(cursor);
     const BatchHeader& header = cursor.header();
     if (header.base_offset >= from) {
@@ -70,7 +66,6 @@ absl::Status ScrubWork::Verify() {
           result.digest,
           BindingOf(segment.key.partition, header.base_offset, header.leader_epoch, header.crc));
     }
-    if (cursor.proof() != SegmentCursor::Proof::kSeal) Rebind(cursor);
     scrubbed = verified = cursor.place();
     result.bytes += header.size_bytes();
   } while (result.next < to && result.bytes < bytes_max);
@@ -79,58 +74,25 @@ absl::Status ScrubWork::Verify() {
 
 absl::Status ScrubWork::NoteDamage(SegmentCursor& cursor) {
   if (skips && result.next < from) {
-    CATAMARAN_ASSIGN_OR_RETURN(const SegmentCursor::Step step, cursor.Next());
-    IndexEntry intact = cursor.place();
-    if (step == SegmentCursor::Step::kEnd) intact.ordinal = segment_batches;
+    CATAMARAN_RETURN_IF_ERROR(cursor.Next().status());
+    const IndexEntry intact = cursor.place();
     if (intact.offset <= from) {  // it's further than a seek reaches
       segment.files->scrubbed = intact;
       result.next = from;
       return absl::OkStatus();
     }
     result.next = from;
-    result.hidden = {from, intact.offset, static_cast<int64_t>(intact.position - result.position),
-                     static_cast<int64_t>(intact.ordinal - result.ordinal)};
+    result.hidden = {from, intact.offset, static_cast<int64_t>(intact.position - result.position)};
   }
   result.damaged = true;
-  result.following = FindFollowing();
+  result.following = result.hidden.has_value() ? result.hidden->to : segment.end;
   return absl::OkStatus();
-}
-
-Offset ScrubWork::FindFollowing() const {
-  BindReader bindings(segment.files->bind);
-  const Offset end = result.hidden.has_value() ? result.hidden->to : segment.end;
-  const uint64_t count = std::min(segment_batches, bindings.Count().value_or(0));
-  for (uint64_t ordinal = result.ordinal + 1; ordinal < count; ++ordinal) {
-    const Offset base = bindings.At(ordinal).value_or(BindEntry()).base_offset;
-    if (base > result.next) return std::min(base, end);
-  }
-  return end;
-}
-
-// An intact plain batch gets its bind entry back, and needs no other replica for that.
-void ScrubWork::Rebind(const SegmentCursor& batch) {
-  if (BindEntryMatches(batch.entry(), segment.key.partition, batch.header())) {
-    has_bound_batch_ = true;
-    return;
-  }
-  const uint64_t ordinal = batch.place().ordinal;
-  if (ordinal != entries_from_ + entries_.size() / kBindEntryBytes) WriteEntries();
-  if (entries_.empty()) entries_from_ = ordinal;
-  AppendBindEntry(MakeBindEntry(segment.key.partition, batch.header(), Offset(0)), &entries_);
-}
-
-// The batches can be read without them, and the next round tries again.
-void ScrubWork::WriteEntries() {
-  PooledFile& file = segment.files->bind;
-  if (!entries_.empty() && CreateIfMissing(file).ok()) {
-    OverwriteDamage(file, entries_from_ * kBindEntryBytes, entries_).IgnoreError();
-  }
-  entries_.clear();
 }
 
 // ---- PartitionLog -------------------------------------------------------------------------------
 
-std::optional<std::pair<Offset, Offset>> PartitionLog::NextSealed(Offset from, Offset limit) const {
+std::optional<std::pair<Offset, Offset>> PartitionLog::NextFinished(Offset from,
+                                                                    Offset limit) const {
   const LogState& state = impl_->state;
   from = std::max(from, state.log_start);
   const auto next = std::partition_point(state.segments.begin(), state.segments.end(),
@@ -144,7 +106,6 @@ std::unique_ptr<ScrubWork> PartitionLog::Impl::PlanScrub(Offset from, Offset to,
   const Segment& segment = state.segments[SegmentOf(from)];
   auto work = std::make_unique<ScrubWork>();
   work->segment = ViewOf(segment);
-  work->segment_batches = segment.batches;
   work->use_segment_index = segment.finished;
   work->begin =
       segment.finished ? segment.Begin() : segment.index.FloorOffset(from, segment.Begin());

@@ -12,7 +12,6 @@
 #include "base/buffer.h"
 #include "base/ids.h"
 #include "storage/log/partition_log.h"
-#include "storage/segment/binding.h"
 #include "storage/segment/segment.h"
 #include "storage/segment/segment_cursor.h"
 
@@ -21,7 +20,6 @@ namespace catamaran::storage {
 // Part of one segment. Created by the shard, and run by a maintenance job.
 struct ScrubWork {
   SegmentView segment;
-  uint64_t segment_batches = 0;
   // To verify: the batches in [from, to), until `bytes_max` are read.
   bool use_segment_index = false;  // of a finished segment: `begin` isn't known yet
   IndexEntry begin;
@@ -39,28 +37,20 @@ struct ScrubWork {
 
   bool mends() const { return !batches.empty(); }
   absl::Status Run();
-
   // The index's entry for `from`.
   IndexEntry FindBegin() const;
 
  private:
   absl::Status Verify();
   absl::Status NoteDamage(SegmentCursor& cursor);
-  Offset FindFollowing() const;
-  void Rebind(const SegmentCursor& batch);
-  void WriteEntries();
-  // kCorruptLog if a file that has just been read has no name: it's gone once it's closed.
-  absl::Status CheckNames() const;
+  // kCorruptLog if the file that has just been read has no name: it's gone once it's closed.
+  absl::Status CheckName() const;
 
   // Writes `batches` over the damage. kCorruptLog: they don't fit, since the two logs differ in
   // more than damaged bytes. Nothing has changed then.
   absl::Status Mend();
-  absl::StatusOr<std::string> TakeFitting(const IndexEntry& intact, std::string* entries) const;
+  absl::StatusOr<std::string> TakeFitting(const IndexEntry& intact) const;
   absl::Status CreateIfMissing(PooledFile& file) const;
-
-  bool has_bound_batch_ = false;
-  std::string entries_;  // for the bind file, from `entries_from_` on
-  uint64_t entries_from_ = 0;
 };
 
 }  // namespace catamaran::storage

@@ -97,8 +97,7 @@ void WriteJob::ShareSyncs(std::span<WriteJob* const> jobs) {
     }
     State::Extent& first = job.extents.front();
     if (!first.create || first.is_created) return names_history;
-    first.is_created =
-        (first.bind.empty() || first.files->bind.Create().ok()) && first.files->log.Create().ok();
+    first.is_created = first.files->log.Create().ok();
     job.extents_begun = first.is_created ? 1 : 0;
     return first.is_created || names_history;
   };

@@ -2,6 +2,7 @@
 
 #include <cstring>
 
+#include "base/batch/batch.h"
 #include "base/crc32c.h"
 #include "base/varint.h"
 
@@ -32,34 +33,6 @@ uint32_t BindingOfRuns(const TopicPartitionId& partition, const std::vector<Buff
     }
   }
   return all;
-}
-
-void AppendBindEntry(const BindEntry& entry, std::string* out) {
-  AppendBigEndian<int64_t>(out, entry.base_offset.value());
-  AppendBigEndian<int32_t>(out, entry.leader_epoch.value());
-  AppendBigEndian<uint32_t>(out, entry.binding);
-  AppendBigEndian<int64_t>(out, entry.synced_end.value());
-}
-
-BindEntry ReadBindEntry(const char* at) {
-  BindEntry entry;
-  entry.base_offset = Offset(LoadBigEndian<int64_t>(at));
-  entry.leader_epoch = LeaderEpoch(LoadBigEndian<int32_t>(at + 8));
-  entry.binding = LoadBigEndian<uint32_t>(at + 12);
-  entry.synced_end = Offset(LoadBigEndian<int64_t>(at + 16));
-  return entry;
-}
-
-BindEntry MakeBindEntry(const TopicPartitionId& partition, const BatchHeader& header,
-                        Offset synced_end) {
-  return {header.base_offset, header.leader_epoch,
-          BindingOf(partition, header.base_offset, header.leader_epoch, header.crc), synced_end};
-}
-
-bool BindEntryMatches(const BindEntry& entry, const TopicPartitionId& partition,
-                      const BatchHeader& header) {
-  return entry.base_offset == header.base_offset && entry.leader_epoch == header.leader_epoch &&
-         entry.binding == BindingOf(partition, header.base_offset, header.leader_epoch, header.crc);
 }
 
 }  // namespace catamaran::storage

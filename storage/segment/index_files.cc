@@ -47,11 +47,7 @@ absl::StatusOr<std::string> ReadIndexFrame(const SegmentView& segment, std::stri
   const SegmentFiles& files = *segment.files;
   CATAMARAN_ASSIGN_OR_RETURN(std::string frame,
                              ReadWholeFile(files.fs, files.PathOf(suffix), kFramedFileBytesMax));
-  const bool is_sealed = UnsealFrame(segment.key, &frame, {files.name, segment.bytes});
-  // A sealed log rebuilds plain indexes, which could be any segment's. Only this one names its own.
-  const bool is_named = suffix == kAbortedSuffix && segment.end <= segment.key.sealed_from;
-  if (is_sealed || is_named || !segment.key.seals()) return frame;
-  return MakeError(Reason::kCorruptLog, "The index doesn't show whose it is.");
+  return UnsealFrame(segment.key, std::move(frame), {files.name, segment.bytes});
 }
 
 absl::Status WriteIndexFrame(const SegmentView& segment, std::string_view suffix,

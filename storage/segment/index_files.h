@@ -10,8 +10,8 @@
 
 namespace catamaran::storage {
 
-// The plain frame in one of the segment's index files. Its checksum is wrong if the file is another
-// segment's.
+// The unsealed frame in one of the segment's index files. Its checksum is wrong if the file is
+// another segment's.
 absl::StatusOr<std::string> ReadIndexFrame(const SegmentView& segment, std::string_view suffix);
 // OK if the disk is full: a missing index is rebuilt when it's needed.
 absl::Status WriteIndexFrame(const SegmentView& segment, std::string_view suffix,

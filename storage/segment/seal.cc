@@ -91,17 +91,17 @@ void UnsealBatch(const BatchHeader& header, char* batch) {
 }
 
 std::string SealFrame(const LogKey& key, std::string frame, const SealPlace& of) {
-  if (key.seals()) MaskFrame(key, of, kSealedFrameVersion, &frame);
+  MaskFrame(key, of, kSealedFrameVersion, &frame);
   return frame;
 }
 
-bool UnsealFrame(const LogKey& key, std::string* frame, const SealPlace& of) {
-  if (frame->size() < kFrameHeaderBytes + kFrameTrailerBytes ||
-      LoadBigEndian<uint16_t>(frame->data() + kFrameVersionPosition) != kSealedFrameVersion) {
-    return false;
+std::string UnsealFrame(const LogKey& key, std::string file, const SealPlace& of) {
+  if (file.size() < kFrameHeaderBytes + kFrameTrailerBytes ||
+      LoadBigEndian<uint16_t>(file.data() + kFrameVersionPosition) != kSealedFrameVersion) {
+    return "";
   }
-  MaskFrame(key, of, kFrameVersion, frame);
-  return true;
+  MaskFrame(key, of, kFrameVersion, &file);
+  return file;
 }
 
 }  // namespace catamaran::storage

@@ -18,16 +18,14 @@ namespace catamaran::storage {
 
 inline constexpr size_t kMagicPosition = 16;
 inline constexpr size_t kSealedHeadBytes = sizeof(SealedHead);
-inline constexpr Offset kNeverSealed{INT64_MAX};
 
 // What the files of one log are checked against.
 struct LogKey {
-  // Whether the log seals all that it writes. Otherwise it writes plain batches and bind entries.
-  bool seals() const { return sealed_from != kNeverSealed; }
-
   TopicPartitionId partition;
   uint32_t salt = 0;  // clients don't know it, so a record's value can't pass for a batch
-  Offset sealed_from = kNeverSealed;  // plain batches begin below it
+  // The batches below it got their seals from a conversion (migrate/). Nothing shows who has
+  // compacted them, and the log might not know all their epochs.
+  Offset sealed_from{0};
 };
 
 struct SealPlace {
@@ -45,7 +43,7 @@ struct SealNotes {
 // another place gives a checksum that the batch doesn't have.
 struct StoredHeader {
   BatchHeader header;
-  std::optional<SealNotes> seal;  // none: the batch is plain
+  std::optional<SealNotes> seal;  // none: it has Kafka's magic, and proves nothing
 };
 
 inline bool IsSealedMagic(char magic) { return (static_cast<uint8_t>(magic) & 0x80) != 0; }
@@ -59,11 +57,10 @@ std::optional<StoredHeader> ParseStoredHeader(const LogKey& key, const SealPlace
 // Puts Kafka's magic and checksum back.
 void UnsealBatch(const BatchHeader& header, char* batch);
 
-// The same for a framed file (checkpoint_file.h), if the log seals: in another partition's
-// directory, it has a wrong checksum. So has an index beside another segment than that which ends
-// at `of`.
+// The same for a framed file (checkpoint_file.h): in another partition's directory, it has a wrong
+// checksum. So has an index beside another segment than that which ends at `of`.
 std::string SealFrame(const LogKey& key, std::string frame, const SealPlace& of = {});
-// Makes it a plain frame. False: it was one already.
-bool UnsealFrame(const LogKey& key, std::string* frame, const SealPlace& of = {});
+// The frame to decode. Empty, which no decoder takes, if the file has no seal.
+std::string UnsealFrame(const LogKey& key, std::string file, const SealPlace& of = {});
 
 }  // namespace catamaran::storage

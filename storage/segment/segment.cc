@@ -159,7 +159,6 @@ SegmentFiles::SegmentFiles(FileSystem& file_system, const std::string& dir,
       directory(dir),
       name(segment),
       log(file_system, Cat(dir, "/", SegmentFileName(segment, kLogSuffix))),
-      bind(file_system, Cat(dir, "/", SegmentFileName(segment, kBindSuffix))),
       index(IndexPool()),
       aborted(IndexPool()) {}
 

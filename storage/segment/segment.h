@@ -25,8 +25,8 @@ inline constexpr std::string_view kLogStartFile = "log-start";
 inline constexpr std::string_view kCheckpointFile = "checkpoint";
 // A checkpoint with this name means that the log was closed, and nothing was written since.
 inline constexpr std::string_view kCleanCheckpointFile = "checkpoint.clean";
-// Of a sealed log: the checkpoint before the last one. It ends within committed records, so it's
-// still there after a truncation.
+// The checkpoint before the last one. It ends within committed records, so it's still there after a
+// truncation.
 inline constexpr std::string_view kOlderCheckpointFile = "checkpoint.older";
 inline constexpr std::string_view kCheckpointFiles[] = {kCleanCheckpointFile, kCheckpointFile,
                                                         kOlderCheckpointFile};  // the newest first
@@ -35,14 +35,13 @@ inline constexpr std::string_view kHistoryFile = "history";
 inline constexpr std::string_view kCutFile = "cut";
 inline constexpr uint64_t kCheckpointBytesMax = uint64_t{1} << 30;
 inline constexpr std::string_view kLogSuffix = ".log";
-inline constexpr std::string_view kBindSuffix = ".bind";
 inline constexpr std::string_view kIndexSuffix = ".index";
 inline constexpr std::string_view kTimeIndexSuffix = ".timeindex";
 inline constexpr std::string_view kAbortedSuffix = ".aborted";
 // In the order of removal. An index that outlives its log file could be taken for the index of a
 // later segment with the same name.
 inline constexpr std::string_view kSegmentSuffixes[] = {kIndexSuffix, kTimeIndexSuffix,
-                                                        kAbortedSuffix, kLogSuffix, kBindSuffix};
+                                                        kAbortedSuffix, kLogSuffix};
 
 // Names a segment's files: "<20-digit base offset><suffix>" as appended,
 // "<base>.<generation><suffix>" as rewritten by compaction, or if it has copies of compacted
@@ -130,7 +129,6 @@ struct SegmentFiles {
   const std::string directory;
   const SegmentName name;
   PooledFile log;
-  PooledFile bind;
   CacheSlot index;    // of a finished segment: shared_ptr<const SparseIndex>, loaded when needed
   CacheSlot aborted;  // the same for its AbortedIndex
   ReadPlaces read_places;
@@ -141,7 +139,7 @@ struct SegmentFiles {
   std::string PathOf(std::string_view suffix) const;
 };
 
-// For an operation on a file that needn't exist, such as the bind file of sealed batches.
+// For an operation on a file that needn't exist.
 inline absl::Status IfThere(const absl::Status& status) {
   return absl::IsNotFound(status) ? absl::OkStatus() : status;
 }

@@ -24,7 +24,6 @@ SegmentCursor::SegmentCursor(SegmentView view, const IndexEntry& at, size_t wind
     : view_(std::move(view)),
       first_(at.offset),
       window_(view_.files->log, view_.bytes, window_bytes, recovers() ? kReadTriesBeforeChange : 1),
-      bindings_(view_.files->bind),
       place_(at),
       next_(at) {}
 
@@ -72,11 +71,6 @@ void SegmentCursor::MoveTo(const IndexEntry& at) {
   next_ = at;
   search_from_.reset();
   passed_.reset();
-}
-
-void SegmentCursor::Reject(uint64_t position) {
-  place_ = damage_;
-  search_from_ = position;
 }
 
 std::optional<size_t> SegmentCursor::NextSizeAtHand() const {
@@ -128,10 +122,9 @@ absl::StatusOr<SegmentCursor::Step> SegmentCursor::Search(uint64_t reach) {
 
 // The checksum comes last, since other bytes can claim to be a large batch.
 bool SegmentCursor::MightBeBatch(const char* at, uint64_t position) const {
-  const bool is_sealed = IsSealedMagic(at[kMagicPosition]);
-  if (!is_sealed && at[kMagicPosition] != kBatchMagic) return false;
+  if (!IsSealedMagic(at[kMagicPosition])) return false;
   // Recovery might have taken replaced batches so far, which can reach further than the true ones.
-  const Offset after = recovers() && is_sealed ? first_ : damage_.offset;
+  const Offset after = recovers() ? first_ : damage_.offset;
   const Offset offset(LoadBigEndian<int64_t>(at));
   return offset > after && offset < view_.end && offset - after <= kOffsetsPerSegmentMax &&
          DeclaredSize(at) >= kBatchHeaderBytes && position + DeclaredSize(at) <= view_.bytes;
@@ -142,7 +135,7 @@ bool SegmentCursor::MightBeBatch(const char* at, uint64_t position) const {
 absl::StatusOr<bool> SegmentCursor::Take(IndexEntry at, bool is_guess) {
   CATAMARAN_ASSIGN_OR_RETURN(const std::string_view head, Read(at.position, kBatchHeaderBytes));
   const auto stored = ParseStoredHeader(view_.key, {view_.files->name, at.position}, head);
-  if (!stored.has_value()) return false;
+  if (!stored.has_value() || !stored->seal.has_value()) return false;
   stored_ = *stored;
   const BatchHeader& batch = stored_.header;
   if (is_guess) at.offset = batch.base_offset;
@@ -158,42 +151,12 @@ absl::StatusOr<bool> SegmentCursor::Take(IndexEntry at, bool is_guess) {
   if (bytes_.size() < batch.size_bytes() || Crc32c(bytes_.substr(kSealedHeadBytes)) != batch.crc) {
     return false;
   }
-  proof_ = Proof::kSeal;
-  if (!stored_.seal.has_value()) {
-    CATAMARAN_ASSIGN_OR_RETURN(const bool may_stay, CheckPlain(&at, is_guess));
-    if (!may_stay) return false;
-  }
-  // Repairs and compaction seal batches that only their bind entries had proven.
-  const bool was_bound = proof_ != Proof::kNone && batch.base_offset < view_.key.sealed_from;
-  if (!view_.HasEpochOf(batch, was_bound)) return false;
+  if (!view_.HasEpochOf(batch)) return false;
 
   std::memcpy(head_.data(), bytes_.data(), head_.size());
   UnsealBatch(batch, window_.AtHand(at.position).data());
   place_ = at;
   MoveTo({batch.next_offset(), end, at.ordinal + 1});
-  return true;
-}
-
-absl::StatusOr<bool> SegmentCursor::CheckPlain(IndexEntry* at, bool is_guess) {
-  const BatchHeader& batch = stored_.header;
-  const TopicPartitionId& partition = view_.key.partition;
-  if (batch.next_offset() > view_.key.sealed_from) return false;
-  if (is_guess) {
-    CATAMARAN_ASSIGN_OR_RETURN(const auto ordinal, bindings_.Find(partition, batch, at->ordinal));
-    at->ordinal = ordinal.value_or(at->ordinal);
-  }
-  CATAMARAN_ASSIGN_OR_RETURN(entry_, bindings_.At(at->ordinal));
-  proof_ = Binds(entry_, partition, batch, batch.leader_epoch) ? Proof::kBindEntry : Proof::kNone;
-  if (proof_ == Proof::kBindEntry) return true;
-  switch (view_.purpose) {
-    case SegmentView::Purpose::kRead:
-      return IsBlank(entry_) && !is_guess;
-    case SegmentView::Purpose::kRecovery:  // unless its epoch is damaged, or it was replaced
-      return !Binds(entry_, partition, batch, entry_.leader_epoch) &&
-             !(IsEntryFor(at->offset, entry_) && entry_.leader_epoch > batch.leader_epoch);
-    case SegmentView::Purpose::kEarlyRecovery:
-      break;
-  }
   return true;
 }
 

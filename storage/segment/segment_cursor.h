@@ -8,7 +8,6 @@
 
 #include "absl/status/statusor.h"
 #include "storage/log/epoch_history.h"
-#include "storage/segment/bind_reader.h"
 #include "storage/segment/file_window.h"
 #include "storage/segment/seal.h"
 #include "storage/segment/segment.h"
@@ -19,19 +18,15 @@ namespace catamaran::storage {
 struct SegmentView {
   enum class Purpose : uint8_t {
     kRead,
-    // The log knows neither the epochs nor the end yet, so `end` and `bytes` are only bounds. The
-    // cursor also gives plain batches that nothing proves, for recovery to judge.
+    // The log knows neither the epochs nor the end yet, so `end` and `bytes` are only bounds.
     kRecovery,
-    // The same below feature level 11, where a bind entry can outlive its batch, and refutes none.
-    kEarlyRecovery,
   };
 
   IndexEntry Begin() const { return {files->name.base, 0, 0, kNoTimestamp}; }
-  // A log without a history might not know the later epochs of a hole, which a bind entry proves.
-  bool HasEpochOf(const BatchHeader& batch, bool is_bound) const {
+  bool HasEpochOf(const BatchHeader& batch) const {
     const LeaderEpoch epoch = epochs.At(batch.last_offset());
     return epoch == batch.leader_epoch || epoch == kNoLeaderEpoch ||
-           (is_bound && epoch < batch.leader_epoch);
+           (batch.base_offset < key.sealed_from && epoch < batch.leader_epoch);
   }
 
   std::shared_ptr<SegmentFiles> files;
@@ -49,8 +44,8 @@ struct SegmentView {
 // file that is short or missing are all damage, and only of the batches that they touch. Blocking;
 // one owner. Errors are those of FileWindow.
 //
-// Invariant: a batch has its checksum, lies within the view, has the log's epoch for its offset,
-// and either follows its predecessor or proves its place.
+// Invariant: a batch has its checksum and the seal of its place, lies within the view, and has the
+// log's epoch for its offset.
 class SegmentCursor {
  public:
   enum class Step : uint8_t {
@@ -58,8 +53,6 @@ class SegmentCursor {
     kDamage,  // from place() to that of the next other step
     kEnd,
   };
-  // What shows that a batch has this offset and epoch in this partition.
-  enum class Proof : uint8_t { kNone, kBindEntry, kSeal };
 
   // A batch must begin `at`, unless it's damaged.
   SegmentCursor(SegmentView view, const IndexEntry& at, size_t window_bytes = kScanWindowBytes);
@@ -72,8 +65,6 @@ class SegmentCursor {
   absl::StatusOr<Step> SeekTo(Offset offset);
   // Continues at a later place.
   void MoveTo(const IndexEntry& at);
-  // The batch behind the damage is none. The search goes on at `position`.
-  void Reject(uint64_t position);
 
   const SegmentView& view() const { return view_; }
   const IndexEntry& place() const { return place_; }
@@ -83,9 +74,7 @@ class SegmentCursor {
   std::string_view bytes() const { return bytes_; }  // Kafka's
   const SealedHead& stored_head() const { return head_; }
   const IndexEntry& next_place() const { return next_; }
-  Proof proof() const { return proof_; }
-  const BindEntry& entry() const { return entry_; }  // of a plain one
-  SealNotes notes() const { return stored_.seal.value_or(SealNotes()); }
+  SealNotes notes() const { return *stored_.seal; }
   // The size of the next batch, if the cursor can take it without giving up the earlier ones.
   std::optional<size_t> NextSizeAtHand() const;
   // Such batches, to keep.
@@ -96,26 +85,22 @@ class SegmentCursor {
   absl::Status DamageError() const;                               // that, or kCorruptLog
 
  private:
-  bool recovers() const { return view_.purpose != SegmentView::Purpose::kRead; }
+  bool recovers() const { return view_.purpose == SegmentView::Purpose::kRecovery; }
   absl::StatusOr<std::string_view> Read(uint64_t position, size_t length);
   absl::StatusOr<Step> Search(uint64_t reach);
   bool MightBeBatch(const char* at, uint64_t position) const;
   // Makes the batch `at` the current one, if it's intact. `is_guess`: only the position is known.
   absl::StatusOr<bool> Take(IndexEntry at, bool is_guess);
-  absl::StatusOr<bool> CheckPlain(IndexEntry* at, bool is_guess);
 
   const SegmentView view_;
   const Offset first_;
   FileWindow window_;
-  BindReader bindings_;
 
   IndexEntry place_;
   IndexEntry next_;
   StoredHeader stored_;
   SealedHead head_ = {};
   std::string_view bytes_;
-  Proof proof_ = Proof::kNone;
-  BindEntry entry_;
 
   IndexEntry damage_;
   std::optional<uint64_t> search_from_;  // set after kDamage

@@ -125,7 +125,7 @@ absl::StatusOr<SparseIndex> SparseIndex::Decode(std::string_view offsets, std::s
     index.entries_.push_back(entry);
     previous = entry;
   }
-  index.Thin();  // 0.4.0 wrote one for each interval
+  index.Thin();  // a converted checkpoint can have one for each interval
   return index;
 }
 

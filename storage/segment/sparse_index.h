@@ -15,9 +15,9 @@
 namespace catamaran::storage {
 
 struct IndexEntry {
-  Offset offset{0};       // base offset of the batch at `position`
-  uint64_t position = 0;  // in the segment's log file
-  uint64_t ordinal = 0;  // number of batches before it in the segment: the number of its bind entry
+  Offset offset{0};                                 // base offset of the batch at `position`
+  uint64_t position = 0;                            // in the segment's log file
+  uint64_t ordinal = 0;                             // number of batches before it in the segment
   TimestampMs max_timestamp_before = kNoTimestamp;  // largest of all batches before it
   bool operator==(const IndexEntry&) const = default;
 };

@@ -14,7 +14,8 @@ import tidy
 
 CODE = {".cc", ".h", ".proto"}
 SIMULATED = [
-    "base", "broker", "client/core", "client/member", "client/rpc", "metadata", "proto", "raft", "schema", "storage"
+    "base", "broker", "client/core", "client/member", "client/rpc", "metadata", "migrate", "proto", "raft", "schema",
+    "storage"
 ]
 
 

@@ -21,7 +21,7 @@ SHARD = [f"broker/replica/driver/{name}.h"
 # A heavy header, as a pattern, and the folders or headers that can reach it.
 HEAVY = {
     r"broker/replica/core/replica_core\.h": SHARD,
-    r"storage/log/(partition_log|log_jobs)\.h": ["storage", "broker/replica/core", *SHARD],
+    r"storage/log/(partition_log|log_jobs)\.h": ["storage", "migrate", "broker/replica/core", *SHARD],
     r"broker/front/api/handlers\.h": [  # it has all generated messages
         *(f"broker/front/{name}" for name in ("api", "console", "grpc", "http_api", "registry", "web")), "broker/node",
         "broker/observe/process_gauges.h", "broker/process"

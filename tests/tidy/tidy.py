@@ -43,6 +43,7 @@ ARROWS = {
     "raft/driver": ["raft/core", "raft/store", "base"],
     "raft/recovery": ["raft/core", "raft/store", "base"],
     "storage": BASE,
+    "migrate": ["storage", *BASE],
     "metadata/image": ["schema", "proto", *BASE],
     "metadata/controller": ["metadata/image", "schema", "proto", *BASE],
     "metadata/service": [
@@ -129,7 +130,7 @@ ARROWS = {
         "broker/node", "broker/observe", "broker/runtime", *SERVICES, *REPLICA, *GROUPS,
         "broker/front/kafka", *METADATA, "storage", "raft/core", "raft/store", "raft/driver", "raft/recovery", "proto",
         "broker/front/console", "broker/front/registry", "broker/front/web", "broker/security", "broker/tier",
-        "broker/mirror", "broker/mirror/service", *BASE
+        "broker/mirror", "broker/mirror/service", "migrate", *BASE
     ],
     "client": BASE,
     "client/member": ["client", *BASE],
@@ -189,7 +190,7 @@ BANNED_INCLUDES = [
 
 # Their iteration order isn't the same on every platform, and these folders must replay from a seed.
 DETERMINISTIC = [
-    "base/batch", "raft/core", "raft/driver", "storage", "metadata", "broker/replica", "broker/coordinator",
+    "base/batch", "raft/core", "raft/driver", "storage", "migrate", "metadata", "broker/replica", "broker/coordinator",
     "broker/routing", "broker/service", "broker/queue", "broker/table", "broker/front/api", "broker/node",
     "broker/tier", "client", "broker/mirror", "tests/sim"
 ]
