@@ -130,7 +130,7 @@ catamaran_library(
           replica/driver/topic_catalog.cc coordinator/coordinated_topic.cc coordinator/coordinator_finder.cc
           coordinator/coordinator_log.cc coordinator/group_coordinators.cc routing/router.cc routing/wire_error.cc
   DEPS catamaran_group catamaran_member_core catamaran_peer catamaran_queue catamaran_schema catamaran_security
-       catamaran_mirror catamaran_table catamaran_tier catamaran_transaction catamaran_versions
+       catamaran_migrate catamaran_mirror catamaran_table catamaran_tier catamaran_transaction catamaran_versions
   GRPC)
 # The node's services and its API. Only the API's parts include all generated messages.
 catamaran_part(
@@ -179,8 +179,8 @@ catamaran_part(
   front/api/tier/describe_tier.cc front/api/tier/restore_topic.cc front/api/tier/tier_api.cc
   front/api/topic/preview_deletion.cc front/api/topic/topic_api.cc front/api/topic/trash_api.cc
   front/api/transaction/transact.cc front/api/transaction/transaction_api.cc
-  node/group_metrics.cc node/node.cc observe/quorum_state.cc process/broker.cc process/quorum_watch.cc
-  process/registration.cc)
+  node/group_metrics.cc node/node.cc observe/quorum_state.cc process/broker.cc process/log_conversion.cc
+  process/quorum_watch.cc process/registration.cc)
 catamaran_part(
   catamaran_broker_node api HOT
   front/api/batch/append_session.cc front/api/batch/batch_api.cc front/api/batch/fetch_answer.cc

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "migrate/bind_file.h"
-#include "migrate/replacements.h"
 #include "migrate/sealed_view.h"
 #include "storage/aside.h"
 #include "storage/log/aside_copy.h"
@@ -219,8 +218,8 @@ absl::Status Conversion::Convert() {
   return absl::OkStatus();
 }
 
-// A seal makes a batch credible, and recovery might cut one that gets none. So both the sign of
-// loss and the original are durable first.
+// A seal makes a batch credible, and recovery might cut one that gets none. So the sign of loss and
+// the copy aside are durable first.
 absl::Status Conversion::KeepDoubtful(const LogPlan& log) const {
   FileSystem& fs = *options_.fs;
   if (log.needs_comparison) {
@@ -229,7 +228,7 @@ absl::Status Conversion::KeepDoubtful(const LogPlan& log) const {
   }
   storage::AsideCopy copy{.history = {log.history.key}, .is_rival = true};
   for (const SegmentPlan& segment : log.segments) {
-    if (!segment.doubt.has_value()) continue;
+    if (!segment.has_refused) continue;
     if (copy.segments.empty()) {
       copy.start = segment.doubt->offset;
       copy.skipped_bytes = segment.doubt->position;
@@ -240,7 +239,23 @@ absl::Status Conversion::KeepDoubtful(const LogPlan& log) const {
   if (copy.segments.empty()) return absl::OkStatus();
   const std::string name = log.directory.substr(log.directory.rfind('/') + 1);
   CATAMARAN_RETURN_IF_ERROR(copy.Write(fs, {name, log.history.key.partition}));
-  if (options_.on_doubt) options_.on_doubt(log.directory);
+  if (options_.on_set_aside) options_.on_set_aside(log.directory);
+  return absl::OkStatus();
+}
+
+absl::Status Conversion::Prepare(const LogPlan& log, Replacements& files) const {
+  if (storage::HistoryEnd end; !log.has_history) {
+    CATAMARAN_RETURN_IF_ERROR(
+        files.Add(log.PathOf(storage::kHistoryFile), EncodeHistory(log.history, &end)));
+  }
+  if (const auto start = log.frames.find(storage::kLogStartFile); start != log.frames.end())
+    CATAMARAN_RETURN_IF_ERROR(files.Add(log.PathOf(start->first), start->second));
+  for (const SegmentPlan& segment : log.segments) {
+    if (!segment.doubt.has_value() || segment.has_refused) continue;
+    storage::SegmentFiles plain(*options_.fs, log.directory, segment.name);
+    CATAMARAN_RETURN_IF_ERROR(files.Add(plain.PathOf(storage::kOriginalSuffix), plain.log,
+                                        segment.doubt->position, segment.bytes, [](uint64_t) {}));
+  }
   return absl::OkStatus();
 }
 
@@ -250,14 +265,7 @@ absl::Status Conversion::Write(const std::vector<LogPlan>& logs) {
   FileSystem& fs = *options_.fs;
   CATAMARAN_RETURN_IF_ERROR(storage::KeepSalt(fs, options_.salt));
   Replacements files(fs);
-  for (const LogPlan& log : logs) {
-    if (storage::HistoryEnd end; !log.has_history) {
-      CATAMARAN_RETURN_IF_ERROR(
-          files.Add(log.PathOf(storage::kHistoryFile), EncodeHistory(log.history, &end)));
-    }
-    if (const auto start = log.frames.find(storage::kLogStartFile); start != log.frames.end())
-      CATAMARAN_RETURN_IF_ERROR(files.Add(log.PathOf(start->first), start->second));
-  }
+  for (const LogPlan& log : logs) CATAMARAN_RETURN_IF_ERROR(Prepare(log, files));
   CATAMARAN_RETURN_IF_ERROR(files.Commit());
 
   const std::function<void(uint64_t)> count = [this](uint64_t bytes) { work_done_ += bytes; };
@@ -269,7 +277,7 @@ absl::Status Conversion::Write(const std::vector<LogPlan>& logs) {
       }
       CATAMARAN_ASSIGN_OR_RETURN(const auto sealed, OpenSealed(fs, log, segment));
       const std::string path = log.PathOf(SegmentFileName(segment.name, storage::kLogSuffix));
-      CATAMARAN_RETURN_IF_ERROR(files.Add(path, *sealed, segment.bytes, count));
+      CATAMARAN_RETURN_IF_ERROR(files.Add(path, *sealed, 0, segment.bytes, count));
     }
     for (const auto& [name, frame] : log.frames) {
       if (name != storage::kLogStartFile)

@@ -14,6 +14,7 @@
 #include "base/file_system.h"
 #include "base/mutex.h"
 #include "migrate/log_plan.h"
+#include "migrate/replacements.h"
 
 namespace catamaran::migrate {
 
@@ -26,8 +27,8 @@ struct ConversionOptions {
   std::map<std::string, LogOwner> owners = {};  // by directory
   // On the executor, before anything changes. Not if there is nothing to convert.
   std::function<void(size_t logs, uint64_t bytes)> on_begin = {};
-  // Any thread: batches of this directory were copied aside, since nothing proves them.
-  std::function<void(const std::string& directory)> on_doubt = {};
+  // Any thread: this log has refused batches, which were copied aside.
+  std::function<void(const std::string& directory)> on_set_aside = {};
 };
 
 // One start's conversion. Its steps follow each other on the executor, and each runs on all
@@ -66,6 +67,7 @@ class Conversion {
   absl::Status Convert();
   std::span<Candidate> TakeSome();
   absl::Status KeepDoubtful(const LogPlan& log) const;
+  absl::Status Prepare(const LogPlan& log, Replacements& files) const;
   absl::Status Write(const std::vector<LogPlan>& logs);
 
   const ConversionOptions options_;

@@ -39,14 +39,15 @@ absl::Status Replacements::Add(const std::string& path, std::string_view content
   return End(*file);
 }
 
-absl::Status Replacements::Add(const std::string& path, File& from, uint64_t bytes,
+absl::Status Replacements::Add(const std::string& path, File& from, uint64_t begin, uint64_t end,
                                const std::function<void(uint64_t)>& on_copied) {
+  const uint64_t bytes = end - begin;
   CATAMARAN_ASSIGN_OR_RETURN(const std::shared_ptr<File> file, Begin(path, bytes));
   const size_t piece_bytes = std::min<uint64_t>(bytes, storage::kScanWindowBytes);
   const auto piece = std::make_unique_for_overwrite<char[]>(piece_bytes);
   for (uint64_t at = 0; at < bytes;) {
     const size_t wanted = std::min<uint64_t>(piece_bytes, bytes - at);
-    CATAMARAN_ASSIGN_OR_RETURN(const size_t got, from.ReadAt(at, piece.get(), wanted));
+    CATAMARAN_ASSIGN_OR_RETURN(const size_t got, from.ReadAt(begin + at, piece.get(), wanted));
     if (got < wanted) return MakeError(Reason::kStorageFailed, Cat(path, " has become shorter."));
     CATAMARAN_RETURN_IF_ERROR(file->WriteAt(at, std::string_view(piece.get(), got)));
     // The disk works meanwhile, and the quorum's syncs don't wait for a whole segment.

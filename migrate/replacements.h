@@ -21,8 +21,8 @@ class Replacements {
   ~Replacements();  // removes what isn't committed, since it might fill the disk
 
   absl::Status Add(const std::string& path, std::string_view content);
-  // With the first `bytes` of `from`. Says after each piece how large it was.
-  absl::Status Add(const std::string& path, File& from, uint64_t bytes,
+  // With the bytes of `from` in [begin, end). Says after each piece how large it was.
+  absl::Status Add(const std::string& path, File& from, uint64_t begin, uint64_t end,
                    const std::function<void(uint64_t)>& on_copied);
   // All that was added is durable under its name afterwards.
   absl::Status Commit();

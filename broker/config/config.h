@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -29,6 +30,7 @@ struct BrokerConfig {
   std::string cluster_id;  // UUID, or empty: any
   std::string cluster_founders;
   std::string cluster_seeds;
+  std::string cluster_missing_brokers;
   int64_t cluster_session_timeout_ms = 0;
   int64_t cluster_leader_rebalance_interval_ms = 0;  // 0: never
   int64_t cluster_rebalance_bytes_per_second = 0;    // 0: only by command
@@ -245,6 +247,8 @@ struct ConfiguredFounder {
 absl::StatusOr<std::vector<ConfiguredFounder>> ParseFounders(std::string_view text);
 // "a:7402,b:7402"; empty: none. kInvalidConfig for anything else and for more than 32.
 absl::StatusOr<std::vector<std::string>> ParseSeeds(std::string_view text);
+// "3,4"; empty: none. nullopt for anything else.
+std::optional<std::vector<int32_t>> ParseBrokerIds(std::string_view text);
 // Where peers connect: listen.peer, or the address derived from listen.client.
 HostPort PeerListenAddress(const BrokerConfig& config);
 // Where followers connect: listen.replication, or the address derived from listen.peer.

@@ -140,6 +140,8 @@ absl::Status CheckText(const ConfigKey& key, std::string_view text) {
           Cat(FromAbsl(status.message()), " Use up to 32 entries HOST:PORT, separated by commas."));
     }
   }
+  if (key.text == &BrokerConfig::cluster_missing_brokers && !ParseBrokerIds(text).has_value())
+    return Invalid(key, text, "use the ids of brokers, separated by commas, such as '3,4'.");
   if (key.text == &BrokerConfig::data_directory) {
     if (text.empty()) return Invalid(key, text, "use the path of a directory.");
     if (const std::string trouble = PathTrouble(text); !trouble.empty()) {

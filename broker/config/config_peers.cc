@@ -95,6 +95,14 @@ absl::StatusOr<std::vector<std::string>> ParseSeeds(std::string_view text) {
   return seeds;
 }
 
+std::optional<std::vector<int32_t>> ParseBrokerIds(std::string_view text) {
+  std::vector<int32_t> ids;
+  for (std::string_view part : Parts(text)) {
+    if (ids.emplace_back(ParseNumber<int32_t>(part).value_or(-1)) < 0) return std::nullopt;
+  }
+  return ids;
+}
+
 HostPort PeerListenAddress(const BrokerConfig& config) {
   if (!config.listen_peer.empty()) return *ParseHostPort(config.listen_peer);
   return PortAfter(*ParseHostPort(config.listen_client), kPeerPortAfterClient);

@@ -46,6 +46,11 @@ constexpr ConfigKey kKeys[] = {
          "broker joins through them. A broker also uses them to find the others after their "
          "addresses changed.",
          &Config::cluster_seeds),
+    Text("cluster", "missing_brokers", kString, "", "",
+         "Only for an upgrade that needs a stop of all brokers: the ids of those that can't be "
+         "started, such as '3,4'. The upgrade doesn't wait for them. Use the same value on all "
+         "other brokers.",
+         &Config::cluster_missing_brokers),
     Number("cluster", "session_timeout_ms", kMilliseconds, "3s", 200, 300'000,
            "The controller fences a broker that sends no heartbeat for this long, and the broker's "
            "partitions fail over. If its connection was closed, one sixth of this time is enough. "

@@ -38,14 +38,21 @@ std::vector<ProbeCheck> Probes::Started() const {
   // yet.
   const bool waits = state.store_open && !state.metadata_loaded;
   const std::string awaited = waits ? QuorumWaitsFor(sources_.quorum()) : "";
+  // Nor do an upgrade and its conversion, which can take hours. A restart wouldn't help them.
+  const int percent = state.converted_percent;
+  const std::string delay = waits                  ? "waiting for the metadata"
+                            : state.awaits_upgrade ? "waiting until all brokers run this version"
+                            : percent >= 0
+                                ? Cat("partition logs are being converted: ", percent, " %")
+                                : "";
   return {{"metadata", state.store_open,
            state.metadata_loaded ? "loaded"
            : waits               ? awaited
                                  : "being loaded"},
-          {"recovery", state.recovered || waits,
-           state.recovered ? "ended"
-           : waits         ? "waiting for the metadata"
-                           : "partition logs are being opened"}};
+          {"recovery", state.recovered || !delay.empty(),
+           state.recovered  ? "ended"
+           : !delay.empty() ? delay
+                            : "partition logs are being opened"}};
 }
 
 std::vector<ProbeCheck> Probes::Ready() const {

@@ -9,6 +9,8 @@ namespace catamaran::broker {
 struct ServingState {
   std::atomic<bool> store_open{false};  // the metadata store
   std::atomic<bool> metadata_loaded{false};
+  std::atomic<bool> awaits_upgrade{false};  // of the other brokers of an older cluster
+  std::atomic<int> converted_percent{-1};   // of the logs, while they are being converted
   std::atomic<bool> recovered{false};
   std::atomic<bool> unfenced{false};  // according to this broker's image
   std::atomic<bool> stopping{false};

@@ -5,8 +5,10 @@
 
 #include "base/error.h"
 #include "base/text.h"
+#include "broker/process/inspect_command.h"
 #include "broker/process/record_output.h"
 #include "broker/service/record_walk.h"
+#include "migrate/log_plan.h"
 #include "storage/aside.h"
 #include "storage/aside_log.h"
 #include "storage/log/inspection.h"
@@ -88,6 +90,13 @@ absl::Status ReadAside(const std::string& given, Offset from, std::FILE* out) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto id,
                              storage::ReadLogDirectoryIdentity(*fs, path.filename()));
   if (!id.has_value()) return NotThere(given, kWhat);
+  // A start converts no log that was confirmed, or moved out of the data directory.
+  CATAMARAN_ASSIGN_OR_RETURN(const auto plan, migrate::PlanLog(*fs, path.filename(), {}));
+  if (plan.has_value()) {
+    std::vector<std::string> arguments = {path, "--records=json"};
+    if (from > plan->history.plain_start) arguments.push_back(Cat("--from=", from.value()));
+    return RunInspectCommand(arguments, out, stderr);
+  }
   CATAMARAN_ASSIGN_OR_RETURN(const auto log, storage::OpenAsideLog(*fs, {path.filename(), *id}));
   std::string damaged;
   for (from = std::max(from, log->log_start()); from < log->end();) {

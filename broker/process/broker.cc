@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/observe/quorum_state.h"
+#include "broker/process/log_conversion.h"
 #include "broker/replica/driver/replica_shard.h"
 #include "broker/service/admin/size_survey.h"
 #include "broker/service/streams/stream.h"
@@ -28,6 +29,8 @@ const char* ToString(BrokerPhase phase) {
       return "loading metadata";
     case BrokerPhase::kRegistering:
       return "registering";
+    case BrokerPhase::kConverting:
+      return "converting";
     case BrokerPhase::kOpeningLogs:
       return "opening logs";
     case BrokerPhase::kUnfencing:
@@ -46,10 +49,11 @@ Broker::Broker(BrokerSeams seams, BrokerOptions options, Random random)
     : seams_(std::move(seams)),
       replication_endpoint_(std::move(options.replication_endpoint)),
       session_timeout_(options.metadata.sessions.timeout),
+      conversion_threads_(options.conversion_threads),
       describe_(std::move(options.describe)),
       random_(random),
       metadata_{random_.Fork(), MetadataOptions(std::move(options.metadata))},
-      registration_(&metadata_, seams_.steps, seams_.clock, seams_.log),
+      registration_(&metadata_, seams_.steps, seams_.clock, seams_.state, seams_.log),
       quorum_watch_(WatchOptions()),
       hub_(std::make_unique<ReplicationHub>(HubOptions(options.copies_in_flight_max))),
       quorum_service_(
@@ -75,7 +79,8 @@ metadata::MetadataServiceOptions Broker::MetadataOptions(metadata::MetadataServi
   quorum.save_starts = [directory](const std::string& text) { return directory->SaveStarts(text); };
   quorum.load_committed = [directory] { return directory->LoadCommitted(); };
   quorum.save_committed = [this, directory](const std::string& text) {
-    if (metadata_.image()->feature_level() < metadata::kFeatureLevelOfAside) return;
+    // A broker that waits in an older cluster can go back to a version without that file.
+    if (metadata_.image()->feature_level() < metadata::kFeatureLevelMin) return;
     directory->SaveCommitted(text);
   };
   quorum.on_cluster = [directory](ClusterId cluster) { return directory->AdoptCluster(cluster); };
@@ -251,7 +256,7 @@ void Broker::LoadMetadata(const absl::StatusOr<std::string>& listening) {
   Remind(BrokerPhase::kLoadingMetadata);
 }
 
-// Looks at a phase that other brokers can delay without limit.
+// Looks at a phase that has no time limit.
 void Broker::Remind(BrokerPhase phase) {
   seams_.steps->PostAt(seams_.clock->Now() + kWaitLogInterval, [this, phase] {
     if (phase_ != phase || !ready_) return;
@@ -262,6 +267,10 @@ void Broker::Remind(BrokerPhase phase) {
 }
 
 absl::Status Broker::LookAtWait(BrokerPhase phase) {
+  if (phase == BrokerPhase::kConverting) {
+    conversion_->LogProgress();
+    return absl::OkStatus();
+  }
   if (phase == BrokerPhase::kUnfencing) {
     CATAMARAN_RETURN_IF_ERROR(metadata_.health());
     seams_.log(LogLevel::kWarning, "unfencing_awaited",
@@ -315,7 +324,22 @@ void Broker::ForgetFormer() {
 void Broker::TellEpoch() {
   const storage::DirectoryIdentity& identity = seams_.directory->identity();
   hub_->Register({identity.cluster, self(), identity.directory, epoch()},
-                 [this] { seams_.steps->Post([this] { OpenLogs(); }); });
+                 [this] { seams_.steps->Post([this] { ConvertLogs(); }); });
+}
+
+// Only a cluster of the last release's level or above registers a broker. So no version that it can
+// go back to lacks the seals.
+void Broker::ConvertLogs() {
+  Enter(BrokerPhase::kConverting);
+  Remind(BrokerPhase::kConverting);
+  conversion_ = std::make_unique<LogConversion>(seams_, *metadata_.image(), conversion_threads_);
+  conversion_->Start([this](absl::Status status) {
+    if (!status.ok()) return EndStart(std::move(status));
+    seams_.steps->Post([this] {
+      conversion_.reset();
+      OpenLogs();
+    });
+  });
 }
 
 void Broker::OpenLogs() {

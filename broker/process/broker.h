@@ -33,13 +33,16 @@
 
 namespace catamaran::broker {
 
+class LogConversion;
+
 // The name of the endpoint in a broker's registration for the calls that other brokers forward.
 inline constexpr char kCallsEndpoint[] = "calls";
 
 enum class BrokerPhase : uint8_t {
   kListening,        // opens its listeners
   kLoadingMetadata,  // waits for a majority of the quorum
-  kRegistering,      // at the controller
+  kRegistering,      // at the controller; in an older cluster, until all brokers are upgraded
+  kConverting,       // the logs of earlier releases
   kOpeningLogs,
   kUnfencing,  // waits until it can lead partitions
   kServing,
@@ -95,6 +98,7 @@ struct BrokerOptions {
   metadata::MetadataServiceOptions metadata;
   std::string replication_endpoint;  // to listen on
   int64_t copies_in_flight_max = ReplicationHubOptions().copies_in_flight_max;
+  int conversion_threads = 1;  // of the pool's lane for old reads
   // Completes the registration with addresses, rack and so on, on `steps`, after the front listens.
   // `replication`: the endpoint with the port that the system chose.
   std::function<void(const std::string& replication, metadata::RegisterBrokerCommand*)> describe;
@@ -154,6 +158,7 @@ class Broker {
   void Register();
   void ForgetFormer();
   void TellEpoch();
+  void ConvertLogs();
   void OpenLogs();
   void BeginSession();
   void Open();
@@ -170,6 +175,7 @@ class Broker {
   const BrokerSeams seams_;
   const std::string replication_endpoint_;
   const Duration session_timeout_;
+  const int conversion_threads_;
   const std::function<void(const std::string&, metadata::RegisterBrokerCommand*)> describe_;
 
   // On the steps' executor.
@@ -178,6 +184,7 @@ class Broker {
   absl::AnyInvocable<void(absl::Status)> ready_;
   Task stopped_;
   std::string listening_;  // for followers
+  std::unique_ptr<LogConversion> conversion_;
 
   metadata::MetadataService metadata_;
   Registration registration_;

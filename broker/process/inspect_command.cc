@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/process/record_output.h"
+#include "migrate/sealed_view.h"
 #include "storage/log/inspection.h"
 #include "storage/read_only_file_system.h"
 #include "storage/salt.h"
@@ -123,6 +124,39 @@ void WarnOfJournal(FileSystem& data, std::FILE* warnings) {
       warnings);
 }
 
+absl::StatusOr<std::optional<migrate::LogPlan>> PlanInspected(FileSystem& fs,
+                                                              const std::string& directory,
+                                                              const InspectArguments& arguments) {
+  const storage::InspectionHints& hints = arguments.hints;
+  migrate::PlanOptions options{.salt = hints.salt.value_or(0), .is_inspected = true};
+  const auto id = storage::ReadLogDirectoryIdentity(fs, directory).value_or(std::nullopt);
+  if (hints.topic.has_value() || hints.partition.has_value()) {
+    const TopicPartitionId stored = id.value_or(TopicPartitionId());
+    options.owner = {
+        {hints.topic.value_or(stored.topic), hints.partition.value_or(stored.partition)},
+        /*has_replicas=*/true};
+  }
+  // Without its owner, every bind entry would seem to be another batch's.
+  options.takes_any = arguments.all || (!id.has_value() && !hints.topic.has_value()) ||
+                      fs.Stat(Cat(directory, "/", storage::kRivalFile)).ok();
+  return migrate::PlanLog(fs, directory, options);
+}
+
+// What the view of an unconverted log can't show.
+std::vector<storage::InspectedFile> NotesOn(const migrate::LogPlan& plan) {
+  std::vector<storage::InspectedFile> notes = {
+      {"format", "that of an earlier version. This is the log as a broker's start converts it"}};
+  for (const migrate::SegmentPlan& segment : plan.segments) {
+    if (!segment.doubt.has_value()) continue;
+    notes.push_back({SegmentFileName(segment.name, storage::kLogSuffix),
+                     Cat(segment.has_refused ? "the log refutes whole batches"
+                                             : "no bind entry proves some batches",
+                         ", from offset ", segment.doubt->offset.value(), " on"),
+                     segment.has_refused});
+  }
+  return notes;
+}
+
 std::string LineOfRange(const storage::InspectedRange& range) {
   const auto& [state, text, segment, begin, end] = range;
   std::string line = end.offset > begin.offset
@@ -231,10 +265,19 @@ absl::Status RunInspectCommand(const std::vector<std::string>& arguments, std::F
   const std::filesystem::path path = std::filesystem::canonical(parsed.directory, error);
   if (!path.has_filename() || !std::filesystem::is_directory(path, error)) return no_log;
   CATAMARAN_ASSIGN_OR_RETURN(auto parent, OpenPosixFileSystem(path.parent_path()));
-  storage::ReadOnlyFileSystem fs(std::move(parent));
+  std::unique_ptr<FileSystem> view =
+      std::make_unique<storage::ReadOnlyFileSystem>(std::move(parent));
   parsed.hints.salt = FindSaltAbove(path);
+  CATAMARAN_ASSIGN_OR_RETURN(auto plan, PlanInspected(*view, path.filename(), parsed));
+  std::vector<storage::InspectedFile> notes;
+  if (plan.has_value()) {
+    notes = NotesOn(*plan);
+    view = std::make_unique<migrate::SealedView>(std::move(view), *std::move(plan));
+  }
+  FileSystem& fs = *view;
   auto log = storage::InspectLog(fs, path.filename(), parsed.hints);
   if (!log.ok()) return absl::IsNotFound(log.status()) ? no_log : log.status();
+  log->files.insert(log->files.begin(), notes.begin(), notes.end());
 
   WarnOfJournal(fs, warnings);
   const bool has_records = !parsed.records.empty();

@@ -270,6 +270,8 @@ metadata::MetadataServiceOptions BrokerProcessImpl::MakeMetadataOptions() {
   options.sessions.timeout = std::chrono::milliseconds(config_.cluster_session_timeout_ms);
   options.leader_rebalance_interval =
       std::chrono::milliseconds(config_.cluster_leader_rebalance_interval_ms);
+  const std::vector<int32_t> missing = *ParseBrokerIds(config_.cluster_missing_brokers);
+  for (int32_t id : missing) options.missing_brokers.emplace_back(id);
   options.rebalances = config_.cluster_rebalance_bytes_per_second > 0;
   // Also false if a read or sync hangs, or a sync has failed: then nothing can be stored until a
   // restart.
@@ -401,6 +403,7 @@ absl::Status BrokerProcessImpl::MakeBroker() {
   options.node.security = security_.security();
   options.node.groups.budgets = options.node.transactions.budgets = security_.budgets();
   options.copies_in_flight_max = config_.sizing.copies_in_flight_bytes;
+  options.conversion_threads = static_cast<int>(config_.io_threads);
   options.node.version = VersionText();
   options.node.own_trouble = [this] { return OwnTrouble(); };
   options.node.own_config = LiveValuesOf(config_);

@@ -17,7 +17,7 @@ constexpr Duration kRefusalLogInterval = std::chrono::seconds(10);
 constexpr Duration kStopStepTimeout = std::chrono::seconds(3);
 // If this broker abandoned a directory, it waits for this long until that counts as gone.
 constexpr Duration kSilenceMax = std::chrono::minutes(10);
-// While this broker's former directory doesn't count as gone yet.
+// While this broker's former directory doesn't count as gone yet, or the cluster is an older one.
 constexpr Duration kAskAgainAfter = std::chrono::seconds(1);
 // After a temporary refusal.
 constexpr Duration kRetryPause = std::chrono::milliseconds(100);
@@ -30,6 +30,27 @@ bool IsAnotherAlive(const absl::Status& status) {
                      [](const auto& entry) { return entry.first == "address"; });
 }
 
+// A controller of this version names the brokers that it waits for. One of an older version
+// doesn't.
+std::string AdviceForOlderCluster(const absl::Status& refusal) {
+  constexpr char kWhy[] =
+      "The cluster hasn't been finalized with version 0.5.0, so this version serves only once all "
+      "brokers run it. ";
+  std::string awaited;
+  const ErrorDetail detail = GetErrorDetail(refusal).value_or(ErrorDetail());
+  for (const auto& [key, value] : detail.metadata) {
+    if (key == "awaited") awaited = value;
+  }
+  if (awaited.empty()) {
+    return Cat(kWhy,
+               "Stop all other brokers, and start them with this version. Or start this broker "
+               "with its previous version again: no partition has been changed.");
+  }
+  return Cat(kWhy, "It waits for these brokers: ", awaited,
+             ". Start them with this version. If some can't be started, restart the others with "
+             "their ids in --cluster.missing_brokers.");
+}
+
 }  // namespace
 
 struct Registration::Attempt {
@@ -40,8 +61,12 @@ struct Registration::Attempt {
 };
 
 Registration::Registration(metadata::MetadataService* metadata, Executor* executor, Clock* clock,
-                           LogFunction log)
-    : metadata_(metadata), executor_(executor), clock_(clock), log_(std::move(log)) {}
+                           ServingState* state, LogFunction log)
+    : metadata_(metadata),
+      executor_(executor),
+      clock_(clock),
+      state_(state),
+      log_(std::move(log)) {}
 
 void Registration::Register(metadata::RegisterBrokerCommand command, Done done) {
   auto attempt = std::make_shared<Attempt>();
@@ -57,6 +82,7 @@ void Registration::Try(const std::shared_ptr<Attempt>& attempt) {
                     [this, attempt](const absl::StatusOr<metadata::Answer>& answer) {
                       executor_->Post([this, attempt, answer] {
                         if (!answer.ok()) return OnRefused(attempt, answer.status());
+                        state_->awaits_upgrade = false;
                         broker_ = attempt->command.broker;
                         epoch_ = std::get<metadata::BrokerAnswer>(*answer).epoch;
                         attempt->done(absl::OkStatus());
@@ -64,11 +90,28 @@ void Registration::Try(const std::shared_ptr<Attempt>& attempt) {
                     });
 }
 
+// The oldest controllers check other things first, which this version takes.
+bool Registration::IsOfOlderCluster(const absl::Status& refusal) const {
+  const Reason reason = ReasonOf(refusal);
+  if (reason == Reason::kInvalidArgument)
+    return metadata::IsOlderCluster(metadata_->image()->feature_level());
+  return reason == Reason::kUnsupportedVersion &&
+         metadata::IsOlderCluster(static_cast<int32_t>(NumberIn(refusal, "feature_level")));
+}
+
 void Registration::OnRefused(const std::shared_ptr<Attempt>& attempt, const absl::Status& status) {
   const MonotonicTime now = clock_->Now();
   const auto retry_after = [&](Duration pause) {
     executor_->PostAt(now + pause, [this, attempt] { Try(attempt); });
   };
+  if (IsOfOlderCluster(status)) {
+    state_->awaits_upgrade = true;
+    if (now >= attempt->log_at) {
+      attempt->log_at = now + kRefusalLogInterval;
+      log_(LogLevel::kWarning, "upgrade_awaited", AdviceForOlderCluster(status), {});
+    }
+    return retry_after(kAskAgainAfter);
+  }
   const bool replaces = !attempt->command.former.uuid.is_nil();
   if (replaces && IsAnotherAlive(status) && now < attempt->silent_by) {
     if (now >= attempt->log_at) {

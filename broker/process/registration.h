@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "base/clock.h"
 #include "base/executor.h"
+#include "broker/observe/serving_state.h"
 #include "broker/runtime/logging.h"
 #include "metadata/service/metadata_service.h"
 
@@ -27,11 +28,12 @@ class Registration {
   using Done = absl::AnyInvocable<void(absl::Status)>;
 
   Registration(metadata::MetadataService* metadata, Executor* executor, Clock* clock,
-               LogFunction log);
+               ServingState* state, LogFunction log);
 
-  // Registers this start of the broker. Retries as long as the quorum has no majority, and for a
-  // while as long as the cluster is still in contact with the broker's former directory.
-  // Otherwise `done` gets kDirectoryMismatch and the other errors of RegisterBrokerCommand.
+  // Registers this start of the broker. Retries as long as the quorum has no majority, or the
+  // cluster is an older one, and for a while as long as it's still in contact with the broker's
+  // former directory. Otherwise `done` gets kDirectoryMismatch and the other errors of
+  // RegisterBrokerCommand.
   void Register(metadata::RegisterBrokerCommand command, Done done);
   // Moves partition leadership to other brokers. Gives up after a while, at the latest at
   // `deadline`, and logs a warning.
@@ -47,11 +49,13 @@ class Registration {
   struct Attempt;
   void Try(const std::shared_ptr<Attempt>& attempt);
   void OnRefused(const std::shared_ptr<Attempt>& attempt, const absl::Status& status);
+  bool IsOfOlderCluster(const absl::Status& refusal) const;
   void Ask(metadata::Command command, MonotonicTime deadline, Done done);
 
   metadata::MetadataService* const metadata_;
   Executor* const executor_;
   Clock* const clock_;
+  ServingState* const state_;
   const LogFunction log_;
   BrokerId broker_ = kNoBroker;
   std::atomic<int64_t> epoch_{0};

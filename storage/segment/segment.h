@@ -38,10 +38,12 @@ inline constexpr std::string_view kLogSuffix = ".log";
 inline constexpr std::string_view kIndexSuffix = ".index";
 inline constexpr std::string_view kTimeIndexSuffix = ".timeindex";
 inline constexpr std::string_view kAbortedSuffix = ".aborted";
+// The batches that a conversion has sealed without a proof, as they were. Only people read it.
+inline constexpr std::string_view kOriginalSuffix = ".original";
 // In the order of removal. An index that outlives its log file could be taken for the index of a
 // later segment with the same name.
-inline constexpr std::string_view kSegmentSuffixes[] = {kIndexSuffix, kTimeIndexSuffix,
-                                                        kAbortedSuffix, kLogSuffix};
+inline constexpr std::string_view kSegmentSuffixes[] = {
+    kIndexSuffix, kTimeIndexSuffix, kAbortedSuffix, kOriginalSuffix, kLogSuffix};
 
 // Names a segment's files: "<20-digit base offset><suffix>" as appended,
 // "<base>.<generation><suffix>" as rewritten by compaction, or if it has copies of compacted
