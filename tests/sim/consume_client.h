@@ -36,7 +36,7 @@ struct ConsumeLedger {
 class ConsumeClient {
  public:
   struct Options {
-    bool resumable = true;  // false: as the libraries of 0.2.0
+    bool resumable = true;  // false: as a program without a library
     int broker = 1;         // the first one that it tries
     Duration session_timeout = std::chrono::seconds(45);
     bool takes_batches = false;

@@ -281,7 +281,7 @@ TEST_P(ConsumeFaultTest, ABrokerThatIsCutOffSendsItsConsumerAway) {
   EXPECT_EQ(ledger_.repeats, 0);
 }
 
-TEST_P(ConsumeFaultTest, AnOldConsumerGetsThroughACleanRestart) {
+TEST_P(ConsumeFaultTest, AConsumerThatCannotResumeGetsThroughACleanRestart) {
   const ConsumeClient& client = cluster_.Join({.resumable = false, .broker = victim_});
   cluster_.Settle();
   cluster_.Stop(victim_);
@@ -291,7 +291,7 @@ TEST_P(ConsumeFaultTest, AnOldConsumerGetsThroughACleanRestart) {
   EXPECT_EQ(ledger_.repeats, 0);
 }
 
-TEST_P(ConsumeFaultTest, ABrokerThatWakesUpMakesNoMemberForAnOldConsumer) {
+TEST_P(ConsumeFaultTest, ABrokerThatWakesUpMakesNoMemberForAConsumerThatCannotResume) {
   const ConsumeClient& client = cluster_.Join({.resumable = false, .broker = victim_});
   cluster_.Settle();
   client.link()->Stall(seconds(100));  // the broker learns late that the client has gone
@@ -314,7 +314,7 @@ class ConsumeSeedTest : public testing::TestWithParam<int> {
   int AnyBroker() { return static_cast<int>(random_.Between(1, kConsumeBrokers)); }
   void Join() {
     if (cluster_.clients.size() == kConsumersMax) return;
-    cluster_.Join({.resumable = !has_old_consumers_ || random_.OneIn(2),
+    cluster_.Join({.resumable = all_resume_ || random_.OneIn(2),
                    .broker = AnyBroker(),
                    .session_timeout = kSession,
                    .takes_batches = cluster_.clients.size() % 2 == 0});
@@ -361,7 +361,7 @@ class ConsumeSeedTest : public testing::TestWithParam<int> {
 
   ConsumeWorld cluster_{static_cast<uint64_t>(GetParam())};
   Random& random_ = cluster_.world.random();
-  const bool has_old_consumers_ = GetParam() % 4 == 0;
+  const bool all_resume_ = GetParam() % 4 != 0;
 };
 
 TEST_P(ConsumeSeedTest, NoRecordIsSkippedAndNoMemberIsLeftBehind) {

@@ -371,7 +371,7 @@ void FaultDriver::FillDisk() {
   });
 }
 
-// In a sealed segment that three replicas have on their disks: another one may be lost before the
+// In a finished segment that three replicas have on their disks: another one may be lost before the
 // damage is found, and there must be a good copy still.
 void FaultDriver::RotBit() {
   if (broker_->broker_node() == nullptr || disk_trouble_) return;
@@ -386,11 +386,11 @@ void FaultDriver::RotBit() {
       const metadata::PartitionState* state = image->FindPartition(core.identity().partition);
       if (state == nullptr || state->in_sync_replicas.size() < 3) return;
       const Offset high_watermark = core.view().high_watermark;
-      auto sealed = core.log()->NextSealed(Offset(0), high_watermark);
-      for (; sealed.has_value(); sealed = core.log()->NextSealed(sealed->second, high_watermark)) {
+      for (auto segment = core.log()->NextFinished(Offset(0), high_watermark); segment.has_value();
+           segment = core.log()->NextFinished(segment->second, high_watermark)) {
         const std::string path =
             absl::StrCat(core.identity().directory, "/",
-                         storage::SegmentFileName(sealed->first, storage::kLogSuffix));
+                         storage::SegmentFileName(segment->first, storage::kLogSuffix));
         if (broker_->disk().Stat(path).ok()) segments.push_back(path);
       }
     });

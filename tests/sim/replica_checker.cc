@@ -239,7 +239,7 @@ std::string ReplicaChecker::Damaged(const Brokers& brokers) {
             storage::ParseStoredHeader(key, {name.value(), bytes->size() - rest.size()}, rest);
         const BatchHeader* const header = stored.has_value() ? &stored->header : nullptr;
         const bool whole = header != nullptr && header->size_bytes() <= rest.size();
-        if (whole && HasChecksum(*header, rest)) {
+        if (whole && IsIntact(*stored, rest)) {
           next = header->next_offset();
           rest.remove_prefix(header->size_bytes());
           continue;

@@ -31,9 +31,8 @@ bool IsOfTrash(Method method) {
 // Whether the same request has to be sent again to learn what became of it.
 bool IsUnsettled(Method method, const absl::Status& status, int brokers) {
   if (!GetErrorDetail(status).has_value()) return true;
-  // The controller answers for the trash. But a broker that lags can have missed the upgrade.
+  // The controller answers for the trash.
   if (IsOfTrash(method) && ReasonOf(status) == Reason::kUnknownTopic) return false;
-  if (IsOfTrash(method) && ReasonOf(status) == Reason::kUnsupportedVersion) return true;
   // A broker that lags, with a full disk for instance, doesn't know a topic that was just made.
   if (brokers > 1 && ReasonOf(status) == Reason::kUnknownTopic) return true;
   // Brokers that a topic needs are down.

@@ -8,6 +8,7 @@
 #include "base/latched_file_system.h"
 #include "broker/disks/disk_watch.h"
 #include "broker/mirror/sources.h"
+#include "metadata/image/feature_level.h"
 #include "storage/journal/journal.h"
 #include "tests/sim/kafka/front.h"
 #include "tests/sim/sim_front.h"
@@ -275,7 +276,10 @@ broker::NodeOptions SimBroker::NodeOptions() const {
 
 metadata::MetadataServiceOptions SimBroker::MetadataOptions() {
   metadata::MetadataServiceOptions options;
-  options.limits.first_feature_level = plan_.feature_level.value_or(metadata::kFeatureLevelMax);
+  const int32_t level = plan_.feature_level.value_or(metadata::kFeatureLevelMax);
+  CATAMARAN_CHECK(level >= metadata::kFeatureLevelMin && level <= metadata::kFeatureLevelMax,
+                  "a cluster begins at a feature level at which its brokers serve");
+  options.limits.first_feature_level = level;
   options.sessions.timeout = plan_.session_timeout;
   if (plan_.odd_broker != 0) options.own_settings.emplace();
   options.limits.topic_defaults = NodeOptions().topic_defaults;

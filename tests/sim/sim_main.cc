@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 
+#include "metadata/image/feature_level.h"
 #include "tests/sim/harness/campaign.h"
 #include "tests/sim/queues/trial.h"
 #include "tests/sim/scenario.h"
@@ -13,8 +14,6 @@
 namespace catamaran::sim {
 namespace {
 
-// A third of the clusters begin at the latest release's, and are upgraded.
-constexpr int32_t kReleasedFeatureLevel = 24;
 constexpr int kBrokersMax = 7;
 constexpr size_t kTraceLinesShown = 60;
 
@@ -154,7 +153,7 @@ struct Flags {
   RunResult Run(uint64_t seed, RunOptions options) const {
     Plan plan = MakePlan(seed, sabotage, brokers);
     plan.moves = moves;
-    if (seed % 3 == 0) plan.feature_level = kReleasedFeatureLevel;
+    if (seed % 3 == 0) plan.feature_level = metadata::kFeatureLevelMin;
     if (transactions) {
       PlanTransactions(&plan);
       options.make_trial = MakeTransactionTrial;

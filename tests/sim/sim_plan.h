@@ -155,7 +155,7 @@ struct Plan {
   Duration replica_lag_max = std::chrono::seconds(10);
   int rotting_broker = 0;                // 0: none
   bool forks = false;                    // a majority can get old copies
-  std::optional<int32_t> feature_level;  // at first
+  std::optional<int32_t> feature_level;  // at first; one at which brokers serve
   // Its clock is wrong at starts and in between: by anything, for as long as it likes; or, where
   // it's alone, until it's set soon after.
   int wrong_clock_broker = 0;  // 0: none

@@ -27,8 +27,9 @@ using std::chrono::seconds;
 constexpr int32_t kStartedPartitions = 6;
 constexpr char kStartedTopic[] = "t";
 constexpr BrokerPhase kStartPhases[] = {BrokerPhase::kListening,   BrokerPhase::kLoadingMetadata,
-                                        BrokerPhase::kRegistering, BrokerPhase::kOpeningLogs,
-                                        BrokerPhase::kUnfencing,   BrokerPhase::kServing};
+                                        BrokerPhase::kRegistering, BrokerPhase::kConverting,
+                                        BrokerPhase::kOpeningLogs, BrokerPhase::kUnfencing,
+                                        BrokerPhase::kServing};
 
 class StartStopTest : public testing::Test {
  protected:
@@ -176,6 +177,26 @@ TEST_F(StartStopTest, ACrashInAnyPhaseOfAStartLosesNothing) {
   }
 }
 
+TEST_F(StartStopTest, AStartThatFailsInItsConversionLosesNothing) {
+  StartAll();
+  CreateTopic();
+  Produce();
+  At(3).Die(SimBroker::Death::kPowerLoss);
+  At(3).Start([](const absl::Status& status) { EXPECT_FALSE(status.ok()); });
+  ASSERT_TRUE(
+      world_.RunUntil([&] { return At(3).phase() == BrokerPhase::kConverting; }, seconds(60)));
+  At(3).disk().SetFaults({.no_descriptor = 1});
+  ASSERT_TRUE(world_.RunUntil([&] { return At(3).state() == SimBroker::State::kStartFailed; },
+                              seconds(60)));
+  EXPECT_EQ(At(3).phase(), BrokerPhase::kConverting);
+  At(3).Die(SimBroker::Death::kProcessOnly);
+  At(3).disk().SetFaults({});
+  Produce();
+  Start(3);
+  ASSERT_TRUE(AwaitUp());
+  ExpectAllRecords();
+}
+
 TEST_F(StartStopTest, AStopMovesLeadershipAwayBeforeTheBrokerRejectsRequests) {
   StartAll();
   CreateTopic();
@@ -257,8 +278,7 @@ TEST_F(StartStopTest, OnlyABrokerThatReachesNoOtherIsCutOff) {
 // Broker 3 is cut off, and then gets a snapshot.
 class SnapshotTest : public StartStopTest {
  protected:
-  explicit SnapshotTest(int32_t level = metadata::kFeatureLevelMax) {
-    plan_.feature_level = level;
+  SnapshotTest() {
     plan_.snapshot_after_bytes = 256;
     StartAll();
     world_.RunFor(seconds(10));
@@ -281,6 +301,23 @@ class SnapshotTest : public StartStopTest {
       Start(id);
     }
     ASSERT_TRUE(AwaitUp());
+  }
+  // Deletes other topics until the metadata no longer has this one's deletion.
+  void ForgetDeletion(TopicId topic) {
+    constexpr size_t kTopicsPerRound = 200;
+    const auto pending = std::make_shared<int>(0);
+    const auto submit = [&](metadata::Command command) {
+      ++*pending;
+      At(1).metadata()->Submit(std::move(command), {}, [pending](const auto&) { --*pending; });
+    };
+    for (size_t tried = 0; At(1).newest_image()->WasRemoved(topic); tried += kTopicsPerRound) {
+      ASSERT_LT(tried, 2 * metadata::kRemovedTopicsKeptMin);
+      for (size_t i = 0; i < kTopicsPerRound; ++i) {
+        submit(metadata::CreateTopicCommand{.name = "other", .replication_factor = 1});
+        submit(metadata::DeleteTopicCommand{.name = "other", .purge = true});
+      }
+      ASSERT_TRUE(world_.RunUntil([&] { return *pending == 0; }, seconds(60)));
+    }
   }
   void CompactAndHeal(bool restarts = false) {
     for (int i = 0; i < 30; ++i) {
@@ -308,6 +345,22 @@ TEST_F(SnapshotTest, ADeletedTopicLeavesTheDisk) {
   EXPECT_FALSE(At(3).disk().Stat("t-0").ok());
 }
 
+// The broker can't tell a topic whose deletion is forgotten from one that a majority has lost.
+TEST_F(SnapshotTest, ALostTopicStaysOnTheDisk) {
+  CreateTopic();
+  Produce();
+  const TopicId topic = At(1).newest_image()->FindTopic(kStartedTopic)->id;
+  RestartMajorityAlone();
+  Change(metadata::DeleteTopicCommand{.name = kStartedTopic, .purge = true});
+  ASSERT_TRUE(
+      world_.RunUntil([&] { return At(1).newest_image()->WasRemoved(topic); }, seconds(30)));
+  ASSERT_NO_FATAL_FAILURE(ForgetDeletion(topic));
+  CompactAndHeal();
+  EXPECT_TRUE(At(3).disk().Stat("t-0").ok()) << "the last copy";
+  CreateTopic();
+  EXPECT_TRUE(At(3).disk().Stat("stray.0").ok());
+}
+
 class ForkedSnapshotTest : public SnapshotTest, public testing::WithParamInterface<bool> {};
 INSTANTIATE_TEST_SUITE_P(Restarts, ForkedSnapshotTest, testing::Bool());
 
@@ -323,34 +376,14 @@ TEST_P(ForkedSnapshotTest, AReplicaWhoseMoveWasLostIsSetAside) {
   EXPECT_TRUE(At(3).disk().Stat("aside/0/t-0").ok()) << "the last copy";
 }
 
-class SnapshotWithoutReignsTest : public SnapshotTest {
- protected:
-  SnapshotWithoutReignsTest() : SnapshotTest(metadata::kFeatureLevelOfReigns - 1) {}
-};
-
-TEST_F(SnapshotWithoutReignsTest, ALostTopicStaysOnTheDisk) {
-  CopyMajority();
-  CreateTopic();
-  Produce();
-  RestartMajorityAlone();
-  CompactAndHeal();
-  EXPECT_TRUE(At(3).disk().Stat("t-0").ok()) << "the last copy";
-  CreateTopic();
-  EXPECT_TRUE(At(3).disk().Stat("stray.0").ok());
-}
-
-TEST_F(SnapshotWithoutReignsTest, ALostPartitionIsClosedAndStaysOnTheDisk) {
+TEST_P(ForkedSnapshotTest, ALostPartitionIsSetAside) {
   CreateTopic(kStartedPartitions - 1);
   CopyMajority();
   Change(metadata::CreatePartitionsCommand{kStartedTopic, kStartedPartitions});
   Produce();
   RestartMajorityAlone();
-  CompactAndHeal();
-  EXPECT_TRUE(At(3).disk().Stat("t-5").ok());
-  int open = 0;
-  for (const auto& shard : At(3).broker_node()->replicas().shards())
-    shard->ForEachReplica([&open](const broker::ReplicaCore&) { ++open; });
-  EXPECT_EQ(open, kStartedPartitions - 1);
+  CompactAndHeal(GetParam());
+  EXPECT_TRUE(At(3).disk().Stat("aside/0/t-5").ok()) << "the last copy";
 }
 
 // The stop counts as clean only once all logs are closed.

@@ -24,40 +24,25 @@ StoredLog StoredLog::Read(FileSystem& disk, const std::string& directory,
   return log;
 }
 
-std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition,
-                                               bool also_unbound) const {
+std::set<StoredBatch> StoredLog::IntactBatches() const {
   std::set<StoredBatch> intact;
   for (const auto& [name, bytes] : files) {
     const auto segment = storage::ParseSegmentFileName(name, storage::kLogSuffix);
     if (!segment.has_value()) continue;
-    const auto bind = files.find(storage::SegmentFileName(*segment, storage::kBindSuffix));
-    const std::string_view bound = bind == files.end() ? std::string_view() : bind->second;
-    std::map<uint32_t, storage::BindEntry> entries;
-    for (size_t at = 0; at + storage::kBindEntryBytes <= bound.size();
-         at += storage::kBindEntryBytes) {
-      const storage::BindEntry entry = storage::ReadBindEntry(bound.data() + at);
-      entries[entry.binding] = entry;
-    }
     for (std::string_view rest = bytes; rest.size() >= kBatchHeaderBytes;) {
       size_t step = 1;
-      const char magic = rest[storage::kMagicPosition];
       const bool might_be_one =
-          rest[0] == 0 && (magic == kBatchMagic || storage::IsSealedMagic(magic));
+          rest[0] == 0 && storage::IsSealedMagic(rest[storage::kMagicPosition]);
       const auto stored = might_be_one ? storage::ParseStoredHeader(
                                              key, {*segment, bytes.size() - rest.size()}, rest)
                                        : std::nullopt;
-      if (stored.has_value() && stored->header.size_bytes() <= rest.size()) {
+      if (stored.has_value() && IsIntact(*stored, rest)) {
         const BatchHeader& header = stored->header;
-        const uint32_t binding = storage::MakeBindEntry(partition, header, Offset(0)).binding;
-        const auto entry = entries.find(binding);
-        const bool is_bound =
-            stored->seal.has_value() ||
-            (entry != entries.end() && storage::BindEntryMatches(entry->second, partition, header));
-        if ((is_bound || also_unbound) && HasChecksum(header, rest)) {
-          intact.insert({header.base_offset, header.next_offset(), binding, IsThinned(header),
-                         header.leader_epoch});
-          step = header.size_bytes();
-        }
+        const uint32_t binding =
+            storage::BindingOf(key.partition, header.base_offset, header.leader_epoch, header.crc);
+        intact.insert({header.base_offset, header.next_offset(), binding, IsThinned(header),
+                       header.leader_epoch});
+        step = header.size_bytes();
       }
       rest.remove_prefix(step);
     }
@@ -67,9 +52,8 @@ std::set<StoredBatch> StoredLog::IntactBatches(const TopicPartitionId& partition
 
 Offset StoredLog::start() const {
   const auto file = files.find(std::string(storage::kLogStartFile));
-  std::string frame = file == files.end() ? "" : file->second;
-  storage::UnsealFrame(key, &frame);
-  return storage::DecodeLogStart(frame).value_or(Offset(0));
+  if (file == files.end()) return Offset(0);
+  return storage::DecodeLogStart(storage::UnsealFrame(key, file->second)).value_or(Offset(0));
 }
 
 bool StoredLog::EndsBetweenBatches(const std::string& name) const {
@@ -81,9 +65,10 @@ bool StoredLog::EndsBetweenBatches(const std::string& name) const {
   return rest.empty();
 }
 
-bool HasChecksum(const BatchHeader& header, std::string_view stored) {
-  return Crc32c(stored.substr(0, header.size_bytes()).substr(storage::kSealedHeadBytes)) ==
-         header.crc;
+bool IsIntact(const storage::StoredHeader& stored, std::string_view bytes) {
+  const size_t size = stored.header.size_bytes();
+  return stored.seal.has_value() && size <= bytes.size() &&
+         Crc32c(bytes.substr(0, size).substr(storage::kSealedHeadBytes)) == stored.header.crc;
 }
 
 Offset FirstLacking(const std::set<StoredBatch>& batches, Offset from) {

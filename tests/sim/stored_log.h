@@ -25,10 +25,8 @@ struct StoredLog {
   static StoredLog Read(FileSystem& disk, const std::string& directory,
                         const TopicPartitionId& partition = {});
 
-  // The batches that match their checksum and have their seal or bind entry, also behind damage.
-  std::set<StoredBatch> IntactBatches(const TopicPartitionId& partition,
-                                      bool also_unbound = false) const;
-  Offset start() const;  // as `log-start` says
+  std::set<StoredBatch> IntactBatches() const;  // also behind damage
+  Offset start() const;                         // as `log-start` says
   // Whether the file is missing, or has no part of a batch at its end.
   bool EndsBetweenBatches(const std::string& name) const;
 
@@ -36,8 +34,8 @@ struct StoredLog {
   storage::LogKey key;                       // with the disk's salt
 };
 
-// `stored` begins with the whole batch, which can be sealed.
-bool HasChecksum(const BatchHeader& header, std::string_view stored);
+// Whether `bytes` begin with the whole batch, which has a seal and matches its checksum.
+bool IsIntact(const storage::StoredHeader& stored, std::string_view bytes);
 
 // The first offset from `from` on that none of the batches has.
 Offset FirstLacking(const std::set<StoredBatch>& batches, Offset from);

@@ -11,7 +11,6 @@
 #include "storage/committed_marks.h"
 #include "storage/journal/journal_file.h"
 #include "storage/log/history_file.h"
-#include "storage/salt.h"
 #include "storage/segment/segment.h"
 
 namespace catamaran::sim {
@@ -224,7 +223,7 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
     });
     if (!stays || !Settle(other)) continue;
     const StoredLog log = StoredLog::Read(other.disk(), victim.directory, victim.id);
-    std::set<StoredBatch> intact = log.IntactBatches(victim.id);
+    std::set<StoredBatch> intact = log.IntactBatches();
     // An older file can bring batches back behind the end of an open log, which never looks there.
     std::erase_if(intact, [&](const StoredBatch& batch) {
       if (batch.next > end && lost.contains(batch)) {
@@ -234,15 +233,6 @@ bool Vandal::IsKeptElsewhere(const Victim& victim, std::set<StoredBatch> lost) c
       return batch.next > end;
     });
     if (victim.is_compacted) {
-      // If a power failure took its bind entry, recovery has bound a batch with its damaged epoch.
-      const auto wrong = absl::c_find_if(
-          intact, [&state](const StoredBatch& batch) { return batch.epoch > state.leader_epoch; });
-      if (wrong != intact.end()) {
-        world_->Trace(absl::StrCat("! ", other.host(), " keeps no copy of ", victim.directory,
-                                   ": offset ", wrong->next.value() - 1, " has epoch ",
-                                   wrong->epoch.value()));
-        continue;
-      }
       const bool can_lead = metadata::Holds(state.in_sync_replicas, id) ||
                             metadata::Holds(state.eligible_leader_replicas, id);
       if (can_lead && !HasReplacedTail(intact, lost) &&
@@ -286,7 +276,7 @@ void Vandal::NoteCompaction(const Victim& victim) {
     SimBroker& broker = *brokers_[static_cast<size_t>(id.value() - 1)];
     if (!Settle(broker)) continue;
     const StoredLog log = StoredLog::Read(broker.disk(), victim.directory, victim.id);
-    for (const StoredBatch& batch : log.IntactBatches(victim.id)) {
+    for (const StoredBatch& batch : log.IntactBatches()) {
       if (batch.lacks_records) end = std::max(end, batch.next);
     }
   }
@@ -307,29 +297,23 @@ void Vandal::MaybeHarm(const Victim& victim, bool may_leave_no_sign) {
   SimBroker& broker = *victim.broker;
   if (!Settle(broker)) return;
   const StoredLog before = StoredLog::Read(broker.disk(), victim.directory, victim.id);
-  const std::set<StoredBatch> had = before.IntactBatches(victim.id);
+  const std::set<StoredBatch> had = before.IntactBatches();
   if (had.empty()) return;  // or it's another topic's directory
   const std::optional<Blow> blow = ChooseBlow(victim, before);
   if (!older_.contains({broker.id(), victim.id}) || random_.OneIn(3)) {
     older_[{broker.id(), victim.id}] = before;
   }
   if (!blow.has_value() || blow->after.files == before.files) return;
-  const std::set<StoredBatch> has = blow->after.IntactBatches(victim.id);
+  const std::set<StoredBatch> has = blow->after.IntactBatches();
   std::set<StoredBatch> lost;
   for (const StoredBatch& batch : had) {
     if (batch.next > before.start() && !has.contains(batch)) lost.insert(batch);
   }
-  // A power failure can take the bind entry of an acknowledged batch, since recovery rebuilds it.
-  const std::set<StoredBatch> left = blow->after.IntactBatches(victim.id, /*also_unbound=*/true);
-  for (const StoredBatch& batch : before.IntactBatches(victim.id, /*also_unbound=*/true)) {
-    if (batch.next > before.start() && !left.contains(batch)) lost.insert(batch);
-  }
   storage::CommittedMarks marks;
   marks.Load(broker.disk());
   const storage::CommittedMark mark = marks.Find(victim.id);
-  // A sealed segment has no bind file that would outlive its last batches.
-  const bool is_sealed = broker.disk().Stat(storage::kSaltFile).ok();
-  const bool leaves_rest = !blow->file.empty() && !(is_sealed && blow->harm >= Harm::kShortened &&
+  // A segment that is cut between two batches looks whole.
+  const bool leaves_rest = !blow->file.empty() && !(blow->harm >= Harm::kShortened &&
                                                     blow->file.ends_with(storage::kLogSuffix) &&
                                                     blow->after.EndsBetweenBatches(blow->file));
   const bool is_cut_visibly =
@@ -390,7 +374,7 @@ bool Vandal::RestoreAwaitedIds() {
     const std::string name(storage::kTopicIdFile);
     // A log with any proof must open without help.
     storage::HistoryEnd end;
-    if (log.files[name] == id->second || !log.IntactBatches(victim.id).empty() ||
+    if (log.files[name] == id->second || !log.IntactBatches().empty() ||
         storage::DecodeHistory(log.files[std::string(storage::kHistoryFile)], &end).ok())
       continue;
     const std::string path = absl::StrCat(victim.directory, "/", name);
@@ -409,10 +393,9 @@ std::string Vandal::FindIncomplete() const {
     VisitReplica(broker, partition, [&](const broker::ReplicaCore& core) {
       if (core.log() == nullptr) return;
       const std::string& directory = core.identity().directory;
-      const Offset lacking =
-          FirstLacking(StoredLog::Read(broker.disk(), directory, core.identity().partition)
-                           .IntactBatches(core.identity().partition),
-                       core.log()->log_start());
+      const Offset lacking = FirstLacking(
+          StoredLog::Read(broker.disk(), directory, core.identity().partition).IntactBatches(),
+          core.log()->log_start());
       if (lacking >= core.log()->end()) return;
       found = absl::StrCat(directory, " of ", broker.host(), " at offset ", lacking.value());
     });
