@@ -22,7 +22,7 @@ int main(int argc, char** argv) {
        {"broker_failover", "--partitions=N --topics=N --rounds=N", cluster::broker_failover::Main},
        {"fault_storm",
         "--minutes=N --partitions=N --rate=N --power-cuts=PERCENT --seed=N --tables --tier "
-        "--from=CATAMARAND --new-flag=FLAG --lasting=PERCENT --companion=COMMAND",
+        "--from=CATAMARAND --lasting=PERCENT --companion=COMMAND",
         cluster::fault_storm::Main},
        {"group_kills", "--kills=N", cluster::group_kills::Main},
        {"quorum_kills", "--kills=N --stops=N --cuts=N --topics=N", cluster::quorum_kills::Main},

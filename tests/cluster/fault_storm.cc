@@ -15,9 +15,8 @@
 //                         for a lock (tables/README.md). Needs Go
 //   --tier                both topics are tiered with a local retention of one segment, and the
 //                         bucket comes and goes (flaky_bucket.h). Needs two minutes or more
-//   --from=CATAMARAND     the cluster begins with this older program. Before the faults, it's
-//                         upgraded under load, and the upgrade is finalized
-//   --new-flag=FLAG       a flag of the brokers that only the program after that upgrade gets
+//   --from=CATAMARAND     the cluster begins with this program of the latest release. Before the
+//                         faults, it's upgraded under load, and the upgrade is finalized
 //   --lasting=PERCENT     this last part of the time has only faults that end no broker: 0
 //   --companion=COMMAND   a program with more clients (companion.h). Its topics get the faults, too
 //
@@ -80,7 +79,7 @@ struct Plan {
   bool is_tiered = false;
   bool has_tables = false;
   int lasting_percent = 0;
-  std::string old_binary, new_flag, companion;
+  std::string old_binary, companion;
 };
 
 Plan TakePlan(Arguments& arguments) {
@@ -95,7 +94,6 @@ Plan TakePlan(Arguments& arguments) {
   plan.has_tables = arguments.TakeSwitch("tables");
   plan.lasting_percent = arguments.TakeNumber("lasting", 0, 0, 100);
   plan.old_binary = arguments.TakeText("from");
-  plan.new_flag = arguments.TakeText("new-flag");
   plan.companion = arguments.TakeText("companion");
   return plan;
 }
@@ -392,7 +390,7 @@ void Storm::ListTopics() {
 
 void Storm::Upgrade(const std::string& binary, const Clients& clients) {
   ListTopics();
-  group_->UpgradeTo(binary, plan_.new_flag);
+  group_->UpgradeTo(binary);
   for (int node = 1; node <= kNodes && problems == 0; ++node) {
     Restart(node);
     if (!AwaitWrites(*clients.writers.front()) || !clients.transfers.AwaitNext() ||

@@ -43,11 +43,8 @@ class BrokerGroup {
 
   // Words before the command line of each broker that is spawned from here on, e.g. "env A=1".
   void RunUnder(std::vector<std::string> words) { prefix_ = std::move(words); }
-  // The program of each broker that is spawned from here on, and a flag that they get from now on.
-  void UpgradeTo(std::string binary, const std::string& flag) {
-    binary_ = std::move(binary);
-    if (!flag.empty()) flags_.push_back(flag);
-  }
+  // The program of each broker that is spawned from here on.
+  void UpgradeTo(std::string binary) { binary_ = std::move(binary); }
   // A broker can exit by itself, because of a fault that the test causes. It still must not crash.
   void AllowExits() { exits_allowed_ = true; }
 

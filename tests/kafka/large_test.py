@@ -62,10 +62,7 @@ def read(cluster, topic, partitions=1):
 
 
 def set_limit(cluster, limit):
-    def is_set():
-        return brokers.run(cluster.addresses, "config", "set", "cluster", f"limits.batch_bytes={limit}").returncode == 0
-
-    wait_for("the feature level", is_set)
+    cluster.run("config", "set", "cluster", f"limits.batch_bytes={limit}")
     for broker in cluster.brokers:
         wait_for("the new limit", lambda broker=broker: f"value={limit}" in broker.log().replace('"', ""))
 

@@ -73,7 +73,7 @@ class Soak:
     def upgraded(self) -> None:
         [broker] = self._target.brokers
         assert broker.stop() == 0, broker.tail()
-        broker.start("--limits.memory_bytes=512MiB")
+        broker.start()
         self._target.wait_until_healthy()
         self._target.run("cluster", "finalize-upgrade", "--yes")
         self._create_queue(LATER)
@@ -139,7 +139,8 @@ class Soak:
         (sources / "storm.toml").write_text(
             f'brokers = "{",".join(self._addresses(KAFKA_PORT))}"\ntls_ca = "{self._ca}"\n'
             f'user = "mirror"\npassword_file = "{self._password}"\n')
-        self._target = self._stack.enter_context(brokers.Cluster(1, f"--mirror.sources={sources}", kafka=True))
+        self._target = self._stack.enter_context(
+            brokers.Cluster(1, f"--mirror.sources={sources}", "--limits.memory_bytes=512MiB", kafka=True))
         self._target.run("mirror", "create", "storm", "--groups", "app.*", "--yes")
 
     def _await_clients(self) -> None:

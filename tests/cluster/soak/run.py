@@ -23,8 +23,8 @@ BROKER_NAMES = (*certificates.BROKER_NAMES, *(f"IP:10.213.0.{node}" for node in 
 SECURITY = ("--security.profile=production", "--security.login=required", "--security.permissions=enforce",
             "--security.metrics_login=true", "--security.admins=User:CN=storm",
             *(f"--tls.{port}=required" for port in ("client", "kafka", "http", "brokers")))
-# Small caches are full early, so they don't look like a leak. Version 0.4.0 lacks the second key.
-SMALL_CACHES = ("--tier.cache_bytes=32MiB", "--new-flag=--limits.memory_bytes=512MiB")
+# Small caches are full early, so they don't look like a leak.
+SMALL_CACHES = ("--tier.cache_bytes=32MiB", "--limits.memory_bytes=512MiB")
 
 
 def main() -> int:
