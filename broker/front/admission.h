@@ -117,6 +117,8 @@ class Admission : public std::enable_shared_from_this<Admission> {
   // The cluster has removed this broker, and its metadata is out of date: from now on only calls
   // about the quorum are served, and all other new calls get LEADER_UNKNOWN.
   void Leave() { state_.store(State::kLeft); }
+  // kLeaderUnknown before Open() and after Leave().
+  absl::Status CheckOpen() const;
 
   // Changes a limit. Calls, streams and connections above the new limit continue.
   void SetLimit(CallLimit limit, int32_t value);
@@ -257,7 +259,6 @@ class Admission : public std::enable_shared_from_this<Admission> {
   static bool IsOwn(Lack lack) { return lack >= Lack::kOwnBytes; }
   using Turns = std::vector<std::pair<std::shared_ptr<Waiter>, Ticket>>;
 
-  absl::Status CheckOpen() const;
   Stripe& StripeOf(const std::string& key) const;
   // nullopt: it has no ticket and no credit.
   std::optional<int64_t> BytesOfConnection(const std::string& key) const;

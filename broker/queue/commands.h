@@ -91,7 +91,7 @@ enum class Verdict : uint8_t {
   kReject = 3,
   kRenew = 4,   // never shortens the lock, and is answered without a write
   kReturn = 5,  // the attempt doesn't count, and there is no delay
-  kLinger = 6,  // sets the lock's end until a kRenew; from kFeatureLevelOfLastingLocks on
+  kLinger = 6,  // sets the lock's end until a kRenew
 };
 
 // The records from `first` to before `end`.

@@ -27,12 +27,10 @@ void Budgets::OnImage(const metadata::MetadataImage& image) {
   producers->SetLimit(
       metadata::DynamicNumber(image.configs(), kNoBroker, metadata::kProducersLimitName)
           .value_or(metadata::kProducersLimitDefault));
-  is_on_ = image.feature_level() >= metadata::kFeatureLevelOfBudgets;
 }
 
 const std::string& Budgets::OwnerOf(const Caller& caller) const {
-  const bool has_budget =
-      is_on_.load(std::memory_order_relaxed) && !caller.is_broker && caller.principal != kAnonymous;
+  const bool has_budget = !caller.is_broker && caller.principal != kAnonymous;
   return has_budget ? caller.principal : NoOwner();
 }
 

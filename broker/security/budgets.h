@@ -2,7 +2,6 @@
 // admission of requests open their own in `book`.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <string>
 
@@ -25,8 +24,7 @@ class Budgets {
 
   // Call it with each image, one at a time.
   void OnImage(const metadata::MetadataImage& image);
-  // The principal whose budgets apply. Empty without a login, and until the cluster has the feature
-  // level.
+  // The principal whose budgets apply. Empty without a login.
   const std::string& OwnerOf(const Caller& caller) const;
 
   const std::shared_ptr<BudgetBook> book;
@@ -34,9 +32,6 @@ class Budgets {
   const LedgerRef watches;
   const LedgerRef http_streams;
   const LedgerRef producers;
-
- private:
-  std::atomic<bool> is_on_{false};
 };
 
 // Like Budgets::OwnerOf, and also empty if budgets are off.

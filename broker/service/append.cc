@@ -154,15 +154,13 @@ Targets FindTargets(const ServiceContext& context, const Caller& caller,
 }
 
 // Makes the target of a batch that can't have its expected offset an error.
-void CheckExpectedOffsets(const ServiceContext& context, const AppendRequest& request,
-                          Targets* targets) {
+void CheckExpectedOffsets(const AppendRequest& request, Targets* targets) {
   for (size_t i = 0; i < targets->size(); ++i) {
     const AppendRequest::Batch& batch = request.batches[i];
     if (!batch.expected_offset.has_value() || !(*targets)[i].ok()) continue;
     // ValidateBatch rejects a client's batch that has the transactional bit.
     CATAMARAN_CHECK(!batch.transaction.has_value(), "a transaction expects no offset");
-    const absl::Status status =
-        CheckExpectedOffset(context, *batch.expected_offset, request.policy.acks);
+    const absl::Status status = CheckExpectedOffset(*batch.expected_offset, request.policy.acks);
     if (!status.ok()) (*targets)[i] = status;
   }
 }
@@ -287,7 +285,7 @@ void Append(const ServiceContext& context, const CallContext& call, AppendReques
   bool quick = true;
   size_t bytes = 0;
   Targets targets = FindTargets(context, call.caller, request);
-  CheckExpectedOffsets(context, request, &targets);
+  CheckExpectedOffsets(request, &targets);
   for (size_t i = 0; i < targets.size(); ++i) {
     const AppendRequest::Batch& batch = request.batches[i];
     const absl::StatusOr<FoundPartition>& target = targets[i];

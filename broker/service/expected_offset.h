@@ -4,21 +4,11 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/service/service_context.h"
-#include "metadata/image/topic_config.h"
 
 namespace catamaran::broker {
 
-// Whether a client can ask for `expected`: kUnsupportedVersion or kInvalidArgument if not. A broker
-// also asks before it forwards a batch, since an older leader would ignore the offset.
-inline absl::Status CheckExpectedOffset(const ServiceContext& context, Offset expected, Acks acks) {
-  const int32_t level = context.metadata->image()->feature_level();
-  if (level < metadata::kFeatureLevelOfTables) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("`expected_offset` needs feature level ", metadata::kFeatureLevelOfTables,
-                         ", and the cluster uses ", level,
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                     {{"feature_level", Cat(level)}});
-  }
+// kInvalidArgument unless a client can ask for `expected`.
+inline absl::Status CheckExpectedOffset(Offset expected, Acks acks) {
   if (expected < Offset(0)) {
     return MakeError(Reason::kInvalidArgument,
                      Cat(expected.value(),

@@ -15,9 +15,8 @@ void ClassicRequests::Join(ClassicJoinCommand command, const Times& now) {
   table_.needs_proof = true;
   if (offered_ids_.Take(command.member_id)) command.fresh_id = std::exchange(command.member_id, "");
   const absl::StatusOr<Group*> found = table_.FindOrCreate(command.group, command.owner);
-  const absl::Status valid = found.ok() ? CheckProtocol(**found, GroupProtocol::kKafkaClassic,
-                                                        table_.image->feature_level())
-                                        : found.status();
+  const absl::Status valid =
+      found.ok() ? CheckProtocol(**found, GroupProtocol::kKafkaClassic) : found.status();
   if (!valid.ok()) return Defer(&table_.output.answers, std::move(command.reply), valid);
   Group& group = **found;
   if (group.classic() == nullptr) {

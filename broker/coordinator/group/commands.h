@@ -175,7 +175,7 @@ struct CopiedOffset {
   Offset offset{0};
   std::string metadata;
   bool is_queue = false;       // then it's the first unfinished record
-  FinishedJobs finished = {};  // of a queue. Needs metadata::kFeatureLevelOfJobs
+  FinishedJobs finished = {};  // of a queue
 };
 
 // What a mirror brings to one coordinator. It replaces no offset that a client has committed here.

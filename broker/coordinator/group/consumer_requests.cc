@@ -179,7 +179,7 @@ void ConsumerRequests::Join(HeartbeatCommand command, const Times& now) {
 absl::StatusOr<GroupMember*> ConsumerRequests::Admit(Group& group, const HeartbeatCommand& command,
                                                      const Times& now) {
   table_.needs_proof = true;  // for a refusal; a join has records anyway
-  CATAMARAN_RETURN_IF_ERROR(CheckProtocol(group, command.protocol, table_.image->feature_level()));
+  CATAMARAN_RETURN_IF_ERROR(CheckProtocol(group, command.protocol));
   if (group.classic() != nullptr && MemberCount(group) > 0) {
     // A refused member must leave the group as it is.
     const auto admits = [&](const ConsumerGroup& upgraded) {

@@ -39,7 +39,7 @@ absl::Status GroupNotEmpty(const Group& group, const char* what_to_do) {
                    {{"group", group.name}, {"members", absl::StrCat(MemberCount(group))}});
 }
 
-absl::Status CheckProtocol(const Group& group, GroupProtocol protocol, int32_t feature_level) {
+absl::Status CheckProtocol(const Group& group, GroupProtocol protocol) {
   if (MemberCount(group) == 0) return absl::OkStatus();
   GroupProtocol used = GroupProtocol::kKafkaClassic;
   const char* name = "Kafka's classic protocol";
@@ -48,22 +48,14 @@ absl::Status CheckProtocol(const Group& group, GroupProtocol protocol, int32_t f
     used = is_kafka ? GroupProtocol::kKafkaConsumer : GroupProtocol::kGrpc;
     name = is_kafka ? "Kafka's consumer protocol" : "Catamaran's gRPC API";
   }
-  if (used == protocol) return absl::OkStatus();
-  std::string remedy = "Stop them first, or use another group.";
-  if (used != GroupProtocol::kGrpc && protocol != GroupProtocol::kGrpc) {
-    // A group that is mixed already proves the level, even if this broker's metadata is behind.
-    const bool is_mixed = group.consumers() != nullptr && group.classic_bytes > 0;
-    if (is_mixed || feature_level >= kFeatureLevelOfMixedGroups) return absl::OkStatus();
-    remedy = absl::StrCat("A group can have both of Kafka's protocols from feature level ",
-                          kFeatureLevelOfMixedGroups, " on, and the cluster uses ", feature_level,
-                          ". Finish the cluster's upgrade, or stop the members first.");
-  }
-  return WithRefusal(
-      Refusal::kOtherProtocol,
-      MakeError(Reason::kInvalidArgument,
-                absl::StrCat("The members of group '", group.name, "' use ", name,
-                             ", so a member with another protocol can't join. ", remedy),
-                {{"group", group.name}}));
+  // Kafka's two protocols mix.
+  if ((used == GroupProtocol::kGrpc) == (protocol == GroupProtocol::kGrpc)) return absl::OkStatus();
+  return WithRefusal(Refusal::kOtherProtocol,
+                     MakeError(Reason::kInvalidArgument,
+                               absl::StrCat("The members of group '", group.name, "' use ", name,
+                                            ", so a member with another protocol can't join. Stop "
+                                            "them first, or use another group."),
+                               {{"group", group.name}}));
 }
 
 bool HasClassicMember(const Group& group, const std::string& id) {

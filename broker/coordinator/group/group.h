@@ -12,10 +12,6 @@
 
 namespace catamaran::broker {
 
-// From this level on, a consumer group can have members of Kafka's classic protocol and of its
-// consumer protocol at the same time.
-inline constexpr int32_t kFeatureLevelOfMixedGroups = 22;
-
 struct Group : GroupOffsets {
   // Null if the group is of the other kind.
   ConsumerGroup* consumers() { return std::get_if<ConsumerGroup>(&kind); }
@@ -53,7 +49,7 @@ absl::Status UnknownMember(const std::string& id);
 absl::Status GroupNotEmpty(const Group& group, const char* what_to_do);
 
 // kInvalidArgument if the group has members of a protocol that doesn't mix with `protocol`.
-absl::Status CheckProtocol(const Group& group, GroupProtocol protocol, int32_t feature_level);
+absl::Status CheckProtocol(const Group& group, GroupProtocol protocol);
 // Whether a member with this id uses the classic protocol, in a group of any kind.
 bool HasClassicMember(const Group& group, const std::string& id);
 

@@ -151,8 +151,6 @@ void GroupLoader::FinishGroup(Group& group, ClassicGroup classic, const Times& n
     if (!member.subscription.instance_id.empty()) {
       consumers.instances[member.subscription.instance_id] = id;
     }
-    // A coordinator of an older version doesn't store that a member has left for now.
-    member.is_present &= table_.image->feature_level() >= metadata::kFeatureLevelOfIntactCopies;
     member.target = member.owned = PartitionsOf(member.assigned);
     // Each member gets a full session timeout, plus the time for which it might have been in
     // contact with a replaced coordinator.

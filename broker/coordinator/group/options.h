@@ -52,8 +52,8 @@ inline constexpr int64_t kCrowdedPercent = 95;
 // The wall clock counts as set when it differs by this much from what the monotonic clock predicts.
 inline constexpr int64_t kGroupClockStepMs = 60'000;
 // Group::empty_since of a group that became idle while the wall clock wasn't confirmed. The group
-// gets a real time once a clock is confirmed. Until then it doesn't expire, not even in an earlier
-// version, since this value is far in the future.
+// gets a real time once a clock is confirmed. Until then it doesn't expire, since this value is far
+// in the future.
 inline constexpr TimestampMs kUndated{INT64_MAX / 4};
 // The time between ticks: kTickInterval while a group or queue has members or a fetch waits, and
 // kIdleTickInterval otherwise.

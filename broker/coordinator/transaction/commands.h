@@ -194,7 +194,7 @@ struct Inquiry {
 struct InquiryAnswer {
   // The indexes of the inquiries whose transactions will never get a marker from a coordinator.
   std::vector<size_t> orphans;
-  std::vector<Duration> ages;  // of each inquiry's transaction, or 0. Empty from version 0.3.0
+  std::vector<Duration> ages;  // of each inquiry's transaction, or 0. Empty for `asks_undecided`
   // The rising indexes of the inquiries whose producer has an open transaction at the participant,
   // and no decided one that might lack its marker there.
   std::vector<size_t> undecided = {};

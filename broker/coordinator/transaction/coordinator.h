@@ -50,8 +50,6 @@ struct TransactionSeams {
   std::function<std::optional<ProducerId>(const std::string& id)> new_producer_id;
   // Called from Output::answers. Results return as MarkedCommand, but can be lost.
   std::function<void(const std::string& id, const MarkerOrder&)> deliver;
-  // Whether the cluster's feature level has Transaction::began_unconfirmed.
-  std::function<bool()> stores_unconfirmed_times = [] { return true; };
 };
 
 class TransactionCoordinator {

@@ -14,11 +14,10 @@ constexpr Duration kMarkerResultWait = kMarkerAttemptMax + std::chrono::seconds(
 
 void TransactionCoordinator::Open(Id& id, ProducerPair producer, TransactionNumber number,
                                   Duration timeout) {
-  const bool stamps = !now_.may_age && seams_.stores_unconfirmed_times();
   id.second.open = {.producer = producer,
                     .number = number,
                     .began_at = ConfirmedTime(),
-                    .began_unconfirmed = stamps ? now_.wall : TimestampMs(0),
+                    .began_unconfirmed = now_.may_age ? TimestampMs(0) : now_.wall,
                     .began = now_.mono,
                     .shown_from = now_.mono,
                     .due = now_.mono + timeout};

@@ -198,10 +198,9 @@ void ServeLogout(const ConsoleRef& console, Exchange exchange) {
   if (!caller.ok()) {
     return finish(absl::IsUnauthenticated(caller.status()) ? absl::OkStatus() : caller.status());
   }
-  if (caller->expires == TimestampMs(0) ||
-      console->api->metadata->image()->feature_level() < metadata::kFeatureLevelOfBudgets) {
-    return finish(absl::OkStatus());
-  }
+  if (caller->expires == TimestampMs(0)) return finish(absl::OkStatus());
+  // A broker that is starting must not change the metadata.
+  if (absl::Status open = console->admission->CheckOpen(); !open.ok()) return finish(open);
   LogOut(*console->api, *caller,
          [then = std::move(finish)](const auto& revoked) mutable { then(revoked.status()); });
 }

@@ -7,6 +7,6 @@ catamaran_library(
           queue/records.cc queue/sessions.cc
   COLD admin/acls.cc admin/admin.cc admin/changes.cc admin/client_quotas.cc admin/cluster.cc admin/configs.cc
        admin/partitions.cc admin/settings.cc admin/topics.cc admin/users.cc groups/administration.cc groups/classic.cc
-       groups/consumer.cc groups/groups.cc features.cc refusals.cc transactions/administration.cc
+       groups/consumer.cc groups/groups.cc refusals.cc transactions/administration.cc
   DEPS catamaran_broker_config catamaran_broker_node catamaran_kafka_wire
   GRPC)

@@ -53,7 +53,7 @@ void ServeApiVersions(const Call& call, ApiVersionsRequest request,
   ApiVersionsResponse response = Advertised(ErrorCode::kNone);
   // Clients believe the broker with the highest epoch.
   response.finalized_features_epoch = image->feature_level();
-  for (const auto& [name, version] : KafkaFeaturesAt(image->feature_level())) {
+  for (const auto& [name, version] : kKafkaFeatures) {
     response.supported_features.push_back({std::string(name), version, version});
     response.finalized_features.push_back({std::string(name), version, version});
   }

@@ -34,15 +34,13 @@ void RefuseAsInvalid(const Call&, Request, Respond<typename Request::Response> r
 
 // As in Kafka, asking for the versions that are in effect succeeds, so a script can make sure of
 // them. One other version fails the whole request.
-void ServeUpdateFeatures(const Call& call, UpdateFeaturesRequest request,
+void ServeUpdateFeatures(const Call&, UpdateFeaturesRequest request,
                          Respond<UpdateFeaturesResponse> respond) {
-  const std::vector<KafkaFeature> features =
-      KafkaFeaturesAt(call.context->metadata->image()->feature_level());
   UpdateFeaturesResponse response;
   for (const UpdateFeaturesRequest::FeatureUpdateKey& update : request.feature_updates) {
-    const auto listed = std::find_if(features.begin(), features.end(),
+    const auto listed = std::find_if(kKafkaFeatures.begin(), kKafkaFeatures.end(),
                                      [&](const auto& each) { return each.name == update.feature; });
-    const int version = listed == features.end() ? 0 : listed->version;
+    const int version = listed == kKafkaFeatures.end() ? 0 : listed->version;
     if (update.max_version_level != version) {
       return respond(
           {.error_code = ErrorCode::kInvalidUpdateVersion,

@@ -466,14 +466,8 @@ class RegistryCall : public std::enable_shared_from_this<RegistryCall> {
     IgnoreMembersExcept(
         "compatibility compatibilityLevel compatibilityPolicy normalize validateNewSchemas "
         "validateFields validateRules");
-    v1::SchemaSettings& set = config_.set;
-    // Such a cluster validates every new schema, but can't store the setting.
-    if (set.validate_new() && exchange_.web->api->metadata->image()->feature_level() <
-                                  metadata::kFeatureLevelOfForeignSchemas) {
-      set.clear_validate_new();
-      config_.unchanged.emplace_back(R"("validateNewSchemas":true)");
-    }
-    if (config_.cleared.ByteSizeLong() == 0) return UpdateSettings(set, /*resets=*/false, {});
+    if (config_.cleared.ByteSizeLong() == 0)
+      return UpdateSettings(config_.set, /*resets=*/false, {});
     // The service removes all settings or none, so the others are written again.
     return WithSettings([this](const auto& has) -> absl::StatusOr<std::string> {
       CATAMARAN_RETURN_IF_ERROR(

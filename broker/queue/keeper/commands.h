@@ -85,7 +85,7 @@ struct ResetQueueCommand {
   bool validate_only = false;
   QueueReply<QueueOutline> reply = {};
   std::string owner = {};
-  // For some of `starts`. Needs metadata::kFeatureLevelOfJobs.
+  // For some of `starts`.
   std::map<TopicPartitionId, FinishedJobs> finished = {};
 };
 

@@ -48,10 +48,8 @@ void LedPartition::OnStart(bool has_asked_bucket, const absl::StatusOr<OffsetAns
                             : answer->found.has_value() ? answer->found->offset
                                                         : readable_end()};
   if (!has_asked_bucket) session_.load->start = kUnknownQueueStart;
-  const metadata::ImageRef image = home_->seams->image();
   session_.load->awaits_handover =
-      image->feature_level() >= metadata::kFeatureLevelOfLastingLocks &&
-      home_->recent_leaders.MightHandOver(now_.mono, *image, id_);
+      home_->recent_leaders.MightHandOver(now_.mono, *home_->seams->image(), id_);
   queue_->OnDue(id_);
 }
 

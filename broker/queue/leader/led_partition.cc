@@ -105,8 +105,7 @@ void LedPartition::Close(const absl::Status& reason) {
 }
 
 void LedPartition::HandOver(const absl::Status& reason) {
-  if (stage_ == Stage::kServing &&
-      home_->seams->image()->feature_level() >= metadata::kFeatureLevelOfLastingLocks) {
+  if (stage_ == Stage::kServing) {
     QueueWrite write = session_.core->TakeLastWrite(home_->Now());
     write.partition = id_;
     write.session = session_.id;

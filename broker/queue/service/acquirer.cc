@@ -142,7 +142,7 @@ void Acquirer::FailIfPermanent(const absl::Status& status) {
   const Reason reason = ReasonOf(status);
   if (absl::IsPermissionDenied(status) || absl::IsUnauthenticated(status) ||
       absl::IsInvalidArgument(status) || reason == Reason::kUnknownQueue ||
-      reason == Reason::kWrongGroupType || reason == Reason::kUnsupportedVersion) {
+      reason == Reason::kWrongGroupType) {
     failure_.Update(status);
   } else if (context_->activity->stopping) {
     // Not the leader's error: if that isn't retriable, a stream would release its worker's records.

@@ -96,15 +96,6 @@ std::string DetailOfRedrive(const RedriveRequest& request) {
              request.offset ? Cat(", offset ", request.offset->value()) : "");
 }
 
-absl::Status CheckDiscardsAvailable(const ServiceContext& context) {
-  const int32_t level = context.metadata->image()->feature_level();
-  if (level >= kFeatureLevelOfDiscards) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat("Discarding dead records needs feature level ", kFeatureLevelOfDiscards,
-                       ", and the cluster has level ", level,
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
-}
-
 PartitionSet ForgottenBy(const ResetQueueCommand& command, const metadata::MetadataImage& image) {
   PartitionSet partitions;
   for (const TopicId& id : command.forgotten) {
@@ -172,8 +163,7 @@ void RemoveQueueSettings(const ServiceContext& context, const std::string& queue
 
 absl::Status QueueAdmin::Admit(const Caller& caller, Operation operation,
                                const std::string& queue) const {
-  CATAMARAN_RETURN_IF_ERROR(context_->authorizer->Authorize(caller, operation, GroupNamed(queue)));
-  return CheckQueuesAvailable(*context_);
+  return context_->authorizer->Authorize(caller, operation, GroupNamed(queue));
 }
 
 template <class Command>
@@ -254,7 +244,6 @@ void QueueAdmin::CreateWithDefaults(const CallContext& call, Command command) {
 
 void QueueAdmin::Locate(const CallContext& call, Operation operation, const std::string& queue,
                         bool create, Reply<BrokerId> found) {
-  // Also for the feature level, since an older broker lacks the methods.
   if (absl::Status status = Admit(call.caller, operation, queue); !status.ok())
     return found(status);
   coordinators_->Locate(
@@ -315,7 +304,6 @@ void QueueAdmin::Inspect(const CallContext& call, std::string queue, Reply<Inspe
 void QueueAdmin::List(const CallContext& call, std::string after, size_t count_max, bool inspects,
                       absl::AnyInvocable<void(QueueListing)> reply) {
   if (!CheckAdmitted(*context_->authorizer, call.caller).ok()) return reply({.is_whole = false});
-  if (!CheckQueuesAvailable(*context_).ok()) return reply({});
   const auto outlines = std::make_shared<std::map<std::string, QueueOutline>>();
   // One more than fits shows that others follow.
   const auto visit =
@@ -403,8 +391,6 @@ void QueueAdmin::Reset(const CallContext& call, ResetQueueCommand command) {
   PartitionSet changed = started;
   for (const TopicId& topic : command.forgotten) changed.push_back({topic, PartitionIndex(0)});
   if (allowed.ok()) allowed = AuthorizeTopics(*context_, call.caller, Operation::kRead, changed);
-  if (allowed.ok() && !command.finished.empty())
-    allowed = CheckJobsAvailable(image->feature_level(), "A position with scheduled jobs");
   if (!allowed.ok()) return command.reply(allowed);
   command.reply =
       AuditedQueueChange(*context_, call.caller, "reset_queue", command.group,
@@ -473,8 +459,7 @@ void QueueAdmin::DeleteAdmitted(DeleteQueueCommand command) {
 
 void QueueAdmin::Redrive(const CallContext& call, RedriveRequest request,
                          Reply<std::vector<InspectedPartition>> reply) {
-  absl::Status allowed = Admit(call.caller, Operation::kRead, request.queue);
-  if (allowed.ok() && request.discards) allowed = CheckDiscardsAvailable(*context_);
+  const absl::Status allowed = Admit(call.caller, Operation::kRead, request.queue);
   if (!allowed.ok()) return reply(allowed);
   reply = AuditedQueueChange(
       *context_, call.caller, request.discards ? "discard_dead_records" : "redrive_queue",

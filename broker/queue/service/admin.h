@@ -67,13 +67,9 @@ struct RedriveRequest {
   bool discards = false;  // the dead records become finished instead of waiting
 };
 
-// From this level on, dead records can be discarded.
-inline constexpr int32_t kFeatureLevelOfDiscards = 19;
-
 // Thread-safe. The constructor's arguments must outlive the object and its calls. Each method
-// authorizes, checks the feature level and replies once. Changes are audited, and answers leave out
-// the topics that the caller can't describe. kLeaderUnknown: another broker coordinates the queue
-// (see Locate).
+// authorizes and replies once. Changes are audited, and answers leave out the topics that the
+// caller can't describe. kLeaderUnknown: another broker coordinates the queue (see Locate).
 class QueueAdmin {
  public:
   QueueAdmin(const ServiceContext* context, GroupCoordinators* coordinators)

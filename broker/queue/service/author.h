@@ -21,7 +21,7 @@ absl::Status CheckCopiesStayGuarded(const metadata::MetadataImage& image,
                                     const std::string& dead_letter_topic);
 
 // Checks that, and the author's rights. A queue has no author if it was configured without a login,
-// or before the feature level.
+// or by a version that stored none.
 absl::Status AuthorizeDeadLetters(const ServiceContext& context, const DeadLetters& dead);
 
 }  // namespace catamaran::broker

@@ -137,19 +137,7 @@ void StoreQueueSettings(const ServiceContext& context, const Caller& caller,
                WithStoredSettings(std::move(reply)));
 }
 
-absl::Status CheckLevelOf(std::string_view what, int32_t needed, int32_t feature_level) {
-  if (feature_level >= needed) return absl::OkStatus();
-  return MakeError(
-      Reason::kUnsupportedVersion,
-      Cat(what, " needs feature level ", needed, ", and the cluster has level ", feature_level,
-          ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
-}
-
 }  // namespace
-
-absl::Status CheckJobsAvailable(int32_t feature_level, std::string_view what) {
-  return CheckLevelOf(what, metadata::kFeatureLevelOfJobs, feature_level);
-}
 
 absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
                                                           const metadata::ConfigValues& before,
@@ -173,20 +161,16 @@ absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
   values.insert({{metadata::kDeadLetterTopicName, Cat("dlq.", queue.name)},
                  {"errors.deadletterqueue.copy.record.enable", "true"}});
   CATAMARAN_RETURN_IF_ERROR(metadata::ValidateGroupConfigs(values));
-  if (feature_level < metadata::kFeatureLevelOfJobs &&
-      !metadata::EffectiveQueueConfig(values).jobs.any())
-    std::erase_if(values, [](const auto& each) { return metadata::IsJobSetting(each.first); });
+  if (feature_level >= metadata::kFeatureLevelOfSafeDefaults) return values;
   // The controller would refuse it, too, but only after the topic for dead letters is created.
-  for (const auto& [name, value] : values) {
-    if (metadata::IsJobSetting(name))
-      CATAMARAN_RETURN_IF_ERROR(CheckJobsAvailable(feature_level, Cat("The setting ", name)));
-  }
   if (metadata::EffectiveQueueConfig(values).keeps_dead_records) {
-    CATAMARAN_RETURN_IF_ERROR(CheckLevelOf(Cat("The setting ", metadata::kDeadRecordsName),
-                                           metadata::kFeatureLevelOfSafeDefaults, feature_level));
-  } else if (feature_level < metadata::kFeatureLevelOfSafeDefaults) {
-    values.erase(metadata::kDeadRecordsName);  // it only names what such a cluster does anyway
+    return MakeError(
+        Reason::kUnsupportedVersion,
+        Cat("The setting ", metadata::kDeadRecordsName, " needs feature level ",
+            metadata::kFeatureLevelOfSafeDefaults, ", and the cluster has level ", feature_level,
+            ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
   }
+  values.erase(metadata::kDeadRecordsName);  // it only names what such a cluster does anyway
   return values;
 }
 

@@ -5,9 +5,6 @@
 
 namespace catamaran::broker {
 
-// kUnsupportedVersion below metadata::kFeatureLevelOfJobs. `what`: the subject of a sentence.
-absl::Status CheckJobsAvailable(int32_t feature_level, std::string_view what);
-
 // The settings that the request names, then those that were set `before`, then safe defaults.
 absl::StatusOr<metadata::ConfigValues> SettingsOfNewQueue(const NewQueue& queue,
                                                           const metadata::ConfigValues& before,

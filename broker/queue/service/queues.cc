@@ -37,19 +37,8 @@ class ReadRights {
 
 }  // namespace
 
-absl::Status CheckQueuesAvailable(const ServiceContext& context) {
-  const int32_t level = context.metadata->image()->feature_level();
-  if (level >= metadata::kFeatureLevelOfQueues) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat("Queues need feature level ", metadata::kFeatureLevelOfQueues,
-                       ", and the cluster has level ", level,
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
-}
-
 absl::Status Queues::Authorize(const Caller& caller, const std::string& queue) const {
-  CATAMARAN_RETURN_IF_ERROR(
-      context_->authorizer->Authorize(caller, Operation::kRead, GroupNamed(queue)));
-  return CheckQueuesAvailable(*context_);
+  return context_->authorizer->Authorize(caller, Operation::kRead, GroupNamed(queue));
 }
 
 Holder Queues::NewHolder() { return manager_->NewHolder(); }
@@ -138,9 +127,7 @@ WorkerList& Queues::workers() { return manager_->workers(); }
 void Queues::ListWorkers(const WorkersQuestion& question,
                          absl::AnyInvocable<void(std::vector<QueueWorkers>)> reply) {
   using Answer = std::vector<QueueWorkers>;
-  const metadata::ImageRef image = context_->metadata->image();
-  if (image->feature_level() < metadata::kFeatureLevelOfLastingLocks) return reply({});
-  std::vector<BrokerId> brokers = context_->router.OtherBrokers(*image);
+  std::vector<BrokerId> brokers = context_->router.OtherBrokers(*context_->metadata->image());
   brokers.push_back(context_->self);
   const auto join =
       Join<Answer>::Of(brokers.size(), Answer(question.queues.size()), std::move(reply));

@@ -13,9 +13,6 @@ namespace catamaran::broker {
 class QueueManager;
 class WorkerList;
 
-// Returns kUnsupportedVersion if the cluster's feature level is too low for queues.
-absl::Status CheckQueuesAvailable(const ServiceContext& context);
-
 // Thread-safe. `context` must outlive it and the calls. Each method replies once, on any thread.
 // Workers need the right to read the group with the queue's name, and each topic.
 class Queues {
@@ -23,7 +20,7 @@ class Queues {
   Queues(const ServiceContext* context, std::shared_ptr<QueueManager> manager)
       : context_(context), manager_(std::move(manager)) {}
 
-  // The first check of Acquire and Settle. Returns a denial, or the error of CheckQueuesAvailable.
+  // The first check of Acquire and Settle. Returns a denial.
   absl::Status Authorize(const Caller& caller, const std::string& queue) const;
   Holder NewHolder();
 

@@ -20,8 +20,6 @@ constexpr Duration kProcessingTimeoutDefault = std::chrono::minutes(5);
 // Asking again costs an idle stream a call to each leader. A leader ends the wait early to report a
 // delay, and the connection's pings find a leader that has gone.
 constexpr Duration kReceiveWait = std::chrono::minutes(4);
-// A leader of version 0.3.0 reports a delay only at the end of the wait.
-constexpr Duration kReceiveWaitAtOldLeaders = std::chrono::seconds(30);
 // Signs of life are due at multiples of this, so that the streams of a shard share their wake-ups.
 constexpr Duration kReceiveAliveStep = std::chrono::seconds(1);
 // Enough for a record to crash its worker. A slow one then holds up no others.
@@ -61,11 +59,6 @@ absl::Status CheckHeldTopics(const ServiceContext& context, const Caller& caller
     }
   }
   return absl::OkStatus();
-}
-
-Duration WaitAtLeaders(const metadata::MetadataImage& image) {
-  return image.feature_level() >= metadata::kFeatureLevelOfLastingLocks ? kReceiveWait
-                                                                        : kReceiveWaitAtOldLeaders;
 }
 
 absl::Status WorkerMustMove(Reason reason, const char* why) {
@@ -233,7 +226,7 @@ void ReceiveSession::Serve(MonotonicTime now) {
   const bool has_room = unsent_bytes_ < buffer_.bytes() && now >= held_.alone_until();
   // Short waits show whether the leaders still answer a broker that is cut off.
   Ask(now, {.records = has_room ? std::max(credit_ - held_.used_credit(), 0) : 0,
-            .wait = is_cut_off_ ? kAcquireProbeWait : WaitAtLeaders(*context_->metadata->image())});
+            .wait = is_cut_off_ ? kAcquireProbeWait : kReceiveWait});
   if (!failure().ok()) return End(failure(), kReceiveEndTime);
   if (routes() == nullptr) return;
   if (is_cut_off_ && (!routes()->leaderless.ok() || !turns().Delay().ok() ||
@@ -325,14 +318,12 @@ void ReceiveSession::End(const absl::Status& why, Duration patience) {
   end_status_ = why;
   presence_.reset();
   Close();
-  const bool lingers = resumes_ && context_->metadata->image()->feature_level() >=
-                                       metadata::kFeatureLevelOfLastingLocks;
   if (why.ok()) {
     SettleForWorker(held_.TakeAll(Verdict::kReturn));
   } else if (IsRetriable(ReasonOf(why))) {
     const Duration to_move = resumes_ ? kReceiveHandOverTime + kResumeTime : Duration(0);
     SettleForWorker(held_.TakeRenewals(now, /*probes=*/false, to_move));
-  } else if (absl::IsCancelled(why) && lingers) {
+  } else if (absl::IsCancelled(why) && resumes_) {
     SettleForWorker(held_.TakeAll(Verdict::kLinger));
   } else {
     SettleForWorker(held_.TakeAll(Verdict::kRelease));

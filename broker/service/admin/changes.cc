@@ -68,11 +68,8 @@ absl::Status AuthorizeUndelete(const Authorizer& authorizer, const Caller& calle
 }
 
 // The trash knows who has deleted a topic, and makes room only for that principal.
-void SetPrincipal(const ServiceContext& context, const Caller& caller, AdminCommand& command) {
-  if (caller.is_broker ||
-      context.metadata->image()->feature_level() < metadata::kFeatureLevelOfTrash) {
-    return;
-  }
+void SetPrincipal(const Caller& caller, AdminCommand& command) {
+  if (caller.is_broker) return;
   std::visit(
       [&caller](auto& one) {
         if constexpr (requires { one.principal; }) one.principal = caller.principal;
@@ -238,7 +235,7 @@ void SubmitChange(const ServiceContext& context, const Caller& caller, AdminComm
                   bool is_automatic) {
   const absl::Status allowed = AuthorizeChange(context, caller, command, options);
   if (!allowed.ok()) return reply(allowed);
-  if (!is_automatic) SetPrincipal(context, caller, command);
+  if (!is_automatic) SetPrincipal(caller, command);
   if (context.security.audit != nullptr && !options.validate_only) {
     reply = Audited(context.security.audit, caller, std::visit(ChangesOfCommand(), command),
                     std::move(reply));

@@ -25,16 +25,7 @@ DescribedSettings SettingsIn(const ServiceContext& context, const SettingsScope&
   (scope.broker == kNoBroker ? configs.cluster : configs.brokers[scope.broker]) = of_scope;
   std::optional<metadata::ConfigValues> own;
   if (scope.broker == kNoBroker || scope.broker == context.self) own = context.own_config;
-  std::vector<metadata::DescribedSetting> all = DescribeDynamicConfig(configs, scope.broker, own);
-  for (metadata::DescribedSetting& setting : all) {
-    if (setting.name != metadata::kTrashRetentionName ||
-        image->feature_level() >= metadata::kFeatureLevelOfTrash) {
-      continue;
-    }
-    setting.value = "0";
-    setting.note = "There is no trash until the upgrade is finalized.";
-  }
-  return {std::move(all), of_scope.version};
+  return {DescribeDynamicConfig(configs, scope.broker, own), of_scope.version};
 }
 
 }  // namespace

@@ -41,8 +41,7 @@ absl::StatusOr<std::vector<PartitionRecords>> PartsOf(const ServiceContext& cont
   CATAMARAN_RETURN_IF_ERROR(request.policy.status());
   CATAMARAN_RETURN_IF_ERROR(request.options.status());
   if (request.expected_offset.has_value()) {
-    CATAMARAN_RETURN_IF_ERROR(
-        CheckExpectedOffset(context, *request.expected_offset, request.policy->acks));
+    CATAMARAN_RETURN_IF_ERROR(CheckExpectedOffset(*request.expected_offset, request.policy->acks));
     if (!request.partition.has_value()) {
       return MakeError(Reason::kInvalidArgument,
                        "A request with `expected_offset` needs `partition`, because each partition "

@@ -105,8 +105,6 @@ std::string HintAtOtherFormat(const StoredSchema& stored) {
 
 absl::StatusOr<ParsedDraft> ParseDraft(const metadata::MetadataImage& image,
                                        const SchemaDraft& draft) {
-  const absl::Status level = metadata::CheckForeignSchemasLevel(
-      image.feature_level(), "Older brokers can't read this schema, so it");
   schema::Source source = SourceOf(image.schemas(), draft.schema);
   const auto parse = [&](schema::Grammar grammar) -> absl::StatusOr<ParsedSchema> {
     source.grammar = grammar;
@@ -117,12 +115,8 @@ absl::StatusOr<ParsedDraft> ParseDraft(const metadata::MetadataImage& image,
   const bool takes_flaws =
       draft.schema.id != 0 || (source.format == schema::Format::kAvro &&
                                !*EffectiveSettings(image.schemas(), draft.subject).validate_new);
-  if (!level.ok()) {
-    if (const auto parsed = parse(schema::Grammar::kOriginal); parsed.ok())
-      return ParsedDraft{*parsed};
-  }
   const auto parsed = parse(takes_flaws ? schema::Grammar::kStored : schema::Grammar::kNew);
-  if (parsed.ok()) return ParsedDraft{*parsed, level};
+  if (parsed.ok()) return ParsedDraft{*parsed, absl::OkStatus()};
   if (const auto flawed = takes_flaws ? parsed : parse(schema::Grammar::kStored); flawed.ok()) {
     return ParsedDraft{*flawed, parsed.status()};
   }
@@ -143,9 +137,9 @@ void Identify(std::string text, std::string normalized_text, SchemaDraft* draft)
   stored.normalized_fingerprint = FingerprintOfSchema(normalized);
 }
 
-// Below kFeatureLevelOfForeignSchemas, all spellings of Protobuf's maps were stored as map<>. Such
-// a schema keeps its id, and takes the text of a sender who counts its entries, unless another
-// subject has it. Returns false if the registry has no such schema.
+// Version 0.3 stored all spellings of Protobuf's maps as map<>. Such a schema keeps its id, and
+// takes the text of a sender who counts its entries, unless another subject has it. Returns false
+// if the registry has no such schema.
 bool IdentifyAsOriginal(const metadata::SchemaState& state, const ParsedDraft& parsed,
                         SchemaDraft* draft) {
   const schema::Schema& sent = *parsed.schema;

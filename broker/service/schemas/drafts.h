@@ -13,8 +13,7 @@ using SchemaDraft = metadata::RegisterSchemaCommand;
 
 struct ParsedDraft {
   ParsedSchema schema;  // as it was sent
-  // Why it can't become a version, although a subject might have it. kInvalidSchema or
-  // kUnsupportedVersion.
+  // Why it can't become a version, although a subject might have it. kInvalidSchema.
   absl::Status as_new;
   // Its sender leaves the entries of Protobuf's maps out of message indexes, as Java does when it
   // normalizes.

@@ -81,7 +81,6 @@ class Registering : public std::enable_shared_from_this<Registering> {
       return absl::OkStatus();
     }
     if (!current) return RegistryUnconfirmed();
-    CATAMARAN_RETURN_IF_ERROR(metadata::CheckSchemasLevel(reader.image().feature_level()));
     CATAMARAN_RETURN_IF_ERROR(fresh.status());
     CATAMARAN_RETURN_IF_ERROR(fresh->as_new);
     CATAMARAN_RETURN_IF_ERROR(CheckSchemaMode(state, command));
@@ -93,9 +92,7 @@ class Registering : public std::enable_shared_from_this<Registering> {
       CATAMARAN_RETURN_IF_ERROR(ErrorOfVerdict(command.subject, verdict));
     }
     command.schema.owner = OwnerOf(context_.security, caller_);
-    if (reader.image().feature_level() >= metadata::kFeatureLevelOfForeignSchemas) {
-      command.registered_at_ms = context_.clock->WallNow().value();
-    }
+    command.registered_at_ms = context_.clock->WallNow().value();
     context_.metadata->Submit(
         std::move(command), {.caller_deadline = deadline_},
         [self = shared_from_this()](const auto& answer) { self->OnAnswer(answer); });
@@ -246,7 +243,6 @@ void UpdateSchemaSettings(
     status = AuthorizeSubject(*context.authorizer, *context.metadata->image(), call.caller,
                               Operation::kAlter, subject);
   }
-  status.Update(CheckLevelOfSettings(context.metadata->image()->feature_level(), command.set));
   if (!status.ok()) return reply(status);
   reply = Audited(context.security.audit, call.caller,
                   {{"update_schema_settings", "subject", subject, SchemaSettingsInWords(command)}},

@@ -43,9 +43,6 @@ std::shared_ptr<TransactionManager> TransactionManager::Create(TransactionManage
     return context->producer_ids->NextAtHand(kTransactionPartitions,
                                              PartitionForKey(id, kTransactionPartitions).value());
   };
-  seams.stores_unconfirmed_times = [context] {
-    return context->metadata->image()->feature_level() >= metadata::kFeatureLevelOfLastingLocks;
-  };
   // The coordinators must not own the manager, which owns them.
   seams.deliver = [weak = std::weak_ptr(manager)](const std::string& id, const MarkerOrder& order) {
     const auto self = weak.lock();

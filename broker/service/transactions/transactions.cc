@@ -42,21 +42,10 @@ void Transactions::AwaitMarkers(FoundPartition partition, Reply<PartitionView> r
   marker_waits_->Await(std::move(partition), std::move(reply));
 }
 
-absl::Status Transactions::CheckEnabled() const {
-  const int32_t level = context_->metadata->image()->feature_level();
-  if (level >= metadata::kFeatureLevelOfTransactions) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat("Transactions need feature level ", metadata::kFeatureLevelOfTransactions,
-                       ", and the cluster uses ", level,
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                   {{"feature_level", Cat(level)}});
-}
-
 absl::Status Transactions::Authorize(const CallContext& call, Operation operation,
                                      const std::string& id) const {
   CATAMARAN_RETURN_IF_ERROR(
       context_->authorizer->Authorize(call.caller, operation, TransactionalIdNamed(id)));
-  CATAMARAN_RETURN_IF_ERROR(CheckEnabled());
   if (IsPrintableName(id)) return absl::OkStatus();
   return MakeError(Reason::kInvalidArgument,
                    Cat("A transactional id or writer must have 1 to ", kGroupNameBytesMax,
@@ -179,7 +168,6 @@ void Transactions::AbortProducer(const CallContext& call, ProducerPair producer,
                                  Reply<bool> reply) {
   absl::Status status =
       context_->authorizer->Authorize(call.caller, Operation::kAlter, kTheCluster);
-  if (status.ok()) status = CheckEnabled();
   if (status.ok() &&
       (producer.id.value() < 0 || producer.epoch.value() < 0 || Coordinators().empty())) {
     status = MakeError(Reason::kInvalidTransactionState, "This producer has no open transaction.");

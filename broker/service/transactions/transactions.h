@@ -51,9 +51,7 @@ class Transactions {
   Transactions(const ServiceContext* context, std::shared_ptr<TransactionManager> manager,
                std::shared_ptr<TransactionWatch> watch);
 
-  // Whether the cluster's feature level has transactions. Otherwise kUnsupportedVersion.
-  absl::Status CheckEnabled() const;
-  // Errors: a denial, those of CheckEnabled, kInvalidArgument (not a valid id).
+  // Errors: a denial, kInvalidArgument (not a valid id).
   absl::Status Authorize(const CallContext& call, Operation operation, const std::string& id) const;
 
   // Finds the id's coordinator. Waits for a while if the id has none. `create`: the first id of a

@@ -50,7 +50,7 @@ class ClockedHost {
   const std::vector<std::string>& news() const { return news_; }
 
   std::set<int> cut_off_from;
-  bool is_old = false;  // its version doesn't have the call
+  bool is_silent = false;
 
  private:
   void Die() {
@@ -77,7 +77,7 @@ class ClockedHost {
     };
     options.ask = [this](BrokerId broker, MonotonicTime, ClockWatchOptions::Answer answer) {
       ClockedHost& other = *all_.at(broker.value());
-      if (other.is_old || !other.node_.alive() || cut_off_from.contains(broker.value())) {
+      if (other.is_silent || !other.node_.alive() || cut_off_from.contains(broker.value())) {
         return answer(absl::UnavailableError("no answer"));
       }
       answer(other.node_.clock().WallNow());
@@ -209,9 +209,9 @@ TEST_F(ClockWatchTest, OneAloneWaitsAnHourAfterADay) {
   EXPECT_EQ(Aging(), Ids{1});
 }
 
-TEST_F(ClockWatchTest, BrokersOfAnOlderVersionDontCount) {
+TEST_F(ClockWatchTest, BrokersThatDontAnswerDontCount) {
   StartCluster(3);
-  for (int id : {1, 2}) (*this)[id].is_old = true;
+  for (int id : {1, 2}) (*this)[id].is_silent = true;
   (*this)[3].Restart(Duration(0));
   world_.RunFor(minutes(11));
   EXPECT_TRUE((*this)[3].MayAge());

@@ -1,4 +1,4 @@
-// The messages of the calls between brokers, as brokers of earlier versions send and expect them.
+// The messages of the calls between brokers, as brokers of the last release send and expect them.
 // Each field has its own number, so that two fields that are mapped to each other's member fail.
 #include "broker/queue/service/peer_calls.h"
 

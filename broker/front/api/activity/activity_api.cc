@@ -16,8 +16,6 @@
 namespace catamaran::broker {
 namespace {
 
-// Brokers ask each other from this level on.
-constexpr int32_t kFeatureLevelOfActivity = 8;
 constexpr Duration kActivityPatience = std::chrono::milliseconds(1'500);
 constexpr Duration kActivityInterval = std::chrono::seconds(1);
 // A measurement is used at least so long for each of its entries, so that it takes a small part of
@@ -107,9 +105,7 @@ void ActivityApi::WithMeasurement(Waiter waiter) {
 void ActivityApi::Measure() {
   using Report = v1::GetActivityResponse;
   const Router& router = context_->router;
-  const metadata::ImageRef image = context_->metadata->image();
-  std::vector<BrokerId> brokers;
-  if (image->feature_level() >= kFeatureLevelOfActivity) brokers = router.OtherBrokers(*image);
+  std::vector<BrokerId> brokers = router.OtherBrokers(*context_->metadata->image());
   brokers.push_back(context_->self);
   router.Gather<Report>(
       brokers, Method::kGetActivity, BrokerItself(), v1::GetActivityRequest(),

@@ -169,8 +169,6 @@ SourceAnswer Merge(SourceAnswers answers, const mirror::RoomForCopy& room, bool 
 SourceAnswer OfOtherBroker(absl::StatusOr<SourceAnswer> answer) {
   if (answer.ok() && answer->brokers_size() == 1) return *std::move(answer);
   const absl::Status error = answer.ok() ? MalformedAnswer() : answer.status();
-  if (ReasonOf(error) == Reason::kNotSupported)
-    return NotChecked("The broker's version has no sources. Upgrade it.");
   return NotChecked(Cat("The broker didn't check the source. ", Shown(FromAbsl(error.message()))));
 }
 

@@ -357,7 +357,6 @@ void QueueApi::ListQueues(const CallContext& call, v1::ListQueuesRequest request
       PageSizeOf(request.page_size(), kQueuePageSizeDefault, kQueuePageSizeMax);
   const absl::StatusOr<std::string> after = GroupBeforePage(request.page_token());
   absl::Status status = CheckAdmitted(*context_->authorizer, call.caller);
-  status.Update(CheckQueuesAvailable(*context_));
   status.Update(size.status());
   status.Update(after.status());
   if (!status.ok()) return reply(status);

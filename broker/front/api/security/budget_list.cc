@@ -56,9 +56,7 @@ void SecurityApi::ListBudgets(const CallContext& call, v1::ListBudgetsRequest re
   if (const Budgets* budgets = context_->security.budgets) {
     AddBudgets(budgets->book->Uses(), request.principal(), context_->self, &own);
   }
-  if (call.forwarded || (*image)->feature_level() < metadata::kFeatureLevelOfBudgets) {
-    return reply(std::move(own));
-  }
+  if (call.forwarded) return reply(std::move(own));
   AddBudgets(metadata::BudgetUses(**image), request.principal(), kNoBroker, &own);
   const Router& router = context_->router;
   router.Gather<List>(router.OtherBrokers(**image), Method::kListBudgets, BrokerItself(), request,

@@ -81,9 +81,7 @@ class BucketRound : public std::enable_shared_from_this<BucketRound> {
             return add(answer->brokers(0));
           }
           StoreTrouble trouble = StoreTroubleOf(answer.ok() ? MalformedAnswer() : answer.status());
-          trouble.advice = Cat(
-              "Repeat the check when broker ", broker.value(),
-              ReasonOf(answer.status()) == Reason::kNotSupported ? " is upgraded." : " answers.");
+          trouble.advice = Cat("Repeat the check when broker ", broker.value(), " answers.");
           add(BucketCheckOf(broker, nullptr, {BucketStep::kAsk, trouble}));
         });
   }

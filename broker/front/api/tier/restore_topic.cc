@@ -29,19 +29,9 @@ absl::StatusOr<mirror::RestoreOrder> RestoreOrderOf(const ServiceContext& contex
                                                     const Caller& caller,
                                                     const v1::RestoreTopicRequest& request) {
   CATAMARAN_ASSIGN_OR_RETURN(const auto folder, FolderToRead(context, caller, request.folder()));
-  CATAMARAN_RETURN_IF_ERROR(CheckMirrorsLevel(*context.metadata->image()));
   CATAMARAN_ASSIGN_OR_RETURN(
       const auto histories,
       tier::ParseHistoryIds({request.histories().begin(), request.histories().end()}));
-  // Version 0.4.0 couldn't continue such a restore. For a chosen history, nothing new is stored.
-  if (const int32_t level = context.metadata->image()->feature_level();
-      request.include_deleted() && level < metadata::kFeatureLevelOfHistories) {
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("A restore of deleted records needs feature level ",
-                         metadata::kFeatureLevelOfHistories, ", and the cluster uses ", level,
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                     {{"feature_level", Cat(level)}});
-  }
   const mirror::RestoreOrder order{
       .folder = folder,
       .topic = request.topic(),

@@ -51,8 +51,7 @@ Operation RightOnTopic(const v1::RepairTierRequest& request) {
 
 absl::StatusOr<CatalogTopicRef> TopicOfTierCall(const ServiceContext& context, const Caller& caller,
                                                 const auto& request) {
-  CATAMARAN_ASSIGN_OR_RETURN(const auto image, ImageFor(context, caller, Operation::kAlter));
-  CATAMARAN_RETURN_IF_ERROR(metadata::CheckTiersLevel(*image));
+  CATAMARAN_RETURN_IF_ERROR(ImageFor(context, caller, Operation::kAlter).status());
   return FindTopic(context, caller, RightOnTopic(request), request.topic());
 }
 
@@ -161,7 +160,6 @@ void TierApi::EnableTiering(const CallContext& call, v1::EnableTieringRequest re
                             Reply<v1::EnableTieringResponse> reply) {
   const auto image = ImageFor(*context_, call.caller, Operation::kAlter);
   if (!image.ok()) return reply(image.status());
-  if (absl::Status level = metadata::CheckTiersLevel(**image); !level.ok()) return reply(level);
   CheckBucket(call, {},
               [context = context_, caller = call.caller, request, reply = std::move(reply)](
                   const absl::StatusOr<v1::CheckBucketResponse>& checks) mutable {

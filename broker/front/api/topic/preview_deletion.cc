@@ -1,5 +1,5 @@
 // TopicApi::PreviewDeletion. It asks the leaders and the coordinators with the calls that a client
-// would use, which brokers of every version answer.
+// would use.
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -182,11 +182,10 @@ class DeletionPreview : public std::enable_shared_from_this<DeletionPreview> {
   // Notes a failure. True: there is an answer, and it's still awaited.
   bool IsUsable(const absl::Status& status) {
     MutexLock lock(&mu_);
-    // No group has ever been used, one has just been deleted, or the cluster has no queues yet.
+    // No group has ever been used, or one has just been deleted.
     const Reason reason = ReasonOf(status);
     lacks_readers_ |= !status.ok() && reason != Reason::kUnknownGroup &&
                       reason != Reason::kUnknownQueue && reason != Reason::kUnknownTopic &&
-                      reason != Reason::kUnsupportedVersion && reason != Reason::kNotSupported &&
                       reason != Reason::kPermissionDenied;
     return status.ok() && reply_ != nullptr;
   }

@@ -84,20 +84,6 @@ void AnswerWithSizes(const ServiceContext& context, v1::ListTopicsResponse page,
   }
 }
 
-// An older controller would refuse the command without a word about the trash.
-absl::Status CheckTrashLevel(const ServiceContext& context, const Caller& caller,
-                             const std::string& name) {
-  const int32_t level = context.metadata->image()->feature_level();
-  if (level >= metadata::kFeatureLevelOfTrash) return absl::OkStatus();
-  CATAMARAN_RETURN_IF_ERROR(
-      context.authorizer->Authorize(caller, Operation::kDelete, TopicNamed(name)));
-  return MakeError(
-      Reason::kUnsupportedVersion,
-      Cat("The trash needs feature level ", metadata::kFeatureLevelOfTrash,
-          ", and the cluster uses ", level, ". So deleted topics were erased at once."),
-      {{"feature_level", Cat(level)}});
-}
-
 // Kafka's consumers know a topic by its name. After a swap they would keep their positions from the
 // newer topic, and skip records of the one that comes back. So no group with members may read it,
 // also none that the caller can't describe. Looks at the groups from `page_token` on.
@@ -172,8 +158,6 @@ void ListTrash(const ServiceContext& context, const CallContext& call, int32_t p
 
 void TopicApi::UndeleteTopic(const CallContext& call, v1::UndeleteTopicRequest request,
                              Reply<v1::UndeleteTopicResponse> reply) {
-  if (absl::Status has = CheckTrashLevel(*context_, call.caller, request.name()); !has.ok())
-    return reply(has);
   metadata::UndeleteTopicCommand command{
       .name = request.name(), .new_name = request.new_name(), .swap = request.swap()};
   if (!request.topic_id().empty()) {
@@ -206,8 +190,6 @@ void TopicApi::UndeleteTopic(const CallContext& call, v1::UndeleteTopicRequest r
 
 void TopicApi::PurgeTopic(const CallContext& call, v1::PurgeTopicRequest request,
                           Reply<v1::PurgeTopicResponse> reply) {
-  if (absl::Status has = CheckTrashLevel(*context_, call.caller, request.name()); !has.ok())
-    return reply(has);
   const absl::StatusOr<TopicId> id = TopicIdFromProto(request.topic_id());
   if (!id.ok()) return reply(id.status());
   metadata::PurgeTopicCommand command{request.name(), *id};

@@ -15,7 +15,6 @@
 #include "broker/service/invalid_field.h"
 #include "broker/service/rights.h"
 #include "broker/service/transactions/transactions.h"
-#include "metadata/image/budgets.h"
 
 namespace catamaran::broker {
 namespace {
@@ -200,9 +199,6 @@ void TransactionApi::DeleteTransactionalId(const CallContext& call,
                                            v1::DeleteTransactionalIdRequest request,
                                            Reply<v1::DeleteTransactionalIdResponse> reply) {
   using Response = v1::DeleteTransactionalIdResponse;
-  const absl::Status level = metadata::CheckBudgetsLevel(
-      context_->metadata->image()->feature_level(), "Deleting a transactional id");
-  if (!level.ok()) return reply(level);
   AtCoordinator(
       context_, call, context_->transactions->ForAbort(call), Method::kDeleteTransactionalId,
       request.id(), request, std::move(reply),
@@ -217,8 +213,7 @@ void TransactionApi::DeleteTransactionalId(const CallContext& call,
 void TransactionApi::ListTransactions(const CallContext& call, v1::ListTransactionsRequest request,
                                       Reply<v1::ListTransactionsResponse> reply) {
   using Page = v1::ListTransactionsResponse;
-  absl::Status status = CheckAdmitted(*context_->authorizer, call.caller);
-  if (status.ok()) status = context_->transactions->CheckEnabled();
+  const absl::Status status = CheckAdmitted(*context_->authorizer, call.caller);
   const absl::StatusOr<TransactionFilter> filter =
       status.ok() ? ToTransactionFilter(request) : status;
   if (!filter.ok()) return reply(filter.status());

@@ -165,13 +165,10 @@ absl::StatusOr<std::string> EditList(const Call& call, const SettingsOwner& owne
 // Whether AlterConfigs keeps a setting that it doesn't name. The controller writes these into a
 // topic in the place of defaults, and the topic would be less safe or slower without them. No
 // listing has `writes`, `protected`, `table` or `table.bytes`.
-bool StandsForDefault(const metadata::MetadataImage& image, const std::string& name,
-                      const std::string& value) {
-  const bool stores_minimum = image.feature_level() < metadata::kFeatureLevelOfComputedMinInSync;
+bool StandsForDefault(const std::string& name) {
   return name == metadata::kDurabilityName || name == metadata::kWritesName ||
          name == metadata::kProtectedName || name == metadata::kTableName ||
-         name == metadata::kTableBytesName ||
-         (stores_minimum && name == "min.insync.replicas" && value == "2");
+         name == metadata::kTableBytesName;
 }
 
 absl::Status CheckSettingName(const SettingsOwner& owner, const std::string& name) {
@@ -225,7 +222,7 @@ absl::StatusOr<AdminCommand> PlanAlteration(const Call& call, const Alteration& 
     const metadata::TableMode table =
         metadata::TableModeOf(named.contains(metadata::kTableName) ? update.set : before.values);
     for (const auto& [name, value] : before.values) {
-      if (!named.contains(name) && !StandsForDefault(*image, name, value) &&
+      if (!named.contains(name) && !StandsForDefault(name) &&
           !metadata::IsFilledInForTable(table, name))
         update.remove.push_back(name);
     }

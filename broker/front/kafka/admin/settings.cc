@@ -224,10 +224,7 @@ std::vector<ListedSetting> ListBrokerSettings(const Context& context, BrokerId b
     if (setting.value.has_value()) all.push_back(std::move(setting));
   };
   for (const metadata::DynamicSetting& setting : metadata::DynamicSettings()) {
-    if (setting.definition.name != metadata::kTrashRetentionName ||
-        image->feature_level() >= metadata::kFeatureLevelOfTrash) {
-      add(std::string(setting.definition.name), setting.definition);
-    }
+    add(std::string(setting.definition.name), setting.definition);
   }
   for (const ConfigDefinition& definition : metadata::TopicConfigDefinitions()) {
     add(Cat(metadata::kTopicDefaultPrefix, definition.name), definition);

@@ -8,7 +8,6 @@
 #include "broker/coordinator/group/consumer_protocol.h"
 #include "broker/front/kafka/groups/parts.h"
 #include "broker/queue/service/admin.h"
-#include "broker/queue/service/queues.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -56,7 +55,7 @@ void ServeListGroups(const Call& call, ListGroupsRequest request,
     }
   };
   const ServiceContext* service = call.context->service;
-  const bool with_queues = types.Passes("share") && CheckQueuesAvailable(*service).ok();
+  const bool with_queues = types.Passes("share");
   call.context->groups->List(
       call, "", SIZE_MAX, [=, asker = CallContext(call)](const GroupListing& listing) {
         if (!listing.is_whole) return;

@@ -126,7 +126,6 @@ void ServeOffsetCommit(const Call& call, OffsetCommitRequest request,
 // and sarama and kafkajs don't expect kConcurrentTransactions.
 ErrorCode TxnCommitCodeOf(const absl::Status& status, int16_t version) {
   switch (ReasonOf(status)) {
-    case Reason::kUnsupportedVersion:
     case Reason::kUnknownTransaction:
     case Reason::kProducerFenced:
       return TransactionCodeOf(status, /*knows_fenced=*/false);

@@ -38,7 +38,7 @@ void ServeShareGroupHeartbeat(const Call& call, ShareGroupHeartbeatRequest reque
   QueueHeartbeatCommand command{request.group_id, request.member_id, request.member_epoch};
   command.reply = [response, id = request.member_id, leaves = request.member_epoch == kLeaveEpoch](
                       const absl::StatusOr<QueueHeartbeatAnswer>& answer) {
-    response->error_code = QueueCodeOf(answer.status());
+    response->error_code = GroupCodeOf(answer.status());
     response->error_message = MessageOf(answer.status());
     if (!answer.ok()) return;
     response->member_id = id;
@@ -100,7 +100,7 @@ void ServeShareGroupDescribe(const Call& call, ShareGroupDescribeRequest request
     DescribeQueueCommand command{out->group_id};
     command.reply = [response, out, caller,
                      context = call.context](absl::StatusOr<QueueDescription> queue) {
-      out->error_code = QueueCodeOf(queue.status());
+      out->error_code = GroupCodeOf(queue.status());
       out->error_message = MessageOf(queue.status());
       if (queue.ok()) SetQueueDescription(*context, *caller, *std::move(queue), out);
     };
@@ -113,12 +113,6 @@ void ServeShareGroupDescribe(const Call& call, ShareGroupDescribeRequest request
 void AddShareMemberHandlers(std::vector<Handler>* handlers) {
   handlers->push_back(Row(ServeShareGroupHeartbeat, Operation::kRead, Resource::kGroup));
   handlers->push_back(Row(ServeShareGroupDescribe, Operation::kDescribe, Resource::kGroup));
-}
-
-ErrorCode QueueCodeOf(const absl::Status& status) {
-  // The feature level. Kafka sends this code while its share groups are turned off.
-  if (ReasonOf(status) == Reason::kUnsupportedVersion) return ErrorCode::kUnsupportedVersion;
-  return GroupCodeOf(status);
 }
 
 absl::Status CheckShareId(const char* of_what, const std::string& id) {

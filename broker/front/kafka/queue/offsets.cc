@@ -10,7 +10,6 @@
 #include "broker/front/kafka/queue/shares.h"
 #include "broker/kafka_wire/shares.h"
 #include "broker/queue/service/admin.h"
-#include "broker/queue/service/queues.h"
 
 namespace catamaran::broker::kafka {
 namespace {
@@ -86,7 +85,7 @@ void ServeDescribeShareGroupOffsets(const Call& call, DescribeShareGroupOffsetsR
                      context = call.context](absl::StatusOr<InspectedQueue> queue) {
       // As in Kafka, a group that doesn't exist has no offsets.
       if (ReasonOf(queue.status()) == Reason::kUnknownQueue) queue = InspectedQueue();
-      SetShareError(QueueCodeOf(queue.status()), queue.status(), out);
+      SetShareError(GroupCodeOf(queue.status()), queue.status(), out);
       if (!queue.ok()) return;
       if (!topics->has_value()) return ListAllStarts(queue->partitions, out);
       ListAskedStarts(*context, *caller, *topics, queue->partitions, out);
@@ -102,9 +101,8 @@ template <class Response>
 bool MayChangeQueue(const Call& call, Operation operation, const std::string& queue,
                     Response* response) {
   absl::Status status = call.context->groups->Authorize(call, operation, queue);
-  status.Update(CheckQueuesAvailable(*call.context->service));
   status.Update(CheckShareId("group", queue));
-  SetShareError(QueueCodeOf(status), status, response);
+  SetShareError(GroupCodeOf(status), status, response);
   return status.ok();
 }
 
@@ -116,7 +114,7 @@ void ResetQueue(const Call& call, ResetQueueCommand command, std::shared_ptr<Res
   response->error_code = kAskAgain;
   command.reply = [response = std::move(response),
                    entries = std::move(entries)](const absl::StatusOr<QueueOutline>& queue) {
-    SetShareError(QueueCodeOf(queue.status()), queue.status(), response.get());
+    SetShareError(GroupCodeOf(queue.status()), queue.status(), response.get());
     for (Entry* entry : entries) entry->error_code = response->error_code;
   };
   call.context->service->queue_admin->Reset(call, std::move(command));

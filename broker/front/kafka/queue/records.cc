@@ -54,9 +54,7 @@ std::optional<ShareRefusal> CheckMember(const Call& call, Request& request) {
   status.Update(CheckShareId("group", *request.group_id));
   status.Update(CheckShareId("member", *request.member_id));
   if (status.ok()) return std::nullopt;
-  const bool is_too_old = ReasonOf(status) == Reason::kUnsupportedVersion;
-  return ShareRefusal{is_too_old ? ErrorCode::kUnsupportedVersion : CodeOf(status),
-                      MessageOf(status)};
+  return ShareRefusal{CodeOf(status), MessageOf(status)};
 }
 
 // Sets `session`, and counts the request in it.

@@ -11,8 +11,6 @@ void AddShareMemberHandlers(std::vector<Handler>* handlers);
 void AddShareRecordHandlers(std::vector<Handler>* handlers);
 void AddShareOffsetHandlers(std::vector<Handler>* handlers);
 
-// Kafka's error code for an error of a queue's coordinator.
-ErrorCode QueueCodeOf(const absl::Status& status);
 // kInvalidArgument unless the id of a group or a member can be stored.
 absl::Status CheckShareId(const char* of_what, const std::string& id);
 

@@ -28,8 +28,6 @@ const Buffer& BatchOf(const ProduceRequest::PartitionData& data) {
 // For a batch that went through its transaction's coordinator.
 ErrorCode TransactionalCodeOf(const absl::Status& status, int16_t version) {
   switch (ReasonOf(status)) {
-    case Reason::kUnsupportedVersion:
-      return TransactionCodeOf(status);
     case Reason::kInvalidTransactionState:
       return version >= kProduceAbortableFrom ? ErrorCode::kTransactionAbortable
                                               : ErrorCode::kInvalidTxnState;

@@ -182,8 +182,6 @@ void InitTransactionalProducer(const Call& call, InitProducerIdRequest request,
 ErrorCode TransactionCodeOf(const absl::Status& status, bool knows_fenced) {
   if (status.ok() || absl::IsPermissionDenied(status)) return CodeOf(status);
   switch (ReasonOf(status)) {
-    case Reason::kUnsupportedVersion:  // the feature level; every client reports this code at once
-      return ErrorCode::kTransactionalIdAuthorizationFailed;
     case Reason::kInvalidArgument:
       return NumberIn(status, "timeout_ms_max") >= 0 ? ErrorCode::kInvalidTransactionTimeout
                                                      : ErrorCode::kInvalidRequest;

@@ -16,13 +16,10 @@ TEST_F(KafkaMembersTest, AnInstanceIdStaysWithItsMemberAcrossALoad) {
   };
   ASSERT_TRUE(send("a", kJoinEpoch).ok());
   Load();
-  EXPECT_TRUE(send("b", kJoinEpoch).ok()) << "an older coordinator might have seen it leave";
-  topics_.Finalize();
+  EXPECT_EQ(RefusalOf(send("b", kJoinEpoch)), Refusal::kInstanceInUse);
+  ASSERT_TRUE(send("a", kLeaveForNowEpoch).ok());
   Load();
-  EXPECT_EQ(RefusalOf(send("c", kJoinEpoch)), Refusal::kInstanceInUse);
-  ASSERT_TRUE(send("b", kLeaveForNowEpoch).ok());
-  Load();
-  EXPECT_TRUE(send("c", kJoinEpoch).ok());
+  EXPECT_TRUE(send("b", kJoinEpoch).ok());
 }
 
 TEST_F(KafkaMembersTest, TheMajorityElectsACommonProtocol) {

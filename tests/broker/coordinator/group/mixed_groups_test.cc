@@ -75,20 +75,6 @@ class MixedGroupsTest : public KafkaMembersTest {
   }
 };
 
-TEST_F(MixedGroupsTest, BelowTheFeatureLevelTheRefusalNamesIt) {
-  topics_ = TestTopics();
-  topics_.Create("t", 2);
-  Found();
-  ExpectNoUpgrade("from feature level 22 on");
-  log_.clear();
-  Load();
-  ASSERT_TRUE(Send("new").ok());
-  EXPECT_EQ(RefusalOf(Join("a", Joining().profile.protocols)->status()), Refusal::kOtherProtocol);
-  topics_.Finalize();
-  core_->SetTopics(topics_.image(), {});
-  EXPECT_TRUE(Join("a", Joining().profile.protocols)->ok());
-}
-
 TEST_F(MixedGroupsTest, OnlyPlainConsumersAreUpgraded) {
   ClassicJoinCommand connect = Joining();
   connect.protocol_type = "connect";

@@ -45,7 +45,7 @@ class TestTopics {
   void Delete(const std::string& name) {
     Run(metadata::DeleteTopicCommand{.name = name, .purge = true});
   }
-  // Settings of groups and the list of deleted topics need it.
+  // The image lists deleted topics only once it has a feature level.
   void Finalize() { Run(metadata::RaiseFeatureLevelCommand{}); }
   void Configure(const std::string& group, metadata::ConfigValues values) {
     Run(metadata::UpdateConfigCommand{.set = std::move(values), .group = group});

@@ -274,14 +274,6 @@ TEST_F(TransactionCoreTest, AnUnconfirmedClockShowsNoAbsurdAgeAndEndsNothing) {
   }
 }
 
-TEST_F(TransactionCoreTest, AnUnconfirmedTimeWaitsForItsFeatureLevel) {
-  now.may_age = stores_unconfirmed_times = false;
-  Open();
-  Pass(7s);
-  Load();
-  EXPECT_EQ(Got(Describe()).age, 0s);
-}
-
 // KAFKA-8803
 TEST_F(TransactionCoreTest, AWrongClockNeitherStopsNorAbortsATransaction) {
   const ProducerPair producer = Open();

@@ -40,7 +40,6 @@ class TransactionRig {
     seams.deliver = [this](const std::string& id, const MarkerOrder& order) {
       sent.push_back({id, order});
     };
-    seams.stores_unconfirmed_times = [this] { return stores_unconfirmed_times; };
     core = std::make_unique<TransactionCoordinator>(options_, seams);
     for (const auto& [key, value] : log) CATAMARAN_CHECK(core->Replay(key, value).ok(), key);
     core->FinishLoading(nullptr, now);
@@ -87,7 +86,6 @@ class TransactionRig {
   std::map<std::string, std::optional<std::string>> log;
   std::vector<Sent> sent;
   bool has_producer_ids = true;
-  bool stores_unconfirmed_times = true;
   // Otherwise an append fails, and the next coordinator is loaded.
   bool can_store = true;
   bool failed_append_is_stored = false;

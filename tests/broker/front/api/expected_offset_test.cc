@@ -13,8 +13,7 @@ namespace {
 
 class ExpectedOffsetTest : public testing::Test {
  protected:
-  void Start(int32_t feature_level = metadata::kFeatureLevelOfTables) {
-    broker_.controller_limits.first_feature_level = feature_level;
+  void Start() {
     ASSERT_TRUE(broker_.Start().ok());
     ASSERT_TRUE(broker_.CreateTopic("t", 2, {{"max.message.bytes", "2000"}}).ok());
   }
@@ -114,19 +113,6 @@ TEST_F(ExpectedOffsetTest, ItNeedsAPartitionAnOffsetAnAnswerAndNoTransaction) {
   append.set_acks(v1::ACKS_NONE);
   AddBatch(0, 0, &append);
   EXPECT_THAT(AppendBatches(append), testing::ElementsAre("INVALID_ARGUMENT"));
-  EXPECT_EQ(End(), 0);
-}
-
-TEST_F(ExpectedOffsetTest, ItWaitsForItsFeatureLevel) {
-  Start(metadata::kFeatureLevelOfTables - 1);
-  const absl::Status refused = broker_.Produce(Expecting(0)).status();
-  EXPECT_EQ(ReasonOf(refused), Reason::kUnsupportedVersion);
-  EXPECT_THAT(std::string(refused.message()), testing::HasSubstr("finalize-upgrade"));
-  v1::AppendBatchesRequest append;
-  AddBatch(0, 0, &append);
-  AddBatch(1, 0, &append);
-  append.mutable_batches(1)->clear_expected_offset();
-  EXPECT_THAT(AppendBatches(append), testing::ElementsAre("UNSUPPORTED_VERSION", "stored at 0"));
   EXPECT_EQ(End(), 0);
 }
 

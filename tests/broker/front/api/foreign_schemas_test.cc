@@ -5,12 +5,13 @@
 #include <vector>
 
 #include "base/text.h"
+#include "broker/security/scram.h"
 #include "broker/service/schemas/drafts.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "metadata/image/schema_rules.h"
+#include "schema/wire.h"
 #include "tests/broker/sim_broker.h"
-#include "tests/metadata/metadata_fixture.h"
 
 namespace catamaran::broker {
 namespace {
@@ -26,10 +27,7 @@ class ForeignSchemasTest : public testing::Test {
       message TagsEntry { option map_entry = true; string key = 1; string value = 2; }
       message Sold { int32 price = 1; } message Scrapped { int32 weight = 1; } })";
 
-  void SetUp() override {
-    ASSERT_TRUE(broker_.Start().ok());
-    ASSERT_TRUE(old_.Run(metadata::RaiseFeatureLevelCommand{metadata::kFeatureLevelOfQueues}).ok());
-  }
+  void SetUp() override { ASSERT_TRUE(broker_.Start().ok()); }
 
   static v1::Schema SchemaOf(std::string text) {
     v1::Schema made;
@@ -86,16 +84,24 @@ class ForeignSchemasTest : public testing::Test {
   }
 
   // As a broker of version 0.3 registers it.
-  void RegisterBeforeUpgrade(const std::string& subject, const std::string& text, bool normalize) {
-    SchemaDraft draft = {.subject = subject, .normalize = normalize};
+  void RegisterBeforeUpgrade(const std::string& subject, const std::string& text) {
+    const auto fingerprint = [](const std::string& printed) {
+      const std::string format(1, static_cast<char>(schema::Format::kProtobuf));
+      return Digest(ScramHash::kSha256, Cat(format, printed.size(), ":", printed, "0:0:"));
+    };
+    const ParsedSchema parsed =
+        schema::Parse({schema::Format::kProtobuf, text, {}, schema::Grammar::kOriginal}).value();
+    SchemaDraft draft = {.subject = subject};
     draft.schema.format = schema::Format::kProtobuf;
-    draft.schema.text = text;
-    ASSERT_TRUE(CompleteDraft(*old_.image(), false, &draft).value().as_new.ok());
+    draft.schema.text = parsed->Text();
+    draft.schema.fingerprint = fingerprint(parsed->Text());
+    draft.schema.normalized_fingerprint = fingerprint(parsed->NormalizedText());
+    draft.schema.guid = std::string(schema::kGuidBytes, 'g');
+    draft.basis = metadata::BasisOf(broker_.metadata().image()->schemas(), subject);
     ASSERT_TRUE(broker_.Submit(draft).ok());
   }
 
   SimBroker broker_{1};
-  metadata::Machine old_;
 };
 
 TEST_F(ForeignSchemasTest, ReadersCountNestedMessagesAsTheirWriterDid) {
@@ -124,7 +130,7 @@ TEST_F(ForeignSchemasTest, ALookUpFindsAFileThatSomebodyElseHasRegistered) {
 }
 
 TEST_F(ForeignSchemasTest, ASchemaWithAMapKeepsItsIdOverTheUpgrade) {
-  RegisterBeforeUpgrade("cars-value", kFromJava, /*normalize=*/false);
+  RegisterBeforeUpgrade("cars-value", kFromJava);
   const std::string before = TextOf(1);
   EXPECT_THAT(before, testing::StartsWith("syntax = \"proto3\";\n\nmessage Car {\n  map<"));
   for (const bool normalize : {false, true}) {
@@ -187,19 +193,6 @@ TEST_F(ForeignSchemasTest, AnInvalidDefaultNeedsAnImportOrTheSetting) {
   EXPECT_EQ(Find("old", flawed), 7);
   EXPECT_EQ(Register("old", flawed), 7);
   EXPECT_EQ(Register("new", flawed), -42201);
-}
-
-TEST_F(ForeignSchemasTest, WhatOlderBrokersCantReadWaitsForTheFeatureLevel) {
-  const auto reason = [&](const std::string& text, int32_t id) {
-    SchemaDraft draft = {"s"};
-    draft.schema.id = id;
-    draft.schema.text = SchemaOf(text).text();
-    return ReasonOf(CompleteDraft(*old_.image(), false, &draft).value().as_new);
-  };
-  const std::string flawed = "{'type':'fixed','name':'a-b','size':1}";
-  EXPECT_EQ(reason("'int' // one", 0), Reason::kUnsupportedVersion);
-  EXPECT_EQ(reason(flawed, 7), Reason::kUnsupportedVersion);
-  EXPECT_EQ(reason(flawed, 0), Reason::kInvalidSchema);
 }
 
 }  // namespace

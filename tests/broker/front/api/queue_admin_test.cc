@@ -453,36 +453,6 @@ TEST_F(QueueAdminTest, AuditsChangesButNotChecks) {
                           "User:ANONYMOUS delete_queue group 'mail' (): OK"));
 }
 
-// New clusters begin at the highest level. Metadata that was never started has none.
-TEST_F(QueueAdminTest, IsRefusedBelowItsFeatureLevel) {
-  sim::SimNode host(broker_.world, "old");
-  const auto executor = host.MakeExecutor("metadata");
-  const auto pool = host.MakeIoPool();
-  metadata::SimMember member(1, "old", 1);
-  const auto transport = broker_.network.MakeTransport(member.host);
-  metadata::MetadataService old(Random(1),
-                                member.Options(host, transport.get(), executor.get(), pool.get()));
-  ServiceContext context = broker_.node().context();
-  context.metadata = &old;
-  QueueAdmin service(&context, &broker_.node().groups());
-  context.queue_admin = &service;
-  Admin api(&context);
-  const std::string before = StoredStateOf(broker_);
-  for (const std::string& outcome :
-       {Outcome(Ask(&api, &Admin::CreateQueue, kMail)), Outcome(Ask(&api, &Admin::ListQueues, "")),
-        Outcome(Ask(&api, &Admin::DescribeQueue, "queue: 'mail'")),
-        Outcome(Ask(&api, &Admin::DeleteQueue, "queue: 'mail'")),
-        Outcome(Ask(&api, &Admin::RedriveQueue, "queue: 'mail'")),
-        Outcome(Ask(&api, &Admin::ResetQueue, "queue: 'mail' starts { topic: 'jobs' }")),
-        Outcome(broker_.Await<QueueHeartbeatAnswer>([&](auto reply) {
-          service.Heartbeat({}, {.group = "mail", .reply = std::move(reply)});
-        }))}) {
-    EXPECT_EQ(outcome, "UNSUPPORTED_VERSION");
-  }
-  EXPECT_EQ(StoredStateOf(broker_), before);
-  host.Kill();
-}
-
 TEST_F(QueueAdminTest, TheWatchFollowsQueuesAndStoresNothingForIdleOnes) {
   ASSERT_EQ(Create(kMail), "OK");
   ASSERT_EQ(Work("REJECT"), 0);

@@ -122,15 +122,10 @@ TEST_F(QueueJobsTest, AResetToADescribedPositionRepeatsNothing) {
   EXPECT_EQ(Work(), 1);
 }
 
-TEST(NewQueueTest, ObeysNoHeadersBeforeTheUpgradeIsFinalized) {
-  constexpr int32_t kBefore = metadata::kFeatureLevelOfJobs - 1;
-  NewQueue queue = {"q", {"jobs"}};
-  EXPECT_FALSE(SettingsOfNewQueue(queue, {}, kBefore).value().contains("share.times"));
-  queue.configs = {{"share.times", "off"}};
-  EXPECT_FALSE(SettingsOfNewQueue(queue, {}, kBefore).value().contains("share.times"));
-  queue.configs = {{"share.delay.ms", "5"}};
-  EXPECT_EQ(ReasonOf(SettingsOfNewQueue(queue, {}, kBefore).status()), Reason::kUnsupportedVersion);
-  EXPECT_EQ(SettingsOfNewQueue(queue, {}, kBefore + 1).value().at("share.times"), "headers");
+TEST(NewQueueTest, ObeysHeadersBeforeTheUpgradeIsFinalized) {
+  const NewQueue queue = {"q", {"jobs"}};
+  EXPECT_EQ(SettingsOfNewQueue(queue, {}, metadata::kFeatureLevelMin).value().at("share.times"),
+            "headers");
 }
 
 }  // namespace

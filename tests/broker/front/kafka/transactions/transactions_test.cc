@@ -37,7 +37,6 @@ TEST_F(KafkaTest, FindCoordinatorCreatesTheTopicOfTransactions) {
 TEST(TransactionCodeTest, OnlyARefusalGetsACodeThatClientsDoNotRetry) {
   using enum ErrorCode;
   const auto code = [](Reason reason) { return TransactionCodeOf(MakeError(reason, "")); };
-  EXPECT_EQ(code(Reason::kUnsupportedVersion), kTransactionalIdAuthorizationFailed);
   for (const Reason reason :
        {Reason::kInternal, Reason::kOutcomeUnknown, Reason::kCancelled, Reason::kStorageFailed,
         Reason::kStorageFull, Reason::kNotEnoughReplicas, Reason::kOverloaded,
