@@ -7,8 +7,8 @@ namespace catamaran::broker {
 ClockJudge::ClockJudge(ClockLimits limits, MonotonicTime now, TimestampMs wall,
                        std::optional<TimestampMs> believed)
     : limits_(limits), looked_(now), looked_wall_(wall) {
-  const bool is_near = believed.has_value() && wall - *believed <= ToMillis(limits.gap);
-  settled_ = now + (is_near ? limits.settle : limits.settle_after_gap);
+  const bool is_near = believed.has_value() && wall - *believed <= ToMillis(limits.leap);
+  settled_ = now + (is_near ? limits.settle : limits.settle_after_leap);
 }
 
 bool ClockJudge::Look(MonotonicTime now, TimestampMs wall) {
@@ -17,7 +17,7 @@ bool ClockJudge::Look(MonotonicTime now, TimestampMs wall) {
   looked_wall_ = wall;
   if (std::abs(step) <= ToMillis(limits_.tolerance)) return false;
   settled_ = std::max(
-      settled_, now + (step > ToMillis(limits_.gap) ? limits_.settle_after_gap : limits_.settle));
+      settled_, now + (step > ToMillis(limits_.leap) ? limits_.settle_after_leap : limits_.settle));
   trusted_ = false;
   // The readings are from before the clock was changed.
   asked_yet_ = is_compared_ = false;

@@ -24,9 +24,9 @@ struct ClockLimits {
   Duration tolerance = std::chrono::minutes(5);
   // After a start, nothing is deleted by age for this long, so that the clock can be set.
   Duration settle = std::chrono::minutes(10);
-  // Used instead of `settle` if the clock is more than `gap` past the last believed time.
-  Duration settle_after_gap = std::chrono::hours(1);
-  Duration gap = std::chrono::hours(24);
+  // Used instead of `settle` if the clock is more than `leap` past the last believed time.
+  Duration settle_after_leap = std::chrono::hours(1);
+  Duration leap = std::chrono::hours(24);
   // How often the other brokers are asked, and how long their answers count.
   Duration round_interval = std::chrono::seconds(30);
   Duration first_round_interval = std::chrono::seconds(1);  // while no other broker has answered

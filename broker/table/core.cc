@@ -16,7 +16,7 @@ TableCore::Learned TableCore::Learn(LogStretch stretch, MonotonicTime now) {
   const bool was_whole = is_whole();
   // A record is missing because a later one has replaced it. Until that is read, too, the key has
   // an older value or none.
-  if (stretch.has_gaps) whole_at_ = std::max(whole_at_, bounds_.stable_end);
+  if (stretch.lacks_records) whole_at_ = std::max(whole_at_, bounds_.stable_end);
   for (TableRecord& record : stretch.records) {
     if (record.id.has_value()) {
       ids_.ForgetBelow(record.ids_from);

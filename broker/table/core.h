@@ -24,8 +24,8 @@ struct LogBounds {
 struct LogStretch {
   std::vector<TableRecord> records;
   Offset next{0};
-  bool has_gaps = false;  // compaction has removed some records of it
-  LogBounds bounds;       // after the read
+  bool lacks_records = false;  // compaction has removed some records of it
+  LogBounds bounds;            // after the read
 };
 
 // The state that a partition's committed log gives. Only the log changes its keys: a TableRound

@@ -130,7 +130,7 @@ void GroupCoordinator::SetTopics(metadata::ImageRef image, const std::vector<Top
 
 void GroupCoordinator::Tick(const Times& now) {
   expiry_.HandleClockStep(now);
-  const Duration unheard = std::max(Duration(0), now.mono - ticked_ - kTickGapMax);
+  const Duration unheard = std::max(Duration(0), now.mono - ticked_ - kTickPauseMax);
   ticked_ = now.mono;
   // A copy, since the loop removes members.
   for (const std::string& name : std::set<std::string>(table_.live)) {
@@ -147,8 +147,8 @@ Duration GroupCoordinator::tick_interval() const {
 }
 
 void GroupCoordinator::RemoveLateMembers(const std::string& name, const Times& now) {
-  // After a longer gap, the next tick gives them more time.
-  if (now.mono - ticked_ > kTickGapMax) return;
+  // After a longer pause, the next tick gives them more time.
+  if (now.mono - ticked_ > kTickPauseMax) return;
   if (table_.live.contains(name)) sessions_.TickGroup(*table_.Find(name), Duration(0), now);
   table_.queues->TickQueue(name, Duration(0), now);
 }

@@ -77,12 +77,12 @@ void MemberSessions::TickGroup(Group& group, Duration unheard, const Times& now)
   }
   std::vector<std::string> out;
   for (auto& [id, member] : group.consumers()->members) {
-    const Duration gap = std::min(unheard, now.mono - member.heard);
-    member.session_end = member.session_end + gap;
-    if (member.revoke_end != kNever) member.revoke_end = member.revoke_end + gap;
+    const Duration extension = std::min(unheard, now.mono - member.heard);
+    member.session_end = member.session_end + extension;
+    if (member.revoke_end != kNever) member.revoke_end = member.revoke_end + extension;
     MonotonicTime end = std::min(member.session_end, member.revoke_end);
     if (member.classic.has_value() && member.classic->deadline != kNever) {
-      member.classic->deadline = member.classic->deadline + gap;
+      member.classic->deadline = member.classic->deadline + extension;
       end = std::min(end, member.classic->deadline);
     }
     if (end <= now.mono) {

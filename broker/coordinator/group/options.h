@@ -61,6 +61,6 @@ inline constexpr Duration kTickInterval = std::chrono::milliseconds(100);
 inline constexpr Duration kIdleTickInterval = std::chrono::seconds(20);
 // If the time between two ticks is longer, the excess doesn't count for timeouts, because no
 // heartbeat could arrive in it.
-inline constexpr Duration kTickGapMax = std::chrono::seconds(1);
+inline constexpr Duration kTickPauseMax = std::chrono::seconds(1);
 
 }  // namespace catamaran::broker

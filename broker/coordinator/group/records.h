@@ -14,7 +14,7 @@
 
 namespace catamaran::broker {
 
-// Persisted, never renumber. 5 is reserved for a history of commits. QueueRecordType has 6 to 9.
+// Persisted, never renumber. 5 is reserved for past commits. QueueRecordType has 6 to 9.
 enum class GroupRecordType : uint8_t {
   kMark = 0,  // proves that its writer still led the partition; has no value
   kOffset = 1,

@@ -102,7 +102,7 @@ void LedPartition::LockRecords(const LogWindow& window, Offset offset, PendingAc
   if (before > 0 && pending.bytes > pending.request.bytes_max) return;
   // Compaction can have removed records that were locked when the window came.
   const LogExtents log = record ? window.extents() : window.ExtentsOf(batch);
-  if (!record && (!has_batch || window.is_narrow()) && window.has_gaps())
+  if (!record && (!has_batch || window.is_narrow()) && window.has_thinned_batch())
     session_.core->Verify(log);
   session_.core->Acquire(pending.request.holder, log, offset, record ? offset + 1 : log.to,
                          now_.mono, &pending.allowance, &out->ranges);

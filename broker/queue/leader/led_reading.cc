@@ -207,7 +207,7 @@ void LedPartition::OnRead(Offset offset, Purpose purpose, const absl::Status& st
     window->Narrow(offset, EndOfReady(session_.core->runs(), offset, window->extents().to));
   const bool keeps_records =
       purpose == Purpose::kDeadLetters || (IsForDelivery(purpose) && demands_records_);
-  const bool decodes = keeps_records || window->has_gaps() || window->is_narrow() ||
+  const bool decodes = keeps_records || window->has_thinned_batch() || window->is_narrow() ||
                        config_->orders_by_key || config_->jobs.any();
   if (!decodes) return OnWindow(offset, purpose, std::move(window));
   struct Decoding {

@@ -119,8 +119,8 @@ class QueuePartitionCore {
   void Truncate(Offset end);
   // Drops the records below `log_start`, except locked and dying ones.
   void DeleteBefore(Offset log_start);
-  // Finishes the offsets without a record: markers, aborted records, and compaction's gaps, which
-  // count as deleted.
+  // Finishes the offsets without a record: markers, aborted records, and those that compaction has
+  // removed, which count as deleted.
   void Verify(const LogExtents& log);
   // The offset where Learn can continue. Returns nullopt if only new records are left to learn, and
   // a limit is reached, there is an obstacle, or `begins_new` is false.

@@ -115,9 +115,10 @@ void QueuePartitionCore::Learn(const LogExtents& log, bool begins_new) {
   }
   if (NextToLearn(begins_new) != next_ || next_ < log.from || next_ >= log.to) return;
   Offset learned = log.to;
-  Offset gap = next_;  // where the offsets without a record begin
+  Offset empty_from = next_;  // where the offsets without a record begin
   for (const Extent& extent : log.From(next_)) {
-    CountDeleted(CompactedIn(log, std::exchange(gap, extent.end), extent.first), extent.first);
+    CountDeleted(CompactedIn(log, std::exchange(empty_from, extent.end), extent.first),
+                 extent.first);
     RecordRun rest = {std::max(extent.first, next_),
                       extent.end,
                       {.key = has_keys ? extent.key : KeyHash::kUnknown}};
@@ -129,7 +130,7 @@ void QueuePartitionCore::Learn(const LogExtents& log, bool begins_new) {
       break;
     }
   }
-  CountDeleted(CompactedIn(log, gap, learned), learned);
+  CountDeleted(CompactedIn(log, empty_from, learned), learned);
   keyed_end_ = next_ = learned;
 }
 

@@ -49,7 +49,7 @@ LogWindow::LogWindow(Offset from, const storage::ReadResult& data, bool shows_co
       if (shows_compaction && IsThinned(header))
         thinned_.push_back({header.base_offset, header.next_offset()});
       if (header.record_count == 0) continue;
-      has_gaps_ |= header.record_count <= header.last_offset_delta;
+      has_thinned_batch_ |= header.record_count <= header.last_offset_delta;
       is_compressed_ |= header.codec() != Codec::kNone;
       batches_.push_back({header, run.Sub(begin, header.size_bytes())});
       Extend({header.base_offset, header.next_offset()});

@@ -26,8 +26,8 @@ class LogWindow {
   // Only with `shows_compaction` does it set LogExtents::thinned.
   LogWindow(Offset from, const storage::ReadResult& data, bool shows_compaction = false);
 
-  // Whether compaction has left gaps in a batch. If so, extents() is wrong until Decode.
-  bool has_gaps() const { return has_gaps_; }
+  // Whether compaction has removed records within a batch. If so, extents() is wrong until Decode.
+  bool has_thinned_batch() const { return has_thinned_batch_; }
   bool is_decoded() const { return is_decoded_; }
   bool is_quick_to_decode() const;
   // Before Decode: leaves out all records but those from `from` to before `to`.
@@ -65,7 +65,7 @@ class LogWindow {
   std::vector<Extent> extents_;
   std::vector<Extent> thinned_;
   int64_t bytes_ = 0;
-  bool has_gaps_ = false;
+  bool has_thinned_batch_ = false;
   bool is_compressed_ = false;
   bool is_decoded_ = false;
   bool is_narrow_ = false;

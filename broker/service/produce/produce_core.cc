@@ -69,7 +69,7 @@ void ProduceCore::Add(Message message, MonotonicTime now) {
     EndAfterAll(
         MakeError(Reason::kInvalidArgument,
                   absl::StrCat("The next message must have the id ", next_message_id_, ", not ", id,
-                               ". Number the messages without gaps."),
+                               ". Number the messages consecutively."),
                   {{"field", "send.message_id"}, {"expected", absl::StrCat(next_message_id_)}}),
         now);
   }

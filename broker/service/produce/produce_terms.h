@@ -37,9 +37,9 @@ absl::StatusOr<ProduceTerms> CheckOpen(const ServiceContext& context, const Call
 // Whether a broker with newer metadata might accept the `open` that CheckOpen rejected.
 bool MightBeOutdated(const absl::Status& rejection);
 
-// A session's sequences have no gaps. So a sequence below the expected one belongs to a batch that
-// was stored, but too long ago for the partition to remember its offsets. A batch that reaches past
-// the expected sequence is another one.
+// A session's sequences are consecutive. So a sequence below the expected one belongs to a batch
+// that was stored, but too long ago for the partition to remember its offsets. A batch that reaches
+// past the expected sequence is another one.
 bool WasStoredBefore(const absl::Status& status, int64_t records);
 
 }  // namespace catamaran::broker

@@ -39,12 +39,12 @@ struct BatchToPermit {
 
 // A leader that was replaced lacks the batches that its successor has stored. So a wrong sequence,
 // at which the producer aborts, counts only once the controller has confirmed the leader.
-void ConfirmGaps(metadata::MetadataService* metadata, std::vector<BatchToPermit> gaps,
-                 AppendAnswer answer, Reply<AppendAnswer> reply) {
-  metadata->Refresh([metadata, gaps = std::move(gaps), answer = std::move(answer),
+void ConfirmOutOfOrder(metadata::MetadataService* metadata, std::vector<BatchToPermit> refused,
+                       AppendAnswer answer, Reply<AppendAnswer> reply) {
+  metadata->Refresh([metadata, refused = std::move(refused), answer = std::move(answer),
                      reply = std::move(reply)](bool is_current) mutable {
     const metadata::ImageRef image = metadata->image();
-    for (const BatchToPermit& batch : gaps) {
+    for (const BatchToPermit& batch : refused) {
       const metadata::PartitionState* const state = image->FindPartition(batch.key.second);
       if (is_current && state != nullptr && state->leader_epoch == batch.holder.leader_epoch)
         continue;
@@ -64,16 +64,16 @@ Reply<AppendAnswer> CheckingRefusals(metadata::MetadataService* metadata,
                                      Reply<AppendAnswer> reply) {
   return [metadata, manager = std::move(manager), batches = std::move(batches),
           reply = std::move(reply)](absl::StatusOr<AppendAnswer> answer) mutable {
-    std::vector<BatchToPermit> gaps;
+    std::vector<BatchToPermit> refused;
     for (const BatchToPermit& batch : batches) {
       if (!answer.ok() || !batch.number || (*answer)[batch.index].ok()) continue;
       const Reason reason = ReasonOf((*answer)[batch.index].status());
       if (reason == Reason::kTransactionPending)
         manager->permits().Remove(batch.key, *batch.number);
-      if (reason == Reason::kOutOfOrderSequence) gaps.push_back(batch);
+      if (reason == Reason::kOutOfOrderSequence) refused.push_back(batch);
     }
-    if (gaps.empty()) return reply(std::move(answer));
-    ConfirmGaps(metadata, std::move(gaps), *std::move(answer), std::move(reply));
+    if (refused.empty()) return reply(std::move(answer));
+    ConfirmOutOfOrder(metadata, std::move(refused), *std::move(answer), std::move(reply));
   };
 }
 

@@ -27,7 +27,7 @@ LogBounds BoundsOf(const PartitionView& view) {
 }
 
 // Whether some offsets from `next` up to the end of `data` have no record.
-bool HasGaps(const storage::ReadResult& data, Offset next) {
+bool LacksRecords(const storage::ReadResult& data, Offset next) {
   for (const Buffer& run : data.batches_runs) {
     for (std::string_view rest = run.view(); !rest.empty();) {
       const absl::StatusOr<BatchHeader> header = ParseBatchHeader(rest);
@@ -116,7 +116,7 @@ absl::StatusOr<LedTable::Decoded> LedTable::Decode(const ReadOutcome& outcome, O
       reads_headers ? WalkedHeaders::kUnlessTooMany : WalkedHeaders::kNone};
   CATAMARAN_ASSIGN_OR_RETURN(const WalkEnd end, WalkRecords(outcome.data, limits, add));
   stretch.next = end.offset;
-  stretch.has_gaps = HasGaps(outcome.data, from);
+  stretch.lacks_records = LacksRecords(outcome.data, from);
   stretch.bounds = BoundsOf(outcome.view);
   decoded.epoch = end.epoch;
   decoded.unstable_producer = outcome.view.unstable_producer;

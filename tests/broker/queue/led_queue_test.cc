@@ -134,7 +134,7 @@ TEST_F(LedQueueTest, OrderByKeyLooksOnlySoFarAhead) {
   EXPECT_EQ(Get(1, 9), Cat(kWaitingRecordsMax + 1));
 }
 
-TEST_F(LedQueueTest, FinishesAbortedRecordsAndCompactionsGapsItself) {
+TEST_F(LedQueueTest, FinishesAbortedAndCompactedRecordsItself) {
   Configure({{"share.isolation.level", "read_committed"}});
   Write({"a"});
   Write({"b", "c"}, {.producer_id = ProducerId(7),

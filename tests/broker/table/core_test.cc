@@ -266,7 +266,7 @@ TableRecord RecordAt(int64_t offset, std::string key, std::optional<std::string>
   return {std::move(key), {std::move(value), Offset(offset), Offset(offset)}};
 }
 
-TEST(TableLoad, AfterAGapItIsWholeOnlyAtTheEndThatThisReadTold) {
+TEST(TableLoad, AfterRemovedRecordsItIsWholeOnlyAtTheEndThatThisReadTold) {
   TableCore core({}, BoundsUpTo(2));
   const auto learn = [&](LogStretch stretch) { (void)core.Learn(std::move(stretch), {}); };
   // Key a was at offset 0, and has been written again since.

@@ -45,7 +45,7 @@ absl::StatusOr<AdminCommand> PlanCreation(const CreateTopicsRequest::Topic& topi
     const auto index = static_cast<size_t>(assignment.partition_index);
     if (index >= command.assignments.size()) {
       return MakeError(Reason::kInvalidArgument,
-                       "The assigned partitions must be numbered from 0, without gaps.");
+                       "The assigned partitions must be numbered consecutively from 0.");
     }
     command.assignments[index] = ToBrokerIds(assignment.broker_ids);
   }

@@ -9,7 +9,7 @@
 namespace catamaran::broker::kafka {
 namespace {
 
-// By Kafka's number. 0 is a gap: the client found no record at that offset.
+// By Kafka's number. 0 is Kafka's GAP: the client found no record at that offset.
 constexpr Verdict kVerdictOfType[] = {Verdict::kAccept, Verdict::kAccept, Verdict::kRelease,
                                       Verdict::kReject, Verdict::kRenew};
 

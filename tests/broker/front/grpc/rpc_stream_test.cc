@@ -115,7 +115,7 @@ TEST(RpcStreamTest, PipelinedAppendsAndAFollowingReader) {
       if (response.data().batches().empty()) continue;
       absl::StatusOr<BatchHeader> header = ParseBatchHeader(response.data().batches());
       ASSERT_TRUE(header.ok());
-      EXPECT_EQ(header->base_offset.value(), next) << "no gap";
+      EXPECT_EQ(header->base_offset.value(), next) << "consecutive";
       next = response.data().next_offset();
       v1::FetchStreamRequest credit;
       credit.set_add_credit_bytes(static_cast<int64_t>(response.data().batches().size()));

@@ -148,7 +148,7 @@ TEST_F(KafkaTransactionsTest, ABatchBehindARejectedFirstOneIsNotStored) {
   EXPECT_EQ(OffsetAt(-1), 0);
 }
 
-TEST_F(KafkaTransactionsTest, ALeaderThatMightBeReplacedReportsNoGap) {
+TEST_F(KafkaTransactionsTest, ALeaderThatMightBeReplacedReportsNoWrongSequence) {
   Add();
   EXPECT_EQ(Write(kOldProduce, "a", 0), kNone);
   EXPECT_EQ(Write(kOldProduce, "c", 2), kOutOfOrderSequenceNumber);
