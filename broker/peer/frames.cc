@@ -10,7 +10,7 @@
 namespace catamaran::broker {
 namespace {
 
-// Never renumbered. 1 to 3 are reserved.
+// Never renumbered. 1 to 3, 12 and 13 are reserved.
 enum class Kind : uint8_t {
   kHeartbeat = 4,
   kFollowRequest = 5,
@@ -20,8 +20,6 @@ enum class Kind : uint8_t {
   kSessionEnd = 9,
   kProducersRequest = 10,
   kProducersAnswer = 11,
-  kRepairRequest = 12,
-  kRepairAnswer = 13,
   kLogDigest = 14,
   kRebuildRequest = 15,
   kRebuildAnswer = 16,
@@ -120,14 +118,6 @@ void WriteBody(const TopicPartitionId& at, const CopiedBatches& body, Writer& ou
     out.Begin(body.as_fed ? Kind::kBatchesAsFed : Kind::kCopiedBatches, at, body.session);
   }
   out.At(body.high_watermark).At(body.log_start).At(body.sync_before);
-  WriteRuns(body.binding, body.runs, out);
-}
-void WriteBody(const TopicPartitionId& at, const RepairRequest& body, Writer& out) {
-  out.Begin(Kind::kRepairRequest, at, body.session);
-  out.At(body.from);
-}
-void WriteBody(const TopicPartitionId& at, const RepairAnswer& body, Writer& out) {
-  out.Begin(Kind::kRepairAnswer, at, body.session);
   WriteRuns(body.binding, body.runs, out);
 }
 void WriteBody(const TopicPartitionId& at, const BatchRequest& body, Writer& out) {
@@ -301,14 +291,6 @@ PeerMessage ReadPeerMessage(Kind kind, const Buffer& frame, ByteReader& in) {
     case Kind::kDatedBatches:
       message.body = ReadCopies(kind, session, frame, in);
       return message;
-    case Kind::kRepairRequest:
-      message.body = RepairRequest{session, ReadOffset(in)};
-      return message;
-    case Kind::kRepairAnswer: {
-      const auto binding = in.ReadBigEndian<uint32_t>();
-      message.body = RepairAnswer{session, binding, ReadRuns(frame, in)};
-      return message;
-    }
     case Kind::kBatchRequest:
       message.body = ReadBatchRequest(session, in);
       return message;

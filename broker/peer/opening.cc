@@ -10,8 +10,7 @@ namespace catamaran::broker {
 namespace {
 
 constexpr size_t kOpeningLengthBytes = sizeof(uint32_t);
-constexpr char kNoOpening[] =
-    "the other side doesn't answer as a broker of version 0.2.0 or later does";
+constexpr char kNoOpening[] = "the other side doesn't answer as a broker does";
 
 // Owned by the timer of its deadline.
 class OpeningReader : public std::enable_shared_from_this<OpeningReader> {

@@ -9,7 +9,6 @@
 #include "base/periodic.h"
 #include "broker/peer/pieces.h"
 #include "broker/replica/core/replica_limits.h"
-#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker {
 namespace {
@@ -196,9 +195,7 @@ void ShardLinks::Forward(const LinkRef& link, PeerMessage message) {
   const metadata::TopicRef topic =
       express == nullptr ? nullptr : options_.image()->FindTopic(message.partition.topic);
   if (topic != nullptr && topic->internal) return Append(express, std::move(message));
-  const bool is_cut = HasLargeBatch(message) &&
-                      options_.image()->feature_level() >= metadata::kFeatureLevelOfLargeBatches;
-  if (!is_cut && !link->pieces_out.Holds(message.partition))
+  if (!HasLargeBatch(message) && !link->pieces_out.Holds(message.partition))
     return Append(link, std::move(message));
   if (link->connection == nullptr) return;
   link->pieces_out.Add(std::move(message));
@@ -291,12 +288,10 @@ void ShardLinks::Connect(const Route& route) {
   };
   const LinkRef link = leaders_[route] = dial(endpoint, /*is_express=*/false);
   link->hello = EncodeHello(self_, leader->second);
-  LinkRef first = link;
-  if (image->feature_level() >= kFeatureLevelOfExpressLinks) {
-    link->twin = first = dial(Cat(endpoint, kExpressChannelSuffix), /*is_express=*/true);
-    first->twin = link;
-  }
-  (void)first->connection->Send(link->hello);
+  const LinkRef express = dial(Cat(endpoint, kExpressChannelSuffix), /*is_express=*/true);
+  link->twin = express;
+  express->twin = link;
+  (void)express->connection->Send(link->hello);
 }
 
 void ShardLinks::ConnectLater(const Route& route) {

@@ -19,8 +19,6 @@
 
 namespace catamaran::broker {
 
-inline constexpr int32_t kFeatureLevelOfExpressLinks = 14;
-
 // Use it on its shard.
 class ShardLinks {
  public:

@@ -10,8 +10,8 @@ Offset EndOf(const LogOutline& log, size_t epoch) {
   return epoch + 1 < log.epochs.size() ? log.epochs[epoch + 1].start_offset : log.end;
 }
 
-// Whether one log has an epoch only at offsets where the other one has earlier epochs. A batch's
-// epoch is outside of its checksum, so damage can raise that of a last batch without a bind entry.
+// Whether one log has an epoch only at offsets where the other one has earlier epochs. Damage can
+// have raised the epoch of a last batch before it was converted, since no checksum covered it then.
 bool EndsBeforeItBegins(const LogOutline& log, size_t epoch, const LogOutline& other, size_t same) {
   const Offset begins = other.epochs[same].start_offset;
   return same > 0 && log.epochs[epoch].start_offset < begins && EndOf(log, epoch) <= begins;

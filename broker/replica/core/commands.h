@@ -53,11 +53,7 @@ struct ReplicaConfig {
   // Bounds of what isn't synced on an async topic: flush.messages and flush.ms.
   int64_t flush_records = INT64_MAX;
   std::optional<Duration> flush_after;
-  // The cluster's feature level has logs that are kept aside, and moves that wait to be verified.
-  bool keeps_aside = true;
-  // It has BatchRequest, committed marks, and leaders that report (kFeatureLevelOfIntactCopies).
-  bool seeks_intact_copies = true;
-  bool dates_copies = true;         // it has CopiedBatches::dates
+  bool dates_copies = true;         // the cluster's feature level has CopiedBatches::dates
   int32_t min_insync_replicas = 1;  // at most the number of replicas
   // A follower that hasn't caught up for this long leaves the in-sync set.
   Duration replica_lag_max = std::chrono::seconds(10);

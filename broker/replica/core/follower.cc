@@ -133,7 +133,6 @@ void Follower::MaybeTruncate() {
 // allowed to lose any. A replica has then lost its data unnoticed, and this log has the last copy.
 bool Follower::MustKeepAside() const {
   const Offset from = std::max(session_.agreement.next, log_.log_start());
-  if (!replica_.config.keeps_aside) return false;
   if (replica_.kept_aside_from.has_value() && *replica_.kept_aside_from <= from) return false;
   const bool is_disputed = replica_.disputed.has_value() && from <= *replica_.disputed;
   if ((replica_.might_be_last_copy || is_disputed || PrecedesRewind(replica_)) && from < log_.end())

@@ -140,8 +140,8 @@ void HoleFiller::EndLogAt(Offset end) {
 
 // Without a history, a log that ends within the hole's epoch can't tell that it has the right
 // batches. So a leader asks once more for each epoch that another log has there, and the hole's
-// remains and bind entries decide. Both can be gone. In the end, for a committed place, it takes
-// the entries' epoch without a proof, or the latest if they name none.
+// remains decide. They can be gone. In the end, for a committed place, it takes the latest epoch
+// without a proof.
 std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
   const storage::LogHole& hole = replica_.log->holes()[filling_->hole];
   const Offset from = hole.from;
@@ -150,8 +150,8 @@ std::vector<HoleFiller::Guess> HoleFiller::Guesses() const {
       !filling_->search.Awaited(replica_).empty()) {
     return {};
   }
-  LeaderEpoch likeliest = std::max(replica_.log->EpochAt(from), filling_->filled_epoch);
-  if (from >= hole.bound_before) likeliest = std::max(likeliest, *epochs.rbegin());
+  const LeaderEpoch likeliest =
+      std::max({replica_.log->EpochAt(from), filling_->filled_epoch, *epochs.rbegin()});
   std::vector<Guess> guesses;
   if (replica_.IsKnownCommitted(from)) guesses.push_back({likeliest, /*must_be_proven=*/false});
   for (LeaderEpoch epoch : epochs) guesses.push_back({epoch});
@@ -217,7 +217,7 @@ bool HoleFiller::Finish() {
 void HoleFiller::OnAnswer(BrokerId from, BatchAnswer answer) {
   const storage::PartitionLog& log = *replica_.log;
   if (filling_ == nullptr || filling_->hole >= log.holes().size()) return;
-  // The hole's bind entries might show that this epoch was replaced there.
+  // This log might know that the offered epoch was replaced there.
   const Offset hole = log.holes()[filling_->hole].from;
   if (answer.mark.epoch < log.EpochAt(hole)) answer.mark.end = std::min(answer.mark.end, hole);
   if (log.holes()[filling_->hole].is_named) answer.mark = {};

@@ -74,7 +74,7 @@ Agreement Leader::AgreeWith(BrokerId follower, const LogOutline& log) {
   // election has lost them since this follower copied its last batch.
   const bool is_fed_from_there = agreement.next >= log_.as_fed_from() && !log.epochs.empty() &&
                                  log.epochs.back().epoch >= replica_.partition.unclean_epoch;
-  // A plain log can't tell a mirror's batches from others. They can be above the high watermark.
+  // Nothing shows whether converted batches are a mirror's. They can be above the high watermark.
   const bool knows = (held && replica_.partition.is_fed()) ||
                      agreement.next >= log_.tombstones_complete_from() || is_fed_from_there ||
                      (it != began_anew_.end() && agreement.next >= it->second);
@@ -115,10 +115,7 @@ bool Leader::OnFollow(BrokerId from, int64_t broker_epoch, const FollowRequest& 
   const Agreement agreement = AgreeWith(from, request.log);
   const bool deletes_copies = agreement.reset && !request.log.empty() &&
                               request.log.end > log_.log_start() && log_.is_compacted();
-  if (deletes_copies && replica_.config.seeks_intact_copies &&
-      (KnowsDamage(from) || !IsVerifiedFor(from))) {
-    return false;
-  }
+  if (deletes_copies && (KnowsDamage(from) || !IsVerifiedFor(from))) return false;
   in_sync_.BeginSession(from, broker_epoch, request.session, end, replica_.now.mono);
   rebuilds_.erase(from);
   scrubber_.OnNewFollower();
@@ -204,7 +201,7 @@ void Leader::OnRebuildRequest(BrokerId from, int64_t broker_epoch, const Rebuild
   EndCopying(from);
   const bool is_verified = IsVerifiedFor(from);
   in_sync_.BeginRemoval(from, broker_epoch, request.session, log_.end(), replica_.now.mono,
-                        /*stays_eligible=*/!is_verified && replica_.config.seeks_intact_copies);
+                        /*stays_eligible=*/!is_verified);
   if (!in_sync_.IsRemoved(from)) return ReconsiderInSync();
   if (!is_verified) return;
   damaged_.erase(from);

@@ -9,13 +9,8 @@
 //             FollowerPosition  ->                 after truncating; then whenever it has more
 //             <-  CopiedBatches                    batches, or only the leader's offsets
 //
-// A leader or a follower that finds damage in its log asks for a repair:
-//
-//   RepairRequest  ->                              leader, or a follower in sync
-//   <-  RepairAnswer                               batches, if it has them; none: it never will,
-//                                                  since it has compacted its log
-//
-// From feature level 11 on, it asks any replica, which says why if it can't help:
+// A leader or a follower that finds damage in its log asks any replica, which says why if it can't
+// help:
 //
 //   BatchRequest  ->
 //   <-  BatchAnswer
@@ -61,7 +56,7 @@ struct FollowAnswer {
 };
 
 // A log that lacks producer state (storage::PartitionLog::lacks_producers) asks for the producers
-// past `after`. From feature level 11 on, a leader does so, too, once a follower has truncated.
+// past `after`. A leader does so, too, once a follower has truncated.
 struct ProducersRequest {
   uint64_t session = 0;
   ProducerId after = kNoProducerId;
@@ -89,8 +84,7 @@ struct CopiedBatches {
   // Of the batches, as the leader's log knows them (storage/segment/binding.h). 0 without any.
   uint32_t binding = 0;
   std::vector<Buffer> runs;  // each a concatenation of whole batches; may be none
-  // Only a mirror's source has compacted them (storage::PartitionLog::as_fed_from). Only a sealed
-  // log knows that, so no broker of an earlier version gets it.
+  // Only a mirror's source has compacted them (storage::PartitionLog::as_fed_from).
   bool as_fed = false;
   // Of the leader's segment, for a follower that isn't in sync. So a move doesn't restart the age
   // of records.
@@ -98,23 +92,12 @@ struct CopiedBatches {
 };
 
 // Asks for the batches starting at `from`, which the sender's disk has lost. `session` is only a
-// request number that the sender chooses.
-struct RepairRequest {
-  uint64_t session = 0;
-  Offset from{0};
-  bool operator==(const RepairRequest&) const = default;
-};
-struct RepairAnswer {
-  uint64_t session = 0;
-  uint32_t binding = 0;  // as in CopiedBatches
-  std::vector<Buffer> runs;
-};
-
-// As RepairRequest, but the recipient's log might have diverged from the sender's.
+// request number that the sender chooses. The recipient's log might have diverged from the
+// sender's.
 struct BatchRequest {
   enum class Need : uint8_t {
     kSameBytes,  // the sender's log isn't compacted
-    kAnyForm,    // it checks the batches against its bind entries, or fills a hole
+    kAnyForm,    // it checks that the batches are the same, or fills a hole
     kCommitted,  // the same for a leader's hole: its log has whatever is committed there
     kGuessed,    // as kCommitted, but nothing proves the mark, so the recipient's might be right
   };
@@ -144,7 +127,7 @@ struct BatchAnswer {
   LogMark mark = {};      // with a refusal: see CloserMark()
   LogMark end = {};       // of its log
   bool is_sound = false;  // its log shows no sign of loss
-  // With kDamaged, from feature level 18 on: where it can read again. 0: unknown.
+  // With kDamaged: where it can read again. 0: unknown.
   Offset damaged_to{0};
 };
 
@@ -180,8 +163,8 @@ struct SessionEnd {
 struct PeerMessage {
   TopicPartitionId partition;
   std::variant<FollowRequest, FollowAnswer, ProducersRequest, ProducersAnswer, FollowerPosition,
-               CopiedBatches, SessionEnd, RepairRequest, RepairAnswer, LogDigest, RebuildRequest,
-               RebuildAnswer, BatchRequest, BatchAnswer>
+               CopiedBatches, SessionEnd, LogDigest, RebuildRequest, RebuildAnswer, BatchRequest,
+               BatchAnswer>
       body;
 };
 

@@ -45,7 +45,7 @@ bool ProducerSearch::Advance(bool produces_wait) {
     might_come |= id != replica_.self && !has_told;
     is_whole |= has_told && it->second.knows_all;
   }
-  if (might_come && !is_whole && replica_.config.seeks_intact_copies && replica_.now.mono < ends_) {
+  if (might_come && !is_whole && replica_.now.mono < ends_) {
     replica_.WakeBy(ends_);
     return false;
   }

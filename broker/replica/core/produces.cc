@@ -38,8 +38,7 @@ absl::Status ErrorOfLog(const ReplicaState& replica, const absl::Status& failure
   const bool is_raw = absl::IsNotFound(failure) && !GetErrorDetail(failure).has_value();
   const absl::Status& status =
       is_raw && !replica.log->health().ok() ? replica.log->health() : failure;
-  const bool fails_over = OthersMayLead(replica.partition) ||
-                          (replica.is_replicated() && replica.config.seeks_intact_copies);
+  const bool fails_over = OthersMayLead(replica.partition) || replica.is_replicated();
   if (ReasonOf(status) != Reason::kCorruptLog || !fails_over) return status;
   return MakeError(Reason::kOutcomeUnknown,
                    absl::StrCat("The leader of partition ", replica.name(),

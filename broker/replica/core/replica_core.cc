@@ -145,14 +145,6 @@ void ReplicaCore::OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer) {
 
 // ---- from either ----
 
-void ReplicaCore::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
-  parts_->scrubber.OnRepairRequest(from, is_follower, request);
-}
-
-void ReplicaCore::OnRepairAnswer(RepairAnswer answer, const Times& now) {
-  parts_->At(now)->scrubber.OnRepairAnswer(std::move(answer));
-}
-
 void ReplicaCore::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request,
                                  const Times& now) {
   parts_->At(now)->scrubber.OnBatchRequest(from, is_follower, request);

@@ -68,8 +68,6 @@ class ReplicaCore {
   void OnLogDigest(BrokerId from, const LogDigest& digest);
   void OnRebuildAnswer(BrokerId from, const RebuildAnswer& answer);
   // In either role. `is_follower`: the sender follows this replica.
-  void OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request);
-  void OnRepairAnswer(RepairAnswer answer, const Times& now);
   void OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request,
                       const Times& now);
   void OnBatchAnswer(BrokerId from, BatchAnswer answer, const Times& now);
@@ -110,7 +108,7 @@ class ReplicaCore {
   void Maintain(const Times& now);
   // No step of compaction starts before then. It can be kNever.
   void DelayCompaction(MonotonicTime until);
-  // Verifies about kScrubStepBytes more of the sealed segments and repairs damage. Returns false
+  // Verifies about kScrubStepBytes more of the committed records and repairs damage. Returns false
   // when all are verified; the next call starts over.
   bool Scrub(const Times& now);
   // How far the current round has come. After a restart, it can continue there.

@@ -100,8 +100,8 @@ bool ReplicaParts::ReloadIfFilesAreLost() {
   storage::PartitionLog& log = *replica.log;
   const bool is_needed = replica.leading() ? has_to_stay_ || !OthersMayLead(replica.partition)
                                            : replica.partition.leader == kNoBroker;
-  if (!is_needed || !replica.is_replicated() || !replica.config.seeks_intact_copies ||
-      ReasonOf(log.health()) != Reason::kCorruptLog || replica.now.mono < reload_again_) {
+  if (!is_needed || !replica.is_replicated() || ReasonOf(log.health()) != Reason::kCorruptLog ||
+      replica.now.mono < reload_again_) {
     return false;
   }
   if (log.ServeDamaged()) {  // it was only given up

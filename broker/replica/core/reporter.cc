@@ -66,7 +66,6 @@ metadata::LogEnd Reporter::Describe() const {
 }
 
 bool Reporter::MustStepDown() const {
-  if (!replica_.config.seeks_intact_copies) return false;
   if (replica_.must_be_compared) return true;
   // A rewind has voided the marks, but all below its cut was committed.
   const auto& feed = replica_.partition.feed;
@@ -84,7 +83,7 @@ bool Reporter::MightHaveReport() const {
 }
 
 bool Reporter::ReportsAsLeader() const {
-  if (!replica_.leading() || !replica_.config.seeks_intact_copies) return false;
+  if (!replica_.leading()) return false;
   return AsLeader(role_) == nullptr || !replica_.partition.eligible_leader_replicas.empty();
 }
 
@@ -107,7 +106,7 @@ std::optional<Reporter::Report> Reporter::Due(int64_t broker_epoch, bool has_wai
   const bool is_open = replica_.serving() && replica_.log->health().ok();
   metadata::LogEnd end{.end = metadata::kUnreadableLogEnd};
   if (is_open && !replica_.writing() && !replica_.truncating()) end = Describe();
-  // The epoch of a batch is outside of its checksum.
+  // A batch can have been converted with a damaged epoch.
   if (end.last_epoch > state.leader_epoch) end = {.end = metadata::kUnreadableLogEnd};
   const bool is_readable = end.end != metadata::kUnreadableLogEnd;
   Report report{.partition = replica_.identity.partition,

@@ -30,12 +30,12 @@ bool Scrubber::Step() {
   if (!replica_.serving() || !replica_.knows_partition() || !log().health().ok()) return false;
   if (!round_end_.has_value()) round_end_ = replica_.high_watermark;
   if (scrub_ == nullptr && !BeginComparing()) {
-    auto sealed = log().NextSealed(scrubbed_to_, replica_.high_watermark);
+    auto finished = log().NextFinished(scrubbed_to_, replica_.high_watermark);
     const Offset rest = std::max(scrubbed_to_, log().log_start());
-    if (!sealed.has_value() && rest < replica_.high_watermark && !std::exchange(met_end_, true)) {
-      sealed.emplace(rest, replica_.high_watermark);
+    if (!finished.has_value() && rest < replica_.high_watermark && !std::exchange(met_end_, true)) {
+      finished.emplace(rest, replica_.high_watermark);
     }
-    if (!sealed.has_value() || rest >= *round_end_) {
+    if (!finished.has_value() || rest >= *round_end_) {
       met_end_ = false;
       round_end_.reset();
       // A full round passed the known damage and left nothing damaged.
@@ -46,10 +46,10 @@ bool Scrubber::Step() {
     }
     if (const auto next = digests_.upper_bound(rest);
         next != digests_.end() && next->second.from > rest) {
-      met_end_ &= sealed->second <= next->second.from;
-      sealed->second = std::min(sealed->second, next->second.from);
+      met_end_ &= finished->second <= next->second.from;
+      finished->second = std::min(finished->second, next->second.from);
     }
-    BeginScrub(rest, sealed->second, /*urgent=*/false);
+    BeginScrub(rest, finished->second, /*urgent=*/false);
   }
   ScrubOn();
   return true;
@@ -66,7 +66,7 @@ bool Scrubber::BeginComparing() {
   BeginScrub(next->second.from, next->second.to, /*urgent=*/false);
   scrub_->expected = next->second.digest;
   // The leader's last range grows with each of its rounds.
-  met_end_ = !log().NextSealed(from, replica_.high_watermark).has_value() &&
+  met_end_ = !log().NextFinished(from, replica_.high_watermark).has_value() &&
              scrubbed_to_ > next->second.from;
   digests_.erase(next);
   return true;
@@ -80,7 +80,7 @@ void Scrubber::BeginScrub(Offset from, Offset to, bool urgent) {
 }
 
 void Scrubber::MaybeVerifyForMove() {
-  if (!replica_.config.keeps_aside || verified_for_move_) return;
+  if (verified_for_move_) return;
   if (!metadata::MustVerifyForMove(replica_.self, replica_.partition)) return;
   if (std::holds_alternative<Idle>(role_) || replica_.has_holes() || !log().health().ok()) return;
   if (replica_.maintaining() || is_busy()) return;
@@ -222,7 +222,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
     const bool is_deleted = found->next < log().log_start();
     if (CanRepair(found->next) && !is_deleted) {
       scrub_->damage = *found;
-    } else if (CanRepair(found->next) && LeadsAlone() && replica_.config.seeks_intact_copies) {
+    } else if (CanRepair(found->next) && LeadsAlone()) {
       scrub_->skips = true;
     } else {
       GiveUpIfOthersHaveIt(DamageAt(found->next));
@@ -239,7 +239,7 @@ absl::Status Scrubber::FinishJob(storage::MaintenanceJob job) {
 
 void Scrubber::OnRepairFailed(const absl::Status& status) {
   const bool does_not_fit = ReasonOf(status) == Reason::kCorruptLog;
-  if (does_not_fit && replica_.config.seeks_intact_copies && log().health().ok()) {
+  if (does_not_fit && log().health().ok()) {
     return scrub_->search.OnBatchesUseless(BatchAnswer::Verdict::kCompacted);
   }
   if (does_not_fit) log().ReportCorruption(status);
@@ -297,8 +297,7 @@ bool Scrubber::DiffersFromOthers() const {
 
 bool Scrubber::IsLastResort() const {
   const Leader* leader = AsLeader(role_);
-  return leader != nullptr && replica_.config.seeks_intact_copies && DiffersFromOthers() &&
-         leader->AreSuccessorsDamaged();
+  return leader != nullptr && DiffersFromOthers() && leader->AreSuccessorsDamaged();
 }
 
 bool Scrubber::LeadsAlone() const {
@@ -310,7 +309,6 @@ bool Scrubber::LeadsAlone() const {
 bool Scrubber::CanRepair(Offset damaged) const {
   if (!replica_.is_replicated()) return false;
   const bool is_committed = damaged < replica_.high_watermark;
-  if (!replica_.config.seeks_intact_copies) return is_committed && !DiffersFromOthers();
   return is_committed || (replica_.leading() ? LeadsAlone() : !DiffersFromOthers());
 }
 
@@ -358,9 +356,9 @@ absl::Status Scrubber::RepairAfterRead(Offset at, const absl::Status& status, bo
   }
   const bool mends = scrub_ != nullptr && (scrub_->urgent || replica_.job == JobKind::kScrub);
   if (!mends) {
-    const auto sealed = log().NextSealed(at, replica_.high_watermark);
-    const bool within = sealed.has_value() && !anywhere;
-    BeginScrub(at, within ? sealed->second : std::max(replica_.high_watermark, at + 1),
+    const auto finished = log().NextFinished(at, replica_.high_watermark);
+    const bool within = finished.has_value() && !anywhere;
+    BeginScrub(at, within ? finished->second : std::max(replica_.high_watermark, at + 1),
                /*urgent=*/true);
   }
   // All followers were asked in vain. They are asked again, in case their disks recover.
@@ -409,11 +407,6 @@ bool Scrubber::MightBeServedLater(Offset at) const {
 void Scrubber::OnNewFollower() {
   std::erase_if(lost_, [](const LostPlace& place) { return !place.is_certain; });
   if (lost_.empty()) suspect_again_ = MonotonicTime();
-  // A search asks replicas without a session, too. One that the damage stops follows again and
-  // again.
-  if (scrub_ != nullptr && !replica_.config.seeks_intact_copies) {
-    scrub_->attempts = std::min(scrub_->attempts, 1);
-  }
 }
 
 void Scrubber::OnNewEpoch() {
@@ -429,7 +422,7 @@ void Scrubber::OnNewEpoch() {
 // A new leader doesn't know yet that its successors are damaged, too. They look again and tell it.
 // Otherwise each return to the preferred leader would pass the lead around.
 void Scrubber::OnRoleBegun() {
-  if (!replica_.config.seeks_intact_copies || !DiffersFromOthers() || !knows_damage()) return;
+  if (!DiffersFromOthers() || !knows_damage()) return;
   if (replica_.leading()) keeps_log_until_ = replica_.now.mono + kFollowersTellWithin;
   if (suspect_.has_value()) return;
   suspect_ = {unreadable_.has_value() ? unreadable_->from : log().log_start(), log().end()};
@@ -437,9 +430,7 @@ void Scrubber::OnRoleBegun() {
 
 // If a scrub finds nothing to repair, the damage is among deleted records.
 void Scrubber::OnCompactionFailed(const absl::Status& damage) {
-  if (!replica_.config.seeks_intact_copies || !replica_.is_replicated()) {
-    return GiveUpIfOthersHaveIt(damage);
-  }
+  if (!replica_.is_replicated()) return GiveUpIfOthersHaveIt(damage);
   if (suspect_.has_value()) return;
   if (std::exchange(has_looked_, !has_looked_)) return GiveUpIfOthersHaveIt(damage);
   SuspectAll();
@@ -458,9 +449,7 @@ void Scrubber::GiveUpIfOthersHaveIt(const absl::Status& damage) {
 
 // It looks again later, when the leader might be whole.
 bool Scrubber::GoOnDamaged() {
-  if (!replica_.config.seeks_intact_copies || !DiffersFromOthers() || !log().ServeDamaged()) {
-    return false;
-  }
+  if (!DiffersFromOthers() || !log().ServeDamaged()) return false;
   NoteDamage();
   SuspectAll();
   suspect_again_ = keeps_log_until_ = replica_.now.mono + kVerifyAgainAfter;

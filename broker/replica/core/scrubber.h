@@ -51,8 +51,6 @@ class Scrubber {
   // Handles a failed read from `at`: starts a repair if the cause is damage, and returns the status
   // for the reader. Unless `anywhere` is set, the damage is in the segment of `at`.
   absl::Status RepairAfterRead(Offset at, const absl::Status& status, bool anywhere = false);
-  void OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request);
-  void OnRepairAnswer(RepairAnswer answer);
   void OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request);
   void OnBatchAnswer(BrokerId from, BatchAnswer answer);
   void OnNewFollower();
@@ -90,8 +88,7 @@ class Scrubber {
     bool for_move = false;                       // see metadata::MustVerifyForMove
     std::optional<MonotonicTime> all_since;      // set: it's the whole log
     std::optional<storage::ScrubResult> damage;  // at `from`, or before it on the way there
-    uint64_t request = 0;                        // the outstanding RepairRequest; 0: none
-    BatchSearch search;                          // in its place from feature level 11 on
+    BatchSearch search;                          // for the batches there
     Offset repaired{-1};                         // where the last repair began
     int repairs_in_vain = 0;                     // that began there again
     bool asks_twice = false;                     // all have refused once
@@ -150,7 +147,7 @@ class Scrubber {
   Offset damaged_before_{0};             // unrepaired damage is somewhere below it; 0: none known
   std::optional<storage::DamagedRange> unreadable_;  // the first that is known
   bool met_damage_ = false;                          // in this round
-  bool met_end_ = false;  // this round has come to the records that aren't in a sealed segment
+  bool met_end_ = false;  // this round has come to the records that aren't in a finished segment
   bool surveying_ = false;
   bool has_looked_ = false;         // for the damage that a compaction has found
   bool verified_for_move_ = false;  // since the move began to wait for that

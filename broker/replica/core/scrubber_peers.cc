@@ -90,9 +90,8 @@ void Scrubber::EndWithLoss() {
 }
 
 void Scrubber::AskForBatches() {
-  const bool searches = replica_.config.seeks_intact_copies;
   const bool has_role = replica_.leading() || replica_.following();
-  if (searches && has_role && scrub_->search.Awaited(replica_).empty()) {
+  if (has_role && scrub_->search.Awaited(replica_).empty()) {
     // The first might have got its file back before the last has answered.
     const bool might_be_stale = replica_.leading() && replica_.partition.replicas.size() > 2 &&
                                 scrub_->search.HasRefusal(BatchAnswer::Verdict::kDamaged);
@@ -105,26 +104,16 @@ void Scrubber::AskForBatches() {
   }
   if (replica_.now.mono < scrub_->ask_again) return replica_.WakeBy(scrub_->ask_again);
   // A replica might have come back since the last attempt, and readers would get a final error.
-  const int more = searches && replica_.leading() && !IsSomebodyAway() ? 1 : 0;
+  const int more = replica_.leading() && !IsSomebodyAway() ? 1 : 0;
   if (++scrub_->attempts > kRepairAttemptsMax + more) return GiveUpRepair(/*all_refused=*/false);
   scrub_->ask_again = replica_.now.mono + kRepairAgainAfter;
   replica_.WakeBy(scrub_->ask_again);
-  if (searches) {
-    const Offset from = std::max(scrub_->damage->wanted(), log().log_start());
-    const LeaderEpoch epoch = log().EpochAt(from);
-    const Offset to = std::max(from + 1, log().EndOfEpoch(epoch).start_offset);
-    using Need = BatchRequest::Need;
-    return scrub_->search.Ask(replica_,
-                              {.from = from,
-                               .mark = {epoch, to},
-                               .need = DiffersFromOthers() ? Need::kAnyForm : Need::kSameBytes});
-  }
-  scrub_->request = ++replica_.last_session;
-  const RepairRequest request{scrub_->request, scrub_->damage->next};
-  if (replica_.following()) return replica_.SendToLeader(replica_.partition.leader, request);
-  const std::vector<BrokerId> able = HoldersOf(request.from);
-  if (able.empty()) return;
-  replica_.SendToFollower(able[static_cast<size_t>(scrub_->attempts) % able.size()], request);
+  const Offset from = std::max(scrub_->damage->wanted(), log().log_start());
+  const LeaderEpoch epoch = log().EpochAt(from);
+  const Offset to = std::max(from + 1, log().EndOfEpoch(epoch).start_offset);
+  using Need = BatchRequest::Need;
+  const Need need = DiffersFromOthers() ? Need::kAnyForm : Need::kSameBytes;
+  scrub_->search.Ask(replica_, {.from = from, .mark = {epoch, to}, .need = need});
 }
 
 void Scrubber::ReadForPeer(BrokerId peer, Offset from, Offset to,
@@ -156,21 +145,8 @@ void Scrubber::ReadForPeer(BrokerId peer, Offset from, Offset to,
       });
 }
 
-// Every read verifies its batches, so a log that was given up can still help.
-void Scrubber::OnRepairRequest(BrokerId from, bool is_follower, const RepairRequest& request) {
-  if (!replica_.serving() || replica_.truncating()) return;
-  const auto answer = [this, from, is_follower,
-                       session = request.session](std::vector<Buffer> runs) {
-    const uint32_t binding = storage::BindingOfRuns(replica_.identity.partition, runs);
-    replica_.Reply(from, is_follower, RepairAnswer{session, binding, std::move(runs)});
-  };
-  if (DiffersFromOthers()) return answer({});
-  ReadForPeer(from, request.from, log().end(), [answer](absl::StatusOr<std::vector<Buffer>> runs) {
-    if (runs.ok() && !runs->empty()) answer(*std::move(runs));
-  });
-}
-
-// No answer means that it might be able to help later.
+// Every read verifies its batches, so a log that was given up can still help. No answer means that
+// it might be able to help later.
 void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchRequest& request) {
   using Verdict = BatchAnswer::Verdict;
   const auto answer = [this, from, is_follower, request](Verdict verdict,
@@ -210,9 +186,8 @@ void Scrubber::OnBatchRequest(BrokerId from, bool is_follower, const BatchReques
         if (runs.ok()) return answer(Verdict::kBatches, *std::move(runs));
         const bool is_final = !is_follower || IsLost(at, /*for_certain=*/true);
         if (ReasonOf(runs.status()) != Reason::kCorruptLog || !is_final) return;
-        if (!replica_.config.log.seals || !replica_.serving() || replica_.truncating())
-          return answer(Verdict::kDamaged);
-        // Without bind entries, the sender can't tell where the next batch begins.
+        if (!replica_.serving() || replica_.truncating()) return answer(Verdict::kDamaged);
+        // The sender can't tell where the next batch begins.
         auto range = std::make_shared<std::optional<storage::DamagedRange>>();
         AddReadTask([range, survey = log().PlanDamageSurvey(at)]() mutable { *range = survey(); },
                     [range, answer](const Times&) {
@@ -254,19 +229,6 @@ void Scrubber::OnBatchAnswer(BrokerId from, BatchAnswer answer) {
   const Follower* follower = AsFollower(role_);
   const bool deletes = follower == nullptr || follower->copying();
   if (deletes && answer.log_start <= replica_.high_watermark) EndScrub();
-}
-
-void Scrubber::OnRepairAnswer(RepairAnswer answer) {
-  if (scrub_ == nullptr || !scrub_->damage.has_value() || answer.session != scrub_->request ||
-      storage::BindingOfRuns(replica_.identity.partition, answer.runs) != answer.binding) {
-    return;
-  }
-  scrub_->request = 0;
-  if (answer.runs.empty()) {  // the peer has compacted its log and will never have these batches
-    GiveUpIfOthersHaveIt(DamageAt(scrub_->damage->next));
-    return EndScrub();
-  }
-  scrub_->batches = std::move(answer.runs);
 }
 
 }  // namespace catamaran::broker

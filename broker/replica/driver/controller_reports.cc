@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/text.h"
 #include "broker/replica/driver/replica_shard.h"
-#include "metadata/image/log_comparison.h"
 
 namespace catamaran::broker {
 namespace {
@@ -77,8 +76,7 @@ void ControllerReports::MaybeReport(const ShardReplicaRef& replica) {
 void ControllerReports::SendReports() {
   const metadata::ImageRef image = shard_.seams().metadata->image();
   const auto self = image->brokers().find(shard_.self());
-  const bool can_report = !shard_.stopping() && self != image->brokers().end() &&
-                          image->feature_level() >= metadata::kFeatureLevelOfLogEnds;
+  const bool can_report = !shard_.stopping() && self != image->brokers().end();
   metadata::ReportLogEndsCommand command{shard_.self(), can_report ? self->second.epoch : 0, {}};
   const Times now = shard_.Now();
   while (!reporting_.empty() && command.logs.size() < metadata::kLogEndsPerReport) {
@@ -87,10 +85,7 @@ void ControllerReports::SendReports() {
     replica->awaits_report = false;
     if (!can_report) continue;
     auto report = replica->core.TakeReport(command.epoch, now.mono >= has_waited_at_, now);
-    if (!report.has_value()) continue;
-    if (report->end != metadata::kUnreadableLogEnd || metadata::AllCompareLogs(image->brokers())) {
-      command.logs.push_back(*std::move(report));
-    }
+    if (report.has_value()) command.logs.push_back(*std::move(report));
   }
   sends_reports_ = !command.logs.empty();
   if (!sends_reports_) return;
@@ -134,8 +129,7 @@ void ControllerReports::StartWaitingProposals() {
     const InSyncProposal proposal = std::move(waiting_proposals_.front().second);
     waiting_proposals_.pop_front();
     const metadata::ImageRef image = shard_.seams().metadata->image();
-    // A controller of an earlier version rejects a set that adds a draining broker. Omit that
-    // broker, so that the others don't have to wait for it.
+    // A draining broker joins last: if it stops meanwhile, the controller rejects the whole set.
     std::vector<InSyncProposal::Member> members = WhoMayBeInSync(proposal, *image, false);
     LeaveOutSlowDisks(replica->core.config(), *image, &members);
     bool changes = !proposal.lost.empty() || Changes(members, replica->core.in_sync());

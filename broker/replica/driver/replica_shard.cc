@@ -271,16 +271,8 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic, PartitionIndex p
   config.throttle = throttle_;
   if (seams_.tier != nullptr) seams_.tier->Complete(&config.tier);
   const metadata::ImageRef image = seams_.metadata->image();
-  config.keeps_aside = image->feature_level() >= metadata::kFeatureLevelOfAside;
-  config.seeks_intact_copies = image->feature_level() >= metadata::kFeatureLevelOfIntactCopies;
-  config.log.opens_damaged = config.seeks_intact_copies;
   config.log.keeps_behind_gaps = !topic.topic->was_async && state.replicas.size() > 1;
-  config.log.uses_journal =
-      config.sync && image->feature_level() >= metadata::kFeatureLevelOfJournal;
-  config.log.widens_journal = image->feature_level() >= metadata::kFeatureLevelOfWideJournal;
-  // From this level on, logs have a history and sealed batches (docs/formats.md).
-  constexpr int32_t kFeatureLevelOfSeals = 18;
-  config.log.seals = image->feature_level() >= kFeatureLevelOfSeals;
+  config.log.uses_journal = config.sync;
   // From this level on, a replica that catches up learns when its records arrived.
   constexpr int32_t kFeatureLevelOfDatedCopies = 25;
   config.dates_copies = image->feature_level() >= kFeatureLevelOfDatedCopies;

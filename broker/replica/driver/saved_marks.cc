@@ -12,14 +12,14 @@ constexpr Duration kMarksPauseMin = std::chrono::milliseconds(20);
 constexpr Duration kMarksPauseForEach = std::chrono::microseconds(200);
 constexpr Duration kMarksPauseMax = std::chrono::seconds(10);
 constexpr Duration kMarksPauseAfterFailure = std::chrono::seconds(1);
-// After a power failure, only the marks show that a sealed log has lost whole batches.
+// After a power failure, only the marks show that a log has lost whole batches.
 constexpr Duration kMarksSyncPause = std::chrono::seconds(1);
 
 }  // namespace
 
 void SavedMarks::Note(const ShardReplicaRef& replica) {
   const std::pair<Offset, Offset> offsets = replica->core.committed_offsets();
-  if (offsets == replica->marked || !replica->core.config().seeks_intact_copies) return;
+  if (offsets == replica->marked) return;
   replica->marked = offsets;
   if (!std::exchange(replica->awaits_mark, true)) changed_.push_back(replica);
   if (!is_saving_ && timer_ == kNoTimer && !shard_.stopping()) Schedule();

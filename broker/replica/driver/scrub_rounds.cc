@@ -142,7 +142,7 @@ void ScrubRounds::EndRound() {
 
 // If it fails or is left out, the next start repeats more.
 void ScrubRounds::Save() {
-  if (is_saving_ || seams_.metadata->image()->feature_level() < kFeatureLevelOfScrubFile) return;
+  if (is_saving_) return;
   is_saving_ = true;
   save_again_ =
       seams_.clock->Now() + std::max(pace_.round_min / kResumeScrubPart, kScrubSavePauseMin);

@@ -17,8 +17,6 @@ class ReplicaShard;
 
 // In the data directory (docs/formats.md).
 inline constexpr char kScrubFile[] = "scrub";
-// From this level on, a broker stores the progress of its daily check.
-inline constexpr int32_t kFeatureLevelOfScrubFile = 21;
 
 struct ScrubPlace {
   // Each stored record was verified or written after this.

@@ -71,10 +71,6 @@ struct ReplicaShard::PeerMessageHandler {
   void operator()(const SessionEnd& end) const {
     core().OnSessionEnd(from.broker, from.is_follower, end.session, now);
   }
-  void operator()(const RepairRequest& request) const {
-    core().OnRepairRequest(from.broker, from.is_follower, request);
-  }
-  void operator()(RepairAnswer& answer) const { core().OnRepairAnswer(std::move(answer), now); }
   void operator()(const BatchRequest& request) const {
     core().OnBatchRequest(from.broker, from.is_follower, request, now);
   }
@@ -101,8 +97,6 @@ void ReplicaShard::Deliver(const PeerOrigin& from, PeerMessage message) {
     const uint64_t session =
         std::visit([](const auto& body) { return body.session; }, message.body);
     const bool of_session = !std::holds_alternative<SessionEnd>(message.body) &&
-                            !std::holds_alternative<RepairRequest>(message.body) &&
-                            !std::holds_alternative<RepairAnswer>(message.body) &&
                             !std::holds_alternative<BatchRequest>(message.body) &&
                             !std::holds_alternative<BatchAnswer>(message.body);
     if (seams_.peers == nullptr || !of_session) return;

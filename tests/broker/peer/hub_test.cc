@@ -8,8 +8,6 @@
 
 #include "broker/peer/pieces.h"
 #include "broker/peer/route.h"
-#include "broker/peer/shard_links.h"
-#include "metadata/image/batch_limit.h"
 #include "tests/broker/image_fixture.h"
 #include "tests/sim/sim_network.h"
 
@@ -82,9 +80,9 @@ class HubTest : public ImageTest {
     std::unique_ptr<ReplicationHub> hub;
   };
 
-  explicit HubTest(int32_t level = kFeatureLevel) {
+  HubTest() {
     metadata::Record record;
-    record.mutable_feature_level()->set_metadata_level(level);
+    record.mutable_feature_level()->set_metadata_level(kFeatureLevel);
     Replay({record});
     Brokers(2);
     Topic("t", kPartitions, {1, 2});
@@ -196,12 +194,11 @@ TEST_F(HubTest, AnEarlierProcessOfAFollowerIsRefused) {
   EXPECT_THAT(warnings_, Contains(HasSubstr("Broker 2 was restarted since")));
 }
 
-// The parameter is the feature level.
-class HubExpressTest : public HubTest, public testing::WithParamInterface<int32_t> {
+class HubExpressTest : public HubTest {
  protected:
   static constexpr char kInternal[] = "__consumer_offsets";
 
-  HubExpressTest() : HubTest(GetParam()) {
+  HubExpressTest() {
     Topic(kInternal, 1, {1, 2});
     network_.EndSpikes();
     follower_.Ask(ShardSlot());
@@ -222,21 +219,18 @@ class HubExpressTest : public HubTest, public testing::WithParamInterface<int32_
   Replicas& leader_ = Start(kLeader, 1).shards[0];
   Replicas& follower_ = Start(kFollower, 1).shards[0];
 };
-INSTANTIATE_TEST_SUITE_P(Levels, HubExpressTest,
-                         testing::Values(kFeatureLevelOfExpressLinks - 1,
-                                         kFeatureLevelOfExpressLinks));
 
-TEST_P(HubExpressTest, InternalTopicsPassTheOthersFromTheirLevelOn) {
+TEST_F(HubExpressTest, InternalTopicsPassTheOthers) {
   for (const bool answers : {false, true}) {
     network_.HoldNext(seconds(1), answers);
     EXPECT_FALSE(Passes("t"));
-    EXPECT_EQ(Passes(kInternal), GetParam() >= kFeatureLevelOfExpressLinks);
+    EXPECT_TRUE(Passes(kInternal));
     Settle();
   }
   EXPECT_EQ(leader_.losses + follower_.losses, 0);
 }
 
-TEST_P(HubExpressTest, TheSilenceOfEitherConnectionEndsTheLinkOnce) {
+TEST_F(HubExpressTest, TheSilenceOfEitherConnectionEndsTheLinkOnce) {
   for (const char* topic : {"t", kInternal}) {
     for (const bool answers : {false, true}) {
       network_.HoldNext(seconds(60), answers);
@@ -249,7 +243,7 @@ TEST_P(HubExpressTest, TheSilenceOfEitherConnectionEndsTheLinkOnce) {
   EXPECT_TRUE(Passes("t") && Passes(kInternal));
 }
 
-TEST_P(HubExpressTest, AttemptsThatOverlapLeaveAWholeLink) {
+TEST_F(HubExpressTest, AttemptsThatOverlapLeaveAWholeLink) {
   for (int round = 0; round < 200; ++round) {
     network_.SetLink("n2", "n1",
                      {.spike_probability = 0.2, .spike = seconds(5), .reset_probability = 0.2});
@@ -262,11 +256,8 @@ TEST_P(HubExpressTest, AttemptsThatOverlapLeaveAWholeLink) {
 }
 
 class HubPiecesTest : public HubExpressTest {};
-INSTANTIATE_TEST_SUITE_P(Levels, HubPiecesTest,
-                         testing::Values(metadata::kFeatureLevelOfLargeBatches - 1,
-                                         metadata::kFeatureLevelOfLargeBatches));
 
-TEST_P(HubPiecesTest, OnlyOtherPartitionsPassALargeBatchFromItsLevelOn) {
+TEST_F(HubPiecesTest, OnlyOtherPartitionsPassALargeBatch) {
   const Buffer batch = Buffer::FromString(std::string(kUsualBatchBytesMax + 1, 'x'));
   const TopicId topic = follower_.topic;
   follower_.order.clear();
@@ -279,9 +270,8 @@ TEST_P(HubPiecesTest, OnlyOtherPartitionsPassALargeBatchFromItsLevelOn) {
   });
   Settle();
   using Order = decltype(follower_.order);
-  const Order as_sent = {{0, true}, {0, false}, {1, false}};
   const Order passed = {{1, false}, {0, true}, {0, false}};
-  EXPECT_EQ(follower_.order, GetParam() < metadata::kFeatureLevelOfLargeBatches ? as_sent : passed);
+  EXPECT_EQ(follower_.order, passed);
   EXPECT_EQ(leader_.losses + follower_.losses, 0);
 }
 

@@ -110,7 +110,7 @@ TEST_F(PeerTransportTest, FailsWhereTheAnswerIsNoOpening) {
   const std::string settings_of_http2("\0\0\0\4\0\0\0\0\0", 9);
   send(connection.get(), settings_of_http2.data(), settings_of_http2.size(), MSG_NOSIGNAL);
   ASSERT_TRUE(client.closed.WaitFor(1));
-  EXPECT_THAT(std::string(client.why.message()), HasSubstr("version 0.2.0 or later"));
+  EXPECT_THAT(std::string(client.why.message()), HasSubstr("doesn't answer as a broker"));
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ TEST(PiecesTest, MessagesArriveWholeAndInOrderAndFewPiecesAreOnTheirWay) {
   PieceSender sender;
   sender.Add({PiecesPartition(0), CopiedBatches{.session = 1, .runs = {batch}}});
   sender.Add({PiecesPartition(0), SessionEnd{1}});
-  sender.Add({PiecesPartition(1), RepairAnswer{2, 0, {batch}}});
+  sender.Add({PiecesPartition(1), BatchAnswer{.session = 2, .runs = {batch}}});
   EXPECT_FALSE(sender.Holds(PiecesPartition(2)));
 
   PieceReceiver receiver;
@@ -42,7 +42,7 @@ TEST(PiecesTest, MessagesArriveWholeAndInOrderAndFewPiecesAreOnTheirWay) {
   ASSERT_EQ(arrived.size(), 3u);
   EXPECT_TRUE(std::get<CopiedBatches>(arrived[0].body).runs.at(0).view() == batch.view());
   EXPECT_EQ(std::get<SessionEnd>(arrived[1].body).session, 1u);
-  EXPECT_TRUE(std::get<RepairAnswer>(arrived[2].body).runs.at(0).view() == batch.view());
+  EXPECT_TRUE(std::get<BatchAnswer>(arrived[2].body).runs.at(0).view() == batch.view());
   EXPECT_FALSE(sender.Holds(PiecesPartition(0)));
   EXPECT_FALSE(sender.OnTaken().ok());
 }

@@ -21,10 +21,6 @@ inline void DeliverTo(ReplicaCore& core, BrokerId from, bool from_follower, Peer
     core.OnProducersRequest(from, *ask);
   } else if (auto* producers = std::get_if<ProducersAnswer>(&message.body)) {
     core.OnProducers(from, *producers, now);
-  } else if (auto* damage = std::get_if<RepairRequest>(&message.body)) {
-    core.OnRepairRequest(from, from_follower, *damage);
-  } else if (auto* mended = std::get_if<RepairAnswer>(&message.body)) {
-    core.OnRepairAnswer(std::move(*mended), now);
   } else if (auto* wanted = std::get_if<BatchRequest>(&message.body)) {
     core.OnBatchRequest(from, from_follower, *wanted, now);
   } else if (auto* found = std::get_if<BatchAnswer>(&message.body)) {

@@ -11,8 +11,7 @@ namespace catamaran::broker {
 class IntactCopyTest : public ::testing::Test {
  protected:
   // Both have committed the offsets 0 to 9, each in a batch of its own.
-  explicit IntactCopyTest(bool seals = true) {
-    config_.log.seals = seals;
+  IntactCopyTest() {
     config_.log.keeps_behind_gaps = true;
     pair_.Configure(config_);
     pair_.Admit();
@@ -41,17 +40,17 @@ class IntactCopyTest : public ::testing::Test {
       pair_.disk(id).Remove("t-0/" + std::string(name)).IgnoreError();
     }
   }
+  // Nothing names the epochs within its holes then.
+  void RemoveHistory(BrokerId id) {
+    ASSERT_TRUE(pair_.disk(id).Remove("t-0/" + std::string(storage::kHistoryFile)).ok());
+  }
   // The first has a gap at the offsets 6 and 7, and nothing shows that it had synced them.
   void RestartWithAGap(const std::function<void()>& meanwhile) {
     pair_.remembers = false;
     pair_.other_is_eligible = true;
     pair_.RestartBoth(config_, [&] {
       Zero(kFirst, 6, 8);
-      for (BrokerId id : {kFirst, kSecond}) {
-        RemoveCheckpoints(id);
-        const std::string bind = storage::SegmentFileName(Offset(0), storage::kBindSuffix);
-        ASSERT_EQ(pair_.disk(id).Remove("t-0/" + bind).ok(), !config_.log.seals);
-      }
+      for (BrokerId id : {kFirst, kSecond}) RemoveCheckpoints(id);
       meanwhile();
     });
   }
@@ -100,12 +99,6 @@ class IntactCopyTest : public ::testing::Test {
   ReplicaConfig config_;
   const std::string path_ = "t-0/" + storage::SegmentFileName(Offset(0), storage::kLogSuffix);
   uint64_t batch_bytes_ = 0;
-};
-
-// The same with plain logs, whose batches have bind entries in place of seals.
-class PlainCopyTest : public IntactCopyTest {
- protected:
-  PlainCopyTest() : IntactCopyTest(/*seals=*/false) {}
 };
 
 }  // namespace catamaran::broker

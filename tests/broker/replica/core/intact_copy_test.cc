@@ -196,13 +196,11 @@ TEST_F(IntactCopyTest, ADamagedFollowerStaysEligibleUntilTheLeaderIsVerified) {
   EXPECT_EQ(pair_.proposal.value().lost, metadata::BrokerList{kSecond});
 }
 
-TEST_F(PlainCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsBatchesWithoutTheirBindings) {
+TEST_F(IntactCopyTest, TheLastInSyncReplicaOfACompactedTopicRepairsABatchWithoutRemains) {
   config_.log.compact = true;
   pair_.Configure(config_);
   pair_.Lead(kFirst);
-  const std::string bind = "t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix);
-  ASSERT_TRUE(pair_.disk(kFirst).Damage(bind, 0, std::string(200, '\0')));
-  Rot(kFirst, 3);
+  Zero(kFirst, 3, 4);
   pair_.Scrub(kFirst);
   EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
 }
@@ -243,12 +241,13 @@ TEST_F(IntactCopyTest, SoDoesOneThatFindsSuchDamageLater) {
   EXPECT_TRUE(Has(kFirst, "keyB")) << "it might have been acknowledged";
 }
 
-TEST_F(PlainCopyTest, NothingBeforeAHoleBetweenTwoEpochsCountsAsCommitted) {
+TEST_F(IntactCopyTest, NothingBeforeAHoleBetweenTwoEpochsCountsAsCommitted) {
   pair_.Lead(kFirst, /*both=*/true);
   for (const char* key : {"keyA", "keyB"}) pair_.Write(key, "value");
   pair_.Connect(false);
   pair_.RestartBoth(config_, [this] {
     RemoveCheckpoints(kFirst);
+    RemoveHistory(kFirst);
     Rot(kFirst, 10);
   });
   pair_.Lead(kFirst);
@@ -525,10 +524,13 @@ TEST_F(IntactCopyTest, AnotherReplicaReportsTheBatchesBehindItsGapOnlyIfCandidat
   EXPECT_EQ(ReportOf(kFirst).end, Offset(10));
 }
 
-TEST_F(PlainCopyTest, AReportClaimsNoEpochWithinAHole) {
+TEST_F(IntactCopyTest, AReportClaimsNoEpochWithinAHole) {
   pair_.Lead(kFirst, /*both=*/true);
   for (const char* key : {"keyA", "keyB", "keyC"}) pair_.Write(key, "value");
-  RestartWithAGap([this] { Zero(kFirst, 8, 11); });
+  RestartWithAGap([this] {
+    Zero(kFirst, 8, 11);
+    RemoveHistory(kFirst);
+  });
   pair_.Lead(kNoBroker);
   EXPECT_EQ(ReportOf(kFirst).earlier.back(), (LogMark{LeaderEpoch(1), Offset(6)}));
 }
@@ -547,16 +549,6 @@ TEST_F(IntactCopyTest, AnUncleanLeaderGoesOnWithoutTheBatchesThatAnAbsentReplica
   pair_.LeadUncleanly(kFirst);
   pair_.Run(20);
   EXPECT_EQ(Produce(), absl::OkStatus());
-}
-
-TEST_F(PlainCopyTest, AFilledHoleReplacesABindEntryOfALaterEpoch) {
-  pair_.RestartBoth(config_, [this] {
-    RemoveCheckpoints(kFirst);
-    const std::string bind = "t-0/" + storage::SegmentFileName(Offset(0), storage::kBindSuffix);
-    ASSERT_TRUE(pair_.disk(kFirst).Damage(bind, 3 * 24 + 11, "\x7fgone"));
-  });
-  pair_.Lead(kFirst);
-  EXPECT_EQ(pair_.ValuesOf(kFirst).size(), 10u);
 }
 
 TEST_F(IntactCopyTest, ARepairGoesOnBehindABatchThatNoReplicaHas) {

@@ -206,7 +206,7 @@ class Pair {
   void ConfirmClock(bool confirmed) { now_.may_age = confirmed; }
   ReplicaCore& core(BrokerId id) { return *nodes_[id].core; }
   sim::SimFileSystem& disk(BrokerId id) { return nodes_[id].disk; }
-  // Verifies all that is sealed there.
+  // Verifies all that is committed there.
   void Scrub(BrokerId id) {
     while (core(id).Scrub(now_)) Run(1);
   }

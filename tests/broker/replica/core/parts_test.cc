@@ -386,8 +386,6 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   AppendMessage(PeerMessage{Partition(), ProducersAnswer{5, ProducerId(9), Buffer::Copy("some")}},
                 &frame);
 
-  AppendMessage(PeerMessage{Partition(), RepairRequest{6, Offset(4)}}, &frame);
-  AppendMessage(PeerMessage{Partition(), RepairAnswer{6, 77, {Buffer::Copy("lost")}}}, &frame);
   const LogDigest digest{5, Offset(1), Offset(9), 0x01020304};
   AppendMessage(PeerMessage{Partition(), digest}, &frame);
   const RebuildRequest rebuild{8, LeaderEpoch(4)};
@@ -411,7 +409,7 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   const Buffer bytes = JoinParts(frame.Take());
   const auto read = ParseFrame(bytes);
   ASSERT_TRUE(read.ok()) << read.status();
-  ASSERT_EQ(read->size(), 15u);
+  ASSERT_EQ(read->size(), 13u);
   const auto& body = [&](size_t i) -> const auto& {
     return std::get<PeerMessage>((*read)[i]).body;
   };
@@ -427,23 +425,20 @@ TEST(ReplicationFramesTest, EveryMessageComesBack) {
   EXPECT_EQ(std::get<ProducersRequest>(body(5)), (ProducersRequest{5, ProducerId(3)}));
   EXPECT_EQ(std::get<ProducersAnswer>(body(6)).next, ProducerId(9));
   EXPECT_EQ(std::get<ProducersAnswer>(body(6)).producers.view(), "some");
-  EXPECT_EQ(std::get<RepairRequest>(body(7)), (RepairRequest{6, Offset(4)}));
-  EXPECT_EQ(std::get<RepairAnswer>(body(8)).binding, 77u);
-  EXPECT_EQ(std::get<RepairAnswer>(body(8)).runs.at(0).view(), "lost");
-  EXPECT_EQ(std::get<LogDigest>(body(9)), digest);
-  EXPECT_EQ(std::get<RebuildRequest>(body(10)), rebuild);
-  EXPECT_EQ(std::get<RebuildAnswer>(body(11)).session, 8u);
-  EXPECT_EQ(std::get<BatchRequest>(body(12)), wish);
-  EXPECT_EQ(std::get<BatchAnswer>(body(13)).verdict, refusal.verdict);
-  EXPECT_EQ(std::get<BatchAnswer>(body(13)).log_start, refusal.log_start);
-  EXPECT_EQ(std::get<BatchAnswer>(body(13)).mark, refusal.mark);
-  EXPECT_EQ(std::get<BatchAnswer>(body(13)).end, refusal.end);
-  EXPECT_TRUE(std::get<BatchAnswer>(body(13)).is_sound);
-  EXPECT_EQ(std::get<BatchAnswer>(body(14)).verdict, damaged.verdict);
-  EXPECT_EQ(std::get<BatchAnswer>(body(14)).damaged_to, damaged.damaged_to);
+  EXPECT_EQ(std::get<LogDigest>(body(7)), digest);
+  EXPECT_EQ(std::get<RebuildRequest>(body(8)), rebuild);
+  EXPECT_EQ(std::get<RebuildAnswer>(body(9)).session, 8u);
+  EXPECT_EQ(std::get<BatchRequest>(body(10)), wish);
+  EXPECT_EQ(std::get<BatchAnswer>(body(11)).verdict, refusal.verdict);
+  EXPECT_EQ(std::get<BatchAnswer>(body(11)).log_start, refusal.log_start);
+  EXPECT_EQ(std::get<BatchAnswer>(body(11)).mark, refusal.mark);
+  EXPECT_EQ(std::get<BatchAnswer>(body(11)).end, refusal.end);
+  EXPECT_TRUE(std::get<BatchAnswer>(body(11)).is_sound);
+  EXPECT_EQ(std::get<BatchAnswer>(body(12)).verdict, damaged.verdict);
+  EXPECT_EQ(std::get<BatchAnswer>(body(12)).damaged_to, damaged.damaged_to);
   for (size_t size = 1; size < bytes.size(); ++size) {
     const auto cut = ParseFrame(bytes.Sub(0, size));
-    EXPECT_TRUE(!cut.ok() || cut->size() < 15u) << size;
+    EXPECT_TRUE(!cut.ok() || cut->size() < 13u) << size;
   }
 }
 

@@ -1,4 +1,4 @@
-// Replicas whose logs have a history and sealed batches, and no bind files.
+// What replicas learn from their logs' histories and seals, and from each other's digests.
 #include "storage/segment/binding.h"
 #include "tests/broker/replica/core/intact_copy.h"
 

@@ -1,27 +1,28 @@
 // A running replica gets the files of an older copy, whose segments begin elsewhere.
-#include "storage/segment/binding.h"
+#include "storage/segment/stored_batches.h"
 #include "tests/broker/replica/core/intact_copy.h"
 
 namespace catamaran::broker {
 namespace {
 
-class StraySegmentTest : public PlainCopyTest, public ::testing::WithParamInterface<int32_t> {
+class StraySegmentTest : public IntactCopyTest, public ::testing::WithParamInterface<int32_t> {
  protected:
   // Its batches from the offset 6 on are only in a segment that its log doesn't know.
   void Split(BrokerId id) {
-    const std::pair<std::string_view, uint64_t> files[] = {
-        {storage::kLogSuffix, batch_bytes_}, {storage::kBindSuffix, storage::kBindEntryBytes}};
-    for (const auto& [suffix, each] : files) {
-      const auto path = [end = suffix](int64_t base) {
-        return "t-0/" + storage::SegmentFileName(Offset(base), end);
-      };
-      const std::string whole = *ReadWholeFile(pair_.disk(id), path(0), 1 << 20);
-      ASSERT_TRUE(WriteFileAtomically(pair_.disk(id), path(6), whole.substr(6 * each)).ok());
+    const storage::LogKey key{pair_.core(id).identity().partition, config_.log.salt};
+    const storage::SegmentName own{Offset(0)};
+    const storage::SegmentName other{Offset(6)};
+    const std::string whole = *ReadWholeFile(pair_.disk(id), path_, 1 << 20);
+    storage::StoredBatches stray{key, {other, 0}};
+    for (uint64_t at = 6 * batch_bytes_; at < whole.size(); at += batch_bytes_) {
+      const std::string batch = whole.substr(at, batch_bytes_);
+      const BatchHeader header = storage::ParseStoredHeader(key, {own, at}, batch).value().header;
+      stray.Add(batch, header);
     }
+    stray.log.replace(0, 30, 30, 'x');
+    const std::string path = "t-0/" + storage::SegmentFileName(other, storage::kLogSuffix);
+    ASSERT_TRUE(WriteFileAtomically(pair_.disk(id), path, stray.log).ok());
     Shorten(id, 6);
-    ASSERT_TRUE(
-        pair_.disk(id).Damage("t-0/" + storage::SegmentFileName(Offset(6), storage::kLogSuffix), 0,
-                              std::string(30, 'x')));
   }
 };
 INSTANTIATE_TEST_SUITE_P(AtBroker, StraySegmentTest, ::testing::Values(1, 2));
