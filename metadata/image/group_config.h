@@ -46,10 +46,6 @@ inline constexpr char kQueueTimesName[] = "share.times";
 inline constexpr char kQueueDelayName[] = "share.delay.ms";
 inline constexpr char kQueueExpiryName[] = "share.expiry.ms";
 inline constexpr char kQueueFilterName[] = "share.filter";
-inline bool IsJobSetting(std::string_view name) {
-  return name == kQueueTimesName || name == kQueueDelayName || name == kQueueExpiryName ||
-         name == kQueueFilterName;
-}
 
 // It needs kFeatureLevelOfSafeDefaults (safe_defaults.h).
 inline constexpr char kDeadRecordsName[] = "share.dead.records";

@@ -128,12 +128,6 @@ void MirrorApi::ResumeMirror(const CallContext& call, v1::ResumeMirrorRequest re
 
 void MirrorApi::PromoteMirror(const CallContext& call, v1::PromoteMirrorRequest request,
                               Reply<v1::PromoteMirrorResponse> reply) {
-  if (request.validate_only()) {
-    const auto inspection = mirror::MirrorInspection::Begin(context_, call);
-    const absl::Status allowed =
-        inspection.ok() ? inspection->CheckDryRunOfPromotion() : inspection.status();
-    if (!allowed.ok()) return reply(allowed);
-  }
   ServeMirrorChangeAtController(context_, call, Method::kPromoteMirror, "promote_mirror", request,
                                 std::move(reply), ServePromoteMirror);
 }
