@@ -70,8 +70,8 @@ void JudgeForCopy(const std::string& topic, const metadata::ConfigValues& settin
   };
   if (absl::c_any_of(kTieringSettings, is_on))
     verdict->Warn(
-        "These topics are tiered at the source, but their copies aren't. So their whole history "
-        "lands on the disks here, also the part that the source's size doesn't count. To avoid "
+        "These topics are tiered at the source, but their copies aren't. So all their records "
+        "land on the disks here, also the part that the source's size doesn't count. To avoid "
         "that, create the mirror with a low --rate, and run 'catamaran topic alter TOPIC --set "
         "remote.storage.enable=true --set local.retention.bytes=SIZE' before you raise it.",
         topic);

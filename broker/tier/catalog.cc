@@ -154,11 +154,8 @@ void ConfirmCatalogs(TierContext* context, Result<bool> done) {
     if (!std::exchange(state.is_contested, false) && found->foreign.empty()) return done(false);
     // They stay in the bucket, where they tell a restore which objects to leave out.
     absl::c_copy(found->foreign, std::back_inserter(state.abandoned));
-    const bool keeps_them =
-        context->metadata->image()->feature_level() >= metadata::kFeatureLevelOfHistories;
-    const auto kept = state.abandoned.end() -
-                      std::min<ptrdiff_t>(std::ssize(state.abandoned),
-                                          keeps_them ? metadata::kAbandonedCatalogsMax : 0);
+    const auto kept = state.abandoned.end() - std::min<ptrdiff_t>(std::ssize(state.abandoned),
+                                                                  metadata::kAbandonedCatalogsMax);
     state.catalogs.insert(state.catalogs.begin(), state.abandoned.begin(), kept);
     state.abandoned.erase(state.abandoned.begin(), kept);
     if (state.catalogs.size() > metadata::kCatalogsMax) {

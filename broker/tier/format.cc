@@ -114,7 +114,7 @@ Row HoleRow(const Row& lost, Offset from, Offset to) {
   row.height = 1;
   row.end = to;
   row.bytes = row.position = row.crc = 0;
-  row.length = kTrailerBytesMax;  // version 0.4.0 tries to read it, and so finds it damaged
+  row.length = kTrailerBytesMax;  // a row without a length is malformed
   return row;
 }
 

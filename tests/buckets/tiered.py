@@ -28,7 +28,7 @@ def call(cluster: brokers.Cluster, method: str, **fields: object) -> Any:
 
 
 def enable(cluster: brokers.Cluster) -> None:
-    """A new cluster needs a moment to reach the feature level."""
+    """A new cluster needs a moment to take changes."""
     brokers.wait_for(lambda: f"tiering: {call(cluster, 'TierService/EnableTiering')}",
                      lambda: call(cluster, "TierService/EnableTiering").get("enabled"))
 

@@ -66,7 +66,6 @@ metadata::UpdateSecurityCommand RemoveOrphanedAcls(const Comparison& now) {
 
 AclTerms TermsOfAcls(const metadata::MetadataImage& image) {
   return {.copies_networks =
-              image.feature_level() >= metadata::kFeatureLevelOfAclNetworks &&
               DynamicValue(image.configs(), kNoBroker, metadata::kMirroredNetworksName) != "false",
           .has_open_names = HasOpenNames(image)};
 }
@@ -208,10 +207,6 @@ bool IsCopiedQueue(const Comparison& now, const std::string& name) {
   return theirs.is_queue && IsPrintableName(name) && absl::c_any_of(theirs.offsets, follows);
 }
 
-bool HasJobs(const metadata::MetadataImage& image) {
-  return image.feature_level() >= metadata::kFeatureLevelOfJobs;
-}
-
 // What the copy of a queue's position has beyond its start (Q13 in docs/invariants.md). The set
 // waits for the records up to `end`, which was read later. So only a source that has lost records
 // is past that, and other records can have taken their offsets.
@@ -238,13 +233,6 @@ bool ReviewQueue(const Comparison& now, const std::string& name, Remarks* remark
     remarks->Add(Cat("Queue '", name, "' lacks its settings, so it might drop jobs that fail",
                      has_rules ? ", and ignores their times and its filter. " : ". ",
                      lacking.ok() ? "They aren't stored yet." : lacking.status().message()));
-  if (has_rules && !HasJobs(*now.image))
-    remarks->Add(Cat("Queue '", name,
-                     "' would deliver all its jobs at once here. Its times and its filter need "
-                     "feature level ",
-                     metadata::kFeatureLevelOfJobs, ", and this cluster has level ",
-                     now.image->feature_level(),
-                     ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."));
   return true;
 }
 
@@ -365,7 +353,7 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> Comparison::PlanTopi
   }
   const metadata::ConfigValues own = ours != nullptr ? ours->configs : metadata::ConfigValues();
   CATAMARAN_ASSIGN_OR_RETURN(command.set, FollowSettings(theirs.settings, own, &command.state));
-  FollowTable(theirs.settings, own, image->feature_level(), &command.set, &command.state);
+  FollowTable(theirs.settings, own, &command.set, &command.state);
   if (mirror.copies_safeguards)
     FollowSafeguards(theirs.settings, own, !mirror.subjects.empty(), &command.set, &command.state);
   const bool is_current = ours != nullptr && command.set.empty() &&
@@ -386,10 +374,8 @@ absl::StatusOr<metadata::ConfigValues> Comparison::PlanQueue(const std::string& 
         "A queue with that name reads this cluster's own topics. Delete it, or leave it out with "
         "'!NAME' in --groups.");
   CATAMARAN_ASSIGN_OR_RETURN(auto set, FollowQueueSettings(source.groups.at(name).settings, ours));
-  // The controller would refuse the other settings with them. Offsets() has the remark.
-  if (!HasJobs(*image))
-    std::erase_if(set, [](const auto& one) { return metadata::IsJobSetting(one.first); });
-  // Likewise. The next comparison after the upgrade copies it.
+  // The controller would refuse the other settings with it. The next comparison after the upgrade
+  // copies it.
   if (image->feature_level() < metadata::kFeatureLevelOfSafeDefaults)
     set.erase(metadata::kDeadRecordsName);
   if (absl::c_any_of(metadata::EffectiveQueueConfig(set).topics, is_local))
@@ -420,7 +406,7 @@ std::optional<OffsetSet> Comparison::Offsets(Remarks* remarks) const {
   if (!source.has_all_topics || !AddEnds(*this, &set, remarks)) return std::nullopt;
   for (const auto& [group, theirs] : source.groups) {
     if (!ReviewQueue(*this, group, remarks)) continue;
-    // Without share.times, which needs their feature level, a leader here would read past them.
+    // Without share.times=headers, a leader here would read past them.
     const bool copies_finished =
         !theirs.finished.empty() &&
         metadata::EffectiveQueueConfig(image->configs().OfGroup(group).values).jobs.obeys_headers;

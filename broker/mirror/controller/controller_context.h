@@ -15,10 +15,6 @@ struct ControllerContext {
   Comparison Compare(const SourceSnapshot& snapshot) const {
     return {snapshot, mirror, context.metadata->image(), &rejected_topics};
   }
-  // Whether the coordinators can name the offsets that clients have committed here.
-  bool CanListOwnOffsets() const {
-    return context.metadata->image()->feature_level() >= kFeatureLevelOfMirrorProofs;
-  }
   // The stamp of the group offsets that are read next. A later one is higher, also on a later
   // controller, so a coordinator can refuse old offsets that arrive late.
   int64_t NextStamp() { return (term.value() << 32) + ++surveys; }

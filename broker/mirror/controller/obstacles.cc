@@ -75,7 +75,7 @@ void Obstacles::OfTopic(const std::string& name) const {
                           "', so this can be the last copy. To keep it, promote it by force. "
                           "Deleting it here erases it at once."));
   // Afterwards, no topic with several partitions could become a `write` table.
-  NoteLostTable(*ours, now.image->feature_level(), found);
+  NoteLostTable(*ours, found);
   for (size_t i = 0; i < ours->partitions.size(); ++i) {
     const Bounds& bounds = now.source.topics.at(name).partitions[i];
     const std::string partition = Cat(name, "-", i);

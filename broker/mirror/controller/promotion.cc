@@ -102,7 +102,7 @@ void Promotion::Begin() {
   if (request_.is_forced) {
     NoteStoppedTopics();
     if (!topics_.empty()) notes_.AddAll(controller_.cautions.all());
-    NoteForcedTables(Named(), controller_.context.metadata->image()->feature_level(), &notes_);
+    NoteForcedTables(Named(), &notes_);
     return request_.is_dry_run ? DateOffsets() : Submit();
   }
   if (topics_.empty() && (!command_.is_whole || controller_.mirror.is_promoted))
@@ -122,7 +122,7 @@ void Promotion::List() {
   scope_.is_thorough = true;
   scope_.wants_fences = !request_.writers_stopped;
   scope_.promoting = topics_;
-  AskCoordinators(controller_.CanListOwnOffsets());
+  AskCoordinators(/*lists_own=*/true);
 }
 
 // There can be too many own offsets for an answer. A person who keeps them needs no list.
@@ -311,7 +311,6 @@ void Promotion::DateOffsets() {
   if (controller_.offsets_read_at != kNoTimestamp)
     return end(Cat("The copied group offsets were read at the source ",
                    Ago(controller_.offsets_read_at, now), kEffect));
-  if (!controller_.CanListOwnOffsets()) return end(kUnknown);
   controller_.CopyOffsets(
       {.listed = IdsOfTopics(), .only_compares = true}, life_, [=](const CopiedGroups& here) {
         if (here.last_copied_at != kNoTimestamp)

@@ -98,7 +98,7 @@ void Rounds::UpdateTopics(const std::string& after) {
     const auto command = comparison.PlanTopic(it->first);
     note(it->first, command.status());
     if (const metadata::TopicRef ours = comparison.CopyOf(it->first))
-      NoteLostTable(*ours, comparison.image->feature_level(), &problems_);
+      NoteLostTable(*ours, &problems_);
     if (command.ok() && command->has_value()) commands.push_back(**command);
   }
   if (commands.empty()) return EndFirstTopics();
@@ -117,13 +117,12 @@ void Rounds::UpdateTopics(const std::string& after) {
   }
 }
 
-// A later topic has no history to leave out, but its records can have old timestamps. After a
+// A later topic has no backlog to leave out, but its records can have old timestamps. After a
 // failure, the next round repeats this.
 void Rounds::EndFirstTopics() {
   metadata::Mirror next = controller_.mirror;
   if (next.from == kNoTimestamp || std::exchange(next.has_first_topics, true) ||
-      !snapshot_.has_all_topics || controller_.schemas.last().has_conflict ||
-      controller_.context.metadata->image()->feature_level() < kFeatureLevelOfFirstTopics)
+      !snapshot_.has_all_topics || controller_.schemas.last().has_conflict)
     return UpdateQueues();
   controller_.context.metadata->Submit(
       metadata::UpdateMirrorCommand{next}, {},

@@ -89,6 +89,7 @@ void Feed::CheckInvariants() const {
   const bool copies = topic().mirror->follows() && !state_.has_stopped();
   CATAMARAN_CHECK(copies || step_ == Step::kLoading || step_ == Step::kCommitting, name);
   CATAMARAN_CHECK(step_ != Step::kFetching || state_.copied.origin >= Offset(0), name);
+  CATAMARAN_CHECK(step_ != Step::kFetching || state_.doubt.is_tracked, name);
   CATAMARAN_CHECK(committed_ <= tail_.end, name);
   CATAMARAN_CHECK(!key_check_.has_value() || (copies && state_.doubt.is_open()), name);
   if (key_check_.has_value()) key_check_->CheckInvariants();
@@ -266,8 +267,8 @@ bool Feed::OnBounds(const Bounds& bounds) {
   report_.source_start = bounds.start;
   report_.source_end = bounds.end;
   if (bounds.start >= tail_.end) tail_.last.reset();
-  const FeedState next =
-      Agree(Tracked(), tail_.end, bounds, topic().mirror->follows_deletions, WallNow());
+  const FeedState next = Agree(WithDoubtsTracked(state_, tail_.end, Compacts()), tail_.end, bounds,
+                               topic().mirror->follows_deletions, WallNow());
   step_ = Step::kFetching;
   if (next != state_) Commit(next, [this] { step_ = Step::kFetching; });
   return next.stop.reason == FeedStop::kNone;
@@ -285,11 +286,10 @@ std::optional<Offset> Feed::position() const {
 //
 // A first copy has less to go by. Since Kafka 3.1, that time begins when the replica removes what
 // the tombstone or marker ends (KIP-534). Earlier versions go by the age of a file, and no source
-// says which rule it has. So the second one is only relied on where no keys can be compared, or
-// where nothing compacts now.
+// says which rule it has. So a first copy trusts holes only where nothing compacts now.
 bool Feed::TrustsHoles() const {
   const bool was_complete = report_.complete_at != kNoTimestamp;
-  if (!was_complete && Compacts() && state_.doubt.is_tracked) return false;
+  if (!was_complete && Compacts()) return false;
   const TimestampMs since = was_complete ? report_.complete_at : state_.copied.begun_at;
   return (was_complete || source_.leader == state_.copied.begun_leader) &&
          std::abs(WallNow() - since) < TombstoneLifeMs(*topic().mirror);
@@ -299,17 +299,10 @@ bool Feed::Compacts() const {
   return topic_->config.compact || topic().mirror->differing.contains("cleanup.policy");
 }
 
-FeedState Feed::Tracked() const {
-  const bool begins = !state_.doubt.is_tracked &&
-                      context_.metadata->image()->feature_level() >= kFeatureLevelOfDoubts;
-  return begins ? WithDoubtsTracked(state_, tail_.end, Compacts()) : state_;
-}
-
 // Begins the key check when the copy has passed the doubtful holes, and returns the state with its
 // verdict. A source that has lost its last records ends before them.
 FeedState Feed::ReviewDoubt() {
-  FeedState next = Tracked();
-  if (!state_.doubt.is_open()) return next;
+  FeedState next = state_;
   if (!key_check_.has_value() && committed_ >= std::min(state_.doubt.before, report_.source_end))
     key_check_.emplace(&all_, report_.partition, report_.leader_epoch, state_.doubt.before);
   if (!key_check_.has_value() || !key_check_->result().has_value()) return next;
@@ -335,7 +328,7 @@ void Feed::OnFetched(std::string_view batches, Offset start, Offset end, Timesta
                      bool is_crowded) {
   report_.source_start = start;
   report_.source_end = end;
-  if (state_.doubt.is_open() || !state_.doubt.is_tracked) {
+  if (state_.doubt.is_open()) {
     if (const FeedState next = ReviewDoubt(); next != state_)
       return Commit(next, [this] { step_ = Step::kFetching; });
   }

@@ -77,7 +77,6 @@ class Feed {
   void Seek();
   bool TrustsHoles() const;
   bool Compacts() const;
-  metadata::FeedState Tracked() const;
   metadata::FeedState ReviewDoubt();
   void Commit(metadata::FeedState next, std::function<void()> then);
   void StoreWithCut(metadata::FeedState next);

@@ -25,13 +25,7 @@ absl::Status CheckRestorer(const ServiceContext& context, const Caller& caller) 
                        "as one of security.admins."));
 }
 
-absl::Status CheckBackupOrder(const BackupOrder& order, const metadata::MetadataImage& image) {
-  if (image.feature_level() < metadata::kFeatureLevelOfBackups)
-    return MakeError(Reason::kUnsupportedVersion,
-                     Cat("A restore needs feature level ", metadata::kFeatureLevelOfBackups,
-                         ", and the cluster uses ", image.feature_level(),
-                         ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                     {{"feature_level", Cat(image.feature_level())}});
+absl::Status CheckBackupOrder(const BackupOrder& order) {
   CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicName(order.topic, /*internal=*/false));
   CATAMARAN_RETURN_IF_ERROR(metadata::ValidateTopicConfigs(order.configs));
   if (order.source.empty() || order.source.size() > kBackupSourceBytesMax)
@@ -243,7 +237,7 @@ class SavedAppend : public std::enable_shared_from_this<SavedAppend> {
 void RestoreBackup(const ServiceContext& context, const Caller& caller, BackupOrder order,
                    Reply<metadata::TopicRef> reply) {
   absl::Status valid = CheckRestorer(context, caller);
-  if (valid.ok()) valid = CheckBackupOrder(order, *context.metadata->image());
+  if (valid.ok()) valid = CheckBackupOrder(order);
   if (!valid.ok()) return reply(valid);
   // Another broker might have created or deleted the topic a moment ago.
   context.RunOnPoolWhenCurrent([&context, caller, order = std::move(order),

@@ -3,7 +3,6 @@
 #include "base/text.h"
 #include "broker/mirror/rules/copy.h"
 #include "metadata/image/backup_restore.h"
-#include "metadata/image/batch_limit.h"
 
 namespace catamaran::broker::mirror {
 namespace {
@@ -125,16 +124,7 @@ void PartitionRestore::Download() {
 }
 
 void PartitionRestore::OnDownloaded(tier::Stretch stretch) {
-  // A large batch has a chunk to itself. It's restored whatever limits.batch_bytes is.
-  const auto is_large = [](const tier::PieceRef& chunk) {
-    return std::ssize(chunk->bytes) > kUsualBatchBytesMax;
-  };
-  if (tier_->metadata->image()->feature_level() < metadata::kFeatureLevelOfLargeBatches &&
-      std::any_of(stretch.chunks.begin(), stretch.chunks.end(), is_large)) {
-    return Fail(MakeError(Reason::kUnsupportedVersion,
-                          "The bucket has a batch above 8 MiB. Upgrade all brokers, then run "
-                          "'catamaran cluster finalize-upgrade'."));
-  }
+  // A large batch is restored whatever limits.batch_bytes is.
   tier_->Compute(std::bind_front(MakePlain, PlainBatches{epoch_, end_}, state().copied.origin,
                                  std::move(stretch)),
                  Step(&PartitionRestore::OnConverted));

@@ -121,11 +121,10 @@ void NoteUnproven(const tier::Inventory& inventory, const std::vector<tier::Exte
 }
 
 std::string EncodeSource(const tier::Inventory& inventory, int32_t partition,
-                         const tier::Extent& extent, int32_t feature_level) {
+                         const tier::Extent& extent) {
   if (!extent.head) return "";
   tier::RestoreSource source{*extent.head};
-  if (feature_level >= metadata::kFeatureLevelOfHistories &&
-      (inventory.has_fork || extent.is_chosen)) {
+  if (inventory.has_fork || extent.is_chosen) {
     source.runs.emplace();
     const tier::StoredTopic& topic = inventory.topics.front();
     if (!extent.is_chosen && !topic.is_abandoned && topic.tiers.contains(partition))
@@ -135,7 +134,7 @@ std::string EncodeSource(const tier::Inventory& inventory, int32_t partition,
 }
 
 absl::Status PlanFeeds(const tier::Inventory& inventory, const std::vector<tier::Extent>& extents,
-                       int32_t feature_level, RestorePlan* plan) {
+                       RestorePlan* plan) {
   std::vector<metadata::FeedState>& feeds = plan->creation.feeds;
   for (const tier::Extent& extent : extents) {
     const Offset end = extent.end();
@@ -150,11 +149,10 @@ absl::Status PlanFeeds(const tier::Inventory& inventory, const std::vector<tier:
               ". The bucket also has uploads that this leaves out, as after a rollback or an "
               "election. These are all its histories, and --history ID restores one: ",
               HistoriesText(extent.histories), "."));
-    feeds.push_back(
-        {.source_end = end,
-         .copied = {.origin = extent.start, .skip_to = extent.start},
-         .restore = {.manifest = EncodeSource(inventory, static_cast<int32_t>(feeds.size()), extent,
-                                              feature_level)}});
+    feeds.push_back({.source_end = end,
+                     .copied = {.origin = extent.start, .skip_to = extent.start},
+                     .restore = {.manifest = EncodeSource(
+                                     inventory, static_cast<int32_t>(feeds.size()), extent)}});
   }
   return absl::OkStatus();
 }
@@ -264,7 +262,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const RestoreOrder& order, const tier::I
                        : "The new topic gets no records: all were deleted, or are before --from. "
                          "--include-deleted brings back those whose objects still exist.");
   NoteUnproven(inventory, extents, &plan.notes);
-  CATAMARAN_RETURN_IF_ERROR(PlanFeeds(inventory, extents, image.feature_level(), &plan));
+  CATAMARAN_RETURN_IF_ERROR(PlanFeeds(inventory, extents, &plan));
   return plan;
 }
 

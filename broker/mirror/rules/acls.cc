@@ -120,10 +120,9 @@ class AclNarrower {
   absl::Status CheckCopy(const Acl& acl) const {
     CATAMARAN_RETURN_IF_ERROR(CheckAcl(acl));
     if (copies_networks_ || !NamesNetwork(acl)) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        Cat("An ACL for the network ", acl.host,
-            " needs a finalized upgrade, and the cluster's setting ",
-            metadata::kMirroredNetworksName, "=true."));
+    return absl::FailedPreconditionError(Cat("An ACL for the network ", acl.host,
+                                             " needs the cluster's setting ",
+                                             metadata::kMirroredNetworksName, "=true."));
   }
 
   const CoveringAcls source_;

@@ -18,7 +18,7 @@ struct AclPlan {
   Remarks notes;  // about what a person has to add
 };
 
-// What this cluster's feature level and settings say about copies of ACLs.
+// What this cluster's settings say about copies of ACLs.
 struct AclTerms {
   bool copies_networks = false;  // metadata/image/acl_networks.h
   bool has_open_names = false;   // metadata/image/open_names.h

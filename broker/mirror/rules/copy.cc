@@ -141,8 +141,6 @@ class CopyBuilder {
 
   // One change of the metadata covers all holes that the source has now.
   bool Doubt() {
-    if (!copy_.state.doubt.is_tracked)
-      return Stop(FeedStop::kInDoubt, wanted(), fetched_.high_watermark);
     if (copy_.batches.empty()) copy_.state.doubt.before = fetched_.high_watermark;
     return false;
   }
@@ -317,7 +315,7 @@ void CheckFeedState(const FeedState& state) {
   CATAMARAN_CHECK(state.copied.skip_to >= state.copied.origin,
                   "nothing is fetched before the origin");
   CATAMARAN_CHECK(state.doubt.is_tracked || !state.doubt.is_open(),
-                  "a doubt needs its feature level");
+                  "only a tracked copy has doubts");
   CATAMARAN_CHECK(state.stop.reason != FeedStop::kKeysDiffer || state.doubt.is_open(),
                   "only a verdict or a person ends a doubt");
   CATAMARAN_CHECK(!state.seal.is_done || state.seal.end >= Offset(0), "a seal has stored its end");
@@ -353,15 +351,14 @@ std::string ExplainStop(const FeedState& state, std::string_view mirror, std::st
                  state.can_skip() ? skip
                                   : " It can't be skipped, since its end isn't known. A promotion "
                                     "by force would give up all records from there on.");
-    case FeedStop::kInDoubt:
+    case FeedStop::kInDoubt:  // only an older version has stored one that can be skipped
       return Cat(
           "The source has removed records among the ", offsets,
           " while the copy was behind, so deleted keys might stay here, and aborted records might "
           "count as committed.",
           state.can_skip()
-              ? Cat(" To let the mirror compare the keys, run 'catamaran cluster finalize-upgrade' "
-                    "and then ",
-                    resume, "'. To take the risk instead, add --accept-loss.")
+              ? Cat(" To let the mirror compare the keys, run ", resume,
+                    "'. To take the risk instead, add --accept-loss.")
               : " To copy the topic again, delete it here. That loses the records that the source "
                 "has deleted. To keep them, promote the topic by force.");
     case FeedStop::kKeysDiffer:

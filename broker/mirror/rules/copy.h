@@ -9,11 +9,6 @@ namespace catamaran::broker::mirror {
 // After a forced promotion, no offset that the source has used names another record here.
 inline constexpr int64_t kForcedGap = 1'000'000'000;
 
-// From this level on, a copy continues past a doubtful hole, and settles it by comparing keys.
-inline constexpr int32_t kFeatureLevelOfDoubts = 20;
-// From this level on, a mirror remembers which topics it has added after its first ones.
-inline constexpr int32_t kFeatureLevelOfFirstTopics = 20;
-
 // The end of our log.
 struct Tail {
   LeaderEpoch own_epoch{0};
@@ -36,8 +31,8 @@ metadata::FeedState WithinConsent(metadata::FeedState state, Offset end);
 // The source's epoch of the last copied batch. kNoLeaderEpoch: there is nothing to compare.
 LeaderEpoch LastSourceEpoch(const metadata::FeedState& state, Offset end);
 
-// The state that notes its doubts from now on. All that was copied of a compacted topic before is
-// in doubt, unless a person has taken that risk already.
+// The state that notes its doubts from now on. An older version has stored none, so all that it has
+// copied of a compacted topic is in doubt, unless a person has taken that risk already.
 metadata::FeedState WithDoubtsTracked(metadata::FeedState state, Offset end, bool compacts);
 
 // The state after a look at the source's leader.

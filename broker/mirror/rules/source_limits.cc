@@ -40,11 +40,9 @@ SourceLimits SourceLimits::Of(const metadata::ConfigValues& settings) {
   const auto time_limit = [&](const char* name) {
     return limit(name) < INT64_MAX || is_catamaran ? limit(name) : limit(kOldTimestampLimit);
   };
-  // Version 0.4.0 shows no limit for all topics.
   const int64_t of_cluster = settings.contains(metadata::kBatchLimitName)
                                  ? limit(metadata::kBatchLimitName)
-                             : is_catamaran ? kUsualBatchBytesMax
-                                            : metadata::kBatchLimitMax;
+                                 : metadata::kBatchLimitMax;
   SourceLimits limits;
   limits.batch_bytes = static_cast<size_t>(
       std::min({limit("max.message.bytes"), limit("segment.bytes"), of_cluster}));

@@ -33,18 +33,17 @@ absl::Status CheckCanBecome(const std::string& table, const std::string& topic,
 }  // namespace
 
 void FollowTable(const metadata::ConfigValues& theirs, const metadata::ConfigValues& ours,
-                 int32_t feature_level, metadata::ConfigValues* set, metadata::TopicMirror* state) {
+                 metadata::ConfigValues* set, metadata::TopicMirror* state) {
   if (!theirs.contains(kTableName)) return;
   const bool is_table = theirs.at(kTableName) != "off";
   for (const std::string name : kCopiedTableSettings) {
-    // The copies of other topics get no setting that needs a feature level.
+    // The copies of other topics get none of these settings.
     const bool matters = is_table || (name == kTableName && ours.contains(name));
     if (!matters || !theirs.contains(name)) continue;
     const std::string given = Shown(theirs.at(name).substr(0, kTableValueBytesMax));
     if (ours.contains(name) && ours.at(name) == given) {
       state->copied[name] = given;
-    } else if (feature_level >= metadata::kFeatureLevelOfTables &&
-               metadata::ValidateTopicConfig(name, given).ok() &&
+    } else if (metadata::ValidateTopicConfig(name, given).ok() &&
                !IsSetByPerson(name, ours, *state) &&
                (name != kTableName || CheckCanBecome(given, "", ours, *set).ok())) {
       (*set)[name] = state->copied[name] = given;
@@ -54,32 +53,24 @@ void FollowTable(const metadata::ConfigValues& theirs, const metadata::ConfigVal
   }
 }
 
-void NoteLostTable(const metadata::TopicState& copy, int32_t feature_level, Remarks* remarks) {
+void NoteLostTable(const metadata::TopicState& copy, Remarks* remarks) {
   const metadata::TopicMirror& state = *copy.mirror;
   if (!state.follows() || metadata::TableModeOf(state.differing) == TableMode::kOff ||
       IsSetByPerson(kTableName, copy.configs, state))
     return;
   const std::string& table = state.differing.at(kTableName);
   const absl::Status fits = CheckCanBecome(table, copy.name, copy.configs, {});
-  const std::string why =
-      feature_level < metadata::kFeatureLevelOfTables
-          ? Cat("Tables need feature level ", metadata::kFeatureLevelOfTables,
-                ", and this cluster has level ", feature_level,
-                ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'. Or set "
-                "table=off at the source.")
-      : fits.ok() ? "Wait until the mirror has followed."
-                  : Cat(fits.message());
+  const std::string why = fits.ok() ? "Wait until the mirror has followed." : Cat(fits.message());
   remarks->Add(
       Cat("Topic '", copy.name, "' has table=", table, " at the source, but not here. ", why));
 }
 
-void NoteForcedTables(const std::vector<metadata::TopicRef>& topics, int32_t feature_level,
-                      Remarks* notes) {
+void NoteForcedTables(const std::vector<metadata::TopicRef>& topics, Remarks* notes) {
   std::set<std::string> tables;
   bool has_leases = false;
   for (const metadata::TopicRef& topic : topics) {
     if (!topic->mirror->follows()) continue;
-    NoteLostTable(*topic, feature_level, notes);
+    NoteLostTable(*topic, notes);
     if (metadata::TableModeOf(topic->configs) != TableMode::kOff) tables.insert(topic->name);
     has_leases |= metadata::IsWriteTable(*topic);
   }

@@ -13,14 +13,13 @@ inline constexpr const char* kCopiedTableSettings[] = {metadata::kTableName,
 // Continues FollowSettings, whose result is `set`. A setting that the copy can't get becomes a
 // difference in `state`, so it holds up neither the records nor the other settings.
 void FollowTable(const metadata::ConfigValues& theirs, const metadata::ConfigValues& ours,
-                 int32_t feature_level, metadata::ConfigValues* set, metadata::TopicMirror* state);
+                 metadata::ConfigValues* set, metadata::TopicMirror* state);
 
 // Adds a remark if `copy` follows a table, but isn't such a table, although no person has decided
 // that.
-void NoteLostTable(const metadata::TopicState& copy, int32_t feature_level, Remarks* remarks);
+void NoteLostTable(const metadata::TopicState& copy, Remarks* remarks);
 
 // What a promotion by force means for the tables among `topics`.
-void NoteForcedTables(const std::vector<metadata::TopicRef>& topics, int32_t feature_level,
-                      Remarks* notes);
+void NoteForcedTables(const std::vector<metadata::TopicRef>& topics, Remarks* notes);
 
 }  // namespace catamaran::broker::mirror

@@ -208,16 +208,6 @@ absl::StatusOr<BrokerId> MirrorInspection::FindVerifier(const std::string& sourc
   return context_->router.FindLeader(call_, *known, partition);
 }
 
-absl::Status MirrorInspection::CheckDryRunOfPromotion() const {
-  const int32_t level = context_->metadata->image()->feature_level();
-  if (level >= kFeatureLevelOfMirrorProofs) return absl::OkStatus();
-  return MakeError(Reason::kUnsupportedVersion,
-                   Cat("A dry run of a promotion needs feature level ", kFeatureLevelOfMirrorProofs,
-                       ", and the cluster uses ", level,
-                       ". Upgrade all brokers, then run 'catamaran cluster finalize-upgrade'."),
-                   {{"feature_level", Cat(level)}});
-}
-
 void MirrorInspection::Verify(std::string source, VerifyRequest request,
                               Reply<VerifyResult> reply) const {
   context_->mirrors->Verify(std::move(source), std::move(request), std::move(reply));
@@ -236,9 +226,7 @@ void MirrorChange::WhenCurrent(const ServiceContext* context, const CallContext&
     if (!is_current)
       return then(MakeError(Reason::kLeaderUnknown,
                             "This broker can't reach the controller. Retry after a short pause."));
-    const metadata::ImageRef image = context->metadata->image();
-    const absl::Status level = CheckMirrorsLevel(*image);
-    level.ok() ? then(MirrorChange(context, caller, image)) : then(level);
+    then(MirrorChange(context, caller, context->metadata->image()));
   });
 }
 

@@ -72,9 +72,6 @@ class MirrorInspection {
 
   // All mirrors if `source` is empty. Otherwise `topic` must be empty or one of that mirror's.
   void Describe(std::string source, std::string topic, Reply<DescribedMirrors> reply) const;
-  // kUnsupportedVersion while the controller might be a broker that would take a dry run of a
-  // promotion for a real one. Check that before the call is forwarded.
-  absl::Status CheckDryRunOfPromotion() const;
   // The other brokers that must check a source, too: none for a forwarded call.
   std::vector<BrokerId> OtherCheckers() const;
   // Checks the source from this broker. `source` has passed CheckSourceName.
@@ -98,10 +95,10 @@ class MirrorInspection {
   CallContext call_;
 };
 
-// One call that changes a mirror. It exists only after the caller's right and the feature level
-// were checked, and it holds metadata that was current then: another broker might have made the
-// last change. Its commands name the revision that they were planned for, so the controller rejects
-// them after a concurrent change.
+// One call that changes a mirror. It exists only after the caller's right was checked, and it holds
+// metadata that was current then: another broker might have made the last change. Its commands name
+// the revision that they were planned for, so the controller rejects them after a concurrent
+// change.
 //
 // It's a small value like MirrorInspection, with the same rules for threads and replies.
 class MirrorChange {

@@ -18,10 +18,6 @@ class MirrorChange;
 class MirrorInspection;
 class Restores;
 
-// From this level on, a promotion can be a dry run, and coordinators name the offsets that clients
-// have committed in mirrored topics.
-inline constexpr int32_t kFeatureLevelOfMirrorProofs = 20;
-
 // As in mirror_service.proto.
 struct PromotionRequest {
   std::set<std::string> topics;  // empty: all

@@ -46,16 +46,13 @@ class StateVerification : public Verification {
     for (const metadata::TopicRef& ours : TopicsOf(now.mirror, *now.image)) {
       if (!ours->mirror->follows()) continue;
       following_.insert(ours->name);
-      if (controller_.CanListOwnOffsets()) question.listed.push_back(ours->id);
+      question.listed.push_back(ours->id);
       CompareCopy(now, *ours);
     }
     if (!now.mirror.is_promoted)
       result_.is_partial = Omissions{now, following_, &result_.notes}.OfSelection();
     Omissions{now, following_, &result_.notes}.OfOtherEffects();
     Obstacles{now, {}, &result_.differences}.OfAcls(&result_.notes);
-    if (!following_.empty() && !controller_.CanListOwnOffsets())
-      result_.notes.Add(Cat("Offsets that only this cluster has are compared from feature level ",
-                            kFeatureLevelOfMirrorProofs, " on."));
     OffsetSet set;
     if (!now.source.groups.empty()) set = now.Offsets(&result_.differences).value_or(set);
     if (!set.stopped.empty()) result_.notes.Add(ExplainStoppedTopics(set.stopped));

@@ -88,11 +88,11 @@ TierState Settled(const LedLog& log, bool is_contested) {
   return state;
 }
 
-bool AddUpload(const Upload& upload, bool keeps_runs, TierState* state) {
+bool AddUpload(const Upload& upload, TierState* state) {
   const bool continues = state->is_empty() || state->manifest == upload.after;
   if (!continues || state->end() < upload.leaf.base || state->end() >= upload.leaf.end)
     return false;
-  if (keeps_runs) AddToRuns(upload.leaf.object, state);
+  AddToRuns(upload.leaf.object, state);
   state->uploaded = {upload.leaf.last_epoch, upload.leaf.end};
   state->manifest = EncodeRow(upload.head);
   state->bytes += upload.leaf.bytes;

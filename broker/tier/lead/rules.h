@@ -25,7 +25,7 @@ struct Upload {
   bool is_dated = true;
 };
 // False: it no longer fits, and its object is an orphan.
-bool AddUpload(const Upload& upload, bool keeps_runs, TierState* state);
+bool AddUpload(const Upload& upload, TierState* state);
 
 struct Rebuilt {
   std::vector<storage::DamagedRange> lost;

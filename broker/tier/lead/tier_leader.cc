@@ -174,10 +174,8 @@ bool TierLeader::IsUploadDue() const {
 
 void TierLeader::RunUpload() {
   const auto commit = [this](const Upload& upload) {
-    const bool keeps_runs =
-        context_->metadata->image()->feature_level() >= metadata::kFeatureLevelOfHistories;
-    const auto add = [this, upload, keeps_runs](TierState& next) {
-      return !log_.config.ends && AddUpload(upload, keeps_runs, &next);
+    const auto add = [this, upload](TierState& next) {
+      return !log_.config.ends && AddUpload(upload, &next);
     };
     Commit(add, [this](bool is_committed) {
       if (is_committed) context_->counters->Add(Counter::kTierUploads);
@@ -200,8 +198,7 @@ void TierLeader::RunRelease() {
     const auto release = [this, verified](TierState& next) {
       next.released =
           std::clamp(std::min(verified.end, log_.expired_locally), next.released, next.end());
-      if (context_->metadata->image()->feature_level() >= metadata::kFeatureLevelOfReleasedTimes)
-        next.released_times = {std::min(verified.end, next.released), verified.latest};
+      next.released_times = {std::min(verified.end, next.released), verified.latest};
       return IsReleaseDue();
     };
     Commit(release, [this](bool) { End(release_); });

@@ -120,7 +120,7 @@ TEST_F(CopyTest, AnEpochIsStoredBeforeItsBatches) {
   EXPECT_EQ(LastSourceEpoch(state_, Offset(11)), LeaderEpoch(3));
 }
 
-TEST_F(CopyTest, StopsWhereTheHistoriesDiffer) {
+TEST_F(CopyTest, StopsWhereTheLogsDiffer) {
   tail_.last = ParseBatchHeader(Batch(8, 2)).value();
   EXPECT_EQ(Kinds(Plan(Batch(8, 2) + Batch(10))), "10r");
   for (const std::string& theirs : {Batch(8, 2, 3, "other"), Batch(9), Batch(9, 2)})
@@ -217,10 +217,9 @@ TEST_F(CopyTest, ADoubtIsStoredBeforeItsHole) {
   EXPECT_EQ(Kinds(Plan(Batch(12) + Batch(49) + Batch(51))), "10gap 12r 13gap 49r");
 }
 
-TEST_F(CopyTest, StopsAtADoubtfulHoleBelowTheFeatureLevelOfDoubts) {
+TEST_F(CopyTest, SkippedOffsetsAreNoDoubtfulHole) {
   trusts_holes_ = false;
-  EXPECT_EQ(Kinds(Plan(Batch(10) + Batch(12))), "10r");
-  EXPECT_EQ(Plan(Batch(12)).state.stop.reason, FeedStop::kInDoubt);
+  state_.doubt.is_tracked = true;
   EXPECT_EQ(Kinds(Plan(MakeSkipBatch(Offset(10), Offset(12), LeaderEpoch(3)))), "10skip");
 }
 

@@ -211,7 +211,7 @@ std::string MirrorChecker::OfRecords(const Pair& logs) {
     const bool is_same =
         logs.theirs.records.contains(offset) && logs.theirs.records.at(offset) == record;
     if (is_same && has_parted && !record.ends_with('='))
-      return Cat("N1: it continues another history at ", offset);
+      return Cat("N1: it continues another log at ", offset);
     has_parted |= !is_same;
   }
   return "";

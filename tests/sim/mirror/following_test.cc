@@ -133,7 +133,7 @@ TEST_F(FollowingTest, BeginsWhereTheSourceDoes) {
 }
 
 // Redpanda's 29861.
-TEST_F(FollowingTest, ATimeAfterAllRecordsCopiesNoHistory) {
+TEST_F(FollowingTest, ATimeAfterAllRecordsCopiesNoBacklog) {
   Write("ab");
   v1::CreateMirrorRequest request;
   request.set_from_ms(Now().value() + 1);
@@ -426,26 +426,40 @@ TEST_F(FollowingTest, ALogThatHasLostRecordsIsNoLongerKnownToBeComplete) {
   EXPECT_EQ(Copied() + Progress().problem(), "0a 5b 6z");
 }
 
-class FollowingBeforeDoubtsTest : public FollowingTest {
+// The states that version 0.4.0 has stored, which noted no doubts.
+class StoredFeedTest : public FollowingTest {
  protected:
-  FollowingBeforeDoubtsTest() : FollowingTest(1, 1, metadata::kFeatureLevelOfMirrors) {}
+  void StoreUntracked(metadata::StopState stop) {
+    const metadata::TopicRef topic = target.image()->FindTopic("t");
+    metadata::FeedState state = *topic->partitions[0].feed;
+    state.doubt = metadata::DoubtState();
+    state.copied.trusted_before = Offset(0);
+    state.stop = stop;
+    metadata::UpdateFeedsCommand command;
+    command.changes.push_back({{topic->id, PartitionIndex(0)}, std::nullopt, state});
+    Change(target, command);
+  }
 };
 
-TEST_F(FollowingBeforeDoubtsTest, AnUpgradeChecksWhatWasCopiedBefore) {
+TEST_F(StoredFeedTest, WhatWasCopiedWithoutDoubtsIsCompared) {
   LoseTombstoneDuringFirstCopy();
-  EXPECT_EQ(Copied() + Progress().problem(), "0a 6b 7z");
-  Change(target, metadata::RaiseFeatureLevelCommand());
-  Run();
+  AcceptLoss();
+  ASSERT_EQ(Copied() + Progress().problem(), "0a 6b 7z");
+  StoreUntracked(metadata::StopState());
+  Run(20s);
   EXPECT_THAT(Progress().problem(), HasSubstr("The keys differ"));
 }
 
-TEST_F(FollowingBeforeDoubtsTest, AStopAdvisesTheUpgradeWhichEndsIt) {
+TEST_F(StoredFeedTest, AStopAtADoubtfulHoleEndsWithAComparison) {
   Compact("1000");
   Write("a");
   Follow();
-  WhilePaused([&] { WriteSlowly("bbbz"); });
-  EXPECT_THAT(Progress().problem(), HasSubstr("finalize-upgrade"));
-  Change(target, metadata::RaiseFeatureLevelCommand());
+  WhilePaused([&] {
+    WriteSlowly("bbbz");
+    StoreUntracked({metadata::FeedStop::kInDoubt, Offset(1), Offset(5)});
+  });
+  EXPECT_EQ(Copied(), "0a");
+  EXPECT_THAT(Progress().problem(), HasSubstr("compare the keys, run 'catamaran mirror resume"));
   Resume(0);
   EXPECT_EQ(Copied() + Progress().problem(), "0a 3b 4z");
 }
@@ -479,25 +493,6 @@ TEST_F(FollowingTest, TakesNothingFromAnotherCluster) {
   Run(30s);
   EXPECT_THAT(Problems(), HasSubstr("This is the cluster"));
   EXPECT_EQ(target.image()->FindTopic("foreign"), nullptr);
-}
-
-class EarlyMirrorTest : public MirroringFixture {
- protected:
-  EarlyMirrorTest() : MirroringFixture(1, 3, metadata::kFeatureLevelOfTiers) {}
-};
-
-TEST_F(EarlyMirrorTest, WaitsForItsFeatureLevel) {
-  EXPECT_EQ(ReasonOf(Create()), Reason::kUnsupportedVersion);
-  EXPECT_EQ(ReasonOf(target.Change(
-                metadata::CreateTopicCommand{.name = "u", .configs = {{"writes", "off"}}})),
-            Reason::kUnsupportedVersion);
-  Change(target, metadata::RaiseFeatureLevelCommand());
-  Write("a");
-  Follow();
-  Restart(target);
-  Write("bc");
-  Run();
-  EXPECT_EQ(Copied(), "0a 1b 2c");
 }
 
 }  // namespace

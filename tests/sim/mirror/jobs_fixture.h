@@ -15,9 +15,8 @@ class JobsFixture : public MirroringFixture {
     bool is_finished = false;
   };
 
-  explicit JobsFixture(int sources = 1, int targets = 1, std::optional<int32_t> level = {},
-                       uint64_t seed = 1)
-      : MirroringFixture(sources, targets, level, seed) {
+  explicit JobsFixture(int sources = 1, int targets = 1, uint64_t seed = 1)
+      : MirroringFixture(sources, targets, std::nullopt, seed) {
     Set(source, {{"durability", "sync"}});
   }
 

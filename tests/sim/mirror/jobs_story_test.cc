@@ -10,7 +10,7 @@ namespace {
 class JobsStoryTest : public testing::WithParamInterface<int>, public JobsFixture {
  protected:
   JobsStoryTest()
-      : JobsFixture(GetParam() % 16 == 3 ? 3 : 1, GetParam() % 16 == 7 ? 3 : 1, std::nullopt,
+      : JobsFixture(GetParam() % 16 == 3 ? 3 : 1, GetParam() % 16 == 7 ? 3 : 1,
                     static_cast<uint64_t>(GetParam())) {}
 
   Duration UpTo(Duration most) { return 1ms * chance_.Between(0, most / 1ms); }

@@ -160,28 +160,6 @@ TEST(MirroredJobSettings, StayIfTheSourceDoesNotKnowThem) {
   EXPECT_EQ(FollowQueueSettings(theirs, {{"share.times", "headers"}}).value(), theirs);
 }
 
-class JobsAtAnOldTargetTest : public MirroredJobsTest {
- protected:
-  JobsAtAnOldTargetTest() : MirroredJobsTest(1, 1, metadata::kFeatureLevelOfJobs - 1) {}
-};
-
-TEST_F(JobsAtAnOldTargetTest, NeedTheUpgradeForAPromotion) {
-  Schedule();
-  Follow();
-  Fence();
-  Run();
-  EXPECT_THAT(Problems(), HasSubstr("need feature level 23, and this cluster has level 22"));
-  EXPECT_THAT(TryPromotion(), HasSubstr("Queue 'q' would deliver all its jobs at once"));
-  EXPECT_EQ(PositionAt(target), "1") << "or a promotion by force would skip its jobs";
-  EXPECT_EQ(SettingsAt(target).at("share.delivery.count.limit"), "1000");
-  Change(target, metadata::RaiseFeatureLevelCommand());
-  Run();
-  EXPECT_EQ(Problems(), "");
-  ASSERT_EQ(TryPromotion(), "");
-  EXPECT_EQ(Drain(target), "");
-  ExpectScheduledJobsOnTime();
-}
-
 class ReturnedJobsTest : public MirroredJobsTest {
  protected:
   explicit ReturnedJobsTest(int targets = 1) : MirroredJobsTest(1, targets) {}

@@ -288,22 +288,6 @@ TEST_F(ProofTest, ADryRunNamesAllThatIsLeftOutAndChangesNothing) {
   EXPECT_EQ(notes_, foreseen);
 }
 
-class EarlyProofTest : public ProofTest {
- protected:
-  EarlyProofTest() : ProofTest(1, 1, metadata::kFeatureLevelOfMirrors) {}
-};
-
-TEST_F(EarlyProofTest, AnOlderBrokerGetsNoDryRunButOwnCommitsAreFound) {
-  Write("ab");
-  Commit(source, "g", 1);
-  Follow();
-  Run();
-  Commit(target, "g", 2);
-  EXPECT_THAT(DryRun(), HasSubstr("needs feature level 20"));
-  EXPECT_THAT(TryPromotion(Vouched()), HasSubstr("Group 'g' keeps offsets"));
-  EXPECT_EQ(KeepOwn(), "");
-}
-
 // ---- offsets that would skip records ----
 
 TEST_F(ProofTest, TheCommitOfATestRunIsAnObstacle) {

@@ -8,7 +8,7 @@ namespace {
 // The source has the `write` table "w", with two partitions. "t" is no table.
 class MirroredTableTest : public MirroringFixture {
  protected:
-  explicit MirroredTableTest(std::optional<int32_t> level = {}) : MirroringFixture(1, 1, level) {
+  MirroredTableTest() {
     Change(source,
            metadata::CreateTopicCommand{"w", 2, 0, {{"table", "write"}, {"table.bytes", "9999"}}});
   }
@@ -92,6 +92,14 @@ TEST_F(MirroredTableTest, ACopyThatIsNotCompactedWaitsForAPerson) {
   EXPECT_EQ(Own("t", "table"), "-");
   EXPECT_EQ(Own("t", "segment.ms"), "77777");
   EXPECT_THAT(Problems(), HasSubstr("Set cleanup.policy=compact"));
+  FenceBoth();
+  constexpr char kLost[] = "has table=read at the source, but not here";
+  EXPECT_THAT(TryPromotion(), HasSubstr(kLost));
+  v1::PromoteMirrorRequest dry_run;
+  dry_run.set_force(true);
+  dry_run.set_validate_only(true);
+  ASSERT_EQ(TryPromotion(dry_run), "");
+  EXPECT_THAT(notes_, HasSubstr(kLost));
   Set(target, {{"cleanup.policy", "compact"}});
   Run(18s);
   EXPECT_EQ(Own("t", "table"), "read");
@@ -135,34 +143,6 @@ TEST_F(MirroredTableTest, AWriteTableIsNotReturned) {
   EXPECT_THAT(absl::StrJoin(response->obstacles(), " "),
               HasSubstr("Topic 'w' has table=write, so it can't be returned"));
   EXPECT_TRUE(Take(target, "b").ok());
-}
-
-class MirroredTableLevelTest : public MirroredTableTest {
- protected:
-  MirroredTableLevelTest() : MirroredTableTest(metadata::kFeatureLevelOfTables - 1) {}
-};
-
-TEST_F(MirroredTableLevelTest, TheRecordsAreCopiedAndTheSettingsWaitAloud) {
-  ASSERT_TRUE(Take(source, "a").ok());
-  Follow();
-  FenceBoth();
-  EXPECT_EQ(Own("w", "table") + Own("w", "table.bytes"), "--");
-  EXPECT_EQ(target.Read("w", 0).value().visible.size() + target.Read("w", 1).value().visible.size(),
-            1u);
-  constexpr char kWhy[] = "has table=write at the source, but not here. Tables need feature level";
-  EXPECT_THAT(Problems(), HasSubstr(kWhy));
-  EXPECT_THAT(TryPromotion(), HasSubstr(kWhy));
-  v1::PromoteMirrorRequest dry_run;
-  dry_run.set_force(true);
-  dry_run.set_validate_only(true);
-  ASSERT_EQ(TryPromotion(dry_run), "");
-  EXPECT_THAT(notes_, HasSubstr(kWhy));
-
-  Change(target, metadata::RaiseFeatureLevelCommand());
-  Run(18s);
-  EXPECT_EQ(Own("w", "table") + Own("w", "table.bytes"), "write9999");
-  EXPECT_EQ(Holder(), "a");
-  EXPECT_EQ(TryPromotion(), "");
 }
 
 }  // namespace

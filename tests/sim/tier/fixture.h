@@ -23,8 +23,7 @@ using testing::HasSubstr;
 // begins with its offset, and its timestamp rises with it.
 class TieringFixture : public testing::Test {
  protected:
-  explicit TieringFixture(int brokers = 3, std::optional<int32_t> feature_level = {}) {
-    plan_.feature_level = feature_level;
+  explicit TieringFixture(int brokers = 3) {
     plan_.brokers = brokers;
     plan_.snapshot_after_bytes = 4 << 10;
     plan_.tier = {.object_bytes = 16 << 10,

@@ -14,8 +14,7 @@ namespace {
 // checker can't follow metadata that goes back.
 class TierHistoriesTest : public TieringFixture {
  protected:
-  explicit TierHistoriesTest(int brokers = 1, std::optional<int32_t> level = {})
-      : TieringFixture(brokers, level) {
+  explicit TierHistoriesTest(int brokers = 1) : TieringFixture(brokers) {
     is_checked_ = false;
     Create({{"local.retention.ms", "1000"}}, brokers == 1 ? std::vector{1} : std::vector{1, 2, 3});
   }
@@ -235,21 +234,30 @@ TEST_F(TierHistoriesTest, RecordsThatTheEndOfTieringHasDeletedComeBack) {
   EXPECT_EQ(ReadFrom(0), "0-99");
 }
 
-// Each object's name has a random number, and the metadata has no runs.
-class TierOldBucketTest : public TierHistoriesTest {
+// The metadata as version 0.4.0 has left it: without runs, and without a confirmation. No two of
+// its objects have the same history.
+class TierOldMetadataTest : public TierHistoriesTest {
  protected:
-  TierOldBucketTest() : TierHistoriesTest(1, /*level=*/17) {}
-
-  void WriteAsVersion040(int objects) {
+  void WriteWithoutRuns(int objects) {
     for (int i = 0; i < objects; ++i) {
       WriteAndWait(20);
+      metadata::TierState state = State();
+      state.runs.clear();
+      Change(metadata::UpdateTierCommand{Id(), Partition().leader_epoch, state.revision, state});
       Restart();
     }
   }
+  void ConfirmAndForget() {
+    Confirm();
+    metadata::BucketState state = *Running().metadata()->image()->bucket();
+    state.catalogs.insert(state.catalogs.begin(), state.abandoned.begin(), state.abandoned.end());
+    state.abandoned.clear();
+    Change(metadata::UpdateBucketCommand{state});
+  }
 };
 
-TEST_F(TierOldBucketTest, ObjectsWithoutAProofWaitForAPerson) {
-  WriteAsVersion040(3);
+TEST_F(TierOldMetadataTest, ObjectsWithoutAProofWaitForAPerson) {
+  WriteWithoutRuns(3);
   checker_.Destroy(Keys().back());
   WriteAndWait(20);
   EXPECT_EQ(State().end(), Offset(60));
@@ -259,11 +267,11 @@ TEST_F(TierOldBucketTest, ObjectsWithoutAProofWaitForAPerson) {
   EXPECT_EQ(State().end(), Offset(80));
 }
 
-TEST_F(TierOldBucketTest, APersonChoosesBetweenRivals) {
-  WriteAsVersion040(1);
+TEST_F(TierOldMetadataTest, APersonChoosesBetweenRivals) {
+  WriteWithoutRuns(1);
   ForkAndWrite(20);
-  Confirm();
-  WriteAsVersion040(2);
+  ConfirmAndForget();
+  WriteWithoutRuns(2);
   Set({{"local.retention.ms", "-2"}});
   WriteAndWait(20);
   checker_.Destroy(OurKeys().back());

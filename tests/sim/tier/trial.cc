@@ -89,8 +89,8 @@ void TierTrial::Operate() {
   }
 }
 
-// Only where the metadata has no runs, since the objects are from before the upgrade or many
-// leaders ago. All other damage must heal without a person.
+// Only where the metadata has no runs, since the objects are from many leaders ago. All other
+// damage must heal without a person.
 void TierTrial::ChooseHistories() {
   for (const auto& [id, partition] : checker_.partitions()) {
     const metadata::PartitionState* now = checker_.image().FindPartition(id);
