@@ -43,6 +43,18 @@ std::vector<History> LastHistories(const StoredObjects& objects) {
   return last;
 }
 
+bool HaveRivals(const StoredObjects& objects) {
+  const ObjectName* furthest = nullptr;
+  for (const StoredObject& each : objects) {
+    const ObjectName& name = each.name;
+    if (furthest != nullptr && name.base < furthest->end &&
+        (name.history() != furthest->history() || name.epoch != furthest->epoch))
+      return true;
+    if (furthest == nullptr || name.end > furthest->end) furthest = &name;
+  }
+  return false;
+}
+
 void DateHistories(Bucket bucket, TopicPartitionId partition, std::vector<History> histories,
                    Result<std::vector<StoredHistory>> done) {
   histories.resize(std::min(histories.size(), kHistoriesShownMax));

@@ -22,6 +22,9 @@ struct History : StoredHistory {
 std::vector<History> AllHistories(const StoredObjects& objects);
 // Those that no other one clearly continues, the latest end first. Pure.
 std::vector<History> LastHistories(const StoredObjects& objects);
+// Whether two leaders' objects have an offset in common, as after a fork. An orphan of a former
+// leader and a repair's object look the same. Pure.
+bool HaveRivals(const StoredObjects& objects);
 // Keeps the first kHistoriesShownMax, and reads the times of their newest records.
 void DateHistories(Bucket bucket, TopicPartitionId partition, std::vector<History> histories,
                    Result<std::vector<StoredHistory>> done);

@@ -10,19 +10,6 @@ bool Overlaps(const ObjectName& object, Offset from, Offset to) {
   return object.base < to && object.end > from;
 }
 
-// `objects` are sorted.
-bool HaveRivals(const StoredObjects& objects) {
-  const ObjectName* furthest = nullptr;
-  for (const StoredObject& each : objects) {
-    const ObjectName& name = each.name;
-    if (furthest != nullptr && name.base < furthest->end &&
-        (name.history() != furthest->history() || name.epoch != furthest->epoch))
-      return true;
-    if (furthest == nullptr || name.end > furthest->end) furthest = &name;
-  }
-  return false;
-}
-
 }  // namespace
 
 Salvage::Salvage(const std::vector<Row>& rows, Offset from, Trust trust)
@@ -36,6 +23,10 @@ Salvage::Salvage(const std::vector<Row>& rows, Offset from, Trust trust)
 }
 
 void Salvage::SetObjects(StoredObjects objects) { objects_ = std::move(objects); }
+
+void Salvage::DistrustBelow(Offset offset) {
+  if (trust_.unrivaled_from) trust_.unrivaled_from = std::max(*trust_.unrivaled_from, offset);
+}
 
 // ---- the walk ----
 

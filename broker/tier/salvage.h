@@ -57,6 +57,8 @@ class Salvage {
   // `rows` follow each other. If the first begins after `from`, the rest counts as lost.
   Salvage(const std::vector<Row>& rows, Offset from, Trust trust);
   void SetObjects(StoredObjects objects);  // before the first Replace()
+  // Below `offset`, no object counts only because it has no rival. Before the first Replace().
+  void DistrustBelow(Offset offset);
 
   const Item* Front();  // it has position(). Null: the end
   Offset position() const { return next_; }
@@ -89,7 +91,7 @@ class Salvage {
   Row LostRow() const;
 
   const Offset from_;
-  const Trust trust_;
+  Trust trust_;
   Offset next_;
   // A stack. The items of a stand-in lie before the lost item that they replace, and so the lost
   // ones all have position().

@@ -92,10 +92,9 @@ absl::Status CheckHistories(const RestoreOrder& order, const std::vector<tier::E
   if (count == 0) return absl::OkStatus();
   return MakeError(
       Reason::kInvalidArgument,
-      Cat("The cluster was rolled back or copied, and the bucket has several histories of ", count,
-          " of the partitions",
-          ". Nothing was restored. Choose with --history ID, which you "
-          "can repeat.",
+      Cat("The bucket has several histories of ", count,
+          " of the partitions, as after a rollback or beside a copy of the cluster. Nothing was "
+          "restored. Choose with --history ID, which you can repeat.",
           disputed));
 }
 
@@ -124,7 +123,7 @@ std::string EncodeSource(const tier::Inventory& inventory, int32_t partition,
                          const tier::Extent& extent) {
   if (!extent.head) return "";
   tier::RestoreSource source{*extent.head};
-  if (inventory.has_fork || extent.is_chosen) {
+  if (inventory.has_fork || extent.has_rivals || extent.is_chosen) {
     source.runs.emplace();
     const tier::StoredTopic& topic = inventory.topics.front();
     if (!extent.is_chosen && !topic.is_abandoned && topic.tiers.contains(partition))

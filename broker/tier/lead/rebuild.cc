@@ -42,19 +42,20 @@ class Rebuilder : public Steps<Rebuilder> {
   };
 
   void List() { bucket_.ListObjects(log_.partition, Step(&Rebuilder::OnListed)); }
+  // After a rollback or a copy, an object without a rival can be all that is left of the other
+  // side. Past the end, only this cluster's disks can have released records, so the uploads are its
+  // own.
   void OnListed(StoredObjects objects) {
+    const metadata::BucketRef bucket = context_->metadata->image()->bucket();
+    if (bucket->is_contested || !bucket->abandoned.empty() || HaveRivals(objects))
+      salvage_.DistrustBelow(state_.end());
     salvage_.SetObjects(std::move(objects));
     bucket_.CheckMarker(Step(&Rebuilder::Advance));  // an unmounted folder looks empty
   }
 
-  // After a rollback or a copy, an object without a rival can be all that is left of the other
-  // side. Past the end, only this cluster's disks can have released records, so the uploads are its
-  // own.
   Trust TrustOfRepair() const {
-    const metadata::ImageRef image = context_->metadata->image();
-    const bool has_fork = image->bucket()->is_contested || !image->bucket()->abandoned.empty();
     Trust trust{.runs = state_.runs, .unproven_below = local_, .chosen = terms_.histories};
-    if (terms_.is_asked) trust.unrivaled_from = has_fork ? state_.end() : Offset(0);
+    if (terms_.is_asked) trust.unrivaled_from = Offset(0);
     return trust;
   }
 

@@ -50,6 +50,7 @@ class ExtentFinder : public Steps<ExtentFinder> {
       if (!chosen_ && IsChosen(each.id)) chosen_ = each;
     }
     objects_ = WithoutAbandoned(objects, terms_);
+    extent_.has_rivals = HaveRivals(objects_);
     bucket_.CheckMarker(Step(&ExtentFinder::ChooseHead));
   }
 
@@ -63,7 +64,8 @@ class ExtentFinder : public Steps<ExtentFinder> {
     }
     if (chosen_) return TakeChosen(*chosen_);
     // To choose the known head is to refuse what the other side has added to it.
-    extent_.is_chosen = terms_.has_fork && known_head_ && IsChosen(known_head_->object.history());
+    extent_.is_chosen = (terms_.has_fork || extent_.has_rivals) && known_head_ &&
+                        IsChosen(known_head_->object.history());
     extent_.is_chosen ? NameOthers() : TakeNewest();
   }
 
@@ -131,23 +133,31 @@ class ExtentFinder : public Steps<ExtentFinder> {
     NameOthers();
   }
 
+  // A confirmation below feature level 20 wasn't stored, so only rivals show that fork, and a
+  // catalog can be of either side. One with runs is younger than such a confirmation.
+  bool MightBeOfForgottenFork() const {
+    if (!extent_.has_rivals || !extent_.head || terms_.is_current) return false;
+    return !terms_.known || terms_.known->runs.empty() || !IsKnown(extent_.head->object.history());
+  }
+
   void NameOthers() {
+    const bool is_disputed = terms_.is_contested || MightBeOfForgottenFork();
     const auto is_taken = [this](const History& each) {
       return extent_.head && each.id == extent_.head->object.history() && each.to <= extent_.end();
     };
     // A history can also seem to end since a later object of the known one is lost or an orphan.
-    // While the bucket is contested, the start can be the other side's.
+    // In a dispute, the start can be the other side's.
     std::erase_if(histories_, [&](const History& each) {
       const auto has_it = [&](const metadata::TierRun& run) {
         return run.history == each.id && each.to <= run.to && run.to < terms_.known->end();
       };
-      return (each.to <= extent_.start && !terms_.is_contested) ||
+      return (each.to <= extent_.start && !is_disputed) ||
              (terms_.known && absl::c_any_of(terms_.known->runs, has_it));
     });
     const bool leaves_out = absl::c_any_of(histories_, [&](const History& each) {
-      return !is_taken(each) && (terms_.has_fork || each.to > extent_.end());
+      return !is_taken(each) && (terms_.has_fork || is_disputed || each.to > extent_.end());
     });
-    extent_.needs_choice |= leaves_out && terms_.is_contested && !extent_.is_chosen;
+    extent_.needs_choice |= leaves_out && is_disputed && !extent_.is_chosen;
     if (!leaves_out && !extent_.needs_choice) histories_.clear();
     if (extent_.needs_choice && known_head_) OfferKnownHead();
     DateHistories(bucket_, partition_, std::move(histories_), Step(&ExtentFinder::OnDated));

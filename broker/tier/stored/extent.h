@@ -33,6 +33,7 @@ struct Extent {
   bool needs_choice = false;  // several of them compete
   // After a fork or a choice: no catalog of the history that counts names the head's history.
   bool is_unproven = false;
+  bool has_rivals = false;  // the objects suggest a fork, also if none is known
 };
 
 void FindExtent(Bucket bucket, TopicPartitionId partition, ExtentTerms terms, Result<Extent> done);

@@ -17,7 +17,7 @@ struct RestoreSource {
   std::string Encode() const;
 
   Row head;
-  // Only if the bucket is known to have a second history: the runs of this one. Then no object
+  // Only if the bucket might have a second history: the runs of this one. Then no object
   // stands in without a proof.
   std::optional<std::vector<metadata::TierRun>> runs;
 };

@@ -5,6 +5,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "base/varint.h"
+#include "metadata/image/tier_records.h"
+#include "storage/segment/checkpoint_file.h"
 #include "tests/sim/tier/fixture.h"
 
 namespace catamaran::sim {
@@ -280,6 +283,121 @@ TEST_F(TierOldMetadataTest, APersonChoosesBetweenRivals) {
   ASSERT_EQ(histories_.at(0).id(), IdOf(OurKeys().back()));
   EXPECT_EQ(Repair(false, {histories_[0].id()}), "");
   EXPECT_EQ(ReadFrom(0) + Findings(), "0-79");
+}
+
+// The lost offsets have only the other side's object, and later ones show that there are two.
+TEST_F(TierOldMetadataTest, ARepairTakesNoObjectByItselfWhereOthersHaveRivals) {
+  WriteWithoutRuns(1);
+  ForkAndWrite(40);
+  ConfirmAndForget();
+  WriteWithoutRuns(1);
+  ASSERT_EQ(State().released, Offset(40));
+  Set({{"local.retention.ms", "-2"}, {"local.retention.bytes", "-2"}});
+  WriteWithoutRuns(2);
+  for (const std::string& key : {OurKeys().at(1), OurKeys().at(3)}) checker_.Destroy(key);
+  EXPECT_EQ(Repair(false), "0-39");
+  EXPECT_EQ(Repair(false, {IdOf(Keys().front())}), "20-39");
+}
+
+// The folder of a lost cluster of version 0.4.0. All 16 digits of a name are random, and its
+// catalogs have neither runs nor a confirmation.
+class TierOldBucketTest : public TierHistoriesTest {
+ protected:
+  using Row = broker::tier::Row;
+
+  TierOldBucketTest() {
+    request_.set_folder(cluster_);
+    request_.set_skip_schemas(true);
+    ends_[0] = 60;
+  }
+
+  // Stores the 20 records after `leaves`, adds their leaf, and returns the new head.
+  Row PutObject(std::vector<Row>* leaves, LeaderEpoch epoch, char filler) {
+    const Offset base = leaves->empty() ? Offset(0) : leaves->back().end;
+    const Offset end = base + 20;
+    BatchBuilder builder({.base_offset = base});
+    for (int64_t at = base.value(); at < end.value(); ++at)
+      builder.Add(began_ + at, std::nullopt, Cat(at, std::string(10, filler)));
+    std::string batch = builder.Build().value();
+    PatchLeaderEpoch(batch.data(), epoch);
+    storage::ReadResult read;
+    read.batches_runs.push_back(Buffer::FromString(std::move(batch)));
+
+    broker::tier::ObjectWriter writer;
+    const std::vector<Row> chunks = {writer.AddChunk(base, read, end, {began_, began_}).value()};
+    const broker::tier::ObjectName name{base, end, epoch, NewName()};
+    writer.SetName(name);
+    leaves->push_back(writer.AddLeaf(chunks));
+    const Row head = writer.AddHead(*leaves, /*page_rows=*/64);
+    bucket_.s3.objects[Cat(cluster_, "/", broker::tier::FolderOf(stored_), name.ToString())] =
+        writer.Finish({stored_, "t", head, leaves->back()});
+    return head;
+  }
+
+  void PutCatalog(const Row& head, int64_t revision, int64_t start = 0) {
+    const std::string id = stored_.topic.uuid.ToBytes();
+    internal::v1::MetadataSnapshotPart part;
+    auto* const topic = part.add_records()->mutable_topic();
+    topic->set_name("t");
+    topic->set_topic_id(id);
+    part.add_records()->mutable_partition()->set_topic_id(id);
+    auto* const tier = part.add_records()->mutable_tier();
+    tier->set_topic_id(id);
+    auto* const state = tier->mutable_state();
+    state->set_revision(revision);
+    state->set_has_begun(true);
+    state->set_start_offset(start);
+    state->set_released_offset(start);
+    state->set_end_offset(head.end.value());
+    state->set_last_epoch(head.last_epoch.value());
+    state->set_manifest(broker::tier::EncodeRow(head));
+    std::string body;
+    AppendBigEndian(&body, began_.value());
+    body += part.SerializeAsString();
+    bucket_.s3.objects[Cat(cluster_, "/catalog/", absl::Hex(NewName(), absl::kZeroPad16))] =
+        Buffer::FromString(storage::EncodeFrame(storage::FileKind::kTierCatalog, body));
+  }
+
+  uint64_t NewName() { return 1 + random_.Below(UINT64_MAX); }
+
+  const std::string cluster_ = "9f1c2f4e-8a56-4c5e-9c0d-0f6f5c8a2b11";
+  const TopicPartitionId stored_{
+      TopicId{Uuid::FromString("5d0c7a31-42be-4f0a-8c11-7e2b9a6d3f40").value()}, PartitionIndex(0)};
+  Random random_{uint64_t{4}};
+  v1::RestoreTopicRequest request_;
+};
+
+TEST_F(TierOldBucketTest, ARestoreBeginsAtTheCatalogsStartAndEndsAfterIt) {
+  std::vector<Row> leaves;
+  PutObject(&leaves, LeaderEpoch(0), ' ');
+  PutCatalog(PutObject(&leaves, LeaderEpoch(0), ' '), /*revision=*/7, /*start=*/5);
+  PutObject(&leaves, LeaderEpoch(1), ' ');
+  ASSERT_EQ(RestoreAsSaved(request_).status(), absl::OkStatus());
+  EXPECT_EQ(ReadFrom(Earliest()), "5-59");
+}
+
+// The abandoned side has the higher end, epoch and revision.
+TEST_F(TierOldBucketTest, ARestoreNeedsAChoiceAfterAConfirmationThatWasNotStored) {
+  std::vector<Row> ours;
+  PutObject(&ours, LeaderEpoch(0), ' ');
+  std::vector<Row> theirs = ours;
+  for (int i = 0; i < 2; ++i) PutObject(&theirs, LeaderEpoch(2), 'x');
+  const Row their_head = PutObject(&theirs, LeaderEpoch(2), 'x');
+  PutObject(&ours, LeaderEpoch(1), ' ');
+  const Row our_head = PutObject(&ours, LeaderEpoch(1), ' ');
+  PutCatalog(our_head, /*revision=*/7);
+  const std::string id = broker::tier::HistoryId(our_head.object.history());
+  const auto names_both =
+      testing::AllOf(HasSubstr("with --history"), HasSubstr(id),
+                     HasSubstr(broker::tier::HistoryId(their_head.object.history())));
+  EXPECT_THAT(RestoreAsSaved(request_).status().ToString(), names_both);
+  PutCatalog(their_head, /*revision=*/9);
+  EXPECT_THAT(RestoreAsSaved(request_).status().ToString(), names_both);
+  request_.add_histories(id);
+  const auto restored = RestoreAsSaved(request_);
+  ASSERT_EQ(restored.status(), absl::OkStatus());
+  EXPECT_EQ(restored->partitions(0).end_offset(), 60);
+  EXPECT_EQ(ReadFrom(0), "0-59");
 }
 
 class TierHistoriesFaultsTest : public TierHistoriesTest, public testing::WithParamInterface<int> {

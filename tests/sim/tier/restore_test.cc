@@ -214,7 +214,7 @@ TEST_F(TierRestoreTest, AFailedUploadHidesNoRecords) {
   Upload(3);
   const std::string last = KeyWith(40);
   Delete();
-  bucket_.s3.objects[last.substr(0, last.size() - 16) + "0000000000000001"] =
+  bucket_.s3.objects[last.substr(0, last.size() - 8) + "00000000"] =
       bucket_.s3.objects.at(last).Sub(0, 1'000);
   EXPECT_EQ(Restore(), "0-59");
 }
