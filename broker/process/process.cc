@@ -28,6 +28,7 @@
 #include "broker/observe/leadership_log.h"
 #include "broker/observe/metrics_export.h"
 #include "broker/observe/metrics_login.h"
+#include "broker/observe/old_broker_log.h"
 #include "broker/observe/partition_count.h"
 #include "broker/observe/partition_metrics.h"
 #include "broker/observe/probes.h"
@@ -359,7 +360,7 @@ BrokerSeams BrokerProcessImpl::MakeSeams() {
 
 void BrokerProcessImpl::MakeLinks() {
   const PeerTls& tls = security_.peer_tls();
-  quorum_transport_ = MakePeerTransport({.tls = tls});
+  quorum_transport_ = MakePeerTransport({.on_grpc = LogOldBrokers(&SystemClock()), .tls = tls});
   const auto serve = [this](Descriptor connection) {
     if (forwarded_server_ == nullptr) {
       forwarded_server_ = ForwardedServer::Start(MakeRpcParts(), kReplicationMessageBytesMax);
