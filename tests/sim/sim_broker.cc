@@ -259,11 +259,11 @@ broker::NodeOptions SimBroker::NodeOptions() const {
   options.replicas.scrub = {plan_.brokers > 1 ? kScrubBytesPerSecond : 0, kScrubRound};
   if (plan_.seed % 4 == 3) options.replicas.old_reads.behind_bytes = 2 << 10;
   options.clocks.settle = 2 * kSimClockSettle;
-  options.clocks.settle_after_gap = 3 * kSimClockSettle;
+  options.clocks.settle_after_leap = 3 * kSimClockSettle;
   options.clocks.round_interval = kClockRound;
   options.clocks.round_kept = 10 * kClockRound;
   if (plan_.sabotage == Sabotage::kClockBelieved) {
-    options.clocks.settle = options.clocks.settle_after_gap = Duration(0);
+    options.clocks.settle = options.clocks.settle_after_leap = Duration(0);
     options.clocks.tolerance = std::chrono::hours(24 * 365 * 100);
   }
   if (plan_.odd_broker == id_.value()) options.topic_defaults["retention.bytes"] = "1";

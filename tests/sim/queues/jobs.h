@@ -35,7 +35,7 @@ struct JobPlan {
   JobPlan() = default;
   JobPlan(const Plan& plan, bool is_large);
 
-  Rules rules;  // at first, or from the end of the upgrade on
+  Rules rules;  // at first
   bool changes_rules = false;
   bool resets_to_positions = false;
   double time_chance = 0;     // that a record has the header deliver-at
