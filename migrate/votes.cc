@@ -57,7 +57,7 @@ void SpreadSyncedEnd(std::span<BatchRun* const> runs, Offset synced) {
   for (const BatchRun* run : runs) synced = std::max(synced, run->synced_end);
   Offset reached(0);
   for (BatchRun* run : runs) {
-    // A seal can only say it of all earlier batches. So a gap counts as synced if its start was.
+    // A seal can only say it of all earlier batches. So a break counts as synced if its start was.
     run->synced_end = reached < synced ? std::max(synced, run->begin.offset) : synced;
     if (run->proof != Proof::kRefused) reached = run->end.offset;
   }
@@ -69,7 +69,7 @@ void ContinueEpochs(std::span<BatchRun* const> runs, Offset end, storage::EpochH
     if (run->proof == Proof::kRefused || run->end.offset <= known) continue;
     const Offset begin = std::max(run->begin.offset, known);
     const LeaderEpoch last = epochs->last_epoch();
-    // A gap between two epochs can have either, and any between them.
+    // A break between two epochs can have either, and any between them.
     const bool is_unclear = begin > end && last != kNoLeaderEpoch && run->epoch != last;
     if (is_unclear || begin < end || run->epoch < last) return;
     epochs->Assign(run->epoch, begin);

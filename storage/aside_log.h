@@ -12,7 +12,7 @@ namespace catamaran::storage {
 inline absl::StatusOr<std::unique_ptr<PartitionLog>> OpenAsideLog(FileSystem& fs,
                                                                   LogIdentity identity) {
   LogConfig config;
-  config.keeps_behind_gaps = config.is_aside = true;
+  config.keeps_behind_breaks = config.is_aside = true;
   return PartitionLog::Open(fs, std::move(identity), config, TimestampMs(0));
 }
 

@@ -110,7 +110,7 @@ class Rounds : public std::enable_shared_from_this<Rounds> {
       std::move(request.entries.begin(), request.entries.end(), std::back_inserter(entries));
     }
     if (JournalRecordBytes(entries) > JournaledBytesMax(files.size())) return SyncFiles(files);
-    // First, since entries can follow their bytes. Recovery could take a gap there for damage.
+    // First, since entries can follow their bytes. Recovery could take a break there for damage.
     CATAMARAN_RETURN_IF_ERROR(SyncEach(others));
     CATAMARAN_ASSIGN_OR_RETURN(const bool journaled, journal_->Append(entries));
     has_journaled_ |= journaled;

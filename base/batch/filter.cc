@@ -156,21 +156,21 @@ std::string MakeEmptiedBatch(const BatchHeader& header) {
   return MakeBatchWithoutRecords(emptied);
 }
 
-std::string MakeGapBatch(Offset from, Offset next, LeaderEpoch epoch) {
-  CATAMARAN_CHECK(from < next && next - from <= kGapOffsetsMax, "a gap has its bounds");
-  BatchHeader gap;
-  gap.base_offset = from;
-  gap.last_offset_delta = static_cast<int32_t>(next - from - 1);
-  gap.leader_epoch = epoch;
-  return MakeBatchWithoutRecords(gap);
+std::string MakeFillerBatch(Offset from, Offset next, LeaderEpoch epoch) {
+  CATAMARAN_CHECK(from < next && next - from <= kFillerOffsetsMax, "a filler has its bounds");
+  BatchHeader filler;
+  filler.base_offset = from;
+  filler.last_offset_delta = static_cast<int32_t>(next - from - 1);
+  filler.leader_epoch = epoch;
+  return MakeBatchWithoutRecords(filler);
 }
 
 std::string MakeSkipBatch(Offset from, Offset next, LeaderEpoch epoch) {
-  return WithBaseTimestamp(MakeGapBatch(from, next, epoch), kSkipTimestamp);
+  return WithBaseTimestamp(MakeFillerBatch(from, next, epoch), kSkipTimestamp);
 }
 
 std::string MakeLossBatch(Offset from, Offset next, LeaderEpoch epoch) {
-  return WithBaseTimestamp(MakeGapBatch(from, next, epoch), kLossTimestamp);
+  return WithBaseTimestamp(MakeFillerBatch(from, next, epoch), kLossTimestamp);
 }
 
 bool BeginsWithLoss(std::string_view batches) {

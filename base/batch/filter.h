@@ -59,10 +59,10 @@ class BatchFilter {
 // sequence numbers, and a log-append time. It isn't part of a transaction anymore.
 std::string MakeEmptiedBatch(const BatchHeader& header);
 
-// An empty batch for the offsets from `from` to before `next`, which are at most kGapOffsetsMax
+// An empty batch for the offsets from `from` to before `next`, which are at most kFillerOffsetsMax
 // apart.
-inline constexpr int64_t kGapOffsetsMax = INT32_MAX;
-std::string MakeGapBatch(Offset from, Offset next, LeaderEpoch epoch);
+inline constexpr int64_t kFillerOffsetsMax = INT32_MAX;
+std::string MakeFillerBatch(Offset from, Offset next, LeaderEpoch epoch);
 // The same for offsets that never had records in this log. Its base timestamp says so.
 inline constexpr TimestampMs kSkipTimestamp{-2};
 std::string MakeSkipBatch(Offset from, Offset next, LeaderEpoch epoch);

@@ -8,7 +8,7 @@
 
 namespace catamaran {
 
-// As MakeGapBatch (filter.h). Its base timestamp tells readers that they miss records. Only a
+// As MakeFillerBatch (filter.h). Its base timestamp tells readers that they miss records. Only a
 // bucket has such batches, in chunks of their own, so a read returns either only them or none.
 inline constexpr TimestampMs kLossTimestamp{-3};
 std::string MakeLossBatch(Offset from, Offset next, LeaderEpoch epoch);

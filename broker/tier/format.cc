@@ -232,15 +232,15 @@ std::optional<Row> ObjectWriter::AddChunk(Offset base, const storage::ReadResult
   return Place(row, position);
 }
 
-Row ObjectWriter::AddGap(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates,
-                         int32_t feature_level) {
-  const auto make = feature_level >= kFeatureLevelOfMarkedLosses ? MakeLossBatch : MakeGapBatch;
-  storage::ReadResult gap;
-  for (Offset at = base; at < end; at += kGapOffsetsMax) {
-    gap.batches_runs.push_back(
-        Buffer::FromString(make(at, std::min(at + kGapOffsetsMax, end), epoch)));
+Row ObjectWriter::AddFiller(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates,
+                            int32_t feature_level) {
+  const auto make = feature_level >= kFeatureLevelOfMarkedLosses ? MakeLossBatch : MakeFillerBatch;
+  storage::ReadResult filler;
+  for (Offset at = base; at < end; at += kFillerOffsetsMax) {
+    filler.batches_runs.push_back(
+        Buffer::FromString(make(at, std::min(at + kFillerOffsetsMax, end), epoch)));
   }
-  return AddChunk(base, gap, end, dates).value();
+  return AddChunk(base, filler, end, dates).value();
 }
 
 Row ObjectWriter::AddPage(uint8_t height, std::span<const Row> rows) {

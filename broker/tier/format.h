@@ -102,8 +102,8 @@ class ObjectWriter {
   std::optional<Row> AddChunk(Offset base, const storage::ReadResult& read, Offset limit,
                               storage::RecordDates dates);
   // A chunk of empty batches, in the place of records that were given up.
-  Row AddGap(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates,
-             int32_t feature_level);
+  Row AddFiller(Offset base, Offset end, LeaderEpoch epoch, storage::RecordDates dates,
+                int32_t feature_level);
   void SetName(const ObjectName& name) { name_ = name; }
   Row AddLeaf(std::span<const Row> chunks) { return AddPage(1, chunks); }
   // Each `page_rows` rows of one height become a page, so the head stays small.

@@ -36,12 +36,12 @@ const Salvage::Item* Salvage::Front() {
   // A manifest lacks the rows that retention had dropped by then.
   if (const Offset base = std::min(items_.front().row.base, items_.front().end()); base > next_) {
     const auto lost = absl::c_find_if(items_, std::mem_fn(&Item::is_lost));
-    Item gap = lost != items_.end() ? *lost : Item{first_row_};
-    gap.row.base = std::min(gap.row.base, next_);
-    gap.limit = base;
-    gap.is_lost = true;
-    Prove(gap.row.object, gap.end());
-    items_.push_front(gap);
+    Item missing = lost != items_.end() ? *lost : Item{first_row_};
+    missing.row.base = std::min(missing.row.base, next_);
+    missing.limit = base;
+    missing.is_lost = true;
+    Prove(missing.row.object, missing.end());
+    items_.push_front(missing);
   }
   const Row& row = items_.front().row;
   if (row.is_hole() || lost_.contains({row.object, row.position, row.crc})) Lose();

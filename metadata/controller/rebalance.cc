@@ -162,10 +162,10 @@ class Planner {
   }
 
   // Calls `try_move` for the fullest and the emptiest brokers for which that succeeds, until none
-  // differ by `gap`. A load is a tuple: the first element counts, and the others break ties. Each
-  // move must reduce the sum of the squares of the loads, so that this ends.
+  // differ by `spread`. A load is a tuple: the first element counts, and the others break ties.
+  // Each move must reduce the sum of the squares of the loads, so that this ends.
   template <class Load, class TryMove>
-  void Level(const Load& load, int64_t gap, const TryMove& try_move) {
+  void Level(const Load& load, int64_t spread, const TryMove& try_move) {
     const size_t count = usable_.size();
     std::vector<bool> is_stuck(count * count);
     const auto move_one = [&] {
@@ -174,7 +174,7 @@ class Planner {
       std::sort(by_load.begin(), by_load.end());
       for (auto from = by_load.rbegin(); from != by_load.rend(); ++from) {
         for (const auto& [to_load, to] : by_load) {
-          if (std::get<0>(from->first) < std::get<0>(to_load) + gap) break;
+          if (std::get<0>(from->first) < std::get<0>(to_load) + spread) break;
           if (is_stuck[from->second * count + to]) continue;
           if (try_move(usable_[from->second], usable_[to])) return true;
           is_stuck[from->second * count + to] = true;
@@ -242,13 +242,14 @@ class Planner {
     const auto add = [this](int64_t sum, BrokerId id) { return sum + Account(id).bytes; };
     const int64_t mean =
         std::accumulate(usable_.begin(), usable_.end(), int64_t{0}, add) / std::ssize(usable_);
-    const int64_t gap = std::max(mean / 100 * kLevelPercent, 4 * kSmallPartitionBytesMax);
+    const int64_t spread = std::max(mean / 100 * kLevelPercent, 4 * kSmallPartitionBytesMax);
     const auto load = [this](BrokerId id) { return std::tuple(Account(id).bytes); };
-    Level(load, gap, [&](BrokerId from, BrokerId to) {
+    Level(load, spread, [&](BrokerId from, BrokerId to) {
       const int64_t difference = Account(from).bytes - Account(to).bytes;
       // More would take one of the two past the mean, and some of it would have to move again.
-      const int64_t ideal = std::clamp(
-          std::min(Account(from).bytes - mean, mean - Account(to).bytes), gap / 2, difference / 2);
+      const int64_t ideal =
+          std::clamp(std::min(Account(from).bytes - mean, mean - Account(to).bytes), spread / 2,
+                     difference / 2);
       const Wanted wanted{ideal, difference - difference / 4};
       return MoveBytes(from, to, wanted) || Exchange(from, to, wanted);
     });

@@ -11,7 +11,7 @@ namespace catamaran::metadata {
 // Persisted, never change.
 inline constexpr char kBackupPrefix[] = "backup/";
 inline constexpr char kBackupReplicas[] = "replication.factor";
-inline constexpr char kBackupNoGap[] = "no.gap";
+inline constexpr char kBackupNoLeap[] = "no.gap";
 
 inline bool IsFromBackup(const TopicMirror& source) {
   return source.is_restore() && source.cluster_id.starts_with(kBackupPrefix);
@@ -32,6 +32,8 @@ inline int32_t ReplicationFactorOf(const TopicMirror& source) {
 }
 
 // Whether the seal of a restore skips offsets.
-inline bool EndsWithGap(const TopicMirror& source) { return !source.copied.contains(kBackupNoGap); }
+inline bool EndsWithLeap(const TopicMirror& source) {
+  return !source.copied.contains(kBackupNoLeap);
+}
 
 }  // namespace catamaran::metadata

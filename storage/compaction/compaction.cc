@@ -246,7 +246,7 @@ absl::Status Compaction::BeginGroup() {
 }
 
 absl::Status Compaction::EndGroup() {
-  CATAMARAN_RETURN_IF_ERROR(EndGap());
+  CATAMARAN_RETURN_IF_ERROR(EndFiller());
   CATAMARAN_RETURN_IF_ERROR(writer_->Finish());
   const bool last = next_ == plan_.segments.size() || plan_.segments[next_].base >= covered_;
   if (writer_->wrote() || last) swap_.emplace();
@@ -332,35 +332,35 @@ bool Compaction::IsAborted(const BatchHeader& header) const {
 }
 
 absl::Status Compaction::Keep(std::string_view batch, const BatchHeader& header) {
-  CATAMARAN_RETURN_IF_ERROR(EndGap());
+  CATAMARAN_RETURN_IF_ERROR(EndFiller());
   return writer_->Add(batch, header, /*same=*/true);
 }
 
 absl::Status Compaction::Replace(std::string_view batch) {
-  CATAMARAN_RETURN_IF_ERROR(EndGap());
+  CATAMARAN_RETURN_IF_ERROR(EndFiller());
   CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(batch));
   return writer_->Add(batch, header, /*same=*/false);
 }
 
 absl::Status Compaction::Drop(std::string_view batch, const BatchHeader& header) {
-  if (gap_.has_value() && gap_->epoch == header.leader_epoch &&
-      header.next_offset() - gap_->from <= kGapOffsetsMax) {
-    gap_->next = header.next_offset();
-    gap_->same = false;
+  if (filler_.has_value() && filler_->epoch == header.leader_epoch &&
+      header.next_offset() - filler_->from <= kFillerOffsetsMax) {
+    filler_->next = header.next_offset();
+    filler_->same = false;
     return absl::OkStatus();
   }
-  CATAMARAN_RETURN_IF_ERROR(EndGap());
-  gap_ = Gap{header.base_offset, header.next_offset(), header.leader_epoch, false};
-  gap_->same = batch == MakeGapBatch(gap_->from, gap_->next, gap_->epoch);
+  CATAMARAN_RETURN_IF_ERROR(EndFiller());
+  filler_ = Filler{header.base_offset, header.next_offset(), header.leader_epoch, false};
+  filler_->same = batch == MakeFillerBatch(filler_->from, filler_->next, filler_->epoch);
   return absl::OkStatus();
 }
 
-absl::Status Compaction::EndGap() {
-  if (!gap_.has_value()) return absl::OkStatus();
-  const Gap gap = *std::exchange(gap_, std::nullopt);
-  const std::string batch = MakeGapBatch(gap.from, gap.next, gap.epoch);
+absl::Status Compaction::EndFiller() {
+  if (!filler_.has_value()) return absl::OkStatus();
+  const Filler filler = *std::exchange(filler_, std::nullopt);
+  const std::string batch = MakeFillerBatch(filler.from, filler.next, filler.epoch);
   CATAMARAN_ASSIGN_OR_RETURN(const BatchHeader header, ParseBatchHeader(batch));
-  return writer_->Add(batch, header, gap.same);
+  return writer_->Add(batch, header, filler.same);
 }
 
 }  // namespace catamaran::storage

@@ -6,7 +6,7 @@
 //
 // It removes records whose key has a later record below `covered`, tombstones and the markers of
 // transactions without records when their time has come, and records of aborted transactions.
-// Offsets don't change, and the log has no gaps: an empty batch replaces removed ones.
+// Offsets don't change, and none is left out: an empty filler batch replaces removed ones.
 #pragma once
 
 #include <cstdint>
@@ -123,7 +123,7 @@ class Compaction {
   absl::Status Keep(std::string_view batch, const BatchHeader& header);
   absl::Status Replace(std::string_view batch);
   absl::Status Drop(std::string_view batch, const BatchHeader& header);
-  absl::Status EndGap();
+  absl::Status EndFiller();
   bool KeepsRecord(const FilteredRecord& record);
   bool KeepsMarker(const BatchHeader& header);
   bool IsRemembered(const BatchHeader& header) const;
@@ -158,13 +158,13 @@ class Compaction {
   size_t group_end_ = 0;
   std::unique_ptr<SegmentWriter> writer_;
   // Consecutive removed batches of one leader epoch.
-  struct Gap {
+  struct Filler {
     Offset from{0};
     Offset next{0};
     LeaderEpoch epoch{0};
-    bool same = false;  // the old segment has the same gap
+    bool same = false;  // the old segment has the same filler
   };
-  std::optional<Gap> gap_;
+  std::optional<Filler> filler_;
   // Producers with records of a transaction whose marker comes later.
   absl::flat_hash_set<ProducerId> in_transaction_;
   // A batch couldn't be read. It might have older values, so all later tombstones are kept.

@@ -45,11 +45,11 @@ absl::Status WrongEpoch(const BatchHeader& header, LeaderEpoch min, LeaderEpoch 
                    {{"offset", Cat(header.base_offset.value())}});
 }
 
-// The leader has merged gaps, and this log ends within the merged one.
-absl::StatusOr<Buffer> RestOfGap(const Buffer& batch, Offset next) {
+// The leader has merged fillers, and this log ends within the merged one.
+absl::StatusOr<Buffer> RestOfFiller(const Buffer& batch, Offset next) {
   if (!BatchCrcMatches(batch.view())) return NotABatch();
-  const BatchHeader gap = *ParseBatchHeader(batch.view());
-  return Buffer::FromString(MakeGapBatch(next, gap.next_offset(), gap.leader_epoch));
+  const BatchHeader filler = *ParseBatchHeader(batch.view());
+  return Buffer::FromString(MakeFillerBatch(next, filler.next_offset(), filler.leader_epoch));
 }
 
 // All logs of a broker share their syncs, so each would wait for one that has a large batch to
@@ -158,15 +158,15 @@ absl::StatusOr<WriteJob> PartitionLog::StageCopies(const std::vector<Buffer>& ru
       // A log that begins within a batch gets the whole batch.
       const bool holds_next = header->base_offset < plan.next && header->next_offset() > plan.next;
       const bool first = holds_next && impl.state.segments.empty() && plan.job->batches.empty();
-      const bool gap = holds_next && header->record_count == 0 && !header->has_producer();
-      if (header->base_offset != plan.next && !first && !gap) return NotNext(*header, plan.next);
+      const bool filler = holds_next && header->record_count == 0 && !header->has_producer();
+      if (header->base_offset != plan.next && !first && !filler) return NotNext(*header, plan.next);
       if (header->leader_epoch < epoch || header->leader_epoch > epoch_max) {
         return WrongEpoch(*header, epoch, epoch_max);
       }
       epoch = header->leader_epoch;
       Buffer batch = run.Sub(at, header->size_bytes());
-      if (gap) {
-        CATAMARAN_ASSIGN_OR_RETURN(batch, RestOfGap(batch, plan.next));
+      if (filler) {
+        CATAMARAN_ASSIGN_OR_RETURN(batch, RestOfFiller(batch, plan.next));
       }
       if (header->has_producer()) impl.MakeRoomForProducer(*header, *plan.job);
       impl.AddToWrite(*ParseBatchHeader(batch.view()), std::move(batch), &plan);

@@ -194,10 +194,10 @@ MaintenanceJob PartitionLog::Reload(Offset start, TimestampMs now, std::optional
   MaintenanceJob job;
   job.state_ = impl.NewMaintenance(MaintenanceJob::State::Kind::kReload);
   job.state_->now = now;
-  const auto gap = std::find_if(holes().begin(), holes().end(), [](const LogHole& hole) {
+  const auto torn = std::find_if(holes().begin(), holes().end(), [](const LogHole& hole) {
     return hole.might_be_end && hole.from < hole.to;
   });
-  job.state_->end = end.value_or(gap == holes().end() ? impl.state.end : gap->from);
+  job.state_->end = end.value_or(torn == holes().end() ? impl.state.end : torn->from);
   job.state_->ends_at_hole = end.has_value();
   job.state_->log_start = std::min(start, impl.state.end);
   job.state_->move_log_start = job.state_->log_start > impl.state.log_start;

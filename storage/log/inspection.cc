@@ -33,7 +33,7 @@ class LogInspector {
     if (!Has(kTopicIdFile)) Note(kTopicIdFile, "is missing", /*is_damaged=*/true);
     reached_ = log_.start;
     if (!segments.empty()) CATAMARAN_RETURN_IF_ERROR(Scan(segments));
-    AddGapBefore(known_end_);
+    AddMissingBefore(known_end_);
     if (has_seals_ && !Has(kHistoryFile)) Note(kHistoryFile, "is missing", /*is_damaged=*/true);
     if (other_salt_.has_value() && !proven_salt_.has_value() && salts_.back() != hints.salt) {
       return LogInspector(fs_, directory_, other_salt_).Run(hints);
@@ -287,7 +287,7 @@ class LogInspector {
     for (std::vector<Stretch> kept;;) {
       const RecoveryPlan plan = DecideRecovery(facts, rest);
       kept.insert(kept.end(), plan.kept.begin(), plan.kept.end());
-      const bool has_stopped = plan.refused.has_value() || plan.Applies(RecoveryRule::kEndingGap);
+      const bool has_stopped = plan.refused.has_value() || plan.Applies(RecoveryRule::kEndingBreak);
       if (!has_stopped || plan.kept.empty()) return kept;
       facts.checked = {kept.back().epoch, kept.back().end.offset};
       std::erase_if(rest, [&](auto& each) { return PlaceOf(each) <= PlaceOf(kept.back()); });
@@ -313,7 +313,7 @@ class LogInspector {
 
   void Add(const Stretch& stretch, const SegmentView& segment, const std::string& objection) {
     const IndexEntry& begin = stretch.begin;
-    AddGapBefore(begin.offset);
+    AddMissingBefore(begin.offset);
     InspectedRange range{State::kDamaged, "damaged", segment, begin, {begin.offset, segment.bytes}};
     if (IsWhole(stretch)) {
       range.state = objection.empty() ? State::kIntact : State::kRefuted;
@@ -341,7 +341,7 @@ class LogInspector {
     return objection.empty() ? "doesn't fit the batches around it" : objection;
   }
 
-  void AddGapBefore(Offset next) {
+  void AddMissingBefore(Offset next) {
     if (next <= reached_) return;
     if (log_.ranges.empty() || log_.ranges.back().state != State::kDamaged) {
       log_.ranges.push_back({.text = "missing", .begin = {reached_}});
@@ -364,7 +364,7 @@ class LogInspector {
   Offset reached_{0};  // by the last range
 };
 
-// The outcomes that the markers from one batch on give, up to the next gap or as many as fit.
+// The outcomes that the markers from one batch on give, up to the next break or as many as fit.
 struct MarkersAhead {
   absl::Status Read(std::span<const InspectedRange> ranges, const IndexEntry& from) {
     *this = {};
@@ -389,7 +389,7 @@ struct MarkersAhead {
   }
 
   TransactionOutcomes outcomes;
-  const InspectedRange* last = nullptr;  // before the gap
+  const InspectedRange* last = nullptr;  // before the break
   bool is_full = false;
 };
 

@@ -65,7 +65,7 @@ class Loader {
   SegmentView ViewOf(std::shared_ptr<SegmentFiles> files) const;
   SegmentView ViewOf(const SegmentName& name) const;
   absl::StatusOr<LogScan> ScanTail();
-  void SkipDeletedGaps(LogScan& scan);
+  void SkipDeletedBreaks(LogScan& scan);
   absl::Status CutTail();
   absl::Status SetTailAside(Offset from);
   absl::Status RemoveUnusedSegments();
@@ -77,7 +77,7 @@ class Loader {
   absl::Status AddHole(const IndexEntry& to);
 
   // ---- recovery_surplus.cc ----
-  absl::StatusOr<bool> FillGapsWithSurplus(const LogScan& scan);
+  absl::StatusOr<bool> FillBreaksWithSurplus(const LogScan& scan);
   absl::Status AddSegmentOf(const SegmentView& source, const Stretch& batches, Offset from,
                             Offset to);
   absl::Status SetSurplusAside(const Surplus& surplus);
@@ -88,7 +88,7 @@ class Loader {
     state_.transactions = TransactionState();
     state_.lacks_producers = true;
   }
-  // All segments so far have only deleted records, and a gap follows them.
+  // All segments so far have only deleted records, and a break follows them.
   void StartOverAt(Offset end) {
     ForgetProducers();
     state_.segments.clear();

@@ -37,8 +37,8 @@ struct LogConfig {
   int64_t paused_ms = 0;
   TimestampMs paused_until{0};
   bool uses_journal = false;  // keeps small appends for SyncTarget::entries
-  // What might be a gap in an incomplete end becomes a hole, for other replicas to judge.
-  bool keeps_behind_gaps = false;
+  // What might be a break in an incomplete end becomes a hole, for other replicas to judge.
+  bool keeps_behind_breaks = false;
   bool is_aside = false;  // the log was set aside. It doesn't open if a part would have to be again
   uint32_t salt = 0;      // of the data directory (salt.h)
   std::shared_ptr<RecoveryBudget> recovery_budget = nullptr;  // of all logs of the broker, or none

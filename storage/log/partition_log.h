@@ -334,7 +334,7 @@ class PartitionLog {
   // leader, above batches whose producers aren't in this log's state. Before this log counts as a
   // replica, it can get the state from another one (ProducersPast there, LearnProducers here, page
   // by page). Until KeepProducers() has made that durable, or TrustProducers() says that no other
-  // replica knows more, a checkpoint would hide the gap.
+  // replica knows more, a checkpoint would hide the lack.
   bool lacks_producers() const;
   // The state of the producers after `after`, sorted by id, as a log that ends at `end` would have
   // it.

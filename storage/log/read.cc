@@ -236,8 +236,8 @@ void ReadJob::State::Begin(const SparseIndex& index) {
   begin = segment.files->read_places.Floor(from, indexed);
   stretch_bytes =
       index.PositionAfter(begin.position, std::max(segment.bytes, begin.position)) - begin.position;
-  const uint64_t gap = begin.offset < from ? static_cast<uint64_t>(segment.index_interval) : 0;
-  length = std::max<uint64_t>(max_bytes, kBatchHeaderBytes) + gap;
+  const uint64_t slack = begin.offset < from ? static_cast<uint64_t>(segment.index_interval) : 0;
+  length = std::max<uint64_t>(max_bytes, kBatchHeaderBytes) + slack;
   // Part of a batch is useless, so a long read ends where a batch begins according to the index.
   const uint64_t end = begin.position + length;
   const uint64_t whole = index.FloorPosition(end, segment.index_interval);
@@ -267,7 +267,7 @@ absl::StatusOr<ReadResult> ReadJob::State::ReadSegment() {
     Begin(*index);
   }
   // Only the last batch before an entry can be so long.
-  if (stops_at_large && stretch_bytes > kUsualBatchBytesMax + kIndexGapBytesMax) {
+  if (stops_at_large && stretch_bytes > kUsualBatchBytesMax + kIndexStrideBytesMax) {
     stops_at_large = false;
     return ReadResult{.next_offset = from, .large_bytes = static_cast<int64_t>(stretch_bytes)};
   }

@@ -10,8 +10,8 @@
 namespace catamaran::storage {
 
 struct LoadOptions {
-  Offset synced_before{0};     // a gap below it is damage, and no torn end
-  bool ends_there = false;     // the first gap from there on ends the log
+  Offset synced_before{0};     // a break below it is damage, and no torn end
+  bool ends_there = false;     // the first break from there on ends the log
   bool between_syncs = false;  // as for PartitionLog::Open
   // This process has seen the syncs of all batches below it succeed, so they aren't written again.
   Offset durable_before{0};

@@ -16,7 +16,7 @@ class RecoveryDecision {
   RecoveryPlan Make() {
     CompareWithHistory();
     for (size_t i = 0; i < scan_.size(); ++i) CompareWithPredecessors(i);
-    const size_t tail = JudgeGaps();
+    const size_t tail = JudgeBreaks();
     if (!plan_.refused.has_value()) JudgeTail(std::span(scan_).subspan(tail));
     return std::move(plan_);
   }
@@ -106,8 +106,8 @@ class RecoveryDecision {
            Disowns(next, {last.epoch, last.end.offset});
   }
 
-  // Appends can continue an older copy of a file, without a gap in the offsets. The hole makes the
-  // replica compare its log with another one.
+  // Appends can continue an older copy of a file, without a break in the offsets. The hole makes
+  // the replica compare its log with another one.
   void CheckJoin(Stretch& last, const Stretch& next) {
     const bool is_apart = next.begin.offset == last.end.offset && next.segment == last.segment &&
                           next.begin.position != last.end.position;
@@ -118,42 +118,42 @@ class RecoveryDecision {
   }
 
   // Returns where the tail begins.
-  size_t JudgeGaps() {
+  size_t JudgeBreaks() {
     Offset synced = facts_.synced_before;
     for (size_t i : kept_) synced = std::max(synced, scan_[i].synced_end);
     Offset end = facts_.checked.end;
-    size_t gap = 0;
+    size_t since = 0;
     size_t holes = 0;
     for (size_t i : kept_) {
       if (scan_[i].begin.offset > end) {
         const Stretch* const bad =
-            FindKind(std::span(scan_).subspan(gap, i - gap), Kind::kUnreadable);
-        const bool is_torn = scan_[gap].kind == Kind::kTorn && scan_[gap].begin.offset == end;
+            FindKind(std::span(scan_).subspan(since, i - since), Kind::kUnreadable);
+        const bool is_torn = scan_[since].kind == Kind::kTorn && scan_[since].begin.offset == end;
         // A deletion syncs the log first. Only another replica can move its start into a hole.
         const Offset undeleted = facts_.has_replicas ? scan_[i].begin.offset - 1 : end;
         const bool was_synced = end < synced || undeleted < facts_.log_start;
-        const Rule rule = RuleOfGap(end, is_torn && !was_synced, bad != nullptr, ++holes);
+        const Rule rule = RuleOfBreak(end, is_torn && !was_synced, bad != nullptr, ++holes);
         Apply(rule);
-        if (rule == Rule::kRefused) Refuse(bad != nullptr ? *bad : scan_[gap]);
-        if (rule == Rule::kRefused || rule == Rule::kEndingGap) break;
-        if (rule == Rule::kDoubtfulGap) plan_.doubt_from = std::min(plan_.doubt_from, end);
+        if (rule == Rule::kRefused) Refuse(bad != nullptr ? *bad : scan_[since]);
+        if (rule == Rule::kRefused || rule == Rule::kEndingBreak) break;
+        if (rule == Rule::kDoubtfulBreak) plan_.doubt_from = std::min(plan_.doubt_from, end);
       }
       plan_.kept.push_back(scan_[i]);
       end = scan_[i].end.offset;
-      gap = i + 1;
+      since = i + 1;
     }
-    return gap;
+    return since;
   }
 
-  Rule RuleOfGap(Offset from, bool is_torn, bool is_unreadable, size_t holes) const {
-    if (facts_.ends_there && from >= facts_.synced_before) return Rule::kEndingGap;
+  Rule RuleOfBreak(Offset from, bool is_torn, bool is_unreadable, size_t holes) const {
+    if (facts_.ends_there && from >= facts_.synced_before) return Rule::kEndingBreak;
     const bool has_room = holes <= kLogHolesMax;
     if (is_torn || from >= plan_.doubt_from) {
-      return has_room && facts_.has_replicas ? Rule::kDoubtfulGap : Rule::kEndingGap;
+      return has_room && facts_.has_replicas ? Rule::kDoubtfulBreak : Rule::kEndingBreak;
     }
     // A read error might pass, and a hole that nobody fills loses its producers for good.
     if (!has_room || (is_unreadable && !facts_.has_replicas)) return Rule::kRefused;
-    return is_unreadable ? Rule::kBadSectorGap : Rule::kDamagedGap;
+    return is_unreadable ? Rule::kBadSectorBreak : Rule::kDamagedBreak;
   }
 
   static const Stretch* FindKind(std::span<const Stretch> all, Kind kind) {
@@ -164,7 +164,7 @@ class RecoveryDecision {
 
   void JudgeTail(std::span<const Stretch> tail) {
     if (tail.empty()) return Apply(Rule::kNoTail);
-    if (plan_.Applies(Rule::kEndingGap)) return Apply(Rule::kCutTail);
+    if (plan_.Applies(Rule::kEndingBreak)) return Apply(Rule::kCutTail);
     if (const Stretch* bad = FindKind(tail, Kind::kUnreadable)) return Refuse(*bad);
     const bool has_rivals = FindKind(tail, Kind::kRival) != nullptr;
     const bool is_only_copy = !facts_.has_replicas && tail[0].batches > 0;

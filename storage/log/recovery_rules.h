@@ -3,7 +3,7 @@
 //
 // Invariants: up to the first hole, the batches that stay are a log that a leader once had. A batch
 // that might be intact and acknowledged is never cut without being set aside, unless a power
-// failure explains the gap before it. Whatever is cut leaves a sign of loss.
+// failure explains the break before it. Whatever is cut leaves a sign of loss.
 #pragma once
 
 #include <cstdint>
@@ -45,8 +45,8 @@ struct RecoveryFacts {
   const LogHistory* history = nullptr;  // null: it's lost
   Offset synced_before{0};
   Offset log_start{0};
-  bool ends_there = false;    // the first gap from `synced_before` on ends the log
-  bool has_replicas = false;  // which sync what they acknowledge, and can judge a gap
+  bool ends_there = false;    // the first break from `synced_before` on ends the log
+  bool has_replicas = false;  // which sync what they acknowledge, and can judge a break
 };
 
 // The table. The *anchor* is the last batch that has the history's epoch for its offset.
@@ -55,21 +55,21 @@ enum class RecoveryRule : uint8_t {
   // Batches                                                           become
   kNamed,         // have the history's epoch                          part of the log
   kUnnamed,       // there is no history, or it's outdated             part of the log
-  kReplaced,      // of another epoch, before the anchor               a gap
+  kReplaced,      // of another epoch, before the anchor               a break
   kEarlier,       // behind the anchor, of earlier epochs than named   part of the log, with a sign
   kLater,         // behind the anchor, of later ones: they could win  set aside
-  kOutvoted,      // contradict the checkpoint or a neighbor           a gap; at the end set aside
-  kDisowned,      // the next one's seal names another predecessor     a gap, the last of them
-  // A gap before batches
-  kDamagedGap,    // isn't torn, or was synced                         a hole
-  kDoubtfulGap,   // is torn, and replicas can judge                   a hole, with a sign
-  kEndingGap,     // is torn, and none can; or they have judged        the log's end
-  kBadSectorGap,  // can't be read, and replicas can fill it           a hole
+  kOutvoted,      // contradict the checkpoint or a neighbor           a break; at the end set aside
+  kDisowned,      // the next one's seal names another predecessor     a break, the last of them
+  // A break before batches
+  kDamagedBreak,    // isn't torn, or was synced                         a hole
+  kDoubtfulBreak,   // is torn, and replicas can judge                   a hole, with a sign
+  kEndingBreak,     // is torn, and none can; or they have judged        the log's end
+  kBadSectorBreak,  // can't be read, and replicas can fill it           a hole
   // The bytes behind the last batch
   kNoTail,        // there are none
   kCutTail,       // are torn or wrong                                 cut, with a sign
   kKeptTail,      // have rivals, or the only copy of a damaged batch  set aside, with a sign
-  // Any other gap, and a tail that can't be read                      the log doesn't open
+  // Any other break, and a tail that can't be read                      the log doesn't open
   kRefused,
 };
 // clang-format on
@@ -78,7 +78,7 @@ struct RecoveryPlan {
   bool Applies(RecoveryRule rule) const { return (rules >> static_cast<int>(rule) & 1) != 0; }
   bool shows_loss() const {
     return !Applies(RecoveryRule::kNoTail) || Applies(RecoveryRule::kEarlier) ||
-           Applies(RecoveryRule::kDoubtfulGap);
+           Applies(RecoveryRule::kDoubtfulBreak);
   }
 
   std::vector<Stretch> kept;       // the log's batches. The offsets between them are holes

@@ -24,23 +24,23 @@ bool Covers(const std::vector<Stretch>& kept, const Stretch& batches, Offset fro
 }
 
 // The offsets between a file that ends with an intact batch and the next file.
-struct GapBetweenFiles {
+struct BreakBetweenFiles {
   LogMark before;
   Offset end;
 };
 
 // None is behind compacted batches, where older ones could bring back deleted values.
-std::vector<GapBetweenFiles> FindGapsBetweenFiles(const LogScan& scan) {
-  std::vector<GapBetweenFiles> gaps;
+std::vector<BreakBetweenFiles> FindBreaksBetweenFiles(const LogScan& scan) {
+  std::vector<BreakBetweenFiles> breaks;
   auto segment = scan.segments.begin();
   for (const Stretch& each : scan.stretches) {
     while (segment->files->name.base != each.segment) ++segment;
     if (each.has_batches() && each.end.position == segment->bytes &&
         each.end.offset < segment->end && segment->files->name.generation == 0) {
-      gaps.push_back({{each.epoch, each.end.offset}, segment->end});
+      breaks.push_back({{each.epoch, each.end.offset}, segment->end});
     }
   }
-  return gaps;
+  return breaks;
 }
 
 // Seals the cursor's batch and those after it for a segment of their own, as far as they end by
@@ -66,19 +66,20 @@ absl::StatusOr<uint64_t> WriteAsSegment(SegmentCursor& cursor, Offset end,
 
 // The new segments are judged like any other. A crash leaves each one whole or not at all, and the
 // surplus stays in its file until the plan has kept it. Returns whether there are any.
-absl::StatusOr<bool> Loader::FillGapsWithSurplus(const LogScan& scan) {
+absl::StatusOr<bool> Loader::FillBreaksWithSurplus(const LogScan& scan) {
   if (scan.surplus.empty() || !history_.has_value() || config_.is_aside) return false;
   const size_t count = names_.size();
-  const std::vector<GapBetweenFiles> gaps = FindGapsBetweenFiles(scan);
+  const std::vector<BreakBetweenFiles> breaks = FindBreaksBetweenFiles(scan);
   for (const auto& [files, stretches, kind] : scan.surplus) {
     if (kind != Surplus::Kind::kCutOff || files->name.generation != 0) continue;
     // Twice, since the surplus might still have to be set aside.
     const uint64_t bytes = FileSize(files->name, kLogSuffix) - stretches.front().begin.position;
     if (!CheckRoomForCopy(fs_, 2 * bytes).ok()) continue;
     for (const Stretch& batches : stretches) {
-      for (const GapBetweenFiles& gap : gaps) {
-        if (batches.epoch < gap.before.epoch) continue;
-        const absl::Status added = AddSegmentOf(ViewOf(files), batches, gap.before.end, gap.end);
+      for (const BreakBetweenFiles& place : breaks) {
+        if (batches.epoch < place.before.epoch) continue;
+        const absl::Status added =
+            AddSegmentOf(ViewOf(files), batches, place.before.end, place.end);
         if (ReasonOf(added) != Reason::kStorageFull) CATAMARAN_RETURN_IF_ERROR(added);
       }
     }
@@ -141,7 +142,7 @@ absl::Status Loader::SetSurplusAside(const Surplus& surplus) {
   }
   CATAMARAN_RETURN_IF_ERROR(copied);
   // Otherwise they could stay within a hole, and each load would copy them again. Only EndSegment()
-  // cuts the file, when a gap behind it can no longer look like a torn end.
+  // cuts the file, when a break behind it can no longer look like a torn end.
   for (SegmentView& segment : tail_) {
     if (segment.files == surplus.files) segment.bytes = begin.position;
   }

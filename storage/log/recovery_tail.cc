@@ -16,11 +16,11 @@ Offset BaseOf(const SegmentView& segment) { return segment.files->name.base; }
 
 absl::Status Loader::RecoverTail(size_t listed) {
   CATAMARAN_ASSIGN_OR_RETURN(LogScan scan, ScanTail());
-  CATAMARAN_ASSIGN_OR_RETURN(const bool has_added, FillGapsWithSurplus(scan));
+  CATAMARAN_ASSIGN_OR_RETURN(const bool has_added, FillBreaksWithSurplus(scan));
   if (has_added) {
     CATAMARAN_ASSIGN_OR_RETURN(scan, ScanTail());
   }
-  SkipDeletedGaps(scan);
+  SkipDeletedBreaks(scan);
   // The last epoch of deleted records needn't be that of the next one's predecessor.
   const LeaderEpoch last = state_.segments.empty() ? kNoLeaderEpoch : state_.epochs.last_epoch();
   plan_ = DecideRecovery({.checked = {last, state_.end},
@@ -28,7 +28,7 @@ absl::Status Loader::RecoverTail(size_t listed) {
                           .synced_before = options_.synced_before,
                           .log_start = state_.log_start,
                           .ends_there = options_.ends_there,
-                          .has_replicas = config_.keeps_behind_gaps},
+                          .has_replicas = config_.keeps_behind_breaks},
                          scan.stretches);
   state_.recovery_rules = plan_.rules;
   if (const std::optional<Stretch>& cause = plan_.refused; cause.has_value()) {
@@ -89,15 +89,15 @@ absl::StatusOr<LogScan> Loader::ScanTail() {
 }
 
 // A crash can bring back some deleted segments, and not others.
-void Loader::SkipDeletedGaps(LogScan& scan) {
+void Loader::SkipDeletedBreaks(LogScan& scan) {
   Offset first(0);
   for (const SegmentView& segment : scan.segments) {
     if (BaseOf(segment) <= state_.log_start) first = BaseOf(segment);
   }
-  const auto is_gap = [first](const Stretch& each) {
+  const auto is_break = [first](const Stretch& each) {
     return each.segment < first && !each.has_batches();
   };
-  if (std::none_of(scan.stretches.begin(), scan.stretches.end(), is_gap)) return;
+  if (std::none_of(scan.stretches.begin(), scan.stretches.end(), is_break)) return;
   std::erase_if(scan.stretches, [first](const Stretch& each) { return each.segment < first; });
   std::erase_if(scan.segments, [first](const SegmentView& each) { return BaseOf(each) < first; });
   StartOverAt(first);

@@ -56,7 +56,7 @@ absl::StatusOr<SegmentCursor::Step> SegmentCursor::SeekTo(Offset offset) {
   while (true) {
     CATAMARAN_ASSIGN_OR_RETURN(Step step, Next());
     if (step == Step::kDamage && place_.offset < offset) {
-      CATAMARAN_ASSIGN_OR_RETURN(step, Next(kIndexGapBytesMax));
+      CATAMARAN_ASSIGN_OR_RETURN(step, Next(kIndexStrideBytesMax));
       if (step != Step::kBatch || place_.offset > offset) {
         if (step == Step::kBatch) passed_ = place_;
         place_ = damage_;

@@ -32,12 +32,13 @@ void SparseIndex::MaybeAdd(const IndexEntry& entry, int64_t interval) {
 // Drops each older entry whose neighbors are close enough to each other.
 void SparseIndex::Thin() {
   if (entries_.size() < kCoarseParts + 2 * kDenseEntries) return;
-  const uint64_t gap_max = std::min(2 * entries_.back().position / kCoarseParts, kIndexGapBytesMax);
+  const uint64_t stride_max =
+      std::min(2 * entries_.back().position / kCoarseParts, kIndexStrideBytesMax);
   std::vector<IndexEntry> kept;
   for (size_t i = 0; i < entries_.size(); ++i) {
     const uint64_t before = kept.empty() ? 0 : kept.back().position;
     const bool is_recent = i + kDenseEntries >= entries_.size();
-    if (is_recent || entries_[i + 1].position - before > gap_max) kept.push_back(entries_[i]);
+    if (is_recent || entries_[i + 1].position - before > stride_max) kept.push_back(entries_[i]);
   }
   kept.shrink_to_fit();
   kept.reserve((kept.size() / kDenseEntries + 1) * kDenseEntries);  // until the next time

@@ -23,10 +23,10 @@ struct IndexEntry {
 };
 
 // The largest index interval.
-inline constexpr uint64_t kIndexGapBytesMax = 1 << 20;
+inline constexpr uint64_t kIndexStrideBytesMax = 1 << 20;
 
 // Invariants: offsets, positions and ordinals rise strictly; max_timestamp_before never falls. An
-// intact batch begins at most kIndexGapBytesMax behind its entry. The beginning of the segment
+// intact batch begins at most kIndexStrideBytesMax behind its entry. The beginning of the segment
 // needs no entry.
 class SparseIndex {
  public:

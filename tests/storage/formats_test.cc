@@ -80,7 +80,8 @@ TEST(StorageFormatsTest, Salt) {
 }
 
 TEST(StorageFormatsTest, Gap) {
-  EXPECT_EQ(MakeGapBatch(Offset(1000), Offset(1042), LeaderEpoch(7)), FormatExample("gap-batch"));
+  EXPECT_EQ(MakeFillerBatch(Offset(1000), Offset(1042), LeaderEpoch(7)),
+            FormatExample("gap-batch"));
   EXPECT_TRUE(BatchCrcMatches(FormatExample("gap-batch")));
 }
 

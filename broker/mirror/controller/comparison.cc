@@ -129,7 +129,7 @@ absl::StatusOr<std::optional<metadata::MirrorTopicCommand>> AsAdoption(
   command.version = ours->version;
   for (size_t i = 0; i < std::min(command.feeds.size(), theirs.partitions.size()); ++i) {
     CATAMARAN_RETURN_IF_ERROR(theirs.partitions[i].status);
-    command.feeds[i].source_end = theirs.partitions[i].end;  // a forced gap begins there
+    command.feeds[i].source_end = theirs.partitions[i].end;  // a forced leap begins there
   }
   for (const auto& [name, value] : ours->configs) {
     if (absl::c_linear_search(kCopiedSettings, name) ||

@@ -38,7 +38,7 @@ bool MightRead(const SourceGroup& group, const std::set<std::string>& topics) {
 }  // namespace
 
 void Obstacles::OfSource(const PromotionRequest& request) const {
-  found->AddAll(now.source.gaps);
+  found->AddAll(now.source.failures);
   now.FindDenied(found, request.topics.empty() ? request.topics : topics);
   OfHiddenNames(request.topics.empty());
   if (!now.source.has_all_topics) return;

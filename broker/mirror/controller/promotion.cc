@@ -178,7 +178,7 @@ void Promotion::Note(const SchemaOutcome& outcome) {
 void Promotion::JudgeSource() {
   const Comparison now = controller_.Compare(snapshots_.back());
   Obstacles{now, topics_, &obstacles_}.OfSource(request_);
-  if (!now.source.has_all_topics || !now.source.gaps.empty()) return;
+  if (!now.source.has_all_topics || !now.source.failures.empty()) return;
   const OwnState own{now, topics_, request_.keeps_own ? nullptr : &obstacles_, &notes_};
   own.OfGroups(groups_here_);
   own.OfRights();
@@ -194,7 +194,7 @@ void Promotion::OnReport(const MirrorReport& report) {
   const Omissions omissions{now, topics_, &notes_};
   omissions.OfSelection();
   omissions.OfRecords(report);
-  if (now.source.gaps.empty()) omissions.OfDeletedGroups(groups_here_);
+  if (now.source.failures.empty()) omissions.OfDeletedGroups(groups_here_);
   obstacles.OfAcls(&notes_);
   OffsetSet set = obstacles_.empty() ? JudgeOffsets(report) : OffsetSet();
   omissions.OfClients();
@@ -336,7 +336,7 @@ void Promotion::CheckEnds() {
         const bool is_whole = absl::c_all_of(snapshot.topics, [&](const auto& topic) {
           return absl::c_all_of(topic.second.partitions, is_known);
         });
-        if (!is_whole || !snapshot.gaps.empty())
+        if (!is_whole || !snapshot.failures.empty())
           notes_.Add(
               "The source didn't answer the last comparison of the ends. Repeat the "
               "command to compare them.");

@@ -47,15 +47,15 @@ void Rounds::Begin() {
   survey_.emplace(&controller_.client, life_, scope,
                   life_.Bind([this, searches = scope.finds_omissions](SourceSnapshot snapshot) {
                     snapshot_ = std::move(snapshot);
-                    if (searches && snapshot_.gaps.empty() && snapshot_.denied_topics.empty() &&
+                    if (searches && snapshot_.failures.empty() && snapshot_.denied_topics.empty() &&
                         snapshot_.denied_groups.empty())
                       search_at_ = controller_.context.clock->Now() + kSearchInterval;
-                    if (searches && snapshot_.has_all_topics && snapshot_.gaps.empty())
+                    if (searches && snapshot_.has_all_topics && snapshot_.failures.empty())
                       NoteCautions();
                     std::erase_if(controller_.rejected_topics, [this](const std::string& name) {
                       return !snapshot_.topics.contains(name);
                     });
-                    problems_.AddAll(snapshot_.gaps);
+                    problems_.AddAll(snapshot_.failures);
                     Compare().FindDenied(&problems_);
                     Compare().FindOffsetsPastEnds(&problems_);
                     problems_.AddAll(controller_.schemas.last().problems);
@@ -175,7 +175,7 @@ void Rounds::TakeOffsets() {
   std::optional<OffsetSet> set = Compare().Offsets(&problems_);
   if (set.has_value() && (!waiting_.has_value() || waiting_->set.IsUndoneBy(*set)))
     waiting_ = {*std::move(set), begun_.stamp,
-                snapshot_.gaps.empty() ? begun_.read_at : report_.offsets_at};
+                snapshot_.failures.empty() ? begun_.read_at : report_.offsets_at};
   if (!waiting_.has_value()) return End();
   controller_.context.mirrors->Gather(controller_.mirror.name,
                                       life_.Bind(std::bind_front(&Rounds::OnReport, this)));

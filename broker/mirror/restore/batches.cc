@@ -43,7 +43,7 @@ absl::Status CheckSavedRecords(std::string_view batch) {
 
 void PlainBatches::SkipTo(Offset to) {
   while (end < to) {
-    const Offset from = std::exchange(end, std::min(to, end + kGapOffsetsMax));
+    const Offset from = std::exchange(end, std::min(to, end + kFillerOffsetsMax));
     bytes += MakeSkipBatch(from, end, epoch);
   }
 }

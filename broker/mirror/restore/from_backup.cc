@@ -52,7 +52,7 @@ metadata::MirrorTopicCommand CreationOf(const BackupOrder& order) {
                 .copied = {{metadata::kBackupReplicas, Cat(order.replication_factor)}},
                 .stored_name = order.topic},
       .set = order.configs};
-  if (order.leaves_no_gap) command.state.copied[metadata::kBackupNoGap] = "true";
+  if (order.leaves_no_leap) command.state.copied[metadata::kBackupNoLeap] = "true";
   for (const BackupOrder::Partition& each : order.partitions)
     command.feeds.push_back(
         {.source_end = each.end, .copied = {.origin = each.start, .skip_to = each.start}});
@@ -95,7 +95,7 @@ absl::StatusOr<metadata::TopicRef> FindBegun(const ServiceContext& context,
   if (topic->mirror->cluster_id != metadata::kBackupPrefix + order.source)
     return exists("is from another backup, or from an earlier run of this one.");
   // The caller would expect versions above the original's (Z9).
-  if (metadata::IsWriteTable(*topic) && !EndsWithGap(*topic->mirror) && !order.leaves_no_gap)
+  if (metadata::IsWriteTable(*topic) && !EndsWithLeap(*topic->mirror) && !order.leaves_no_leap)
     return exists("its restore has begun with --no-gap, so its versions and tokens can repeat.");
   return topic;
 }

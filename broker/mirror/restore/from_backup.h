@@ -20,7 +20,7 @@ struct BackupOrder {
   std::vector<Partition> partitions;
   int32_t replication_factor = 0;
   metadata::ConfigValues configs;
-  bool leaves_no_gap = false;
+  bool leaves_no_leap = false;
   bool finishes = false;
   bool only_describes = false;
 };

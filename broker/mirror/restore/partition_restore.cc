@@ -152,7 +152,7 @@ void PartitionRestore::Finish(const PartitionView& view) {
   if (!std::exchange(next.restore.is_done, true)) next.complete_at = now;
   if (topic_->topic->mirror->follows()) return Propose(next);
   Copy seal = PlanSeal(next, {epoch_, end_}, view.log_start, view.last_stable,
-                       /*is_forced=*/metadata::EndsWithGap(*topic_->topic->mirror), now);
+                       /*is_forced=*/metadata::EndsWithLeap(*topic_->topic->mirror), now);
   seal.batches.empty() ? Propose(seal.state) : Append(std::move(seal.batches), seal.end);
 }
 

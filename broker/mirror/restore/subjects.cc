@@ -106,9 +106,9 @@ void PlanRegistrations(const VersionList& versions, const SchemaState& stored, R
     plan->notes.Add(Cat("Schema versions that come back with their ids: ", versions.size(), "."));
 }
 
-// The gap covers the ids that the other cluster gave out after its last catalog.
+// The leap covers the ids that the other cluster gave out after its last catalog.
 void ReserveStoredIds(int32_t last, const SchemaState& here, RestorePlan* plan) {
-  const int32_t wanted = last + std::min(kSchemaIdGap, (INT32_MAX - last) / 2);
+  const int32_t wanted = last + std::min(kSchemaIdLeap, (INT32_MAX - last) / 2);
   if (LastSchemaId(here) >= wanted) return;
   plan->schemas.push_back(metadata::UpdateSchemaSettingsCommand{{.last_reserved_id = wanted}});
   plan->notes.Add(

@@ -152,7 +152,7 @@ class PartitionReturns::One : public PolledWork {
           &One::LookHere);
     // A partition without an origin can be younger than the promotion.
     const Offset first =
-        feed_.seal.end + (IsForced() && feed_.copied.origin >= Offset(0) ? kForcedGap : 0);
+        feed_.seal.end + (IsForced() && feed_.copied.origin >= Offset(0) ? kForcedLeap : 0);
     const bool lacks_some = view.log_start > first && !topic().mirror->follows_deletions;
     if (view.tombstones_from > first)
       return Stop(

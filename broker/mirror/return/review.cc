@@ -100,7 +100,7 @@ void FindReturnObstacles(const ReturnedTopics& topics, const LocalGroups& groups
           "versions and tokens could fall. Name only the other topics. To move the table back, let "
           "the source adopt it, with 'catamaran mirror create SOURCE --adopt' there."));
   }
-  obstacles->AddAll(source.gaps);
+  obstacles->AddAll(source.failures);
   if (!source.has_all_topics) return;
   for (const auto& [name, ours] : topics) {
     const auto theirs = source.topics.find(name);

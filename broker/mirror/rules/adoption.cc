@@ -51,7 +51,7 @@ FeedState FindParting(FeedState state, Offset start, Offset stable, Offset end,
 FeedState Rewound(const FeedState& state) {
   const Offset end = state.stop.cut_to;
   FeedState next{.revision = state.revision,
-                 .source_end = std::max(state.source_end, state.stop.to),  // for a forced gap
+                 .source_end = std::max(state.source_end, state.stop.to),  // for a forced leap
                  .join = {Joining::kCutting, {.end = end}}};
   if (end == Offset(0)) return next;  // as a new copy
   next.copied.origin = next.copied.skip_to = std::min(state.copied.origin, end);

@@ -14,7 +14,7 @@ using metadata::FeedState;
 using metadata::FeedStop;
 
 constexpr size_t kCopyBytesMax = 8 << 20;              // no further batch is added
-constexpr int64_t kHoleOffsetsMax = int64_t{1} << 47;  // 4 MB of gap batches
+constexpr int64_t kHoleOffsetsMax = int64_t{1} << 47;  // 4 MB of fillers
 
 LeaderEpoch EpochBefore(const FeedState& state, Offset end) {
   LeaderEpoch last = kNoLeaderEpoch;
@@ -24,11 +24,12 @@ LeaderEpoch EpochBefore(const FeedState& state, Offset end) {
   return last;
 }
 
-bool IsGap(const BatchHeader& batch) { return batch.record_count == 0 && !batch.has_producer(); }
+bool IsFiller(const BatchHeader& batch) { return batch.record_count == 0 && !batch.has_producer(); }
 
 // Compaction on either side removes records and sets a delete horizon, but keeps the offsets.
 bool Contradicts(const BatchHeader& ours, const BatchHeader& theirs) {
-  if (IsGap(ours) || IsGap(theirs) || theirs.next_offset() != ours.next_offset()) return false;
+  if (IsFiller(ours) || IsFiller(theirs) || theirs.next_offset() != ours.next_offset())
+    return false;
   if (ours.base_offset != theirs.base_offset || ours.producer_id != theirs.producer_id) return true;
   return !IsThinned(ours) && !IsThinned(theirs) && !ours.has_delete_horizon() &&
          !theirs.has_delete_horizon() && ours.crc != theirs.crc;
@@ -56,7 +57,7 @@ class CopyBuilder {
 
   Copy Seal(Offset end) && {
     AbortOpen();
-    AddGap(end, MakeSkipBatch);
+    AddFiller(end, MakeSkipBatch);
     return std::move(copy_);
   }
 
@@ -65,7 +66,9 @@ class CopyBuilder {
 
   // Of a promotion or restore at the source, whose answers leave empty batches out. Its abort
   // markers have taken some of the offsets.
-  bool IsForcedGap(Offset to) const { return !fetched_.compacts && to - wanted() > kForcedGap / 2; }
+  bool IsForcedLeap(Offset to) const {
+    return !fetched_.compacts && to - wanted() > kForcedLeap / 2;
+  }
 
   // The batches before a stop are stored first, and the next fetch meets it again.
   bool Stop(FeedStop why, Offset from, Offset to = Offset(-1)) {
@@ -136,7 +139,7 @@ class CopyBuilder {
     const Offset hole_end = IsThinned(header) ? header.next_offset() : header.base_offset;
     return !fetched_.trusts_holes && tail_.end > state.copied.origin &&
            hole_end > std::max({wanted(), state.copied.trusted_before, state.doubt.before}) &&
-           (IsThinned(header) || !IsForcedGap(hole_end));
+           (IsThinned(header) || !IsForcedLeap(hole_end));
   }
 
   // One change of the metadata covers all holes that the source has now.
@@ -153,7 +156,7 @@ class CopyBuilder {
       return false;
     }
     if (header.next_offset() <= wanted()) return true;
-    if (header.base_offset < copy_.end && !IsGap(header))
+    if (header.base_offset < copy_.end && !IsFiller(header))
       return Stop(FeedStop::kDiverged, header.base_offset, copy_.end);
     if (HasDoubtfulHole(header)) return Doubt();
     // A hole counts for the epoch after it, which can begin there.
@@ -168,8 +171,9 @@ class CopyBuilder {
       if (epochs.size() > metadata::kSourceEpochsKept) epochs.erase(epochs.begin());
     }
     if (is_new || !Bridge(header.base_offset)) return false;
-    IsGap(header) ? AddGap(header.next_offset(), IsThinned(header) ? MakeGapBatch : MakeSkipBatch)
-                  : Add(batch, header.next_offset());
+    IsFiller(header)
+        ? AddFiller(header.next_offset(), IsThinned(header) ? MakeFillerBatch : MakeSkipBatch)
+        : Add(batch, header.next_offset());
     return true;
   }
 
@@ -180,8 +184,8 @@ class CopyBuilder {
       if (std::ssize(tail_.open) > to - copy_.end) return Stop(FeedStop::kInDoubt, copy_.end);
       AbortOpen();
     }
-    AddGap(std::min(to, copy_.state.copied.skip_to), MakeSkipBatch);
-    AddGap(to, IsForcedGap(to) ? MakeSkipBatch : MakeGapBatch);
+    AddFiller(std::min(to, copy_.state.copied.skip_to), MakeSkipBatch);
+    AddFiller(to, IsForcedLeap(to) ? MakeSkipBatch : MakeFillerBatch);
     return true;
   }
 
@@ -190,9 +194,9 @@ class CopyBuilder {
       Add(EncodeMarker({producer}, fetched_.now), copy_.end + 1);
   }
 
-  void AddGap(Offset to, decltype(MakeGapBatch)* make) {
+  void AddFiller(Offset to, decltype(MakeFillerBatch)* make) {
     while (copy_.end < to) {
-      const Offset next = std::min(to, copy_.end + kGapOffsetsMax);
+      const Offset next = std::min(to, copy_.end + kFillerOffsetsMax);
       Add(make(copy_.end, next, tail_.own_epoch), next);
     }
   }
@@ -288,7 +292,7 @@ Copy PlanSeal(const FeedState& state, const Tail& tail, Offset start, Offset sta
               TimestampMs now) {
   FeedState next = state;
   const int64_t growth = tail.end - state.seal.end;
-  const bool is_seal = tail.end - std::max(state.seal.end, state.copied.skip_to) >= kForcedGap ||
+  const bool is_seal = tail.end - std::max(state.seal.end, state.copied.skip_to) >= kForcedLeap ||
                        (growth >= 0 && growth == state.seal.aborted - std::ssize(tail.open) &&
                         !tail.has_late_commit);
   if (state.seal.end < Offset(0) || !is_seal) {
@@ -298,7 +302,7 @@ Copy PlanSeal(const FeedState& state, const Tail& tail, Offset start, Offset sta
     next.seal.aborted = static_cast<int32_t>(tail.open.size());
   }
   const Offset end =
-      is_forced ? std::max({next.seal.end, next.source_end, next.copied.skip_to}) + kForcedGap
+      is_forced ? std::max({next.seal.end, next.source_end, next.copied.skip_to}) + kForcedLeap
                 : tail.end;
   next.seal.is_done = tail.open.empty() && tail.end >= end;
   if (next != state) return {.state = next, .end = tail.end};

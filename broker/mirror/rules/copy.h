@@ -7,7 +7,7 @@
 namespace catamaran::broker::mirror {
 
 // After a forced promotion, no offset that the source has used names another record here.
-inline constexpr int64_t kForcedGap = 1'000'000'000;
+inline constexpr int64_t kForcedLeap = 1'000'000'000;
 
 // The end of our log.
 struct Tail {

@@ -55,13 +55,13 @@ std::string ConflictOf(const std::string& name, const SourceSubject& subject,
   return "";
 }
 
-// Y4 in README.md. A `last_id` far above doesn't raise it, since that can be the source's own gap.
+// Y4 in README.md. A `last_id` far above doesn't raise it, since that can be the source's own leap.
 void PlanReservation(const SourceRegistry& source, const SchemaState& state, SchemaPlan* plan) {
   const int32_t reserved = OwnSettings(state, "").last_reserved_id;
   const int32_t last = std::max(source.id_max, source.last_id);
-  const int32_t wanted = last + std::min(kSchemaIdGap, (INT32_MAX - last) / 2);
+  const int32_t wanted = last + std::min(kSchemaIdLeap, (INT32_MAX - last) / 2);
   const bool is_near =
-      reserved - source.id_max < kSchemaIdGap / 2 || std::abs(reserved - last) < kSchemaIdGap / 2;
+      reserved - source.id_max < kSchemaIdLeap / 2 || std::abs(reserved - last) < kSchemaIdLeap / 2;
   if (is_near && reserved < wanted)
     plan->steps.push_back({"", UpdateSchemaSettingsCommand{{.last_reserved_id = wanted}}});
 }

@@ -6,7 +6,7 @@
 
 namespace catamaran::broker::mirror {
 
-inline constexpr int32_t kSchemaIdGap = 1'000'000;
+inline constexpr int32_t kSchemaIdLeap = 1'000'000;
 
 struct SchemaStep {
   std::string subject;

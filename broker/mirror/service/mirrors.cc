@@ -276,7 +276,7 @@ void Mirrors::PreviewAcls(metadata::Mirror planned, Reply<mirror::AclPlan> reply
     const metadata::ImageRef image = context_.metadata->image();
     const auto seen = [this, one, planned, image](const mirror::SourceSnapshot& snapshot) {
       mirror::AclPlan plan = mirror::Comparison{snapshot, planned, image}.Acls(/*foresees=*/true);
-      plan.problems.AddAll(snapshot.gaps);
+      plan.problems.AddAll(snapshot.failures);
       mirror::Comparison{snapshot, planned, image}.FindDenied(&plan.problems);
       one->reply(std::move(plan));
       std::erase_if(previews_, [one](const auto& each) { return each.get() == one; });

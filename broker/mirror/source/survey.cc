@@ -85,8 +85,8 @@ void Survey::OnAnswered() {
 }
 
 bool Survey::Passes(const absl::Status& status, std::string_view subject) {
-  if (!status.ok() && snapshot_.gaps.size() < kProblemsMax)
-    snapshot_.gaps.insert(Cat(subject, status.message()));
+  if (!status.ok() && snapshot_.failures.size() < kProblemsMax)
+    snapshot_.failures.insert(Cat(subject, status.message()));
   return status.ok();
 }
 
@@ -99,7 +99,7 @@ void Survey::OnBrokers(const absl::StatusOr<kafka::MetadataResponse>& listing) {
   for (const auto& topic : listing->topics) {
     if (topic.name == kSourceOffsetsTopic) {
       if (absl::c_any_of(topic.partitions, [](const auto& each) { return each.leader_id < 0; }))
-        snapshot_.gaps.insert("Some groups have no coordinator at the source.");
+        snapshot_.failures.insert("Some groups have no coordinator at the source.");
     } else if (topic.error_code == kafka::ErrorCode::kTopicAuthorizationFailed) {
       AddTopic(*listing, topic);
     }

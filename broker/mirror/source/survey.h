@@ -51,7 +51,7 @@ struct SourceSnapshot {
   // Each selected topic is in `topics` or `denied_topics`, unless it's hidden from a pattern.
   // Settings and bounds can still be missing.
   bool has_all_topics = true;
-  std::set<std::string> gaps;  // why something else is missing; at most kProblemsMax
+  std::set<std::string> failures;  // why something else is missing; at most kProblemsMax
   bool hides_acls = false;  // the mirror's user can't read them, or the source doesn't offer that
 
   // Selected names and patterns that the source hides from the mirror's user. A topic is also here
@@ -70,9 +70,9 @@ struct SourceSnapshot {
 
 struct SurveyScope {
   Selection selection;
-  std::set<std::string> promoted;   // topics whose errors are no gaps
+  std::set<std::string> promoted;   // topics whose errors are no failures
   std::set<std::string> adoptable;  // topics whose descent is read
-  bool lists_denied = false;        // a denied topic is no gap, so the other topics can be used
+  bool lists_denied = false;        // a denied topic is no failure, so the other topics can be used
   // Also searches for what the source hides, and notes what the selection leaves out.
   bool finds_omissions = false;
   bool wants_acls = false;  // reads them also if the selection has none
@@ -90,7 +90,7 @@ struct SurveyScope {
 //   brokers, groups and ACLs, unlisted groups, topics, settings and fences, ends, hidden names,
 //   users
 //
-// It retries nothing: a failure becomes a gap, and only a failed listing ends it early. Whoever
+// It retries nothing: a failure is noted, and only a failed listing ends it early. Whoever
 // wants the snapshot owns it, and uses it on the source's executor. `client` must outlive it. It
 // calls `done`, which must be from Lifeline::Bind, once, unless it's destroyed before.
 class Survey {
@@ -131,7 +131,7 @@ class Survey {
   void Ask(int32_t broker, Request request, Then then);
   void Await(Step next);  // runs it when all that was asked is answered
   void OnAnswered();
-  // False for an error, which becomes a gap.
+  // False for an error, which is noted.
   bool Passes(const absl::Status& status, std::string_view subject = "");
 
   SourceClient& client_;

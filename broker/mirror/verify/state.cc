@@ -36,7 +36,7 @@ class StateVerification : public Verification {
 
   void OnSnapshot(SourceSnapshot snapshot) {
     const Comparison now = controller_.Compare(snapshots_.emplace_back(std::move(snapshot)));
-    result_.differences.AddAll(now.source.gaps);
+    result_.differences.AddAll(now.source.failures);
     now.FindDenied(&result_.differences);
     for (const auto& [name, theirs] : now.source.topics) CompareTopic(now, name);
     now.FindStrays(&result_.differences);
@@ -77,7 +77,7 @@ class StateVerification : public Verification {
   // Returns the groups for which it has named a difference.
   std::set<std::string> CompareOwnState(const CopiedGroups& here) {
     const Comparison now = controller_.Compare(snapshots_.back());
-    if (!now.source.has_all_topics || !now.source.gaps.empty()) return {};
+    if (!now.source.has_all_topics || !now.source.failures.empty()) return {};
     const OwnState own{now, following_, &result_.differences, &result_.notes};
     own.OfTopics();
     own.OfRights();

@@ -115,7 +115,7 @@ void HoleFiller::Ask(const storage::LogHole& hole) {
       replica_.now.mono + std::min(kRepairAgainAfter, kFirstAskAgainAfter * (1 << (asked - 1)));
 }
 
-// The batches behind the gap might be the last intact copies. The leader answers when it has
+// The batches behind the break might be the last intact copies. The leader answers when it has
 // verified its own log, and has taken from this one what it needs.
 void HoleFiller::AskForConsent() {
   if (filling_->first_asked == 0 || replica_.now.mono >= filling_->ask_again) {

@@ -1,6 +1,6 @@
 // Fills the holes with which a log has opened (storage::LogHole) from other replicas, one after the
 // other. A hole might have a marker or a producer's last batch. So until none is left, the replica
-// neither follows nor takes writes, and serves only what is before the first. A gap that a power
+// neither follows nor takes writes, and serves only what is before the first. A break that a power
 // failure might have left ends the log if the other replicas can't fill it. So does a leader's hole
 // whose batches no other log has ever had.
 #pragma once

@@ -28,7 +28,7 @@ LogMark CommittedWithTier(const ReplicaState& replica) {
 
 }  // namespace
 
-// A batch behind a gap that might be the log's end can be a record's value, with any epoch. So a
+// A batch behind a break that might be the log's end can be a record's value, with any epoch. So a
 // replica that isn't a candidate bids with such batches only if the candidates can take over again.
 Offset Reporter::CertainEnd() const {
   const storage::PartitionLog& log = *replica_.log;

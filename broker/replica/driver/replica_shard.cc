@@ -271,7 +271,7 @@ ReplicaConfig ReplicaShard::ConfigOf(const CatalogTopic& topic, PartitionIndex p
   config.throttle = throttle_;
   if (seams_.tier != nullptr) seams_.tier->Complete(&config.tier);
   const metadata::ImageRef image = seams_.metadata->image();
-  config.log.keeps_behind_gaps = !topic.topic->was_async && state.replicas.size() > 1;
+  config.log.keeps_behind_breaks = !topic.topic->was_async && state.replicas.size() > 1;
   config.log.uses_journal = config.sync;
   // From this level on, a replica that catches up learns when its records arrived.
   constexpr int32_t kFeatureLevelOfDatedCopies = 25;

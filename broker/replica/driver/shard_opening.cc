@@ -10,7 +10,7 @@
 namespace catamaran::broker {
 namespace {
 
-// A gap in the log below this offset is damage, and no incomplete end. A candidate has synced all
+// A break in the log below this offset is damage, and no incomplete end. A candidate has synced all
 // that is committed, even if its broker doesn't remember that.
 Offset SyncedBefore(const ReplicaCore& core, BrokerId self, const metadata::MetadataImage& image) {
   const metadata::PartitionState* state = image.FindPartition(core.identity().partition);

@@ -10,7 +10,7 @@
 
 namespace catamaran::broker::tier {
 
-// Stores the next object, of about `bytes_max` at most. It has a gap in the place of `given_up`.
+// Stores the next object, of about `bytes_max` at most. It has a filler in the place of `given_up`.
 void UploadObject(TierContext* context, const LedLog& log, int64_t bytes_max,
                   std::optional<storage::DamagedRange> given_up, Result<Upload> done);
 // Completes and stores an object whose manifest has `rows`. Returns the head's row.

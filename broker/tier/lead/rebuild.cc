@@ -204,9 +204,9 @@ class Rebuilder : public Steps<Rebuilder> {
       } else if (rows.empty()) {
         rebuilt_.start = part.row.end;
       } else {
-        rows.push_back(writer_.AddGap(part.row.base, part.row.end, rows.back().last_epoch,
-                                      rows.back().dates,
-                                      context_->metadata->image()->feature_level()));
+        rows.push_back(writer_.AddFiller(part.row.base, part.row.end, rows.back().last_epoch,
+                                         rows.back().dates,
+                                         context_->metadata->image()->feature_level()));
       }
     }
     if (rebuilt_.gives_up && parts_.back().lost) rebuilt_.end.epoch = kNoLeaderEpoch;

@@ -63,8 +63,8 @@ class Uploader : public Steps<Uploader> {
                              next_ >= given_up_->from && next_ < given_up_->to;
     if (!is_given_up) return chunks_.empty() ? Fail(status) : Finish();
     const Offset end = std::min(given_up_->to, limit_);
-    OnChunk(writer_.AddGap(next_, end, EpochBefore(log_, end), dates_,
-                           context_->metadata->image()->feature_level()));
+    OnChunk(writer_.AddFiller(next_, end, EpochBefore(log_, end), dates_,
+                              context_->metadata->image()->feature_level()));
   }
 
   void OnChunk(std::optional<Row> chunk) {

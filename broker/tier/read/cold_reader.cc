@@ -83,7 +83,7 @@ class ColdReader::Search : public Steps<Search> {
     chunk_.piece = piece;
     const LeaderEpoch theirs = wish_.last_read_epoch;
     const bool is_first = wish_.offset <= chunk_.row.base;
-    // After a gap, only the next batch has a true epoch.
+    // After a filler, only the next batch has a true epoch.
     if (theirs.value() < 0 || wish_.offset == state_->start ||
         (is_first && theirs == epoch_before_) ||
         theirs == piece->batches[piece->IndexOf(wish_.offset)].epoch) {
@@ -102,8 +102,9 @@ class ColdReader::Search : public Steps<Search> {
   void OnLastRead(PieceRef piece) {
     const size_t last = piece->IndexOf(wish_.offset - 1);
     const LeaderEpoch ours = piece->batches[last].epoch;
-    const bool is_gap = piece->BytesOf(last).size() == kBatchHeaderBytes;
-    is_gap || ours == wish_.last_read_epoch ? reader_.OnSearched(wish_, chunk_) : FindParting(ours);
+    const bool is_filler = piece->BytesOf(last).size() == kBatchHeaderBytes;
+    is_filler || ours == wish_.last_read_epoch ? reader_.OnSearched(wish_, chunk_)
+                                               : FindParting(ours);
   }
 
   void FindParting(LeaderEpoch ours) {

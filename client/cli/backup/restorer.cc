@@ -69,7 +69,7 @@ absl::Status Restorer::Ask(RestoredTopic* topic, Asks asks) const {
     partition->set_start_offset(each.start.value());
     partition->set_end_offset(each.end.value());
   }
-  if (asks == Asks::kFinish && !options_.leaves_no_gap &&
+  if (asks == Asks::kFinish && !options_.leaves_no_leap &&
       TableSettingOf(topic->source) == "write") {
     const TableLeap leap = PlanTableLeap(manifest_, copy, SystemClock().WallNow());
     for (int i = 0; i < request.partitions_size(); ++i)
@@ -80,7 +80,7 @@ absl::Status Restorer::Ask(RestoredTopic* topic, Asks asks) const {
   request.mutable_configs()->insert(saved.settings.begin(), saved.settings.end());
   request.mutable_configs()->insert(topic->former_defaults.begin(), topic->former_defaults.end());
   request.mutable_configs()->erase(kProtectedSetting);
-  request.set_no_gap(options_.leaves_no_gap);
+  request.set_no_gap(options_.leaves_no_leap);
   request.set_finish(asks == Asks::kFinish);
   request.set_validate_only(asks == Asks::kState);
   CATAMARAN_ASSIGN_OR_RETURN(const auto response,

@@ -17,7 +17,7 @@ struct RestoreOptions {
   bool sets_hashes = false;
   bool skips_offsets = false;
   bool skips_schemas = false;
-  bool leaves_no_gap = false;
+  bool leaves_no_leap = false;
   bool deletes_records = false;
   bool accepts_loss = false;
 };

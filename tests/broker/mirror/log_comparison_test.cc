@@ -14,7 +14,7 @@ namespace {
 // A word for each offset: "a1" is a key and a value, "a" a tombstone, and "_" a gap. A capital key
 // is in a transaction, which "+" commits and "-" aborts.
 std::string BatchOfWord(std::string word, Offset at) {
-  if (word == "_") return MakeGapBatch(at, at + 1, LeaderEpoch(0));
+  if (word == "_") return MakeFillerBatch(at, at + 1, LeaderEpoch(0));
   std::string batch = EncodeMarker(
       {{ProducerId(1), ProducerEpoch(0)}, TransactionNumber(1), word == "+"}, TimestampMs(1));
   if (std::isalpha(word[0])) {

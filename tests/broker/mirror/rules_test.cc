@@ -59,7 +59,7 @@ TEST_F(CopyTest, OnlyALaterBatchProvesAHole) {
     EXPECT_TRUE(copy.batches.empty() && copy.state == state_) << size;
   }
   EXPECT_EQ(Kinds(Plan(Batch(8, 2) + Batch(10) + Batch(15) + cut.substr(0, 65))), "10r 11gap 15r");
-  EXPECT_EQ(Kinds(Plan(MakeGapBatch(Offset(5), Offset(12), LeaderEpoch(3)))), "10gap");
+  EXPECT_EQ(Kinds(Plan(MakeFillerBatch(Offset(5), Offset(12), LeaderEpoch(3)))), "10gap");
 }
 
 TEST_F(CopyTest, ASealStoresItsEndAgainAfterALateCopyButNotAfterItsOwnBatches) {
@@ -77,7 +77,7 @@ TEST_F(CopyTest, ASealStoresItsEndAgainAfterALateCopyButNotAfterItsOwnBatches) {
   EXPECT_EQ(seal_at(13, 1), "12 with 2") << "only the first marker was stored";
   tail_.has_late_commit = true;
   EXPECT_EQ(seal_at(13, 1), "13 with 1");
-  EXPECT_EQ(seal_at(13 + kForcedGap, 0), "13 with 1, sealed");
+  EXPECT_EQ(seal_at(13 + kForcedLeap, 0), "13 with 1, sealed");
 }
 
 // Redpanda's 2310.

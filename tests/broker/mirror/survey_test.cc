@@ -26,7 +26,7 @@ class SurveyTest : public testing::Test, protected SimSource {
     const Survey survey(&client, life, scope,
                         life.Bind([&](SourceSnapshot snapshot) { taken = std::move(snapshot); }));
     world.RunFor(std::chrono::seconds(5));
-    EXPECT_THAT(taken.value().gaps, IsEmpty());
+    EXPECT_THAT(taken.value().failures, IsEmpty());
     return *taken;
   }
   SourceSnapshot LookWithAcls() {
@@ -82,7 +82,7 @@ TEST_F(SurveyTest, SaysThatTheAclsToCopyAreHidden) {
   denies = [](const std::string& right) { return right == "Describe cluster "; };
   const SourceSnapshot denied = LookWithAcls();
   EXPECT_TRUE(!denied.acls.has_value() && denied.hides_acls);
-  EXPECT_THAT(denied.gaps, ElementsAre(testing::HasSubstr("denies DescribeAcls")));
+  EXPECT_THAT(denied.failures, ElementsAre(testing::HasSubstr("denies DescribeAcls")));
   versions_max["DescribeAcls"] = -1;
   EXPECT_TRUE(LookWithAcls().hides_acls);
 }

@@ -165,7 +165,7 @@ TEST_F(LedQueueTest, ARecordThatCompactionRemovedWhileItWasLockedIsNotAcquiredAg
 TEST_F(LedQueueTest, ARepeatedAcceptLastsIfOnlyThisLeaderHasCompactedItsRecord) {
   Write({"a"});
   const Buffer whole = std::exchange(
-      batches_[end_], Buffer::Copy(MakeGapBatch(Offset(0), Offset(1), LeaderEpoch(0))));
+      batches_[end_], Buffer::Copy(MakeFillerBatch(Offset(0), Offset(1), LeaderEpoch(0))));
   EXPECT_EQ(Get(2, 1), "");
   EXPECT_EQ(Settle(1, 0, 0, kAccept, std::nullopt, true), "OK");
   batches_[end_] = whole;

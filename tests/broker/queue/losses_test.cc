@@ -90,7 +90,7 @@ TEST_F(QueueLossesTest, ADeletedDeadRecordCountsOnlyWithoutALetter) {
 
 TEST_F(QueueLossesTest, CountsWhatCompactionHasTakenFromTheBacklogOnce) {
   Write(3);
-  batches_[end_] = Buffer::Copy(MakeGapBatch(Offset(0), end_, LeaderEpoch(0)));
+  batches_[end_] = Buffer::Copy(MakeFillerBatch(Offset(0), end_, LeaderEpoch(0)));
   Write(5);
   Compact({3, 5, 7});
   EXPECT_EQ(Get(1, 9), "4 6");

@@ -16,8 +16,8 @@ namespace {
 Buffer NextObject(int64_t base, std::vector<Row> rows, size_t page_rows) {
   ObjectWriter writer;
   const Row chunk =
-      writer.AddGap(Offset(base), Offset(base + 10), LeaderEpoch(2),
-                    {TimestampMs(5), TimestampMs(6)}, kFeatureLevelOfMarkedLosses - 1);
+      writer.AddFiller(Offset(base), Offset(base + 10), LeaderEpoch(2),
+                       {TimestampMs(5), TimestampMs(6)}, kFeatureLevelOfMarkedLosses - 1);
   writer.SetName({chunk.base, chunk.end, LeaderEpoch(3), 0xabc});
   rows.push_back(writer.AddLeaf({&chunk, 1}));
   return writer.Finish({{}, std::string(249, 't'), writer.AddHead(rows, page_rows), rows.back()});

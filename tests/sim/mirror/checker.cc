@@ -171,7 +171,7 @@ void MirrorChecker::Compare(const PartitionKey& key, const LogContent& theirs,
 }
 
 std::string MirrorChecker::OfWriters(const Pair& logs) {
-  const int64_t own_from = logs.end + (logs.is_forced ? broker::mirror::kForcedGap : 0);
+  const int64_t own_from = logs.end + (logs.is_forced ? broker::mirror::kForcedLeap : 0);
   for (const auto& [offset, record] : logs.ours.records) {
     if (record.starts_with("intruder") ? offset < own_from : offset >= logs.end)
       return Cat("N2: it has ", record, " at ", offset);

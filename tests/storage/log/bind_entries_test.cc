@@ -123,7 +123,7 @@ TEST(BindEntriesTest, AnotherLogsFilesDoNotPassBecauseTheyBeginAlike) {
   ASSERT_TRUE(log.disk.Damage(log.log_path, 0, theirs[0] + theirs[1]));
   ASSERT_TRUE(log.disk.Damage(log.bind_path, 0, entries));
   log.h.Drop();
-  LogHarness replica{log.fs, {.keeps_behind_gaps = true, .seals = false}};
+  LogHarness replica{log.fs, {.keeps_behind_breaks = true, .seals = false}};
   ASSERT_EQ(replica.Open(), absl::OkStatus());
   ASSERT_TRUE(replica.log().holes().at(0).has_foreign_file);
 

@@ -70,7 +70,7 @@ class EveryReaderTest : public testing::TestWithParam<LogForm> {
                             .min_cleanable_dirty_ratio = 0,
                             .index_interval_bytes = static_cast<int64_t>(2 * value_bytes + 200),
                             .opens_damaged = true,
-                            .keeps_behind_gaps = true});
+                            .keeps_behind_breaks = true});
     sim::SimFileSystem disk(1);
     LogHarness h(disk, config_);
     ASSERT_TRUE(h.Open().ok());

@@ -25,7 +25,7 @@ TEST(LargeIndexTest, StaysSmallAndLeavesNoGapBeyondASeeksReach) {
     EXPECT_LE(memory_max, 80u << 10) << batch_bytes;
     uint64_t before = 0;
     for (const IndexEntry& entry : index.entries()) {
-      ASSERT_LE(entry.position - std::exchange(before, entry.position), kIndexGapBytesMax);
+      ASSERT_LE(entry.position - std::exchange(before, entry.position), kIndexStrideBytesMax);
     }
     const Offset recent = index.entries().back().offset - 200;
     EXPECT_EQ(index.FloorOffset(recent, {}).offset, recent);

@@ -358,7 +358,7 @@ TEST(OverlapTest, ASegmentThatReachesBeyondAnOlderCompactedOneIsSetAside) {
     }
     const std::string later = ReadLogFiles(disk).at(SegmentPath(1));
     const SegmentName name{Offset(0), kDatedGenerationMin + 2};
-    std::string gap = MakeGapBatch(Offset(0), Offset(4), LeaderEpoch(1));
+    std::string gap = MakeFillerBatch(Offset(0), Offset(4), LeaderEpoch(1));
     const SealedHead head =
         SealBatch({TestPartition(), 0, Offset(0)}, {name, 0}, ParseBatchHeader(gap).value(), {});
     absl::c_copy(head, gap.begin());

@@ -50,7 +50,7 @@ class Story {
     config.index_interval_bytes = random.Between(1, 1'000);
     if (random.OneIn(2)) config.retention_bytes = random.Between(0, 10'000);
     config.segment_ms = random.Between(10, 100'000);
-    config.keeps_behind_gaps = random.OneIn(2);
+    config.keeps_behind_breaks = random.OneIn(2);
     return config;
   }
 

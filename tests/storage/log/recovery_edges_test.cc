@@ -142,9 +142,9 @@ TEST(RecoveryEdgesTest, EachAcceptedHoleIsUndecidedByItself) {
 
 TEST(RecoveryEdgesTest, AnOlderFileOfCompactedCopiesHidesNoLaterSegment) {
   sim::SimFileSystem disk(1);
-  LogHarness h(disk, {.opens_damaged = true, .keeps_behind_gaps = true, .seals = true});
+  LogHarness h(disk, {.opens_damaged = true, .keeps_behind_breaks = true, .seals = true});
   ASSERT_TRUE(h.Open().ok());
-  ASSERT_TRUE(h.AppendCopies({MakeGapBatch(Offset(0), Offset(10), LeaderEpoch(1))}).ok());
+  ASSERT_TRUE(h.AppendCopies({MakeFillerBatch(Offset(0), Offset(10), LeaderEpoch(1))}).ok());
   ASSERT_TRUE(h.Append({.records = 20}).ok() && h.Sync().ok());
   const std::string path = "topic-3/" + SegmentFileName({Offset(0), 100'000'001}, kLogSuffix);
   const std::string older = ReadWholeFile(disk, path, 1 << 20).value();

@@ -528,8 +528,9 @@ TEST(PlainSalvageTest, AHoleTakesItsEpochsFromBatchesThatDontFit) {
               logs.disk.Remove(logs.PathOf(30, kBindSuffix)).ok());
   ASSERT_TRUE(logs.bad.Open().ok());
   ASSERT_NE(logs.bad.log().epochs(), logs.good.log().epochs());
-  const Buffer compacted = Buffer::FromString(MakeGapBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
-                                              MakeGapBatch(Offset(33), Offset(66), LeaderEpoch(3)));
+  const Buffer compacted =
+      Buffer::FromString(MakeFillerBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
+                         MakeFillerBatch(Offset(33), Offset(66), LeaderEpoch(3)));
   EXPECT_EQ(ReasonOf(logs.Run(*logs.bad.log().FillHole(0, {compacted}))), Reason::kCorruptLog);
   logs.bad.log().AcceptHoles();
   ASSERT_TRUE(logs.bad.Close().ok() && logs.bad.Open().ok());
@@ -543,8 +544,8 @@ TEST(PlainSalvageTest, AHoleTakesNoEpochWhoseEndIsUnknown) {
                 logs.disk.Remove(logs.PathOf(base, kBindSuffix)).ok());
   }
   ASSERT_TRUE(logs.bad.Open().ok());
-  const Buffer part = Buffer::FromString(MakeGapBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
-                                         MakeGapBatch(Offset(33), Offset(40), LeaderEpoch(3)));
+  const Buffer part = Buffer::FromString(MakeFillerBatch(Offset(0), Offset(33), LeaderEpoch(2)) +
+                                         MakeFillerBatch(Offset(33), Offset(40), LeaderEpoch(3)));
   EXPECT_FALSE(logs.Run(*logs.bad.log().FillHole(0, {part})).ok());
   EXPECT_NE(logs.bad.log().EpochAt(Offset(70)), LeaderEpoch(3));
 }

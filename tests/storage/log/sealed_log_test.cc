@@ -30,7 +30,7 @@ struct StoredReplica {
     LogConfig config = InForm(form, {.segment_bytes = 900,
                                      .index_interval_bytes = 1,
                                      .opens_damaged = true,
-                                     .keeps_behind_gaps = true});
+                                     .keeps_behind_breaks = true});
     config.salt = salt;
     return config;
   }
@@ -101,7 +101,7 @@ INSTANTIATE_TEST_SUITE_P(Forms, AnyLogTest, testing::ValuesIn(kLogForms),
 // Only the torn first segment shows that the later ones were never synced.
 TEST_P(AnyLogTest, ACrashWhileRecoveryCutsEverySegmentLeavesNoDamage) {
   LogConfig config = StoredReplica::ConfigOf(GetParam());
-  config.keeps_behind_gaps = false;
+  config.keeps_behind_breaks = false;
   for (int i = 0; i < 18; ++i) ASSERT_TRUE(it_.h.Append(StoredReplica::kBatch).ok());
   it_.h.Drop();
   LogFiles torn = ReadLogFiles(it_.disk);

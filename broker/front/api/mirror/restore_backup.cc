@@ -11,7 +11,7 @@ void MirrorApi::RestoreBackup(const CallContext& call, v1::RestoreBackupRequest 
                             .source = request.source(),
                             .replication_factor = request.replication_factor(),
                             .configs = {request.configs().begin(), request.configs().end()},
-                            .leaves_no_gap = request.no_gap(),
+                            .leaves_no_leap = request.no_gap(),
                             .finishes = request.finish(),
                             .only_describes = request.validate_only()};
   for (const auto& each : request.partitions())

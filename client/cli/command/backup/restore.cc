@@ -33,7 +33,7 @@ class BackupRestore : public Command {
     flags.Switch("--skip-offsets", &options_.skips_offsets,
                  "Leave the offsets of groups and queues as they are");
     flags.Switch("--skip-schemas", &options_.skips_schemas, "Leave the schema registry as it is");
-    flags.Switch("--no-gap", &options_.leaves_no_gap,
+    flags.Switch("--no-gap", &options_.leaves_no_leap,
                  "New records get the offsets right after the backup's, instead of 1,000,000,000 "
                  "later. A consumer that remembers a later offset then skips records");
     flags.Switch("--delete-records", &options_.deletes_records,
@@ -111,7 +111,7 @@ class BackupRestore : public Command {
           table == "write"
               ? PlanTableLeap(manifest, *topic.source.copy, SystemClock().WallNow()).doubt
               : Doubt::kNone;
-      if (options_.leaves_no_gap) {
+      if (options_.leaves_no_leap) {
         falling["because of --no-gap"].push_back(name);
       } else if (doubt == Doubt::kClockIsBehind) {
         falling["because this machine's clock is behind the time of the backup"].push_back(name);
@@ -183,7 +183,7 @@ class BackupRestore : public Command {
           Cat("This cluster's defaults would keep fewer records, so topics now have their former "
               "ones as their own settings: ",
               Join(std::vector(former_defaults.begin(), former_defaults.end()), ", "), "."));
-    if (records > 0 && !options_.leaves_no_gap && IsForPeople(global_.output)) {
+    if (records > 0 && !options_.leaves_no_leap && IsForPeople(global_.output)) {
       console_->Note(Cat(
           "New records begin after a gap of 1,000,000,000 offsets",
           has_write_tables ? ", or more with table=write" : "",

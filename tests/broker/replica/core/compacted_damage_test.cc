@@ -16,7 +16,7 @@ class CompactedDamageTest : public IntactCopyTest {
   void CompactTheFirst() {
     ReplicaConfig config = config_;
     config.log = Compacted().log;
-    config.log.keeps_behind_gaps = true;
+    config.log.keeps_behind_breaks = true;
     pair_.core(kFirst).SetConfig(config, pair_.now());
     pair_.Write("a", "replaced");
     for (const char* key : {"key2", "key3", "a", "b", "c", "d", "e"}) pair_.Write(key, "new");

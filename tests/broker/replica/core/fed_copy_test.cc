@@ -52,7 +52,7 @@ class FedCopyTest : public ::testing::Test {
     PatchLeaderEpoch(batch.data(), kEpoch);
     Feed(std::move(batch));
   }
-  void FeedGap() { Feed(MakeGapBatch(LogOf(kFirst).end(), LogOf(kFirst).end() + 5, kEpoch)); }
+  void FeedGap() { Feed(MakeFillerBatch(LogOf(kFirst).end(), LogOf(kFirst).end() + 5, kEpoch)); }
   // Of the first's compaction, so the second's batches don't fit there.
   void RotGap() {
     const auto files = *pair_.disk(kFirst).List("t-0");

@@ -12,7 +12,7 @@ class IntactCopyTest : public ::testing::Test {
  protected:
   // Both have committed the offsets 0 to 9, each in a batch of its own.
   IntactCopyTest() {
-    config_.log.keeps_behind_gaps = true;
+    config_.log.keeps_behind_breaks = true;
     pair_.Configure(config_);
     pair_.Admit();
     for (int i = 0; i < 6; ++i) pair_.Write("key" + std::to_string(i), "value");

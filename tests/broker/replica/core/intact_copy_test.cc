@@ -437,7 +437,7 @@ TEST_F(IntactCopyTest, AGapWaitsForAnAbsentReplicaUnlessTheElectionWasUnclean) {
 TEST_F(IntactCopyTest, AFollowerEndsItsLogAtACompactedGapOnceTheLeaderIsWhole) {
   RestartWithAGap([] {});
   config_ = Compacted();
-  config_.log.keeps_behind_gaps = true;
+  config_.log.keeps_behind_breaks = true;
   pair_.Configure(config_);
   pair_.other_is_eligible = false;
   pair_.Connect(false);
