@@ -116,10 +116,10 @@ class PartitionLog {
   // created: the first WriteJob does that, and an empty partition exists only in the metadata.
   // After a clean stop, no log data is read. After a crash, only the log after the recovery point
   // is read. Errors: kCorruptLog (damage that can't become a hole, or the log isn't converted:
-  // nothing is truncated), kTopicIdMismatch (the
-  // directory belongs to another incarnation), kStorageFailed. `fs` must outlive the log and all
-  // its jobs. The records below `synced_before` are known to have been durable. `between_syncs`:
-  // the caller has just synced the whole file system, and does so again before it uses the log.
+  // nothing is truncated), kTopicIdMismatch (the directory belongs to another incarnation),
+  // kStorageFailed. `fs` must outlive the log and all its jobs. The records below `synced_before`
+  // are known to have been durable. `between_syncs`: the caller has just synced the whole file
+  // system, and does so again before it uses the log.
   static absl::StatusOr<std::unique_ptr<PartitionLog>> Open(FileSystem& fs, LogIdentity identity,
                                                             LogConfig config, TimestampMs now,
                                                             Offset synced_before = Offset(0),

@@ -58,11 +58,12 @@ absl::Status Loader::CheckConverted() const {
   bool is_converted = !history_.has_value() || history_->is_converted();
   if (!history_.has_value() && !names_.empty()) {
     const SegmentView first = ViewOf(names_.front());
-    FileWindow window(first.files->log, first.bytes, kDiskBlockBytes);
-    const auto header = ParseBatchHeader(window.At(0, kBatchHeaderBytes).value_or(""));
-    const size_t size = header.ok() ? header->size_bytes() : 0;
-    const std::string_view batch = size == 0 ? "" : window.At(0, size).value_or("");
-    is_converted = size == 0 || batch.size() < size || !BatchCrcMatches(batch);
+    FileWindow window(first.files->log, first.bytes, kDiskBlockBytes, kReadTriesBeforeChange);
+    CATAMARAN_ASSIGN_OR_RETURN(const std::string_view head, window.At(0, kBatchHeaderBytes));
+    if (const auto header = ParseBatchHeader(head); header.ok()) {  // it has Kafka's magic
+      CATAMARAN_ASSIGN_OR_RETURN(const std::string_view batch, window.At(0, header->size_bytes()));
+      is_converted = batch.size() < header->size_bytes() || !BatchCrcMatches(batch);
+    }
   }
   if (is_converted) return absl::OkStatus();
   return MakeError(Reason::kCorruptLog,

@@ -52,24 +52,24 @@ struct RecoveryFacts {
 // The table. The *anchor* is the last batch that has the history's epoch for its offset.
 // clang-format off
 enum class RecoveryRule : uint8_t {
-  // Batches                                                           become
-  kNamed,         // have the history's epoch                          part of the log
-  kUnnamed,       // there is no history, or it's outdated             part of the log
-  kReplaced,      // of another epoch, before the anchor               a break
-  kEarlier,       // behind the anchor, of earlier epochs than named   part of the log, with a sign
-  kLater,         // behind the anchor, of later ones: they could win  set aside
-  kOutvoted,      // contradict the checkpoint or a neighbor           a break; at the end set aside
-  kDisowned,      // the next one's seal names another predecessor     a break, the last of them
+  // Batches                                                            become
+  kNamed,           // have the history's epoch                         part of the log
+  kUnnamed,         // there is no history, or it's outdated            part of the log
+  kReplaced,        // of another epoch, before the anchor              a break
+  kEarlier,         // behind the anchor, of earlier epochs than named  part of the log, with a sign
+  kLater,           // behind the anchor, of later ones: they can win   set aside
+  kOutvoted,        // contradict the checkpoint or a neighbor          a break; set aside if last
+  kDisowned,        // the next one's seal names another predecessor    a break, the last of them
   // A break before batches
-  kDamagedBreak,    // isn't torn, or was synced                         a hole
-  kDoubtfulBreak,   // is torn, and replicas can judge                   a hole, with a sign
-  kEndingBreak,     // is torn, and none can; or they have judged        the log's end
-  kBadSectorBreak,  // can't be read, and replicas can fill it           a hole
+  kDamagedBreak,    // isn't torn, or was synced                        a hole
+  kDoubtfulBreak,   // is torn, and replicas can judge                  a hole, with a sign
+  kEndingBreak,     // is torn, and none can; or they have judged       the log's end
+  kBadSectorBreak,  // can't be read, and replicas can fill it          a hole
   // The bytes behind the last batch
-  kNoTail,        // there are none
-  kCutTail,       // are torn or wrong                                 cut, with a sign
-  kKeptTail,      // have rivals, or the only copy of a damaged batch  set aside, with a sign
-  // Any other break, and a tail that can't be read                      the log doesn't open
+  kNoTail,          // there are none
+  kCutTail,         // are torn or wrong                                cut, with a sign
+  kKeptTail,        // have rivals, or a damaged batch's only copy      set aside, with a sign
+  // Any other break, and a tail that can't be read                     the log doesn't open
   kRefused,
 };
 // clang-format on
